@@ -105,15 +105,15 @@ fmt: ## format the Go and Python files
 
 # Extra flags for the benchmark test; see internal/suite/bench.
 BENCH ?=
-contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=1h -args $1 $(BENCH)
+contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
 
-bench: fetch ## benchmark cdcd against Debezium and a baseline program, in 15 minutes (BENCH=-scale=0.01 for a trial)
-	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Latency|Start|Idle')
+bench: fetch ## benchmark cdcd against Debezium and a baseline program, in 50 minutes (BENCH=-scale=0.01 for a trial)
+	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Replicated|count=500')
 
 bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes
 	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \
 		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink/kafka
-	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Latency')
+	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Steady/rate=200')
 
 # Output settings for make build, make install and make package.
 BIN = bin

@@ -9,53 +9,56 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"cdcd/internal/testenv/daemontest"
 )
 
-// shape is a kind of backlog: changes that were made while the contestants had stopped.
+// shape describes a backlog: changes that are written while the contestants are stopped.
 type shape struct {
 	name   string
 	table  string
 	txns   int
-	rows   int    // captured ones of each transaction
-	change string // SQL that makes transaction i, counted from 0
+	rows   int    // captured rows per transaction
+	change string // the SQL of transaction i, counted from 0
 
-	by    []string          // the contestants that can do it, nil for all
-	props map[string]string // more of the connector
+	by    func(string) bool // selects the contestants; nil selects all
+	props map[string]string // additional connector properties
 }
 
-// shapes are transactions of a hundred rows, also in Avro and with transforms; of one row; a
-// single one; and 2 GB in which one row in 200 is captured.
+// shapes returns the loopback backlogs: transactions of 100 rows, also with Avro and
+// transforms; transactions of one row; one large transaction; and 2 GB in which one row in 200
+// is captured.
 func (r *rig) shapes() []shape {
 	all := scaled(orders)
-	txn100 := shape{name: "txn100", table: "txn100", txns: scaled(1000), rows: 100, change: rewrite("txn100", 100)}
-	connectors := []string{ours, debezium}
+	txn100 := shape{name: "txn100", table: "txn100", txns: scaled(1000), rows: 100, change: insertThenUpdate("txn100", 100)}
+	connectors := oneOf(ours, debezium)
 	inAvro, chained := txn100, txn100
-	inAvro.name, inAvro.table, inAvro.change = "txn100/format=avro", "avro", rewrite("avro", 100)
+	inAvro.name, inAvro.table, inAvro.change = "txn100/format=avro", "avro", insertThenUpdate("avro", 100)
 	inAvro.by, inAvro.props = connectors, r.avro()
-	chained.name, chained.table, chained.change = "txn100/transforms=4", "chain", rewrite("chain", 100)
+	chained.name, chained.table, chained.change = "txn100/transforms=4", "chain", insertThenUpdate("chain", 100)
 	chained.by, chained.props = connectors, chain()
-	txn1 := shape{name: "txn1", table: "txn1", txns: scaled(60_000), rows: 1, change: rewrite("txn1", 1)}
+	txn1 := shape{name: "txn1", table: "txn1", txns: scaled(60_000), rows: 1, change: insertThenUpdate("txn1", 1)}
 	return []shape{
 		txn100, withHeaders(txn100), inAvro, chained, txn1, withHeaders(txn1),
-		{name: "big", table: "big", txns: 1, rows: all, change: rewrite("big", all)},
+		{name: "big", table: "big", txns: 1, rows: all, change: insertThenUpdate("big", all)},
 		{name: "sparse", table: "sparse", txns: scaled(10_000), rows: 1, change: `INSERT INTO visits SELECT * FROM visit;
 			INSERT INTO sparse SELECT * FROM orders WHERE id = i + 1;`},
 	}
 }
 
-// withHeaders is a shape whose statements name their request, and whose records have that and
-// their revision.
+// withHeaders adds SQL comments to the statements of s, and enables context and revision
+// headers.
 func withHeaders(s shape) shape {
 	const comment = "/*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2-01',requestId='42'*/"
-	s.name, s.table, s.by = s.name+"/headers=on", s.table+"headers", []string{ours}
-	s.change = strings.ReplaceAll(rewrite(s.table, s.rows), "WHERE", comment+" WHERE")
+	s.name, s.table, s.by = s.name+"/headers=on", s.table+"headers", oneOf(ours)
+	s.change = strings.ReplaceAll(insertThenUpdate(s.table, s.rows), "WHERE", comment+" WHERE")
 	s.props = map[string]string{"cdcd.context.headers": "traceparent,requestId", "cdcd.revision.headers": "true"}
 	return s
 }
 
-// avro writes keys and values in Avro, with Apicurio's converter: Confluent's is on no public
-// repository.
+// avro returns the properties for Avro keys and values. It uses Apicurio's converter, because
+// Confluent's is not on Maven Central.
 func (r *rig) avro() map[string]string {
 	props := map[string]string{}
 	for _, of := range []string{"key", "value"} {
@@ -69,7 +72,7 @@ func (r *rig) avro() map[string]string {
 	return props
 }
 
-// chain is what people most often put together. Its topic keeps its name.
+// chain returns the properties of four common transforms, which leave the topic name unchanged.
 func chain() map[string]string {
 	return map[string]string{
 		"transforms":                   "unwrap,route,less,more",
@@ -85,8 +88,9 @@ func chain() map[string]string {
 	}
 }
 
-// rewrite inserts so many orders into a table, and updates them in the next transaction.
-func rewrite(table string, rows int) string {
+// insertThenUpdate returns SQL that inserts rows in one transaction and updates them in the
+// next.
+func insertThenUpdate(table string, rows int) string {
 	return fmt.Sprintf(`IF i %% 2 = 0 THEN
 			INSERT INTO %[1]s SELECT * FROM orders WHERE id > i DIV 2 * %[2]d AND id <= i DIV 2 * %[2]d + %[2]d;
 		ELSE
@@ -94,84 +98,85 @@ func rewrite(table string, rows int) string {
 		END IF;`, table, rows)
 }
 
-// backlog measures how a backlog is worked off.
-func (c *contest) backlog(t *testing.T, s shape) benchmark {
+// variant is a benchmark that reads a backlog with the settings of job.
+type variant struct {
+	name string
+	job  job
+}
+
+// runBacklog writes a backlog once, and measures each selected variant on it. The variants must
+// use the same record format and compression.
+func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 	t.Helper()
+	variants = slices.DeleteFunc(variants, func(v variant) bool { return !c.selected(v.name) })
+	if len(variants) == 0 {
+		return
+	}
 	c.exec(t, "CREATE TABLE "+s.table+" LIKE orders", fmt.Sprintf(`CREATE PROCEDURE change_%s(txns INT) BEGIN
 		DECLARE i INT DEFAULT 0;
 		WHILE i < txns DO
 			%s
 			SET i = i + 1;
 		END WHILE;
-	END`, s.table, s.change))
-	var from place
-	runners := map[string]runner{}
-	one := func(e entrant, round int) job {
-		return job{name: fmt.Sprintf("%s-%s-%d", s.table, e.by, round), table: s.table, props: s.props}
+	END`, s.table, s.change), "FLUSH BINARY LOGS")
+	type turn struct {
+		by    string
+		round int
 	}
-	return benchmark{
-		name: "Backlog/shape=" + s.name, by: s.by,
-		prepare: func() {
-			c.exec(t, "FLUSH BINARY LOGS")
-			for _, e := range c.entrants {
-				if s.by != nil && !slices.Contains(s.by, e.by) {
-					continue
-				}
-				for round := range *rounds + 1 {
-					j := one(e, round)
-					runners[j.name] = e.prepare(t, c.rig, j)
-				}
+	from, out := c.position(t), &output{records: s.txns * s.rows}
+	var group []benchmark
+	for i, v := range variants {
+		runs := map[turn]func() measures{}
+		for _, e := range c.selectEntrants(s.by) {
+			for round := firstRound(i); round <= *rounds; round++ {
+				j := v.job
+				j.name, j.table = c.newName(), s.table
+				run := e.prepare(t, c.rig, j)
+				runs[turn{e.by, round}] = func() measures { return c.drain(t, run, j, out.records, out.collector(e, j)) }
 			}
-			from = c.place(t)
-			c.exec(t, fmt.Sprintf("CALL change_%s(%d)", s.table, s.txns))
-		},
-		run: func(e entrant, round int) measures {
-			j := one(e, round)
-			return c.drain(t, runners[j.name], j, s.txns*s.rows)
-		},
-		bounds: func(round int) map[string]measures {
-			return c.bounds(t, fmt.Sprint(s.table, "-", round), dumpCommand(from))
-		},
+		}
+		group = append(group, benchmark{
+			name: v.name, by: s.by,
+			run:    func(e entrant, round int) measures { return runs[turn{e.by, round}]() },
+			bounds: func() map[string]measures { return c.bounds(t, v.job, out, dumpCommand(from)) },
+		})
 	}
+	c.exec(t, fmt.Sprintf("CALL change_%s(%d)", s.table, s.txns))
+	c.run(group...)
 }
 
-// snapshot measures how the rows of a table are copied.
-func (c *contest) snapshot(t *testing.T) benchmark {
-	t.Helper()
-	return benchmark{
-		name: "Snapshot",
-		run: func(e entrant, round int) measures {
-			j := job{name: fmt.Sprintf("snapshot-%s-%d", e.by, round), table: "orders", copies: true}
-			return c.drain(t, e.prepare(t, c.rig, j), j, scaled(orders))
-		},
-		bounds: func(round int) map[string]measures {
-			return c.bounds(t, fmt.Sprint("snapshot-", round), selectCommands("orders")...)
-		},
-	}
-}
+// pollInterval is the time between checks for the end of a run. It does not affect the measured
+// time, which ends at a broker timestamp.
+const pollInterval = 100 * time.Millisecond
 
-// drain lets a contestant bring so many records to its topic, and tells what that took. The
-// clock runs from when it begins to read the binlog, or is told to copy, until the last
-// record can be read.
-func (r *rig) drain(t *testing.T, run runner, j job, records int) measures {
+// drain measures a contestant from its first binlog read, or the snapshot request, until the last
+// record is committed. It then passes the records to visit, which may be nil.
+func (r *rig) drain(t *testing.T, run runner, j job, records int, visit func(*kgo.Record)) measures {
 	t.Helper()
-	r.topic(t, j.topic())
-	r.records = nil
-	runtime.GC() // now, and not beside the contestant
+	r.kafka.createTopics(t, j.partitionCount(), j.topic())
+	from := r.kafka.endOffsets(t, j.topic())
+	r.setDelays(j.network)
+	runtime.GC() // so that the harness does not collect during the run
 	known, began, before := r.dumps(t), time.Now(), time.Duration(0)
 	run.start()
-	reading := j.copies
-	daemontest.Until(t, patience, fmt.Sprintf("%d records in %s", records, j.topic()), run.Done(), func() bool {
-		if !reading {
-			began, before = time.Now(), run.used()
-			reading = slices.ContainsFunc(r.dumps(t), func(id string) bool { return !slices.Contains(known, id) })
+	dump, written := "", 0
+	daemontest.Until(t, runTimeout, fmt.Sprintf("%d records in %s", records, j.topic()), run.Done(), func() bool {
+		if j.snapshot || written > 0 {
+			time.Sleep(pollInterval)
+		} else if now, dumps := time.Now(), r.dumps(t); !slices.Contains(dumps, dump) {
+			// Restart the clock until a dump stays open: cdcd's retention check opens short ones.
+			began, before = now, run.used()
+			if i := slices.IndexFunc(dumps, func(id string) bool { return !slices.Contains(known, id) }); i >= 0 {
+				dump = dumps[i]
+			}
 			return false
 		}
-		n, err := r.written(t.Context(), j.topic())
-		return err == nil && n >= int64(records)
+		written = sumOffsets(r.kafka.endOffsets(t, j.topic()))
+		return written >= records
 	})
 	used := run.used() - before
-	took := r.arrived(t, j.topic(), records).Sub(began)
+	r.kafka.Settle(t) // so that the consumer does not compete with the last commit
+	took := r.kafka.consume(t, from, records, visit).Sub(began)
 	peak := megabytes(t, run)
 	run.stop()
 	r.kafka.DeleteTopics(t, j.topic())

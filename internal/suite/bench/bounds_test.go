@@ -1,11 +1,13 @@
 package bench
 
 import (
+	"bytes"
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
 	"io"
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -13,49 +15,49 @@ import (
 	"github.com/go-mysql-org/go-mysql/client"
 	"github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
+	"github.com/pierrec/lz4/v4"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/kversion"
-
-	"cdcd/internal/testenv/daemontest"
+	"golang.org/x/sync/errgroup"
 )
 
-// The bounds: what the server and the broker take for cdcd's bytes, when nobody does anything
-// with them.
+// The bounds measure how long the server and the broker need to transfer cdcd's bytes without
+// any processing.
 const (
 	onlyRead    = "only-read"
 	onlyProduce = "only-produce"
 )
 
-// bounds measures both for cdcd's last run, whose rows the commands ask the server for.
-func (r *rig) bounds(t *testing.T, topic string, commands ...[]byte) map[string]measures {
+// bounds measures both bounds with the network and partitions of j. The commands request the rows
+// of out from the server.
+func (r *rig) bounds(t *testing.T, j job, out *output, commands ...[]byte) map[string]measures {
 	t.Helper()
 	speed := func(took time.Duration) measures {
-		return measures{"ns/op": float64(took), "records/s": float64(len(r.records)) / took.Seconds()}
+		return measures{"ns/op": float64(took), "records/s": float64(out.records) / took.Seconds()}
 	}
-	return map[string]measures{onlyRead: speed(r.read(t, commands)), onlyProduce: speed(r.produce(t, topic))}
+	return map[string]measures{onlyRead: speed(r.read(t, j, out.records, commands)), onlyProduce: speed(r.produce(t, j, out))}
 }
 
-// dumpCommand asks for the binlog from a place to its end.
-func dumpCommand(from place) []byte {
+// dumpCommand requests the binlog from a position to its end.
+func dumpCommand(from position) []byte {
 	const serverID = 6999
 	le := binary.LittleEndian
 	command := le.AppendUint16(le.AppendUint32([]byte{mysql.COM_BINLOG_DUMP}, uint32(from.offset)), replication.BINLOG_DUMP_NON_BLOCK)
 	return append(le.AppendUint32(command, serverID), from.file...)
 }
 
-// selectCommands ask for the rows of a table, with one set of no query attributes.
+// selectCommands requests the rows of a table, with an empty set of query attributes.
 func selectCommands(table string) [][]byte {
 	return [][]byte{append([]byte{mysql.COM_QUERY, 0, 1}, "SELECT * FROM "+table...), {mysql.COM_QUIT}}
 }
 
-// read sends commands, in TLS as the connectors do, and reads the socket until the server
-// closes it.
-func (r *rig) read(t *testing.T, commands [][]byte) time.Duration {
+// read sends commands over TLS, as the connectors do, and discards the response until the
+// server closes the connection.
+func (r *rig) read(t *testing.T, j job, records int, commands [][]byte) time.Duration {
 	t.Helper()
-	c, err := client.Connect(r.server.Addr(), r.server.User, r.server.Password, database, func(c *client.Conn) error {
-		c.SetTLSConfig(&tls.Config{InsecureSkipVerify: true}) // the server has signed for itself
+	c, err := client.Connect(r.serverAddr(j.network), r.server.User, r.server.Password, database, func(c *client.Conn) error {
+		c.SetTLSConfig(&tls.Config{InsecureSkipVerify: true}) // the certificate is self-signed
 		return nil
 	})
 	if err != nil {
@@ -64,7 +66,7 @@ func (r *rig) read(t *testing.T, commands [][]byte) time.Duration {
 	defer func() { _ = c.Close() }()
 	_, err = c.Execute("SET @source_binlog_checksum = 'NONE'")
 	began := time.Now()
-	err = errors.Join(err, c.SetDeadline(began.Add(patience)))
+	err = errors.Join(err, c.SetDeadline(began.Add(runTimeout)))
 	for _, command := range commands {
 		c.ResetSequence()
 		err = errors.Join(err, c.WritePacket(slices.Concat(make([]byte, 4), command)))
@@ -74,66 +76,142 @@ func (r *rig) read(t *testing.T, commands [][]byte) time.Duration {
 		n, err = c.Read(buf)
 	}
 	const smallestRow = 100
-	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) || size < smallestRow*len(r.records) {
-		t.Fatalf("read %d bytes for %d records: %v", size, len(r.records), err)
+	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) || size < smallestRow*records {
+		t.Fatalf("read %d bytes for %d records: %v", size, records, err)
 	}
 	return time.Since(began)
 }
 
-// produce sends the records in batches that are made beforehand, four in a request, without a
-// transaction.
-func (r *rig) produce(t *testing.T, topic string) time.Duration {
+// produce sends ready batches without a transaction, on one connection per partition.
+func (r *rig) produce(t *testing.T, j job, out *output) time.Duration {
 	t.Helper()
-	r.topic(t, topic)
+	topic, n := r.newName(), j.partitionCount()
+	r.kafka.createTopics(t, n, topic)
 	defer r.kafka.DeleteTopics(t, topic)
-	producer, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...), kgo.MaxVersions(kversion.V3_6_0()))
+	topics, err := r.kafka.admin.ListTopics(t.Context(), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer producer.Close()
-	var all []kmsg.ProduceRequestTopicPartition
-	for rest := r.records; len(rest) > 0; {
-		p := kmsg.ProduceRequestTopicPartition{Partition: int32(len(all) % partitions)}
-		p.Records, rest = nextBatch(rest)
-		all = append(all, p)
+	requests := make([][][]byte, n)
+	for i, batch := range out.batches {
+		request := &kmsg.ProduceRequest{
+			Version: produceVersion, Acks: -1, TimeoutMillis: int32(runTimeout.Milliseconds()),
+			Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(i % n), Records: batch}}}},
+		}
+		requests[i%n] = append(requests[i%n], kmsg.NewRequestFormatter().AppendRequest(nil, request, int32(i)))
 	}
-	daemontest.Until(t, patience, "the broker has opened the topic", nil, func() bool {
-		_, err := r.written(t.Context(), topic)
-		return err == nil
-	})
+	var g errgroup.Group
 	began := time.Now()
-	for some := range slices.Chunk(all, 4) {
-		request := kmsg.NewPtrProduceRequest()
-		request.Acks, request.Topics = -1, []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: some}}
-		answer, err := request.RequestWith(t.Context(), producer)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range answer.Topics[0].Partitions {
-			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-				t.Fatal(err)
-			}
-		}
+	for i, p := range topics[topic].Partitions {
+		g.Go(func() error { return sendPipelined(r.brokerAddrs(j.network)[p.Leader-1], requests[i]) })
 	}
-	return time.Since(began)
+	if err := g.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	took := time.Since(began)
+	if got := sumOffsets(r.kafka.endOffsets(t, topic)); got != out.records {
+		t.Fatalf("produced %d records, want %d", got, out.records)
+	}
+	return took
 }
 
-// nextBatch packs a megabyte of records.
-func nextBatch(records []*kgo.Record) (batch []byte, rest []*kgo.Record) {
-	now := time.Now().UnixMilli()
-	b := kmsg.RecordBatch{Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}
-	for rest = records; len(rest) > 0 && len(b.Records) < 1e6; rest = rest[1:] {
-		record := kmsg.Record{OffsetDelta: b.NumRecords, Key: rest[0].Key, Value: rest[0].Value}
-		for _, h := range rest[0].Headers {
-			record.Headers = append(record.Headers, kmsg.Header(h))
-		}
-		body := record.AppendTo(nil)[1:] // after a length of 0
-		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
-		b.LastOffsetDelta, b.NumRecords = b.NumRecords, b.NumRecords+1
+const (
+	produceVersion = 8 // the last version without tagged fields in the response header
+	maxInFlight    = 5 // Kafka's limit per partition for an idempotent producer
+)
+
+// sendPipelined sends Produce requests on one connection and waits for their responses.
+func sendPipelined(addr string, requests [][]byte) error {
+	conn, err := net.Dial("tcp", addr)
+	if err != nil {
+		return err
 	}
-	const length, checksum = 8, 17 // where they stand; each is of what follows it
-	batch = b.AppendTo(nil)
+	defer conn.Close()
+	err = conn.SetDeadline(time.Now().Add(runTimeout))
+	for sent, acked := 0, 0; err == nil && acked < len(requests); {
+		if sent < min(len(requests), acked+maxInFlight) {
+			_, err = conn.Write(requests[sent])
+			sent++
+		} else {
+			err = readProduceResponse(conn)
+			acked++
+		}
+	}
+	return err
+}
+
+func readProduceResponse(conn io.Reader) error {
+	var header struct{ Length, CorrelationID int32 }
+	if err := binary.Read(conn, binary.BigEndian, &header); err != nil {
+		return err
+	}
+	body, response := make([]byte, header.Length-4), kmsg.ProduceResponse{Version: produceVersion}
+	if _, err := io.ReadFull(conn, body); err != nil {
+		return err
+	}
+	if err := response.ReadFrom(body); err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+}
+
+// output holds the records that cdcd writes for a workload, in batches of up to 1 MiB after
+// compression.
+type output struct {
+	records int
+	batches [][]byte
+}
+
+// collector returns a function that adds a record to o. It returns nil except for cdcd's first run.
+func (o *output) collector(e entrant, j job) func(*kgo.Record) {
+	if e.by != ours || o.batches != nil {
+		return nil
+	}
+	const full = 960_000 // leaves room for the compressor's last block
+	var (
+		payload      bytes.Buffer // writes to it cannot fail
+		w            io.Writer    = &payload
+		codec        kgo.CompressionCodecType
+		count, total int
+	)
+	compressor := lz4.NewWriter(&payload)
+	if j.lz4 {
+		_ = compressor.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false))
+		w, codec = compressor, kgo.CodecLz4
+	}
+	return func(r *kgo.Record) {
+		_, _ = w.Write(encodeRecord(r, count))
+		count, total = count+1, total+1
+		if payload.Len() < full && total < o.records {
+			return
+		}
+		if j.lz4 {
+			_ = compressor.Close()
+			compressor.Reset(&payload)
+		}
+		o.batches, count = append(o.batches, encodeBatch(payload.Bytes(), count, codec)), 0
+		payload.Reset()
+	}
+}
+
+func encodeRecord(r *kgo.Record, offsetDelta int) []byte {
+	record := kmsg.Record{OffsetDelta: int32(offsetDelta), Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		record.Headers = append(record.Headers, kmsg.Header(h))
+	}
+	body := record.AppendTo(nil)[1:] // skip the length, which is 0
+	return append(binary.AppendVarint(nil, int64(len(body))), body...)
+}
+
+func encodeBatch(payload []byte, records int, codec kgo.CompressionCodecType) []byte {
+	now := time.Now().UnixMilli()
+	b := kmsg.RecordBatch{
+		Magic: 2, Attributes: int16(codec), FirstTimestamp: now, MaxTimestamp: now, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
+		LastOffsetDelta: int32(records - 1), NumRecords: int32(records), Records: payload,
+	}
+	const length, checksum = 8, 17 // field offsets; each field covers the bytes after it
+	batch := b.AppendTo(nil)
 	binary.BigEndian.PutUint32(batch[length:], uint32(len(batch)-length-4))
 	binary.BigEndian.PutUint32(batch[checksum:], crc32.Checksum(batch[checksum+4:], crc32.MakeTable(crc32.Castagnoli)))
-	return batch, rest
+	return batch
 }

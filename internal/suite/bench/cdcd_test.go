@@ -1,27 +1,31 @@
 package bench
 
 import (
+	"maps"
+	"strings"
 	"testing"
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
 )
 
-// cdcd has its defaults, but for how it delivers.
+// cdcd is a contestant that runs the daemon. The zero value uses the default settings.
 type cdcd struct {
-	delivery    string
-	binary      string // by default built from this tree
+	props       map[string]string // overrides the properties of the job
+	binary      string            // by default built from this tree
 	environment []string
 }
 
 func (c cdcd) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
 	props := r.properties(j)
-	props["exactly.once.support"] = c.delivery
+	props["exactly.once.support"] = "required"
+	maps.Copy(props, c.props)
 	d := &daemon{t: t, Daemon: daemontest.New(t, daemontest.Config{
-		Binary: c.binary, Environment: c.environment, Kafka: r.kafka.Bootstrap(), Connectors: map[string]map[string]string{j.name: props},
+		Binary: c.binary, Environment: c.environment, Kafka: strings.Join(r.brokerAddrs(j.network), ","),
+		Connectors: map[string]map[string]string{j.name: props},
 	})}
-	if !j.copies {
+	if !j.snapshot {
 		d.start()
 		d.Ready()
 		d.stop()
@@ -41,6 +45,6 @@ func (d *daemon) used() time.Duration { return cpu(d.t, d.PID()) }
 func (d *daemon) stop() {
 	d.t.Helper()
 	if code, _ := d.Stop(); code != 0 {
-		d.t.Fatalf("cdcd ended with %d", code)
+		d.t.Fatalf("cdcd exited with code %d", code)
 	}
 }

@@ -1,84 +1,81 @@
 package bench
 
 import (
-	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/internal/suite/released"
 	"cdcd/internal/testenv/daemontest"
 )
 
-// The flags, behind -args.
+// These flags follow -args on the command line of go test.
 var (
-	scale  = flag.Float64("scale", 0, "share of the data; 0 only tries the first round")
-	rounds = flag.Int("rounds", 6, "how often everything is measured; benchstat wants six")
-	only   = flag.String("only", "", "a regular expression: the benchmarks to run")
-	names  = flag.String("by", strings.Join([]string{ours, debezium, tuned, plain}, ","), "the contestants")
-	other  = flag.String("binary", "", "the program of the contestant before, by default the last release")
+	scale  = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
+	rounds = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
+	only   = flag.String("only", "", "regular expression that selects the benchmarks")
+	names  = flag.String("by", strings.Join([]string{ours, debezium, tuned, plain}, ","), "comma-separated contestants")
+	other  = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 
-// TestContest runs the benchmarks one after the other, so that each backlog is the end of the
-// binlog.
+// smokeSelection omits the benchmarks that differ from another only in their parameters.
+const smokeSelection = "Backlog|Snapshot|Start|Idle|kafka=2ms|database=20?ms|rate=1000"
+
+// TestContest runs the benchmarks sequentially, so that each backlog is at the end of the binlog.
 func TestContest(t *testing.T) {
 	if *scale == 0 {
 		*scale, *rounds, *names = 0.001, 0, ours+","+plain
-	}
-	chosen, err := regexp.Compile(*only)
-	if err != nil {
-		t.Fatalf("-only: %v", err)
+		if *only == "" && os.Getenv("CDCD_TEST_ALL") == "" {
+			*only = smokeSelection
+		}
 	}
 	c := newContest(t)
-	all := slices.DeleteFunc(c.benchmarks(t), func(b benchmark) bool { return !chosen.MatchString(b.name) })
-	for _, b := range all {
-		if b.prepare != nil {
-			b.prepare()
-		}
-		for round := range *rounds + 1 {
-			c.turns(b, round)
-		}
+	defer c.printTables() // also prints the completed rounds after a failure
+	for _, s := range c.shapes() {
+		c.runBacklog(t, s, variant{"Backlog/shape=" + s.name, job{props: s.props}})
 	}
-	if chosen.MatchString("Idle") {
-		c.idle(t)
+	c.run(c.snapshot(t))
+	c.runNetwork(t)
+	var loads []benchmark
+	for _, rate := range []int{1000, 200, 20} { // the highest rate is the best warm-up
+		loads = append(loads, c.steady(t, fmt.Sprint("Steady/rate=", rate), rate, network{}))
 	}
-	c.table()
+	c.run(loads...)
+	c.run(c.start(t))
+	if c.selected("Idle") {
+		c.runIdle(t)
+	}
+	c.runReplicated(t)
+	// These run last, because their tables and topics would slow down the other benchmarks.
+	c.runTables(t, 500, network{database: 2 * time.Millisecond}, usesLZ4)
+	c.runTables(t, 10_000, network{}, func(by string) bool { return usesLZ4(by) && by != tuned })
 }
 
-// benchmark is one thing to be measured.
+// benchmark is one workload.
 type benchmark struct {
 	name string
-	by   []string // the contestants that can do it, nil for all
-	// prepare, which may be nil, is called before the first round, when all tables of all
-	// benchmarks are there.
-	prepare func()
-	// run is one turn of a contestant, which need not measure anything.
+	by   func(string) bool // selects the contestants by name; nil selects all
+	// run measures one contestant once. Round 0 is the warm-up, whose result is discarded.
 	run func(e entrant, round int) measures
-	// bounds, which may be nil, is called after the turn of cdcd.
-	bounds func(round int) map[string]measures
+	// bounds, which may be nil, is called after each run of cdcd.
+	bounds func() map[string]measures
 }
 
-func (c *contest) benchmarks(t *testing.T) []benchmark {
-	t.Helper()
-	var all []benchmark
-	for _, s := range c.shapes() {
-		all = append(all, c.backlog(t, s))
-	}
-	return append(all, c.snapshot(t), c.latency(t), c.start(t))
-}
-
-// contest is contestants that are measured in turns.
+// contest measures contestants in turns.
 type contest struct {
 	*rig
 	*report
 
 	entrants []entrant
+	selected func(benchmark string) bool
 }
 
-// entrant is a contestant under its name.
+// entrant is a named contestant.
 type entrant struct {
 	by string
 	contestant
@@ -86,56 +83,88 @@ type entrant struct {
 
 func newContest(t *testing.T) *contest {
 	t.Helper()
-	c := &contest{rig: newRig(t), report: newReport(os.Stdout)}
-	for by := range strings.SplitSeq(*names, ",") {
-		e := entrant{by: by}
-		switch by {
-		case ours:
-			e.contestant = cdcd{delivery: "required"}
-		case atLeastOnce:
-			e.contestant = cdcd{delivery: "disabled"}
-		case oneCore:
-			e.contestant = cdcd{delivery: "required", environment: []string{"GOMAXPROCS=1"}}
-		case before:
-			e.contestant = cdcd{delivery: "required", binary: cmp.Or(*other, daemontest.Released(t, released.Last))}
-		case debezium:
-			e.contestant = newConnect(t, c.rig, nil)
-		case tuned:
-			e.contestant = newConnect(t, c.rig, tuning())
-		case plain:
-			e.contestant = buildProgram(t)
-		default:
-			t.Fatalf("-by: there is no %q", by)
-		}
-		c.entrants = append(c.entrants, e)
+	selection, err := regexp.Compile(*only)
+	if err != nil {
+		t.Fatalf("-only: %v", err)
 	}
-	c.machine()
+	c := &contest{rig: newRig(t), report: newReport(os.Stdout), selected: selection.MatchString}
+	for by := range strings.SplitSeq(*names, ",") {
+		c.entrants = append(c.entrants, entrant{by, c.newContestant(t, by)})
+	}
+	c.printMachine()
 	return c
 }
 
-// can tells whether a contestant can do a benchmark.
-func (b benchmark) can(e entrant) bool { return b.by == nil || slices.Contains(b.by, e.by) }
+func (r *rig) newContestant(t *testing.T, name string) contestant {
+	t.Helper()
+	switch name {
+	case ours:
+		return cdcd{}
+	case atLeastOnce:
+		return cdcd{props: map[string]string{"exactly.once.support": "disabled"}}
+	case oneCore:
+		return cdcd{environment: []string{"GOMAXPROCS=1"}}
+	case before:
+		if *other != "" {
+			return cdcd{binary: *other}
+		}
+		return cdcd{binary: daemontest.Released(t, released.Last)}
+	case debezium:
+		return newConnect(t, r, nil)
+	case tuned:
+		return newConnect(t, r, tuning())
+	case plain:
+		return buildProgram(t)
+	}
+	for prefix, property := range map[string]string{"cdcd-interval-": "cdcd.commit.interval.ms", "cdcd-threads-": "snapshot.max.threads"} {
+		if value, ok := strings.CutPrefix(name, prefix); ok {
+			return cdcd{props: map[string]string{property: value}}
+		}
+	}
+	t.Fatalf("-by: unknown contestant %q", name)
+	return nil
+}
 
-// turns has each contestant run a benchmark. Another one is first in each round.
-func (c *contest) turns(b benchmark, round int) {
-	for i := range c.entrants {
-		e := c.entrants[(i+round)%len(c.entrants)]
-		if !b.can(e) {
-			continue
-		}
-		if m := b.run(e, round); m != nil && round > 0 {
-			c.add(b.name, e.by, m)
-		}
-		if e.by != ours || b.bounds == nil {
-			continue
-		}
-		for by, m := range b.bounds(round) {
-			if round > 0 {
-				c.add(b.name, by, m)
-			}
+// oneOf selects the named contestants.
+func oneOf(names ...string) func(string) bool {
+	return func(by string) bool { return slices.Contains(names, by) }
+}
+
+func (c *contest) selectEntrants(by func(string) bool) []entrant {
+	return slices.DeleteFunc(slices.Clone(c.entrants), func(e entrant) bool { return by != nil && !by(e.by) })
+}
+
+// run runs the selected benchmarks of a group that shares one warm-up round.
+func (c *contest) run(group ...benchmark) {
+	for i, b := range slices.DeleteFunc(group, func(b benchmark) bool { return !c.selected(b.name) }) {
+		for round := firstRound(i); round <= *rounds; round++ {
+			c.runRound(b, round)
 		}
 	}
 }
 
-// scaled is a number at the scale that was asked for.
+// firstRound returns 0 if benchmark i of a group has a warm-up round, and 1 otherwise. Only the
+// first has one, unless there are no other rounds.
+func firstRound(i int) int { return min(i, 1, *rounds) }
+
+// runRound runs each contestant once, in an order that rotates with the round.
+func (c *contest) runRound(b benchmark, round int) {
+	entrants := c.selectEntrants(b.by)
+	for i := range entrants {
+		e := entrants[(i+round)%len(entrants)]
+		if m := b.run(e, round); round > 0 {
+			c.add(b.name, e.by, m)
+		}
+		if e.by == ours && b.bounds != nil {
+			for by, m := range b.bounds() {
+				if round > 0 {
+					c.add(b.name, by, m)
+				}
+			}
+		}
+		c.setDelays(network{}) // so that the next contestant is prepared quickly
+	}
+}
+
+// scaled multiplies n by -scale. The result is at least 1.
 func scaled(n int) int { return max(1, int(float64(n)**scale)) }

@@ -1,62 +1,70 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"net"
 	"testing"
 	"time"
 
 	"cdcd/internal/testenv/machine"
 )
 
-// The contestants. Of cdcd, ours is the one with the defaults: exactly once.
+// Contestant names for -by.
 const (
 	ours        = "cdcd"
 	atLeastOnce = "cdcd-at-least-once"
 	oneCore     = "cdcd-one-core"
-	before      = "before" // another cdcd than this tree's
+	before      = "before" // the last release, or -binary
 	debezium    = "debezium"
 	tuned       = "debezium-tuned"
 	plain       = "plain"
 )
 
-// contestant is a program that brings the changes of a table to Kafka.
+// contestant is a program that publishes the changes of a table to Kafka.
 type contestant interface {
-	// prepare gets ready to follow a table from now on, or to copy it first.
+	// prepare returns a stopped runner that starts at the current binlog position, or with a snapshot.
 	prepare(t *testing.T, r *rig, j job) runner
 }
 
-// job is what a contestant does in one run. Each has a connector and a topic of its own.
+// job describes one run of a contestant, with its own connector and topic.
 type job struct {
-	name   string // of the connector, and topic.prefix
-	table  string
-	copies bool              // the rows that are there, before the changes
-	props  map[string]string // more of the connector
+	name       string // the connector name and topic.prefix
+	table      string
+	snapshot   bool
+	lz4        bool
+	partitions int // 0 selects the default
+	network    network
+	props      map[string]string // additional connector properties
 }
+
+func (j job) partitionCount() int { return cmp.Or(j.partitions, partitions) }
 
 func (j job) topic() string { return j.name + "." + database + "." + j.table }
 
-// runner is a contestant that was prepared. After stop it may be started again, and goes
-// on then.
+// runner is a prepared contestant. It resumes if it is started again after stop.
 type runner interface {
 	start()
 	stop()
 	PID() int
 	Done() <-chan struct{} // closed when the process has ended
-	used() time.Duration   // processor time since start
+	used() time.Duration   // CPU time since start
 }
 
-// properties are those of a connector, of cdcd and of Debezium. Records are JSON without
+// properties returns the connector properties for cdcd and Debezium. Records are JSON without
 // schemas.
 func (r *rig) properties(j job) map[string]string {
 	r.serverID++
+	host, port, _ := net.SplitHostPort(r.serverAddr(j.network))
 	p := map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "tasks.max": "1",
-		"database.hostname": r.server.Host, "database.port": fmt.Sprint(r.server.Port),
+		"database.hostname": host, "database.port": port,
 		"database.user": r.server.User, "database.password": r.server.Password,
 		"database.server.id": fmt.Sprint(r.serverID), "topic.prefix": j.name, "table.include.list": database + "." + j.table,
 		"snapshot.mode": "no_data", "include.schema.changes": "false",
-		"topic.creation.default.partitions": fmt.Sprint(partitions), "topic.creation.default.replication.factor": "1",
+		"topic.creation.default.partitions":               fmt.Sprint(j.partitionCount()),
+		"topic.creation.default.replication.factor":       fmt.Sprint(len(r.kafka.Brokers())),
 		"schema.history.internal.kafka.bootstrap.servers": r.kafka.Bootstrap(),
 		"schema.history.internal.kafka.topic":             "history." + j.name,
 	}
@@ -64,14 +72,17 @@ func (r *rig) properties(j job) map[string]string {
 		p[of+".converter"] = "org.apache.kafka.connect.json.JsonConverter"
 		p[of+".converter.schemas.enable"] = "false"
 	}
-	if j.copies {
+	if j.snapshot {
 		p["snapshot.mode"] = "initial"
+	}
+	if j.lz4 {
+		p["producer.override.compression.type"] = "lz4"
 	}
 	maps.Copy(p, j.props)
 	return p
 }
 
-// cpu is the processor time that a process has used.
+// cpu returns the CPU time that a process has used.
 func cpu(t *testing.T, pid int) time.Duration {
 	t.Helper()
 	used, err := machine.CPU(pid)
@@ -81,11 +92,10 @@ func cpu(t *testing.T, pid int) time.Duration {
 	return used
 }
 
-// seconds are those of a processor. The kernel counts in ticks of 10 ms: less than one
-// cannot be told.
+// seconds converts a CPU time. The result is at least 10 ms, the kernel's resolution.
 func seconds(used time.Duration) float64 { return max(10*time.Millisecond, used).Seconds() }
 
-// megabytes is the most memory that a contestant has had at once.
+// megabytes returns a contestant's peak resident memory.
 func megabytes(t *testing.T, run runner) float64 {
 	t.Helper()
 	rss, err := machine.PeakRSS(run.PID())

@@ -10,15 +10,14 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// asShipped are the flags that Kafka's own script starts Connect with.
-func asShipped() []string {
+// defaultJVMFlags returns the flags of connect-distributed.sh.
+func defaultJVMFlags() []string {
 	return strings.Fields("-Xms256M -Xmx2G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 " +
 		"-XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15 -Djava.awt.headless=true")
 }
 
-// tuning is what is set for much data at little delay: a longer queue, larger and
-// compressed batches, a short pause before the queue is looked into again, and a copy by
-// as many threads as there are processors.
+// tuning returns properties for high throughput and low latency: a longer queue, larger
+// compressed batches, a short poll interval and two snapshot threads.
 func tuning() map[string]string {
 	return map[string]string{
 		"max.queue.size": "32768", "max.batch.size": "8192", "poll.interval.ms": "10",
@@ -27,8 +26,8 @@ func tuning() map[string]string {
 	}
 }
 
-// connect is Debezium in a worker of Kafka Connect that goes on from run to run: what Java
-// has compiled stays.
+// connect is Debezium in a Kafka Connect worker that is reused between runs, so that it keeps
+// its JIT-compiled code.
 type connect struct {
 	worker *connecttest.Worker
 	tuning map[string]string
@@ -41,17 +40,20 @@ func newConnect(t *testing.T, r *rig, tuning map[string]string) *connect {
 
 func startWorker(t *testing.T, r *rig) *connecttest.Worker {
 	t.Helper()
-	return connecttest.Start(t, r.kafka, connecttest.Config{Version: connecttest.Newest, Avro: true, JVM: asShipped()})
+	return connecttest.Start(t, r.kafka.Cluster, connecttest.Config{Version: connecttest.Newest, Avro: true, JVM: defaultJVMFlags()})
 }
 
 func (c *connect) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
 	run := &connector{Worker: c.worker, t: t, name: j.name, props: r.properties(j)}
 	maps.Copy(run.props, c.tuning)
-	if !j.copies {
-		at := r.place(t)
+	// Only the records are delayed. The worker keeps its offsets in the cluster that it started with.
+	run.props["producer.override.bootstrap.servers"] = strings.Join(r.brokerAddrs(j.network), ",")
+	run.props["admin.override.bootstrap.servers"] = r.kafka.Bootstrap()
+	if !j.snapshot {
+		at := r.position(t)
 		run.offset = map[string]any{"file": at.file, "pos": at.offset, "gtids": at.gtids}
-		run.props["snapshot.mode"] = "recovery" // of the definitions only
+		run.props["snapshot.mode"] = "recovery" // reads only the table definitions
 	}
 	return run
 }
@@ -63,8 +65,8 @@ type connector struct {
 	t      *testing.T
 	name   string
 	props  map[string]string
-	offset map[string]any // nil to begin with a copy
-	before time.Duration  // processor time of the worker at the start
+	offset map[string]any // nil to start with a snapshot
+	before time.Duration  // CPU time of the worker at the start
 }
 
 func (c *connector) start() {
@@ -96,7 +98,7 @@ type coldWorker struct {
 
 	t     *testing.T
 	name  string
-	props map[string]string // nil once the connector is there
+	props map[string]string // nil once the connector exists
 }
 
 func (w *coldWorker) start() {

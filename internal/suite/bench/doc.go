@@ -3,8 +3,23 @@
 // use the same server and broker.
 //
 // The first round is a warm-up. Each later round prints one line per measurement in the
-// benchmark format of go test, for benchstat. A run fails if its record count is wrong. A final
-// table shows the ratios between cdcd and the others.
+// benchmark format of go test, for benchstat. A run fails if its record count is wrong. Two final
+// tables show the medians, and the ratios between cdcd and the others.
+//
+// The flag -only selects benchmarks by name:
+//
+//	Backlog/shape=S                 backlogs on loopback
+//	Snapshot                        one large table
+//	Network/kafka=RTT/partitions=N  a backlog with a round trip of 2ms, 20ms or 70ms to Kafka
+//	Network/database=20ms           the same backlog with a round trip to the database
+//	Steady/rate=N                   1000, 200 or 20 transactions per second
+//	Start, Idle                     a restart, and a connector without changes
+//	Replicated/backlog, /rate=200   three brokers with a round trip of 20 ms
+//	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
+//
+// The flag -by selects contestants: cdcd, debezium, debezium-tuned, plain, before (the last
+// release, or -binary), cdcd-at-least-once, cdcd-one-core, cdcd-interval-N (which sets
+// cdcd.commit.interval.ms) and cdcd-threads-N (which sets snapshot.max.threads).
 //
 // Without flags, the test runs only the first round, with little data and without Debezium. The
 // benchmarks of the individual packages measure single stages.

@@ -7,22 +7,22 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// The idle benchmark: how long nothing happens before it counts, and in each round.
+// Durations of the idle benchmark.
 const (
-	calm  = 3 * time.Second
-	quiet = 5 * time.Second
+	idleWarmUp = 3 * time.Second
+	idleRound  = 5 * time.Second
 )
 
-// idle measures what the contestants take while they follow a table that nobody changes:
-// all at the same time, since they leave each other alone.
-func (c *contest) idle(t *testing.T) {
+// runIdle measures CPU and memory while no rows change. The contestants run concurrently,
+// because they do not affect each other.
+func (c *contest) runIdle(t *testing.T) {
 	t.Helper()
 	runners, before := make([]runner, len(c.entrants)), make([]time.Duration, len(c.entrants))
 	for i, e := range c.entrants {
 		runners[i] = e.prepare(t, c.rig, job{name: "idle-" + e.by, table: "orders"})
 		runners[i].start()
 	}
-	time.Sleep(calm)
+	time.Sleep(idleWarmUp)
 	for range *rounds {
 		for i, run := range runners {
 			if err := machine.ForgetPeak(run.PID()); err != nil {
@@ -30,9 +30,9 @@ func (c *contest) idle(t *testing.T) {
 			}
 			before[i] = run.used()
 		}
-		time.Sleep(quiet)
+		time.Sleep(idleRound)
 		for i, run := range runners {
-			share := seconds(run.used()-before[i]) / quiet.Seconds()
+			share := seconds(run.used()-before[i]) / idleRound.Seconds()
 			c.add("Idle", c.entrants[i].by, measures{"cpu-%": 100 * share, "MB": megabytes(t, run)})
 		}
 	}

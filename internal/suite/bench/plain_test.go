@@ -13,7 +13,7 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// program is the one in the folder plain.
+// program is the baseline program in the directory plain.
 type program struct{ binary string }
 
 func buildProgram(t *testing.T) program {
@@ -28,8 +28,8 @@ func buildProgram(t *testing.T) program {
 func (p program) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
 	state := filepath.Join(t.TempDir(), "position.json")
-	if !j.copies {
-		at := r.place(t)
+	if !j.snapshot {
+		at := r.position(t)
 		text, err := json.Marshal(map[string]any{"Name": at.file, "Pos": at.offset})
 		if err == nil {
 			err = os.WriteFile(state, text, 0o600)

@@ -13,13 +13,13 @@ import (
 	"text/tabwriter"
 )
 
-// measures are what one run gave, by unit.
+// measures contains the results of one run, by unit.
 type measures map[string]float64
 
-// report prints what was measured, and remembers it.
+// report prints and stores the results.
 type report struct {
 	out      io.Writer
-	names    []string // of benchmarks, in their order
+	names    []string // benchmark names, in the order of their runs
 	rivals   []string
 	measured map[string]map[string]series // by benchmark and contestant, round by round
 }
@@ -28,8 +28,8 @@ func newReport(out io.Writer) *report {
 	return &report{out: out, measured: map[string]map[string]series{}}
 }
 
-// machine prints the lines by which benchstat keeps machines apart.
-func (r *report) machine() {
+// printMachine prints the header by which benchstat distinguishes machines.
+func (r *report) printMachine() {
 	info, _ := os.ReadFile("/proc/cpuinfo")
 	model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info)
 	r.printf("goos: %s\ngoarch: %s\npkg: cdcd/internal/suite/bench\ncpu: %s\n", runtime.GOOS, runtime.GOARCH, bytes.Join(model[min(1, len(model)):], nil))
@@ -50,22 +50,40 @@ func (r *report) add(benchmark, by string, m measures) {
 	r.printf("%-62s%s\n", name, testing.BenchmarkResult{N: 1, Extra: m})
 }
 
-// quantities are the rows of the table, for the units that a benchmark has.
-var quantities = []struct {
+// quantity is a table row for each benchmark that reports its unit.
+type quantity struct {
 	unit, label string
-	of          float64 // how many of the unit the table's has
-}{
+	divisor     float64 // converts the unit to that of the label
+}
+
+var quantities = []quantity{
 	{"records/s", "records/s", 1},
 	{"ns/op", "ms", 1e6},
 	{"p99-ns", "ms, p99", 1e6},
 	{"cpu-s", "CPU s", 1},
 	{"cpu-%", "CPU %", 1},
+	{"broker-cpu-%", "broker CPU %", 1},
+	{"total-cpu-%", "total CPU %", 1},
+	{"requests/s", "requests/s", 1},
+	{"log-B/record", "log bytes/record", 1},
 	{"MB", "MB", 1},
 }
 
-// table prints cdcd's medians, and how many times better it is than each rival, in
-// Markdown.
-func (r *report) table() {
+// printTables prints the medians and the ratios in Markdown.
+func (r *report) printTables() {
+	r.printTable("Medians of the rounds", func(q quantity, _, rival series) string { return q.formatMedian(rival) })
+	r.printTable("cdcd's medians, and how many times better cdcd is than each rival: median (worst to best round)",
+		func(q quantity, own, rival series) string { return ratio(q.unit, own, rival) })
+}
+
+func (q quantity) formatMedian(s series) string {
+	if len(s) == 0 || s[0][q.unit] == 0 {
+		return ""
+	}
+	return digits(median(s.column(q.unit)) / q.divisor)
+}
+
+func (r *report) printTable(title string, rivalCell func(q quantity, own, rival series) string) {
 	slices.Sort(r.rivals)
 	var text strings.Builder
 	row := func(cells ...string) { text.WriteString("| " + strings.Join(cells, "\t| ") + "\t|\n") }
@@ -77,23 +95,23 @@ func (r *report) table() {
 			if len(own) == 0 || own[0][q.unit] == 0 || q.unit == "ns/op" && own[0]["records/s"] > 0 {
 				continue
 			}
-			cells := []string{name, q.label, digits(median(own.column(q.unit)) / q.of)}
+			cells := []string{name, q.label, q.formatMedian(own)}
 			for _, by := range r.rivals {
-				cells = append(cells, ratio(q.unit, own, r.measured[name][by]))
+				cells = append(cells, rivalCell(q, own, r.measured[name][by]))
 			}
 			row(cells...)
 		}
 	}
-	r.printf("\nWhat cdcd does, and how many times better that is than each rival: the median of the rounds (the worst to the best)\n\n")
+	r.printf("\n%s\n\n", title)
 	w := tabwriter.NewWriter(r.out, 0, 0, 1, ' ', 0)
 	_, _ = io.WriteString(w, text.String())
 	_ = w.Flush()
 }
 
-// printf prints to where nobody could be told that it failed.
+// printf ignores write errors, because there is no other output to report them to.
 func (r *report) printf(format string, args ...any) { _, _ = fmt.Fprintf(r.out, format, args...) }
 
-// series are the runs of a contestant, round by round.
+// series contains a contestant's results, by round.
 type series []measures
 
 func (s series) column(unit string) (values []float64) {
@@ -103,7 +121,7 @@ func (s series) column(unit string) (values []float64) {
 	return values
 }
 
-// ratio compares a unit round by round; of a speed, more is better.
+// ratio compares a unit round by round. Lower values are better, except for records/s.
 func ratio(unit string, own, rival series) string {
 	var times []float64
 	for i := range min(len(own), len(rival)) {
@@ -125,7 +143,7 @@ func median(values []float64) float64 {
 	return (sorted[(n-1)/2] + sorted[n/2]) / 2
 }
 
-// digits prints a number with as many digits as can be trusted.
+// digits formats a number with about three significant digits.
 func digits(v float64) string {
 	switch {
 	case v >= 100:

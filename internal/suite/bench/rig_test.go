@@ -2,67 +2,56 @@ package bench
 
 import (
 	"database/sql"
+	"fmt"
 	"testing"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/proxy"
 	"cdcd/internal/testenv/registrytest"
 )
 
 const (
 	database   = "bench"
-	partitions = 6       // of each topic
-	orders     = 150_000 // rows of the table that is copied, and that changes take theirs from
+	partitions = 6       // the default for each topic
+	orders     = 150_000 // rows of the source table for snapshots and backlogs
 )
 
-// rig is the server, the broker and the schema registry that all share.
+// rig holds the database, Kafka cluster and schema registry that the contestants share.
 type rig struct {
-	server   *mysqltest.Server
-	db       *sql.DB
-	conn     *sql.Conn // its current database is ours
-	kafka    *kafkatest.Cluster
-	registry *registrytest.Registry
-	client   *kgo.Client
-	admin    *kadm.Client
-	records  []*kgo.Record // of the last run
-	serverID int           // the last one that a replica was given
+	server      *mysqltest.Server
+	db          *sql.DB
+	conn        *sql.Conn // uses the benchmark database
+	serverProxy *proxy.Proxy
+	kafka       *cluster
+	registry    *registrytest.Registry
+	serverID    int // the last database.server.id assigned
+	names       int // the number of calls of newName
 }
 
-// newRig starts a server for large loads: what it needs for its own work is out of the way
-// of what is measured. The broker has Java's production compiler.
+// newRig starts the servers. MySQL does not sync its logs, so that disk writes do not affect
+// the measurements.
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{serverID: 7000}
 	r.server = mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--innodb-buffer-pool-size=1G", "--innodb-redo-log-capacity=1G",
 		"--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0", "--skip-innodb-doublewrite", "--max-binlog-size=1G", "--binlog-cache-size=1M"))
-	r.kafka = kafkatest.Start(t, kafkatest.Config{Heap: "1g", JVM: []string{"-server"}, Properties: map[string]string{
-		"file.delete.delay.ms": "0", // what a run has written is not to be written to the disk during the next
-		// Kafka's defaults: a broker that has much to do is not dead.
-		"broker.heartbeat.interval.ms": "2000", "broker.session.timeout.ms": "9000",
-	}})
+	r.serverProxy = proxy.Start(t, r.server.Addr())
+	r.kafka = startCluster(t, 1)
 	r.registry = registrytest.Start(t)
 	r.db = r.server.DB(t)
+	r.db.SetMaxIdleConns(generators)
 	var err error
 	if r.conn, err = r.db.Conn(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.conn.Close() })
-	if r.client, err = kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...), kgo.MetadataMinAge(10*time.Millisecond)); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(r.client.Close)
-	r.admin = kadm.NewClient(r.client)
-	r.fill(t)
+	r.createTables(t)
 	return r
 }
 
-// fill makes the table orders. Changes of visits, which nobody captures, are in the binlog
-// and nowhere else; they come from the table visit.
-func (r *rig) fill(t *testing.T) {
+// createTables creates the shared tables. Rows that are copied from visit to visits reach only
+// the binlog, and are not captured.
+func (r *rig) createTables(t *testing.T) {
 	t.Helper()
 	if err := mysqltest.CreateOrders(t.Context(), r.conn, database); err != nil {
 		t.Fatal(err)
@@ -76,8 +65,16 @@ func (r *rig) fill(t *testing.T) {
 	const visit = ` (id BIGINT NOT NULL, customer_id INT NOT NULL, at DATETIME NOT NULL,
 		url VARCHAR(255) NOT NULL, agent VARCHAR(255) NOT NULL, page VARCHAR(1000) NOT NULL)`
 	r.exec(t, "ANALYZE TABLE orders", "CREATE TABLE visits"+visit+" ENGINE=BLACKHOLE", "CREATE TABLE visit"+visit,
+		"CREATE TABLE steady (id BIGINT NOT NULL PRIMARY KEY, due BIGINT NOT NULL, note VARCHAR(120) NOT NULL)",
 		`INSERT INTO visit SELECT n, n, '2026-08-01', CONCAT('https://shop.example/item/', n), 'Mozilla/5.0', REPEAT(CHAR(65 + n % 26), 950)
 			FROM numbers WHERE n < 199`)
+}
+
+// newName returns a unique connector or topic name. All names have the same length, because they
+// are part of each record.
+func (r *rig) newName() string {
+	r.names++
+	return fmt.Sprintf("benchmark-%04d", r.names)
 }
 
 func (r *rig) exec(t *testing.T, statements ...string) {
@@ -89,14 +86,14 @@ func (r *rig) exec(t *testing.T, statements ...string) {
 	}
 }
 
-// place is where the binlog ends.
-type place struct {
+// position is a binlog position.
+type position struct {
 	file   string
 	offset int64
 	gtids  string
 }
 
-func (r *rig) place(t *testing.T) (p place) {
+func (r *rig) position(t *testing.T) (p position) {
 	t.Helper()
 	var rest string
 	if err := r.conn.QueryRowContext(t.Context(), "SHOW BINARY LOG STATUS").Scan(&p.file, &p.offset, &rest, &rest, &p.gtids); err != nil {
@@ -105,7 +102,7 @@ func (r *rig) place(t *testing.T) (p place) {
 	return p
 }
 
-// dumps are the connections that have read the binlog.
+// dumps returns the IDs of the binlog dump connections.
 func (r *rig) dumps(t *testing.T) []string {
 	t.Helper()
 	ids, err := mysqltest.Dumps(t.Context(), r.db)

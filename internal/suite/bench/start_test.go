@@ -4,29 +4,28 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// start measures how long it takes from the start of a process until a change can be read
-// that was made while it had stopped.
+// start measures the time from restarting a process until one pending change is readable.
 func (c *contest) start(t *testing.T) benchmark {
 	t.Helper()
 	c.exec(t, "CREATE TABLE starts LIKE orders", "INSERT INTO starts SELECT * FROM orders WHERE id = 1")
-	rows, jobs, runners := 1, map[string]job{}, map[string]runner{}
+	rows, from, runners := 1, map[string]kadm.ListedOffsets{}, map[string]runner{}
 	prepare := func(e entrant) {
-		j := job{name: "start-" + e.by, table: "starts", copies: true}
+		j := job{name: "start-" + e.by, table: "starts", snapshot: true}
 		if e.by == debezium {
 			e.contestant = cold{}
 		}
-		c.topic(t, j.topic())
-		jobs[e.by], runners[e.by] = j, e.prepare(t, c.rig, j)
+		c.kafka.createTopics(t, partitions, j.topic())
+		from[e.by], runners[e.by] = c.kafka.endOffsets(t, j.topic()), e.prepare(t, c.rig, j)
 		runners[e.by].start()
-		c.arrived(t, j.topic(), rows)
+		c.kafka.consume(t, from[e.by], rows, nil)
 		runners[e.by].stop()
 	}
-	return benchmark{name: "Start", run: func(e entrant, round int) measures {
-		if e.by == tuned {
-			return nil // its settings make no difference here
-		}
+	untuned := func(by string) bool { return by != tuned } // tuning does not affect the start
+	return benchmark{name: "Start", by: untuned, run: func(e entrant, round int) measures {
 		if round == 0 {
 			prepare(e)
 			return nil
@@ -35,7 +34,7 @@ func (c *contest) start(t *testing.T) benchmark {
 		c.exec(t, fmt.Sprintf("INSERT INTO starts SELECT * FROM orders WHERE id = %d", rows))
 		run, began := runners[e.by], time.Now()
 		run.start()
-		took := c.arrived(t, jobs[e.by].topic(), rows).Sub(began)
+		took := c.kafka.consume(t, from[e.by], rows, nil).Sub(began)
 		used := run.used()
 		run.stop()
 		return measures{"ns/op": float64(took), "cpu-s": seconds(used)}
