@@ -70,12 +70,13 @@ combinations: ## run 50,000 random connector configurations in process (CDCD_COM
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
 	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/suite/differential -count=1 -v -timeout=1h
 
-# The duration and the number of brokers for make chaos.
+# The duration, the number of brokers and the added round trip to Kafka for make chaos.
 CHAOS_MINUTES ?= 20
 CHAOS_BROKERS ?= 1
+CHAOS_DELAY ?= 0
 
-chaos: fetch ## inject random faults into a three-node cluster (CHAOS_MINUTES, CHAOS_BROKERS=3, CDCD_SEED)
-	CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) CDCD_CHAOS_BROKERS=$(CHAOS_BROKERS) \
+chaos: fetch ## inject random faults into a three-node cluster (CHAOS_MINUTES, CHAOS_BROKERS=3, CHAOS_DELAY=20ms, CDCD_SEED)
+	CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) CDCD_CHAOS_BROKERS=$(CHAOS_BROKERS) CDCD_CHAOS_DELAY=$(CHAOS_DELAY) \
 		$(GO) test ./internal/suite/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
 
 failover: fetch ## measure failover times (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS per second, _BINLOG_MB)

@@ -23,6 +23,8 @@ type Config struct {
 	Timing string // cluster.timing, "" for the default
 	Kafka  *kafkatest.Cluster
 	MySQL  *mysqltest.Server
+	// KafkaRoundTrip is added to the round trip between each node and Kafka. Heal keeps it.
+	KafkaRoundTrip time.Duration
 	// Connectors maps connector names to properties. database.hostname and database.port are
 	// replaced with references to each node's own MySQL proxy.
 	Connectors map[string]map[string]string
@@ -74,6 +76,8 @@ func New(t testing.TB, c Config) *Cluster {
 func (n *Node) setUp(c Config, listen string) {
 	n.t.Helper()
 	n.Kafka, n.MySQL = proxy.StartKafka(n.t, c.Kafka.Brokers()...), proxy.Start(n.t, c.MySQL.Addr())
+	n.kafkaRoundTrip = c.KafkaRoundTrip
+	n.delayKafka(0)
 	peers := map[string]string{n.ID: listen}
 	for id, p := range n.out {
 		peers[id] = p.Addr()

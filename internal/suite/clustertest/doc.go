@@ -10,7 +10,8 @@
 // same connectors, which read the MySQL address from the node's environment.
 //
 //   - TestChaos (make chaos) injects random faults for CDCD_CHAOS_MINUTES and then runs the
-//     checker. It prints its seed; set CDCD_SEED to repeat a run.
+//     checker. It prints its seed; set CDCD_SEED to repeat a run. CDCD_CHAOS_DELAY adds a round
+//     trip to Kafka.
 //   - TestPauses suspends the owner during a transaction, and resumes it after another node has
 //     taken over.
 //   - TestFailover (make failover) measures the duration of a failover.

@@ -141,11 +141,7 @@ func (s *storm) cutMySQL() bool {
 
 func (s *storm) kafkaDelayed() bool {
 	n, d := s.owner(), 20*time.Millisecond+s.upTo(150*time.Millisecond)
-	return s.broken(func() {
-		for i := range n.Kafka.Brokers() {
-			n.Kafka.Broker(i).Delay(d)
-		}
-	}, n.Heal)
+	return s.broken(func() { n.delayKafka(d) }, n.Heal)
 }
 
 // hold holds the next frame of a kind of any node, if one comes soon.

@@ -18,6 +18,8 @@ type Node struct {
 
 	t       testing.TB
 	in, out map[string]*proxy.Proxy // proxies from and to the other nodes
+
+	kafkaRoundTrip time.Duration
 }
 
 // Pause suspends the process with SIGSTOP.
@@ -64,10 +66,19 @@ func (n *Node) DelayRaft(d time.Duration) {
 	n.forEachPeerProxy(delay, delay)
 }
 
+// delayKafka delays the node's Kafka traffic by d in each direction, in addition to
+// Config.KafkaRoundTrip.
+func (n *Node) delayKafka(d time.Duration) {
+	for i := range n.Kafka.Brokers() {
+		n.Kafka.Broker(i).Delay(n.kafkaRoundTrip/2 + d)
+	}
+}
+
 // Heal removes the node's network faults.
 func (n *Node) Heal() {
 	n.forEachPeerProxy((*proxy.Proxy).Heal, (*proxy.Proxy).Heal)
 	n.Kafka.Heal()
+	n.delayKafka(0)
 	n.MySQL.Heal()
 }
 

@@ -60,6 +60,7 @@ type rig struct {
 type options struct {
 	binary, timing string
 	level, brokers int // of Kafka
+	kafkaRoundTrip time.Duration
 	props          map[string]string
 	small          bool       // one node has a small disk
 	flags          []string   // of the MySQL server
@@ -86,7 +87,7 @@ func newRig(t *testing.T, o options) *rig {
 	props["database.server.id"] = "7001"
 	maps.Copy(props, o.props)
 	r.Cluster = New(t, Config{
-		Binary: o.binary, Timing: o.timing, Kafka: r.kafka, MySQL: r.server,
+		Binary: o.binary, Timing: o.timing, Kafka: r.kafka, MySQL: r.server, KafkaRoundTrip: o.kafkaRoundTrip,
 		Connectors: map[string]map[string]string{r.db: props},
 	})
 	if o.small {

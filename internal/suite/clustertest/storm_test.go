@@ -1,7 +1,9 @@
 package clustertest
 
 import (
+	"cmp"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -145,8 +147,21 @@ func TestChaos(t *testing.T) {
 	if minutes > 0 {
 		faults, limit = 0, time.Duration(minutes)*time.Minute
 	}
+	var err error
+	if o.kafkaRoundTrip, err = time.ParseDuration(cmp.Or(os.Getenv("CDCD_CHAOS_DELAY"), "0")); err != nil {
+		t.Fatalf("CDCD_CHAOS_DELAY: %v", err)
+	}
+	if o.kafkaRoundTrip > 0 {
+		// With small batches, the bank's large transactions and each backlog fill a partition's
+		// window of five batches.
+		o.props = map[string]string{"producer.override.batch.size": "16384"}
+	}
 	n := daemontest.Seed(t)
 	s := newStorm(t, o, n)
+	if o.kafkaRoundTrip > 0 {
+		// Most large transactions exceed five batches, and the largest fits the transaction timeout.
+		s.bank.Big, s.bank.Huge = 400, 5000
+	}
 	s.short = minutes == 0
 	defer s.tally.Print(t)
 	stop := s.load(n)
