@@ -69,8 +69,11 @@ func (a *assigner) run(ctx context.Context) {
 			// This node has no permission to run connectors, so there is no expiry to wait for.
 			left = time.Hour
 		}
+		if slices.ContainsFunc(a.lastAssignments, func(c Assignment) bool { return c.HandingOver }) {
+			left = min(left, n.cfg.Timing.Beat) // poll for handOverTimeout
+		}
 		select {
-		case <-time.After(min(left, n.cfg.Timing.Beat)):
+		case <-time.After(left):
 		case <-applied:
 		case <-granted:
 		case <-ctx.Done():

@@ -128,8 +128,9 @@ type heartbeater struct {
 func (h *heartbeater) run(ctx context.Context) {
 	for n := 0; ; n++ {
 		changed, leaving := h.node.leaderChanged.wait(), h.leaving.wait()
-		wait := h.node.cfg.Timing.Beat
-		if errors.Is(h.sendHeartbeat(ctx, n%reportBeats == 0), ErrNotLeader) {
+		err := h.sendHeartbeat(ctx, n%reportBeats == 0)
+		wait := untilTick(h.node.cfg.Timing.Beat)
+		if errors.Is(err, ErrNotLeader) {
 			wait = retryPause // retry quickly during an election, to reach the new leader early
 		}
 		select {
@@ -140,6 +141,13 @@ func (h *heartbeater) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// untilTick returns the time until the next multiple of period, which is at most period even if
+// the clock is set. Loops that wait for it share their wake-ups, the main cost of an idle node.
+func untilTick(period time.Duration) time.Duration {
+	now := time.Now()
+	return period - now.Sub(now.Truncate(period))
 }
 
 // sendHeartbeat sends one heartbeat to the leader. An acknowledgement extends this node's

@@ -107,7 +107,7 @@ func (n *Node) watchPauses(ctx context.Context) {
 				n.tasks.Go(func() { n.establishLeadership(ctx, term) })
 			}
 		}
-		if retry.Sleep(ctx, n.cfg.Timing.Beat/2) != nil {
+		if retry.Sleep(ctx, untilTick(n.cfg.Timing.Beat/2)) != nil {
 			return
 		}
 	}

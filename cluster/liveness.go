@@ -61,7 +61,7 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	case now.Sub(n.lastHeartbeat) >= l.timing.Silence:
 		n.liveSince = now
 		defer l.changed.notify()
-	case n.leaving != h.Leaving:
+	case n.leaving != h.Leaving, h.Reports != nil:
 		defer l.changed.notify()
 	}
 	n.lastHeartbeat, n.leaving, n.cannotVote, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
@@ -89,6 +89,20 @@ func (l *liveness) viewOf(id string, stored offsets.Node, known bool, now time.T
 		stable:  !known || stored.Live || now.Sub(n.liveSince) >= l.timing.Stable,
 		leaving: n.leaving || stored.Drained,
 	}
+}
+
+// nextExpiry returns the earliest time after now at which a node's last heartbeat can become
+// older than Timing.Silence.
+func (l *liveness) nextExpiry(now time.Time) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	oldest := now
+	for _, n := range l.nodes {
+		if now.Sub(n.lastHeartbeat) < l.timing.Silence && n.lastHeartbeat.Before(oldest) {
+			oldest = n.lastHeartbeat
+		}
+	}
+	return oldest.Add(l.timing.Silence)
 }
 
 // logProgress returns a node's applied index and how long it has been live. Both are 0 if the

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,21 +28,25 @@ func newPlacer(n *Node) *placer {
 	return &placer{node: n, stalls: stalls{}, unresolved: unresolvedNodes{}}
 }
 
-// run reassigns connectors as needed until ctx is done. It checks whenever the cluster state or
-// a node's liveness changes, and twice per heartbeat interval.
+// run reassigns connectors as needed until ctx is done. It checks whenever the cluster state,
+// the leader, or a node's liveness or report changes. Unless the cluster is steady, it also
+// checks twice per heartbeat interval.
 func (p *placer) run(ctx context.Context) {
 	n := p.node
-	tick := time.NewTicker(n.cfg.Timing.Beat / 2)
-	defer tick.Stop()
 	for {
-		applied, livenessChanged := n.fsm.changed.wait(), n.liveness.changed.wait()
+		applied, livenessChanged, leaderChanged := n.fsm.changed.wait(), n.liveness.changed.wait(), n.leaderChanged.wait()
+		wait := untilTick(n.cfg.Timing.Beat / 2)
 		if n.isActiveLeader() {
-			p.reconcile(ctx)
+			expiry := n.liveness.nextExpiry(time.Now())
+			if p.reconcile(ctx) || time.Until(expiry) < wait {
+				wait = time.Until(expiry)
+			}
 		} else {
 			p.stalls, p.skew, p.unresolved = stalls{}, versionSkew{}, unresolvedNodes{}
 		}
 		select {
-		case <-tick.C:
+		case <-time.After(wait):
+		case <-leaderChanged:
 		case <-applied:
 		case <-livenessChanged:
 		case <-ctx.Done():
@@ -51,26 +56,37 @@ func (p *placer) run(ctx context.Context) {
 }
 
 // reconcile records in the raft log which nodes are live, and assigns or moves connectors as
-// needed.
-func (p *placer) reconcile(ctx context.Context) {
+// needed. It reports whether the cluster is steady: no change was needed, and none is scheduled.
+func (p *placer) reconcile(ctx context.Context) (steady bool) {
 	now := time.Now()
 	// The lock keeps a liveness update from re-adding a node that is being removed.
 	p.node.membershipMu.Lock()
 	defer p.node.membershipMu.Unlock()
 	members, err := p.node.raftMembers()
 	if err != nil {
-		return
+		return false
 	}
 	v, changes := p.buildView(members, now)
 	if len(changes.Nodes) > 0 {
 		p.commit(ctx, changes)
 	}
-	if moves := p.planMoves(v); len(moves) > 0 {
+	moves := p.planMoves(v)
+	if len(moves) > 0 {
 		p.moved = now
 		p.commit(ctx, offsets.Place{Moves: moves})
 	}
 	p.skew.warnIfMixed(p.node.logger, p.node.liveness.liveReleases(now), now)
 	p.node.promoteCaughtUp(ctx, members, now)
+	return len(changes.Nodes) == 0 && len(moves) == 0 && !p.awaitsTimeout(members, v)
+}
+
+// awaitsTimeout reports whether time alone may cause a change other than the expiry of a
+// heartbeat: a rebalance, the move of a stalled connector, a node's return or a promotion.
+func (p *placer) awaitsTimeout(members []raft.Server, v view) bool {
+	return !v.settled || len(p.stalls) > 0 || slices.ContainsFunc(members, func(m raft.Server) bool {
+		seen := v.nodes[string(m.ID)]
+		return seen.live && (!seen.stable || m.Suffrage != raft.Voter)
+	})
 }
 
 // buildView collects the status of all nodes and connectors, as input for planMoves. It also

@@ -128,3 +128,36 @@ func TestPlacer_AvoidsByReportsOfThisGeneration(t *testing.T) {
 		}
 	}
 }
+
+func TestPlacer_DoesNotSleepPastTimeouts(t *testing.T) {
+	const now = testGrant / 2
+	for name, c := range map[string]struct {
+		change func(*board, []raft.Server)
+		steady bool
+	}{
+		"steady":            {change: func(*board, []raft.Server) {}, steady: true},
+		"recent move":       {change: func(b *board, _ []raft.Server) { b.moved = b.began }},
+		"stalled connector": {change: func(b *board, _ []raft.Server) { b.stalls.observe("shop", "n1", false, b.began, testStable) }},
+		"nonvoter":          {change: func(_ *board, m []raft.Server) { m[2].Suffrage = raft.Nonvoter }},
+		"no heartbeat yet":  {change: func(_ *board, m []raft.Server) { m[2].ID = "n4" }},
+		"returning node":    {change: func(b *board, _ []raft.Server) { b.apply(t, offsets.SetLive{Nodes: map[string]bool{"n3": false}}) }},
+	} {
+		b, members := newBoard(t), []raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+		b.beats(t, now, "n1", "n2", "n3")
+		c.change(b, members)
+		v, _ := b.buildView(members, b.began.Add(now))
+		if got := b.awaitsTimeout(members, v); got == c.steady {
+			t.Errorf("%s: awaitsTimeout = %v", name, got)
+		}
+	}
+}
+
+func TestPlacer_NextExpirySkipsLostNodes(t *testing.T) {
+	b := newBoard(t)
+	b.beats(t, 0, "n1")
+	b.beats(t, 1, "n2")
+	b.beats(t, 2, "n3")
+	if got := b.node.liveness.nextExpiry(b.began.Add(testSilence)).Sub(b.began); got != testSilence+1 {
+		t.Errorf("next expiry after %s, want %s", got, testSilence+1)
+	}
+}
