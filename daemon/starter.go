@@ -137,17 +137,27 @@ func (s *starter) clearSuspectsLocked() {
 }
 
 func (s *starter) run(ctx context.Context) {
-	tick := time.NewTicker(startsInterval)
-	defer tick.Stop()
 	for {
+		var poll <-chan time.Time
+		if !s.isIdle() {
+			poll = time.After(startsInterval)
+		}
 		select {
 		case <-s.changed:
-		case <-tick.C:
+		case <-poll:
 		case <-ctx.Done():
 			return
 		}
 		s.step(time.Now())
 	}
+}
+
+// isIdle reports whether all assigned connectors have finished starting and no start attempts
+// remain on record. Only a new assignment can then require a step.
+func (s *starter) isIdle() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.saved) == 0 && s.guard.isSettled() && len(s.guard.withheldJobs()) == 0
 }
 
 func (s *starter) step(now time.Time) {
