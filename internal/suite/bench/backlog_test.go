@@ -124,13 +124,16 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 		round int
 	}
 	from, out := c.position(t), &output{records: s.txns * s.rows}
+	// All runs use one topic name. The Java producer sizes batches by a compression ratio that it
+	// estimates for each name, and needs hundreds of batches to learn it.
+	prefix := c.newName()
 	var group []benchmark
 	for i, v := range variants {
 		runs := map[turn]func() measures{}
 		for _, e := range c.selectEntrants(s.by) {
 			for round := firstRound(i); round <= *rounds; round++ {
 				j := v.job
-				j.name, j.table = c.newName(), s.table
+				j.name, j.prefix, j.table = c.newName(), prefix, s.table
 				run := e.prepare(t, c.rig, j)
 				runs[turn{e.by, round}] = func() measures { return c.drain(t, run, j, out.records, out.collector(e, j)) }
 			}

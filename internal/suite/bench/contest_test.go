@@ -53,7 +53,7 @@ func TestContest(t *testing.T) {
 	c.runReplicated(t)
 	// These run last, because their tables and topics would slow down the other benchmarks.
 	c.runTables(t, 500, network{database: 2 * time.Millisecond}, usesLZ4)
-	c.runTables(t, 10_000, network{}, func(by string) bool { return usesLZ4(by) && by != tuned })
+	c.runTables(t, 10_000, network{}, func(by string) bool { return by == before || strings.HasPrefix(by, ours) })
 }
 
 // benchmark is one workload.
@@ -113,6 +113,11 @@ func (r *rig) newContestant(t *testing.T, name string) contestant {
 		return newConnect(t, r, nil)
 	case tuned:
 		return newConnect(t, r, tuning())
+	case pipelined:
+		props := tuning()
+		props["producer.override.max.in.flight.requests.per.connection"] = fmt.Sprint(maxInFlight)
+		props["producer.override.enable.idempotence"] = "true"
+		return newConnect(t, r, props)
 	case plain:
 		return buildProgram(t)
 	}

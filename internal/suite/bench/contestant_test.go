@@ -19,6 +19,7 @@ const (
 	before      = "before" // the last release, or -binary
 	debezium    = "debezium"
 	tuned       = "debezium-tuned"
+	pipelined   = "debezium-pipelined"
 	plain       = "plain"
 )
 
@@ -28,9 +29,10 @@ type contestant interface {
 	prepare(t *testing.T, r *rig, j job) runner
 }
 
-// job describes one run of a contestant, with its own connector and topic.
+// job describes one run of a contestant, with its own connector.
 type job struct {
-	name       string // the connector name and topic.prefix
+	name       string // the connector name
+	prefix     string // topic.prefix; the default is name
 	table      string
 	snapshot   bool
 	lz4        bool
@@ -41,7 +43,9 @@ type job struct {
 
 func (j job) partitionCount() int { return cmp.Or(j.partitions, partitions) }
 
-func (j job) topic() string { return j.name + "." + database + "." + j.table }
+func (j job) topicPrefix() string { return cmp.Or(j.prefix, j.name) }
+
+func (j job) topic() string { return j.topicPrefix() + "." + database + "." + j.table }
 
 // runner is a prepared contestant. It resumes if it is started again after stop.
 type runner interface {
@@ -61,7 +65,7 @@ func (r *rig) properties(j job) map[string]string {
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "tasks.max": "1",
 		"database.hostname": host, "database.port": port,
 		"database.user": r.server.User, "database.password": r.server.Password,
-		"database.server.id": fmt.Sprint(r.serverID), "topic.prefix": j.name, "table.include.list": database + "." + j.table,
+		"database.server.id": fmt.Sprint(r.serverID), "topic.prefix": j.topicPrefix(), "table.include.list": database + "." + j.table,
 		"snapshot.mode": "no_data", "include.schema.changes": "false",
 		"topic.creation.default.partitions":               fmt.Sprint(j.partitionCount()),
 		"topic.creation.default.replication.factor":       fmt.Sprint(len(r.kafka.Brokers())),

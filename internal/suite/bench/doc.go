@@ -17,9 +17,14 @@
 //	Replicated/backlog, /rate=200   three brokers with a round trip of 20 ms
 //	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
 //
-// The flag -by selects contestants: cdcd, debezium, debezium-tuned, plain, before (the last
-// release, or -binary), cdcd-at-least-once, cdcd-one-core, cdcd-interval-N (which sets
-// cdcd.commit.interval.ms) and cdcd-threads-N (which sets snapshot.max.threads).
+// The flag -by selects contestants. Besides cdcd, debezium, debezium-tuned and plain, it accepts:
+//
+//	before              the last release, or -binary
+//	cdcd-at-least-once  exactly.once.support=disabled
+//	cdcd-one-core       GOMAXPROCS=1
+//	cdcd-interval-N     cdcd.commit.interval.ms=N
+//	cdcd-threads-N      snapshot.max.threads=N
+//	debezium-pipelined  debezium-tuned with idempotence and five requests in flight
 //
 // Without flags, the test runs only the first round, with little data and without Debezium. The
 // benchmarks of the individual packages measure single stages.

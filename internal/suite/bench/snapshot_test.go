@@ -43,8 +43,8 @@ func (c *contest) runTables(t *testing.T, count int, n network, by func(string) 
 		c.kafka.createTopics(t, 1, chunk...)
 	}
 	c.run(benchmark{name: name, by: by, run: func(e entrant, _ int) measures {
-		run := e.prepare(t, c.rig, job{name: c.newName(), snapshot: true, lz4: true, network: n, partitions: 1, props: map[string]string{
-			"topic.prefix": prefix, "table.include.list": `many\..*`, "snapshot.max.threads": tuning()["snapshot.max.threads"],
+		run := e.prepare(t, c.rig, job{name: c.newName(), prefix: prefix, snapshot: true, lz4: true, network: n, partitions: 1, props: map[string]string{
+			"table.include.list": `many\..*`, "snapshot.max.threads": tuning()["snapshot.max.threads"],
 		}})
 		from, last := c.kafka.endOffsets(t, topics...), topics[len(topics)-1]
 		c.setDelays(n)

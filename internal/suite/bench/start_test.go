@@ -24,7 +24,7 @@ func (c *contest) start(t *testing.T) benchmark {
 		c.kafka.consume(t, from[e.by], rows, nil)
 		runners[e.by].stop()
 	}
-	untuned := func(by string) bool { return by != tuned } // tuning does not affect the start
+	untuned := func(by string) bool { return by != tuned && by != pipelined } // tuning does not affect the start
 	return benchmark{name: "Start", by: untuned, run: func(e entrant, round int) measures {
 		if round == 0 {
 			prepare(e)

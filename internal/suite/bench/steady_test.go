@@ -22,7 +22,7 @@ const (
 // steady measures the latency and cost of rate single-row transactions per second.
 func (c *contest) steady(t *testing.T, name string, rate int, n network) benchmark {
 	t.Helper()
-	return benchmark{name: name, by: usesLZ4, run: func(e entrant, _ int) measures {
+	return benchmark{name: name, by: usesLZ4, run: func(e entrant, round int) measures {
 		c.exec(t, "TRUNCATE steady")
 		j := job{name: c.newName(), table: "steady", network: n, lz4: true}
 		c.kafka.createTopics(t, partitions, j.topic())
@@ -40,6 +40,9 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 		l := &load{rig: c.rig, consumer: consumer, interval: time.Second / time.Duration(rate)}
 		l.run(t, 1) // waits until the contestant is streaming
 		l.run(t, scaled(rate))
+		if round == 0 { // the broker's JIT compiler needs more than one run
+			l.run(t, scaled(2*steadySeconds*rate))
+		}
 		first, ownBefore, began := c.brokerUsage(t), run.used(), time.Now()
 		latencies := l.run(t, scaled(steadySeconds*rate))
 		elapsed, used, last := time.Since(began).Seconds(), run.used()-ownBefore, c.brokerUsage(t)
