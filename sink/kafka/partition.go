@@ -6,6 +6,9 @@ import (
 	"cdcd/sink/target"
 )
 
+// maxBatchesInFlight limits the unacknowledged batches of one partition.
+const maxBatchesInFlight = 1
+
 // partition is the ordered queue of batches for one partition. At most one batch is in flight,
 // so retries cannot reorder records. Fields are guarded by Kafka.mu, except that the sending
 // goroutine accesses the in-flight batch without the lock.

@@ -32,6 +32,7 @@ func TestTxnBroker(t *testing.T) {
 			t.Run("codecs", func(t *testing.T) { checkTxnCodecs(t, brokers) })
 			t.Run("zombie", func(t *testing.T) { checkFencing(t, brokers, unique(t)) })
 			t.Run("cuts", func(t *testing.T) { checkCuts(t, brokers) })
+			t.Run("pipelining", func(t *testing.T) { checkPipelining(t, brokers) })
 			t.Run("aborted", func(t *testing.T) { checkAborted(t, brokers) })
 			t.Run("compacted", func(t *testing.T) { checkCompacted(t, c) })
 			t.Run("settings", func(t *testing.T) { checkStateSettings(t, c) })

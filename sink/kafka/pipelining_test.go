@@ -1,0 +1,128 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/sink/format"
+	"cdcd/sink/target"
+)
+
+// backlogRecords fill about 20 batches of a sink from openMonitored.
+const backlogRecords = 200
+
+// openMonitored opens a sink with small batches whose traffic m checks. mode is at-least-once,
+// classic or auto.
+func openMonitored(t *testing.T, m *wireMonitor, brokers []string, mode string) target.Sink {
+	t.Helper()
+	change := func(c *Config) { c.Dial, c.BatchSize, c.Topics.Partitions = m.dial, 1200, 1 }
+	if mode == "at-least-once" {
+		return open(t, brokers, change)
+	}
+	x, _ := owned(t, brokers, &raft{}, func(c *TxnConfig) {
+		change(&c.Config)
+		c.Classic = mode == "classic"
+	})
+	return x
+}
+
+// writeBacklog writes the nth run of backlogRecords records, and waits for its commit.
+func writeBacklog(ctx context.Context, s target.Sink, topic *format.Topic, n int) error {
+	b := &format.Batch{}
+	for i := range backlogRecords {
+		addRecord(b, topic, "key", itoa(n*backlogRecords+i)+strings.Repeat(" ", 100))
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	return errors.Join(s.Append(ctx, b), s.Commit(ctx, at(n+1)), s.Flush(ctx))
+}
+
+// checkFullWindow injects a fault while a partition's window is full. The same sink must then
+// deliver every record once and in order, and also the next transaction.
+func checkFullWindow(t *testing.T, brokers []string, topic *format.Topic, mode string, fault func(*monitoredConn)) {
+	t.Helper()
+	m := newWireMonitor(t)
+	s := openMonitored(t, m, brokers, mode)
+	m.atFullWindow(topic.Name, fault)
+	for n := range 2 {
+		if err := writeBacklog(t.Context(), s, topic, n); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkNumbered(t, committedRecords(t, brokers, topic.Name, 2*backlogRecords), 2*backlogRecords)
+}
+
+func loseResponses(c *monitoredConn) { c.loseResponses = true }
+
+// loseLastBytes truncates the withheld requests in the middle, and ends the connection there.
+func loseLastBytes(c *monitoredConn) {
+	_, _ = c.Conn.Write(c.withheld[:len(c.withheld)/2])
+	_ = c.Conn.Close()
+}
+
+// failProduce makes the broker fail the nth next Produce request for the topic orders.
+func failProduce(c *kfake.Cluster, n int, err *kerr.Error) {
+	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "orders", Err: err, When: func(kmsg.Request) bool {
+		n--
+		return n <= 0
+	}})
+}
+
+func TestPipelining_Faults(t *testing.T) {
+	t.Parallel()
+	f := func(name string, fault func(*testing.T, *kfake.Cluster) func(*monitoredConn)) {
+		for mode, version := range map[string]int{"at-least-once": 2, "classic": 1, "auto": 2} {
+			t.Run(name+"/"+mode, func(t *testing.T) {
+				t.Parallel()
+				c := fakeCluster(t, append(levelOpts(version), kfake.NumBrokers(3))...)
+				checkFullWindow(t, c.ListenAddrs(), shop, mode, fault(t, c))
+			})
+		}
+	}
+	f("new topic", func(_ *testing.T, c *kfake.Cluster) func(*monitoredConn) {
+		failProduce(c, 1, kerr.UnknownTopicOrPartition) // the leader does not know the topic yet
+		return func(*monitoredConn) {}
+	})
+	f("leader change", func(t *testing.T, c *kfake.Cluster) func(*monitoredConn) {
+		t.Helper()
+		return func(*monitoredConn) {
+			if err := c.MoveTopicPartition("orders", 0, (c.LeaderFor("orders", 0)+1)%3); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	f("lost responses", func(*testing.T, *kfake.Cluster) func(*monitoredConn) { return loseResponses })
+	f("lost requests", func(*testing.T, *kfake.Cluster) func(*monitoredConn) { return loseLastBytes })
+	for _, err := range []*kerr.Error{kerr.NotEnoughReplicas, kerr.NotEnoughReplicasAfterAppend, kerr.MessageTooLarge} {
+		for _, n := range []int{1, 3, 5} {
+			f(err.Message+"/batch="+itoa(n), func(_ *testing.T, c *kfake.Cluster) func(*monitoredConn) {
+				return func(*monitoredConn) { failProduce(c, n, err) }
+			})
+		}
+	}
+}
+
+// All batches of the window get new sequence numbers if the broker rejected them all.
+func TestPipelining_NewProducer(t *testing.T) {
+	t.Parallel()
+	c := fakeCluster(t)
+	checkFullWindow(t, c.ListenAddrs(), shop, "at-least-once", func(*monitoredConn) {
+		failProduce(c, 2, kerr.UnknownProducerID)
+	})
+}
+
+// checkPipelining runs the connection faults on a real broker, each with a new topic.
+func checkPipelining(t *testing.T, brokers []string) {
+	t.Helper()
+	for _, mode := range []string{"at-least-once", "classic", "auto"} {
+		t.Run(mode+"-responses", func(t *testing.T) { checkFullWindow(t, brokers, unique(t), mode, loseResponses) })
+		t.Run(mode+"-requests", func(t *testing.T) { checkFullWindow(t, brokers, unique(t), mode, loseLastBytes) })
+	}
+}
