@@ -116,7 +116,7 @@ func (k *Kafka) awaitBatch(ctx context.Context, p *partition, r *format.Record) 
 // tryBatch is awaitBatch without waiting. It returns nil if the buffer is full.
 func (k *Kafka) tryBatch(p *partition, r *format.Record) *batch {
 	limit := min(k.cfg.BatchSize-p.topic.batchReduction, p.topic.limit)
-	if b := p.lastBatch(); b != nil && !b.framed && k.canExtend(b) && b.acceptsTimestamp(r) {
+	if b := p.lastBatch(); b != nil && k.isFilling(p, b) && b.acceptsTimestamp(r) {
 		switch need := len(b.buf) + maxVarint + b.bodySize(r); {
 		case need <= min(limit, cap(b.buf)):
 			return b

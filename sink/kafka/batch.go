@@ -68,11 +68,7 @@ type batch struct {
 	framed   bool // buf is final except for the fields that stampHeader writes
 	owner    producer
 	sequence int32
-	renumber bool // the batch needs a producer ID and sequence number
 	stamped  bool // the producer ID, sequence number and CRC are in buf
-	// numbered is true for each half of a split batch, which keeps the original producer ID and
-	// sequence numbers.
-	numbered bool
 
 	attempts     int
 	maybeWritten bool // the broker may have stored an earlier attempt

@@ -15,11 +15,15 @@ func tooLarge(err error) bool {
 	return errors.Is(err, kafkago.MessageSizeTooLarge) || errors.Is(err, kafkago.RecordListTooLarge)
 }
 
-// halveHead splits p's oldest batch, which Kafka rejected as too large, into two batches, and
+// needsSplit reports whether Kafka rejected p's oldest batch as too large, and it has several
+// records.
+func (p *partition) needsSplit() bool { return tooLarge(p.outcome) && p.window[0].records > 1 }
+
+// halveOldest splits p's oldest batch, which Kafka rejected as too large, into two batches, and
 // reduces the size of later batches. The halves keep the original sequence numbers, so the
 // broker sees no gap or duplicate.
-func (k *Kafka) halveHead(p *partition) error {
-	whole := p.head
+func (k *Kafka) halveOldest(p *partition) error {
+	whole := p.window[0]
 	records, err := whole.uncompressedRecords()
 	if err != nil {
 		return err
@@ -34,8 +38,7 @@ func (k *Kafka) halveHead(p *partition) error {
 		k.held += int64(cap(b.buf))
 	}
 	k.ledger.addBatch(whole.interval) // the commit must wait for one more batch
-	p.head = nil
-	p.queue = slices.Insert(p.queue, 0, halves[:]...)
+	p.window = slices.Replace(p.window, 0, 1, halves[:]...)
 	p.topic.batchReduction = max(p.topic.batchReduction, k.cfg.BatchSize-(headerSize+len(records))/2)
 	k.releaseLocked(int64(cap(whole.buf)))
 	k.bufs.put(whole.buf)
@@ -55,7 +58,7 @@ func (b *batch) splitInHalf(records []byte, bufs *buffers) [2]*batch {
 	half := func(size int) *batch {
 		return &batch{
 			buf: bufs.get(headerSize + size)[:headerSize], interval: b.interval, opened: b.opened, base: b.base, latest: b.latest,
-			owner: b.owner, numbered: true, attempts: b.attempts, maybeWritten: b.maybeWritten, renewed: b.renewed,
+			owner: b.owner, attempts: b.attempts, maybeWritten: b.maybeWritten, renewed: b.renewed,
 		}
 	}
 	first, left := half(len(records)), records

@@ -16,7 +16,7 @@ import (
 )
 
 // client sends requests to brokers, using kafka-go for connections and SASL. A connection
-// carries one request at a time.
+// carries one request at a time, unless a lane borrows it.
 type client struct {
 	transport   *kafkago.Transport
 	brokers     []string                 // the configured addresses
@@ -99,7 +99,7 @@ func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	x := &exchange{
-		broker: broker, key: req.Key(), correlation: id, response: resp,
+		route: route{broker: broker, key: req.Key()}, correlation: id, response: resp,
 		parts: [][]byte{c.format.AppendRequest(nil, req, id)},
 	}
 	sent, err := c.run(ctx, x)
@@ -117,14 +117,26 @@ func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 	defer cancel()
 	if err := c.roundTrip(ctx, x); err != nil {
 		sent := x.abandon()
-		if errors.Is(err, kafkago.BrokerNotAvailable) || !sent && errors.Is(err, context.DeadlineExceeded) {
-			c.resetConnections()
-		}
-		return sent, c.addConnectionHint(err)
+		return sent, c.handleConnectionError(err, sent)
 	}
 	c.answered.Store(true)
 	c.throttle.recordResponse(x.broker, x.response, time.Now())
 	return true, nil
+}
+
+// deadline returns when a request to the broker times out if it starts now. The time for which
+// the broker throttles the client does not count.
+func (c *client) deadline(broker int32) time.Time {
+	return time.Now().Add(c.timeout + c.throttle.remaining(broker))
+}
+
+// handleConnectionError resets the connections if err suggests that kafka-go's broker list is
+// stale. It returns err with a hint.
+func (c *client) handleConnectionError(err error, sent bool) error {
+	if errors.Is(err, kafkago.BrokerNotAvailable) || !sent && errors.Is(err, context.DeadlineExceeded) {
+		c.resetConnections()
+	}
+	return c.addConnectionHint(err)
 }
 
 // addConnectionHint adds the likely cause to otherwise obscure connection errors.

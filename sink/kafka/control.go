@@ -253,7 +253,7 @@ func (k *Kafka) setLeader(p *partition, leader int32) {
 
 func (k *Kafka) wakeAll() {
 	for _, s := range k.senders {
-		wakeUp(s.main.wake)
+		s.wakeLanes()
 	}
 }
 

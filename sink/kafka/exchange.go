@@ -24,8 +24,7 @@ var errAbandoned = errors.New("sink: request was canceled")
 // exchange is one request and its response, for any API and version. kafka-go's Transport dials
 // and authenticates a connection, and exchange writes and reads the raw bytes.
 type exchange struct {
-	broker      int32
-	key         int16
+	route
 	correlation int32
 	// parts holds the encoded request with its length prefix. It must not be modified until
 	// x.done is closed.
@@ -46,19 +45,25 @@ var (
 	_ protocol.BrokerMessage = (*exchange)(nil)
 )
 
+// route selects the broker to which kafka-go's Transport passes a raw request.
+type route struct {
+	broker int32
+	key    int16
+}
+
 // ApiKey implements protocol.Message.
 //
 //nolint:staticcheck // kafka-go's spelling
-func (x *exchange) ApiKey() protocol.ApiKey { return protocol.ApiKey(x.key) }
+func (r route) ApiKey() protocol.ApiKey { return protocol.ApiKey(r.key) }
 
 // Broker implements protocol.BrokerMessage. It returns the broker that the sink chose, and
 // ignores kafka-go's cached metadata.
-func (x *exchange) Broker(protocol.Cluster) (protocol.Broker, error) {
-	return protocol.Broker{ID: x.broker}, nil
+func (r route) Broker(protocol.Cluster) (protocol.Broker, error) {
+	return protocol.Broker{ID: r.broker}, nil
 }
 
 // Required implements protocol.RawExchanger.
-func (x *exchange) Required(map[protocol.ApiKey]int16) bool { return true }
+func (route) Required(map[protocol.ApiKey]int16) bool { return true }
 
 // RawExchange implements protocol.RawExchanger: it writes the request and reads
 // the response. An error makes kafka-go close the connection.

@@ -49,6 +49,7 @@ func TestRenew(t *testing.T) {
 	}
 	f(kerr.OutOfOrderSequenceNumber)
 	f(kerr.UnknownProducerID)
+	f(kerr.DuplicateSequenceNumber) // on a first attempt, so the batch is not in the log
 	f(kerr.InvalidProducerEpoch)
 }
 

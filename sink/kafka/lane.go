@@ -1,24 +1,40 @@
 package kafka
 
 import (
-	"cmp"
-	"slices"
-	"strings"
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lane is a goroutine that sends Produce requests to one broker, one request at a time.
+// lane pipelines Produce requests on one connection to a broker. One goroutine writes the
+// requests, and another reads the responses, which the broker sends in the same order.
 type lane struct {
 	*sender
-	wake  chan struct{}
-	codec compressor
+	wake     chan struct{}
+	inFlight int // requests without a response; guarded by Kafka.mu
 
-	inFlight bool         // a request is in flight; guarded by Kafka.mu
-	taken    []*partition // the partitions in the current request
-	parts    produceParts
+	// Only the writing goroutine accesses the following fields.
+	codec compressor
+	conn  *laneConn // nil while the lane is idle
+	parts produceParts
 }
+
+// laneConn is a lane's connection and the requests that await a response on it.
+type laneConn struct {
+	*lease
+	requests chan *produceRequest
+	broken   atomic.Bool   // a request failed, so the connection cannot be used again
+	drained  chan struct{} // closed when the reading goroutine returns
+}
+
+const (
+	// maxRequestsInFlight limits the requests without a response on one connection.
+	maxRequestsInFlight = 64
+	// laneIdleTimeout is how long an idle lane keeps its connection out of the pool.
+	laneIdleTimeout = time.Second
+)
 
 // startLane starts a goroutine that sends Produce requests to s's broker. The caller must hold
 // Kafka.mu.
@@ -26,119 +42,78 @@ func (s *sender) startLane() *lane {
 	l := &lane{sender: s, wake: make(chan struct{}, 1)}
 	l.codec, _ = newCompressor(s.k.cfg.Compression) // withDefaults has already validated the codec
 	if s.k.ctx.Err() == nil {
-		s.k.spawn(l.run)
+		s.k.spawn(l.writeLoop)
 	}
 	return l
 }
 
-func (l *lane) run() {
+func (l *lane) writeLoop() {
+	defer l.disconnect(ErrClosed)
 	for l.k.ctx.Err() == nil {
-		if wait := l.selectPartitions(); len(l.taken) == 0 {
+		switch r, wait := l.nextRequest(); {
+		case r != nil:
+			l.send(r)
+		case l.conn == nil || wait < laneIdleTimeout:
 			l.k.sleepOrWake(wait, l.wake)
-			continue
+		case l.k.sleepOrWake(laneIdleTimeout, l.wake):
+			l.disconnect(nil)
 		}
-		l.send()
 	}
 }
 
-// selectPartitions fills l.taken with the partitions for the next request. If none is ready, it
-// returns how long to wait.
-func (l *lane) selectPartitions() time.Duration {
+// send writes r without waiting for the response.
+func (l *lane) send(r *produceRequest) {
+	k, c := l.k, l.k.client
+	l.encodeRequest(r)
+	if r.err = l.connect(); r.err != nil {
+		l.handleResponse(r)
+		return
+	}
+	err := errAbandoned
+	if !l.conn.broken.Load() && l.conn.lastReset == c.lastReset.Load() {
+		_ = l.conn.SetWriteDeadline(c.deadline(l.broker))
+		err = r.write(l.conn)
+	}
+	if errors.Is(err, errAbandoned) || errors.Is(err, errExpired) {
+		// Nothing was written. Whether the batches are still next depends on the outcome of the
+		// earlier requests.
+		l.disconnect(err)
+		l.cancelRequest(r)
+		return
+	}
+	r.sent, r.err = true, err
+	select {
+	case l.conn.requests <- r:
+	case <-k.ctx.Done():
+	}
+	if err != nil {
+		l.disconnect(err)
+	}
+}
+
+// encodeRequest finalizes r's batches and encodes r. No other goroutine accesses a batch that
+// is about to be written.
+func (l *lane) encodeRequest(r *produceRequest) {
 	k := l.k
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	l.taken = l.taken[:0]
-	limit := l.requestBudget()
-	if k.owner == noProducer || limit == 0 {
-		return idleWait
-	}
-	wait, size, now := idleWait, 0, time.Now()
-	ready := l.ready
-	l.ready = ready[:0:0]
-	for _, p := range ready {
-		switch d := p.sendDelay(now, k.effectiveLinger()); {
-		case !k.canSend(p), l != l.main && !k.isVerified(p):
-			l.ready = append(l.ready, p)
-		case d > 0:
-			wait = min(wait, d)
-			l.ready = append(l.ready, p)
-		case size > 0 && size+p.nextBatchSize() > limit:
-			l.ready = append(l.ready, p)
-		default:
-			size += p.nextBatchSize()
-			p.queued, p.busy = false, true
-			p.prepareHead(k.owner)
-			l.taken = append(l.taken, p)
+	r.started = time.Now()
+	for _, w := range r.writes {
+		b := w.batch
+		before := cap(b.buf)
+		if !b.framed {
+			b.frame(l.codecOf(w.partition), k.wire.attributes, r.started, &k.bufs)
 		}
-	}
-	l.inFlight = len(l.taken) > 0
-	return wait
-}
-
-// secondLaneMinBytes is how many bytes must be ready for a broker before a second, concurrent
-// Produce request is sent to it.
-const secondLaneMinBytes = 1 << 20
-
-// requestBudget returns the maximum size in bytes of l's next Produce request. A large backlog
-// for one broker is split in half: the main goroutine sends one half, and wakes a second
-// goroutine to send the other concurrently.
-func (l *lane) requestBudget() int {
-	bulk := 0
-	for _, p := range l.ready {
-		if l.k.isVerified(p) {
-			bulk += p.nextBatchSize()
+		if !b.stamped {
+			b.stampHeader()
 		}
+		if freed := before - cap(b.buf); freed != 0 {
+			k.release(int64(freed))
+		}
+		r.size += len(b.buf)
 	}
-	switch {
-	case l != l.main && bulk < secondLaneMinBytes:
-		return 0
-	case l != l.main, bulk < 2*secondLaneMinBytes, l.second != nil && l.second.inFlight:
-		return l.maxBytes
-	case l.second == nil:
-		l.second = l.startLane()
-	}
-	wakeUp(l.second.wake)
-	return min(l.maxBytes, bulk/2)
-}
-
-func (k *Kafka) effectiveLinger() time.Duration {
-	if k.waiters > 0 || k.batcher != nil {
-		return 0
-	}
-	return k.cfg.Linger
-}
-
-// send writes the oldest batch of each partition in l.taken in one Produce request, and handles
-// the response.
-func (l *lane) send() {
-	slices.SortFunc(l.taken, func(a, b *partition) int {
-		return cmp.Or(strings.Compare(a.topic.name, b.topic.name), cmp.Compare(a.index, b.index))
-	})
-	start := time.Now()
-	for _, p := range l.taken {
-		l.finalizeHead(p, start)
-	}
-	resp, sent, err := l.sendProduce()
-	if l.k.ctx.Err() != nil {
-		return // the sink is closing, so ignore the response
-	}
-	l.k.handleResponse(l, resp, sent, err, time.Since(start))
-}
-
-// finalizeHead compresses p's oldest batch and fills in its header. No other goroutine accesses
-// the batch while p.busy is set, so only the update of the buffered byte count needs the lock.
-func (l *lane) finalizeHead(p *partition, now time.Time) {
-	b := p.head
-	before := cap(b.buf)
-	if !b.framed {
-		b.frame(l.codecOf(p), l.k.wire.attributes, now, &l.k.bufs)
-	}
-	if !b.stamped {
-		b.stampHeader()
-	}
-	if freed := before - cap(b.buf); freed != 0 {
-		l.k.release(int64(freed))
-	}
+	r.result.SetVersion(k.wire.version)
+	r.route, r.response = route{broker: l.broker, key: kmsg.Produce.Int16()}, &r.result
+	r.correlation = k.client.correlation.Add(1)
+	r.parts = l.parts.encode(k.wire, k.client.clientID, r.correlation, k.cfg.RequestTimeout*2/3, r.writes)
 }
 
 func (l *lane) codecOf(p *partition) compressor {
@@ -148,12 +123,60 @@ func (l *lane) codecOf(p *partition) compressor {
 	return l.codec
 }
 
-func (l *lane) sendProduce() (*kmsg.ProduceResponse, bool, error) {
+// connect waits until the broker's throttle time has elapsed, and borrows a connection if the
+// lane has none.
+func (l *lane) connect() error {
 	k := l.k
-	resp := kmsg.NewPtrProduceResponse()
-	resp.SetVersion(k.wire.version)
-	x := &exchange{broker: l.broker, key: resp.Key(), correlation: k.client.correlation.Add(1), response: resp}
-	x.parts = l.parts.encode(k.wire, k.client.clientID, x.correlation, k.cfg.RequestTimeout*2/3, l.taken)
-	sent, err := k.client.run(k.ctx, x)
-	return resp, sent, err
+	if err := k.client.throttle.wait(k.ctx, l.broker); err != nil || l.conn != nil {
+		return err
+	}
+	leased, err := k.client.borrow(k.ctx, l.broker)
+	if err != nil {
+		return err
+	}
+	conn := &laneConn{lease: leased, requests: make(chan *produceRequest, maxRequestsInFlight), drained: make(chan struct{})}
+	l.conn = conn
+	k.spawn(func() { l.readLoop(conn) })
+	return nil
+}
+
+// disconnect waits for the outcome of all written requests, and releases the connection. The
+// connection is reused only if cause is nil.
+func (l *lane) disconnect(cause error) {
+	if l.conn == nil {
+		return
+	}
+	close(l.conn.requests)
+	<-l.conn.drained
+	if l.conn.broken.Load() {
+		cause = errAbandoned
+	}
+	l.conn.release(cause)
+	l.conn = nil
+}
+
+// readLoop handles the responses on conn. A request's timeout starts with the previous
+// response, because the broker processes one request at a time. After a network error, all
+// later requests fail too.
+func (l *lane) readLoop(conn *laneConn) {
+	defer close(conn.drained)
+	c := l.k.client
+	var failure error
+	for r := range conn.requests {
+		if failure != nil {
+			r.err, r.followsFailure = failure, true
+		}
+		if r.err == nil {
+			_ = conn.SetReadDeadline(c.deadline(l.broker))
+			r.err = r.read(conn)
+		}
+		if failure = r.err; failure == nil {
+			c.throttle.recordResponse(l.broker, r.response, time.Now())
+			_ = conn.SetWriteDeadline(c.deadline(l.broker))
+		} else if !conn.broken.Swap(true) {
+			conn.interrupt()
+			r.err = c.addConnectionHint(failure)
+		}
+		l.handleResponse(r)
+	}
 }

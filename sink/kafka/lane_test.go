@@ -5,59 +5,57 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestLane_Shares: the second lane takes half of what is large, and of that only partitions
-// that the broker knows to be in the transaction.
+// The second lane takes half of the partitions with large batches, but no first batch of a
+// transaction.
 func TestLane_Shares(t *testing.T) {
 	f := func(name string, size, verified int, want ...int) {
 		t.Helper()
 		k := newGroupModel().k
 		k.owner, k.batcher.active = producer{id: 1}, k.ledger.openInterval()
 		for i := range 4 {
-			p := &partition{topic: &topic{}, leader: 1, joined: k.batcher.active}
-			if i < verified {
-				p.written = k.batcher.active
-			}
+			p := &partition{topic: &topic{}, leader: 1, joined: k.batcher.active, hint: size, pipelined: i < verified}
 			k.push(p, &batch{buf: make([]byte, size)})
 		}
-		s := k.senders[1]
-		s.main.selectPartitions()
-		started := s.second != nil
-		if !started {
-			s.second = s.startLane()
+		var got []int
+		for _, l := range []*lane{k.senders[1].main, k.senders[1].second} {
+			if l != nil {
+				r, _ := l.nextRequest()
+				got = append(got, len(r.writes))
+			}
 		}
-		s.second.selectPartitions()
-		if got := []int{len(s.main.taken), len(s.second.taken)}; !slices.Equal(got, want) || started != (want[1] > 0) {
-			t.Errorf("%s: the lanes take %v, want %v; a second one was started: %t", name, got, want, started)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the lanes take %v, want %v", name, got, want)
 		}
 	}
-	f("little", 100, 4, 4, 0)
-	f("much", secondLaneMinBytes, 4, 2, 2)
-	f("the first batches of a transaction", secondLaneMinBytes, 0, 4, 0)
-	f("some first batches", secondLaneMinBytes, 3, 1, 2)
+	f("small batches", 100, 4, 4)
+	f("large batches", bulkBatchSize, 4, 2, 2)
+	f("the first batches of a transaction", bulkBatchSize, 0, 4)
+	f("some first batches", bulkBatchSize, 3, 3, 1)
 }
 
 // TestLane_KeepsOrder writes a backlog through both lanes, and some of their requests fail.
 func TestLane_KeepsOrder(t *testing.T) {
 	const n, size = 300, 64 << 10
 	c := fakeCluster(t, kfake.SeedTopics(6, "orders"))
-	k := open(t, c.ListenAddrs(), func(c *Config) { c.BufferBytes = 4 * n * size })
-	hold := func(busy bool) {
+	k := open(t, c.ListenAddrs(), func(c *Config) { c.BufferBytes, c.Dial = 4*n*size, newWireMonitor(t).dial })
+	hold := func(d time.Duration) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		for _, p := range k.topics["orders"].partitions {
-			p.busy = busy
+			p.notBefore = time.Now().Add(d)
 			k.enqueue(p)
 		}
 	}
 	numbered(t, k, shop, 0, 1, 1)
 	flush(t, k)
-	hold(true) // nothing is sent before all is there
+	hold(time.Hour) // nothing is sent before all is there
 	for i := 1; i < n; i++ {
 		b := batchOf(shop, "key-"+itoa(i%50), itoa(i)+strings.Repeat(" ", size))
 		if err := errors.Join(k.Append(t.Context(), b), k.Commit(t.Context(), at(i+1))); err != nil {
@@ -65,7 +63,7 @@ func TestLane_KeepsOrder(t *testing.T) {
 		}
 	}
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotEnoughReplicasAfterAppend, Count: 4})
-	hold(false)
+	hold(0)
 	flush(t, k)
 	checkNumbered(t, consume(t, c.ListenAddrs(), n, "orders"), n)
 	k.mu.Lock()

@@ -53,13 +53,13 @@ var _ = mutant.Replace(mutant.Zombie, newTransactional, func(ctx context.Context
 	return zombie
 })
 
-var _ = mutant.Replace(mutant.Zombie, (*Kafka).handleFailedBatch, func(k *Kafka, p *partition, broker int32, class Class, whole bool) {
+var _ = mutant.Replace(mutant.Zombie, (*Kafka).handleFailedBatch, func(k *Kafka, p *partition, class Class) {
 	if class != Resolve {
-		k.handleFailedBatch(p, broker, class, whole)
+		k.handleFailedBatch(p, class)
 		return
 	}
-	k.handleFailedBatch(p, broker, Retry, whole)
-	if p.head.renumber = true; k.owner != p.head.owner {
+	k.handleFailedBatch(p, Retry)
+	if p.requeueWindow(); k.owner != p.owner {
 		return
 	}
 	k.owner = noProducer

@@ -118,6 +118,29 @@ func TestPipelining_NewProducer(t *testing.T) {
 	})
 }
 
+// A batch is neither split nor renumbered while the broker may have stored a later one. The
+// sink stops with a retryable error instead.
+func TestPipelining_LaterBatchInDoubt(t *testing.T) {
+	t.Parallel()
+	for _, rejection := range []*kerr.Error{kerr.MessageTooLarge, kerr.UnknownProducerID} {
+		c, m := fakeCluster(t), newWireMonitor(t)
+		s := openMonitored(t, m, c.ListenAddrs(), "at-least-once")
+		m.atFullWindow("orders", func(*monitoredConn) {
+			failProduce(c, 1, rejection)
+			failProduce(c, 1, kerr.NotLeaderForPartition)
+		})
+		err := writeBacklog(t.Context(), s, shop, 0)
+		stopped, ok := errors.AsType[target.Error](err)
+		if !ok {
+			t.Fatalf("%s: got %v, want a target.Error", rejection.Message, err)
+		}
+		_ = s.Close()
+		if _, retry := stopped.Retry(); !retry || len(m.batches["orders"]) != 1+maxBatchesInFlight {
+			t.Errorf("%s: %d batches were sent; retryable: %t", rejection.Message, len(m.batches["orders"]), retry)
+		}
+	}
+}
+
 // checkPipelining runs the connection faults on a real broker, each with a new topic.
 func checkPipelining(t *testing.T, brokers []string) {
 	t.Helper()

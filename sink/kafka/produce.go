@@ -1,11 +1,61 @@
 package kafka
 
 import (
+	"cmp"
 	"encoding/binary"
+	"slices"
+	"strings"
 	"time"
 
+	kafkago "github.com/segmentio/kafka-go"
 	"github.com/segmentio/kafka-go/protocol"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
+
+// produceRequest is a Produce request and its outcome.
+type produceRequest struct {
+	exchange
+	writes  []partitionWrite // at most one per partition
+	size    int              // total bytes of the batches
+	started time.Time
+
+	result         kmsg.ProduceResponse
+	err            error // the whole request failed
+	sent           bool  // the broker may have received the request
+	followsFailure bool  // err is that of an earlier request on the same connection
+}
+
+// partitionWrite is one attempt to write a batch.
+type partitionWrite struct {
+	*partition
+	batch *batch
+	err   error
+}
+
+func (w partitionWrite) compareTo(topic string, index int32) int {
+	return cmp.Or(strings.Compare(w.topic.name, topic), cmp.Compare(w.index, index))
+}
+
+// readOutcomes sets the error of each write. A partition that is missing from the response gets
+// a network error.
+func (r *produceRequest) readOutcomes() {
+	for i := range r.writes {
+		r.writes[i].err = cmp.Or(r.err, error(kafkago.NetworkException))
+	}
+	if r.err != nil {
+		return
+	}
+	for _, t := range r.result.Topics {
+		for _, p := range t.Partitions {
+			i, found := slices.BinarySearchFunc(r.writes, p.Partition, func(w partitionWrite, index int32) int {
+				return w.compareTo(t.Topic, index)
+			})
+			if found {
+				r.writes[i].err = annotateMissingACL(partitionError(&p), "Write", t.Topic)
+			}
+		}
+	}
+}
 
 // wireFormat holds the settings for encoding Produce requests and batches.
 type wireFormat struct {
@@ -29,9 +79,10 @@ type produceParts struct {
 	parts [][]byte
 }
 
-// encode returns a length-prefixed Produce request with the oldest batch of each partition in
-// ps, which must be sorted by topic.
-func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, timeout time.Duration, ps []*partition) [][]byte {
+// encode returns a length-prefixed Produce request with the batches in ps, which it sorts
+// by topic.
+func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, timeout time.Duration, ps []partitionWrite) [][]byte {
+	slices.SortFunc(ps, func(a, b partitionWrite) int { return a.compareTo(b.topic.name, b.index) })
 	e.cuts = e.cuts[:0]
 	e.head = d.appendHeader(e.head[:0], clientID, correlation, timeout)
 	e.head = d.appendCount(e.head, countTopics(ps))
@@ -42,9 +93,9 @@ func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, 
 			e.head = d.appendCount(e.head, countSameTopic(ps[i:]))
 		}
 		e.head = binary.BigEndian.AppendUint32(e.head, uint32(p.index))
-		e.head = d.appendCount(e.head, len(p.head.buf))
+		e.head = d.appendCount(e.head, len(p.batch.buf))
 		e.cuts = append(e.cuts, len(e.head))
-		size += len(p.head.buf)
+		size += len(p.batch.buf)
 		e.head = d.appendTags(e.head)
 		if i+1 == len(ps) || ps[i+1].topic != p.topic {
 			e.head = d.appendTags(e.head)
@@ -57,11 +108,11 @@ func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, 
 
 // interleaveBatches returns the complete request as a list of slices, alternating between
 // request fields from e.head and record batches.
-func (e *produceParts) interleaveBatches(ps []*partition) [][]byte {
+func (e *produceParts) interleaveBatches(ps []partitionWrite) [][]byte {
 	e.parts = e.parts[:0]
 	from := 0
 	for i, to := range e.cuts {
-		e.parts = append(e.parts, e.head[from:to], ps[i].head.buf)
+		e.parts = append(e.parts, e.head[from:to], ps[i].batch.buf)
 		from = to
 	}
 	return append(e.parts, e.head[from:])
@@ -113,7 +164,7 @@ func (d wireFormat) appendTags(b []byte) []byte {
 	return b
 }
 
-func countTopics(ps []*partition) int {
+func countTopics(ps []partitionWrite) int {
 	n := 0
 	for i := range ps {
 		if i == 0 || ps[i-1].topic != ps[i].topic {
@@ -124,7 +175,7 @@ func countTopics(ps []*partition) int {
 }
 
 // countSameTopic returns the number of leading partitions in ps that share a topic.
-func countSameTopic(ps []*partition) int {
+func countSameTopic(ps []partitionWrite) int {
 	n := 1
 	for n < len(ps) && ps[n].topic == ps[0].topic {
 		n++

@@ -1,5 +1,12 @@
 package kafka
 
+import (
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+)
+
 const (
 	// minRequestLimit is the lower bound for the Produce request size limit. A request this
 	// small is far below any broker's limit, so a failure must have another cause.
@@ -28,4 +35,30 @@ func (s *sender) raiseLimit() {
 	if s.succeeded++; s.succeeded >= s.growAfter {
 		s.succeeded, s.maxBytes = 0, min(2*s.maxBytes, s.k.cfg.MaxRequestBytes)
 	}
+}
+
+// maxDisconnects is the number of consecutive disconnects after which the request size is
+// reduced.
+const maxDisconnects = 3
+
+// adjustRequestLimit halves the request size after repeated disconnects, because some brokers
+// close the connection on large requests. A request always contains at least one batch. It
+// returns r's error, with a hint added after repeated disconnects.
+func (s *sender) adjustRequestLimit(r *produceRequest) error {
+	err := r.err
+	if err == nil {
+		s.raiseLimit()
+	}
+	if !r.sent || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
+		s.disconnects = 0
+		return err
+	}
+	if s.disconnects++; s.disconnects < maxDisconnects {
+		return err
+	}
+	if s.disconnects%maxDisconnects == 0 {
+		s.lowerLimit(r.size)
+	}
+	return fmt.Errorf("%w, on a request of %d bytes (partitions: %d); if the broker's limit is smaller, lower producer.override.max.request.size and producer.override.batch.size",
+		err, r.size, len(r.writes))
 }

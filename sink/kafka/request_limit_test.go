@@ -5,22 +5,20 @@ import (
 	"testing"
 )
 
-// requestOf returns a lane with the limit whose request has one batch of size bytes.
-func requestOf(limit, size int) *lane {
-	k := &Kafka{cfg: Config{MaxRequestBytes: limit}}
-	return &lane{sender: &sender{k: k, maxBytes: limit}, taken: []*partition{{head: &batch{buf: make([]byte, size)}}}}
+func senderWithLimit(limit int) *sender {
+	return &sender{k: &Kafka{cfg: Config{MaxRequestBytes: limit}}, maxBytes: limit}
 }
 
-func loseRequests(l *lane) {
+func loseRequests(s *sender, size int) {
 	for range 3 {
-		_ = l.adjustRequestLimit(true, io.EOF)
+		_ = s.adjustRequestLimit(&produceRequest{sent: true, err: io.EOF, size: size})
 	}
 }
 
 // Connections that break on a small request do not indicate a size limit at the broker.
 func TestRequestLimit_SmallLostRequests(t *testing.T) {
-	l := requestOf(4<<20, 74)
-	loseRequests(l)
+	l := senderWithLimit(4 << 20)
+	loseRequests(l, 74)
 	if l.maxBytes != 4<<20 {
 		t.Errorf("the limit is %d bytes, want 4 MiB", l.maxBytes)
 	}
@@ -28,10 +26,10 @@ func TestRequestLimit_SmallLostRequests(t *testing.T) {
 
 func TestRequestLimit_Recovers(t *testing.T) {
 	const limit = 4 << 20
-	l := requestOf(limit, 100<<10)
+	l := senderWithLimit(limit)
 	var took [2]int
 	for i := range took {
-		loseRequests(l)
+		loseRequests(l, 100<<10)
 		if l.maxBytes != 64<<10 {
 			t.Fatalf("the limit is %d bytes, want 64 KiB", l.maxBytes)
 		}
@@ -39,7 +37,7 @@ func TestRequestLimit_Recovers(t *testing.T) {
 			if took[i] > 1000 {
 				t.Fatalf("the limit is still %d bytes after %d successful requests", l.maxBytes, took[i])
 			}
-			_ = l.adjustRequestLimit(true, nil)
+			_ = l.adjustRequestLimit(&produceRequest{sent: true})
 		}
 	}
 	// A broker with a real limit must not be probed at a constant rate.

@@ -18,11 +18,12 @@ var errExpired = errors.New("sink: the connection's SASL session is about to exp
 
 // saslConn is a connection that rejects new requests shortly before its SASL session expires
 // (connections.max.reauth.ms, KIP-368). Otherwise the broker would close the connection
-// mid-request, leaving the outcome unknown. A saslConn is not safe for concurrent use.
+// mid-request, leaving the outcome unknown. After the login, one goroutine may read while
+// another writes.
 type saslConn struct {
 	net.Conn
 	expires time.Time // zero if the session never expires
-	sending bool      // true from a request's first byte until its response arrives
+	unsent  int       // bytes of the current request that are still to be written
 	login   []byte    // the partial SaslAuthenticate response; nil if none is expected
 }
 
@@ -67,23 +68,21 @@ func (c Config) tlsFor(address string) (t *tls.Config, err error) {
 
 // Write returns errExpired at the start of a request if the SASL session is about to expire.
 func (s *saslConn) Write(b []byte) (int, error) {
-	if !s.sending {
+	if s.unsent <= 0 && len(b) >= 4 {
 		if !s.expires.IsZero() && time.Now().After(s.expires) {
 			return 0, errExpired
 		}
-		s.sending = true
+		s.unsent = 4 + int(binary.BigEndian.Uint32(b))
 		if len(b) >= 8 && protocol.ApiKey(binary.BigEndian.Uint16(b[4:])) == protocol.SaslAuthenticate && binary.BigEndian.Uint16(b[6:]) > 0 {
 			s.login = []byte{}
 		}
 	}
+	s.unsent -= len(b)
 	return s.Conn.Write(b)
 }
 
 func (s *saslConn) Read(b []byte) (int, error) {
 	n, err := s.Conn.Read(b)
-	if n > 0 {
-		s.sending = false
-	}
 	if s.login != nil {
 		s.readLifetime(b[:n])
 	}

@@ -1,31 +1,20 @@
 package kafka
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
-	"io"
 	"slices"
-	"syscall"
 	"time"
-
-	kafkago "github.com/segmentio/kafka-go"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"cdcd/retry"
 )
 
-// sender writes to the partitions that one broker leads. Each partition has at most one batch
-// in flight, so failures cannot reorder records. The next batches fill while a request is in
-// flight. Fields are guarded by Kafka.mu.
+// sender assembles the Produce requests for the partitions that one broker leads. Fields are
+// guarded by Kafka.mu.
 type sender struct {
 	k      *Kafka
 	broker int32
 
-	// main and second are the two goroutines that send Produce requests, each on its own
-	// connection. The second is used under heavy load, because a broker handles only one
-	// request at a time per connection.
-	main, second *lane
+	// The second lane takes half of the partitions under heavy load, because a broker handles
+	// only one request at a time per connection. It is nil until it is needed.
+	main, second   *lane
+	bulkPartitions int // the last partition.bulkRank assigned
 
 	ready       []*partition // partitions with batches to send, oldest first
 	maxBytes    int          // request size limit; lowered after repeated disconnects
@@ -38,20 +27,38 @@ type sender struct {
 // idleWait is how long a goroutine without work sleeps unless it is woken.
 const idleWait = time.Hour
 
-// enqueue adds p to the send queue of its leader, unless p is already queued or has a batch in
-// flight.
+// enqueue adds p to the send queue of its leader if p has a batch that may be sent.
 func (k *Kafka) enqueue(p *partition) {
-	if p.queued || p.busy || !p.hasPending() {
+	if p.leader < 0 {
+		if p.hasPending() {
+			k.requestRefresh()
+		}
 		return
 	}
-	if p.leader < 0 {
-		k.requestRefresh()
+	if k.sendableBatch(p) == nil {
 		return
 	}
 	s := k.senderFor(p.leader)
-	p.queued = true
-	s.ready = append(s.ready, p)
-	wakeUp(s.main.wake)
+	if !p.queued {
+		p.queued = true
+		s.ready = append(s.ready, p)
+	}
+	wakeUp(s.laneFor(p).wake)
+}
+
+// sendableBatch returns p's next batch, or nil if it must wait for a response or for its Kafka
+// transaction.
+func (k *Kafka) sendableBatch(p *partition) *batch {
+	b, g := p.nextBatch(k.owner), k.batcher
+	if b == nil || g != nil && (b.interval != g.active || p.joined != g.active) {
+		return nil
+	}
+	return b
+}
+
+// isFilling reports whether more records can be added to p's batch b.
+func (k *Kafka) isFilling(p *partition, b *batch) bool {
+	return b == p.lastBatch() && !b.framed && k.canExtend(b)
 }
 
 // senderFor returns the broker's sender, starting it on first use.
@@ -71,192 +78,101 @@ func (s *sender) dequeue(p *partition) {
 	p.queued = false
 }
 
-// handleResponse applies the outcome of a Produce request to its partitions.
-func (k *Kafka) handleResponse(l *lane, resp *kmsg.ProduceResponse, sent bool, err error, took time.Duration) {
+// wakeLanes makes the lanes check the send queue again.
+func (s *sender) wakeLanes() {
+	if len(s.ready) == 0 {
+		return
+	}
+	wakeUp(s.main.wake)
+	if s.second != nil {
+		wakeUp(s.second.wake)
+	}
+}
+
+// bulkBatchSize is the batch size from which a partition may use the second lane.
+const bulkBatchSize = 128 << 10
+
+// laneFor returns the lane for p's next batch. A partition's first batch in a transaction uses
+// the main lane, because the leader verifies it with the coordinator, and rejects one of two
+// concurrent verifications (Kafka's AddPartitionsToTxnManager).
+func (s *sender) laneFor(p *partition) *lane {
+	if !p.pipelined || p.hint < bulkBatchSize {
+		return s.main
+	}
+	if p.bulkRank == 0 {
+		s.bulkPartitions++
+		p.bulkRank = s.bulkPartitions
+	}
+	if p.bulkRank%2 == 1 {
+		return s.main
+	}
+	if s.second == nil {
+		s.second = s.startLane()
+	}
+	return s.second
+}
+
+// batchFor returns the batch that p can send on l now, or nil and how long to wait.
+func (l *lane) batchFor(p *partition, now time.Time) (*batch, time.Duration) {
+	b := l.k.sendableBatch(p)
+	if b == nil || l.laneFor(p) != l || p.inFlight > 0 && (p.lane != l || l.k.isFilling(p, b)) {
+		return nil, idleWait
+	}
+	if d := p.sendDelay(now, l.k.effectiveLinger()); d > 0 {
+		return nil, d
+	}
+	return b, idleWait
+}
+
+// requestDelay returns how long l must wait before its next request. Only a complete batch is
+// worth a request while another is in flight, so light loads cause few requests.
+func (l *lane) requestDelay(now time.Time) time.Duration {
+	wait := idleWait
+	if l.k.owner == noProducer {
+		return wait
+	}
+	for _, p := range l.ready {
+		b, d := l.batchFor(p, now)
+		if b != nil && (l.inFlight == 0 || l.k.waiters > 0 || !l.k.isFilling(p, b)) {
+			return 0
+		}
+		wait = min(wait, d)
+	}
+	return wait
+}
+
+// nextRequest selects the batches for l's next request. If none is due, it returns nil and how
+// long to wait.
+func (l *lane) nextRequest() (*produceRequest, time.Duration) {
+	k := l.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	l.inFlight, err = false, l.adjustRequestLimit(sent, err)
-	if err != nil {
-		k.reportFailure(Failure{Op: "produce", Broker: l.broker, Partition: -1, Class: Classify(k.produceStep(), err), Err: err})
+	now := time.Now()
+	if wait := l.requestDelay(now); wait > 0 {
+		return nil, wait
 	}
-	readOutcomes(k.topics, l.taken, resp, err)
-	done, now := Produced{Broker: l.broker, Latency: took}, time.Now()
-	for _, p := range l.taken {
-		p.busy = false
-		class := Done
-		if p.outcome != nil {
-			class = k.classifyOutcome(p.outcome)
+	r, size := &produceRequest{}, 0
+	l.ready = slices.DeleteFunc(l.ready, func(p *partition) bool {
+		b, _ := l.batchFor(p, now)
+		if b == nil || size > 0 && size+len(b.buf) > l.maxBytes {
+			return false
 		}
-		if class == Done {
-			k.acknowledgeHead(p, &done, now)
-		} else {
-			p.head.maybeWritten = p.head.maybeWritten || sent && mayBeWritten(p.outcome)
-			k.handleFailedBatch(p, l.broker, class, err != nil)
-		}
-		k.enqueue(p)
+		size += len(b.buf)
+		r.writes = append(r.writes, partitionWrite{partition: p, batch: b})
+		return true
+	})
+	for _, w := range r.writes {
+		w.queued = false
+		w.startWrite(l, k.owner)
+		k.enqueue(w.partition)
 	}
-	if done.Batches > 0 {
-		k.reportProduced(done)
-	}
-	if g := k.batcher; g != nil && g.active != nil && g.active.pending == 0 {
-		wakeUp(k.wakeCommit) // the transaction may be ready to commit
-	}
+	l.inFlight++
+	return r, 0
 }
 
-// maxDisconnects is the number of consecutive disconnects after which the request size is
-// reduced.
-const maxDisconnects = 3
-
-// adjustRequestLimit halves the request size after repeated disconnects, because some brokers
-// close the connection on large requests. A request always contains at least one batch. It
-// returns err, with a hint added after repeated disconnects.
-func (l *lane) adjustRequestLimit(sent bool, err error) error {
-	if err == nil {
-		l.raiseLimit()
+func (k *Kafka) effectiveLinger() time.Duration {
+	if k.waiters > 0 || k.batcher != nil {
+		return 0
 	}
-	if !sent || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
-		l.disconnects = 0
-		return err
-	}
-	if l.disconnects++; l.disconnects < maxDisconnects {
-		return err
-	}
-	size := 0
-	for _, p := range l.taken {
-		size += len(p.head.buf)
-	}
-	if l.disconnects%maxDisconnects == 0 {
-		l.lowerLimit(size)
-	}
-	return fmt.Errorf("%w, on a request of %d bytes (partitions: %d); if the broker's limit is smaller, lower producer.override.max.request.size and producer.override.batch.size",
-		err, size, len(l.taken))
-}
-
-// classifyOutcome returns how to handle a batch's error. Without transactions, authorization
-// errors are retried, because each restart of the sink would duplicate the records written
-// since the last commit.
-func (k *Kafka) classifyOutcome(outcome error) Class {
-	if k.batcher == nil && Unauthorized(outcome) {
-		return Retry
-	}
-	return Classify(k.produceStep(), outcome)
-}
-
-// readOutcomes sets the outcome of each partition in a request. A partition that is missing
-// from the response gets a network error.
-func readOutcomes(topics map[string]*topic, taken []*partition, resp *kmsg.ProduceResponse, err error) {
-	for _, p := range taken {
-		p.outcome = cmp.Or(err, error(kafkago.NetworkException))
-	}
-	if err != nil {
-		return
-	}
-	for i := range resp.Topics {
-		t := topics[resp.Topics[i].Topic]
-		for _, r := range resp.Topics[i].Partitions {
-			if t != nil && int(r.Partition) < len(t.partitions) {
-				t.partitions[r.Partition].outcome = annotateMissingACL(partitionError(&r), "Write", t.name)
-			}
-		}
-	}
-}
-
-func (k *Kafka) reportProduced(done Produced) {
-	k.cfg.Events.Produced(done)
-	k.cfg.Events.Queue(k.held)
-	k.markRecovered()
-	k.collectCompleted()
-}
-
-// acknowledgeHead frees p's oldest batch after Kafka has acknowledged it.
-func (k *Kafka) acknowledgeHead(p *partition, done *Produced, now time.Time) {
-	b := p.head
-	p.head, p.notBefore, p.written = nil, time.Time{}, p.joined
-	done.Batches++
-	done.Records += int(b.records)
-	done.Bytes += int64(len(b.buf))
-	if k.batcher != nil {
-		k.batcher.recordWrite(p.topic, now)
-	}
-	k.ledger.ackBatch(b.interval)
-	k.releaseLocked(int64(cap(b.buf)))
-	k.bufs.put(b.buf)
-}
-
-// handleFailedBatch retries or splits p's head batch, or stops the sink. If reported is true,
-// the whole request failed and the caller has already reported the error.
-func (k *Kafka) handleFailedBatch(p *partition, broker int32, class Class, reported bool) {
-	b := p.head
-	if tooLarge(p.outcome) && b.records > 1 && k.halveHead(p) == nil {
-		k.reportFailure(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: Retry, Err: p.outcome})
-		return
-	}
-	if errors.Is(p.outcome, kafkago.InvalidTimestamp) {
-		b.setTimestamps(time.Now())
-	}
-	b.attempts++
-	p.notBefore = time.Now().Add(retryDelay(b.attempts))
-	if !reported {
-		k.reportFailure(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome})
-	}
-	switch class {
-	case Done, Retry:
-	case Refresh:
-		p.leader = anyBroker
-		k.requestRefresh()
-	case Once:
-		if b.attempts > 1 {
-			k.fail(p.rejectionError(Fatal))
-		}
-	case Renew:
-		k.renewProducer(p)
-	case Resolve:
-		k.fail(&ResolveError{Op: "produce", Err: p.rejectionError(class)})
-	case Fatal:
-		k.fail(p.rejectionError(class))
-	}
-	k.checkDelivery(p)
-}
-
-// renewProducer switches to a new producer ID. It is called when a broker has lost the
-// producer's state and rejects p's oldest batch.
-//
-// Brokers cannot detect duplicates across producer IDs. If an earlier attempt may have written
-// the batch, renewProducer therefore stops the sink instead. The connector then resumes from
-// the last committed position.
-func (k *Kafka) renewProducer(p *partition) {
-	b := p.head
-	if b.maybeWritten || b.renewed {
-		k.fail(p.rejectionError(Renew))
-		return
-	}
-	b.renewed, b.renumber = true, true
-	if k.owner == b.owner {
-		k.owner = noProducer
-		wakeUp(k.wakeControl)
-	}
-}
-
-func (k *Kafka) checkDeliveries(t *topic) {
-	for _, p := range t.partitions {
-		k.checkDelivery(p)
-	}
-}
-
-// checkDelivery stops the sink if p's oldest batch has exceeded Config.DeliveryTimeout.
-func (k *Kafka) checkDelivery(p *partition) {
-	limit := k.cfg.DeliveryTimeout
-	if b := p.firstBatch(); limit > 0 && b != nil && time.Since(b.opened) > limit {
-		k.fail(&ProduceError{
-			Topic: p.topic.name, Partition: p.index, Class: Fatal,
-			Err: fmt.Errorf("%w (%s); last error: %w", ErrDeliveryTimeout, limit, cmp.Or(p.outcome, error(kafkago.LeaderNotAvailable))),
-		})
-	}
-}
-
-// retryDelay returns the backoff after consecutive failures. The maximum is short, so that the
-// sink resumes quickly after a Kafka outage.
-func retryDelay(failures int) time.Duration {
-	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: 500 * time.Millisecond}
-	return backoff.Delay(failures)
+	return k.cfg.Linger
 }

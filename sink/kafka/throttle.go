@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
+
+	"cdcd/retry"
 )
 
 // throttle tracks how long each broker throttles the client for exceeding a quota. A broker
@@ -49,20 +51,17 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	}
 }
 
+// remaining returns how much longer the broker throttles the client.
+func (t *throttle) remaining(broker int32) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return max(0, time.Until(t.until[broker]))
+}
+
 // wait blocks until the broker's throttle time has elapsed.
 func (t *throttle) wait(ctx context.Context, broker int32) error {
-	t.mu.Lock()
-	d := time.Until(t.until[broker])
-	t.mu.Unlock()
-	if d <= 0 {
-		return nil
+	if d := t.remaining(broker); d > 0 {
+		return retry.Sleep(ctx, d)
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return nil
 }

@@ -48,19 +48,6 @@ func (k *Kafka) canExtend(b *batch) bool {
 	return k.batcher == nil || b.interval == k.ledger.openInterval()
 }
 
-// canSend reports whether p's first batch may be sent.
-func (k *Kafka) canSend(p *partition) bool {
-	g := k.batcher
-	return g == nil || g.active != nil && p.firstBatch().interval == g.active && p.joined == g.active
-}
-
-// isVerified reports whether p's leader has already accepted a batch for p in the current
-// transaction. Until then the leader verifies each request with the transaction coordinator,
-// and rejects one of two concurrent requests (Kafka's AddPartitionsToTxnManager).
-func (k *Kafka) isVerified(p *partition) bool {
-	return k.batcher == nil || k.canSend(p) && p.written == k.batcher.active
-}
-
 // produceStep returns WriteTxn if the sink uses Kafka transactions, and Write otherwise. The
 // result determines how Produce errors are handled.
 func (k *Kafka) produceStep() Step {
@@ -185,7 +172,7 @@ func (g *txnBatcher) closeAtBoundary() {
 	if l.tail > 0 {
 		in.parts = slices.DeleteFunc(in.parts, func(p *partition) bool {
 			g.moveTail(p, in, next)
-			return len(p.queue) > 0 && p.queue[0].interval == next && p.head == nil
+			return len(p.queue) > 0 && p.queue[0].interval == next && len(p.window) == 0
 		})
 		in.bytes -= l.tail
 		next.bytes, next.records = l.tail, true

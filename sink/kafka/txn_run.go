@@ -119,7 +119,7 @@ func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error
 		}
 		in.joined += len(fresh)
 		for _, p := range fresh {
-			p.joined = in
+			p.joined, p.pipelined = in, false
 			k.enqueue(p)
 		}
 		k.wakeAll()
