@@ -19,7 +19,9 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// Commit uses buffer space without blocking, so the buffer may already exceed its limit.
-	for k.held > k.cfg.BufferBytes || k.aheadOfBrokers() {
+	// Compressed records count at their original size, unless the link has proved fast enough
+	// for more. A slow link could not send a whole buffer within the transaction timeout.
+	for k.held > k.cfg.BufferBytes || k.held+k.compressed > max(k.cfg.BufferBytes, k.throughput.bytes) || k.aheadOfBrokers() {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}
@@ -38,12 +40,13 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 }
 
 // aheadOfBrokers reports whether buffering more records would only waste memory: the buffer is
-// half full, and holds twice as much as can be in flight. It returns true only between source
-// transactions, so that all buffered records can be committed while Append waits.
+// half full, and holds more than the link needs and than two requests for each lane. It returns
+// true only between source transactions, so that all buffered records can be committed while
+// Append waits.
 func (k *Kafka) aheadOfBrokers() bool {
-	const lanes = 2 // maximum concurrent Produce requests per broker
-	maxInFlight := int64(lanes * k.cfg.MaxRequestBytes * len(k.senders))
-	return k.batcher != nil && k.batcher.more && k.ledger.tail == 0 && k.held > max(2*maxInFlight, k.cfg.BufferBytes/2)
+	const lanes = 2 // per broker
+	requests := int64(2 * lanes * k.cfg.MaxRequestBytes * len(k.senders))
+	return k.batcher != nil && k.batcher.more && k.ledger.tail == 0 && k.held > max(requests, k.cfg.BufferBytes/2, k.throughput.bytes)
 }
 
 func (k *Kafka) addRecord(ctx context.Context, b *format.Batch, i int) error {
@@ -96,6 +99,7 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 			return err
 		}
 	}
+	k.compressed += int64(one.compressed)
 	k.ledger.addRecord(size)
 	k.push(p, one)
 	return nil
@@ -115,16 +119,68 @@ func (k *Kafka) awaitBatch(ctx context.Context, p *partition, r *format.Record) 
 
 // tryBatch is awaitBatch without waiting. It returns nil if the buffer is full.
 func (k *Kafka) tryBatch(p *partition, r *format.Record) *batch {
-	limit := min(k.cfg.BatchSize-p.topic.batchReduction, p.topic.limit)
+	limit := min(k.cfg.BatchSize, p.topic.limit)
 	if b := p.lastBatch(); b != nil && k.isFilling(p, b) && b.acceptsTimestamp(r) {
-		switch need := len(b.buf) + maxVarint + b.bodySize(r); {
-		case need <= min(limit, cap(b.buf)):
-			return b
-		case need <= limit:
-			return k.growBatch(b, need)
+		if n := maxVarint + b.bodySize(r); b.uncompressedSize()+n <= k.uncompressedLimit(p.topic) && k.makeRoom(b, n, limit) {
+			return k.growBatch(b, len(b.buf)+n)
 		}
 	}
+	if k.codec != nil {
+		limit = min(limit, compressionStep)
+	}
 	return k.openBatch(p, max(singleBatchSize(r)+maxVarint, min(p.hint, limit)))
+}
+
+const (
+	// compressionStep is how many bytes of an open batch are compressed at a time. A backlog
+	// therefore waits in compressed form, and a batch's compressed size is known as it fills.
+	compressionStep = 256 << 10
+	// maxUncompressedBatch bounds the memory that a consumer needs to decompress a batch.
+	maxUncompressedBatch = 8 << 20
+)
+
+// uncompressedLimit returns the maximum size of t's batches before compression.
+func (k *Kafka) uncompressedLimit(t *topic) int {
+	if t.uncompressedLimit > 0 {
+		return t.uncompressedLimit
+	}
+	return max(maxUncompressedBatch, min(k.cfg.BatchSize, t.limit, maxInflated))
+}
+
+// makeRoom reports whether n more bytes fit into b without exceeding limit on the wire. It
+// compresses b's records if enough of them have accumulated.
+func (k *Kafka) makeRoom(b *batch, n, limit int) bool {
+	fits, step := b.maxWireSize(n) <= limit, min(compressionStep, limit/2)
+	if k.codec == nil || fits && len(b.buf)+n <= step || len(b.buf) < step/4 {
+		return fits
+	}
+	if b.stream == nil {
+		// Encoders may use a quarter of the buffer, and must not enlarge a batch beyond its
+		// limit. Other batches are compressed when they are sent.
+		if k.encoders+int64(k.codec.encoderSize) > k.cfg.BufferBytes/4 || maxCompressedLen(len(b.buf)) > limit {
+			return fits
+		}
+	}
+	before := b.footprint()
+	b.compressTail(k.codec, &k.bufs)
+	k.updateFootprint(before, b.footprint())
+	return b.maxWireSize(n) <= limit
+}
+
+// finishLastBatch releases the encoder of p's last batch, which receives no more records.
+func (k *Kafka) finishLastBatch(p *partition) {
+	if b := p.lastBatch(); b != nil && b.stream != nil {
+		before := b.footprint()
+		b.frame(k.codec, k.wire.attributes, time.Now(), &k.bufs)
+		k.updateFootprint(before, b.footprint())
+	}
+}
+
+func (k *Kafka) codecOf(p *partition) *compressor {
+	if p.raw {
+		return nil
+	}
+	return k.codec
 }
 
 // openBatch adds a batch with a capacity of n bytes to p. It returns nil if the buffer is full.
@@ -137,14 +193,15 @@ func (k *Kafka) openBatch(p *partition, n int) *batch {
 	return b
 }
 
-// growBatch increases b's capacity to n bytes. It returns nil if the buffer is full.
+// growBatch ensures that b has a capacity of n bytes. It returns nil if the buffer is full.
 func (k *Kafka) growBatch(b *batch, n int) *batch {
+	if n <= cap(b.buf) {
+		return b
+	}
 	if !k.reserve(roundUp(n) - cap(b.buf)) {
 		return nil
 	}
-	old := b.buf
-	b.buf = append(k.bufs.get(n), old...)
-	k.bufs.put(old)
+	b.buf = k.bufs.grow(b.buf, n)
 	return b
 }
 
@@ -157,6 +214,7 @@ func (k *Kafka) pushInto(in *interval, p *partition, b *batch) {
 	if k.batcher != nil {
 		k.batcher.trackPartition(in, p)
 	}
+	k.finishLastBatch(p)
 	p.queue = append(p.queue, b)
 	k.enqueue(p)
 }
@@ -169,6 +227,13 @@ func (k *Kafka) reserve(n int) bool {
 	}
 	k.held += int64(n)
 	return true
+}
+
+// updateFootprint updates the byte counts after a batch was compressed, split or acknowledged.
+func (k *Kafka) updateFootprint(before, after footprint) {
+	k.compressed += int64(after.compressed - before.compressed)
+	k.encoders += int64(after.encoders - before.encoders)
+	k.releaseLocked(int64(before.held - after.held))
 }
 
 // release frees n reserved bytes.

@@ -49,10 +49,14 @@ var noProducer = producer{id: -1, epoch: -1}
 // header, and records are appended after that. The frame method fills in the header. The bytes
 // are then final, and are resent unchanged until they are acknowledged.
 type batch struct {
-	buf      []byte
-	records  int32
-	interval *interval // the commit interval that contains the first record
-	opened   time.Time
+	buf []byte
+	// stream holds the records before those in buf, if they were compressed to make room.
+	stream *compressedStream
+	// compressed is the original size of the compressed records, in bytes.
+	compressed int
+	records    int32
+	interval   *interval // the commit interval that contains the first record
+	opened     time.Time
 	// base and latest are the first and the largest record timestamp, in milliseconds. They are
 	// 0 if the records have no explicit timestamps and use the send time.
 	base, latest int64
@@ -61,7 +65,7 @@ type batch struct {
 	// of Commit calls that preceded the record.
 	boundary uint64
 	// markLen and markRecords mark where the batch's last source transaction starts, as an
-	// offset in buf and as a record count. The batch can be split there.
+	// uncompressed offset and as a record count. The batch can be split there.
 	markLen     int
 	markRecords int32
 
@@ -143,7 +147,7 @@ func varintLen(x int32) int {
 
 // frame compresses the records, if that makes them smaller, and fills in the header except for
 // the fields that stampHeader writes.
-func (b *batch) frame(z compressor, attributes uint16, now time.Time, bufs *buffers) {
+func (b *batch) frame(z *compressor, attributes uint16, now time.Time, bufs *buffers) {
 	codec := b.compress(z, bufs)
 	h := b.buf[:headerSize]
 	binary.BigEndian.PutUint64(h, 0) // the broker assigns the base offset
@@ -179,20 +183,75 @@ func (b *batch) setTimestamps(now time.Time) {
 	b.stamped = false
 }
 
-// compress compresses the records if that makes them smaller, and returns the codec used.
-func (b *batch) compress(z compressor, bufs *buffers) Compression {
-	if z == nil {
-		return None
+// compress compresses the remaining records and returns the codec used. A small batch stays
+// uncompressed if compression would enlarge it.
+func (b *batch) compress(z *compressor, bufs *buffers) Compression {
+	s, tail := b.stream, b.buf[headerSize:]
+	if s == nil {
+		if z == nil {
+			return None
+		}
+		s = z.newStream(bufs)
 	}
-	out := bufs.get(len(b.buf))
-	out = z.compress(append(out, b.buf[:headerSize]...), b.buf[headerSize:])
-	if len(out) >= len(b.buf) {
+	out := s.finish(tail, b.compressed+len(tail))
+	if b.stream == nil && len(out) >= len(b.buf) {
 		bufs.put(out)
 		return None
 	}
 	bufs.put(b.buf)
-	b.buf = out
-	return z.codec()
+	b.buf, b.stream = out, nil
+	b.compressed += len(tail)
+	return s.codec
+}
+
+// compressTail moves the records in b.buf to the compressed stream. More can then be added.
+func (b *batch) compressTail(z *compressor, bufs *buffers) {
+	if b.stream == nil {
+		b.stream = z.newStream(bufs)
+	}
+	_, _ = b.stream.encoder.Write(b.buf[headerSize:])
+	_ = b.stream.encoder.Flush()
+	b.compressed += len(b.buf) - headerSize
+	b.buf = b.buf[:headerSize]
+}
+
+// decompress restores b's uncompressed records, so that it can be split.
+func (b *batch) decompress(bufs *buffers) error {
+	if !b.framed {
+		b.frame(nil, 0, b.opened, bufs)
+	}
+	records, err := b.uncompressedRecords()
+	if err == nil {
+		b.buf, b.compressed, b.framed = append(b.buf[:headerSize], records...), 0, false
+	}
+	return err
+}
+
+// uncompressedSize returns the size that b would have without compression.
+func (b *batch) uncompressedSize() int {
+	if b.framed && b.compressed > 0 {
+		return headerSize + b.compressed
+	}
+	return len(b.buf) + b.compressed
+}
+
+// maxWireSize returns an upper bound on b's final size if n more bytes of records are added.
+func (b *batch) maxWireSize(n int) int {
+	if b.stream == nil {
+		return len(b.buf) + n
+	}
+	return len(b.stream.out) + maxCompressedLen(len(b.buf)-headerSize+n)
+}
+
+// footprint is a batch's share of the sink's byte counts.
+type footprint struct{ held, compressed, encoders int }
+
+func (b *batch) footprint() footprint {
+	f := footprint{held: cap(b.buf), compressed: b.compressed}
+	if s := b.stream; s != nil {
+		f.held, f.encoders = f.held+cap(s.out)+s.encoderSize, s.encoderSize
+	}
+	return f
 }
 
 // nextSequence returns seq+n, wrapping to 0 after the largest int32 like Kafka's

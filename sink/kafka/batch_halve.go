@@ -28,19 +28,15 @@ func (k *Kafka) halveOldest(p *partition) error {
 	if err != nil {
 		return err
 	}
-	codec := k.codec
-	if p.raw {
-		codec = nil
-	}
 	halves := whole.splitInHalf(records, &k.bufs)
 	for _, b := range halves {
-		b.frame(codec, k.wire.attributes, time.Now(), &k.bufs)
-		k.held += int64(cap(b.buf))
+		b.frame(k.codecOf(p), k.wire.attributes, time.Now(), &k.bufs)
+		k.updateFootprint(footprint{}, b.footprint())
 	}
 	k.ledger.addBatch(whole.interval) // the commit must wait for one more batch
 	p.window = slices.Replace(p.window, 0, 1, halves[:]...)
-	p.topic.batchReduction = max(p.topic.batchReduction, k.cfg.BatchSize-(headerSize+len(records))/2)
-	k.releaseLocked(int64(cap(whole.buf)))
+	p.topic.uncompressedLimit = min(k.uncompressedLimit(p.topic), whole.uncompressedSize()/2)
+	k.updateFootprint(whole.footprint(), footprint{})
 	k.bufs.put(whole.buf)
 	return nil
 }

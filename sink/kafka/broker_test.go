@@ -25,6 +25,7 @@ func TestBroker(t *testing.T) {
 	t.Run("partitions", func(t *testing.T) {
 		checkGoldenPartitions(t, brokers, "g_partitions6.partitions6.p", "g_partitions6.partitions6.s")
 	})
+	t.Run("sizes", func(t *testing.T) { checkBatchSizes(t, brokers) })
 	t.Run("limit", func(t *testing.T) { checkLimit(t, brokers) })
 }
 

@@ -35,6 +35,13 @@ func (s *buffers) put(b []byte) {
 	}
 }
 
+// grow moves b's contents to a buffer with a capacity of at least n bytes.
+func (s *buffers) grow(b []byte, n int) []byte {
+	grown := append(s.get(n), b...)
+	s.put(b)
+	return grown
+}
+
 // roundUp returns the capacity that get allocates for n bytes.
 func roundUp(n int) int {
 	class, size := sizeClass(n)

@@ -23,6 +23,7 @@ type client struct {
 	bootstrap   atomic.Pointer[net.Addr] // the configured and the discovered addresses
 	seen        *Brokers
 	throttle    throttle
+	latency     roundTripMeter
 	format      *kmsg.RequestFormatter
 	clientID    string
 	timeout     time.Duration
@@ -115,10 +116,12 @@ func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
+	start := time.Now()
 	if err := c.roundTrip(ctx, x); err != nil {
 		sent := x.abandon()
 		return sent, c.handleConnectionError(err, sent)
 	}
+	c.latency.record(time.Since(start))
 	c.answered.Store(true)
 	c.throttle.recordResponse(x.broker, x.response, time.Now())
 	return true, nil

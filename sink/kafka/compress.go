@@ -2,8 +2,11 @@ package kafka
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
+	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy/xerial"
@@ -47,82 +50,128 @@ func (c Compression) String() string {
 	return fmt.Sprintf("compression(%d)", uint8(c))
 }
 
-// compressor appends the compressed form of src to dst. It is used by one
-// goroutine at a time, and reuses its encoder.
-type compressor interface {
-	codec() Compression
-	compress(dst, src []byte) []byte
+// encoder writes one compressed stream. Its methods cannot fail, because it writes to memory.
+type encoder interface {
+	io.WriteCloser
+	Flush() error
+	Reset(w io.Writer)
+}
+
+// compressor pools the encoders of one codec. It is safe for concurrent use.
+type compressor struct {
+	codec Compression
+	// encoderSize is the approximate memory of one encoder, in bytes.
+	encoderSize int
+	encoders    sync.Pool
 }
 
 // newCompressor returns the compressor for codec c, or nil if c is None.
-func newCompressor(c Compression) (compressor, error) {
+func newCompressor(c Compression) (*compressor, error) {
+	z := &compressor{codec: c}
 	switch c {
 	case None:
 		return nil, nil
 	case Gzip:
-		return &gzipCompressor{w: gzip.NewWriter(nil)}, nil
+		z.encoderSize, z.encoders.New = 1<<20, func() any { return gzip.NewWriter(nil) }
 	case Snappy:
-		return &snappyCompressor{}, nil
+		z.encoderSize, z.encoders.New = 64<<10, func() any { return &snappyEncoder{} }
 	case LZ4:
-		return newLZ4()
+		z.encoderSize, z.encoders.New = 128<<10, newLZ4Encoder
 	case Zstd:
-		return newZstd()
+		z.encoderSize, z.encoders.New = 1<<20, newZstdEncoder
+	default:
+		return nil, fmt.Errorf("sink: unknown codec %s", c)
 	}
-	return nil, fmt.Errorf("sink: unknown codec %s", c)
+	return z, nil
 }
 
-type gzipCompressor struct{ w *gzip.Writer }
-
-func (*gzipCompressor) codec() Compression { return Gzip }
-
-func (z *gzipCompressor) compress(dst, src []byte) []byte {
-	out := bytes.NewBuffer(dst)
-	z.w.Reset(out)
-	_, _ = z.w.Write(src) // a bytes.Buffer does not fail
-	_ = z.w.Close()
-	return out.Bytes()
-}
-
-// snappyCompressor writes snappy-java's stream: a header, then blocks of at
-// most 32 KiB, each with its compressed length in front.
-type snappyCompressor struct{}
-
-func (*snappyCompressor) codec() Compression { return Snappy }
-
-func (*snappyCompressor) compress(dst, src []byte) []byte {
-	// xerial.Encode writes the stream header only if its destination is empty, so pass the
-	// unused capacity of dst and not dst itself.
-	return append(dst, xerial.Encode(dst[len(dst):], src)...)
-}
-
-type lz4Compressor struct{ w *lz4.Writer }
-
-func newLZ4() (*lz4Compressor, error) {
+// newLZ4Encoder uses the Java client's block size. A broker allocates two blocks to validate a
+// batch.
+func newLZ4Encoder() any {
 	w := lz4.NewWriter(nil)
-	err := w.Apply(lz4.BlockSizeOption(lz4.Block256Kb), lz4.ChecksumOption(false))
-	return &lz4Compressor{w: w}, err
+	_ = w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false)) // the options are valid
+	return w
 }
 
-func (*lz4Compressor) codec() Compression { return LZ4 }
-
-func (z *lz4Compressor) compress(dst, src []byte) []byte {
-	out := bytes.NewBuffer(dst)
-	z.w.Reset(out)
-	_, _ = z.w.Write(src) // a bytes.Buffer does not fail
-	_ = z.w.Close()
-	return out.Bytes()
+func newZstdEncoder() any {
+	w, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), // the options are valid
+		zstd.WithWindowSize(256<<10), zstd.WithLowerEncoderMem(true))
+	return w
 }
 
-type zstdCompressor struct{ w *zstd.Encoder }
-
-func newZstd() (*zstdCompressor, error) {
-	w, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithZeroFrames(true))
-	return &zstdCompressor{w: w}, err
+// snappyEncoder writes snappy-java's stream: a header, then blocks of at most 32 KiB, each with
+// its compressed length in front.
+type snappyEncoder struct {
+	w       io.Writer
+	scratch []byte
+	skip    int // length of the header, once it has been written
 }
 
-func (*zstdCompressor) codec() Compression { return Zstd }
+func (z *snappyEncoder) Reset(w io.Writer) { z.w, z.skip = w, 0 }
+func (*snappyEncoder) Flush() error        { return nil }
+func (*snappyEncoder) Close() error        { return nil }
 
-func (z *zstdCompressor) compress(dst, src []byte) []byte { return z.w.EncodeAll(src, dst) }
+func (z *snappyEncoder) Write(src []byte) (int, error) {
+	const headerLen, blockLen = 16, 32 << 10
+	for block := range slices.Chunk(src, blockLen) {
+		z.scratch = xerial.Encode(z.scratch[:0], block)
+		_, _ = z.w.Write(z.scratch[z.skip:])
+		z.skip = headerLen
+	}
+	return len(src), nil
+}
+
+// maxCompressedLen bounds the output of every codec for n more bytes, including the stream's
+// header and trailer.
+func maxCompressedLen(n int) int { return n + n/256 + 64 }
+
+// compressedStream is the compressed part of a batch that can still grow.
+type compressedStream struct {
+	*compressor
+	encoder encoder
+	bufs    *buffers
+	out     []byte // space for the batch header, then the encoder's output
+}
+
+func (z *compressor) newStream(bufs *buffers) *compressedStream {
+	s := &compressedStream{compressor: z, encoder: z.encoders.Get().(encoder), bufs: bufs, out: bufs.get(headerSize)[:headerSize]}
+	s.encoder.Reset(s)
+	return s
+}
+
+// Write receives the encoder's output.
+func (s *compressedStream) Write(b []byte) (int, error) {
+	if need := len(s.out) + len(b); need > cap(s.out) {
+		s.out = s.bufs.grow(s.out, max(need, cap(s.out)*5/4))
+	}
+	s.out = append(s.out, b...)
+	return len(b), nil
+}
+
+// finish ends the stream with the records in tail, and returns the batch's buffer. total is the
+// uncompressed size of all records.
+func (s *compressedStream) finish(tail []byte, total int) []byte {
+	_, _ = s.encoder.Write(tail)
+	_ = s.encoder.Close()
+	s.encoders.Put(s.encoder)
+	out := s.out
+	s.out = nil // the pooled encoder still refers to s
+	if s.codec == Zstd {
+		return addZstdContentSize(out, total)
+	}
+	return out
+}
+
+// addZstdContentSize adds Frame_Content_Size (RFC 8878, 3.1.1.1) to a batch's zstd frame if it
+// has none. Without the field, some consumers decompress at most 1 MiB.
+func addZstdContentSize(batch []byte, size int) []byte {
+	const descriptor, hasSize, fourBytes = headerSize + 4, 0xe0, 0x80
+	if batch[descriptor]&hasSize != 0 {
+		return batch
+	}
+	batch[descriptor] |= fourBytes
+	return slices.Insert(batch, descriptor+2, binary.LittleEndian.AppendUint32(nil, uint32(size))...)
+}
 
 // maxInflated limits the decompressed size of a batch, which another producer may have written.
 const maxInflated = 64 << 20

@@ -34,7 +34,7 @@ type Config struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Compression     Compression
-	BatchSize       int           // uncompressed bytes per batch; default 1 MiB
+	BatchSize       int           // bytes per batch, after compression; default 1 MiB
 	Linger          time.Duration // how long a batch waits to fill; 0 sends as soon as the broker is free
 	MaxRequestBytes int           // bytes per Produce request; default 4 MiB
 	BufferBytes     int64         // limit on buffered bytes; default 32 MiB

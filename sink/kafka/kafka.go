@@ -21,7 +21,7 @@ type Kafka struct {
 	cfg    Config
 	client *client
 	bufs   buffers
-	codec  compressor // for Append only; each sending goroutine has its own
+	codec  *compressor // nil without compression
 	log    *zap.Logger
 
 	wire    wireFormat
@@ -45,8 +45,11 @@ type Kafka struct {
 	reached []*interval
 	// n is the sequence number of the last source position passed to OnCommit. After Takeover,
 	// only notifyLoop accesses n.
-	n    uint64
-	held int64 // bytes counted against Config.BufferBytes
+	n          uint64
+	held       int64 // bytes counted against Config.BufferBytes
+	encoders   int64 // the part of held that the encoders of open batches use
+	compressed int64 // original size of the buffered records that are compressed
+	throughput throughputMeter
 	// waiters counts the blocked Append and Flush calls. While there are any, Config.Linger is
 	// ignored.
 	waiters int

@@ -16,7 +16,6 @@ type lane struct {
 	inFlight int // requests without a response; guarded by Kafka.mu
 
 	// Only the writing goroutine accesses the following fields.
-	codec compressor
 	conn  *laneConn // nil while the lane is idle
 	parts produceParts
 }
@@ -40,7 +39,6 @@ const (
 // Kafka.mu.
 func (s *sender) startLane() *lane {
 	l := &lane{sender: s, wake: make(chan struct{}, 1)}
-	l.codec, _ = newCompressor(s.k.cfg.Compression) // withDefaults has already validated the codec
 	if s.k.ctx.Err() == nil {
 		s.k.spawn(l.writeLoop)
 	}
@@ -98,15 +96,17 @@ func (l *lane) encodeRequest(r *produceRequest) {
 	r.started = time.Now()
 	for _, w := range r.writes {
 		b := w.batch
-		before := cap(b.buf)
+		before := b.footprint()
 		if !b.framed {
-			b.frame(l.codecOf(w.partition), k.wire.attributes, r.started, &k.bufs)
+			b.frame(k.codecOf(w.partition), k.wire.attributes, r.started, &k.bufs)
 		}
 		if !b.stamped {
 			b.stampHeader()
 		}
-		if freed := before - cap(b.buf); freed != 0 {
-			k.release(int64(freed))
+		if after := b.footprint(); after != before {
+			k.mu.Lock()
+			k.updateFootprint(before, after)
+			k.mu.Unlock()
 		}
 		r.size += len(b.buf)
 	}
@@ -114,13 +114,6 @@ func (l *lane) encodeRequest(r *produceRequest) {
 	r.route, r.response = route{broker: l.broker, key: kmsg.Produce.Int16()}, &r.result
 	r.correlation = k.client.correlation.Add(1)
 	r.parts = l.parts.encode(k.wire, k.client.clientID, r.correlation, k.cfg.RequestTimeout*2/3, r.writes)
-}
-
-func (l *lane) codecOf(p *partition) compressor {
-	if p.raw {
-		return nil
-	}
-	return l.codec
 }
 
 // connect waits until the broker's throttle time has elapsed, and borrows a connection if the

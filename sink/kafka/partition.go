@@ -92,7 +92,7 @@ func (p *partition) startWrite(l *lane, owner producer) {
 	if p.inFlight == len(p.window) {
 		b := p.queue[0]
 		p.queue[0] = nil
-		p.window, p.queue, p.hint = append(p.window, b), p.queue[1:], len(b.buf)
+		p.window, p.queue, p.hint = append(p.window, b), p.queue[1:], b.uncompressedSize()
 		if p.owner != owner {
 			p.owner, p.sequence, p.pipelined = owner, 0, false
 		}
@@ -116,8 +116,7 @@ func anyMaybeWritten(batches []*batch) bool {
 // rejectionError returns the error that stops the sink after Kafka rejected the oldest batch.
 func (p *partition) rejectionError(class Class) error {
 	if tooLarge(p.outcome) {
-		records, _ := p.window[0].uncompressedRecords()
-		return &target.TooLargeError{Topic: p.topic.name, Size: headerSize + len(records), Limit: p.topic.limit, Index: -1}
+		return &target.TooLargeError{Topic: p.topic.name, Size: p.window[0].uncompressedSize(), Limit: p.topic.limit, Index: -1}
 	}
 	return &ProduceError{Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome}
 }

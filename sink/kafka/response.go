@@ -117,8 +117,9 @@ func (k *Kafka) acknowledgeOldest(p *partition, done *Produced, now time.Time) {
 	if k.batcher != nil {
 		k.batcher.recordWrite(p.topic, now)
 	}
+	k.throughput.record(b.uncompressedSize(), now, k.client.latency.estimate())
 	k.ledger.ackBatch(b.interval)
-	k.releaseLocked(int64(cap(b.buf)))
+	k.updateFootprint(b.footprint(), footprint{})
 	k.bufs.put(b.buf)
 }
 

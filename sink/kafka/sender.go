@@ -154,10 +154,10 @@ func (l *lane) nextRequest() (*produceRequest, time.Duration) {
 	r, size := &produceRequest{}, 0
 	l.ready = slices.DeleteFunc(l.ready, func(p *partition) bool {
 		b, _ := l.batchFor(p, now)
-		if b == nil || size > 0 && size+len(b.buf) > l.maxBytes {
+		if b == nil || size > 0 && size+b.maxWireSize(0) > l.maxBytes {
 			return false
 		}
-		size += len(b.buf)
+		size += b.maxWireSize(0)
 		r.writes = append(r.writes, partitionWrite{partition: p, batch: b})
 		return true
 	})

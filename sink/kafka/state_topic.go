@@ -71,11 +71,10 @@ func (t *Transactional) registerStateTopic(ctx context.Context, m *kmsg.Metadata
 	if err := t.checkSettings(ctx); err != nil {
 		return err
 	}
-	limit, err := t.k.fetchLimit(ctx, t.stateTopic)
-	if err != nil {
+	topic := &topic{name: t.stateTopic}
+	if err := t.k.fetchLimits(ctx, topic); err != nil {
 		return err
 	}
-	topic := &topic{name: t.stateTopic, limit: limit}
 	if err := topic.applyMetadata(m); err != nil {
 		return err
 	}

@@ -24,12 +24,12 @@ type topic struct {
 	name  string
 	id    [16]byte // the topic ID; zero if unknown
 	limit int      // the topic's max.message.bytes
-	// batchReduction is subtracted from Config.BatchSize for this topic. It grows when Kafka
-	// rejects a batch as too large.
-	batchReduction int
-	partitions     []*partition
-	missing        missingTimer // how long brokers have reported the topic or a partition missing
-	span           writeSpan
+	// uncompressedLimit bounds a batch before compression, or is 0. It is set if the broker
+	// recompresses batches, or has rejected one as too large.
+	uncompressedLimit int
+	partitions        []*partition
+	missing           missingTimer // how long brokers have reported the topic or a partition missing
+	span              writeSpan
 }
 
 // topicFor returns the cached metadata of the topic that ref names. It releases k.mu while it
@@ -94,7 +94,7 @@ func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error
 		return nil, annotateMissingACL(err, "Describe", name)
 	}
 	t := &topic{name: name}
-	if t.limit, err = k.fetchLimit(ctx, name); err != nil {
+	if err := k.fetchLimits(ctx, t); err != nil {
 		return nil, err
 	}
 	return t, t.applyMetadata(m)
@@ -206,17 +206,16 @@ func (d TopicDefaults) newTopic(name string) kmsg.CreateTopicsRequestTopic {
 	return t
 }
 
-// fetchLimit returns the topic's max.message.bytes, or Kafka's default if the principal may not
-// describe the topic.
-func (k *Kafka) fetchLimit(ctx context.Context, name string) (int, error) {
-	results, err := k.describeLimits(ctx, name)
+// fetchLimits sets the topic's size limits.
+func (k *Kafka) fetchLimits(ctx context.Context, t *topic) error {
+	results, err := k.describeLimits(ctx, t.name)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return k.readLimit(name, &results[0])
+	return k.applyLimits(t, &results[0])
 }
 
-// describeLimits requests max.message.bytes and returns one result per topic.
+// describeLimits requests the settings that limit a batch, and returns one result per topic.
 func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.SetVersion(1)
@@ -224,7 +223,7 @@ func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.Des
 		resource := kmsg.NewDescribeConfigsRequestResource()
 		resource.ResourceType = kmsg.ConfigResourceTypeTopic
 		resource.ResourceName = name
-		resource.ConfigNames = []string{"max.message.bytes"}
+		resource.ConfigNames = []string{"max.message.bytes", "compression.type"}
 		req.Resources = append(req.Resources, resource)
 	}
 	r, err := k.client.requestAny(ctx, req)
@@ -238,25 +237,31 @@ func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.Des
 	return resp.Resources, nil
 }
 
-func (k *Kafka) readLimit(name string, r *kmsg.DescribeConfigsResponseResource) (int, error) {
+// applyLimits sets the topic's size limits from r. It assumes Kafka's defaults if the principal
+// may not describe the topic.
+func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) error {
 	err := codeError(r.ErrorCode)
 	switch {
 	case errors.Is(err, kafkago.TopicAuthorizationFailed), errors.Is(err, kafkago.ClusterAuthorizationFailed):
 		k.log.Warn("not authorized to describe the topic's configuration; assuming the default max.message.bytes",
-			zap.String("topic", name), zap.Int("limit", defaultLimit))
-		return defaultLimit, nil
+			zap.String("topic", t.name), zap.Int("limit", defaultLimit))
 	case err != nil:
-		return 0, err
+		return err
 	}
+	settings := map[string]string{}
 	for _, c := range r.Configs {
-		if c.Name != "max.message.bytes" || c.Value == nil {
-			continue
-		}
-		if n, err := strconv.Atoi(*c.Value); err == nil && n > headerSize {
-			return n, nil
+		if c.Value != nil {
+			settings[c.Name] = *c.Value
 		}
 	}
-	return defaultLimit, nil
+	t.limit = defaultLimit
+	if n, err := strconv.Atoi(settings["max.message.bytes"]); err == nil && n > headerSize {
+		t.limit = n
+	}
+	if codec := settings["compression.type"]; codec != "" && codec != "producer" && codec != k.cfg.Compression.String() {
+		t.uncompressedLimit = min(t.limit, k.cfg.BatchSize) // the broker checks the size again after it recompresses
+	}
+	return nil
 }
 
 // reportLookupError reports a failed topic lookup and returns the error's class.

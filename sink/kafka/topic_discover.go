@@ -119,13 +119,11 @@ func (k *Kafka) withLimits(ctx context.Context, topics []*topic) []*topic {
 		names[i] = t.name
 	}
 	results, _ := k.describeLimits(ctx, names...)
-	limits := map[string]int{}
+	byName := map[string]*kmsg.DescribeConfigsResponseResource{}
 	for i := range results {
-		a := &results[i]
-		limits[a.ResourceName], _ = k.readLimit(a.ResourceName, a)
+		byName[results[i].ResourceName] = &results[i]
 	}
-	for _, t := range topics {
-		t.limit = limits[t.name]
-	}
-	return slices.DeleteFunc(topics, func(t *topic) bool { return t.limit == 0 })
+	return slices.DeleteFunc(topics, func(t *topic) bool {
+		return byName[t.name] == nil || k.applyLimits(t, byName[t.name]) != nil
+	})
 }

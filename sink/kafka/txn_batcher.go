@@ -154,7 +154,7 @@ func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	}
 	in := g.active
 	elapsed := now.Sub(in.began)
-	sent := max(1, in.bytes-g.k.held)
+	sent := max(1, in.bytes-g.k.held-g.k.compressed)
 	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
 }
 
@@ -192,7 +192,16 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 		next.pending++
 	}
 	if at > 0 && p.queue[at-1].interval == in && p.queue[at-1].spansBoundary(last) {
-		rest := p.queue[at-1].splitAtBoundary(&g.k.bufs)
+		b := p.queue[at-1]
+		before := b.footprint()
+		if b.framed || b.markLen < headerSize+b.compressed {
+			if err := b.decompress(&g.k.bufs); err != nil {
+				g.k.fail(err)
+				return
+			}
+		}
+		rest := b.splitAtBoundary(&g.k.bufs)
+		g.k.updateFootprint(before, b.footprint())
 		g.k.held += int64(cap(rest.buf))
 		rest.interval = next
 		next.pending++
@@ -209,7 +218,7 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 // be split there. Call it before adding each record.
 func (b *batch) markBoundary(boundary uint64) {
 	if b.boundary != boundary || b.records == 0 {
-		b.boundary, b.markLen, b.markRecords = boundary, len(b.buf), b.records
+		b.boundary, b.markLen, b.markRecords = boundary, b.uncompressedSize(), b.records
 	}
 }
 
@@ -219,15 +228,16 @@ func (b *batch) followsBoundary(last uint64) bool { return b.boundary == last &&
 // spansBoundary reports whether b has records from both before and after the last Commit call.
 func (b *batch) spansBoundary(last uint64) bool { return b.boundary == last && b.markRecords > 0 }
 
-// splitAtBoundary moves the records appended since the last Commit call into a new batch.
+// splitAtBoundary moves the records appended since the last Commit call into a new batch. They
+// must not be compressed.
 func (b *batch) splitAtBoundary(bufs *buffers) *batch {
-	from := b.buf[b.markLen:]
+	from := b.buf[b.markLen-b.compressed:]
 	rest := &batch{buf: bufs.get(headerSize + len(from))[:headerSize], opened: b.opened, base: b.base, latest: b.latest}
 	rest.markBoundary(b.boundary)
 	for len(from) > 0 {
 		from = rest.moveRecord(from)
 	}
-	b.buf, b.records = b.buf[:b.markLen], b.markRecords
+	b.buf, b.records = b.buf[:b.markLen-b.compressed], b.markRecords
 	return rest
 }
 

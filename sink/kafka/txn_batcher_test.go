@@ -20,9 +20,14 @@ import (
 func TestGroup(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newGroupModel()
+		m.k.codec, _ = newCompressor(rapid.SampledFrom([]Compression{None, Snappy, LZ4}).Draw(t, "codec"))
+		m.k.batcher.limits.stream = rapid.SampledFrom([]int64{0, 1 << 20}).Draw(t, "stream")
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
-				m.append(t, rapid.IntRange(0, 3).Draw(t, "topic"), rapid.IntRange(1, 90).Draw(t, "n"))
+				topic, size := rapid.IntRange(0, 3).Draw(t, "topic"), rapid.IntRange(1, 90).Draw(t, "n")
+				for range rapid.IntRange(1, 40).Draw(t, "records") {
+					m.append(t, topic, size)
+				}
 			},
 			"commit": func(*rapid.T) { m.commit() },
 			"begin":  func(t *rapid.T) { m.begin(t) },
@@ -42,7 +47,7 @@ type groupModel struct {
 
 func newGroupModel() *groupModel {
 	c, _ := Config{Brokers: []string{"none"}, BatchSize: 500}.withDefaults()
-	m := &groupModel{k: newKafka(context.Background(), c, nil)}
+	m := &groupModel{k: newKafka(context.Background(), c, &client{})}
 	m.k.stop(ErrClosed) // nothing is sent
 	m.k.batcher = &txnBatcher{
 		k: m.k, limits: limits{age: time.Hour, bytes: 2000}, stateTopic: "state",
@@ -118,7 +123,9 @@ func (m *groupModel) drain(t *rapid.T, p *partition) []int {
 		b := p.queue[0]
 		p.queue = p.queue[1:]
 		m.k.ledger.ackBatch(b.interval)
-		b.frame(nil, 0, time.Now(), &m.k.bufs)
+		if !b.framed {
+			b.frame(m.k.codec, 0, time.Now(), &m.k.bufs)
+		}
 		err := fetchedBatch(b.buf).forEachRecord(0, 1<<62, func(r record) error {
 			if r.key == nil {
 				n, err := strconv.Atoi(string(r.value))
