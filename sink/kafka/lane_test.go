@@ -74,3 +74,22 @@ func TestLane_KeepsOrder(t *testing.T) {
 		}
 	}
 }
+
+// A partition can be in a send queue while an earlier batch fails. It must move to the queue of
+// its new leader.
+func TestLane_LeaderChangeWhileQueued(t *testing.T) {
+	k := newGroupModel().k
+	k.owner, k.batcher = producer{id: 1}, nil
+	p := &partition{topic: &topic{}, leader: 1, owner: k.owner, pipelined: true}
+	k.push(p, &batch{})
+	k.push(p, &batch{})
+	old := k.senders[1]
+	r, _ := old.main.nextRequest()
+	r.readOutcomes() // the response lacks the partition
+	k.recordFailedWrite(r, r.writes[0])
+	old.main.finishRequest(r)
+	k.setLeader(p, 2)
+	if len(old.ready) != 0 || len(k.senders[2].ready) != 1 {
+		t.Errorf("the old leader has %d queued partitions, and the new one %d", len(old.ready), len(k.senders[2].ready))
+	}
+}

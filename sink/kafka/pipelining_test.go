@@ -3,6 +3,8 @@ package kafka
 import (
 	"context"
 	"errors"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -22,7 +25,9 @@ const backlogRecords = 200
 // classic or auto.
 func openMonitored(t *testing.T, m *wireMonitor, brokers []string, mode string) target.Sink {
 	t.Helper()
-	change := func(c *Config) { c.Dial, c.BatchSize, c.Topics.Partitions = m.dial, 1200, 1 }
+	change := func(c *Config) {
+		c.Dial, c.BatchSize, c.Topics.Partitions, c.Topics.Replication = m.dial, 1200, 1, int16(len(brokers))
+	}
 	if mode == "at-least-once" {
 		return open(t, brokers, change)
 	}
@@ -147,5 +152,40 @@ func checkPipelining(t *testing.T, brokers []string) {
 	for _, mode := range []string{"at-least-once", "classic", "auto"} {
 		t.Run(mode+"-responses", func(t *testing.T) { checkFullWindow(t, brokers, unique(t), mode, loseResponses) })
 		t.Run(mode+"-requests", func(t *testing.T) { checkFullWindow(t, brokers, unique(t), mode, loseLastBytes) })
+	}
+}
+
+// TestPipelining_LeaderKilled kills a real leader that is receiving a full window.
+func TestPipelining_LeaderKilled(t *testing.T) {
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		t.Skip("takes a minute; set CDCD_TEST_ALL=1")
+	}
+	c := kafkatest.Start(t, kafkatest.Config{Brokers: 3, Own: true})
+	for _, mode := range []string{"at-least-once", "classic", "auto"} {
+		t.Run(mode, func(t *testing.T) {
+			m, topic, leader := newWireMonitor(t), unique(t), 0
+			s := openMonitored(t, m, c.Brokers(), mode)
+			m.atFullWindow(topic.Name, func(conn *monitoredConn) {
+				leader, conn.loseResponses = slices.Index(c.Brokers(), conn.RemoteAddr().String()), true
+				_, _ = conn.Conn.Write(conn.withheld[:len(conn.withheld)/2])
+				time.Sleep(100 * time.Millisecond) // lets the leader replicate the first batches
+				if err := c.Kill(leader); err != nil {
+					t.Error(err)
+				}
+			})
+			err := writeBacklog(t.Context(), s, topic, 0)
+			if needsTakeover(err) { // the leader was also the coordinator
+				_ = s.Close()
+				x, last := owned(t, c.Brokers(), &raft{}, nil)
+				if err = nil; last == 0 {
+					err = writeBacklog(t.Context(), x, topic, 0)
+				}
+			}
+			if err := errors.Join(err, c.Resume(t.Context(), leader)); err != nil {
+				t.Fatal(err)
+			}
+			c.Settle(t)
+			checkNumbered(t, committedRecords(t, c.Brokers(), topic.Name, backlogRecords), backlogRecords)
+		})
 	}
 }

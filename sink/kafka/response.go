@@ -145,7 +145,7 @@ func (k *Kafka) handleFailedBatch(p *partition, class Class) {
 	switch class {
 	case Done, Retry:
 	case Refresh:
-		p.leader = anyBroker
+		k.setLeader(p, anyBroker)
 		k.requestRefresh()
 	case Once:
 		if b.attempts > 1 {
