@@ -51,8 +51,9 @@ type Config struct {
 	TransactionTopic string
 	// TransactionTimeout is the Kafka transaction timeout; 0 selects the sink's default.
 	TransactionTimeout time.Duration
-	ClassicProtocol    bool  // always use Kafka's original transaction protocol
-	QueueBytes         int64 // max.queue.size.in.bytes; 0 selects the default
+	CommitInterval     time.Duration // minimum time between Kafka transactions; 0 disables pacing
+	ClassicProtocol    bool          // always use Kafka's original transaction protocol
+	QueueBytes         int64         // max.queue.size.in.bytes; 0 selects the default
 
 	MetricTags map[string]string // extra labels for the connector's metrics
 
@@ -123,6 +124,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 		},
 		Delivery:           Delivery(v.Choice("exactly.once.support")),
 		Oversize:           Oversize(v.Choice("cdcd.transaction.oversize")),
+		CommitInterval:     v.Duration("cdcd.commit.interval.ms"),
 		ClassicProtocol:    v.Choice("cdcd.transaction.protocol") == "classic",
 		EventIDs:           v.Bool("cdcd.event.headers"),
 		Revisions:          v.Bool("cdcd.revision.headers"),

@@ -103,6 +103,11 @@ func TestParseConfig_Sink(t *testing.T) {
 		len(topics.Configs) != 1 || topics.Configs["cleanup.policy"] != "compact" {
 		t.Errorf("topics: %+v", topics)
 	}
+	for value, want := range map[string]time.Duration{"0": 0, "250": 250 * time.Millisecond} {
+		if got := parsed(t, "cdcd.commit.interval.ms", value).KafkaTarget(kafka.Config{}, "", nil).Interval; got != want {
+			t.Errorf("cdcd.commit.interval.ms=%s sets the interval %s", value, got)
+		}
+	}
 	if c.ClassicProtocol || !parsed(t, "cdcd.transaction.protocol", "classic").ClassicProtocol {
 		t.Error("cdcd.transaction.protocol does not choose the protocol")
 	}

@@ -68,7 +68,7 @@ func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clus
 	base.Topics = c.Topics
 	return kafka.Target{
 		TxnConfig: kafka.TxnConfig{
-			Config: c.Sink.Apply(base), Connector: c.Name, Cluster: cluster,
+			Config: c.Sink.Apply(base), Connector: c.Name, Cluster: cluster, Interval: c.CommitInterval,
 			Timeout: c.TransactionTimeout, Split: c.Oversize == SplitOversize, Classic: c.ClassicProtocol,
 		},
 		AtLeastOnce: c.Delivery == Disabled, Fallback: c.Delivery == Requested, Clusters: known,

@@ -30,7 +30,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 		{"Exactly Once Support", "MEDIUM", `
 			exactly.once.support transaction.boundary`},
 		{"Exactly Once Support", "LOW", `
-			transaction.boundary.interval.ms cdcd.transaction.oversize cdcd.transaction.protocol
+			transaction.boundary.interval.ms cdcd.commit.interval.ms cdcd.transaction.oversize cdcd.transaction.protocol
 			cdcd.event.headers cdcd.context.headers cdcd.revision.headers cdcd.snapshot.keyless
 			cdcd.snapshot.keys.as.streamed`},
 		{"offsets.topic", "LOW", `

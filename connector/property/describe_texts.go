@@ -90,6 +90,7 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"predicates":                                                "Aliases of the predicates for transforms. Options use the prefix predicates.<alias>.",
 		"exactly.once.support":                                      "Whether exactly-once delivery is required.",
 		"cdcd.transaction.oversize":                                 "How to handle a database transaction that cannot be published within the Kafka transaction timeout.",
+		"cdcd.commit.interval.ms":                                   "Minimum time between Kafka transactions under sustained load, in milliseconds.",
 		"cdcd.transaction.protocol":                                 "Kafka transaction protocol to use.",
 		"cdcd.event.headers":                                        "Whether to add record headers that identify each row change by its transaction and its index in that transaction.",
 		"cdcd.revision.headers":                                     "Whether to add record headers from which consumers can determine the latest change of a row.",

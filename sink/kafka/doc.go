@@ -4,8 +4,8 @@
 // source transaction. An interval is the run of records between two boundaries.
 //
 // [Kafka] delivers at least once, in order within each partition. Records are encoded into
-// their partition's open batch as they arrive. Each broker has one request in flight, or two if
-// megabytes are queued, and each partition has at most one batch in flight. If a batch's
+// their partition's open batch as they arrive. Each partition has up to five batches in flight
+// on one connection, and each broker has one such connection, or two in a backlog. If a batch's
 // outcome is unknown, the same bytes are resent, and the broker detects a duplicate by producer
 // ID and sequence number (KIP-98). One sink therefore never loses, duplicates or reorders
 // records. A new sink resumes from the last boundary passed to OnCommit, and writes the later
@@ -16,15 +16,16 @@
 //	             └──▶ notifyLoop ──▶ OnCommit
 //
 // kafka-go's Transport provides connections and SASL. Requests are encoded with kmsg, at fixed
-// versions that Kafka 2.4 and later support, and are sent through protocol.RawExchanger. The
-// sink caches partition leaders itself, and refreshes them immediately after an error.
+// versions that Kafka 2.4 and later support, and are sent through protocol.RawExchanger. To
+// pipeline Produce requests, a lane borrows a connection from the Transport. The sink
+// caches partition leaders itself, and refreshes them immediately after an error.
 //
 // Failures are handled as follows:
 //
 //	Kafka is down                   buffer up to Config.BufferBytes, then block Append until Kafka is back
 //	response or connection lost     resend; the broker appends the batch or reports a duplicate
 //	leader changed                  refresh metadata and resend to the new leader
-//	broker lost the producer state  use a new ID if the batch cannot be in the log, otherwise stop
+//	broker lost the producer state  use a new ID if no unacknowledged batch can be in the log, otherwise stop
 //	broker unresponsive             treat the response as lost after Config.RequestTimeout
 //	SASL session about to expire    reconnect before the broker closes the connection
 //	topic deleted                   recreate it if allowed; stop if it has fewer partitions
@@ -41,12 +42,12 @@
 //	Commit ──▶ txnBatcher: closes N+1 at a boundary   │
 //	             └──▶ committer: add partitions, await all of N, EndTxn(N) ──▶ OnCommit
 //
-// No timer runs while N is in flight. N+1 grows, and is closed at its last boundary once N is
-// committed and its markers are written. A small interval waits for more records only after
-// CommitWithNext. A batch with records on both sides of the boundary is split. If an interval
+// While N is in flight, N+1 grows. It is closed at its last boundary once N is committed, and
+// TxnConfig.Interval has passed since N began. After CommitWithNext, a small interval waits for
+// more records. A batch with records on both sides of the boundary is split. If an interval
 // does not fit in the buffer, or the source is ahead of Kafka, records are streamed into the
 // open transaction as they arrive. That transaction is closed at a boundary when it is large or
-// old enough, or when nothing is left to send.
+// old enough, or when nothing is left to send. In a backlog it lasts at least ten round trips.
 //
 // Failures are handled as follows:
 //

@@ -25,10 +25,15 @@ type TxnConfig struct {
 	// can block consumers. The default is 60 s. The sink limits a transaction to 80% of it.
 	Timeout time.Duration
 	// A Kafka transaction that exceeds Age or Size is committed when the current source
-	// transaction ends. The defaults are 200 ms and 64 MiB. If a transaction is larger than
-	// half of BufferBytes, sending starts before it is complete.
+	// transaction ends. The defaults are 200 ms and 64 MiB. In a backlog, a transaction also
+	// lasts at least ten round trips to Kafka. If a transaction is larger than half of
+	// BufferBytes, sending starts before it is complete.
 	Age  time.Duration
 	Size int64
+	// Interval is the minimum time between the starts of two Kafka transactions with records.
+	// It does not delay a backlog or Flush. With 0, a transaction starts as soon as the previous
+	// one is complete.
+	Interval time.Duration
 	// Split allows a source transaction that would exceed Timeout to be written as several
 	// Kafka transactions; see [Transactional.Offer]. Otherwise the sink fails with ErrOversize.
 	Split bool
@@ -127,7 +132,10 @@ func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transaction
 		coordinator: coordinatorCache{client: cl, id: c.TransactionalID(), broker: anyBroker},
 	}
 	t.batcher = &txnBatcher{
-		k: k, limits: limits{age: c.Age, quiet: c.Quiet, bytes: c.Size, stream: min(c.Size, c.BufferBytes/2)},
+		k: k, limits: limits{
+			age: c.Age, quiet: c.Quiet, interval: c.Interval, maxExtension: c.Timeout / 10,
+			bytes: c.Size, stream: min(c.Size, c.BufferBytes/2),
+		},
 		stateTopic: t.stateTopic, connector: c.Connector, encode: t.encodeState, committed: time.Now(),
 	}
 	k.batcher = t.batcher

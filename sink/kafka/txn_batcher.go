@@ -29,6 +29,8 @@ type txnBatcher struct {
 	tables []target.TableRecord
 	n      uint64 // sequence number of the last fully assembled Kafka transaction
 
+	nextStart    time.Time     // earliest start of the next small transaction
+	wakeAt       time.Time     // when the committer next checks whether a transaction is due
 	committed    time.Time     // time of the last commit
 	durable      uint64        // number of Commit calls whose records are durable in Kafka
 	flushWaiters int           // number of blocked Flush calls
@@ -37,9 +39,11 @@ type txnBatcher struct {
 
 // limits holds the transaction thresholds derived from TxnConfig.
 type limits struct {
-	age, quiet time.Duration
-	bytes      int64
-	stream     int64 // size above which a transaction is sent before it is complete
+	age, quiet   time.Duration
+	interval     time.Duration // minimum time between the starts of two small transactions
+	maxExtension time.Duration // upper bound of minDuration
+	bytes        int64
+	stream       int64 // size above which a transaction is sent before it is complete
 }
 
 // canExtend reports whether new records may be added to b. A batch must not span two Kafka
@@ -70,8 +74,7 @@ func (g *txnBatcher) trackPartition(in *interval, p *partition) {
 }
 
 // addBoundary records the end of a source transaction. It also ends the newest Kafka
-// transaction if the size or age limit has been reached. The age limit applies only once
-// sending has started, because a backlog is cheaper to commit in one Kafka transaction.
+// transaction if the size or age limit has been reached.
 func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	l := &g.k.ledger
 	if g.state == nil {
@@ -80,10 +83,46 @@ func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	g.state = &s
 	l.boundaries++
 	l.tail = 0
-	if in := l.openInterval(); in.records && (in.bytes >= g.limits.bytes || in == g.active && now.Sub(g.since) >= g.limits.age) {
+	if g.reachedLimit(l.openInterval(), now) {
 		g.closeAtBoundary()
 	}
-	wakeUp(g.k.wakeCommit)
+	if g.needsCommitter(now) {
+		wakeUp(g.k.wakeCommit)
+	}
+}
+
+// reachedLimit reports whether the newest Kafka transaction is large or old enough to end. The
+// age limit applies only once sending has started, because a backlog is cheaper to commit in one
+// Kafka transaction.
+func (g *txnBatcher) reachedLimit(in *interval, now time.Time) bool {
+	if in != g.active {
+		return in.bytes >= g.limits.bytes && now.Sub(g.since) >= g.minDuration()
+	}
+	return in.records && (in.bytes >= g.limits.bytes || now.Sub(g.since) >= g.limits.age) && now.Sub(in.began) >= g.minDuration()
+}
+
+// needsCommitter reports whether a new boundary gives the committer work earlier than it
+// expects.
+func (g *txnBatcher) needsCommitter(now time.Time) bool {
+	if g.active != nil {
+		return g.active.pending == 0
+	}
+	d := g.nextTransactionDelay(now)
+	return d <= 0 || now.Add(d).Before(g.wakeAt)
+}
+
+// minDuration returns how long a Kafka transaction lasts at least in a backlog.
+func (g *txnBatcher) minDuration() time.Duration {
+	return min(backlogRoundTrips*g.k.client.latency.estimate(), g.limits.maxExtension)
+}
+
+// backlogDelay returns how much longer the active Kafka transaction should stay open for the
+// rest of a backlog. It returns zero or less if there is no backlog.
+func (g *txnBatcher) backlogDelay(now time.Time) time.Duration {
+	if !g.more || g.flushWaiters > 0 || g.active.bytes < minCommitBytes {
+		return 0
+	}
+	return g.active.began.Add(g.minDuration()).Sub(now)
 }
 
 // minCommitBytes is the size at which a Kafka transaction stops waiting for more source
@@ -102,33 +141,42 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 		return 0 // too large to buffer, so send it before it is complete
 	case g.state == nil:
 		return idleWait
-	case in.bytes > l.tail && g.more && g.flushWaiters == 0 && in.bytes < minCommitBytes:
-		return g.since.Add(g.limits.age).Sub(now)
-	case in.bytes > l.tail, len(g.tables) > 0, g.flushWaiters > 0:
+	case g.flushWaiters > 0, in.bytes > l.tail && in.bytes >= minCommitBytes:
 		return 0
+	case in.bytes > l.tail && g.more:
+		return max(g.since.Add(g.limits.age).Sub(now), g.nextStart.Sub(now))
+	case in.bytes > l.tail, len(g.tables) > 0:
+		return g.nextStart.Sub(now)
 	}
 	return g.committed.Add(g.limits.quiet).Sub(now)
 }
 
 // activateNext starts sending the oldest pending Kafka transaction. A small Kafka transaction
-// is closed now, after the last complete source transaction. A large one stays open for more
-// records, to save commits: each commit costs Kafka and cdcd about 10 ms of CPU time,
-// regardless of size.
-func (g *txnBatcher) activateNext() *interval {
+// is closed now, after the last complete source transaction. A large one, or the start of a
+// backlog, stays open for more records, to save commits.
+func (g *txnBatcher) activateNext(now time.Time) *interval {
 	in := g.k.ledger.intervals[0]
-	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 {
+	g.active, in.began = in, now
+	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0 {
 		g.closeAtBoundary()
 	}
-	g.active, in.began = in, time.Now()
+	if in.bytes > 0 {
+		g.nextStart = now.Add(g.limits.interval)
+	}
 	return in
 }
 
-// closeIfDrained ends the active Kafka transaction if there is nothing left to wait for: Kafka
-// has acknowledged all its records, and no source transaction is in progress.
-func (g *txnBatcher) closeIfDrained() {
+// closeIfIdle ends the active Kafka transaction if there is nothing left to wait for: Kafka
+// has acknowledged all its records, and no source transaction is in progress or expected. It
+// returns when to check again.
+func (g *txnBatcher) closeIfIdle(now time.Time) time.Duration {
 	if in := g.active; !in.closed && in.pending == 0 && g.state != nil && g.k.ledger.tail == 0 {
+		if d := g.backlogDelay(now); d > 0 {
+			return d
+		}
 		g.closeAtBoundary()
 	}
+	return idleWait
 }
 
 // hasPartialTransaction reports whether the Kafka transaction that is being sent cannot be

@@ -86,7 +86,7 @@ func (m *groupModel) begin(t *rapid.T) {
 	if m.begun != nil || m.k.batcher.nextTransactionDelay(time.Now()) > 0 {
 		t.Skip("nothing to begin")
 	}
-	m.begun = m.k.batcher.activateNext()
+	m.begun = m.k.batcher.activateNext(time.Now())
 }
 
 // finish acknowledges a transaction and checks what was in it.
@@ -157,7 +157,7 @@ func TestGroup_Outage(t *testing.T) {
 		}
 		g.addBoundary(at(i+1), time.Now().Add(time.Duration(i)*time.Second))
 		if i == 0 {
-			g.activateNext()
+			g.activateNext(time.Now())
 		}
 	}
 	if n := len(m.k.ledger.intervals); n != 2 {

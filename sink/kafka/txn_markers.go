@@ -16,6 +16,7 @@ import (
 // fixed pause would usually be too long and sometimes too short, so the sink polls the
 // coordinator, starting when the markers are likely to be written.
 type markerWait struct {
+	committed       time.Time     // time of the last commit; zero once its markers have been awaited
 	delay           time.Duration // time from a commit to the first DescribeTransactions poll
 	pollingDisabled bool          // the coordinator rejects DescribeTransactions
 }
@@ -34,6 +35,12 @@ const (
 	maxMarkerWait = time.Second
 )
 
+// isNeeded reports whether a request that is sent now may reach the broker before the markers
+// are written. That is unlikely after a pause between commits, or on a long link.
+func (s *markerWait) isNeeded(now time.Time, roundTrip time.Duration) bool {
+	return now.Sub(s.committed) < maxPollDelay-roundTrip
+}
+
 // adjustDelay tunes the delay between a Kafka commit and the first poll for its markers. The
 // delay shrinks if that poll found the markers, and grows otherwise. With these step sizes, the
 // first poll is too early about 20% of the time.
@@ -50,11 +57,13 @@ func (s *markerWait) adjustDelay(complete bool) {
 func (t *Transactional) awaitMarkers() {
 	ctx, cancel := context.WithTimeout(t.k.ctx, maxMarkerWait)
 	defer cancel()
+	elapsed := time.Since(t.markerWait.committed)
+	t.markerWait.committed = time.Time{}
 	if t.markerWait.pollingDisabled {
-		_ = retry.Sleep(ctx, fallbackPause)
+		_ = retry.Sleep(ctx, fallbackPause-elapsed)
 		return
 	}
-	_ = retry.Sleep(ctx, t.markerWait.delay)
+	_ = retry.Sleep(ctx, t.markerWait.delay-elapsed)
 	for n := 0; ctx.Err() == nil; n++ {
 		complete, err := t.markersWritten(ctx)
 		switch {

@@ -24,31 +24,40 @@ func (t *Transactional) run() {
 			t.k.fail(err)
 			return
 		}
-		t.awaitMarkers()
+		if t.markerWait.committed = time.Now(); t.cfg.Interval == 0 {
+			t.awaitMarkers()
+		}
 	}
 }
 
 // awaitTransaction waits until a transaction is due. It returns nil if the sink stops.
 func (t *Transactional) awaitTransaction() *interval {
 	for t.k.ctx.Err() == nil {
-		in, wait := t.pollTransaction(time.Now())
-		if in != nil {
+		switch in, wait := t.pollTransaction(time.Now()); {
+		case in != nil:
 			return in
+		case wait > 0:
+			t.k.sleepOrWake(wait, t.k.wakeCommit)
+		default:
+			t.awaitMarkers()
 		}
-		t.k.sleepOrWake(wait, t.k.wakeCommit)
 	}
 	return nil
 }
 
 // pollTransaction activates and returns the next Kafka transaction if one is due. Otherwise it
-// returns how long to wait.
+// returns how long to wait, or 0 if only the previous transaction's markers are missing.
 func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
 	if d := t.batcher.nextTransactionDelay(now); d > 0 {
+		t.batcher.wakeAt = now.Add(d)
 		return nil, d
 	}
-	return t.batcher.activateNext(), 0
+	if t.markerWait.isNeeded(now, t.k.client.latency.estimate()) {
+		return nil, 0
+	}
+	return t.batcher.activateNext(now), 0
 }
 
 // writeTransaction runs one Kafka transaction. It adds each partition to the transaction when
@@ -58,15 +67,16 @@ func (t *Transactional) writeTransaction(in *interval) error {
 	limit := time.NewTimer(t.streamTimeout())
 	defer limit.Stop()
 	for {
-		complete, err := t.addNewPartitions(in)
-		if err != nil {
+		if err := t.addNewPartitions(in); err != nil {
 			return err
 		}
+		complete, wait := t.checkComplete()
 		if complete {
 			return t.commit(in)
 		}
 		select {
 		case <-t.k.wakeCommit:
+		case <-time.After(wait):
 		case <-limit.C:
 			if t.isStreaming() {
 				return t.timeoutError()
@@ -105,8 +115,8 @@ func (t *Transactional) isStreaming() bool {
 }
 
 // addNewPartitions adds newly used partitions to the Kafka transaction and queues them for
-// sending. It reports whether the transaction is ready to commit.
-func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error) {
+// sending.
+func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	k := t.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -115,19 +125,28 @@ func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error
 		t.open = true
 		k.withoutLock(func() { err = t.protocol.addPartitions(k.ctx, t, fresh) })
 		if err != nil {
-			return false, err
+			return err
 		}
 		in.joined += len(fresh)
 		for _, p := range fresh {
 			p.joined, p.pipelined = in, false
 			k.enqueue(p)
 		}
-		k.wakeAll()
+		k.wakeAll() // the state partition joins when the last batches stop filling
 	}
-	t.batcher.closeIfDrained()
+	return nil
+}
+
+// checkComplete reports whether the active transaction is ready to commit, or else when to
+// check again.
+func (t *Transactional) checkComplete() (complete bool, wait time.Duration) {
+	k := t.k
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	wait = t.batcher.closeIfIdle(time.Now())
 	complete = len(k.reached) > 0
 	k.reached = k.reached[:0]
-	return complete, nil
+	return complete, wait
 }
 
 // commit commits the Kafka transaction and passes its source position to OnCommit.
