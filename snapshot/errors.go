@@ -52,12 +52,43 @@ var formatVerbs = regexp.MustCompile(`%[-.*0-9]*l*[a-z]`)
 // first error as a [TableError]. Do not call Probe inside a MySQL transaction, because that
 // would block DDL on the tables.
 func Probe(ctx context.Context, s Session, tables []Table) error {
-	for i := range tables {
-		if err := tables[i].probe(ctx, s); err != nil {
-			return &TableError{tables[i].Table.ID, err}
+	for len(tables) > 0 {
+		n, ok := probeTogether(ctx, s, tables)
+		for i := 0; i < n && !ok; i++ {
+			if err := tables[i].probe(ctx, s); err != nil {
+				return &TableError{tables[i].Table.ID, err}
+			}
 		}
+		tables = tables[n:]
 	}
 	return nil
+}
+
+// probeTogether probes the first n tables in one round trip; n is at least 1. If ok is false,
+// the caller must probe these tables separately.
+func probeTogether(ctx context.Context, s Session, tables []Table) (n int, ok bool) {
+	var queries []string
+	size := 0
+	for _, t := range tables {
+		d, err := newDecoder(t.Table, t.Table.Key)
+		if err != nil || t.Query != "" {
+			break
+		}
+		query := d.probeQuery(t.fromClause())
+		if size += len(query) + 1; size > groupQueryBytes {
+			break
+		}
+		queries = append(queries, query)
+	}
+	if len(queries) < 2 {
+		return 1, false
+	}
+	_, err := s.Query(ctx, strings.Join(queries, ";"))
+	return len(queries), err == nil
+}
+
+func (d *decoder) probeQuery(from string) string {
+	return "SELECT " + d.selectList() + " FROM " + from + " LIMIT 0"
 }
 
 // probe runs t's snapshot query with LIMIT 0. It queries the plain table first, so that a
@@ -67,11 +98,10 @@ func (t *Table) probe(ctx context.Context, s Session) error {
 	if err != nil {
 		return err
 	}
-	query := func(from string) string { return "SELECT " + d.selectList() + " FROM " + from + " LIMIT 0" }
-	if _, err := s.Query(ctx, query(schema.Backquoted(t.Table.ID))); err != nil || t.Query == "" {
+	if _, err := s.Query(ctx, d.probeQuery(schema.Backquoted(t.Table.ID))); err != nil || t.Query == "" {
 		return err
 	}
-	_, err = s.Query(ctx, query(t.fromClause()))
+	_, err = s.Query(ctx, d.probeQuery(t.fromClause()))
 	if reason := t.explainSelectError(err); reason != "" {
 		return fmt.Errorf("%w: %s", &SelectError{redactError(err)}, reason)
 	}

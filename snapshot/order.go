@@ -63,7 +63,7 @@ func (r *Reader) completeTable(t *table) {
 	r.markTableComplete(t)
 	switch {
 	case held == nil:
-	case !t.keyed && !r.scheduler.allClaimed():
+	case !t.keyed && r.scheduler.hasLaterTables(t):
 		// A table without a key is written in one Kafka transaction. Emit its last batch now,
 		// so that the transaction does not stay open while later tables are read.
 		r.emitBatch(held, event.LastOfTable)

@@ -99,7 +99,8 @@ func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), stats: newStatusTracker(cfg)}
 	// Allow enough uncommitted rows for two queries per connection: one query can run while the
 	// sink commits the previous one's rows. Next holds back at most one batch per connection,
-	// plus one. That is below the limit, so the workers cannot deadlock.
+	// plus one, and each connection prefetches at most minQueryRows rows. That is below the limit,
+	// so the workers cannot deadlock.
 	r.readAhead = newReadAhead(int64(len(cfg.Sessions)*max(maxReadAhead, 2*cfg.Rows)), cfg.Progress.Rows)
 	if err := r.scheduler.prepareTables(cfg); err != nil {
 		return nil, err

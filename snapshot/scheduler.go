@@ -16,13 +16,15 @@ type table struct {
 	keys    keyCodec
 	keyed   bool // the table has a key that supports range reads
 	decoder *decoder
-	first   bool // this is the first table of the snapshot
+	first   bool        // this is the first table of the snapshot
+	last    bool        // this is the last table of the snapshot
+	group   *tableGroup // nil if the table is not prefetched
 
 	// The following fields are guarded by scheduler.mu.
 	parts    []*part // the key ranges in order; nil until the table is split
-	planning bool
-	create   string // SHOW CREATE TABLE output from before the first read
-	micros   int64  // the server time at which reading started
+	planning bool    // a worker is splitting the table, or its group has yet to be prefetched
+	create   string  // SHOW CREATE TABLE output from before the first read
+	micros   int64   // the server time at which reading started
 
 	// Only the goroutine that calls Reader.Next accesses the following fields.
 	openParts int  // the number of key ranges not yet read completely
@@ -44,6 +46,8 @@ type part struct {
 	// view identifies the consistent read view that was open when this key range was finished.
 	// It is an index into Progress.Views, or event.Unread for an unfinished range.
 	view int
+
+	prefetched *prefetchedRows // all rows of the range, or nil if they must be queried
 
 	notified bool  // the range's in-progress notification has been queued
 	rows     int64 // the number of rows emitted
@@ -80,11 +84,13 @@ func (t *table) progressParts(view int) (parts []event.Part) {
 
 // scheduler assigns key ranges to the snapshot's workers, table by table.
 type scheduler struct {
-	mu       sync.Mutex // guards the fields below
-	changed  sync.Cond  // wakes waiting workers; uses mu
-	tables   []*table   // the tables with key ranges that no worker has taken yet
-	started  bool       // a worker has taken the first key range
-	released bool       // the first batch has arrived, so all workers may run
+	mu       sync.Mutex    // guards the fields below
+	changed  sync.Cond     // wakes waiting workers; uses mu
+	tables   []*table      // the tables with key ranges that no worker has taken yet
+	groups   []*tableGroup // the groups that no worker has taken yet
+	workers  int
+	started  bool // a worker has taken the first key range
+	released bool // the first batch has arrived, so all workers may run
 }
 
 // prepareTables initializes the scheduler with the unfinished tables.
@@ -95,17 +101,26 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		left[p.ID] = p
 	}
 	for i, src := range cfg.Tables {
-		t := &table{Table: src, first: i == 0 && cfg.Progress.Rows == 0}
-		exact, err := src.Table.Key, error(nil)
-		if cfg.Floats {
-			exact = withFloats(src.Table, exact)
-		}
-		if t.decoder, err = newDecoder(src.Table, exact); err != nil {
-			return fmt.Errorf("table %s: %w", src.Table.ID, err)
+		t := &table{Table: src, first: i == 0 && cfg.Progress.Rows == 0, last: i == len(cfg.Tables)-1}
+		if err := t.compileDecoder(cfg.Floats); err != nil {
+			return err
 		}
 		t.keys, t.keyed = newKeyCodec(src.Table)
 		t.restoreParts(left[src.Table.ID])
 		w.tables = append(w.tables, t)
+	}
+	w.groups, w.workers = groupTables(&cfg, w.tables), len(cfg.Sessions)
+	return nil
+}
+
+func (t *table) compileDecoder(floats bool) (err error) {
+	definition := t.Table.Table
+	exact := definition.Key
+	if floats {
+		exact = withFloats(definition, exact)
+	}
+	if t.decoder, err = newDecoder(definition, exact); err != nil {
+		return fmt.Errorf("table %s: %w", definition.ID, err)
 	}
 	return nil
 }
@@ -132,7 +147,7 @@ func (t *table) restoreParts(p *event.TableProgress) {
 // claimPart returns the next key range for a worker to read, or nil if none is left. Only one
 // worker runs until the first batch arrives. Otherwise another row could overtake the row that
 // is marked as the start of the snapshot.
-func (w *scheduler) claimPart(ctx context.Context, plan func(*table) error) (*part, error) {
+func (w *scheduler) claimPart(ctx context.Context, plan func(context.Context, *table) error, prefetch func(context.Context, *tableGroup) error) (*part, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer context.AfterFunc(ctx, w.wake)()
@@ -140,10 +155,18 @@ func (w *scheduler) claimPart(ctx context.Context, plan func(*table) error) (*pa
 		switch {
 		case len(w.tables) == 0:
 			return nil, nil //nolint:nilnil // nil means that no key ranges are left
+		case w.canPrefetch():
+			g := w.groups[0]
+			w.groups[0], w.groups = nil, w.groups[1:]
+			if err := w.runPlanner(g.tables, func() error { return prefetch(ctx, g) }); err != nil {
+				return nil, err
+			}
 		case w.started && !w.released || w.tables[0].planning:
 			w.changed.Wait()
 		case w.tables[0].create == "":
-			if err := w.runPlanner(w.tables[0], plan); err != nil {
+			t := w.tables[0]
+			t.planning = true
+			if err := w.runPlanner(w.tables[:1], func() error { return plan(ctx, t) }); err != nil {
 				return nil, err
 			}
 		default:
@@ -159,17 +182,25 @@ func (w *scheduler) wake() {
 	w.changed.Broadcast()
 }
 
-// runPlanner calls the given function to split t into key ranges. It releases w.mu during the
-// call, and the other workers wait for the result.
-func (w *scheduler) runPlanner(t *table, plan func(*table) error) error {
-	t.planning = true
+// canPrefetch reports whether a worker may take the next group. At most one group per worker is
+// buffered.
+func (w *scheduler) canPrefetch() bool {
+	current := w.tables[0].group
+	return current != nil && len(w.groups) > 0 && w.groups[0].index < current.index+w.workers
+}
+
+// runPlanner releases w.mu while it calls plan, and then wakes the workers that wait for the
+// given tables.
+func (w *scheduler) runPlanner(tables []*table, plan func() error) error {
 	w.mu.Unlock()
 	defer func() { // relock even after a panic, because the caller unlocks
 		w.mu.Lock()
-		t.planning = false
+		for _, t := range tables {
+			t.planning = false
+		}
 		w.changed.Broadcast()
 	}()
-	return plan(t)
+	return plan()
 }
 
 // takePart assigns the first table's next free key range to the caller. There must be one.
@@ -179,7 +210,7 @@ func (w *scheduler) takePart() *part {
 	p := t.parts[slices.IndexFunc(t.parts, free)]
 	p.taken, w.started = true, true
 	if !slices.ContainsFunc(t.parts, free) {
-		w.tables = w.tables[1:]
+		w.tables[0], w.tables = nil, w.tables[1:] // let the finished table be collected
 		w.changed.Broadcast()
 	}
 	return p
@@ -195,9 +226,10 @@ func (w *scheduler) releaseWorkers() {
 	}
 }
 
-// allClaimed reports whether every key range of every table has been assigned to a worker.
-func (w *scheduler) allClaimed() bool {
+// hasLaterTables reports whether another table is certain to end after t, whose last batch has
+// arrived.
+func (w *scheduler) hasLaterTables(t *table) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.tables) == 0
+	return len(w.tables) > 0 || w.workers == 1 && !t.last
 }

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"testing"
 
 	"cdcd/internal/panics"
@@ -10,7 +11,7 @@ import (
 func TestClaim_PanicCanBeRecovered(t *testing.T) {
 	w := &scheduler{tables: []*table{{}}}
 	w.changed.L = &w.mu
-	err := panics.Catch(func() { _, _ = w.claimPart(t.Context(), func(*table) error { panic("bug") }) })
+	err := panics.Catch(func() { _, _ = w.claimPart(t.Context(), func(context.Context, *table) error { panic("bug") }, nil) })
 	if err == nil || !w.mu.TryLock() {
 		t.Errorf("recovered %v; the mutex must be free", err)
 	}

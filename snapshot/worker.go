@@ -29,6 +29,11 @@ const (
 	queryBytes   = 32 << 20 // the target size in bytes of a query result
 )
 
+const rollbackToSavepoint = "ROLLBACK TO SAVEPOINT cdcd"
+
+// queryRows returns the maximum number of rows per query.
+func (c *Config) queryRows() int { return cmp.Or(c.Rows, maxQueryRows) }
+
 // worker reads key ranges of tables on one MySQL connection.
 type worker struct {
 	session Session
@@ -42,7 +47,7 @@ type worker struct {
 // run reads key ranges until none is left.
 func (w *worker) run(ctx context.Context) error {
 	for {
-		p, err := w.reader.scheduler.claimPart(ctx, func(t *table) error { return w.planTable(ctx, t) })
+		p, err := w.reader.scheduler.claimPart(ctx, w.planTable, w.prefetchGroup)
 		if p == nil || err != nil {
 			return err
 		}
@@ -118,7 +123,7 @@ func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create 
 	if err := do(stripAutoIncrement(create)); err != nil {
 		return err
 	}
-	_, err = w.session.Query(ctx, "ROLLBACK TO SAVEPOINT cdcd")
+	_, err = w.session.Query(ctx, rollbackToSavepoint)
 	return err
 }
 
@@ -143,23 +148,34 @@ func stripAutoIncrement(create string) string {
 	return create[:i] + autoIncrementOption.ReplaceAllString(create[i:], "")
 }
 
-// readPart reads the key range p with a series of queries.
+func (w *worker) viewExpired() bool {
+	age := w.reader.cfg.Renew
+	return age > 0 && time.Since(w.opened) > age
+}
+
+// readPart reads the key range p with a series of queries, unless it was prefetched.
 func (w *worker) readPart(ctx context.Context, p *part) error {
-	maxRows := cmp.Or(w.reader.cfg.Rows, maxQueryRows)
+	maxRows := w.reader.cfg.queryRows()
 	c := &partScanner{worker: w, part: p, after: p.after, maxRows: maxRows, limit: min(firstQueryRows, maxRows)}
 	w.row = make([]event.Value, len(p.table.Table.Table.Columns))
+	if rows := p.prefetched; rows != nil {
+		p.prefetched, c.limit = nil, rows.count+1 // a result below the limit ends the key range
+		return c.scanRows(ctx, rows.replay)
+	}
 	for {
 		if err := c.reserveQuery(ctx); err != nil {
 			return err
 		}
-		if age := w.reader.cfg.Renew; age > 0 && time.Since(w.opened) > age {
+		if w.viewExpired() {
 			return ErrOld
 		}
 		err := w.withMetadataLock(ctx, p.table, func(create string) error {
 			if create != p.table.create {
 				return ErrChanged
 			}
-			return c.runQuery(ctx)
+			return c.scanRows(ctx, func(row func([]byte) error) error {
+				return w.session.Stream(ctx, p.table.selectRange(c.after, p.to, c.limit), row)
+			})
 		})
 		if err != nil {
 			return err
@@ -200,10 +216,11 @@ func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	return err
 }
 
-func (c *partScanner) runQuery(ctx context.Context) error {
+// scanRows sends the result of one query to the Reader.
+func (c *partScanner) scanRows(ctx context.Context, query func(row func([]byte) error) error) error {
 	c.rows, c.bytes, c.sent, c.batch = 0, 0, 0, nil
 	defer func() { c.reader.readAhead.adjustReserved(c.limit, c.sent) }()
-	err := c.session.Stream(ctx, c.buildQuery(), func(packet []byte) error { return c.addRow(ctx, packet) })
+	err := query(func(packet []byte) error { return c.addRow(ctx, packet) })
 	if err != nil {
 		return c.part.table.wrapSelectError(redactError(err))
 	}
@@ -217,20 +234,23 @@ func (c *partScanner) runQuery(ctx context.Context) error {
 	return c.sendBatch(ctx)
 }
 
-func (c *partScanner) buildQuery() string {
-	t := c.part.table
+// selectRange returns the query for the key range (after, to]. A limit of 0 selects all rows.
+func (t *table) selectRange(after, to Key, limit int) string {
 	from := t.fromClause()
 	if t.keyed && t.Query == "" {
 		from = t.keys.fromClause()
 	}
 	q := "SELECT " + t.decoder.selectList() + " FROM " + from
-	if !t.keyed {
-		return q
+	if t.keyed {
+		if where := t.keys.rangeCondition(after, to); where != "" {
+			q += " WHERE " + where
+		}
+		q += " " + t.keys.orderBy()
 	}
-	if where := t.keys.rangeCondition(c.after, c.part.to); where != "" {
-		q += " WHERE " + where
+	if limit > 0 {
+		q += " LIMIT " + strconv.Itoa(limit)
 	}
-	return q + " " + t.keys.orderBy() + " LIMIT " + strconv.Itoa(c.limit)
+	return q
 }
 
 // addRow adds a row to the batch. It skips a row that changed while the snapshot was starting,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
@@ -23,10 +24,39 @@ var errBadResult = errors.New("the server returned a malformed result set")
 func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) error) error {
 	stop := context.AfterFunc(ctx, func() { interrupt(s.raw) })
 	defer stop()
-	warnings, err := s.streamResult(query, f)
+	warnings, results := 0, 0
+	err := s.streamResults(query, f, func(n int) { warnings, results = n, results+1 })
+	if err == nil && results != 1 {
+		err = errBadResult
+	}
 	if err == nil && warnings > 0 {
 		return s.checkTruncation(ctx)
 	}
+	return wrapStreamError(ctx, err)
+}
+
+// StreamAll is like Stream for several statements, separated by semicolons, in one round trip.
+// It calls end after each result set, and leaves the handling of warnings to the caller. The
+// server stops at the first statement that fails. The query timeout applies to the wait for each
+// row, so the callbacks must not block.
+func (s *Server) StreamAll(ctx context.Context, statements string, row func([]byte) error, end func(warnings int)) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stop := context.AfterFunc(ctx, func() { interrupt(s.raw) })
+	defer stop()
+	onRow := row
+	if s.timeout > 0 {
+		timer := time.AfterFunc(s.timeout, func() { cancel(context.DeadlineExceeded) })
+		defer timer.Stop()
+		onRow = func(packet []byte) error {
+			timer.Reset(s.timeout)
+			return row(packet)
+		}
+	}
+	return wrapStreamError(ctx, s.streamResults(statements, onRow, end))
+}
+
+func wrapStreamError(ctx context.Context, err error) error {
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("query the server: %w", context.Cause(ctx))
@@ -38,10 +68,10 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 	return nil
 }
 
-// streamResult runs query, passes each row to f, and returns the result's warning count.
-func (s *Server) streamResult(query string, f func(row []byte) error) (warnings uint16, err error) {
-	if err := s.sendQuery(query); err != nil {
-		return 0, err
+// streamResults runs statements and reads all their results.
+func (s *Server) streamResults(statements string, row func([]byte) error, end func(warnings int)) error {
+	if err := s.sendQuery(statements); err != nil {
+		return err
 	}
 	if s.packets == nil {
 		opts := mysqlpacket.Options{MinBuffer: 64 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
@@ -49,19 +79,12 @@ func (s *Server) streamResult(query string, f func(row []byte) error) (warnings 
 		// response, so its buffer is empty.
 		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
 	}
-	columns, err := s.readColumnCount()
-	if err != nil {
-		return 0, err
-	}
-	for range columns {
-		if _, err := s.packets.Next(); err != nil {
-			return 0, err
+	for {
+		status, err := s.readResult(row, end)
+		if err != nil || status&mysql.SERVER_MORE_RESULTS_EXISTS == 0 {
+			return err
 		}
 	}
-	if _, err := s.packets.Next(); err != nil { // the EOF packet after the column definitions
-		return 0, err
-	}
-	return s.readRows(f)
 }
 
 // ErrTruncated reports that the server truncated or omitted a value.
@@ -92,23 +115,44 @@ func (s *Server) sendQuery(query string) error {
 	return s.conn.WritePacket(append(command, query...))
 }
 
-// readColumnCount reads the first packet of a result set.
-func (s *Server) readColumnCount() (int, error) {
+// readResult reads the response to one statement and returns the server's status flags.
+func (s *Server) readResult(row func([]byte) error, end func(warnings int)) (status uint16, err error) {
 	b, err := s.packets.Next()
-	if err != nil {
+	switch {
+	case err != nil:
 		return 0, err
-	}
-	if len(b) > 0 && b[0] == mysql.ERR_HEADER {
+	case len(b) == 0:
+		return 0, errBadResult
+	case b[0] == mysql.ERR_HEADER:
 		return 0, s.conn.HandleErrorPacket(b)
+	case b[0] == mysql.OK_HEADER:
+		return parseOKStatus(b)
 	}
-	n, null, used := mysql.LengthEncodedInt(b)
-	if null || used != len(b) || n == 0 {
+	columns, null, used := mysql.LengthEncodedInt(b)
+	if null || used != len(b) || columns == 0 {
 		return 0, errBadResult
 	}
-	return int(n), nil
+	for range columns + 1 { // the column definitions and an EOF packet
+		if _, err := s.packets.Next(); err != nil {
+			return 0, err
+		}
+	}
+	return s.readRows(row, end)
 }
 
-func (s *Server) readRows(f func(row []byte) error) (warnings uint16, err error) {
+// parseOKStatus returns the status flags of an OK packet, which follow the number of affected
+// rows and the last insert ID.
+func parseOKStatus(b []byte) (status uint16, err error) {
+	defer recoverProtocolPanic(&err)
+	b = b[1:]
+	for range 2 {
+		_, _, used := mysql.LengthEncodedInt(b)
+		b = b[used:]
+	}
+	return binary.LittleEndian.Uint16(b), nil
+}
+
+func (s *Server) readRows(f func(row []byte) error, end func(warnings int)) (status uint16, err error) {
 	for {
 		b, err := s.packets.Next()
 		switch {
@@ -119,10 +163,11 @@ func (s *Server) readRows(f func(row []byte) error) (warnings uint16, err error)
 		case b[0] == mysql.ERR_HEADER:
 			return 0, s.conn.HandleErrorPacket(b)
 		case b[0] == mysql.EOF_HEADER && len(b) < 9: // a row that starts with 0xFE has at least 9 bytes
-			if len(b) < 3 {
+			if len(b) < 5 {
 				return 0, errBadResult
 			}
-			return binary.LittleEndian.Uint16(b[1:]), nil
+			end(int(binary.LittleEndian.Uint16(b[1:])))
+			return binary.LittleEndian.Uint16(b[3:]), nil
 		}
 		if err := f(b); err != nil {
 			return 0, err

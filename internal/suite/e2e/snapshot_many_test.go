@@ -67,3 +67,35 @@ func TestSnapshot_ManyTables(t *testing.T) {
 	server.Exec(t, `INSERT INTO load_db.signals VALUES ('all', 'execute-snapshot', '{"data-collections": ["load_db.long.*"]}')`)
 	holds(2)
 }
+
+// TestSnapshot_KilledAmongSmallTables kills the process after the first group of prefetched
+// tables, and changes all tables before the snapshot resumes.
+func TestSnapshot_KilledAmongSmallTables(t *testing.T) {
+	t.Parallel()
+	r := newRaid(t, mysqltest.MySQL97, 60, 10, map[string]string{
+		"snapshot.mode": "initial", "snapshot.max.threads": "2", "topic.creation.default.partitions": "1",
+	})
+	lock, err := r.db.Conn(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if _, err := lock.ExecContext(t.Context(), "LOCK TABLES load_db.t9 WRITE"); err != nil { // the last table by name
+		t.Fatal(err)
+	}
+	r.d.Start()
+	r.d.Until(time.Minute, "the first table is committed", func() bool {
+		records, err := r.kafka.Read(t.Context(), "it.load_db.t0")
+		return err == nil && len(records) > 0
+	})
+	r.d.Kill()
+	if _, err := lock.ExecContext(t.Context(), "UNLOCK TABLES"); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.run(t.Context(), 5, 0); err != nil {
+		t.Fatal(err)
+	}
+	r.d.Start()
+	r.d.Logs("initial snapshot completed")
+	finish(t, r.d, r.kafka, r.workload)
+}
