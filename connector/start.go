@@ -382,6 +382,12 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables [
 	if _, err := s.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {
 		return err
 	}
+	if b.snapshot != nil {
+		for i := range b.snapshot.tables {
+			t := &b.snapshot.tables[i]
+			t.Table = b.tracker.Table(t.Table.ID)
+		}
+	}
 	s.deps.Logger.Info("starting with the current table definitions", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
 	return nil
 }

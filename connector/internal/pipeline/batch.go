@@ -43,6 +43,9 @@ func (b *batch) isFull(queueBytes int64) bool {
 func (b *batch) addRows(r *event.Rows, plan format.Plan, first bool) {
 	e := b.addEntry(r.Size)
 	e.rows, e.plan, e.first = r, plan, first
+	if r.Meta.Snapshot == event.LastOfTable {
+		e.planCost = planCost(len(r.Table.Columns))
+	}
 	b.tally.addRows(r)
 }
 

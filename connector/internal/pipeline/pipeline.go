@@ -263,6 +263,9 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	if err != nil {
 		return err // the error already names the table
 	}
+	if r.Meta.Snapshot == event.LastOfTable { // the plans of 10,000 tables would need 200 MB
+		delete(p.plans, r.Table)
+	}
 	p.rows++
 	if done, err := p.alreadyCommitted(r); done || err != nil {
 		return err
@@ -385,7 +388,7 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	} else {
 		t.dropped = b.Dropped
 	}
-	t.end = len(b.Records)
+	t.end, t.plan = len(b.Records), nil
 	return err
 }
 

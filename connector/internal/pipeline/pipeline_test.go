@@ -221,3 +221,19 @@ func TestPipeline_StoresWhatIsAdopted(t *testing.T) {
 		t.Errorf("kept %v, commits %+v", kept, out.Commits)
 	}
 }
+
+func TestPipeline_ReleasesPlansOfSnapshottedTables(t *testing.T) {
+	finished, unfinished := &schema.Table{}, &schema.Table{}
+	items := []event.Item{
+		&event.Rows{Table: unfinished, Op: event.Read, Meta: event.Meta{Pos: 1, Snapshot: event.FirstRow}},
+		&event.Rows{Table: finished, Op: event.Read, Meta: event.Meta{Pos: 2, Snapshot: event.LastOfTable}},
+		event.Commit{Position: event.Position{File: "f", Offset: 2}},
+	}
+	p := newPipeline(testConfig(&pipelinetest.Scripted{Items: items}, &pipelinetest.Recorder{}, pipelinetest.Numbered{}, 1<<20))
+	if _, err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		t.Fatal(err)
+	}
+	if p.plans[finished] != nil || p.plans[unfinished] == nil {
+		t.Errorf("got plans %v, want only that of the unfinished table", p.plans)
+	}
+}

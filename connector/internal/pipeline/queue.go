@@ -91,11 +91,20 @@ type entry struct {
 	// tables counts the per-table snapshot progress entries that commit.state keeps in memory.
 	tables int
 	bytes  int64
+	// planCost is set if the entry holds the last reference to its plan.
+	planCost int64
 }
 
 // cost returns an entry's contribution to the queue size: its binlog bytes plus memory
 // overhead, which dominates for small transactions.
-func (e *entry) cost() int64 { return e.bytes + entryOverhead + pointerSize*int64(e.tables) }
+func (e *entry) cost() int64 {
+	return e.bytes + e.planCost + entryOverhead + pointerSize*int64(e.tables)
+}
+
+// planCost returns about a tenth of the size of a plan, so that maxWaiting limits the waiting
+// plans to about 10 MiB. A chunk can then still contain hundreds of small tables, whose topics
+// the sink looks up together.
+func planCost(columns int) int64 { return 1024 + 128*int64(columns) }
 
 const (
 	entryOverhead = 512
