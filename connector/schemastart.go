@@ -160,13 +160,13 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 		return nil
 	}
 	meta := &event.Meta{File: s.at.snapshot.meta.File, Pos: s.at.snapshot.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
+	texts, err := s.at.snapshot.showCreateTables(ctx)
+	if err != nil {
+		return fmt.Errorf("publish the table definitions of a blocking snapshot: %w", err)
+	}
 	var drops, creates []format.SchemaChange
-	for _, t := range s.at.snapshot.tables {
-		text, err := s.at.snapshot.showCreateTable(ctx, t.Table.ID)
-		if err != nil {
-			return fmt.Errorf("publish the table definitions of a blocking snapshot: %w", err)
-		}
-		drops, creates = append(drops, dropTablePart(t.Table).toRecord(meta)), append(creates, changes.createTablePart(t.Table, text).toRecord(meta))
+	for i, t := range s.at.snapshot.tables {
+		drops, creates = append(drops, dropTablePart(t.Table).toRecord(meta)), append(creates, changes.createTablePart(t.Table, texts[i]).toRecord(meta))
 	}
 	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(s.at.snapshot.tables[n-1].Table.ID, s.at.tracker.Tables()) {
 		last := *meta
@@ -190,14 +190,31 @@ func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
 	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.inInitialSchema(t.ID) && t.ID.String() > id.String() })
 }
 
-// showCreateTable runs SHOW CREATE TABLE in the snapshot's transaction. It then rolls back to a
-// savepoint, which on MySQL releases the metadata lock that would block later DDL.
-func (v *view) showCreateTable(ctx context.Context, id schema.ID) (string, error) {
-	rows, err := source.SnapshotSession{Server: v.sessions[0]}.Query(ctx, "SAVEPOINT cdcd;"+schema.ShowCreateTable(id)+";ROLLBACK TO SAVEPOINT cdcd")
-	if err != nil {
-		return "", err
+// showCreateTables runs SHOW CREATE TABLE for each table in the snapshot's transaction. After
+// each, it rolls back to a savepoint, which on MySQL releases the metadata lock that would block
+// later DDL.
+func (plan *snapshotPlan) showCreateTables(ctx context.Context) (texts []string, err error) {
+	for tables := range slices.Chunk(plan.tables, tablesPerQuery) {
+		statements := []string{"SAVEPOINT cdcd"}
+		for _, t := range tables {
+			statements = append(statements, schema.ShowCreateTable(t.Table.ID), "ROLLBACK TO SAVEPOINT cdcd")
+		}
+		rows, err := source.SnapshotSession{Server: plan.sessions[0]}.Query(ctx, strings.Join(statements, ";"))
+		if err != nil {
+			return nil, err
+		}
+		if len(rows) != len(tables) {
+			return nil, snapshot.ErrChanged
+		}
+		for result := range slices.Chunk(rows, 1) {
+			text, err := snapshot.Definition(result)
+			if err != nil {
+				return nil, err
+			}
+			texts = append(texts, text)
+		}
 	}
-	return snapshot.Definition(rows)
+	return texts, nil
 }
 
 // trimTrailingComment removes a trailing comment, such as a partition clause, from a CREATE

@@ -114,14 +114,24 @@ type snapshotPlan struct {
 	ordered []schema.ID                  // tables whose user-defined SELECT has ORDER BY
 }
 
+// tablesPerQuery is the maximum number of tables that are inspected in one round trip.
+const tablesPerQuery = 32
+
 // isEmpty reports whether all of the snapshot's tables are known to be empty. It returns false
 // if a table has a user-defined SELECT or a query fails.
 func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
-	for _, t := range plan.tables {
-		if t.Query != "" {
-			return false
+	// The batches start small, because the first table usually has rows and MariaDB keeps each
+	// table's metadata lock.
+	for rest, n := plan.tables, 1; len(rest) > 0; n = min(2*n, tablesPerQuery, len(rest)) {
+		statements := []string{"SAVEPOINT cdcd"}
+		for _, t := range rest[:n] {
+			if t.Query != "" {
+				return false
+			}
+			statements = append(statements, "SELECT 1 FROM "+schema.Backquoted(t.Table.ID)+" LIMIT 1", "ROLLBACK TO SAVEPOINT cdcd")
 		}
-		rows, err := plan.sessions[0].Ask(ctx, "SAVEPOINT cdcd", "SELECT 1 FROM "+schema.Backquoted(t.Table.ID)+" LIMIT 1", "ROLLBACK TO SAVEPOINT cdcd")
+		rest = rest[n:]
+		rows, err := plan.sessions[0].Ask(ctx, statements...)
 		if err != nil || len(rows) > 0 {
 			return false
 		}

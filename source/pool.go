@@ -67,7 +67,8 @@ func (s *Server) queryIdentity(ctx context.Context) (string, error) {
 // Ask implements [schema.Querier]. The statements run concurrently, in any order. An error may
 // leave the connections unusable.
 func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
-	const batchSize = 8
+	const maxBatch = 64
+	batchSize := min(maxBatch, len(statements)/len(s)+1)
 	var next atomic.Int64
 	parts := slices.Collect(slices.Chunk(statements, batchSize))
 	results := make([][][]sql.NullString, len(parts))
