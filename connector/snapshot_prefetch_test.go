@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
@@ -96,7 +97,11 @@ func (s *smallTables) markers() (markers []string) {
 
 func TestSnapshot_SmallTables(t *testing.T) {
 	t.Parallel()
-	for _, v := range mysqltest.Versions() {
+	versions := []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011}
+	if daemontest.Everything() {
+		versions = mysqltest.Versions()
+	}
+	for _, v := range versions {
 		t.Run(string(v), func(t *testing.T) {
 			server := mysqltest.Start(t, v)
 			statements := []string{"CREATE DATABASE d"}
@@ -118,6 +123,7 @@ func TestSnapshot_SmallTables(t *testing.T) {
 }
 
 func testSmallTablesCost(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	measure := func(properties ...string) (int, *smallTables) {
 		s := newSmallTables(t, server, nil, properties...)
 		var views atomic.Int64
@@ -154,6 +160,7 @@ func testSmallTablesCost(t *testing.T, server *mysqltest.Server) {
 }
 
 func testSmallTablesResume(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	for _, threads := range []string{"1", "3"} {
 		s := newSmallTables(t, server, injectStatement("KILL CONNECTION_ID()"), "snapshot.max.threads", threads)
 		s.finish(smallTableCount)
@@ -168,6 +175,7 @@ func injectStatement(statement string) func(string) string {
 }
 
 func testSmallTablesErrors(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	const interrupted = "SIGNAL SQLSTATE '70100' SET MYSQL_ERRNO = 1317"
 	s := newSmallTables(t, server, injectStatement(interrupted))
 	s.finish(smallTableCount)
@@ -180,6 +188,7 @@ func testSmallTablesErrors(t *testing.T, server *mysqltest.Server) {
 }
 
 func testSmallTablesFailure(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	fail := func(column string) error {
 		s := newSmallTables(t, server, nil)
 		s.relay.rewrite = func(query string) string {
@@ -203,6 +212,7 @@ func testSmallTablesFailure(t *testing.T, server *mysqltest.Server) {
 
 // The old SELECT remains valid after ADD COLUMN, so only the definition check detects it.
 func testSmallTablesDDL(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	var s *smallTables
 	s = newSmallTables(t, server, func(query string) string {
 		s.exec("ALTER TABLE d.t070 ADD COLUMN w INT DEFAULT 7", "DROP TABLE d.t072")
@@ -216,6 +226,7 @@ func testSmallTablesDDL(t *testing.T, server *mysqltest.Server) {
 }
 
 func testSmallTablesOversized(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	s := newSmallTables(t, server, nil)
 	var wideQueries atomic.Int64
 	s.relay.rewrite = func(query string) string {
