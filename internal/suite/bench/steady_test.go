@@ -25,6 +25,11 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 	return benchmark{name: name, by: usesLZ4, run: func(e entrant, round int) measures {
 		c.exec(t, "TRUNCATE steady")
 		j := job{name: c.newName(), table: "steady", network: n, lz4: true}
+		if round == 0 && e.by == ours {
+			// The broker's JIT compiler needs over 10,000 transactions, which takes minutes if
+			// commits are paced.
+			j.props = map[string]string{"cdcd.commit.interval.ms": "0"}
+		}
 		c.kafka.createTopics(t, partitions, j.topic())
 		defer c.kafka.DeleteTopics(t, j.topic())
 		consumer, err := c.kafka.newConsumer(c.kafka.endOffsets(t, j.topic()))
@@ -40,8 +45,8 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 		l := &load{rig: c.rig, consumer: consumer, interval: time.Second / time.Duration(rate)}
 		l.run(t, 1) // waits until the contestant is streaming
 		l.run(t, scaled(rate))
-		if round == 0 { // the broker's JIT compiler needs more than one run
-			l.run(t, scaled(2*steadySeconds*rate))
+		if round == 0 && rate >= 200 { // a lower rate does not warm up a JVM
+			l.run(t, scaled(3*steadySeconds*rate))
 		}
 		first, ownBefore, began := c.brokerUsage(t), run.used(), time.Now()
 		latencies := l.run(t, scaled(steadySeconds*rate))
