@@ -19,8 +19,8 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// Commit uses buffer space without blocking, so the buffer may already exceed its limit.
-	// Compressed records count at their original size, unless the link has proved fast enough
-	// for more. A slow link could not send a whole buffer within the transaction timeout.
+	// The original size of compressed records also counts, unless the link has proved fast
+	// enough. A slow link could not send a whole compressed buffer within the transaction timeout.
 	for k.held > k.cfg.BufferBytes || k.held+k.compressed > max(k.cfg.BufferBytes, k.throughput.bytes) || k.aheadOfBrokers() {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
@@ -33,16 +33,16 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 		}
 	}
 	k.cfg.Events.Queue(k.held)
-	if g := k.batcher; g != nil && g.active == nil && k.ledger.openInterval().bytes > g.limits.stream {
+	if g := k.batcher; g != nil && g.active == nil && k.ledger.openInterval().bytes > min(g.limits.stream, minCommitBytes) && g.needsCommitter(time.Now()) {
 		wakeUp(k.wakeCommit) // start sending a large transaction before it ends
 	}
 	return context.Cause(k.ctx)
 }
 
-// aheadOfBrokers reports whether buffering more records would only waste memory: the buffer is
-// half full, and holds more than the link needs and than two requests for each lane. It returns
-// true only between source transactions, so that all buffered records can be committed while
-// Append waits.
+// aheadOfBrokers reports whether buffering more records would only waste memory. The threshold
+// is the largest of half the buffer, two requests per lane, and ten round trips of throughput.
+// It returns true only between source transactions, so that all buffered records can be
+// committed while Append waits.
 func (k *Kafka) aheadOfBrokers() bool {
 	const lanes = 2 // per broker
 	requests := int64(2 * lanes * k.cfg.MaxRequestBytes * len(k.senders))
@@ -90,7 +90,7 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	one := &batch{buf: k.bufs.get(size)[:headerSize], opened: time.Now()}
 	one.markBoundary(k.ledger.boundaries)
 	one.add(b.Data, r)
-	one.frame(k.codec, k.wire.attributes, one.opened, &k.bufs)
+	one.frame(k.codec.large, k.wire.attributes, one.opened, &k.bufs)
 	if len(one.buf) > p.topic.limit {
 		return &target.TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
 	}
@@ -151,7 +151,7 @@ func (k *Kafka) uncompressedLimit(t *topic) int {
 // compresses b's records if enough of them have accumulated.
 func (k *Kafka) makeRoom(b *batch, n, limit int) bool {
 	fits, step := b.maxWireSize(n) <= limit, min(compressionStep, limit/2)
-	if k.codec == nil || fits && len(b.buf)+n <= step || len(b.buf) < step/4 {
+	if k.codec == nil || fits && len(b.buf)+n <= step || len(b.buf) < step/4 && (b.stream == nil || b.stream.done == nil) {
 		return fits
 	}
 	if b.stream == nil {
@@ -162,9 +162,21 @@ func (k *Kafka) makeRoom(b *batch, n, limit int) bool {
 		}
 	}
 	before := b.footprint()
-	b.compressTail(k.codec, &k.bufs)
+	b.compressTail(k.codec, &k.bufs, k.startEncoder)
+	if b.maxWireSize(n) > limit {
+		b.stream.wait() // replaces the bound with the exact size
+	}
 	k.updateFootprint(before, b.footprint())
 	return b.maxWireSize(n) <= limit
+}
+
+// startEncoder runs a compression step in the background, so that batches use several cores.
+func (k *Kafka) startEncoder(step func()) {
+	if k.ctx.Err() != nil {
+		step() // Close may already have waited for the sink's goroutines
+		return
+	}
+	k.spawn(step)
 }
 
 // finishLastBatch releases the encoder of p's last batch, which receives no more records.

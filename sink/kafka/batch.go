@@ -205,14 +205,15 @@ func (b *batch) compress(z *compressor, bufs *buffers) Compression {
 }
 
 // compressTail moves the records in b.buf to the compressed stream. More can then be added.
-func (b *batch) compressTail(z *compressor, bufs *buffers) {
+// The function start runs the compression, possibly in another goroutine.
+func (b *batch) compressTail(z *compressor, bufs *buffers, start func(func())) {
 	if b.stream == nil {
 		b.stream = z.newStream(bufs)
 	}
-	_, _ = b.stream.encoder.Write(b.buf[headerSize:])
-	_ = b.stream.encoder.Flush()
-	b.compressed += len(b.buf) - headerSize
-	b.buf = b.buf[:headerSize]
+	tail := b.buf
+	b.compressed += len(tail) - headerSize
+	b.buf = bufs.get(min(len(tail), compressionStep))[:headerSize]
+	b.stream.add(tail, start)
 }
 
 // decompress restores b's uncompressed records, so that it can be split.
@@ -240,7 +241,7 @@ func (b *batch) maxWireSize(n int) int {
 	if b.stream == nil {
 		return len(b.buf) + n
 	}
-	return len(b.stream.out) + maxCompressedLen(len(b.buf)-headerSize+n)
+	return b.stream.maxLen + maxCompressedLen(len(b.buf)-headerSize+n)
 }
 
 // footprint is a batch's share of the sink's byte counts.
@@ -249,7 +250,7 @@ type footprint struct{ held, compressed, encoders int }
 func (b *batch) footprint() footprint {
 	f := footprint{held: cap(b.buf), compressed: b.compressed}
 	if s := b.stream; s != nil {
-		f.held, f.encoders = f.held+cap(s.out)+s.encoderSize, s.encoderSize
+		f.held, f.encoders = f.held+s.held+s.encoderSize, s.encoderSize
 	}
 	return f
 }

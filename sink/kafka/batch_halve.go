@@ -35,6 +35,7 @@ func (k *Kafka) halveOldest(p *partition) error {
 	}
 	k.ledger.addBatch(whole.interval) // the commit must wait for one more batch
 	p.window = slices.Replace(p.window, 0, 1, halves[:]...)
+	p.resetTimestamps()
 	p.topic.uncompressedLimit = min(k.uncompressedLimit(p.topic), whole.uncompressedSize()/2)
 	k.updateFootprint(whole.footprint(), footprint{})
 	k.bufs.put(whole.buf)

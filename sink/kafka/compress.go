@@ -63,11 +63,15 @@ type compressor struct {
 	// encoderSize is the approximate memory of one encoder, in bytes.
 	encoderSize int
 	encoders    sync.Pool
+	// large compresses a record that exceeds its topic's limit. It uses more memory, to find
+	// repetitions such as an unchanged value in both images of an update.
+	large *compressor
 }
 
 // newCompressor returns the compressor for codec c, or nil if c is None.
 func newCompressor(c Compression) (*compressor, error) {
 	z := &compressor{codec: c}
+	z.large = z
 	switch c {
 	case None:
 		return nil, nil
@@ -76,27 +80,31 @@ func newCompressor(c Compression) (*compressor, error) {
 	case Snappy:
 		z.encoderSize, z.encoders.New = 64<<10, func() any { return &snappyEncoder{} }
 	case LZ4:
-		z.encoderSize, z.encoders.New = 128<<10, newLZ4Encoder
+		z.encoderSize, z.encoders.New = 128<<10, lz4Encoders(lz4.Block64Kb) // as in the Java client
+		z.large = &compressor{codec: c, encoders: sync.Pool{New: lz4Encoders(lz4.Block256Kb)}}
 	case Zstd:
-		z.encoderSize, z.encoders.New = 1<<20, newZstdEncoder
+		z.encoderSize, z.encoders.New = 1<<20, zstdEncoders(256<<10)
+		z.large = &compressor{codec: c, encoders: sync.Pool{New: zstdEncoders(4 << 20)}}
 	default:
 		return nil, fmt.Errorf("sink: unknown codec %s", c)
 	}
 	return z, nil
 }
 
-// newLZ4Encoder uses the Java client's block size. A broker allocates two blocks to validate a
-// batch.
-func newLZ4Encoder() any {
-	w := lz4.NewWriter(nil)
-	_ = w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false)) // the options are valid
-	return w
+func lz4Encoders(block lz4.BlockSize) func() any {
+	return func() any {
+		w := lz4.NewWriter(nil)
+		_ = w.Apply(lz4.BlockSizeOption(block), lz4.ChecksumOption(false)) // the options are valid
+		return w
+	}
 }
 
-func newZstdEncoder() any {
-	w, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), // the options are valid
-		zstd.WithWindowSize(256<<10), zstd.WithLowerEncoderMem(true))
-	return w
+func zstdEncoders(window int) func() any {
+	return func() any {
+		w, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), // the options are valid
+			zstd.WithWindowSize(window), zstd.WithLowerEncoderMem(true))
+		return w
+	}
 }
 
 // snappyEncoder writes snappy-java's stream: a header, then blocks of at most 32 KiB, each with
@@ -131,12 +139,38 @@ type compressedStream struct {
 	encoder encoder
 	bufs    *buffers
 	out     []byte // space for the batch header, then the encoder's output
+
+	// While a step runs, it owns encoder and out, and only these fields may be read.
+	done   chan struct{} // closed when the step ends; nil without a step
+	maxLen int           // upper bound on len(out) after the step
+	held   int           // capacity of out and of the step's input
 }
 
 func (z *compressor) newStream(bufs *buffers) *compressedStream {
 	s := &compressedStream{compressor: z, encoder: z.encoders.Get().(encoder), bufs: bufs, out: bufs.get(headerSize)[:headerSize]}
 	s.encoder.Reset(s)
 	return s
+}
+
+// add starts a step that compresses the records of a batch buffer, and then frees the buffer.
+func (s *compressedStream) add(buf []byte, start func(func())) {
+	s.wait()
+	done := make(chan struct{})
+	s.done, s.maxLen, s.held = done, s.maxLen+maxCompressedLen(len(buf)-headerSize), s.held+cap(buf)
+	start(func() {
+		defer close(done)
+		_, _ = s.encoder.Write(buf[headerSize:])
+		_ = s.encoder.Flush()
+		s.bufs.put(buf)
+	})
+}
+
+// wait waits for the running step, if any.
+func (s *compressedStream) wait() {
+	if s.done != nil {
+		<-s.done
+	}
+	s.done, s.maxLen, s.held = nil, len(s.out), cap(s.out)
 }
 
 // Write receives the encoder's output.
@@ -151,6 +185,7 @@ func (s *compressedStream) Write(b []byte) (int, error) {
 // finish ends the stream with the records in tail, and returns the batch's buffer. total is the
 // uncompressed size of all records.
 func (s *compressedStream) finish(tail []byte, total int) []byte {
+	s.wait()
 	_, _ = s.encoder.Write(tail)
 	_ = s.encoder.Close()
 	s.encoders.Put(s.encoder)

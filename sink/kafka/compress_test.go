@@ -1,10 +1,13 @@
 package kafka
 
 import (
+	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -66,7 +69,7 @@ func TestCompression_Stream(t *testing.T) {
 			var bufs buffers
 			want := noise[:1000+tail]
 			b := &batch{buf: append(make([]byte, headerSize), want[:1000]...)}
-			b.compressTail(z, &bufs)
+			b.compressTail(z, &bufs, func(step func()) { go step() })
 			bound := b.maxWireSize(tail)
 			b.buf = append(b.buf, want[1000:]...)
 			b.frame(z, 0, b.opened, &bufs)
@@ -77,6 +80,42 @@ func TestCompression_Stream(t *testing.T) {
 			if codec == Zstd && (h.Decode(b.buf[headerSize:]) != nil || h.FrameContentSize != uint64(len(want))) {
 				t.Errorf("the zstd header states %d bytes, want %d", h.FrameContentSize, len(want))
 			}
+		}
+	}
+}
+
+// An update contains an unchanged value twice. It fits if the codec finds the repetition.
+func TestCompression_LargeUpdate(t *testing.T) {
+	t.Parallel()
+	value := make([]byte, 550_000)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(value)
+	k := open(t, fakeCluster(t).ListenAddrs(), func(c *Config) { c.Compression = Zstd })
+	if err := k.Append(t.Context(), batchOf(shop, "k", strings.Repeat(base64.StdEncoding.EncodeToString(value), 2))); err != nil {
+		t.Fatal(err)
+	}
+	flush(t, k)
+}
+
+// A batch that was compressed while it waited must not be older than the batches before it.
+func TestCompression_TimestampIsSendTime(t *testing.T) {
+	k := newGroupModel().k
+	b := &batch{buf: make([]byte, headerSize)}
+	b.frame(nil, 0, time.UnixMilli(1), &k.bufs)
+	r := &produceRequest{writes: []partitionWrite{{partition: k.topics["a"].partitions[0], batch: b}}}
+	k.senderFor(1).main.encodeRequest(r)
+	if got := int64(binary.BigEndian.Uint64(b.buf[offBaseTime:])); got != r.started.UnixMilli() {
+		t.Errorf("the timestamp is %d, want %d", got, r.started.UnixMilli())
+	}
+}
+
+// Compressed records may exceed the buffer's size only on a link that delivers that much.
+func TestCompression_ReadAhead(t *testing.T) {
+	for throughput, want := range map[int64]bool{1 << 20: false, 100 << 20: true} {
+		m := newGroupModel()
+		m.k.compressed, m.k.throughput.bytes = 40<<20, throughput
+		_ = m.k.Append(t.Context(), batchOf(m.topics[0], "k", "v")) // a stopped sink returns instead of waiting
+		if got := m.k.ledger.tail > 0; got != want {
+			t.Errorf("at %d bytes in ten round trips, the record was accepted: %t", throughput, got)
 		}
 	}
 }

@@ -8,8 +8,8 @@
 // on one connection, and each broker has one such connection, or two in a backlog. If a batch's
 // outcome is unknown, the same bytes are resent, and the broker detects a duplicate by producer
 // ID and sequence number (KIP-98). One sink therefore never loses, duplicates or reorders
-// records. A new sink resumes from the last boundary passed to OnCommit, and writes the later
-// records again.
+// records while the brokers keep that producer state. A new sink resumes from the last boundary
+// passed to OnCommit, and writes the later records again.
 //
 //	Append ──▶ partition: [batch][batch][open] ──▶ leader's sender ──▶ broker
 //	Commit ──▶ ledger ◀── acknowledgements ──────────┘
@@ -26,6 +26,7 @@
 //	response or connection lost     resend; the broker appends the batch or reports a duplicate
 //	leader changed                  refresh metadata and resend to the new leader
 //	broker lost the producer state  use a new ID if no unacknowledged batch can be in the log, otherwise stop
+//	broker restarted, response lost stop if it no longer recognizes the oldest batch as a duplicate
 //	broker unresponsive             treat the response as lost after Config.RequestTimeout
 //	SASL session about to expire    reconnect before the broker closes the connection
 //	topic deleted                   recreate it if allowed; stop if it has fewer partitions

@@ -53,10 +53,16 @@ func (l *lane) writeLoop() {
 			l.send(r)
 		case l.conn == nil || wait < laneIdleTimeout:
 			l.k.sleepOrWake(wait, l.wake)
-		case l.k.sleepOrWake(laneIdleTimeout, l.wake):
+		case l.k.sleepOrWake(laneIdleTimeout, l.wake) && l.isIdle():
 			l.disconnect(nil)
 		}
 	}
+}
+
+func (l *lane) isIdle() bool {
+	l.k.mu.Lock()
+	defer l.k.mu.Unlock()
+	return l.inFlight == 0
 }
 
 // send writes r without waiting for the response.
@@ -69,7 +75,6 @@ func (l *lane) send(r *produceRequest) {
 	}
 	err := errAbandoned
 	if !l.conn.broken.Load() && l.conn.lastReset == c.lastReset.Load() {
-		_ = l.conn.SetWriteDeadline(c.deadline(l.broker))
 		err = r.write(l.conn)
 	}
 	if errors.Is(err, errAbandoned) || errors.Is(err, errExpired) {
@@ -101,6 +106,7 @@ func (l *lane) encodeRequest(r *produceRequest) {
 			b.frame(k.codecOf(w.partition), k.wire.attributes, r.started, &k.bufs)
 		}
 		if !b.stamped {
+			b.setTimestamps(r.started) // send times never decrease within a partition
 			b.stampHeader()
 		}
 		if after := b.footprint(); after != before {

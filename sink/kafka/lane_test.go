@@ -2,9 +2,13 @@ package kafka
 
 import (
 	"errors"
+	"io"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -92,4 +96,24 @@ func TestLane_LeaderChangeWhileQueued(t *testing.T) {
 	if len(old.ready) != 0 || len(k.senders[2].ready) != 1 {
 		t.Errorf("the old leader has %d queued partitions, and the new one %d", len(old.ready), len(k.senders[2].ready))
 	}
+}
+
+// A write times out only if it makes no progress, and not while the broker throttles the client.
+func TestLease_SlowLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		l := &lease{Conn: near, client: &client{timeout: 15 * time.Second}}
+		l.client.throttle.until = map[int32]time.Time{0: time.Now().Add(time.Minute)}
+		const size = 4 << 20
+		go func() {
+			time.Sleep(time.Minute)
+			for range size / (16 << 10) {
+				time.Sleep(time.Second)
+				_, _ = io.CopyN(io.Discard, far, 16<<10)
+			}
+		}()
+		if n, err := l.Write(make([]byte, size+1)); n != size || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("wrote %d bytes, want %d and a timeout: %v", n, size, err)
+		}
+	})
 }

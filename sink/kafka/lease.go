@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/segmentio/kafka-go/protocol"
@@ -15,6 +16,7 @@ import (
 type lease struct {
 	net.Conn
 	route
+	client    *client
 	lastReset int64 // client.lastReset when the lease began
 
 	granted  chan net.Conn
@@ -29,7 +31,7 @@ func (c *client) borrow(ctx context.Context, broker int32) (*lease, error) {
 	waitCtx, stopWait := context.WithTimeout(ctx, c.timeout)
 	defer stopWait()
 	l := &lease{
-		route: route{broker: broker, key: int16(protocol.Produce)}, lastReset: c.lastReset.Load(),
+		route: route{broker: broker, key: int16(protocol.Produce)}, client: c, lastReset: c.lastReset.Load(),
 		granted: make(chan net.Conn, 1), stopWait: stopWait, released: make(chan error, 1),
 	}
 	_, err := c.transport.RoundTrip(waitCtx, *c.bootstrap.Load(), l)
@@ -52,6 +54,20 @@ func (l *lease) RawExchange(rw io.ReadWriter) (protocol.Message, error) {
 	l.granted <- conn
 	l.stopWait()
 	return l, <-l.released
+}
+
+// Write writes b in chunks, each with its own deadline, so that a large request does not time
+// out on a slow link.
+func (l *lease) Write(b []byte) (int, error) {
+	written := 0
+	for chunk := range slices.Chunk(b, 128<<10) {
+		_ = l.SetWriteDeadline(l.client.deadline(l.broker))
+		n, err := l.Conn.Write(chunk)
+		if written += n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 // interrupt fails all current and future reads and writes.

@@ -108,6 +108,13 @@ func (p *partition) requeueWindow() {
 	p.queue, p.window = slices.Concat(p.window, p.queue), nil
 }
 
+// resetTimestamps gives all batches of the window new timestamps when they are resent.
+func (p *partition) resetTimestamps() {
+	for _, b := range p.window {
+		b.stamped = false
+	}
+}
+
 // anyMaybeWritten reports whether the broker may have stored one of the batches.
 func anyMaybeWritten(batches []*batch) bool {
 	return slices.ContainsFunc(batches, func(b *batch) bool { return b.maybeWritten })

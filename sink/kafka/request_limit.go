@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"syscall"
 )
 
@@ -19,8 +20,7 @@ const (
 	maxGrowAfter = 4096
 )
 
-// lowerLimit halves the Produce request size limit after the broker repeatedly closed the
-// connection on requests of the given size.
+// lowerLimit halves the Produce request size limit after requests of the given size failed.
 func (s *sender) lowerLimit(size int) {
 	if size <= minRequestLimit {
 		return
@@ -48,6 +48,9 @@ func (s *sender) adjustRequestLimit(r *produceRequest) error {
 	err := r.err
 	if err == nil {
 		s.raiseLimit()
+	}
+	if r.sent && errors.Is(err, os.ErrDeadlineExceeded) {
+		s.lowerLimit(r.size) // the link may be too slow for this size
 	}
 	if !r.sent || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
 		s.disconnects = 0

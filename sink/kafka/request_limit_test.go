@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"io"
+	"os"
 	"testing"
 )
 
@@ -43,5 +44,13 @@ func TestRequestLimit_Recovers(t *testing.T) {
 	// A broker with a real limit must not be probed at a constant rate.
 	if took[1] != 2*took[0] {
 		t.Errorf("recovery took %v requests, want twice as many the second time", took)
+	}
+}
+
+func TestRequestLimit_Timeout(t *testing.T) {
+	s := senderWithLimit(4 << 20)
+	_ = s.adjustRequestLimit(&produceRequest{sent: true, err: os.ErrDeadlineExceeded, size: 4 << 20})
+	if s.maxBytes != 2<<20 {
+		t.Errorf("the limit is %d bytes, want 2 MiB", s.maxBytes)
 	}
 }

@@ -138,7 +138,7 @@ func (k *Kafka) handleFailedBatch(p *partition, class Class) {
 		}
 	}
 	if errors.Is(p.outcome, kafkago.InvalidTimestamp) {
-		b.setTimestamps(time.Now())
+		p.resetTimestamps()
 	}
 	b.attempts++
 	p.notBefore = time.Now().Add(retryDelay(b.attempts))
@@ -189,8 +189,11 @@ func (k *Kafka) checkDeliveries(t *topic) {
 
 // checkDelivery stops the sink if p's oldest batch has exceeded Config.DeliveryTimeout.
 func (k *Kafka) checkDelivery(p *partition) {
-	limit := k.cfg.DeliveryTimeout
-	if b := p.batchAt(0); limit > 0 && b != nil && time.Since(b.opened) > limit {
+	limit, pacing := k.cfg.DeliveryTimeout, time.Duration(0)
+	if k.batcher != nil {
+		pacing = k.batcher.limits.interval
+	}
+	if b := p.batchAt(0); limit > 0 && b != nil && time.Since(b.opened) > limit+pacing {
 		k.fail(&ProduceError{
 			Topic: p.topic.name, Partition: p.index, Class: Fatal,
 			Err: fmt.Errorf("%w (%s); last error: %w", ErrDeliveryTimeout, limit, cmp.Or(p.outcome, error(kafkago.LeaderNotAvailable))),

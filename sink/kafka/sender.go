@@ -35,7 +35,8 @@ func (k *Kafka) enqueue(p *partition) {
 		}
 		return
 	}
-	if k.sendableBatch(p) == nil {
+	b := k.sendableBatch(p)
+	if b == nil {
 		return
 	}
 	s := k.senderFor(p.leader)
@@ -43,7 +44,9 @@ func (k *Kafka) enqueue(p *partition) {
 		p.queued = true
 		s.ready = append(s.ready, p)
 	}
-	wakeUp(s.laneFor(p).wake)
+	if l := s.laneFor(p); l.justifiesRequest(p, b) {
+		wakeUp(l.wake)
+	}
 }
 
 // sendableBatch returns p's next batch, or nil if it must wait for a response or for its Kafka
@@ -124,8 +127,13 @@ func (l *lane) batchFor(p *partition, now time.Time) (*batch, time.Duration) {
 	return b, idleWait
 }
 
-// requestDelay returns how long l must wait before its next request. Only a complete batch is
-// worth a request while another is in flight, so light loads cause few requests.
+// justifiesRequest reports whether l should start a request for p's batch b. While a request is
+// in flight, only a complete batch justifies another, so light loads cause few requests.
+func (l *lane) justifiesRequest(p *partition, b *batch) bool {
+	return l.inFlight == 0 || l.k.waiters > 0 || !l.k.isFilling(p, b)
+}
+
+// requestDelay returns how long l must wait before its next request.
 func (l *lane) requestDelay(now time.Time) time.Duration {
 	wait := idleWait
 	if l.k.owner == noProducer {
@@ -133,7 +141,7 @@ func (l *lane) requestDelay(now time.Time) time.Duration {
 	}
 	for _, p := range l.ready {
 		b, d := l.batchFor(p, now)
-		if b != nil && (l.inFlight == 0 || l.k.waiters > 0 || !l.k.isFilling(p, b)) {
+		if b != nil && l.justifiesRequest(p, b) {
 			return 0
 		}
 		wait = min(wait, d)

@@ -117,9 +117,10 @@ func (g *txnBatcher) minDuration() time.Duration {
 }
 
 // backlogDelay returns how much longer the active Kafka transaction should stay open for the
-// rest of a backlog. It returns zero or less if there is no backlog.
+// rest of a backlog. It returns zero or less if there is no backlog, or a large source
+// transaction is in progress.
 func (g *txnBatcher) backlogDelay(now time.Time) time.Duration {
-	if !g.more || g.flushWaiters > 0 || g.active.bytes < minCommitBytes {
+	if tail := g.k.ledger.tail; !g.more || g.flushWaiters > 0 || g.active.bytes-tail < minCommitBytes || tail >= minCommitBytes {
 		return 0
 	}
 	return g.active.began.Add(g.minDuration()).Sub(now)

@@ -125,3 +125,16 @@ func TestThroughputMeter(t *testing.T) {
 		}
 	}
 }
+
+// Complete source transactions do not wait for the end of a large one.
+func TestPacing_LargeTransactionFollows(t *testing.T) {
+	for _, complete := range []int{100, minCommitBytes} {
+		g := newPacedBatcher(0, 70*time.Millisecond)
+		g.more = true
+		g.addAfter(0, complete)
+		g.k.ledger.addRecord(3 << 20)
+		if !g.activateNext(g.now).closed {
+			t.Errorf("a transaction of %d bytes stays open", complete)
+		}
+	}
+}

@@ -132,7 +132,7 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 			p.joined, p.pipelined = in, false
 			k.enqueue(p)
 		}
-		k.wakeAll() // the state partition joins when the last batches stop filling
+		k.wakeAll() // if the transaction was just closed, its last batches are now complete
 	}
 	return nil
 }

@@ -34,8 +34,7 @@ type wireState struct {
 	inFlight int
 	owner    producer
 	accepted bool // a batch of this producer and transaction was acknowledged
-	failed   bool // a batch in the current window failed
-	retry    bool // the next batch must start at the sequence number oldest
+	retry    bool // the batch with the sequence number oldest failed, and has not been resent
 	oldest   int32
 }
 
@@ -131,8 +130,8 @@ func (c *monitoredConn) observeRequest(frame []byte) {
 	case *kmsg.EndTxnRequest:
 		c.m.ending = true
 		for name, p := range c.m.partitions {
-			if p.accepted = false; p.inFlight > 0 {
-				c.m.t.Errorf("%v: EndTxn with %d batches in flight", name, p.inFlight)
+			if p.accepted = false; p.inFlight > 0 || p.retry && req.Commit {
+				c.m.t.Errorf("%v: EndTxn with %d batches in flight; retry pending: %t", name, p.inFlight, p.retry)
 			}
 		}
 	case *kmsg.ProduceRequest:
@@ -178,14 +177,14 @@ func (c *monitoredConn) observeBatch(name partitionName, records []byte) (sequen
 	case m.ending:
 		m.t.Errorf("%v: Produce during EndTxn", name)
 	case p.inFlight == 0:
+		// A later batch may have been selected before the sink saw the error.
 		if p.retry && b.FirstSequence == p.oldest {
-			p.retry = false
+			p.retry, p.accepted = false, false
 		}
-		p.failed = false
 	case p.conn != c:
 		m.t.Errorf("%v: batches in flight on two connections", name)
 	case !p.accepted:
-		m.t.Errorf("%v: the first batch was not sent alone", name)
+		m.t.Errorf("%v: a first or retried batch was not sent alone", name)
 	case p.inFlight == maxBatchesInFlight:
 		m.t.Errorf("%v: more than %d batches in flight", name, maxBatchesInFlight)
 	case p.retry && b.FirstSequence == p.oldest:
@@ -238,8 +237,8 @@ func (c *monitoredConn) finishOldest(succeeded map[partitionName]bool) {
 		p := c.m.partitions[name]
 		p.inFlight--
 		p.accepted = p.accepted || succeeded[name]
-		if !succeeded[name] && !p.failed && !p.retry {
-			p.failed, p.retry, p.oldest = true, true, sequence
+		if !succeeded[name] && !p.retry {
+			p.retry, p.oldest = true, sequence
 		}
 	}
 }
