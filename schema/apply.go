@@ -116,7 +116,7 @@ func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
 			err = fmt.Errorf("%w: the parser failed", ErrDDL)
 		}
 	}()
-	node, err = t.parser.ParseOneStmt(text, "utf8mb4", "")
+	node, err = t.parser().ParseOneStmt(text, "utf8mb4", "")
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", ErrDDL, errorLocation(text, err))
 	}

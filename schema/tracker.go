@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pingcap/tidb/pkg/parser"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // provides the parser's types for literal values
@@ -30,7 +31,7 @@ type Tracker struct {
 	lowerCase bool
 	engine    string // the default storage engine
 	filter    func(ID) bool
-	parser    *parser.Parser
+	parser    func() *parser.Parser
 
 	// tables holds the current table definitions. It also has entries for MariaDB sequences and
 	// for each database's default charset; see [Table.IsTable].
@@ -70,7 +71,7 @@ func WithFilter(tracked func(ID) bool) Option { return func(t *Tracker) { t.filt
 // New returns an empty Tracker. It assumes that the server's default charset is utf8mb4 unless
 // SetDatabase or a statement specifies another.
 func New(opts ...Option) *Tracker {
-	t := &Tracker{parser: parser.New(), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unknown: map[ID]string{}}
+	t := &Tracker{parser: sync.OnceValue(parser.New), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unknown: map[ID]string{}}
 	for _, o := range opts {
 		o(t)
 	}

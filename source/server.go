@@ -136,6 +136,7 @@ func handshake(ctx context.Context, cfg Config, raw net.Conn, secure *tls.Config
 	dialer := func(context.Context, string, string) (net.Conn, error) { return raw, nil }
 	configure := func(c *client.Conn) error {
 		c.SetTLSConfig(secure)
+		c.BufferSize = 4 << 10 // Server.Stream reads large results into its own buffer
 		// Server.Stream handles packets itself, and supports neither CLIENT_QUERY_ATTRIBUTES
 		// nor CLIENT_DEPRECATE_EOF.
 		c.UnsetCapability(mysql.CLIENT_QUERY_ATTRIBUTES)

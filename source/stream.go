@@ -74,7 +74,7 @@ func (s *Server) streamResults(statements string, row func([]byte) error, end fu
 		return err
 	}
 	if s.packets == nil {
-		opts := mysqlpacket.Options{MinBuffer: 64 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
+		opts := mysqlpacket.Options{MinBuffer: 4 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
 		// Reading directly from the connection is safe: go-mysql never reads past the end of a
 		// response, so its buffer is empty.
 		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
