@@ -63,7 +63,7 @@ func (a *assigner) run(ctx context.Context) {
 	n := a.node
 	for {
 		applied, granted := n.fsm.changed.wait(), n.heartbeater.grant.changed.wait()
-		left := n.heartbeater.grant.timeLeft()
+		start, left := time.Now(), n.heartbeater.grant.timeLeft()
 		a.updateRunner(left > 0)
 		if left <= 0 {
 			// This node has no permission to run connectors, so there is no expiry to wait for.
@@ -73,7 +73,7 @@ func (a *assigner) run(ctx context.Context) {
 			left = min(left, n.cfg.Timing.Beat) // poll for handOverTimeout
 		}
 		select {
-		case <-time.After(left):
+		case <-time.After(left - time.Since(start)):
 		case <-applied:
 		case <-granted:
 		case <-ctx.Done():

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cdcd/offsets"
@@ -43,4 +44,30 @@ func TestAssigner_HandsOver(t *testing.T) {
 	f("moved for long", now.Add(handOverTimeout), false, false, 0)
 	apply(offsets.Session{Connector: "c", Generation: 2, Node: "n2", ID: 2, Producer: offsets.NoProducer})
 	f("taken over", now, false, false, 0)
+}
+
+// slowRunner delays an assignment, and reports the time at which its grant is revoked.
+type slowRunner struct {
+	Runner
+	revoked chan time.Time
+}
+
+func (r slowRunner) Assign(_ []Assignment, granted bool) {
+	if granted {
+		time.Sleep(testGrant / 2)
+	} else {
+		r.revoked <- time.Now()
+	}
+}
+
+func TestAssigner_SlowRunnerDoesNotExtendGrant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, revoked, expiry := newBoard(t).node, make(chan time.Time), time.Now().Add(testGrant)
+		n.runner.Store(new(Runner(slowRunner{revoked: revoked})))
+		n.heartbeater = &heartbeater{grant: grant{until: expiry}}
+		go (&assigner{node: n}).run(t.Context())
+		if late := (<-revoked).Sub(expiry); late != 0 {
+			t.Errorf("the grant was revoked %v after its expiry", late)
+		}
+	})
 }
