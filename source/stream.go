@@ -25,7 +25,13 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 	stop := context.AfterFunc(ctx, func() { interrupt(s.raw) })
 	defer stop()
 	warnings, results := 0, 0
-	err := s.streamResults(query, f, func(n int) { warnings, results = n, results+1 })
+	onRow := func(packet []byte) error {
+		if results > 0 { // the caller would decode the row with the first result's columns
+			return errBadResult
+		}
+		return f(packet)
+	}
+	err := s.streamResults(query, onRow, func(n int) { warnings, results = n, results+1 })
 	if err == nil && results != 1 {
 		err = errBadResult
 	}
