@@ -105,7 +105,7 @@ func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info
 		}
 	}
 	var err error
-	if s.rowCounts, err = countRows(ctx, srv, captured); err != nil {
+	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, srv, captured); err != nil {
 		return nil, err
 	}
 	progress := request.Progress

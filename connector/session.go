@@ -29,8 +29,9 @@ type session struct {
 	revisions pipeline.Revisions
 	// The binlog position and table definitions from which reading continues. It is nil until
 	// session.start has returned.
-	at        *startPoint
-	rowCounts map[schema.ID]int64 // estimated rows in each snapshot table
+	at         *startPoint
+	rowCounts  map[schema.ID]int64 // estimated rows in each snapshot table
+	tableBytes map[schema.ID]int64 // estimated size of each snapshot table
 }
 
 // run connects to the server and the sink, fences the connector's previous writer, and captures

@@ -50,7 +50,7 @@ func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracke
 	if err := s.checkHiddenTables(ctx, known); err != nil {
 		return nil, err
 	}
-	if s.rowCounts, err = countRows(ctx, s.srv, ids); err != nil {
+	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, ids); err != nil {
 		return nil, err
 	}
 	return s.newProgress(s.info, ids)
@@ -95,14 +95,14 @@ func checkRetention(info source.ServerInfo, rows int64) error {
 		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or select fewer tables with snapshot.include.collection.list", source.ErrNoView, rows, takes, info.Retention)
 }
 
-// countRows returns the server's row count estimates for the given tables. A short list is
+// estimateTables returns the server's estimates of the tables' rows and bytes. A short list is
 // queried by table name, because the server opens every table that the query matches. A long
 // list is queried by database, so the result may contain other tables too.
-func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map[schema.ID]int64, error) {
+func estimateTables(ctx context.Context, srv *source.Server, tables []schema.ID) (rows, bytes map[schema.ID]int64, err error) {
 	const maxByName = 100
 	var statements []string
 	for _, id := range tables {
-		statement := "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_ROWS FROM information_schema.TABLES WHERE TABLE_ROWS > 0 AND TABLE_SCHEMA = " + schema.QuoteText(id.Database)
+		statement := "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES WHERE TABLE_ROWS > 0 AND TABLE_SCHEMA = " + schema.QuoteText(id.Database)
 		if len(tables) <= maxByName {
 			statement += " AND TABLE_NAME = " + schema.QuoteText(id.Name)
 		}
@@ -110,15 +110,17 @@ func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map
 	}
 	slices.Sort(statements)
 	if statements = slices.Compact(statements); len(statements) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	result, err := srv.Ask(ctx, statements...)
-	rows := make(map[schema.ID]int64, len(result))
+	rows, bytes = make(map[schema.ID]int64, len(result)), make(map[schema.ID]int64, len(result))
 	for _, row := range result {
 		estimate, _ := strconv.ParseFloat(row[2].String, 64) // 0 for NULL
-		rows[schema.ID{Database: row[0].String, Name: row[1].String}] = int64(estimate)
+		size, _ := strconv.ParseFloat(row[3].String, 64)
+		id := schema.ID{Database: row[0].String, Name: row[1].String}
+		rows[id], bytes[id] = int64(estimate), int64(size)
 	}
-	return rows, err
+	return rows, bytes, err
 }
 
 // runInitialSnapshot publishes the existing rows before streaming starts.
@@ -319,7 +321,7 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 		return &viewRequest{from: from, progress: b.state.Snapshot, query: s.cfg.Snapshot.Select}, err
 	}
 	var err error
-	if s.rowCounts, err = countRows(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
+	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
 		return err
 	}
 	b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest)

@@ -241,11 +241,24 @@ func testSmallTablesOversized(t *testing.T, server *mysqltest.Server) {
 		"ALTER TABLE d.t020 DROP PRIMARY KEY", "ALTER TABLE d.t021 DROP PRIMARY KEY", "DELETE FROM d.t022",
 		"INSERT INTO d.t020 SELECT id + 1000, v FROM d.t010 WHERE id >= 1000",
 		"INSERT INTO d.t030 SELECT id + 7000, REPEAT('x', 1 << 19) FROM d.t010 LIMIT 9")
-	s.finish(smallTableCount + 2*150 - 1 + 9)
+	const rows = smallTableCount + 2*150 - 1 + 9
+	s.finish(rows)
 	if !slices.IsSortedFunc(s.markers(), func(a, b string) int { return strings.Compare(a[:4], b[:4]) }) {
 		t.Error("the tables are out of order")
 	}
 	if n := wideQueries.Load(); n != 2 {
 		t.Errorf("d.t030 exceeds the prefetch buffer, but was queried %d times, want 2", n)
+	}
+
+	server.Exec(t, "ANALYZE TABLE d.t030")
+	s = newSmallTables(t, server, nil)
+	wideQueries.Store(0)
+	s.relay.rewrite = func(query string) string {
+		wideQueries.Add(int64(strings.Count(query, "`t030` FORCE")))
+		return query
+	}
+	s.finish(rows)
+	if n := wideQueries.Load(); n != 1 {
+		t.Errorf("d.t030 has a correct size estimate, but was queried %d times, want 1", n)
 	}
 }

@@ -52,14 +52,15 @@ func (v *view) unlock() {
 
 // viewOpener opens the consistent read views from which a snapshot reads rows.
 type viewOpener struct {
-	cfg       *config.Config
-	log       *zap.Logger
-	rowCounts map[schema.ID]int64
-	scan      func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
+	cfg        *config.Config
+	log        *zap.Logger
+	rowCounts  map[schema.ID]int64
+	tableBytes map[schema.ID]int64
+	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.scanBinlog}
+	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog}
 }
 
 // dialView opens one server connection for each snapshot thread.
@@ -216,7 +217,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		if p.Copied() {
 			continue
 		}
-		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID]}
+		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID], Bytes: o.tableBytes[p.ID]}
 		if t.Table == nil {
 			return nil, fmt.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}

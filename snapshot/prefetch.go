@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
@@ -30,10 +31,11 @@ type multiSession interface {
 // A table keeps its prefetched rows only if they are complete, caused no warning and match its
 // definition. Any other table is read separately in its turn, which also reports its errors.
 type tableGroup struct {
-	index  int // the number of earlier groups
-	tables []*table
-	rows   int // the sum of the queries' limits
-	bytes  int // the size of the statements
+	index      int // the number of earlier groups
+	tables     []*table
+	rows       int   // the sum of the queries' limits
+	queryBytes int   // the size of the statements
+	rowBytes   int64 // the estimated size of the rows
 }
 
 // prefetchedRows holds the result of a table's prefetch query.
@@ -73,7 +75,7 @@ func (t *table) prefetchStatements(limit int) string {
 }
 
 // groupTables groups consecutive small tables. A group requests at most minQueryRows rows,
-// which readAhead never reduces.
+// so readAhead always grants the whole reservation. A single table does not form a group.
 func groupTables(cfg *Config, tables []*table) (groups []*tableGroup) {
 	for _, s := range cfg.Sessions {
 		if _, ok := s.(multiSession); !ok {
@@ -98,10 +100,11 @@ func groupTables(cfg *Config, tables []*table) (groups []*tableGroup) {
 			continue
 		}
 		size := len(t.prefetchStatements(limit))
-		if g.rows+limit > minQueryRows || g.bytes+size > groupQueryBytes {
+		if g.rows+limit > minQueryRows || g.queryBytes+size > groupQueryBytes || g.rowBytes+t.Bytes > groupRowBytes {
 			closeGroup()
 		}
-		g.tables, g.rows, g.bytes = append(g.tables, t), g.rows+limit, g.bytes+size
+		g.tables = append(g.tables, t)
+		g.rows, g.queryBytes, g.rowBytes = g.rows+limit, g.queryBytes+size, g.rowBytes+t.Bytes
 	}
 	closeGroup()
 	return groups
@@ -146,6 +149,7 @@ func (w *worker) queryGroup(ctx context.Context, g *tableGroup) (response groupR
 	if w.viewExpired() {
 		return response, ErrOld
 	}
+	defer w.reader.age.recordPrefetch(time.Now())
 	var query strings.Builder
 	query.WriteString("SAVEPOINT cdcd;SELECT UNIX_TIMESTAMP()")
 	for _, t := range g.tables {

@@ -64,6 +64,7 @@ type Table struct {
 	Query  string // a user-defined SELECT; "" reads the whole table
 	Parts  int    // the maximum number of key ranges to split the table into
 	Rows   int64  // the estimated row count
+	Bytes  int64  // the estimated size of the rows
 	Window *ChangedKeys
 }
 
@@ -77,6 +78,7 @@ type Reader struct {
 	batches   chan *batch
 	readAhead *readAhead
 	stats     *statusTracker
+	age       viewAge
 	buffers   bufferPool
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
@@ -108,9 +110,9 @@ func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	r.notifySkippedTables()
 	ctx, r.cancel = context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
-	opened := time.Now()
+	r.age.opened = time.Now()
 	for _, s := range cfg.Sessions {
-		w := &worker{session: s, reader: r, opened: opened}
+		w := &worker{session: s, reader: r}
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
 			return w.run(ctx)
@@ -132,6 +134,8 @@ func (r *Reader) Durable(p *event.Progress) { r.readAhead.markDurable(p.Rows) }
 func (r *Reader) Close() error {
 	r.cancel()
 	r.wg.Wait()
+	// The caller may keep the Reader for its Status, which needs no connection or definition.
+	r.cfg.Sessions, r.cfg.Tables, r.cfg.Same = nil, nil, nil
 	r.stats.update(func(s *Status) { s.Ended, s.Complete = time.Now(), r.finished })
 	return nil
 }

@@ -3,8 +3,10 @@ package snapshot
 import (
 	"errors"
 	"io"
+	"runtime"
 	"testing"
 	"time"
+	"weak"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -45,5 +47,22 @@ func TestReader_Poll(t *testing.T) {
 		if want := "abc"[i+1:]; left != want {
 			t.Errorf("commit %d leaves %q, want %q", i, left, want)
 		}
+	}
+}
+
+func TestReader_CloseReleasesSessions(t *testing.T) {
+	session := &served{"a": 1}
+	ref := weak.Make(session)
+	r := reading(t, beginning("a").WithView(event.View{}, nil), session)
+	follow(t, r, r.Durable)
+	_ = r.Close()
+	for i := 0; ref.Value() != nil; i++ { // a worker's goroutine may still be exiting
+		if i == 100 {
+			t.Fatal("the closed Reader still references its session")
+		}
+		runtime.GC()
+	}
+	if s := r.Status(); !s.Complete || s.Rows != 1 {
+		t.Errorf("got status %+v, want a complete snapshot of one row", s)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"cdcd/event"
@@ -38,7 +39,6 @@ func (c *Config) queryRows() int { return cmp.Or(c.Rows, maxQueryRows) }
 type worker struct {
 	session Session
 	reader  *Reader
-	opened  time.Time // approximate start of the snapshot's transaction
 
 	row     []event.Value // the decoding buffer for a row of the current table
 	scratch []byte
@@ -148,9 +148,31 @@ func stripAutoIncrement(create string) string {
 	return create[:i] + autoIncrementOption.ReplaceAllString(create[i:], "")
 }
 
+// viewAge measures the age of the snapshot's transaction, excluding its longest prefetch.
+// Otherwise a slow prefetch whose rows are discarded would expire every new view, and the
+// snapshot would never advance.
+type viewAge struct {
+	opened time.Time
+
+	mu              sync.Mutex // guards longestPrefetch
+	longestPrefetch time.Duration
+}
+
+func (a *viewAge) recordPrefetch(start time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.longestPrefetch = max(a.longestPrefetch, time.Since(start))
+}
+
+func (a *viewAge) elapsed() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return time.Since(a.opened) - a.longestPrefetch
+}
+
 func (w *worker) viewExpired() bool {
-	age := w.reader.cfg.Renew
-	return age > 0 && time.Since(w.opened) > age
+	limit := w.reader.cfg.Renew
+	return limit > 0 && w.reader.age.elapsed() > limit
 }
 
 // readPart reads the key range p with a series of queries, unless it was prefetched.
