@@ -116,6 +116,7 @@ func TestSnapshot_SmallTables(t *testing.T) {
 			run("resume", testSmallTablesResume)
 			run("server errors", testSmallTablesErrors)
 			run("failing table", testSmallTablesFailure)
+			run("empty last tables", testSmallTablesEmptyLast)
 			run("DDL", testSmallTablesDDL)
 			run("larger than estimated", testSmallTablesOversized) // last, because it adds rows
 		})
@@ -156,6 +157,18 @@ func testSmallTablesCost(t *testing.T, server *mysqltest.Server) {
 			strings.Count(strings.Join(got, ","), "last_in_data_collection") != smallTableCount-2 || threads == "1" && !slices.IsSorted(got) {
 			t.Errorf("%s threads: got records %v", threads, got)
 		}
+	}
+}
+
+// The last row is marked even if it is in a keyless table that empty tables follow.
+func testSmallTablesEmptyLast(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
+	server.Exec(t, "CREATE TABLE d.tx1 (id INT)", "CREATE TABLE d.tx2 (id INT)", "CREATE TABLE d.tx3 (id INT)", "INSERT INTO d.tx1 VALUES (1), (2)")
+	defer server.Exec(t, "DROP TABLE d.tx1, d.tx2, d.tx3")
+	s := newSmallTables(t, server, nil, "snapshot.include.collection.list", "d.tx.*")
+	s.live.until(t, s.cfg, func() bool { return s.live.state().Snapshot.Copied() })
+	if got, want := s.markers(), []string{"tx1 first", "tx1 last"}; !slices.Equal(got, want) {
+		t.Errorf("got records %v, want %v", got, want)
 	}
 }
 

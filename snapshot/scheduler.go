@@ -17,7 +17,7 @@ type table struct {
 	keyed   bool // the table has a key that supports range reads
 	decoder *decoder
 	first   bool        // this is the first table of the snapshot
-	last    bool        // this is the last table of the snapshot
+	last    bool        // this is the last table of the snapshot, or is prefetched with it
 	group   *tableGroup // nil if the table is not prefetched
 
 	// The following fields are guarded by scheduler.mu.
@@ -110,6 +110,11 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		w.tables = append(w.tables, t)
 	}
 	w.groups, w.workers = groupTables(&cfg, w.tables), len(cfg.Sessions)
+	if n := len(w.tables); n > 0 && w.tables[n-1].group != nil {
+		for _, t := range w.tables[n-1].group.tables {
+			t.last = true
+		}
+	}
 	return nil
 }
 
@@ -226,10 +231,10 @@ func (w *scheduler) releaseWorkers() {
 	}
 }
 
-// hasLaterTables reports whether another table is certain to end after t, whose last batch has
-// arrived.
+// hasLaterTables reports whether another table is certain to be queried after t, whose last
+// batch has arrived.
 func (w *scheduler) hasLaterTables(t *table) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.tables) > 0 || w.workers == 1 && !t.last
+	return !t.last && (len(w.tables) > 0 || w.workers == 1)
 }
