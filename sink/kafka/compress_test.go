@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
@@ -73,7 +74,7 @@ func TestCompression_Stream(t *testing.T) {
 			bound := b.maxWireSize(tail)
 			b.buf = append(b.buf, want[1000:]...)
 			b.frame(z, 0, b.opened, &bufs)
-			if got, err := b.uncompressedRecords(); err != nil || string(got) != string(want) || len(b.buf) > bound {
+			if got, err := b.uncompressedRecords(); err != nil || !bytes.Equal(got, want) || len(b.buf) > bound {
 				t.Errorf("%s, tail of %d: %d bytes with a bound of %d decompress to %d: %v", codec, tail, len(b.buf), bound, len(got), err)
 			}
 			var h zstd.Header
