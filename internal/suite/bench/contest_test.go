@@ -16,11 +16,12 @@ import (
 
 // These flags follow -args on the command line of go test.
 var (
-	scale  = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
-	rounds = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
-	only   = flag.String("only", "", "regular expression that selects the benchmarks")
-	names  = flag.String("by", strings.Join([]string{ours, debezium, tuned, plain}, ","), "comma-separated contestants")
-	other  = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
+	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
+	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
+	only    = flag.String("only", "", "regular expression that selects the benchmarks")
+	names   = flag.String("by", strings.Join([]string{ours, debezium, tuned, plain}, ","), "comma-separated contestants")
+	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
+	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 
 // smokeSelection omits the benchmarks that differ from another only in their parameters.

@@ -79,6 +79,9 @@ func (r *rig) properties(j job) map[string]string {
 	if j.snapshot {
 		p["snapshot.mode"] = "initial"
 	}
+	if *mariadb {
+		p["connector.class"] = "io.debezium.connector.mariadb.MariaDbConnector"
+	}
 	if j.lz4 {
 		p["producer.override.compression.type"] = "lz4"
 	}

@@ -33,7 +33,11 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{serverID: 7000}
-	r.server = mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--innodb-buffer-pool-size=1G", "--innodb-redo-log-capacity=1G",
+	version := mysqltest.MySQL97
+	if *mariadb {
+		version = mysqltest.MariaDB1011
+	}
+	r.server = mysqltest.Start(t, version, mysqltest.Flags("--innodb-buffer-pool-size=1G", "--loose-innodb-redo-log-capacity=1G",
 		"--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0", "--skip-innodb-doublewrite", "--max-binlog-size=1G", "--binlog-cache-size=1M"))
 	r.serverProxy = proxy.Start(t, r.server.Addr())
 	r.kafka = startCluster(t, 1)
