@@ -66,6 +66,9 @@ func (r *rig) createTables(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if *mariadb {
+		r.exec(t, "SET sql_mode = ''") // the BLACKHOLE engine is not installed, so allow a substitute
+	}
 	const visit = ` (id BIGINT NOT NULL, customer_id INT NOT NULL, at DATETIME NOT NULL,
 		url VARCHAR(255) NOT NULL, agent VARCHAR(255) NOT NULL, page VARCHAR(1000) NOT NULL)`
 	r.exec(t, "ANALYZE TABLE orders", "CREATE TABLE visits"+visit+" ENGINE=BLACKHOLE", "CREATE TABLE visit"+visit,

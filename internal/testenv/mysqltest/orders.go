@@ -36,10 +36,10 @@ FROM (SELECT %[1]d + a.n * 1000 + b.n AS id FROM numbers a, numbers b
 // CreateOrders drops and recreates a database with the orders table and a helper table for
 // InsertOrders. It makes that database the connection's current one.
 func CreateOrders(ctx context.Context, db Execer, database string) error {
-	return execAll(ctx, db, "SET cte_max_recursion_depth = 5000", "DROP DATABASE IF EXISTS "+database, "CREATE DATABASE "+database, "USE "+database,
+	return execAll(ctx, db, "DROP DATABASE IF EXISTS "+database, "CREATE DATABASE "+database, "USE "+database,
 		OrdersTable, "CREATE TABLE numbers (n INT PRIMARY KEY)",
-		`INSERT INTO numbers WITH RECURSIVE s(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 4999)
-			SELECT n FROM s`)
+		`INSERT INTO numbers WITH RECURSIVE s(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)
+			SELECT a.n * 100 + b.n FROM s a, s b WHERE a.n < 50`)
 }
 
 // InsertOrders inserts orders in one transaction, into the current database.
