@@ -191,7 +191,9 @@ func (b *batch) compress(z *compressor, bufs *buffers) Compression {
 		if z == nil {
 			return None
 		}
-		s = z.newStream(bufs)
+		if s = z.newStream(bufs); len(tail) > defaultLimit { // growing an unpooled buffer would leave much garbage
+			s.out = bufs.grow(s.out, maxCompressedLen(len(b.buf)))
+		}
 	}
 	out := s.finish(tail, b.compressed+len(tail))
 	if b.stream == nil && len(out) >= len(b.buf) {

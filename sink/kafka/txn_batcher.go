@@ -158,10 +158,13 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 func (g *txnBatcher) activateNext(now time.Time) *interval {
 	in := g.k.ledger.intervals[0]
 	g.active, in.began = in, now
+	backlog := g.more || in.closed || in.bytes >= minCommitBytes || g.k.space != nil
 	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0 {
 		g.closeAtBoundary()
 	}
-	if in.bytes > 0 {
+	if backlog {
+		g.nextStart = now // the end of the backlog must not wait
+	} else if in.bytes > 0 {
 		g.nextStart = now.Add(g.limits.interval)
 	}
 	return in

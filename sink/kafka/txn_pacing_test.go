@@ -50,6 +50,7 @@ func TestPacing_Delay(t *testing.T) {
 	f("after a commit without records", 20*ms, 0, 5*ms, 100, 0, 0)
 	f("disabled", 0, 100, 0, 100, 0, 0)
 	f("backlog", 20*ms, 100, 5*ms, minCommitBytes, 0, 0)
+	f("the end of a backlog", 20*ms, minCommitBytes, 5*ms, 100, 0, 0)
 	f("flush", 20*ms, 100, 5*ms, 100, 1, 0)
 }
 
