@@ -108,7 +108,7 @@ fmt: ## format the Go and Python files
 BENCH ?=
 contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
 
-bench: fetch ## benchmark cdcd against Debezium and a baseline program, in 50 minutes (BENCH=-scale=0.01 for a trial)
+bench: fetch ## benchmark cdcd against Debezium and a baseline program, in an hour (BENCH=-scale=0.01 for a trial)
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Replicated|count=500')
 
 bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes
