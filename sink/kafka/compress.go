@@ -78,7 +78,7 @@ func newCompressor(c Compression) (*compressor, error) {
 	case Gzip:
 		z.encoderSize, z.encoders.New = 1<<20, func() any { return gzip.NewWriter(nil) }
 	case Snappy:
-		z.encoderSize, z.encoders.New = 64<<10, func() any { return &snappyEncoder{} }
+		z.encoderSize, z.encoders.New = 64<<10, func() any { return &snappyEncoder{scratch: make([]byte, 0, z.encoderSize)} }
 	case LZ4:
 		z.encoderSize, z.encoders.New = 128<<10, lz4Encoders(lz4.Block64Kb) // as in the Java client
 		z.large = &compressor{codec: c, encoders: sync.Pool{New: lz4Encoders(lz4.Block256Kb)}}
