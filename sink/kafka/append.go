@@ -90,7 +90,7 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	one := &batch{buf: k.bufs.get(size)[:headerSize], opened: time.Now()}
 	one.markBoundary(k.ledger.boundaries)
 	one.add(b.Data, r)
-	one.frame(k.codec.large, k.wire.attributes, one.opened, &k.bufs)
+	one.frame(k.codec.large, k.wire.attributes, &k.bufs)
 	if len(one.buf) > p.topic.limit {
 		return &target.TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
 	}
@@ -183,7 +183,7 @@ func (k *Kafka) startEncoder(step func()) {
 func (k *Kafka) finishLastBatch(p *partition) {
 	if b := p.lastBatch(); b != nil && b.stream != nil {
 		before := b.footprint()
-		b.frame(k.codec, k.wire.attributes, time.Now(), &k.bufs)
+		b.frame(k.codec, k.wire.attributes, &k.bufs)
 		k.updateFootprint(before, b.footprint())
 	}
 }

@@ -72,7 +72,7 @@ type batch struct {
 	framed   bool // buf is final except for the fields that stampHeader writes
 	owner    producer
 	sequence int32
-	stamped  bool // the producer ID, sequence number and CRC are in buf
+	stamped  bool // the timestamps, producer ID, sequence number and CRC are in buf
 
 	attempts     int
 	maybeWritten bool // the broker may have stored an earlier attempt
@@ -147,7 +147,7 @@ func varintLen(x int32) int {
 
 // frame compresses the records, if that makes them smaller, and fills in the header except for
 // the fields that stampHeader writes.
-func (b *batch) frame(z *compressor, attributes uint16, now time.Time, bufs *buffers) {
+func (b *batch) frame(z *compressor, attributes uint16, bufs *buffers) {
 	codec := b.compress(z, bufs)
 	h := b.buf[:headerSize]
 	binary.BigEndian.PutUint64(h, 0) // the broker assigns the base offset
@@ -156,13 +156,14 @@ func (b *batch) frame(z *compressor, attributes uint16, now time.Time, bufs *buf
 	h[offMagic] = 2
 	binary.BigEndian.PutUint16(h[offAttributes:], attributes|uint16(codec))
 	binary.BigEndian.PutUint32(h[offLastDelta:], uint32(b.records-1))
-	b.setTimestamps(now)
 	binary.BigEndian.PutUint32(h[offCount:], uint32(b.records))
 	b.framed = true
 }
 
-// stampHeader writes the producer, the sequence number and the checksum into the header.
-func (b *batch) stampHeader() {
+// stampHeader writes the timestamps, the producer, the sequence number and the checksum into
+// the header. now is the send time, which never decreases within a partition.
+func (b *batch) stampHeader(now time.Time) {
+	b.setTimestamps(now)
 	h := b.buf[:headerSize]
 	binary.BigEndian.PutUint64(h[offProducerID:], uint64(b.owner.id))
 	binary.BigEndian.PutUint16(h[offEpoch:], uint16(b.owner.epoch))
@@ -172,7 +173,7 @@ func (b *batch) stampHeader() {
 }
 
 // setTimestamps writes the header's timestamps, using now unless the records have explicit
-// ones. It invalidates the checksum, so stampHeader must be called again.
+// ones.
 func (b *batch) setTimestamps(now time.Time) {
 	first, latest := b.base, b.latest
 	if b.base == 0 {
@@ -180,7 +181,6 @@ func (b *batch) setTimestamps(now time.Time) {
 	}
 	binary.BigEndian.PutUint64(b.buf[offBaseTime:], uint64(first))
 	binary.BigEndian.PutUint64(b.buf[offMaxTime:], uint64(latest))
-	b.stamped = false
 }
 
 // compress compresses the remaining records and returns the codec used. A small batch stays
@@ -221,7 +221,7 @@ func (b *batch) compressTail(z *compressor, bufs *buffers, start func(func())) {
 // decompress restores b's uncompressed records, so that it can be split.
 func (b *batch) decompress(bufs *buffers) error {
 	if !b.framed {
-		b.frame(nil, 0, b.opened, bufs)
+		b.frame(nil, 0, bufs)
 	}
 	records, err := b.uncompressedRecords()
 	if err == nil {

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
 )
@@ -30,7 +29,7 @@ func (k *Kafka) halveOldest(p *partition) error {
 	}
 	halves := whole.splitInHalf(records, &k.bufs)
 	for _, b := range halves {
-		b.frame(k.codecOf(p), k.wire.attributes, time.Now(), &k.bufs)
+		b.frame(k.codecOf(p), k.wire.attributes, &k.bufs)
 		k.updateFootprint(footprint{}, b.footprint())
 	}
 	k.ledger.addBatch(whole.interval) // the commit must wait for one more batch

@@ -35,8 +35,8 @@ func TestBatchGolden(t *testing.T) {
 	for i := range in.Records {
 		b.add(in.Data, &in.Records[i])
 	}
-	b.frame(nil, 0, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), &buffers{})
-	b.stampHeader()
+	b.frame(nil, 0, &buffers{})
+	b.stampHeader(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
 	if got := hex.EncodeToString(b.buf); got != goldenBatch {
 		t.Errorf("got  %s\nwant %s", got, goldenBatch)
 	}
@@ -96,7 +96,8 @@ func TestBatch_OwnTimes(t *testing.T) {
 	var bufs buffers
 	var got []int64
 	for _, half := range b.splitInHalf(b.buf[headerSize:], &bufs) {
-		half.frame(nil, 0, time.UnixMilli(1), &bufs)
+		half.frame(nil, 0, &bufs)
+		half.stampHeader(time.UnixMilli(1))
 		var out kmsg.RecordBatch
 		if err := out.ReadFrom(half.buf); err != nil {
 			t.Fatal(err)
@@ -133,8 +134,8 @@ func checkBatch(t rapid.TB, in *format.Batch) {
 			t.Fatalf("record %d takes %d bytes, want %d and its length", i, got, body)
 		}
 	}
-	b.frame(nil, 0, time.UnixMilli(1), &bufs)
-	b.stampHeader()
+	b.frame(nil, 0, &bufs)
+	b.stampHeader(time.UnixMilli(1))
 	var out kmsg.RecordBatch
 	if err := out.ReadFrom(b.buf); err != nil {
 		t.Fatal(err)

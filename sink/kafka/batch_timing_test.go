@@ -58,8 +58,8 @@ func BenchmarkFrame(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				one := batch{buf: append(bufs.get(len(raw.buf)), raw.buf...), records: 1000}
-				one.frame(z, 0, time.Time{}, &bufs)
-				one.stampHeader()
+				one.frame(z, 0, &bufs)
+				one.stampHeader(time.Time{})
 				bufs.put(one.buf)
 			}
 		})

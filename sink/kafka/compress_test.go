@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -73,7 +72,7 @@ func TestCompression_Stream(t *testing.T) {
 			b.compressTail(z, &bufs, func(step func()) { go step() })
 			bound := b.maxWireSize(tail)
 			b.buf = append(b.buf, want[1000:]...)
-			b.frame(z, 0, b.opened, &bufs)
+			b.frame(z, 0, &bufs)
 			if got, err := b.uncompressedRecords(); err != nil || !bytes.Equal(got, want) || len(b.buf) > bound {
 				t.Errorf("%s, tail of %d: %d bytes with a bound of %d decompress to %d: %v", codec, tail, len(b.buf), bound, len(got), err)
 			}
@@ -101,7 +100,7 @@ func TestCompression_LargeUpdate(t *testing.T) {
 func TestCompression_TimestampIsSendTime(t *testing.T) {
 	k := newGroupModel().k
 	b := &batch{buf: make([]byte, headerSize)}
-	b.frame(nil, 0, time.UnixMilli(1), &k.bufs)
+	b.frame(nil, 0, &k.bufs)
 	r := &produceRequest{writes: []partitionWrite{{partition: k.topics["a"].partitions[0], batch: b}}}
 	k.senderFor(1).main.encodeRequest(r)
 	if got := int64(binary.BigEndian.Uint64(b.buf[offBaseTime:])); got != r.started.UnixMilli() {

@@ -103,11 +103,10 @@ func (l *lane) encodeRequest(r *produceRequest) {
 		b := w.batch
 		before := b.footprint()
 		if !b.framed {
-			b.frame(k.codecOf(w.partition), k.wire.attributes, r.started, &k.bufs)
+			b.frame(k.codecOf(w.partition), k.wire.attributes, &k.bufs)
 		}
 		if !b.stamped {
-			b.setTimestamps(r.started) // send times never decrease within a partition
-			b.stampHeader()
+			b.stampHeader(r.started)
 		}
 		if after := b.footprint(); after != before {
 			k.mu.Lock()

@@ -138,9 +138,9 @@ func (l *logOf) add(pid int64, attributes uint16, keys ...string) {
 	for _, k := range keys {
 		b.addPlain([]byte(k), []byte("v"))
 	}
-	b.frame(nil, attributes, time.UnixMilli(1), nil)
+	b.frame(nil, attributes, nil)
 	b.owner = producer{id: pid}
-	b.stampHeader()
+	b.stampHeader(time.UnixMilli(1))
 	for i := range 8 {
 		b.buf[i] = byte(l.next >> (56 - 8*i))
 	}

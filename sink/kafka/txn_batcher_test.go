@@ -124,7 +124,7 @@ func (m *groupModel) drain(t *rapid.T, p *partition) []int {
 		p.queue = p.queue[1:]
 		m.k.ledger.ackBatch(b.interval)
 		if !b.framed {
-			b.frame(m.k.codec, 0, time.Now(), &m.k.bufs)
+			b.frame(m.k.codec, 0, &m.k.bufs)
 		}
 		err := fetchedBatch(b.buf).forEachRecord(0, 1<<62, func(r record) error {
 			if r.key == nil {
