@@ -29,8 +29,8 @@ const (
 	onlyProduce = "only-produce"
 )
 
-// bounds measures both bounds with the network and partitions of j. The commands request the rows
-// of out from the server.
+// bounds measures both bounds with the network and partitions of j. The commands request the same
+// rows from the server.
 func (r *rig) bounds(t *testing.T, j job, out *output, commands ...[]byte) map[string]measures {
 	t.Helper()
 	speed := func(took time.Duration) measures {
