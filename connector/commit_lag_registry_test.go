@@ -21,7 +21,7 @@ func TestCommitLag_RegistryUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items, sink := changed(2*time.Second), &stuck{metrics: NewMetrics("c", nil)}
 		session := func(e pipeline.Encoder) error {
-			sink.metrics.commits.beginSession()
+			sink.metrics.commits.BeginSession()
 			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, e, 1<<20)
 			p.Metrics = pipelineMetrics{sink.metrics}
 			return runToEnd(t.Context(), p)
@@ -30,12 +30,12 @@ func TestCommitLag_RegistryUnavailable(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		if got := sink.metrics.commits.seconds(); got != 62 {
+		if got := sink.metrics.commits.Seconds(); got != 62 {
 			t.Errorf("%v s while the registry is unavailable, want 62", got)
 		}
 		_ = session(pipelinetest.Numbered{})
 		sink.catchUp(len(sink.Commits))
-		if got := sink.metrics.commits.seconds(); got != 0 {
+		if got := sink.metrics.commits.Seconds(); got != 0 {
 			t.Errorf("%v s after the commit, want 0", got)
 		}
 	})

@@ -44,7 +44,7 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		sink := &stuck{metrics: NewMetrics("c", nil)}
 		session := func(items ...event.Item) {
 			t.Helper()
-			sink.metrics.commits.beginSession()
+			sink.metrics.commits.BeginSession()
 			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, pipelinetest.Numbered{}, 1) // each transaction is handed on alone
 			p.Metrics, sink.Commits = pipelineMetrics{sink.metrics}, nil
 			if err := runToEnd(context.WithoutCancel(t.Context()), p); !errors.Is(err, io.EOF) {
@@ -53,7 +53,7 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		}
 		f := func(what string, want float64) {
 			t.Helper()
-			if got := sink.metrics.commits.seconds(); got != want {
+			if got := sink.metrics.commits.Seconds(); got != want {
 				t.Errorf("%s: %v s, want %v", what, got, want)
 			}
 		}
@@ -87,34 +87,6 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 	})
 }
 
-// TestCommitLag_Memory: changes that wait for long take a place for each step of time,
-// not for each transaction, and none once they are committed.
-func TestCommitLag_Memory(t *testing.T) {
-	var l commitLag
-	var s event.State
-	micros := time.Now().UnixMicro()
-	for i := range int64(10_000) {
-		l.recordChange(micros + i*1000)
-		s.Boundary = l.nextBoundary()
-	}
-	if n := len(l.entries); n != 100 {
-		t.Errorf("10 s of changes take %d places, want 100", n)
-	}
-	if l.recordCommit(s); len(l.entries) != 0 {
-		t.Errorf("%d places are left", len(l.entries))
-	}
-	allocs := testing.AllocsPerRun(1000, func() {
-		micros += time.Second.Microseconds()
-		l.recordChange(micros)
-		l.recordChange(micros)
-		s.Boundary = l.nextBoundary()
-		l.recordCommit(s)
-	})
-	if allocs != 0 {
-		t.Errorf("%v allocations a transaction", allocs)
-	}
-}
-
 // TestBatch_Counted: the metrics count each transaction and rows event of a batch, and the
 // oldest change that is not committed is the first one after its last boundary.
 func TestBatch_Counted(t *testing.T) {
@@ -127,9 +99,9 @@ func TestBatch_Counted(t *testing.T) {
 		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
-		waiting := m.commits.seconds()
+		waiting := m.commits.Seconds()
 		sink.catchUp(len(sink.Commits))
-		got := []float64{counted(t, m.transactions), counted(t, m.rows), float64(m.sourceBytes.Load()), m.lagSeconds(), waiting, m.commits.seconds()}
+		got := []float64{counted(t, m.transactions), counted(t, m.rows), float64(m.sourceBytes.Load()), m.lagSeconds(), waiting, m.commits.Seconds()}
 		if want := []float64{3, 8, 8, 2, 5, 2}; !slices.Equal(got, want) {
 			t.Errorf("transactions, events, bytes, lag, and the oldest change before and after the commit: %v, want %v", got, want)
 		}

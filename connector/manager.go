@@ -148,7 +148,7 @@ func (m *Manager) startNextLocked(s *slot) {
 	if s.next != nil && !m.closed {
 		m.startLocked(*s.next)
 	} else if s.connector != nil {
-		s.connector.deps.Metrics.commits.reset()
+		s.connector.deps.Metrics.commits.Reset()
 		s.connector.deps.Metrics.cascadingKeys.Set(0)
 	}
 }
@@ -213,8 +213,8 @@ func (m *Manager) Runs() []Run {
 		}
 		if c := s.connector; c != nil {
 			r.Status, r.SourceBytes = c.Status(), c.deps.Metrics.sourceBytes.Load()
-			r.CommitLagSeconds = c.deps.Metrics.commits.seconds()
-			r.Stable = c.stability.isStable(time.Now(), r.State, c.deps.Metrics.commits.hasPending())
+			r.CommitLagSeconds = c.deps.Metrics.commits.Seconds()
+			r.Stable = c.stability.IsStable(time.Now(), r.State, c.deps.Metrics.commits.HasPending())
 			if r.Phase == Running {
 				r.LagSeconds = c.deps.Metrics.lagSeconds()
 			}

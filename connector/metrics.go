@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/progress"
 	"cdcd/event"
 	"cdcd/sink/format"
 )
@@ -26,7 +27,7 @@ type Metrics struct {
 
 	sourceBytes atomic.Uint64 // the total size of the row events read
 	lagMicros   atomic.Int64  // the age of the last event when it was read
-	commits     commitLag
+	commits     progress.CommitLag
 	offset      atomic.Uint64 // the binlog offset of the last stored position
 	queueBytes  atomic.Pointer[func() int64]
 	snapshot    atomic.Pointer[snapshotMetrics]
@@ -68,7 +69,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
-		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in Kafka, 0 while there is none.", m.commits.seconds),
+		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in Kafka, 0 while there is none.", m.commits.Seconds),
 		gauge("position_offset", "Offset in the binlog file of the last stored position.", func() float64 { return float64(m.offset.Load()) }),
 		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the Kafka producer.", m.queuedBytes),
 	}
@@ -96,7 +97,7 @@ func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e
 // recordCommit updates the metrics after the source position in s has been stored durably.
 func (m *Metrics) recordCommit(s event.State) {
 	m.offset.Store(s.Position.Offset)
-	m.commits.recordCommit(s)
+	m.commits.RecordCommit(s)
 }
 
 func (m *Metrics) countError(class string) { m.errors.WithLabelValues(class).Inc() }
@@ -126,20 +127,20 @@ func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary ui
 		m.lagMicros.Store(max(0, now.UnixMicro()-t.Newest))
 	}
 	if t.Before.Known {
-		m.commits.recordChange(t.Before.Micros)
+		m.commits.RecordChange(t.Before.Micros)
 	}
 	if t.Bounded {
-		boundary = m.commits.nextBoundary()
+		boundary = m.commits.NextBoundary()
 	}
 	if t.After.Known {
-		m.commits.recordChange(t.After.Micros)
+		m.commits.RecordChange(t.After.Micros)
 	}
 	return boundary
 }
 
 func (m pipelineMetrics) Idle() {
 	m.lagMicros.Store(0)
-	m.commits.recordIdle()
+	m.commits.RecordIdle()
 }
 
 func (m pipelineMetrics) Encoded(b *format.Batch) {

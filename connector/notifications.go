@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/webhook"
 	"cdcd/event"
 	"cdcd/internal/java"
 	"cdcd/schema"
@@ -35,7 +36,7 @@ type notifier struct {
 	printer *format.Notifications // nil unless the "sink" channel is enabled
 	log     *zap.Logger           // nil unless the "log" channel is enabled
 	buffer  *notificationBuffer   // nil unless the "jmx" channel is enabled
-	webhook *webhook              // nil unless the "http" channel is enabled
+	webhook *webhook.Channel      // nil unless the "http" channel is enabled
 
 	prefix   string // topic.prefix, which notifications use as the connector name
 	resolves bool   // whether to send DATA_COLLECTIONS_RESOLVED
@@ -53,7 +54,7 @@ func (s *session) newNotifier() *notifier {
 	}
 	n := &notifier{prefix: s.cfg.Format.TopicPrefix, resolves: s.cfg.Format.Release == format.Debezium37}
 	if !cfg.Webhook.URL.IsZero() {
-		n.webhook = &webhook{cfg: cfg.Webhook, queue: &s.notifications.posts, log: s.deps.Logger}
+		n.webhook = &webhook.Channel{Config: cfg.Webhook, Queue: &s.notifications.posts, Logger: s.deps.Logger}
 	}
 	if cfg.Topic != "" {
 		n.printer = s.encoder.Notifications(cfg.Topic)
@@ -85,7 +86,7 @@ func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline
 	if n.webhook != nil {
 		all := map[string]string{"connector_name": n.prefix}
 		maps.Copy(all, item.Data)
-		n.webhook.send(ctx, Notification{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: all, Millis: ms})
+		n.webhook.Send(ctx, item.Type, Notification{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: all, Millis: ms})
 	}
 	if n.printer == nil {
 		return nil
@@ -249,7 +250,7 @@ type notificationBuffer struct {
 	mu     sync.Mutex     // guards recent
 	recent []Notification // oldest first; never modified in place
 
-	posts postQueue
+	posts webhook.Queue
 }
 
 func (k *notificationBuffer) add(n Notification) {

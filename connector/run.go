@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/progress"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -101,7 +102,7 @@ type Connector struct {
 	// runs.
 	keylessAtLeastOnce bool
 
-	stability     stability
+	stability     progress.Stability
 	transactional atomic.Bool // the open sink writes in Kafka transactions
 
 	mu     sync.Mutex // guards status
@@ -167,7 +168,7 @@ func (c *Connector) onPanic(err *panics.Error) {
 }
 
 func (c *Connector) runSessions(ctx context.Context) error {
-	defer c.notifications.posts.close(drainTimeout)
+	defer c.notifications.posts.Close(drainTimeout)
 	defer c.registries.start(ctx, registryCheckInterval, c.deps.Logger)()
 	backoff := &retry.Backoff{Min: minBackoff, Max: maxBackoff}
 	err := backoff.Do(ctx, func() (bool, error) { return c.runSession(ctx, backoff) })
@@ -234,7 +235,7 @@ func madeProgress(before, after event.State) bool {
 func (c *Connector) onCommit(s event.State) {
 	c.deps.Store.Mirror(s)
 	c.deps.Metrics.recordCommit(s)
-	c.stability.recordCommit(time.Now(), s, !c.transactional.Load() || c.keylessAtLeastOnce)
+	c.stability.RecordCommit(time.Now(), s, !c.transactional.Load() || c.keylessAtLeastOnce)
 	c.inbox.Durable(s.Signals)
 	if r := c.snapshot.Load(); r != nil {
 		r.markDurable(s)

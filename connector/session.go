@@ -47,7 +47,7 @@ func (s *session) run(ctx context.Context) (err error) {
 	if err := s.inspectServer(ctx); err != nil {
 		return err
 	}
-	s.stability.beginSession(s.info.Position)
+	s.stability.BeginSession(s.info.Position)
 	if s.encoder, err = s.newEncoder(ctx); err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (s *session) captureChanges(ctx context.Context) error {
 	tracker := s.at.tracker
 	defer s.advisor.adviseTarget(ctx, s.out, tracker.Tables(), targetCheckDelay)()
 	defer s.watchCascades(ctx, tracker.Tables())()
-	s.deps.Metrics.commits.beginSession()
+	s.deps.Metrics.commits.BeginSession()
 	if err := s.checkMasks(tracker.Tables()); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 	}
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
 	// This connector never reads the binlog, so mark it as caught up now.
-	s.stability.recordRead(s.info.Position.File, s.info.Position.Offset, 0)
+	s.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.deps.Logger.Info("snapshot complete; this snapshot.mode does not stream")
 	return s.out.Wait(ctx)
 }

@@ -83,7 +83,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 		return p, err
 	}
 	p.Heartbeats, p.SkipRows = s.newHeartbeats(), s.skipFunc()
-	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.recordRead
+	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.RecordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)
 	}

@@ -1,4 +1,4 @@
-package connector
+package progress
 
 import (
 	"sync"
@@ -8,18 +8,18 @@ import (
 	"cdcd/event"
 )
 
-// commitLag tracks the age of the oldest change that has been read from the binlog but not
+// CommitLag tracks the age of the oldest change that has been read from the binlog but not
 // committed to the sink.
 //
 // For each MySQL transaction that the sink has not committed, it stores a sequence number and
 // the time of the first change. The entries survive a connector restart, because the changes
 // are still pending. A "boundary" below is the end of a MySQL transaction.
-type commitLag struct {
+type CommitLag struct {
 	open atomic.Bool // a change was read since the last transaction end
 
 	mu           sync.Mutex       // guards the fields below
 	boundary     uint64           // sequence number of the last transaction end
-	sessionStart uint64           // commitLag.boundary when the connector last started
+	sessionStart uint64           // CommitLag.boundary when the connector last started
 	entries      []pendingChanges // in binlog order; entries before head are committed
 	head         int
 }
@@ -30,12 +30,12 @@ type pendingChanges struct {
 	micros   int64  // the time of the first change
 }
 
-// lagStep is the resolution of commitLag. Changes within one step share an entry, so that a
+// lagStep is the resolution of CommitLag. Changes within one step share an entry, so that a
 // long outage uses little memory.
 const lagStep = 100 * time.Millisecond
 
-// beginSession records that the connector starts or restarts from its last committed position.
-func (l *commitLag) beginSession() {
+// BeginSession records that the connector starts or restarts from its last committed position.
+func (l *CommitLag) BeginSession() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boundary++
@@ -43,9 +43,9 @@ func (l *commitLag) beginSession() {
 	l.open.Store(false)
 }
 
-// recordChange records the time of a change if it is the first since the last transaction
+// RecordChange records the time of a change if it is the first since the last transaction
 // ended.
-func (l *commitLag) recordChange(micros int64) {
+func (l *CommitLag) RecordChange(micros int64) {
 	if l.open.Load() {
 		return
 	}
@@ -63,9 +63,9 @@ func (l *commitLag) recordChange(micros int64) {
 	l.entries = append(l.entries, pendingChanges{next, micros})
 }
 
-// nextBoundary records the end of a source transaction and returns its sequence number, which
+// NextBoundary records the end of a source transaction and returns its sequence number, which
 // is stored in State.Boundary.
-func (l *commitLag) nextBoundary() uint64 {
+func (l *CommitLag) NextBoundary() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boundary++
@@ -73,9 +73,9 @@ func (l *commitLag) nextBoundary() uint64 {
 	return l.boundary
 }
 
-// recordCommit marks all changes up to s.Boundary as committed. That includes changes read
+// RecordCommit marks all changes up to s.Boundary as committed. That includes changes read
 // before the connector restarted: they were either committed then or have been read again.
-func (l *commitLag) recordCommit(s event.State) {
+func (l *CommitLag) RecordCommit(s event.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for l.head < len(l.entries) && l.entries[l.head].boundary <= s.Boundary {
@@ -86,10 +86,10 @@ func (l *commitLag) recordCommit(s event.State) {
 	}
 }
 
-// recordIdle is called when the server has no more binlog events. If the connector has read
+// RecordIdle is called when the server has no more binlog events. If the connector has read
 // nothing since it restarted, it resumed at the end of the binlog. All earlier changes must
 // then be committed, so their entries are discarded.
-func (l *commitLag) recordIdle() {
+func (l *CommitLag) RecordIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.boundary == l.sessionStart && !l.open.Load() {
@@ -97,21 +97,22 @@ func (l *commitLag) recordIdle() {
 	}
 }
 
-// reset discards all entries when the connector stops running on this node.
-func (l *commitLag) reset() {
+// Reset discards all entries when the connector stops running on this node.
+func (l *CommitLag) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries, l.head = nil, 0
 }
 
-// hasPending reports whether any change has been read but not committed.
-func (l *commitLag) hasPending() bool {
+// HasPending reports whether any change has been read but not committed.
+func (l *CommitLag) HasPending() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.head < len(l.entries)
 }
 
-func (l *commitLag) seconds() float64 {
+// Seconds returns the age of the oldest uncommitted change, or 0 if there is none.
+func (l *CommitLag) Seconds() float64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.head == len(l.entries) {

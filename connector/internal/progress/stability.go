@@ -1,4 +1,4 @@
-package connector
+package progress
 
 import (
 	"sync"
@@ -18,14 +18,14 @@ const (
 	stableAfterCommits = 10 * time.Second
 )
 
-// stability decides whether a connector is stable, meaning that it does not crash the process
+// Stability decides whether a connector is stable, meaning that it does not crash the process
 // after starting.
 //
 // If a row crashed the previous process, that row was already in the binlog when the connector
 // started again. The connector is therefore stable once it has published all changes logged
 // before its start. During a long backlog or a snapshot, it is enough to keep committing for
 // the duration stableAfterCommits.
-type stability struct {
+type Stability struct {
 	mu         sync.Mutex
 	end        event.Position // the binlog's end when the session began
 	reachedEnd time.Time      // when the reader reached the end position, or zero
@@ -38,16 +38,17 @@ type stability struct {
 	stable   bool
 }
 
-func (s *stability) beginSession(end event.Position) {
+// BeginSession records the end of the binlog at the start of a session.
+func (s *Stability) BeginSession(end event.Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.end, s.reachedEnd = end, time.Time{}
 }
 
-// recordRead notes the time at which the binlog reader first reaches s.end. The file and offset
+// RecordRead notes the time at which the binlog reader first reaches s.end. The file and offset
 // are the reader's position. The boundary argument is the sequence number of the last
 // transaction read.
-func (s *stability) recordRead(file string, offset, boundary uint64) {
+func (s *Stability) RecordRead(file string, offset, boundary uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.reachedEnd.IsZero() && binlog.Reached(file, offset, s.end) {
@@ -55,12 +56,12 @@ func (s *stability) recordRead(file string, offset, boundary uint64) {
 	}
 }
 
-// recordCommit is called after each commit of the sink. It marks the connector as stable once
+// RecordCommit is called after each commit of the sink. It marks the connector as stable once
 // commits have continued for the duration stableAfterCommits.
 //
 // restartsTables means that a snapshot rereads an unfinished table after a crash. In that case,
 // a commit during a snapshot counts only if it finishes a table.
-func (s *stability) recordCommit(now time.Time, state event.State, restartsTables bool) {
+func (s *Stability) RecordCommit(now time.Time, state event.State, restartsTables bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stable {
@@ -95,10 +96,10 @@ func finishedRows(s event.State) (rows int64, running bool) {
 	return rows, true
 }
 
-// isStable reports whether the connector has run far enough to show that it does not crash the
+// IsStable reports whether the connector has run far enough to show that it does not crash the
 // process. The "durable" argument is the connector state that the sink last committed.
 // "uncommitted" is true if later changes have been read.
-func (s *stability) isStable(now time.Time, durable event.State, uncommitted bool) bool {
+func (s *Stability) IsStable(now time.Time, durable event.State, uncommitted bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	caughtUp := !s.reachedEnd.IsZero() && now.Sub(s.reachedEnd) >= stableAfterCatchUp &&

@@ -1,4 +1,4 @@
-package connector
+package webhook
 
 import (
 	"bytes"
@@ -29,9 +29,9 @@ const (
 	finalRetries    = 3 // the minimum retries for a snapshot's last notification
 )
 
-// postQueue runs the requests of the "http" channel in order on a separate goroutine, so that a
+// Queue runs the requests of the "http" channel in order on a separate goroutine, so that a
 // slow endpoint does not delay the stream. The goroutine exits when the queue is empty.
-type postQueue struct {
+type Queue struct {
 	running sync.WaitGroup
 
 	mu      sync.Mutex              // guards the fields below
@@ -39,9 +39,9 @@ type postQueue struct {
 	abort   context.CancelFunc      // cancels the queued requests; nil before the first add
 }
 
-// add queues a request, or returns false if the queue is full. Only close cancels the request;
+// add queues a request, or returns false if the queue is full. Only Close cancels the request;
 // ctx does not.
-func (q *postQueue) add(ctx context.Context, post func(context.Context)) bool {
+func (q *Queue) add(ctx context.Context, post func(context.Context)) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) >= maxPendingPosts {
@@ -59,9 +59,9 @@ func (q *postQueue) add(ctx context.Context, post func(context.Context)) bool {
 	return true
 }
 
-// close waits for the queued requests and cancels them after grace. add must not be called
+// Close waits for the queued requests and cancels them after grace. add must not be called
 // afterwards.
-func (q *postQueue) close(grace time.Duration) {
+func (q *Queue) Close(grace time.Duration) {
 	if q.abort != nil {
 		defer time.AfterFunc(grace, q.abort).Stop()
 		q.running.Wait()
@@ -69,7 +69,7 @@ func (q *postQueue) close(grace time.Duration) {
 }
 
 // pop removes the request that has run, and returns the next one or nil.
-func (q *postQueue) pop() func(context.Context) {
+func (q *Queue) pop() func(context.Context) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.waiting = q.waiting[1:]; len(q.waiting) == 0 {
@@ -78,39 +78,40 @@ func (q *postQueue) pop() func(context.Context) {
 	return q.waiting[0]
 }
 
-// webhook is the "http" notification channel.
+// Channel is the "http" notification channel.
 // Source: Debezium's HttpNotificationChannel.
-type webhook struct {
-	cfg   config.WebhookConfig
-	queue *postQueue
-	log   *zap.Logger
+type Channel struct {
+	Config config.WebhookConfig
+	Queue  *Queue
+	Logger *zap.Logger
 }
 
-// send returns at once. A notification that cannot be delivered is logged and dropped.
-func (w *webhook) send(ctx context.Context, n Notification) {
+// Send queues n, a notification of the given type, to be posted as JSON. A notification that
+// cannot be delivered is logged and dropped.
+func (w *Channel) Send(ctx context.Context, kind string, n any) {
 	deadline := time.Now().Add(postTimeout)
 	done := func(err error) {
 		if err != nil {
-			w.log.Warn("a notification was not delivered to notification.http.url", zap.String("type", n.Type), zap.Error(err))
+			w.Logger.Warn("a notification was not delivered to notification.http.url", zap.String("type", kind), zap.Error(err))
 		}
 	}
 	post := func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, deadline)
 		defer cancel()
-		done(w.postWithRetries(ctx, n))
+		done(w.postWithRetries(ctx, kind, n))
 	}
-	if !w.queue.add(ctx, post) {
+	if !w.Queue.add(ctx, post) {
 		done(fmt.Errorf("the HTTP notification queue is full: %d notifications are pending", maxPendingPosts))
 	}
 }
 
-func (w *webhook) postWithRetries(ctx context.Context, n Notification) error {
+func (w *Channel) postWithRetries(ctx context.Context, kind string, n any) error {
 	body, err := json.Marshal(n)
 	if err != nil {
 		return err
 	}
-	retries := w.cfg.Retries
-	if n.Type == event.Completed || n.Type == event.Aborted || n.Type == event.Skipped {
+	retries := w.Config.Retries
+	if kind == event.Completed || kind == event.Aborted || kind == event.Skipped {
 		retries = max(retries, finalRetries)
 	}
 	for try := 1; ; try++ {
@@ -126,14 +127,14 @@ func (w *webhook) postWithRetries(ctx context.Context, n Notification) error {
 
 // post makes one request. It uses no proxy and follows no redirect: both would lead to
 // an address that was not configured.
-func (w *webhook) post(ctx context.Context, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.cfg.URL.Reveal(), bytes.NewReader(body))
+func (w *Channel) post(ctx context.Context, body []byte) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.Config.URL.Reveal(), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	client := http.Client{
-		Timeout:       w.cfg.Timeout,
+		Timeout:       w.Config.Timeout,
 		Transport:     &http.Transport{DialContext: (&net.Dialer{Control: w.checkAddress}).DialContext, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -149,10 +150,10 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 }
 
 // checkAddress validates the dialled address after the host name has been resolved.
-func (w *webhook) checkAddress(_, address string, _ syscall.RawConn) error {
+func (w *Channel) checkAddress(_, address string, _ syscall.RawConn) error {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err
 	}
-	return w.cfg.Admit(to.Addr())
+	return w.Config.Admit(to.Addr())
 }

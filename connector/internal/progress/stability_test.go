@@ -1,4 +1,4 @@
-package connector
+package progress
 
 import (
 	"testing"
@@ -25,24 +25,24 @@ func TestStability(t *testing.T) {
 		"incremental snapshot running": {offset: 500, after: time.Minute, durable: event.State{Signals: &event.Signals{Tables: incremental}}},
 		"incremental snapshot paused":  {offset: 500, after: time.Minute, durable: event.State{Signals: &event.Signals{Tables: incremental, Paused: true}}, want: true},
 	} {
-		var s stability
-		s.beginSession(end)
-		s.recordRead(end.File, c.offset, 7)
-		if got := s.isStable(time.Now().Add(c.after), c.durable, c.uncommitted); got != c.want {
+		var s Stability
+		s.BeginSession(end)
+		s.RecordRead(end.File, c.offset, 7)
+		if got := s.IsStable(time.Now().Add(c.after), c.durable, c.uncommitted); got != c.want {
 			t.Errorf("%s: stable is %v, want %v", name, got, c.want)
 		}
 	}
 }
 
 func TestStability_CommitsBehindABacklog(t *testing.T) {
-	var s stability
+	var s Stability
 	start := time.Now()
-	s.recordCommit(start, event.State{}, true)
-	if s.isStable(start.Add(time.Hour), event.State{}, true) {
+	s.RecordCommit(start, event.State{}, true)
+	if s.IsStable(start.Add(time.Hour), event.State{}, true) {
 		t.Error("stable after one commit")
 	}
-	s.recordCommit(start.Add(stableAfterCommits), event.State{}, true)
-	if !s.isStable(start.Add(time.Hour), event.State{}, true) {
+	s.RecordCommit(start.Add(stableAfterCommits), event.State{}, true)
+	if !s.IsStable(start.Add(time.Hour), event.State{}, true) {
 		t.Error("not stable after committing for a while")
 	}
 }
@@ -54,13 +54,13 @@ func TestStability_ProgressThatARestartDiscards(t *testing.T) {
 		finished       int64 // rows of finished tables per commit
 		want           bool
 	}{{true, 0, false}, {true, 50, true}, {false, 0, true}} {
-		var s stability
+		var s Stability
 		now := time.Now()
 		for i := range int64(5) {
 			now = now.Add(stableAfterCommits)
-			s.recordCommit(now, event.State{Snapshot: &event.Progress{Rows: i * (100 + c.finished), Tables: []*event.TableProgress{{Rows: i * 100}}}}, c.restartsTables)
+			s.RecordCommit(now, event.State{Snapshot: &event.Progress{Rows: i * (100 + c.finished), Tables: []*event.TableProgress{{Rows: i * 100}}}}, c.restartsTables)
 		}
-		if got := s.isStable(now, event.State{}, true); got != c.want {
+		if got := s.IsStable(now, event.State{}, true); got != c.want {
 			t.Errorf("%+v: stable is %v", c, got)
 		}
 	}
