@@ -272,6 +272,14 @@ func faultsOfKafka(t *testing.T, s *surroundings) {
 	kafka.DeleteTopics(t, data)
 	s.fault(levelError, "topic.creation is off", "topic.creation.enable", "false", "include.schema.changes", "false")
 	s.fault(levelWarning, "has a partition count of 1, not 3", "topic.creation.default.partitions", "3", "include.schema.changes", "false")
+	grouped := func(level, text string, props ...string) {
+		t.Helper()
+		s.fault(level, text, append(props, "topic.prefix", "g", "include.schema.changes", "false",
+			"topic.creation.groups", "big", "topic.creation.big.include", ".*orders")...)
+	}
+	grouped(levelError, "Kafka would refuse to create topic g.shop.orders", "topic.creation.big.replication.factor", "3")
+	grouped(levelWarning, "instead of topic.creation.big.*", "topic.creation.big.partitions", "2")
+	grouped(levelWarning, "count of 2, not 4, because topic.creation.big.partitions", "topic.creation.big.partitions", "4")
 	topic := func(level, says, name, setting, value string, props ...string) {
 		t.Helper()
 		kafka.Configure(t, name, map[string]string{setting: value})

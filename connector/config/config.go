@@ -206,24 +206,6 @@ func (p *parser) parseConnection(c *Config) {
 	c.TLS.Mode = mode
 }
 
-func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
-	t := kafka.TopicDefaults{
-		AutoCreate:  p.v.Bool("topic.creation.enable"),
-		Partitions:  int32(p.v.Int("topic.creation.default.partitions")),
-		Replication: int16(p.v.Int("topic.creation.default.replication.factor")),
-		Configs:     p.v.Under("topic.creation.default."),
-	}
-	for _, name := range []string{"partitions", "replication.factor", "include", "exclude"} {
-		delete(t.Configs, name)
-	}
-	for name, n := range map[string]int64{"partitions": int64(t.Partitions), "replication.factor": int64(t.Replication)} {
-		if n == 0 && p.v.Set("topic.creation.default."+name) {
-			p.fail("topic.creation.default."+name, "want a positive number, or -1 for the broker's default")
-		}
-	}
-	return t
-}
-
 // SchemaChangeConfig selects the DDL statements to publish.
 type SchemaChangeConfig struct {
 	Publish       bool // publish DDL to the topic named by topic.prefix

@@ -61,7 +61,9 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	if strings.EqualFold(value, d.Default) {
 		return need, feature
 	}
-	raise(d.level, "this property")
+	if !d.isTopicGroupOption() { // without topic.creation.groups, every release ignores these
+		raise(d.level, "this property")
+	}
 	for _, item := range splitList(value) {
 		raise(d.valueLevels[strings.ToLower(item)], "this value")
 	}

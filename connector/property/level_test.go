@@ -118,6 +118,8 @@ func TestCheckLevel(t *testing.T) {
 		{1, Map{"time.precision.mode": "connect", "notification.enabled.channels": "log,sink", "database.password": "${env:X}"}},
 		{1, Map{"value.converter": "JsonConverter", "value.converter.schema.registry.url": "http://unused", "transforms.a.type": "unused"}},
 		{1, Map{"key.converter.decimal.format": "NUMERIC", "table.whitelist": "a", "table.include.list": "a"}},
+		{1, Map{"topic.creation.unlisted.partitions": "3"}},
+		{3, Map{"topic.creation.groups": "a"}},
 		{2, Map{"debezium.version": "3.7"}},
 		{2, Map{"transforms": "a"}},
 		{2, Map{"value.converter": avro}},

@@ -10,6 +10,7 @@ import (
 const (
 	maxProperties    = 10_000
 	maxReferences    = 1000
+	maxTopicGroups   = 1000
 	maxResolvedBytes = 4 << 20 // total size of the values of ${…} references
 )
 

@@ -104,10 +104,7 @@ func TestParse_WhatHasNoEffectRefusesNothing(t *testing.T) {
 	f(1, "topic.creation.$alias.partitions", "3")
 	f(0, "database.server.id", strconv.Itoa(1<<32+7))
 	f(1, "database.include", "shop")
-	_, _, err := Parse(minimal("topic.creation.groups", "a", "topic.creation.a.partitions", "3"))
-	if err == nil || !strings.Contains(err.Error(), "topic.creation.a.partitions: is not supported yet") {
-		t.Error(err)
-	}
+	f(1, "topic.creation.groups", "a", "topic.creation.a.partitions", "3", "topic.creation.ab.partitions", "3")
 	_, warnings, _ := Parse(minimal("database.include", "shop"))
 	if len(warnings) != 1 || !strings.HasSuffix(warnings[0].Text, "did you mean database.include.list? Without that filter, more data is published") {
 		t.Error(warnings)

@@ -62,6 +62,7 @@ func parse(props map[string]string, references References, inspectOnly bool) (Va
 	}
 	p.checkConflicts()
 	p.warnQueryExposure()
+	p.warnUnlistedTopicGroups()
 	p.checkUnknownNames()
 	slices.SortStableFunc(p.problems, func(a, b Error) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(p.warnings, func(a, b Warning) int { return strings.Compare(a.Name, b.Name) })
@@ -201,10 +202,6 @@ func (p *parser) checkSupport(d Definition, name, value, shown string) {
 			p.warnIgnored(d, name, "%shas no effect yet: %s", shown, d.Note)
 		}
 	case Refused:
-		if strings.HasPrefix(d.Name, "topic.creation.<") && strings.TrimSpace(p.props["topic.creation.groups"]) == "" {
-			p.warn(name, "has no effect without topic.creation.groups, as in Kafka Connect")
-			return
-		}
 		if d.isPattern() || !d.supportsValue(value) {
 			p.fail(name, "%sis not supported yet: %s", shown, d.Note)
 		}

@@ -112,12 +112,12 @@ func topicCreationRows() []Definition {
 		ignored("topic.creation.default.include", Patterns, ".*", "Kafka Connect also ignores it"),
 		ignored("topic.creation.default.exclude", Patterns, "", "Kafka Connect also ignores it"),
 		supported("topic.creation.default.<topic-config>", Text, ""),
-		refused("topic.creation.groups", List, "", "all topics use the topic.creation.default settings"),
-		refused("topic.creation.<group>.include", Patterns, "", "all topics use the topic.creation.default settings"),
-		refused("topic.creation.<group>.exclude", Patterns, "", "all topics use the topic.creation.default settings"),
-		refused("topic.creation.<group>.replication.factor", Int, "", "all topics use the topic.creation.default settings"),
-		refused("topic.creation.<group>.partitions", Int, "", "all topics use the topic.creation.default settings"),
-		refused("topic.creation.<group>.<topic-config>", Text, "", "all topics use the topic.creation.default settings"),
+		supported("topic.creation.groups", List, "").since(3).checked(checkTopicGroups).note("a new topic uses the first [group](../guides/connectors.md#topic-settings) that matches"),
+		supported("topic.creation.<group>.include", List, "").since(3).note("case-sensitive regular expressions for the whole topic name"),
+		supported("topic.creation.<group>.exclude", List, "").since(3).note("takes precedence over `include`"),
+		supported("topic.creation.<group>.replication.factor", Int, "").since(3).note("-1 for the broker's default; unset for the default group's"),
+		supported("topic.creation.<group>.partitions", Int, "").since(3).note("-1 for the broker's default; unset for the default group's"),
+		supported("topic.creation.<group>.<topic-config>", Text, "").since(3).note("not inherited from the default group"),
 	}
 }
 

@@ -60,6 +60,43 @@ type TopicDefaults struct {
 	Partitions  int32             // 0 uses the broker's num.partitions
 	Replication int16             // 0 uses the broker's default.replication.factor
 	Configs     map[string]string // topic settings such as cleanup.policy
+	// Groups replace the settings above for some data topics. The first match applies.
+	Groups []TopicGroup
+}
+
+// TopicGroup holds the complete settings for creating some of the topics. Its fields have the
+// same meaning as those of [TopicDefaults].
+type TopicGroup struct {
+	Name        string
+	Matches     func(topic string) (bool, error)
+	Partitions  int32
+	Replication int16
+	Configs     map[string]string
+}
+
+// findGroup returns the first group that matches a data topic, or else the default group.
+func (d TopicDefaults) findGroup(topic string) (TopicGroup, error) {
+	for _, g := range d.Groups {
+		if matches, err := g.Matches(topic); err != nil {
+			return g, fmt.Errorf("%w %s: %w", errTopicGroup, g.Name, err)
+		} else if matches {
+			return g, nil
+		}
+	}
+	return TopicGroup{Name: defaultGroup, Partitions: d.Partitions, Replication: d.Replication, Configs: d.Configs}, nil
+}
+
+const defaultGroup = "default"
+
+var errTopicGroup = errors.New("cannot evaluate topic creation group")
+
+// maxPartitions returns the largest configured partition count, and at least 1.
+func (d TopicDefaults) maxPartitions() int {
+	n := max(1, d.Partitions)
+	for _, g := range d.Groups {
+		n = max(n, g.Partitions)
+	}
+	return int(n)
 }
 
 // SASL holds the authentication settings. The zero value disables SASL.

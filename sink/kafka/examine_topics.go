@@ -114,7 +114,7 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	m := &found[0]
 	switch err := codeError(m.ErrorCode); {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
-		return c.validateCreation(ctx, acls, stateTopicACLs, newStateTopic(name, c.cfg.Topics))
+		return c.validateCreation(ctx, acls, stateTopicACLs, defaultGroup, newStateTopic(name, c.cfg.Topics))
 	case errors.Is(err, kafkago.TopicAuthorizationFailed):
 		acls.add(name, append([]kmsg.ACLOperation{kmsg.ACLOperationCreate}, stateTopicACLs...)...)
 		return nil
@@ -227,7 +227,11 @@ func (c *checker) checkTopicChunk(ctx context.Context, acls missingACLs, chunk [
 	// not checked.
 	for i := range configs {
 		if name := configs[i].ResourceName; existing[name] != nil {
-			c.checkTopicSettings(byName[name], existing[name], configValues(&configs[i]))
+			group, err := c.cfg.Topics.findGroup(name)
+			if err != nil {
+				return nil, err
+			}
+			c.checkTopicSettings(byName[name], group, existing[name], configValues(&configs[i]))
 		}
 	}
 	return absent, nil
@@ -236,34 +240,48 @@ func (c *checker) checkTopicChunk(ctx context.Context, acls missingACLs, chunk [
 // checkMissingTopics checks that the named topics would be created with the configured
 // settings.
 func (c *checker) checkMissingTopics(ctx context.Context, acls missingACLs, names []string) error {
-	if len(names) == 0 {
-		return nil
+	groups, members := map[string]TopicGroup{}, map[string][]string{}
+	for _, name := range names {
+		g, err := c.cfg.Topics.findGroup(name)
+		if err != nil {
+			return err
+		}
+		groups[g.Name], members[g.Name] = g, append(members[g.Name], name)
 	}
-	d := c.cfg.Topics
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		if err := c.checkGroupCreation(ctx, acls, groups[name], members[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkGroupCreation checks the missing topics of one topic creation group.
+func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g TopicGroup, names []string) error {
 	var commands []string
 	for _, name := range names[:min(len(names), maxTopicsPerFix)] {
-		commands = append(commands, c.fix.createTopic(name, d))
+		commands = append(commands, c.fix.createTopic(name, g))
 	}
 	fix := strings.Join(commands, "; ")
-	if !d.AutoCreate {
+	if !c.cfg.Topics.AutoCreate {
 		c.addFatal(fix, "topic does not exist and topic.creation is off: %s", listTopics(names))
 		return nil
 	}
-	customized := len(d.Configs) > 0 || d.Partitions > 0 && c.brokerSetting("num.partitions") != int(d.Partitions)
+	customized := len(g.Configs) > 0 || g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions)
 	// Warn only before the connector starts, because a running connector soon creates the
 	// topics itself.
 	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" {
-		c.addWarning(fix, "auto.create.topics.enable is on: a consumer that connects first creates topics with the broker defaults instead of topic.creation.default.*: %s", listTopics(names))
+		c.addWarning(fix, "auto.create.topics.enable is on: a consumer that connects first creates topics with the broker defaults instead of topic.creation.%s.*: %s", g.Name, listTopics(names))
 	}
 	var wanted []kmsg.CreateTopicsRequestTopic
 	for _, name := range names {
-		wanted = append(wanted, d.newTopic(name))
+		wanted = append(wanted, g.newTopic(name))
 	}
-	return c.validateCreation(ctx, acls, dataTopicACLs, wanted...)
+	return c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...)
 }
 
 // validateCreation sends validate-only CreateTopics requests and reports the rejected topics.
-func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operations []kmsg.ACLOperation, topics ...kmsg.CreateTopicsRequestTopic) error {
+func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operations []kmsg.ACLOperation, group string, topics ...kmsg.CreateTopicsRequestTopic) error {
 	refused, fix := map[string][]string{}, map[string]string{} // both maps are keyed by error message
 	for chunk := range slices.Chunk(topics, maxTopicsPerRequest) {
 		req := kmsg.NewPtrCreateTopicsRequest()
@@ -282,7 +300,7 @@ func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operat
 				reason := err.Error() + messageSuffix(t.ErrorMessage)
 				refused[reason] = append(refused[reason], t.Topic)
 				if errors.Is(err, kafkago.InvalidReplicationFactor) {
-					fix[reason] = "topic.creation.default.replication.factor=" + strconv.Itoa(c.brokers)
+					fix[reason] = "topic.creation." + group + ".replication.factor=" + strconv.Itoa(c.brokers)
 				}
 			}
 		}
@@ -294,10 +312,10 @@ func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operat
 }
 
 // checkTopicSettings checks the settings of an existing topic.
-func (c *checker) checkTopicSettings(d target.Destination, m *kmsg.MetadataResponseTopic, values map[string]string) {
-	if actual, wanted := len(m.Partitions), int(c.cfg.Topics.Partitions); actual < wanted {
+func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg.MetadataResponseTopic, values map[string]string) {
+	if actual, wanted := len(m.Partitions), int(g.Partitions); actual < wanted {
 		c.addWarning(c.fix.commandLine("kafka-topics", "--alter", "--topic", d.Name, "--partitions", strconv.Itoa(wanted)),
-			"topic %s has a partition count of %d, not %d, because topic.creation.default.partitions applies only to new topics; if you add partitions, later changes to a row may go to a different partition", d.Name, actual, wanted)
+			"topic %s has a partition count of %d, not %d, because topic.creation.%s.partitions applies only to new topics; if you add partitions, later changes to a row may go to a different partition", d.Name, actual, wanted, g.Name)
 	}
 	c.checkReplicas(m, values)
 	if n, err := strconv.Atoi(values["max.message.bytes"]); err == nil && n < minMessageLimit {

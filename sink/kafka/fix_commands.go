@@ -62,7 +62,7 @@ func (r fixCommands) alterTopic(topic string, settings ...string) string {
 }
 
 // createTopic returns a command that creates a topic with the connector's settings.
-func (r fixCommands) createTopic(topic string, d TopicDefaults) string {
+func (r fixCommands) createTopic(topic string, d TopicGroup) string {
 	arguments := []string{"--create", "--topic", topic}
 	if d.Partitions > 0 {
 		arguments = append(arguments, "--partitions", fmt.Sprint(d.Partitions))

@@ -16,7 +16,7 @@ func TestRemedies(t *testing.T) {
 	r := newFixCommands(Config{Brokers: []string{"a:1", "b:2"}})
 	f(r.alterTopic("t", "cleanup.policy=compact,delete", "retention.ms=-1"),
 		"kafka-configs --bootstrap-server a:1,b:2 --alter --entity-type topics --entity-name t --add-config 'cleanup.policy=[compact,delete],retention.ms=-1'")
-	f(r.createTopic("t", TopicDefaults{Partitions: -1, Replication: 3, Configs: map[string]string{"retention.ms": "1", "a": "b"}}),
+	f(r.createTopic("t", TopicGroup{Partitions: -1, Replication: 3, Configs: map[string]string{"retention.ms": "1", "a": "b"}}),
 		"kafka-topics --bootstrap-server a:1,b:2 --create --topic t --replication-factor 3 --config a=b --config retention.ms=1")
 	f(r.grantACLs([]string{"Write"}, "transactional-id", "cdcd-it's-ü"),
 		`kafka-acls --bootstrap-server a:1,b:2 --add --allow-principal User:ANONYMOUS --operation Write --transactional-id 'cdcd-it'\''s-ü'`)

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -148,7 +149,11 @@ func (k *Kafka) createDataTopic(ctx context.Context, controller int32, name stri
 	if !k.cfg.Topics.AutoCreate {
 		return ErrNoTopic
 	}
-	return k.createTopic(ctx, controller, k.cfg.Topics.newTopic(name))
+	group, err := k.cfg.Topics.findGroup(name)
+	if err != nil {
+		return err
+	}
+	return k.createTopic(ctx, controller, group.newTopic(name))
 }
 
 // createTopic creates a topic, tolerating concurrent creation. On success it returns
@@ -193,12 +198,12 @@ func (k *Kafka) checkCreated(t *kmsg.CreateTopicsResponseTopic) error {
 	return nil
 }
 
-func (d TopicDefaults) newTopic(name string) kmsg.CreateTopicsRequestTopic {
+func (g TopicGroup) newTopic(name string) kmsg.CreateTopicsRequestTopic {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic = name
-	t.NumPartitions = d.Partitions
-	t.ReplicationFactor = d.Replication
-	for key, value := range d.Configs {
+	t.NumPartitions = cmp.Or(g.Partitions, -1)
+	t.ReplicationFactor = cmp.Or(g.Replication, -1)
+	for key, value := range g.Configs {
 		c := kmsg.NewCreateTopicsRequestTopicConfig()
 		c.Name, c.Value = key, &value
 		t.Configs = append(t.Configs, c)

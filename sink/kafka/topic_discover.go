@@ -38,7 +38,7 @@ func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 	if names = slices.Compact(names); len(names) < 2 {
 		return
 	}
-	for chunk := range slices.Chunk(names, max(1, maxBulkPartitions/max(1, int(k.cfg.Topics.Partitions)))) {
+	for chunk := range slices.Chunk(names, max(1, maxBulkPartitions/k.cfg.Topics.maxPartitions())) {
 		var found []*topic
 		k.withoutLock(func() { found = k.bulkLookup(ctx, chunk) })
 		for _, t := range found {
@@ -97,7 +97,11 @@ func (k *Kafka) bulkCreate(ctx context.Context, controller int32, names []string
 	}
 	topics := make([]kmsg.CreateTopicsRequestTopic, len(names))
 	for i, name := range names {
-		topics[i] = k.cfg.Topics.newTopic(name)
+		group, err := k.cfg.Topics.findGroup(name)
+		if err != nil {
+			return nil
+		}
+		topics[i] = group.newTopic(name)
 	}
 	results, _ := k.sendCreateTopics(ctx, controller, topics...)
 	for i := range results {

@@ -1,0 +1,102 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"cdcd/internal/java"
+	"cdcd/sink/kafka"
+)
+
+const maxTopicPartitions = 100_000
+
+// parseTopicDefaults parses the topic.creation properties. A group inherits the default group's
+// partition count and replication factor, but none of its other settings.
+// Source: KIP-158; SourceConnectorConfig.enrich and topicCreationOtherConfigs.
+func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
+	base := p.parseTopicGroup("default")
+	t := kafka.TopicDefaults{
+		AutoCreate: p.v.Bool("topic.creation.enable"), Partitions: base.Partitions, Replication: base.Replication, Configs: base.Configs,
+	}
+	if p.v.Wrong("topic.creation.groups") {
+		return t
+	}
+	for _, name := range p.v.List("topic.creation.groups") {
+		if name == "default" {
+			p.warn("topic.creation.groups", "listing the group default has no effect: it always exists and is tried last")
+			continue
+		}
+		g := p.parseTopicGroup(name)
+		g.Partitions, g.Replication = cmp.Or(g.Partitions, base.Partitions), cmp.Or(g.Replication, base.Replication)
+		if g.Matches = p.parseTopicFilter(name); g.Matches != nil {
+			t.Groups = append(t.Groups, g)
+		}
+	}
+	return t
+}
+
+// parseTopicGroup parses the settings with which a group creates topics.
+func (p *parser) parseTopicGroup(name string) kafka.TopicGroup {
+	prefix := "topic.creation." + name + "."
+	g := kafka.TopicGroup{
+		Name:        name,
+		Partitions:  int32(p.parseTopicCount(prefix+"partitions", maxTopicPartitions)),
+		Replication: int16(p.parseTopicCount(prefix+"replication.factor", math.MaxInt16)),
+		Configs:     p.v.Under(prefix),
+	}
+	for _, option := range []string{"partitions", "replication.factor", "include", "exclude"} {
+		delete(g.Configs, option)
+	}
+	return g
+}
+
+// parseTopicCount parses a partition count or replication factor. It returns 0 if it is unset.
+func (p *parser) parseTopicCount(name string, limit int64) int64 {
+	n := p.v.Int(name)
+	if p.v.Set(name) && n != -1 && (n < 1 || n > limit) {
+		p.fail(name, "want a positive number up to %d, or -1 for the broker's default", limit)
+	}
+	return n
+}
+
+// parseTopicFilter returns a function that reports whether a topic belongs to a group, or nil if
+// no topic can.
+func (p *parser) parseTopicFilter(group string) func(string) (bool, error) {
+	prefix := "topic.creation." + group + "."
+	if name := prefix + "include"; !p.v.Set(name) && !p.v.Wrong(name) {
+		p.warn("topic.creation.groups", fmt.Sprintf("group %q matches no topic; set %q", group, name))
+	}
+	include, exclude := p.parseTopicPatterns(prefix+"include"), p.parseTopicPatterns(prefix+"exclude")
+	if include == nil {
+		return nil
+	}
+	return func(topic string) (bool, error) {
+		if exclude != nil {
+			if excluded, err := exclude.Matches(topic); excluded || err != nil {
+				return false, err
+			}
+		}
+		return include.Matches(topic)
+	}
+}
+
+// parseTopicPatterns compiles an include or exclude list, or returns nil if it is empty or invalid.
+// Unlike Debezium's lists, it is case-sensitive and has no escape for commas. The items form one
+// alternation, so a flag such as (?i) also applies to the later items.
+// Source: TopicCreationGroup; TopicCreationConfig.REGEX_VALIDATOR.
+func (p *parser) parseTopicPatterns(name string) (re *java.Regexp) {
+	patterns := p.v.List(name)
+	if len(patterns) > 1 { // each item must also be valid by itself
+		patterns = append(patterns, strings.Join(patterns, "|"))
+	}
+	for _, pattern := range patterns {
+		var err error
+		if re, err = p.patterns.CompileRegexp(pattern); err != nil {
+			p.fail(name, "%v", err)
+			return nil
+		}
+	}
+	return re
+}

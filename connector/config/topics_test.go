@@ -1,0 +1,34 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestTopicGroups_Messages(t *testing.T) {
+	t.Setenv("CDCD_TEST_PATTERN", "a,(hunter2")
+	for _, tc := range []struct {
+		option, value, want string
+		valid               bool
+	}{
+		{"groups", "a, a", "listed twice", false},
+		{"groups", strings.Repeat("a,", 1001), "limit of 1000 groups", false},
+		{"groups", "default,a", "always exists", true},
+		{"groups", "a,b", `set "topic.creation.b.include"`, true},
+		{"a.partitions", "0", "want a positive number", false},
+		{"a.partitions", "-2", "want a positive number", false},
+		{"a.replication.factor", "65537", "up to 32767", false},
+		{"a.include", "(x,y)", "regular expression", false},
+		{"a.exclude", "x{1,3}", "regular expression", false},
+		{"a.exclude", "${env:CDCD_TEST_PATTERN}", "", false},
+		{"unlisted.partitions", "0", "has no effect", true},
+	} {
+		name := "topic.creation." + tc.option
+		_, warnings, err := Parse("shop", shop("topic.creation.groups", "a", "topic.creation.a.include", ".*", name, tc.value))
+		got := fmt.Sprint(warnings, err)
+		if (err == nil) != tc.valid || !strings.Contains(got, name+": ") || !strings.Contains(got, tc.want) || strings.Contains(got, "hunter2") {
+			t.Errorf("%s=%.20s: got %s, want %q", name, tc.value, got, tc.want)
+		}
+	}
+}
