@@ -19,6 +19,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/internal/throttle"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -77,6 +78,8 @@ type Connector struct {
 	foreignOffset string
 	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
 
+	throttle *throttle.Limiter // shared by all snapshots; its limits supersede those in cfg
+
 	// delayed is set once snapshot.delay.ms has elapsed for the next blocking snapshot.
 	delayed bool
 
@@ -119,6 +122,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 	c := &Connector{
 		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
+		throttle: throttle.New(cfg.Snapshot.Limits),
 	}
 	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.updateStatus, advised: map[event.Finding]bool{}}
 	return c

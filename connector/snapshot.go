@@ -143,17 +143,20 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 	if err := s.raiseSnapshotRevision(ctx); err != nil {
 		return err
 	}
-	reader, err := snapshot.Open(ctx, snapshot.Config{
+	cfg := snapshot.Config{
 		Sessions: s.at.snapshot.snapshotSessions(), Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
 		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
 		Same: s.at.snapshot.sameTable, Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
-		Notices: s.at.snapshot.notices,
-	})
+		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.isTransactional(),
+	}
+	hazards := s.findThrottleHazards(&cfg)
+	reader, err := snapshot.Open(ctx, cfg)
 	if err != nil {
 		return err
 	}
-	s.snapshot.Store(&snapshotRun{reader, s.at.snapshot.signal})
+	s.snapshot.Store(&snapshotRun{reader, s.at.snapshot.signal, hazards})
+	hazards.warn(s.deps.Logger, s.throttle.Limits(), reader.Status())
 	s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, reader.Status, s.at.snapshot.lock != nil))
 	source := Source(reader)
 	if s.at.snapshot.wrap != nil {
@@ -176,7 +179,8 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 // snapshotRun is the reader of an initial or blocking snapshot.
 type snapshotRun struct {
 	*snapshot.Reader
-	signal *string // the signal's ID; nil for the initial snapshot
+	signal  *string // the signal's ID; nil for the initial snapshot
+	hazards throttleHazards
 }
 
 // markDurable notifies the snapshot reader of the progress that the sink has committed. The

@@ -67,6 +67,7 @@ func (r *runner) Assign(all []cluster.Assignment, granted bool) {
 			Name: a.Connector, Generation: uint64(a.Generation), Revision: a.Revision, Config: a.Config, HandingOver: a.HandingOver,
 		}
 	}
+	r.starter.updateRunning(jobs, r.updateRunning)
 	r.starter.assign(jobs, granted)
 }
 

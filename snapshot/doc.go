@@ -12,6 +12,7 @@
 //	scheduler.go      tables, their parts (key ranges), and their assignment to workers
 //	worker.go         reading parts, query by query
 //	read_ahead.go     the limit on rows that are not yet durable
+//	throttle.go       the limits on rows and bytes per second
 //	buffers.go        the pool of row buffers
 //	errors.go         server errors without row values
 //	order.go          item order, snapshot markers and progress

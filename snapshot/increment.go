@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
 
@@ -77,8 +78,12 @@ type Chunk struct {
 	last      Key
 	full      bool // the chunk reached its row or byte limit
 	size      int
+	usage     throttle.Usage
 	err       error
 }
+
+// Usage returns the size of the query's result, including rows that did not fit in the chunk.
+func (c *Chunk) Usage() throttle.Usage { return c.usage }
 
 // Last returns the key of the last row, or nil if the chunk is empty.
 func (c *Chunk) Last() Key { return c.last }
@@ -118,9 +123,10 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 	c := &Chunk{increment: i}
 	query := i.addWhere("SELECT "+i.decoder.selectList()+" FROM "+i.order.fromClause(), after, to) +
 		" " + i.order.orderBy() + " LIMIT " + strconv.Itoa(rows)
-	seen, values, spare := 0, make([]event.Value, len(i.table.Columns)), []byte(nil)
+	values, spare := make([]event.Value, len(i.table.Columns)), []byte(nil)
 	err := s.Stream(ctx, query, func(packet []byte) error {
-		seen++
+		c.usage.Rows++
+		c.usage.Bytes += len(packet)
 		// Returning an error would close the connection, so read and discard the remaining
 		// rows.
 		if c.full = c.full || len(c.packets) > 0 && c.size+len(packet) > bytes; !c.full && c.err == nil {
@@ -131,7 +137,7 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 	if err := cmp.Or(err, c.err); err != nil {
 		return nil, redactError(err)
 	}
-	c.full = c.full || seen == rows
+	c.full = c.full || c.usage.Rows == rows
 	if c.full && !i.unique {
 		err = c.trimLastKey()
 	}

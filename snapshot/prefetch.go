@@ -118,6 +118,9 @@ func (w *worker) prefetchGroup(ctx context.Context, g *tableGroup) error {
 			return err
 		}
 	}
+	if r.cfg.Throttle.Enabled() {
+		return nil // each table is read separately, within the rate limit
+	}
 	if _, err := r.readAhead.reserveRows(ctx, g.rows); err != nil {
 		return err
 	}

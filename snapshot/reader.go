@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
 
@@ -56,6 +57,11 @@ type Config struct {
 	// Before lets the status counters continue after an interruption. It is the Status of the
 	// interrupted Reader, or zero if this process had no earlier Reader for the snapshot.
 	Before Status
+
+	Throttle *throttle.Limiter // nil for no rate limit
+	// Transactional means that the sink commits rows and progress atomically. Otherwise an
+	// unfinished table restarts in a new view.
+	Transactional bool
 }
 
 // Table describes one table of a snapshot.
@@ -83,6 +89,8 @@ type Reader struct {
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
 	err       error // the workers' error; set before the batches channel is closed
+
+	throttling throttleState
 
 	// Only the goroutine that calls Next accesses the following fields.
 	ready    []event.Item
@@ -171,6 +179,7 @@ func (r *Reader) receiveBatch(ctx context.Context) error {
 		if more {
 			r.scheduler.releaseWorkers()
 			r.handleBatch(b)
+			r.updateThrottleState(b)
 			return nil
 		}
 		if errors.Is(r.err, io.EOF) { // a closed connection, not the end of the snapshot

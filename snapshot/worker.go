@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
 
@@ -60,6 +61,9 @@ func (w *worker) run(ctx context.Context) error {
 // planTable checks that a table's definition has not changed, and splits the table into key
 // ranges.
 func (w *worker) planTable(ctx context.Context, t *table) error {
+	if _, err := w.awaitThrottle(ctx, 0, throttle.Usage{}); err != nil {
+		return err
+	}
 	err := w.withMetadataLock(ctx, t, func(create string) error {
 		same, err := w.reader.cfg.Same(t.Table.Table, create)
 		if err != nil || !same {
@@ -171,6 +175,9 @@ func (a *viewAge) elapsed() time.Duration {
 }
 
 func (w *worker) viewExpired() bool {
+	if s := &w.reader.throttling; s.used.Load() && !s.renewable.Load() {
+		return false
+	}
 	limit := w.reader.cfg.Renew
 	return limit > 0 && w.reader.age.elapsed() > limit
 }
@@ -220,18 +227,24 @@ type partScanner struct {
 	bytes int // the bytes returned by the current query
 	sent  int // the rows of the current query sent to the Reader
 	batch *batch
+
+	grant   throttle.Grant
+	settled throttle.Usage // the part of the current query that earlier grants covered
 }
 
 // atEnd reports whether the last query reached the end of the key range.
 func (c *partScanner) atEnd() bool { return !c.part.table.keyed || c.rows < c.limit }
 
 // reserveQuery chooses the LIMIT of the next query. It blocks while too many rows are waiting
-// for the sink to commit them.
+// for the sink to commit them, and for the rate limit.
 func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.rows > 0 {
 		c.limit = min(c.maxRows, max(1, queryBytes/(c.bytes/c.rows+1)))
 	}
-	if !c.part.table.keyed {
+	if c.grant, err = c.awaitThrottle(ctx, c.limit, c.unsettledUsage()); err != nil {
+		return err
+	}
+	if c.limit = c.grant.Rows; !c.part.table.keyed {
 		c.limit = 0
 	}
 	c.limit, err = c.reader.readAhead.reserveRows(ctx, c.limit)
@@ -243,6 +256,7 @@ func (c *partScanner) scanRows(ctx context.Context, query func(row func([]byte) 
 	c.rows, c.bytes, c.sent, c.batch = 0, 0, 0, nil
 	defer func() { c.reader.readAhead.adjustReserved(c.limit, c.sent) }()
 	err := query(func(packet []byte) error { return c.addRow(ctx, packet) })
+	c.reader.cfg.Throttle.Settle(c.grant, c.unsettledUsage())
 	if err != nil {
 		return c.part.table.wrapSelectError(redactError(err))
 	}
@@ -278,9 +292,14 @@ func (t *table) selectRange(after, to Key, limit int) string {
 // addRow adds a row to the batch. It skips a row that changed while the snapshot was starting,
 // because its binlog event is published instead.
 func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
+	t := c.part.table
+	if !t.keyed && c.reader.cfg.Throttle.Enabled() {
+		if err := c.paceKeyless(ctx); err != nil {
+			return err
+		}
+	}
 	c.rows++
 	c.bytes += len(packet)
-	t := c.part.table
 	if t.keyed && (t.Window.hasKeys() || c.rows == c.limit) {
 		key, err := c.decodeKey(packet)
 		if err != nil {

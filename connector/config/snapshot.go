@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/internal/throttle"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -37,6 +38,7 @@ type SnapshotConfig struct {
 	Multiplier  int               // parts per thread to split a large table into, at least 1
 	Multipliers map[schema.ID]int // per-table overrides of Multiplier
 	FetchSize   int               // the maximum rows per query; 0 selects the default
+	Limits      throttle.Limits   // the maximum read rates of all snapshots together
 }
 
 // SnapshotMode selects when a connector takes a snapshot before it streams changes.
@@ -223,6 +225,10 @@ func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 		Multiplier:  int(v.Int("snapshot.max.threads.multiplier")),
 		Multipliers: p.parseMultipliers(),
 		FetchSize:   int(v.Int("snapshot.fetch.size")),
+		Limits:      snapshotLimits(v),
+	}
+	if s.Locking == LockingExtended && s.Limits != (throttle.Limits{}) {
+		p.warn("snapshot.locking.mode", "extended blocks writes during initial and blocking snapshots, so the rate limits apply only to incremental snapshots")
 	}
 	if !s.EverCopies() && !s.Streams() {
 		p.warn("snapshot.mode", "neither takes a snapshot nor streams changes; set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")

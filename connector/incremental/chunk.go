@@ -76,7 +76,7 @@ func (e *Stream) startChunks(ctx context.Context) {
 	}
 	for i := 0; i < min(e.cfg.Threads, len(e.signals.Tables)); {
 		t := e.signals.Tables[i]
-		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.startChunk(ctx, t) {
+		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.isThrottled() && !e.startChunk(ctx, t) {
 			continue // startChunk dequeued t, so index i is the next table
 		}
 		i++
@@ -104,14 +104,16 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	c := &pendingChunk{table: t, version: version, increment: inc, watermark: e.cfg.Marks.newID()}
 	ctx, c.cancel = context.WithCancel(ctx)
 	e.chunks = append(e.chunks, c)
+	rows, grant := e.reserveChunk(version)
 	job := chunkJob{
-		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: e.cfg.Rows, watermark: c.watermark,
+		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: rows, watermark: c.watermark,
 		position: e.lastCommit.Position, filePos: e.filePos, sameTable: e.cfg.Same, totals: e.cfg.Totals,
 	}
 	e.reading.Go(func() {
 		defer panics.Recover(ctx, nil)
 		r := e.reader.readChunk(ctx, job)
-		e.postTask(ctx, func() { c.result = &r })
+		e.cfg.Throttle.Settle(grant, r.usage())
+		e.postTask(ctx, func() { c.result, e.lastChunks[t.ID] = &r, r.usage() })
 	})
 	return true
 }

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/internal/throttle"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"
@@ -74,7 +75,11 @@ type Stream struct {
 	reading       sync.WaitGroup // counts the running chunk queries
 	unpacked      []event.Item   // unprocessed items of the current event.Transaction
 	ready         []event.Item
-	stopReceiving func() // stops the receiveRequests goroutine
+	stopReceiving func() // stops receiveRequests and watchThrottle
+
+	throttled     bool                         // no chunk may start until watchThrottle clears this
+	throttleWaits chan struct{}                // requests to watchThrottle
+	lastChunks    map[schema.ID]throttle.Usage // the size of each table's last chunk
 }
 
 // options configures signals and incremental snapshots.
@@ -90,7 +95,8 @@ type options struct {
 	Known   func() []*schema.Table        // returns all current table definitions
 	Current func(schema.ID) *schema.Table // returns a table's current definition
 	// Same reports whether a CREATE TABLE statement matches a table definition.
-	Same func(*schema.Table, string) (bool, error)
+	Same     func(*schema.Table, string) (bool, error)
+	Throttle *throttle.Limiter
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -102,6 +108,7 @@ type Session struct {
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
 	Logger    *zap.Logger
+	Throttle  *throttle.Limiter // nil for no rate limit
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
@@ -111,7 +118,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 	opts := options{
 		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
-		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37,
+		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 	}
 	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
 	return newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
@@ -123,6 +130,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	e := &Stream{
 		Source: stream, cfg: cfg, inbox: in, reader: r, log: log, tasks: make(chan func(), 1),
 		signals: s.Signals, lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
+		throttleWaits: make(chan struct{}, 1), lastChunks: map[schema.ID]throttle.Usage{},
 	}
 	if e.signals == nil {
 		e.signals = &event.Signals{}
@@ -141,6 +149,10 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	listening.Go(func() {
 		defer panics.Recover(ctx, nil)
 		e.receiveRequests(ctx)
+	})
+	listening.Go(func() {
+		defer panics.Recover(ctx, nil)
+		e.watchThrottle(ctx)
 	})
 	e.stopReceiving = func() { cancel(); listening.Wait() }
 	return e

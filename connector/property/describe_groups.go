@@ -32,6 +32,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 		{"Exactly Once Support", "LOW", `
 			transaction.boundary.interval.ms cdcd.commit.interval.ms cdcd.transaction.oversize cdcd.transaction.protocol
 			cdcd.event.headers cdcd.context.headers cdcd.revision.headers cdcd.snapshot.keyless
+			cdcd.snapshot.max.rows.per.second cdcd.snapshot.max.bytes.per.second
 			cdcd.snapshot.keys.as.streamed`},
 		{"offsets.topic", "LOW", `
 			offsets.storage.topic`},

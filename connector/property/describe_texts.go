@@ -95,6 +95,8 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"cdcd.event.headers":                                        "Whether to add record headers that identify each row change by its transaction and its index in that transaction.",
 		"cdcd.revision.headers":                                     "Whether to add record headers from which consumers can determine the latest change of a row.",
 		"cdcd.context.headers":                                      "Keys in SQL comments whose values are published as record headers.",
+		"cdcd.snapshot.max.rows.per.second":                         "Maximum rows that snapshots read per second.",
+		"cdcd.snapshot.max.bytes.per.second":                        "Maximum bytes that snapshots read per second.",
 		"cdcd.snapshot.keyless":                                     "Delivery guarantee for snapshots of tables without a key.",
 		"cdcd.snapshot.keys.as.streamed":                            "Whether snapshot records encode key columns exactly as records from the binlog do.",
 		"gtid.source.includes":                                      "Servers whose transactions are captured, as regular expressions for the source ID in a GTID. All others are excluded.",

@@ -23,6 +23,7 @@ func optionTemplates() []option {
 		{25, "debezium.version=3.7; cdcd.tinyint.int16.columns=<|.*tiny>"},
 		{60, "snapshot.mode=<no_data|no_data|initial|initial_only|always|when_needed>"},
 		{10, `snapshot.include.collection.list=shop\.o.*`},
+		{10, "cdcd.snapshot.max.<rows|bytes>.per.second=<1|1000>"},
 		{20, "cdcd.snapshot.keys.as.streamed=true"},
 		{20, "cdcd.key.compatibility=<0.2|debezium>"},
 		{40, "cdcd.transaction.oversize=split"},
