@@ -19,7 +19,7 @@ import (
 // reader's current position. If a heartbeat is lost, the next one replaces it.
 //
 // A source transaction may be split into several Kafka transactions. Progress is then stored as
-// a count of row events, so a split never comes directly after a metadata record. BEGIN is
+// a count of rows, so a split never comes directly after a metadata record. BEGIN is
 // committed with the first part and END with the last.
 type metadataRecord interface {
 	// encode appends the Kafka records to b. It does nothing for BEGIN and END records, which
@@ -86,7 +86,7 @@ func (p *pipeline) addSchemaChanges(d event.DDL) {
 	if p.SchemaChanges == nil || d.Meta.Txn == nil {
 		return
 	}
-	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && p.rows < s.Events {
+	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && p.published > 0 {
 		return
 	}
 	records := p.SchemaChanges(&d)

@@ -1,9 +1,6 @@
 package pipeline
 
 import (
-	"errors"
-	"fmt"
-
 	"cdcd/event"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -100,7 +97,7 @@ func (n *numbering) nextIdentity(ids bool) format.Identity {
 }
 
 // offerSplit lets the sink commit after the chunk, in the middle of a source transaction. The
-// chunk must end with a row event, because the resume point is stored as a count of row events.
+// chunk must end with a row event, because the resume point is stored as a count of rows.
 // Snapshot rows are excluded, because they belong to no source transaction.
 func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	s, ok := out.(target.Transactional)
@@ -115,25 +112,6 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	if s.Offer(state) {
 		n.split.Part = next.Part
 	}
-}
-
-// errSplitMismatch means that the connector stopped after publishing part of a source
-// transaction, but the binlog resumed with a different transaction.
-var errSplitMismatch = errors.New("the server did not resend the split transaction, which is only partly published to Kafka; " +
-	"choose where to resume with cdcd offsets reset")
-
-// alreadyCommitted reports whether row event r was already published before a restart. That is
-// possible if a source transaction spans several Kafka transactions. The caller must first
-// count r in p.rows.
-func (p *pipeline) alreadyCommitted(r *event.Rows) (bool, error) {
-	s := p.state.Split
-	if s == nil || p.rows > s.Events {
-		return false, nil
-	}
-	if group := txnIDOf(r); group != s.Group {
-		return false, fmt.Errorf("got transaction %s, expected %s: %w", group, s.Group, errSplitMismatch)
-	}
-	return true, nil
 }
 
 // txnIDOf returns the ID of a row event's transaction, or "".

@@ -116,7 +116,7 @@ func TestNumbering_LaterPartsAreMarked(t *testing.T) {
 func TestNumbering_SplitOfAnotherTransactionRefused(t *testing.T) {
 	p := testConfig(&pipelinetest.Scripted{Items: large(3)}, &divider{}, pipelinetest.Numbered{}, 1<<20)
 	p.State = event.State{Split: &event.Split{Group: "g:9", Part: 1, Events: 2}}
-	if err := runToEnd(t.Context(), p); !errors.Is(err, errSplitMismatch) {
+	if err := runToEnd(t.Context(), p); !errors.Is(err, ErrSplitMismatch) {
 		t.Fatal(err)
 	}
 }

@@ -31,6 +31,7 @@ type pipeline struct {
 	batchStart time.Time   // the arrival time of the batch's first item
 	state      event.State // the state at the last transaction boundary
 	rows       int         // captured row events in the open transaction
+	published  int64       // rows of state.Split that remain to be skipped
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
 	lastTxn    *event.Txn  // the last transaction read
 
@@ -58,6 +59,7 @@ func newPipeline(c Config) *pipeline {
 		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State),
 		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
 	}
+	p.published = p.split.Rows
 	if c.Transactions != nil {
 		p.txnMetadata = &txnMetadata{printer: c.Transactions}
 	}
@@ -267,10 +269,13 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 		delete(p.plans, r.Table)
 	}
 	p.rows++
-	if done, err := p.alreadyCommitted(r); done || err != nil {
-		return err
+	resumed := p.state.Split != nil
+	if resumed {
+		if done, err := p.skipPublished(r); done || err != nil {
+			return err
+		}
 	}
-	p.batch.addRows(r, plan, p.rows == 1)
+	p.batch.addRows(r, plan, p.rows == 1 && !resumed)
 	return nil
 }
 

@@ -1,0 +1,60 @@
+package pipeline
+
+import (
+	"errors"
+	"fmt"
+
+	"cdcd/event"
+)
+
+// ErrSplitMismatch means that the connector stopped after publishing part of a source
+// transaction, and cannot find the rest of it in the binlog.
+var ErrSplitMismatch = errors.New("the server did not resend the split transaction, which is only partly published to Kafka; " +
+	"choose where to resume with cdcd offsets reset")
+
+// skipPublished advances r past the rows that an earlier session published as part of a split
+// transaction, and reports whether none are left. It counts rows rather than events, because
+// each server divides a transaction into events differently.
+func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
+	if got, want := txnIDOf(r), p.state.Split.Group; got != want {
+		return false, fmt.Errorf("got transaction %s, expected %s: %w", got, want, ErrSplitMismatch)
+	}
+	if p.published == 0 {
+		return false, nil
+	}
+	n, err := countRows(r)
+	switch {
+	case err != nil && p.SkipRows != nil && p.SkipRows(r, err):
+		return true, nil // the earlier session skipped the event too, and counted no rows
+	case err != nil:
+		return false, fmt.Errorf("%s: %w", describeRows(r), err)
+	case n <= p.published:
+		p.published -= n
+		return true, nil
+	case len(r.Table.Key) == 0 && r.Op != event.Create:
+		// Without a key, a replica applies and logs the rows of an event in table scan order.
+		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key: %w", describeRows(r), ErrSplitMismatch)
+	}
+	_, err = discardRows(r, p.published)
+	p.published = 0
+	return false, err
+}
+
+// countRows returns the number of rows in r without consuming them.
+func countRows(r *event.Rows) (int64, error) {
+	if r.Reader == nil { // TRUNCATE counts as one row
+		return 1, nil
+	}
+	return discardRows(r.Again(), -1)
+}
+
+// discardRows decodes up to limit rows, or all rows if limit is negative.
+func discardRows(r *event.Rows, limit int64) (n int64, err error) {
+	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
+	for ; n != limit; n++ {
+		if ok, err := r.Next(before, after); !ok || err != nil {
+			return n, err
+		}
+	}
+	return n, nil
+}
