@@ -66,6 +66,7 @@ type Report struct {
 // SourceReport describes the database server of a connector. It comes from the node that runs
 // the connector, or from the leader if no node does. It contains no secrets or row values.
 type SourceReport struct {
+	Server            string   `json:"server,omitempty"`            // the checked server, if the connector has a list
 	Replication       string   `json:"replication"`                 // running, stopped, none or unknown
 	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // the largest lag of any replication channel
 	// SecondsUntilPurge is the time until the server may purge a binlog file that the connector

@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/offsets"
 	"cdcd/sink/registry"
@@ -43,6 +44,8 @@ func classifyError(err error) (class string, retryable bool) {
 	switch {
 	case errors.As(err, &unavailable):
 		return "registry", true
+	case errors.Is(err, failover.ErrLeaving), errors.Is(err, failover.ErrNoCandidate):
+		return "source", true
 	case errors.As(err, &rollback):
 		return "rollback", true
 	case errors.Is(err, errDefinitionRead):

@@ -3,10 +3,12 @@ package connector
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/failover"
 	"cdcd/event"
 	"cdcd/internal/monitor"
 	"cdcd/schema"
@@ -16,15 +18,14 @@ import (
 
 // CheckResult is the result of checking one system that a connector depends on.
 type CheckResult struct {
-	Part string // the system: "server", "kafka" or "schema registry"
+	Part string // the system: "server" (with its address, for a list), "kafka" or "schema registry"
 	target.Report
 }
 
 // ExamineWith runs a connector's startup checks against its database server, its target (such
 // as Kafka) and its schema registries. It changes nothing.
 func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []CheckResult {
-	server, tables := examineServer(ctx, cfg)
-	all := []CheckResult{{"server", server}}
+	all, tables := examineServers(ctx, cfg)
 	needs, err := targetNeeds(ctx, cfg, tables)
 	if err != nil {
 		return append(all, CheckResult{out.Name(), fatalReport(err)})
@@ -35,6 +36,32 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 
 func fatalReport(err error) target.Report {
 	return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
+}
+
+// examineServers checks each server in database.hostname. It returns the longest list of captured
+// tables that any of them has.
+func examineServers(ctx context.Context, cfg config.Config) (all []CheckResult, tables []*schema.Table) {
+	if cfg.Servers == nil {
+		r, tables := examineServer(ctx, cfg)
+		return []CheckResult{{"server", r}}, tables
+	}
+	for _, e := range cfg.Servers.Endpoints {
+		one := cfg
+		one.Host, one.Port, one.Servers, one.ConnectTimeout = e.Host, e.Port, nil, cfg.Servers.Timeout
+		r, found := examineServer(ctx, one)
+		if all = append(all, CheckResult{"server " + e.String(), r}); len(found) > len(tables) {
+			tables = found
+		}
+	}
+	for i, e := range cfg.Servers.Endpoints {
+		if slices.ContainsFunc(all[i].Found, func(f event.Finding) bool { return f.Fatal }) {
+			continue
+		}
+		if err := failover.Examine(ctx, &cfg, e, capturedIDs(cfg.Filter, tables)); err != nil {
+			all[i].Found = append(all[i].Found, event.Finding{Fatal: true, Text: err.Error()})
+		}
+	}
+	return all, tables
 }
 
 // examineServer checks the server and returns the captured tables that the account can see.

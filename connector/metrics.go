@@ -21,6 +21,7 @@ type Metrics struct {
 	collectors []prometheus.Collector
 
 	rows, records, recordBytes, transactions prometheus.Counter
+	failovers                                prometheus.Counter
 	errors, skipped                          *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
 	cascadingKeys                            prometheus.Gauge
@@ -56,6 +57,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.records = counter("records_total", "Records passed to the Kafka producer, tombstones included.")
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
 	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
+	m.failovers = counter("server_failovers_total", "Times that the running connector moved to another server in database.hostname.")
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
@@ -65,7 +67,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.errors, m.skipped, m.unloggedChanges, m.cascadingKeys,
+		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.errors, m.skipped, m.unloggedChanges, m.cascadingKeys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),

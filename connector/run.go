@@ -14,6 +14,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
 	"cdcd/connector/signal"
@@ -24,6 +25,7 @@ import (
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
+	"cdcd/source"
 )
 
 // Deps holds a connector's dependencies.
@@ -69,6 +71,10 @@ type Connector struct {
 	registries registryWatch
 	cascades   cascadeWatch
 	advisor    advisor
+
+	// servers is nil unless database.hostname is a list. cfg names only the session's server.
+	servers  *source.ServerList
+	selector failover.Selector
 
 	restarted bool   // the connector has retried after an error
 	started   bool   // session.start has succeeded at least once
@@ -124,6 +130,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 		throttle: throttle.New(cfg.Snapshot.Limits),
 	}
+	c.servers, c.cfg.Servers = cfg.Servers, nil
 	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.updateStatus, advised: map[event.Finding]bool{}}
 	return c
 }
@@ -186,7 +193,7 @@ func (c *Connector) runSessions(ctx context.Context) error {
 // runSession runs one session and reports whether to start another.
 func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (retryable bool, err error) {
 	started, before := time.Now(), c.Status().State
-	err = c.recoverDefinition(ctx, (&session{Connector: c}).run(ctx))
+	err = (&session{Connector: c}).runWatched(ctx)
 	if ctx.Err() != nil {
 		return false, err
 	}
@@ -280,6 +287,7 @@ func (c *Connector) reloadCredentials() error {
 		return fmt.Errorf("%w: %w", errUnresolved, err)
 	}
 	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
+	c.servers = now.Servers
 	if own := c.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
 		c.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
 	}

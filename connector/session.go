@@ -24,6 +24,7 @@ type session struct {
 
 	srv       *source.Server
 	info      source.ServerInfo // the server's settings at the start of the session
+	watch     serverWatch
 	out       target.Sink
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
@@ -40,14 +41,17 @@ func (s *session) run(ctx context.Context) (err error) {
 	if err := s.reloadCredentials(); err != nil {
 		return err
 	}
-	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
-		return err
+	defer func() {
+		if s.srv != nil {
+			_ = s.srv.Close()
+		}
+	}()
+	// The choice among several servers depends on the durable state, so session.start makes it.
+	if s.servers == nil {
+		if err := s.connect(ctx); err != nil {
+			return err
+		}
 	}
-	defer s.srv.Close()
-	if err := s.inspectServer(ctx); err != nil {
-		return err
-	}
-	s.stability.BeginSession(s.info.Position)
 	if s.encoder, err = s.newEncoder(ctx); err != nil {
 		return err
 	}
@@ -68,10 +72,15 @@ func (s *session) run(ctx context.Context) (err error) {
 	return s.captureChanges(ctx)
 }
 
-func (s *session) inspectServer(ctx context.Context) (err error) {
+// connect logs in to the server and checks its settings.
+func (s *session) connect(ctx context.Context) (err error) {
+	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
+		return err
+	}
 	if s.info, err = s.srv.Inspect(ctx); err != nil {
 		return err
 	}
+	s.stability.BeginSession(s.info.Position)
 	// Detect RDS first, so that source.Check can suggest RDS-specific fixes.
 	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil {
 		return err

@@ -57,6 +57,11 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if s.revisions, err = s.openRevisions(t.state); err != nil {
 		return nil, err
 	}
+	if s.servers != nil {
+		if err := s.connectCandidate(ctx, t.state); err != nil {
+			return nil, err
+		}
+	}
 	s.updateStatus(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading the tables can be slow
 	if s.deps.Earliest {
 		return s.earliestStartPoint(ctx, t.state)
@@ -65,11 +70,8 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err == nil {
 		err = s.loadAddedDatabases(ctx, b)
 	}
-	// If cdcd.key.compatibility changed the key encoding, store the new encoding now. An idle
-	// connector commits nothing, so the change would be lost if the property were removed. This
-	// is unnecessary when resuming inside a source transaction, because a commit follows soon.
-	if err == nil && keysChanged && !b.initial && b.state.Split == nil {
-		err = s.storeState(ctx, b.state)
+	if err == nil {
+		err = s.storeStartChanges(ctx, b, keysChanged)
 	}
 	if err != nil {
 		b.close()
@@ -88,6 +90,23 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	return b, nil
 }
 
+// storeStartChanges stores a new server or key encoding now, because an idle connector commits
+// nothing. This is unnecessary when resuming inside a source transaction: a commit follows soon.
+func (s *session) storeStartChanges(ctx context.Context, b *startPoint, keysChanged bool) error {
+	moved, err := s.adoptServer(b)
+	if err == nil && (moved || keysChanged && !b.initial) && b.state.Split == nil {
+		err = s.storeState(ctx, b.state)
+	}
+	return err
+}
+
+// discardsPosition reports whether snapshot.mode replaces the stored position with a new snapshot.
+func (s *session) discardsPosition(state event.State) bool {
+	stored := !state.Position.IsZero() && state.Schema != 0
+	complete := state.Snapshot == nil || state.Snapshot.Copied()
+	return stored && (s.discardPosition || complete && !s.started && s.cfg.Snapshot.Copies(true, false))
+}
+
 // chooseStartPoint applies snapshot.mode. It resumes from the stored state, discards that
 // state, or keeps its position and reloads the table definitions.
 func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoint, error) {
@@ -99,7 +118,7 @@ func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoin
 		return nil, fmt.Errorf("%w: snapshot.mode=recovery requires a stored position, but there is none; set another mode", ErrNoReset)
 	case mode.Recovers() && !s.started && incomplete:
 		return nil, fmt.Errorf("%w: snapshot.mode=recovery cannot resume an incomplete snapshot; set snapshot.mode=initial", ErrNoReset)
-	case stored && s.discardPosition, stored && !incomplete && !s.started && mode.Copies(stored, incomplete):
+	case s.discardsPosition(t.state):
 		t.abortsSnapshot = incomplete
 		t.state.Position, t.state.Snapshot = event.Position{}, nil
 	case stored && (s.started || !mode.Recovers()):

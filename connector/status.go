@@ -31,6 +31,7 @@ type Status struct {
 	// help.
 	Unlogged error
 	State    event.State // the last durably stored position and progress
+	Server   string      // the chosen server's host:port, if database.hostname is a list
 	// Notifications holds the latest notifications, oldest first, if the "jmx" notification
 	// channel is enabled.
 	Notifications []Notification

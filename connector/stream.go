@@ -17,9 +17,11 @@ import (
 // streamLoop streams changes, pausing for the blocking snapshots that signals request.
 func (s *session) streamLoop(ctx context.Context) error {
 	for {
+		s.watch.streaming.Store(false)
 		if err := s.runBlockingSnapshots(ctx); err != nil {
 			return err
 		}
+		s.watch.streaming.Store(true)
 		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
 		if err := s.streamChanges(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
 			return err

@@ -92,6 +92,7 @@ type ConnectorStatus struct {
 	Sink     string          `json:"sink,omitempty"`
 	N        uint64          `json:"n"`
 	Position string          `json:"position"`
+	Server   string          `json:"server,omitempty"` // the chosen server, if the connector has a list
 	// LagSeconds is the age of the last event read, or -1 if none has been read.
 	LagSeconds float64 `json:"lagSeconds"`
 	// CommitLagSeconds is the age of the oldest change that has been read but not yet committed
@@ -113,7 +114,7 @@ func (c ConnectorComponent) Status() any {
 	}
 	return ConnectorStatus{
 		Phase: s.Phase, Gen: c.Generation, Error: text(s.Err), Source: text(s.Source), Sink: text(s.Sink),
-		N: s.State.N, Position: s.State.Position.String(), LagSeconds: c.LagSeconds, CommitLagSeconds: c.CommitLagSeconds,
+		Server: s.Server, N: s.State.N, Position: s.State.Position.String(), LagSeconds: c.LagSeconds, CommitLagSeconds: c.CommitLagSeconds,
 		Snapshot: SnapshotProgressOf(s.Copy), Incremental: IncrementalProgressOf(s.State.Signals),
 	}
 }

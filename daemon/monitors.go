@@ -45,6 +45,7 @@ type monitorTarget struct {
 
 	placed      bool // the connector is assigned to this node
 	hasPosition bool
+	server      string // the stored position's server
 }
 
 // configVersion identifies a connector's resolved configuration. It includes the session ID
@@ -100,7 +101,8 @@ func monitorTargets(node *cluster.Node) map[string]monitorTarget {
 		for _, name := range s.Connectors() {
 			owner := s.Placement(name).Node
 			if s.Config(name) != nil && cmp.Or(owner, self.Leader) == self.Node {
-				targets[name] = monitorTarget{configVersion: configVersionOf(s, name), placed: owner != "", hasPosition: !s.Offset(name).Position.IsZero()}
+				pos := s.Offset(name).Position
+				targets[name] = monitorTarget{configVersion: configVersionOf(s, name), placed: owner != "", hasPosition: !pos.IsZero(), server: pos.Server}
 			}
 		}
 	})
@@ -136,7 +138,7 @@ const maxReportedWarnings = 16
 func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 	all := map[string]*cluster.SourceReport{}
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) {
-		r := &cluster.SourceReport{Replication: s.Replication()}
+		r := &cluster.SourceReport{Server: s.Server, Replication: s.Replication()}
 		for _, c := range s.Channels {
 			if lag := c.Lag.Seconds(); lag >= 0 && (r.ReplicaLagSeconds == nil || lag > *r.ReplicaLagSeconds) {
 				r.ReplicaLagSeconds = &lag

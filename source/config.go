@@ -1,8 +1,6 @@
 package source
 
 import (
-	"net"
-	"strconv"
 	"time"
 
 	"cdcd/event"
@@ -14,6 +12,8 @@ import (
 type Config struct {
 	Host string
 	Port uint16
+	// List is nil unless there are several servers. Host and Port are then one of them.
+	List *ServerList
 	User string
 	// UserReference is the reference, such as ${env:NAME}, that User was read from, if any.
 	// Login errors show it instead of the user name.
@@ -35,4 +35,4 @@ type Config struct {
 }
 
 // Address returns host:port.
-func (c Config) Address() string { return net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port))) }
+func (c Config) Address() string { return Endpoint{c.Host, c.Port}.String() }

@@ -31,7 +31,7 @@ type Server struct {
 // Dial logs in, applies [SessionSettings] and runs the initial statements. It then selects
 // UTF-8 and clears sql_mode, so that SHOW CREATE TABLE has the same format on every server.
 // [ErrAccess], [ErrTLS], [ErrInClear] and [ErrInitial] are permanent errors. No error contains
-// the password or statement text.
+// the password or statement text. With a server list, Dial uses the first reachable server.
 func Dial(ctx context.Context, cfg Config) (*Server, error) {
 	s, err := connect(ctx, cfg, true)
 	if err != nil {
@@ -62,6 +62,10 @@ func DialUser(ctx context.Context, cfg Config, more ...string) (*Server, error) 
 // connect logs in and initializes the session. multiStatements must be false for connections
 // that run user-supplied SQL.
 func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
+	cfg, err := cfg.Choose(ctx, "")
+	if err != nil {
+		return nil, err
+	}
 	s, err := dial(ctx, cfg, multiStatements)
 	if err != nil {
 		user := cmp.Or(cfg.UserReference, cfg.User)

@@ -104,6 +104,9 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 			printf("\nCONNECTOR\tREPLICATION\tREPLICA LAG\tTIME UNTIL BINLOG PURGE\n")
 			first = false
 		}
+		if source.Server != "" {
+			name += " (" + event.Printable(source.Server) + ")"
+		}
 		printf("%s\t%s\t%s\t%s\n", name, source.Replication, replicaLag, purge)
 	}
 }

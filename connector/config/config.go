@@ -21,6 +21,7 @@ type Config struct {
 
 	Host           string
 	Port           uint16
+	Servers        *source.ServerList // nil unless database.hostname is a list; Host and Port are its first entry
 	User           string
 	Password       property.Secret
 	ServerID       uint32 // the connector's server ID as a replica
@@ -183,8 +184,7 @@ func (p *parser) warn(name, text string) {
 
 func (p *parser) parseConnection(c *Config) {
 	v := p.v
-	c.Host = strings.Trim(v.Text("database.hostname"), "[] ")
-	c.Port = uint16(v.Int("database.port"))
+	p.parseServers(c)
 	c.User, c.userReference = v.Text("database.user"), v.Reference("database.user")
 	c.Password = v.Secret("database.password")
 	c.ServerID = uint32(v.Int("database.server.id"))

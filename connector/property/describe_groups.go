@@ -50,7 +50,8 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 		{"CONNECTION", "LOW", `
 			database.query.timeout.ms database.jdbc.driver database.protocol`},
 		{"CONNECTION_ADVANCED", "MEDIUM", `
-			skip.messages.without.change connect.timeout.ms use.nongraceful.disconnect binlog.net.write.timeout
+			skip.messages.without.change connect.timeout.ms cdcd.failover.timeout.ms cdcd.failover.stall.ms
+			use.nongraceful.disconnect binlog.net.write.timeout
 			binlog.net.read.timeout`},
 		{"CONNECTION_ADVANCED", "LOW", `
 			database.initial.statements connect.keep.alive connect.keep.alive.interval.ms

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 )
@@ -50,10 +51,14 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	for _, m := range reference.FindAllStringSubmatch(value, -1) {
 		raise(providerLevel(m[1]), "the provider "+m[1])
 	}
-	if d.newestLevel() > level {
+	hostname := name == "database.hostname"
+	if d.newestLevel() > level || hostname && level < 3 {
 		if resolved, err := r.Resolve(value); err == nil {
 			value = strings.TrimSpace(resolved)
 		}
+	}
+	if hostname && hasPortOrList(value) {
+		raise(3, "a port or a list of servers")
 	}
 	if differsBetweenConverters(props, name) {
 		raise(2, "setting this option differently for key.converter and value.converter")
@@ -71,6 +76,13 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		raise(2, "setting this property in the worker section of cdcd.yaml")
 	}
 	return need, feature
+}
+
+// hasPortOrList reports whether a value of database.hostname is more than one host.
+func hasPortOrList(value string) bool {
+	value = reference.ReplaceAllString(value, "")
+	_, _, err := net.SplitHostPort(value)
+	return err == nil || strings.Contains(value, ",")
 }
 
 // newestLevel returns the first cdcd release that supports the property with all of its values.

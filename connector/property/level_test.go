@@ -132,6 +132,10 @@ func TestCheckLevel(t *testing.T) {
 		{2, Map{"value.converter": "JsonConverter", "value.converter.decimal.format": "NUMERIC"}},
 		{2, Map{"key.converter": "JsonConverter", "key.converter.replace.null.with.default": "false"}},
 		{3, Map{"cdcd.snapshot.keys.as.streamed": "true"}},
+		{1, Map{"database.hostname": "::1"}},
+		{1, Map{"database.hostname": "${env:CDCD_TEST_UNSET}"}},
+		{3, Map{"database.hostname": "a,b"}},
+		{3, Map{"database.hostname": "a:1"}},
 		{3, Map{"cdcd.snapshot.keys.as.streamed": "${env:CDCD_TEST_UNSET}"}},
 	} {
 		for level := 1; level <= 3; level++ {

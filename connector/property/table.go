@@ -48,7 +48,7 @@ const (
 
 var (
 	prefixSyntax = regexp.MustCompile(`^[a-zA-Z0-9_.\-]+$`)
-	hostSyntax   = regexp.MustCompile(`^[a-zA-Z0-9\-_.:\[\]]+$`)
+	hostSyntax   = regexp.MustCompile(`^[\w\-.:\[\]]+(\s*,\s*[\w\-.:\[\]]+)*$`)
 )
 
 func identityRows() []Definition {
@@ -63,12 +63,15 @@ func identityRows() []Definition {
 
 func connectionRows() []Definition {
 	return []Definition{
-		supported("database.hostname", Text, "").required().checked(matchesRegexp(hostSyntax, "want a host name or an address")),
+		supported("database.hostname", Text, "").required().checked(matchesRegexp(hostSyntax, "want a host name or an address, or several separated by commas")).
+			note("cdcd also accepts a [list](../guides/replica.md#server-failover) of up to 16 `host:port` entries"),
 		supported("database.port", Int, "3306").checked(between(1, 65535)),
 		supported("database.user", Text, "").required(),
 		supported("database.password", Password, ""),
 		supported("database.server.id", Long, "").required().checked(checkServerID).note("must be unique among replicas"),
 		ignored("database.server.id.offset", Long, "10000", "cdcd uses one server ID"),
+		supported("cdcd.failover.timeout.ms", Millis, "5000").since(3).checked(between(100, 3600_000)).note("cdcd only: a server of a list is unreachable if it twice fails to respond within this time"),
+		supported("cdcd.failover.stall.ms", Millis, "30000").since(3).checked(between(1000, 86_400_000)).note("cdcd only: a server of a list has stalled if it applies nothing for this time while another is ahead"),
 		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)),
 		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).note("0 disables the timeout"),
 		supported("database.initial.statements", Text, "").note("statements are separated by `;` (`;;` is a literal semicolon) and run at the start of every connection except the binlog connection").containsSQL(),

@@ -166,11 +166,12 @@ func (c *checker) checkFilters(ctx context.Context) error {
 			}
 		}
 	}
+	c.status.rules = rules
 	var excluded []string
 	certain := false // at least one excluded name is a table, not a pattern
 	options := map[string]bool{}
 	for _, id := range tables {
-		if slices.ContainsFunc(rules, func(excludes func(schema.ID) string) bool { return excludes(id) == "" }) {
+		if !c.status.Excludes(id) {
 			continue
 		}
 		excluded, certain = append(excluded, id.String()), certain || !strings.Contains(id.String(), "%")
@@ -184,6 +185,7 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	}
 	slices.Sort(excluded)
 	names := message.List(excluded, maxNames)
+	c.status.FilteredNames = names
 	p := c.addProblem("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		withFix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")

@@ -32,12 +32,21 @@ const (
 type Status struct {
 	Channels       []Channel
 	FilteredTables int
+	FilteredNames  string // the first few filtered tables
+	Server         string // the checked server, if the connector has a list
 	// Purge predicts when the server may purge a binlog file that the connector needs. It is
 	// nil if unknown. A failed check keeps the previous value.
 	Purge    *Purge
 	Problems []*Problem
 
 	ReplicationChecked, RetentionChecked bool
+
+	rules []func(schema.ID) string // the filters of each channel; nil if a channel has none
+}
+
+// Excludes reports whether the filters of every replication channel exclude a table.
+func (s *Status) Excludes(id schema.ID) bool {
+	return len(s.rules) > 0 && !slices.ContainsFunc(s.rules, func(option func(schema.ID) string) bool { return option(id) == "" })
 }
 
 // Replication summarizes the server's replication channels as "running", "stopped", "none" or
@@ -109,6 +118,7 @@ type Monitor struct {
 
 	// The remaining fields are accessed only by the goroutine that calls Run.
 	cfg     *Config
+	server  source.Config // the settings for the server that was last checked
 	login   loginState
 	tables  tableList
 	history fileHistory
@@ -198,7 +208,7 @@ func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error
 		m.cfg, m.tables = cfg, tableList{}
 	}
 	if err == nil && cfg.Streams {
-		server, err = source.Dial(ctx, cfg.Source)
+		server, err = m.dialServer(ctx, cfg.Source)
 	}
 	switch m.login.err = err; {
 	case err == nil:
@@ -210,6 +220,22 @@ func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error
 	return server, err
 }
 
+// dialServer connects to the connector's server. In a list, that is the stored position's server.
+func (m *Monitor) dialServer(ctx context.Context, cfg source.Config) (*source.Server, error) {
+	if cfg.List != nil && slices.Contains(cfg.List.Endpoints, source.Endpoint{Host: m.server.Host, Port: m.server.Port}) {
+		cfg.Host, cfg.Port = m.server.Host, m.server.Port
+	}
+	cfg, err := cfg.Choose(ctx, m.connector.Position().Server)
+	if err != nil {
+		return nil, err
+	}
+	if cfg.Address() != m.server.Address() {
+		m.tables = tableList{}
+	}
+	m.server = cfg
+	return source.Dial(ctx, cfg)
+}
+
 // inspectServer runs all checks of the server.
 func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Position) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
@@ -219,7 +245,10 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Posit
 		return err
 	}
 	defer func() { _ = server.Quit() }()
-	c.cfg, c.server = m.cfg, server
+	c.cfg, c.server = new(*m.cfg), server
+	if c.cfg.Source.List != nil {
+		c.cfg.Source, c.status.Server = m.server, m.server.Address()
+	}
 	if err := source.InspectVariables(ctx, server, &c.info); err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ type Status struct {
 
 // Part is the status of a connector or of the node itself.
 type Part struct {
-	Phase, Error, Sink, Position string
-	N, Generation                uint64
+	Phase, Error, Sink, Position, Server string
+	N, Generation                        uint64
 }
 
 // View is the cluster section of a node's /status response.

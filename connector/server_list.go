@@ -1,0 +1,114 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/connector/internal/failover"
+	"cdcd/connector/internal/pipeline"
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/source"
+)
+
+// serverWatch ends a session if its server, one of a list, fails.
+type serverWatch struct {
+	cancel    context.CancelCauseFunc // cancels the session
+	running   sync.WaitGroup
+	started   bool
+	streaming atomic.Bool
+}
+
+// runWatched runs the session. It returns a failover.ErrLeaving if another server of the list may
+// succeed.
+func (s *session) runWatched(ctx context.Context) (err error) {
+	ctx, s.watch.cancel = context.WithCancelCause(ctx)
+	defer func() {
+		s.watch.cancel(nil)
+		s.watch.running.Wait()
+		if cause := context.Cause(ctx); errors.Is(cause, failover.ErrLeaving) {
+			err = cause
+		} else if s.watch.started && isUnresumable(err) {
+			err = s.selector.Reject(err)
+		}
+	}()
+	return s.recoverDefinition(ctx, s.run(ctx))
+}
+
+// isUnresumable reports whether err means that this server's binlog cannot continue the stream.
+func isUnresumable(err error) bool {
+	causes := []error{binlog.ErrPurged, binlog.ErrDump, binlog.ErrBranchLost, source.ErrReset, source.ErrLagging, pipeline.ErrSplitMismatch}
+	return !errors.Is(err, binlog.ErrRefused) && slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
+// connectCandidate connects to a server of the list that can resume from state, and watches it
+// until the session ends.
+func (s *session) connectCandidate(ctx context.Context, state event.State) error {
+	finished := !s.cfg.Snapshot.Streams() && (state.Snapshot == nil || state.Snapshot.Copied())
+	if finished || s.discardsPosition(state) {
+		state = event.State{Position: event.Position{Server: state.Position.Server}}
+	}
+	login := s.cfg.Source()
+	login.List = s.servers
+	chosen, err := s.selector.Choose(ctx, &s.cfg, login, state)
+	if err != nil {
+		return err
+	}
+	s.cfg.Host, s.cfg.Port = chosen.Host, chosen.Port
+	s.reportServer(chosen.String())
+	s.startWatch(ctx, login)
+	return s.connect(ctx)
+}
+
+func (s *session) reportServer(address string) {
+	switch previous := s.Status().Server; previous {
+	case address:
+	case "":
+		s.deps.Logger.Info("chose a server of the list", zap.String("server", address))
+	default:
+		s.deps.Metrics.failovers.Inc()
+		s.deps.Logger.Warn("failing over to another server", zap.String("from", previous), zap.String("server", address))
+	}
+	s.updateStatus(func(st *Status) { st.Server = address })
+}
+
+func (s *session) startWatch(ctx context.Context, login source.Config) {
+	watched := failover.Session{
+		Config: new(s.cfg), Login: login, Logger: s.deps.Logger, Streaming: s.watch.streaming.Load,
+		State:        func() event.State { return s.Status().State },
+		Disconnected: func() bool { return s.Status().Source != nil },
+		Reload: func() (source.Config, error) {
+			if s.deps.Reread == nil {
+				return login, nil
+			}
+			cfg, err := s.deps.Reread()
+			return cfg.Source(), err
+		},
+	}
+	s.watch.started = true
+	s.watch.running.Go(func() {
+		defer panics.Recover(ctx, nil)
+		s.watch.cancel(s.selector.Watch(ctx, watched))
+	})
+}
+
+// adoptServer verifies that the chosen server logs the captured tables. If the position belongs
+// to another server, it assigns it to this one and returns true. Storing that position keeps the
+// connector's next owner from moving back.
+func (s *session) adoptServer(b *startPoint) (moved bool, err error) {
+	if s.servers == nil {
+		return false, nil
+	}
+	if err := s.selector.CheckTables(capturedIDs(s.cfg.Filter, b.tracker.Tables())); err != nil {
+		return false, err
+	}
+	moved = b.state.Position.Server != b.server
+	b.state.Position.Server = b.server
+	return moved, nil
+}
