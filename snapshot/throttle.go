@@ -64,7 +64,7 @@ func (w *worker) awaitThrottle(ctx context.Context, maxRows int, previous thrott
 	return g, err
 }
 
-// unsettledUsage returns what the current query has read under c.grant.
+// unsettledUsage returns the rows and bytes that the current query has read under c.grant.
 func (c *partScanner) unsettledUsage() throttle.Usage {
 	return throttle.Usage{Rows: c.rows - c.settled.Rows, Bytes: c.bytes - c.settled.Bytes}
 }

@@ -41,7 +41,7 @@ func (e *Stream) reserveChunk(t *schema.Table) (rows int, g throttle.Grant) {
 	return g.Rows, g
 }
 
-// usage returns what the chunk's query read, or zero if it failed.
+// usage returns the size of the chunk query's result, or zero if the query failed.
 func (r *chunkResult) usage() throttle.Usage {
 	if r.chunk == nil {
 		return throttle.Usage{}
