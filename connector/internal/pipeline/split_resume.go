@@ -28,12 +28,11 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		return true, nil // the earlier session skipped the event too, and counted no rows
 	case err != nil:
 		return false, fmt.Errorf("%s: %w", describeRows(r), err)
+	case n >= p.published && p.Reordered && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete):
+		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key on another server: %w", describeRows(r), ErrSplitMismatch)
 	case n <= p.published:
 		p.published -= n
 		return true, nil
-	case len(r.Table.Key) == 0 && r.Op != event.Create:
-		// Without a key, a replica applies and logs the rows of an event in table scan order.
-		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key: %w", describeRows(r), ErrSplitMismatch)
 	}
 	_, err = discardRows(r, p.published)
 	p.published = 0

@@ -22,7 +22,7 @@ func (n *rowCounter) Next(_, _ []event.Value) (bool, error) {
 // The first server sent seven rows in two events. The next one sends events of three rows.
 func TestSkipPublished_OtherEventSize(t *testing.T) {
 	remaining := func(key ...int) (left []rowCounter, err error) {
-		p := newPipeline(Config{State: event.State{Split: &event.Split{Group: "g:1", Events: 2, Rows: 7}}})
+		p := newPipeline(Config{Reordered: true, State: event.State{Split: &event.Split{Group: "g:1", Events: 2, Rows: 7}}})
 		for range 4 {
 			n := rowCounter(3)
 			done, err := p.skipPublished(&event.Rows{Table: &schema.Table{Key: key}, Op: event.Delete, Reader: &n, Meta: event.Meta{Txn: &event.Txn{GTID: "g:1"}}})

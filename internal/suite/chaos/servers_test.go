@@ -24,18 +24,27 @@ import (
 type topology struct {
 	servers [3]*mysqltest.Server
 	kafka   *kafkatest.Cluster
+	// hashScan means that the replicas reorder the deletes of a table without a key, so that the
+	// checker cannot compare them with the primary's. MySQL 9 has no setting to avoid this.
+	hashScan bool
 }
 
 const primary = 2
 
 func startTopology(t *testing.T, v mysqltest.Version, kafka *kafkatest.Cluster) *topology {
 	t.Helper()
-	top := &topology{kafka: kafka}
+	top := &topology{kafka: kafka, hashScan: v == mysqltest.MySQL97}
 	top.servers[primary] = mysqltest.Start(t, v, mysqltest.Own())
 	for i := range primary {
 		// Each server divides a transaction into row events differently.
-		top.servers[i] = mysqltest.Start(t, v, mysqltest.Flags(fmt.Sprint("--server-id=", i+2), "--log-slave-updates", "--relay-log-recovery",
-			"--skip-slave-start", fmt.Sprint("--binlog-row-event-max-size=", 3072+i*10240)))
+		flags := []string{
+			fmt.Sprint("--binlog-row-event-max-size=", 3072+i*10240),
+			fmt.Sprint("--server-id=", i+2), "--log-slave-updates", "--relay-log-recovery", "--skip-slave-start",
+		}
+		if v == mysqltest.MySQL80 {
+			flags = append(flags, "--slave-rows-search-algorithms=TABLE_SCAN,INDEX_SCAN")
+		}
+		top.servers[i] = mysqltest.Start(t, v, mysqltest.Flags(flags...))
 		top.servers[i].Follow(t, top.servers[primary])
 	}
 	return top
@@ -146,7 +155,7 @@ func (r *listRun) check(sums map[string]string, tables ...string) {
 func TestServerList(t *testing.T) {
 	versions := []mysqltest.Version{mysqltest.MariaDB1011}
 	if daemontest.Everything() {
-		versions = append(versions, mysqltest.MySQL97)
+		versions = append(versions, mysqltest.MySQL80, mysqltest.MySQL97)
 	}
 	kafka := kafkatest.StartPrompt(t, 2, 1)
 	for _, v := range versions {
@@ -177,7 +186,11 @@ func (r *listRun) testLoad() {
 	b, err := bank.Open(t.Context(), r.servers[primary].DB(t), r.db)
 	r.must(err)
 	b.Big, b.Pace, b.Beside = 500, 50*time.Millisecond, r.servers[primary].Database(t)
-	r.start(map[string]string{"cdcd.failover.stall.ms": "5000"}, bank.Tables()...)
+	tables, props := bank.Tables(), map[string]string{"cdcd.failover.stall.ms": "5000"}
+	if r.hashScan {
+		tables, props["table.exclude.list"] = slices.DeleteFunc(tables, func(name string) bool { return name == "note" }), r.db+".note"
+	}
+	r.start(props, tables...)
 	tap, tally := watch.StartArrivalTracker(t, r.kafka, r.topic("ledger")), watch.NewTally()
 	defer tally.Print(t)
 	r.must(b.Fill(t.Context()))
@@ -221,7 +234,7 @@ func (r *listRun) testLoad() {
 	if got := r.d.Metric("cdcd_server_failovers_total"); got != 20 {
 		t.Errorf("%v failovers, want 20", got)
 	}
-	r.check(map[string]string{r.topic("account"): "balance"}, bank.Tables()...)
+	r.check(map[string]string{r.topic("account"): "balance"}, tables...)
 }
 
 // testPreparedBranch moves twice between XA PREPARE and XA COMMIT, and restarts the node.
