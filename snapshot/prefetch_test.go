@@ -67,3 +67,20 @@ func TestPrefetch_DiscardedRowsDoNotExpireView(t *testing.T) {
 	check(3, time.Second, io.EOF)
 	check(1, time.Minute+time.Second, ErrOld)
 }
+
+// Without Kafka transactions, a new view restarts the table, so a table that outlasts a view must
+// keep it.
+func TestViewRenewal_SlowTable(t *testing.T) {
+	for transactional, want := range map[bool]error{false: io.EOF, true: ErrOld} {
+		synctest.Test(t, func(t *testing.T) {
+			_, err := new(throttledRun).readView(t.Context(), Config{
+				Progress: beginning("a").WithView(event.View{}, nil), Tables: []Table{{Table: of("a")}}, Rows: 10,
+				Sessions: []Session{slowSession{served: served{"a": 1000}, queryTime: time.Second}},
+				Renew:    time.Minute, Same: func(*schema.Table, string) (bool, error) { return true, nil }, Transactional: transactional,
+			})
+			if !errors.Is(err, want) {
+				t.Errorf("transactional %t: got %v, want %v", transactional, err, want)
+			}
+		})
+	}
+}

@@ -10,12 +10,12 @@ import (
 	"cdcd/schema"
 )
 
-// throttleState is the part of a Reader's progress that throttled workers need.
+// throttleState is the part of a Reader's progress that workers need for throttling and view renewal.
 type throttleState struct {
 	used atomic.Bool // a limit has applied in this view
-	// renewable means that this view has made progress, and that a new view would restart no
-	// table. A slow snapshot that renewed its view at other times might never complete.
-	renewable atomic.Bool
+	// A snapshot might never complete if it renewed its view before the view has advanced, or
+	// while a new view would restart a table.
+	advanced, wouldRestart atomic.Bool
 	// needsRow means that a keyless table's Kafka transaction stays open until another row
 	// arrives; see Reader.final.
 	needsRow atomic.Bool
@@ -34,7 +34,8 @@ func (r *Reader) updateThrottleState(b *batch) {
 	s.restartable = slices.DeleteFunc(s.restartable, func(t *table) bool {
 		return !slices.ContainsFunc(t.parts, func(p *part) bool { return p.view == event.Unread })
 	})
-	s.renewable.Store(r.progress != r.cfg.Progress && !slices.ContainsFunc(s.restartable, func(t *table) bool { return t.started }))
+	s.wouldRestart.Store(slices.ContainsFunc(s.restartable, func(t *table) bool { return t.started }))
+	s.advanced.Store(r.progress != r.cfg.Progress)
 	s.needsRow.Store(r.final != nil && r.final.part.table.started && r.cfg.isAtomic(r.final.part.table.keyed))
 }
 

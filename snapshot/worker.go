@@ -175,7 +175,7 @@ func (a *viewAge) elapsed() time.Duration {
 }
 
 func (w *worker) viewExpired() bool {
-	if s := &w.reader.throttling; s.used.Load() && !s.renewable.Load() {
+	if s := &w.reader.throttling; s.wouldRestart.Load() || s.used.Load() && !s.advanced.Load() {
 		return false
 	}
 	limit := w.reader.cfg.Renew
