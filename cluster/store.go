@@ -67,7 +67,7 @@ func (s *Store) Mirror(o offsets.Offset) {
 		o.Revision = 0
 	}
 	if level < offsets.Level3 {
-		o.Keys = ""
+		o.Keys, o.DeadLetters = "", nil
 	}
 	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.currentSession().session, Offset: o})
 }

@@ -56,6 +56,7 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 		return nil, err
 	}
 	plain := cfg.Format
+	plain.DeadLetterTopic = "" // targetNeeds reports a collision with a table's topic
 	plain.KeyPrinter, plain.ValuePrinter = &f.key.probePrinter, &f.value.probePrinter
 	var err error
 	if f.transformed, err = format.NewEncoder(plain); err != nil {

@@ -190,6 +190,9 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 			continue
 		}
 		topic, keyed := f.destinationTopic(t)
+		if topic != "" && topic == cfg.Format.DeadLetterTopic {
+			return n, fmt.Errorf("table %s: topic %s is also the dead letter topic; change cdcd.dead.letter.topic", t.ID, topic)
+		}
 		if keyed {
 			add(topic, "")
 		} else {
@@ -204,5 +207,6 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 	}
 	add(cfg.TransactionTopic, "")
 	add(cfg.Notifications.Topic, "")
+	add(cfg.Format.DeadLetterTopic, "")
 	return n, nil
 }

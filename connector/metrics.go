@@ -22,7 +22,7 @@ type Metrics struct {
 
 	rows, records, recordBytes, transactions prometheus.Counter
 	failovers                                prometheus.Counter
-	errors, skipped                          *prometheus.CounterVec
+	errors, skipped, deadLetters             *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
 	cascadingKeys                            prometheus.Gauge
 
@@ -61,13 +61,17 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
+	m.deadLetters = vector("reason", "dead_letters_total", "Dead letters passed to the Kafka producer, by the step that rejected the row.")
+	for _, cause := range []string{"transform", "converter", "size"} {
+		m.deadLetters.WithLabelValues(cause)
+	}
 	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL, such as DROP PARTITION, changed the rows of a captured table without row events, by operation.")
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.errors, m.skipped, m.unloggedChanges, m.cascadingKeys,
+		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
@@ -106,6 +110,8 @@ func (m *Metrics) countError(class string) { m.errors.WithLabelValues(class).Inc
 
 // countSkipped counts a row event whose changes are not published.
 func (m *Metrics) countSkipped(reason string) { m.skipped.WithLabelValues(reason).Inc() }
+
+func (m *Metrics) countDeadLetter(cause string) { m.deadLetters.WithLabelValues(cause).Inc() }
 
 // setSnapshot replaces the snapshot metrics.
 func (m *Metrics) setSnapshot(c *snapshotMetrics) { m.snapshot.Store(c) }

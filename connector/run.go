@@ -71,6 +71,7 @@ type Connector struct {
 	registries registryWatch
 	cascades   cascadeWatch
 	advisor    advisor
+	oversized  pipeline.Oversized
 
 	// servers is nil unless database.hostname is a list. cfg names only the session's server.
 	servers  *source.ServerList
@@ -207,6 +208,9 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 		return false, err
 	}
 	c.recordRollback(err)
+	if c.cfg.Format.DeadLetterTopic != "" {
+		err = c.oversized.EndSession(err, madeProgress(before, c.Status().State))
+	}
 	class, retryable := classifyError(err)
 	if c.cfg.Snapshot.StartsOver() && isPositionLost(err) && !c.discardPosition {
 		c.discardPosition, retryable = true, true

@@ -70,6 +70,11 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
 		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table,
 	}
+	if s.cfg.Format.DeadLetterTopic != "" {
+		p.DeadLetters = &pipeline.DeadLetters{
+			MaxConsecutive: s.cfg.MaxDeadLetters, Oversized: &s.oversized, Logger: s.deps.Logger, Count: s.deps.Metrics.countDeadLetter,
+		}
+	}
 	if n := s.newNotifier(); n != nil {
 		p.Notify = n.sendFromSource
 	}

@@ -71,6 +71,19 @@ func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
 	return w.Sink.Append(ctx, b)
 }
 
+// CheckSize implements [target.SizeChecker].
+func (w watchedTransactional) CheckSize(ctx context.Context, b *format.Batch, i int) error {
+	return watchedSink{Sink: w.Transactional}.CheckSize(ctx, b, i)
+}
+
+// CheckSize implements [target.SizeChecker].
+func (w watchedSink) CheckSize(ctx context.Context, b *format.Batch, i int) error {
+	if s, ok := w.Sink.(target.SizeChecker); ok {
+		return s.CheckSize(ctx, b, i)
+	}
+	return nil
+}
+
 // topicWatch records the topics of one sink. It is not safe for concurrent use.
 type topicWatch struct {
 	tracker   *topicTracker

@@ -243,10 +243,10 @@ func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 }
 
 // storeState writes the connector state to raft; call openSession first. If the cluster's
-// storage format level is below Level3, it omits s.Keys, which older nodes do not support.
+// storage format level is below Level3, it omits the fields that older nodes do not support.
 func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
 	if sc.level < offsets.Level3 {
-		s.Keys = ""
+		s.Keys, s.DeadLetters = "", nil
 	}
 	return sc.store.Reset(ctx, s)
 }

@@ -144,6 +144,9 @@ type State struct {
 	// is empty in a State from cdcd 0.1 or 0.2, and stays empty until the upgrade is finalized.
 	// Code that stores a State must preserve this field.
 	Keys KeyVersion `json:"keys,omitempty"`
+	// DeadLetters counts each table's dead letters since its last published row. States share the
+	// slice, so it must not be modified.
+	DeadLetters []TableCount `json:"dead_letters,omitempty"`
 	// Boundary is the sequence number of Position among the positions that this process has
 	// read. It is not persisted.
 	Boundary uint64 `json:"-"`

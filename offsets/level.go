@@ -15,8 +15,8 @@ const (
 	// Level2 (release 0.2) adds the commands SetLevel, Configure, Restart and NoteTopics, and
 	// the fields PutConnector.File and Offset.Revision.
 	Level2 Level = 2
-	// Level3 (release 0.3) adds the field Offset.Keys, and allows connector properties that
-	// older releases ignore.
+	// Level3 (release 0.3) adds the fields Offset.Keys and Offset.DeadLetters, and allows
+	// connector properties that older releases ignore.
 	Level3 Level = 3
 	Newest       = Level3
 )
@@ -64,7 +64,7 @@ func Needs(c Command) Level {
 // o.
 func offsetLevel(o Offset) Level {
 	switch {
-	case o.Keys != "":
+	case o.Keys != "", len(o.DeadLetters) > 0:
 		return Level3
 	case o.Revision != 0:
 		return Level2

@@ -53,6 +53,13 @@ func TestNeeds_Keys(t *testing.T) {
 	}
 }
 
+func TestNeeds_DeadLetters(t *testing.T) {
+	o := Offset{N: 1, DeadLetters: []event.TableCount{{Events: 1}}}
+	if got := Needs(Mirror{Entries: []Entry{{Offset: o}}}); got != Level3 {
+		t.Errorf("got level %d, want 3", got)
+	}
+}
+
 // TestNeeds_Revision: release 0.1 takes an offset with a revision for damage.
 func TestNeeds_Revision(t *testing.T) {
 	for revision, want := range map[int64]Level{0: Level1, 1: Level2} {

@@ -170,8 +170,12 @@ type decodingSink struct {
 func (r decodingSink) Append(ctx context.Context, b *format.Batch) error {
 	var plain format.Batch
 	for i, record := range b.Records {
-		key, errKey := r.decode(ctx, b.Key(i))
-		value, errValue := r.decode(ctx, b.Value(i))
+		key, value := b.Key(i), b.Value(i)
+		var errKey, errValue error
+		if record.Rejection == 0 { // a dead letter is already JSON
+			key, errKey = r.decode(ctx, key)
+			value, errValue = r.decode(ctx, value)
+		}
 		if err := errors.Join(errKey, errValue); err != nil {
 			return fmt.Errorf("read a record of %s: %w", record.Topic.Name, err)
 		}

@@ -21,6 +21,7 @@ import (
 type tailFlags struct {
 	source   sourceFlags
 	snapshot bool
+	letters  bool
 	from     string
 	max      int
 	format   formatFlag
@@ -47,6 +48,7 @@ needs the option apicurio.registry.url.`,
 	}
 	f.source.register(cmd)
 	cmd.Flags().BoolVar(&f.snapshot, "snapshot", false, "snapshot the existing rows first")
+	cmd.Flags().BoolVar(&f.letters, "dead-letters", false, "print a dead letter for a row that a transform or the format rejects, instead of stopping")
 	cmd.Flags().StringVar(&f.from, "from", "now", "start position: now or earliest")
 	cmd.Flags().IntVar(&f.max, "max", 0, "exit after this many records (default: no limit)")
 	cmd.Flags().StringVar(&f.format.text, "format", pretty, formatNames()+", or a converter class; options may follow, as in 'json schemas.enable=true'")
@@ -75,6 +77,9 @@ func (f tailFlags) properties() (map[string]string, error) {
 	props, err := f.source.propertiesWith(f.source.firstDatabase(), f.snapshot, f.format)
 	if err != nil {
 		return nil, err
+	}
+	if f.letters {
+		props["cdcd.dead.letter.topic"] = "cdcd-dead-letters"
 	}
 	if f.format.text == pretty {
 		props["decimal.handling.mode"] = "string" // the default, base64, is not human-readable

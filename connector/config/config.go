@@ -61,6 +61,8 @@ type Config struct {
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
 	DamagedRows   FailureMode // event.processing.failure.handling.mode
 
+	MaxDeadLetters int64 // cdcd.dead.letter.max.consecutive
+
 	// Keys selects the encoding of record keys: that of cdcd 0.2 or of Debezium. It is empty if
 	// cdcd.key.compatibility=auto. The connector then chooses at startup, based on its stored
 	// state, and Config.Format initially holds Debezium's encoding.
@@ -143,6 +145,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	p.checkConnectorOptions()
 	c.Snapshot = p.parseSnapshot(c.Flavor)
 	c.Format = p.parseFormat(&c)
+	p.parseDeadLetters(&c)
 	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p

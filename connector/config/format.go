@@ -46,6 +46,7 @@ func (p *parser) parseFormat(c *Config) format.Config {
 		Convert:            p.parseConverters(),
 		Transforms:         p.parseTransforms(),
 		Counted:            v.Bool("provide.transaction.metadata"),
+		DeadLetterTopic:    v.Text(deadLetterProperty),
 	}
 	if f.FieldNames == format.NamesAsTheyAre && p.usesAvro() {
 		f.FieldNames = format.NamesAvro

@@ -22,6 +22,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			predicates`},
 		{"Error Handling", "MEDIUM", `
 			errors.retry.timeout errors.retry.delay.max.ms errors.tolerance errors.log.enable
+			cdcd.dead.letter.topic cdcd.dead.letter.max.consecutive
 			errors.log.include.messages`},
 		{"Topic Creation", "MEDIUM", `
 			topic.creation.enable topic.creation.default.replication.factor topic.creation.default.partitions`},

@@ -115,6 +115,8 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"event.deserialization.failure.handling.mode":               "How to handle a binlog event that cannot be deserialized.",
 		"inconsistent.schema.handling.mode":                         "How to handle rows of a table whose definition is unknown.",
 		"errors.tolerance":                                          "Whether to skip records that cannot be converted.",
+		"cdcd.dead.letter.topic":                                    "The topic that reports rows that are skipped because they cannot be published.",
+		"cdcd.dead.letter.max.consecutive":                          "The maximum number of consecutive dead letters from one table.",
 		"errors.max.retries":                                        "Maximum number of retries after a transient error.",
 		"snapshot.mode":                                             "When to take a snapshot of existing rows, and whether to stream changes afterwards.",
 		"snapshot.mode.configuration.based.snapshot.data":           "With snapshot.mode=configuration_based: whether to snapshot existing rows.",

@@ -38,13 +38,17 @@ type Record struct {
 	Timestamp int64
 	// Pinned is true if the record goes to the partition PinnedTo, whatever its key.
 	Pinned    bool
-	sharesKey bool // true for a tombstone that reuses the previous record's key bytes
+	sharesKey bool      // true for a tombstone that reuses the previous record's key bytes
+	Rejection Rejection // set only for a dead letter
 	PinnedTo  int32
 
 	// late describes how [Batch.Take] adds transaction metadata to the record. It is nil if
 	// none is needed.
 	late *lateRecord
 }
+
+// Size returns the total size of the key, the value and the headers, in bytes.
+func (r *Record) Size() int { return int(max(r.KeyLen, 0)+max(r.ValueLen, 0)) + len(r.Headers) }
 
 // Partition returns the record's partition in a topic of count partitions. It returns false if
 // the record is pinned to a partition that does not exist.
@@ -77,6 +81,9 @@ type Batch struct {
 	// caller that fills batches concurrently uses BeforeCompile to wait for the earlier
 	// batches.
 	BeforeCompile func()
+	// SizeLimit, if not nil, turns changes that are too large into dead letters. It requires
+	// [Config.DeadLetterTopic].
+	SizeLimit *SizeLimit
 
 	late    []lateRecord
 	scratch scratch

@@ -88,6 +88,7 @@ func BenchmarkAppend(b *testing.B) {
 		{"schemas", func(c *format.Config) { c.KeySchemas, c.ValueSchemas = true, true }},
 		{"tags", func(c *format.Config) { c.Tags = []string{"user", "trace"} }},
 		{"metadata", func(c *format.Config) { c.Counted = true }},
+		{"letters", func(c *format.Config) { c.DeadLetterTopic = "dead" }},
 		{"router", func(c *format.Config) { c.Transforms = chain(b, []step{router}) }},
 		{"filter", func(c *format.Config) { c.Transforms = chain(b, []step{router, filter}) }},
 		{"four", func(c *format.Config) { c.Transforms = chain(b, four()) }},

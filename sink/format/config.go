@@ -89,6 +89,9 @@ type Config struct {
 	// Convert returns the conversion that the "converters" property selects for a column.
 	// The function is optional.
 	Convert func(id schema.ID, c *schema.Column) (Conversion, error)
+	// DeadLetterTopic receives a report in place of each change that is rejected because of its
+	// values (cdcd.dead.letter.topic). If it is empty, such a change is an error.
+	DeadLetterTopic string
 	// Clock returns the envelope timestamp in nanoseconds since the epoch. If it is nil, the
 	// system clock is used.
 	Clock func() int64

@@ -27,7 +27,8 @@ type Encoder struct {
 	// other adds Encoder.tags.
 	commonLists []*headerList
 
-	systemTime bool // true if Config.Clock was nil
+	systemTime  bool   // true if Config.Clock was nil
+	deadLetters *Topic // nil without Config.DeadLetterTopic
 
 	key, value, header shape.Printer
 
@@ -49,6 +50,9 @@ func NewEncoder(cfg Config) (*Encoder, error) {
 	enc := &Encoder{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
 	enc.comments = cfg.Comments || cfg.Connector == "mariadb" // Debezium always includes comments for MariaDB
 	enc.context, enc.tags = enc.contextHeaders(), tagHeaders(cfg.Tags)
+	if cfg.DeadLetterTopic != "" {
+		enc.deadLetters = enc.internTopic(cfg.DeadLetterTopic)
+	}
 	enc.key, enc.value = cfg.KeyPrinter, cfg.ValuePrinter
 	if enc.key == nil {
 		enc.key = json.Converter{Schemas: cfg.KeySchemas, KeepNulls: cfg.KeepNulls, DecimalNumeric: cfg.DecimalNumeric}

@@ -36,7 +36,11 @@ func (p *plan) compile(columns []column) error {
 			}
 		}
 	}
-	return p.encoder.initFormSets(p.forms[:], p.formInputs(changes, streamed, snapshot), p.table.ID.String())
+	inputs := p.formInputs(changes, streamed, snapshot)
+	if p.encoder.deadLetters != nil {
+		p.initKeptTombstones(inputs)
+	}
+	return p.encoder.initFormSets(p.forms[:], inputs, p.table.ID.String())
 }
 
 // canPreEscapeJSON reports whether the table's JSON columns can be escaped as they are decoded.

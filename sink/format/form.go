@@ -66,7 +66,7 @@ func (enc *Encoder) rewritesRecords() bool {
 func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table string) (err error) {
 	if enc.rewritesRecords() {
 		for i := range inputs {
-			sets[i].tree = &formTree{encoder: enc, table: table, input: inputs[i]}
+			sets[i].tree = &formTree{encoder: enc, chain: enc.cfg.Transforms, table: table, input: inputs[i]}
 		}
 		return nil
 	}
@@ -112,6 +112,9 @@ func (enc *Encoder) newCompiler(topic string) *compiler {
 // original before and after structs; otherwise it is nil.
 func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *form, err error) {
 	enc := c.encoder
+	if enc.deadLetters != nil && r.Topic == enc.deadLetters.Name {
+		return nil, fmt.Errorf("topic %s is also the dead letter topic; change cdcd.dead.letter.topic", r.Topic)
+	}
 	r.Key, r.Value = writableBy(enc.key, r.Key), writableBy(enc.value, r.Value)
 	if err := enc.checkLate(r); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"cdcd/internal/message"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -14,6 +15,7 @@ import (
 // the transforms depend on. It compiles each template when a row first needs it.
 type formTree struct {
 	encoder *Encoder
+	chain   transform.Chain
 	table   string
 	input   formInput
 	root    atomic.Pointer[decisionNode]
@@ -70,7 +72,7 @@ func (f *formTree) addPath(r *shape.Row) (*form, error) {
 	at, err := f.root.Load(), error(nil)
 	if at == nil {
 		if at, err = f.newNode(nil); err != nil {
-			return nil, err
+			return nil, rowerror.Unmark(err) // no row value was read
 		}
 		f.root.Store(at)
 	}
@@ -108,7 +110,7 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		}
 		r.Headers = appendTags(r.Headers, f.input.tags, mask.Num)
 	}
-	switch keep, err := f.encoder.cfg.Transforms.ForTable(f.table).Apply(&c, &r); {
+	switch keep, err := f.chain.ForTable(f.table).Apply(&c, &r); {
 	case err != nil:
 		return nil, err
 	case c.Asked != nil:
@@ -117,6 +119,9 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		return &decisionNode{}, nil
 	}
 	if err := checkRoutedTopic(r.Topic, len(answers) > 0); err != nil {
+		if c.RoutedByRow {
+			err = rowerror.Mark(err)
+		}
 		if c.RoutedBy != "" {
 			err = &transform.StepError{Name: c.RoutedBy, Err: err}
 		}

@@ -33,6 +33,8 @@ type plan struct {
 	// decoded; see canPreEscapeJSON.
 	preEscapeJSON bool
 	after         []*shape.Node // the columns of the after image
+	// keptTombstones, if not nil, replaces forms for the tombstone of a rejected delete.
+	keptTombstones map[recordKind]*formSet
 }
 
 var _ Plan = (*plan)(nil)
@@ -123,7 +125,7 @@ func (w *writer) writeRows(r *event.Rows) error {
 // Source: BinlogChangeRecordEmitter.emitTruncateRecord.
 func (w *writer) writeTruncate(skip bool) (err error) {
 	if !skip {
-		err = w.writeRecord(truncateRecord)
+		err = w.encodeRecord(truncateRecord)
 	}
 	w.row = 1
 	return err
@@ -171,11 +173,11 @@ func (w *writer) columnsEqual(columns []*shape.Column, before, after []event.Val
 	for _, c := range columns {
 		a, err := c.Value(before, w.Room)
 		if err != nil {
-			return false, err
+			return false, w.deferRowError(err)
 		}
 		b, err := c.Value(after, w.Room)
 		if err != nil {
-			return false, err
+			return false, w.deferRowError(err)
 		}
 		if !a.Equal(&b) {
 			return false, nil
@@ -207,24 +209,41 @@ func (w *writer) writeKeyChange(before, after []event.Value) error {
 
 // writeDelete writes a delete and its tombstone.
 func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
-	if err := w.writeRecord(kind); err != nil || !w.encoder.cfg.Tombstones {
+	if w.encoder.deadLetters != nil {
+		return w.writeDeleteOrReject(kind, tombstoneKind)
+	}
+	if err := w.encodeRecord(kind); err != nil || !w.encoder.cfg.Tombstones {
 		return err
 	}
+	return w.writeTombstone(&w.forms[tombstoneKind], tombstoneKind, true)
+}
+
+// writeTombstone writes a tombstone. afterDelete is false if its delete was rejected.
+func (w *writer) writeTombstone(forms *formSet, kind recordKind, afterDelete bool) error {
 	w.Room.Reset()
-	tombstone, err := w.selectForm(&w.forms[tombstoneKind], tombstoneKind)
+	tombstone, err := w.selectForm(forms, kind)
 	if tombstone == nil || err != nil {
 		return err
 	}
 	var keyOf *Record
 	// Without transforms, the tombstone can reuse the encoded key of the delete record.
-	if w.forms[kind].only != nil {
+	if afterDelete && forms.only != nil {
 		keyOf = &w.Records[len(w.Records)-1]
 	}
 	return w.appendRecord(tombstone, w.row, keyOf, false)
 }
 
-// writeRecord writes one record that is not a tombstone.
+// writeRecord writes a create, an update or a snapshot row.
 func (w *writer) writeRecord(kind recordKind) error {
+	if w.encoder.deadLetters == nil {
+		return w.encodeRecord(kind)
+	}
+	_, err := w.writeOrReject(kind)
+	return err
+}
+
+// encodeRecord writes one record that is not a tombstone.
+func (w *writer) encodeRecord(kind recordKind) error {
 	w.Room.Reset()
 	if kind != readRecord { // source.row is always 0 for snapshot rows
 		w.Number = int64(w.row)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -13,7 +14,7 @@ const maxData = math.MaxInt32
 
 var (
 	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB")
-	errNegativePartition = errors.New("a transform chose a negative partition; correct the field from which it reads the partition number")
+	errNegativePartition = rowerror.Mark(errors.New("a transform chose a negative partition; correct the field from which it reads the partition number"))
 )
 
 // formState holds a record template and a cache of its encoded output. The cache contains the

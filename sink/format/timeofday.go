@@ -6,6 +6,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -43,7 +44,7 @@ func isTimeOfDay(us int64) bool { return us >= 0 && us <= event.MicrosPerDay }
 func millisOfDay(v *event.Value) (int64, bool) { return v.Int64() / 1000, isTimeOfDay(v.Int64()) }
 
 // errLongTime reports a TIME that overflows 32 bits of milliseconds.
-var errLongTime = errors.New("a TIME of more than 596 hours does not fit time.precision.mode=connect: choose another mode")
+var errLongTime = rowerror.Mark(errors.New("a TIME of more than 596 hours does not fit time.precision.mode=connect: choose another mode"))
 
 func durationMillis(v *event.Value) (int64, bool) {
 	ms := v.Int64() / 1000

@@ -85,14 +85,14 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	r := &b.Records[i]
 	size := singleBatchSize(r)
 	if k.codec == nil {
-		return &target.TooLargeError{Topic: p.topic.name, Size: size, Limit: p.topic.limit, Index: i}
+		return p.topic.tooLargeError(b, i, size)
 	}
 	one := &batch{buf: k.bufs.get(size)[:headerSize], opened: time.Now()}
 	one.markBoundary(k.ledger.boundaries)
 	one.add(b.Data, r)
 	one.frame(k.codec.large, k.wire.attributes, &k.bufs)
 	if len(one.buf) > p.topic.limit {
-		return &target.TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
+		return p.topic.tooLargeError(b, i, len(one.buf))
 	}
 	for !k.reserve(cap(one.buf)) {
 		if err := k.awaitSpace(ctx); err != nil {
@@ -103,6 +103,46 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	k.ledger.addRecord(size)
 	k.push(p, one)
 	return nil
+}
+
+// CheckSize implements [target.SizeChecker]. Before it rejects a record, it fetches the topic's
+// limit again, because an operator may have raised it.
+func (k *Kafka) CheckSize(ctx context.Context, b *format.Batch, i int) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	r := &b.Records[i]
+	t, err := k.topicFor(ctx, r.Topic)
+	if err != nil {
+		return markRetryable(err)
+	}
+	size := singleBatchSize(r)
+	if size > t.limit && k.codec != nil {
+		k.withoutLock(func() {
+			one := &batch{buf: k.bufs.get(size)[:headerSize]}
+			one.add(b.Data, r)
+			one.compress(k.codec.large, &k.bufs)
+			size = len(one.buf)
+			k.bufs.put(one.buf)
+		})
+	}
+	if size <= t.limit {
+		return nil
+	}
+	var current *topic
+	if k.withoutLock(func() { current, err = k.lookupTopic(ctx, t.name) }); err != nil {
+		return markRetryable(err)
+	}
+	if t.limit = max(t.limit, current.limit); size <= t.limit {
+		return nil
+	}
+	return t.tooLargeError(b, i, size)
+}
+
+// tooLargeError returns the error for record i of b, whose batch has the given compressed size.
+func (t *topic) tooLargeError(b *format.Batch, i, size int) error {
+	return &target.TooLargeError{
+		Topic: t.name, Size: size, Limit: t.limit, Index: i, Checksum: target.Checksum(b.Key(i), b.Value(i)),
+	}
 }
 
 // awaitBatch returns p's open batch with capacity for r, waiting for buffer space if necessary.

@@ -48,6 +48,27 @@ func (b *batch) uncompressedRecords() ([]byte, error) {
 	return decompress(codec, b.buf[headerSize:])
 }
 
+// firstRecord returns the key and value of b's first record, or nil if b is too large to
+// decompress.
+func (b *batch) firstRecord() (key, value []byte) {
+	rest, err := b.uncompressedRecords()
+	if err != nil {
+		return nil, nil
+	}
+	for range 4 { // length, attributes (0), timestamp delta, offset delta
+		_, n := binary.Varint(rest)
+		rest = rest[n:]
+	}
+	readBytes := func() []byte {
+		size, n := binary.Varint(rest)
+		field := rest[n:][:max(size, 0)]
+		rest = rest[n+len(field):]
+		return field
+	}
+	key = readBytes()
+	return key, readBytes()
+}
+
 // splitInHalf splits b into two batches of about equal size in bytes. b must contain at least
 // two records.
 func (b *batch) splitInHalf(records []byte, bufs *buffers) [2]*batch {

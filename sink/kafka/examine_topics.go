@@ -319,7 +319,7 @@ func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg
 	}
 	c.checkReplicas(m, values)
 	if n, err := strconv.Atoi(values["max.message.bytes"]); err == nil && n < minMessageLimit {
-		c.addWarning(c.fix.alterTopic(d.Name, "max.message.bytes="+strconv.Itoa(defaultLimit)), "max.message.bytes of topic %s is %d: a larger row stops the connector", d.Name, n)
+		c.addWarning(c.fix.alterTopic(d.Name, "max.message.bytes="+strconv.Itoa(defaultLimit)), "max.message.bytes of topic %s is %d: a larger row stops the connector or becomes a dead letter", d.Name, n)
 	}
 	if !strings.Contains(values["cleanup.policy"], "compact") {
 		return

@@ -123,7 +123,10 @@ func anyMaybeWritten(batches []*batch) bool {
 // rejectionError returns the error that stops the sink after Kafka rejected the oldest batch.
 func (p *partition) rejectionError(class Class) error {
 	if tooLarge(p.outcome) {
-		return &target.TooLargeError{Topic: p.topic.name, Size: p.window[0].uncompressedSize(), Limit: p.topic.limit, Index: -1}
+		size := p.window[0].uncompressedSize()
+		return &target.TooLargeError{
+			Topic: p.topic.name, Size: size, Limit: p.topic.limit, Index: -1, Checksum: target.Checksum(p.window[0].firstRecord()),
+		}
 	}
 	return &ProduceError{Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome}
 }

@@ -49,10 +49,18 @@ func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error)
 		if err != nil {
 			return nil, err
 		}
-		k.topics[ref.Name] = t
+		t = k.cacheTopic(t)
 	}
 	k.topicsByRef[ref], k.lastRef, k.last = t, ref, t
 	return t, nil
+}
+
+// cacheTopic caches t, unless a concurrent lookup has cached the topic. It returns the cached one.
+func (k *Kafka) cacheTopic(t *topic) *topic {
+	if k.topics[t.name] == nil {
+		k.topics[t.name] = t
+	}
+	return k.topics[t.name]
 }
 
 // lookupTopic fetches a topic's metadata, creating the topic if necessary. It retries until an

@@ -42,7 +42,7 @@ func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 		var found []*topic
 		k.withoutLock(func() { found = k.bulkLookup(ctx, chunk) })
 		for _, t := range found {
-			k.topics[t.name] = t
+			k.cacheTopic(t)
 		}
 		if len(found) == 0 {
 			return

@@ -157,6 +157,11 @@ func (t *Transactional) connect(ctx context.Context) error {
 // Append is like [Kafka.Append]. The records belong to the transaction of the next Commit.
 func (t *Transactional) Append(ctx context.Context, b *format.Batch) error { return t.k.Append(ctx, b) }
 
+// CheckSize implements [target.SizeChecker].
+func (t *Transactional) CheckSize(ctx context.Context, b *format.Batch, i int) error {
+	return t.k.CheckSize(ctx, b, i)
+}
+
 // Commit marks the end of a source transaction at position s, without blocking. OnCommit
 // receives s, or a later position, once all earlier records are committed in Kafka. The sink
 // numbers Kafka transactions itself and ignores s.N.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"cdcd/sink/internal/rowerror"
 )
 
 // RejectNull wraps n so that evaluating it fails if n, or one of its fields, is null but has a
@@ -47,8 +49,13 @@ func (n *Node) rejectNull(field *Field) *Node {
 		case err != nil || !v.Null() || r.Null: // r.Null: the whole record is a Kafka null
 			return v, err
 		case field == nil:
-			return v, errors.New("the key or value is null, but its schema is required (not optional); filter out such records, or extract an optional field")
+			err = errors.New("the key or value is null, but its schema is required (not optional); filter out such records, or extract an optional field")
+		default:
+			err = fmt.Errorf("required field %s is null; change the transform that produces it", field.Name)
 		}
-		return v, fmt.Errorf("required field %s is null; change the transform that produces it", field.Name)
+		if computed {
+			err = rowerror.Mark(err)
+		}
+		return v, err
 	})}
 }

@@ -94,6 +94,9 @@ func (s *Stdout) Close() error { return s.w.Flush() }
 
 func (s *Stdout) appendRecord(dst []byte, b *format.Batch, i int) []byte {
 	topic, key, value := b.Records[i].Topic.Name, b.Key(i), b.Value(i)
+	if s.opts.Pretty && b.Records[i].Rejection != 0 {
+		return appendPlain(dst, topic, key, value)
+	}
 	if s.opts.Pretty {
 		return appendPretty(dst, topic, key, value)
 	}

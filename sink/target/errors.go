@@ -3,6 +3,7 @@ package target
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 )
 
 // Error is an error that reports whether it can be retried. If several wrapped errors implement
@@ -62,8 +63,14 @@ func (e *PartitionError) Error() string {
 // written, but earlier records were.
 type TooLargeError struct {
 	Topic       string
-	Size, Limit int // the compressed batch size in bytes, and the topic's max.message.bytes
-	Index       int // the record's index in the format.Batch; -1 if the broker rejected it
+	Size, Limit int    // the compressed batch size in bytes, and the topic's max.message.bytes
+	Index       int    // the record's index in the format.Batch; -1 if the broker rejected it
+	Checksum    uint32 // identifies the record; see [Checksum]
+}
+
+// Checksum returns the checksum of a record's key and value.
+func Checksum(key, value []byte) uint32 {
+	return crc32.Update(crc32.ChecksumIEEE(key), crc32.IEEETable, value)
 }
 
 func (e *TooLargeError) Error() string {

@@ -60,6 +60,13 @@ type Writer interface {
 	Close() error
 }
 
+// SizeChecker is a [Sink] that limits the size of a record.
+type SizeChecker interface {
+	// CheckSize returns a [*TooLargeError] if Append would reject record i of b. It writes no
+	// record, and may be called concurrently with itself and with Append.
+	CheckSize(ctx context.Context, b *format.Batch, i int) error
+}
+
 // Transactional is a Sink that stores records, table definitions and the source position
 // atomically. Its Takeover method fences the node that previously ran the connector. Its Close
 // method discards uncommitted records.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 )
@@ -106,7 +107,7 @@ func (t *castTypes) castNode(n *shape.Node, to shape.Kind) (*shape.Node, error) 
 	if from.Default != nil {
 		def, err := convert(*from.Default, from, to)
 		if err != nil {
-			return nil, fmt.Errorf("default value: %w", err)
+			return nil, fmt.Errorf("default value: %w", rowerror.Unmark(err))
 		}
 		s.Default = &def
 	}
@@ -190,13 +191,13 @@ func castString(text string, to shape.Kind) (shape.Value, error) {
 	case shape.Float32, shape.Float64:
 		f, ok := java.ParseFloat(text, bitSize(to))
 		if !ok {
-			return shape.Value{}, errors.New("cannot parse the string as a float")
+			return shape.Value{}, rowerror.Mark(errors.New("cannot parse the string as a float"))
 		}
 		return shape.Real(to, f), nil
 	}
 	n, ok := java.ParseInt(strings.TrimSpace(text), bitSize(to))
 	if !ok {
-		return shape.Value{}, errors.New("the string is not an integer of " + strconv.Itoa(bitSize(to)) + " bits")
+		return shape.Value{}, rowerror.Mark(errors.New("the string is not an integer of " + strconv.Itoa(bitSize(to)) + " bits"))
 	}
 	return shape.Integer(to, n), nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -18,7 +19,7 @@ const (
 
 const wkbHeaderSize = 5 // the byte order and the type
 
-var errGeometry = errors.New("the geometry is not valid WKB")
+var errGeometry = rowerror.Mark(errors.New("the geometry is not valid WKB"))
 
 // mapGeometries returns a transform that calls convert on a copy of the WKB bytes of each
 // geometry field. It skips POINT columns, because they use Debezium's Point schema rather than

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -105,7 +106,7 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 		return false, err
 	}
 	if route.Null() {
-		return false, fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic", t.routeBy)
+		return false, rowerror.Mark(fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic", t.routeBy))
 	}
 	r.Timestamp, r.Key = t.eventTime(r.Value, row), constantNode(shape.Plain(shape.String), shape.Value{})
 	if t.key != "" {
@@ -228,7 +229,7 @@ func (t *outbox) differsFrom02() bool { return t.hasPlacement(toPartition) }
 func partitionFromColumn(name string, column *shape.Node) *shape.Node {
 	return computedNode(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 		if v.Int64() < 0 {
-			return v, fmt.Errorf("a transform chose a negative partition from column %s", name)
+			return v, rowerror.Mark(fmt.Errorf("a transform chose a negative partition from column %s", name))
 		}
 		return v, nil
 	})

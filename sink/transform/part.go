@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -138,9 +139,12 @@ func withSchema(n *shape.Node, s *shape.Schema) *shape.Node {
 // converted immediately.
 func computedNode(s *shape.Schema, input *shape.Node, convert func(v shape.Value, r *shape.Row) (shape.Value, error)) *shape.Node {
 	if v, ok := input.Known(); ok {
-		if converted, err := convert(v, nil); err == nil {
+		converted, err := convert(v, nil)
+		if err == nil {
 			return constantNode(s, converted)
 		}
+		err = rowerror.Unmark(err)
+		return &shape.Node{Schema: s, Source: shape.Computed(func(*shape.Row) (shape.Value, error) { return shape.Value{}, err })}
 	}
 	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := input.Value(r)

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -94,7 +95,7 @@ func (t *timestampConverter) currentConversions() timeConversions {
 func connectDays(millis int64) (int64, error) {
 	days := event.FloorDiv(millis, millisPerDay)
 	if days < math.MinInt64/millisPerDay {
-		return 0, errors.New("the time is out of range for a Date; check unix.precision")
+		return 0, rowerror.Mark(errors.New("the time is out of range for a Date; check unix.precision"))
 	}
 	return int64(int32(days)), nil
 }
@@ -193,7 +194,7 @@ func (t *timestampConverter) millisReader(s *shape.Schema, c *timeConversions) (
 		}
 		millis, err := c.parse(v.Bytes)
 		if err != nil {
-			return 0, fmt.Errorf("cannot parse with format %q: %w", t.pattern, err)
+			return 0, rowerror.Mark(fmt.Errorf("cannot parse with format %q: %w", t.pattern, err))
 		}
 		return millis, nil
 	}, nil

@@ -67,6 +67,8 @@ type Context struct {
 	Asked shape.Computed
 	// RoutedBy is the name of the last step that changed the topic.
 	RoutedBy string
+	// RoutedByRow is true if a step used a row value to change the topic.
+	RoutedByRow bool
 
 	log        *zap.Logger // the step's logger
 	legacyKeys bool        // the step must produce the keys and partitions of release 0.2
@@ -161,12 +163,13 @@ func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
 	}
 	c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys
 	s.unhoistNulls(r)
-	input := *r
+	input, answers := *r, len(c.Answers)
 	if keep, err = s.Transform.Apply(c, r); !keep || err != nil {
 		return false, err
 	}
 	if r.Topic != input.Topic {
 		c.RoutedBy = s.Name
+		c.RoutedByRow = c.RoutedByRow || len(c.Answers) < answers
 	}
 	return true, checkFieldNames(&input, r)
 }

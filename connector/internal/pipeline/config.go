@@ -37,6 +37,7 @@ type Config struct {
 
 	Transactions  *format.Transactions // encodes transaction metadata records
 	Heartbeats    *Heartbeats
+	DeadLetters   *DeadLetters
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently

@@ -41,6 +41,7 @@ type pipeline struct {
 	// Only the orderLoop goroutine uses these fields.
 	numbering
 	revisions   revisions
+	letters     letterRuns
 	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
 }
 
@@ -58,6 +59,7 @@ func newPipeline(c Config) *pipeline {
 		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
 		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State),
 		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
+		letters:   newLetterRuns(&c),
 	}
 	p.published = p.split.Rows
 	if c.Transactions != nil {
@@ -109,7 +111,7 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	}
 	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
-	p.state.Revision = p.revisions.last
+	p.state.Revision, p.state.DeadLetters = p.revisions.last, p.letters.counts
 	return Result{State: p.state, LastTxn: p.lastTxn, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }
 
@@ -355,6 +357,9 @@ func (p *pipeline) encodeLoop(ctx context.Context) {
 			return
 		}
 		c.batch.BeforeCompile = awaitEarlier
+		if p.DeadLetters != nil {
+			p.setSizeLimit(ctx, c)
+		}
 		c.err = p.encodeChunk(ctx, c)
 		c.batch.BeforeCompile = nil
 		close(c.done)
@@ -372,7 +377,7 @@ func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
 		return describeRows(t.rows)
 	})
 	for i := range c.tasks {
-		t = &c.tasks[i]
+		t, c.encoding = &c.tasks[i], i
 		if err := p.encodeTask(t, &c.batch); err != nil {
 			return err
 		}
@@ -445,20 +450,26 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	if c.err != nil {
 		return c.err
 	}
+	if err := p.letters.checkChunk(c); err != nil {
+		return err
+	}
 	if err := p.numberChunk(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
 		return err
+	}
+	if len(c.checked) > 0 {
+		p.DeadLetters.Oversized.recordSent(c)
 	}
 	p.Metrics.Encoded(&c.batch)
 	if err := p.Sink.Append(ctx, &c.batch); err != nil {
 		return annotateRejected(c, err)
 	}
 	if c.commit == nil {
-		p.base.Revision = p.revisions.last
+		p.base.Revision, p.base.DeadLetters = p.revisions.last, p.letters.counts
 		p.offerSplit(p.Sink, c, p.txnMetadata)
 		return nil
 	}
 	state := c.commit.state
-	state.Revision = p.revisions.last
+	state.Revision, state.DeadLetters = p.revisions.last, p.letters.counts
 	p.numbering = newNumbering(state)
 	return p.commit(ctx, state, c.commit.more)
 }

@@ -42,6 +42,10 @@ type chunk struct {
 	batch  format.Batch
 	err    error
 	done   chan struct{} // closed by the worker after batch and err are set
+
+	encoding  int // the index of the task that the worker is encoding
+	sizeLimit *format.SizeLimit
+	checked   []checkedRecord // the records that passed sizeLimit.Check
 }
 
 // recycleRows returns the buffers of the chunk's row events to the source for reuse.

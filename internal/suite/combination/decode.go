@@ -63,6 +63,9 @@ func (d *decoder) decode(r *record, side string, data []byte) (any, error) {
 	if data == nil {
 		return nil, nil
 	}
+	if r.topic == deadLetterTopic {
+		return parseJSON(data)
+	}
 	name := side + ".converter"
 	class := d.properties[name]
 	switch short := class[strings.LastIndexByte(class, '.')+1:]; short {

@@ -14,6 +14,8 @@ import (
 
 const partitions = 97 // partitions per topic
 
+const deadLetterTopic = "dead-letters"
+
 // record is a copy of a record that the pipeline wrote. A nil key or value is a Kafka null.
 type record struct {
 	topic      string
@@ -93,9 +95,13 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 			return fmt.Errorf("%s: the sink received malformed headers %q", panicPrefix, r.Headers)
 		}
 		partition, _ := r.Partition(partitions)
+		key := bytes.Clone(b.Key(i))
+		if r.Topic.Name == deadLetterTopic {
+			key = nil // the key is random, and does not select the partition
+		}
 		s.records = append(s.records, record{
-			topic: r.Topic.Name, key: bytes.Clone(b.Key(i)), value: bytes.Clone(b.Value(i)), headers: headers, timestamp: r.Timestamp,
-			partition: partition, keyed: r.KeyLen >= 0 && !r.Pinned,
+			topic: r.Topic.Name, key: key, value: bytes.Clone(b.Value(i)), headers: headers, timestamp: r.Timestamp,
+			partition: partition, keyed: key != nil && !r.Pinned,
 		})
 	}
 	return nil

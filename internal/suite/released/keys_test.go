@@ -39,6 +39,12 @@ func TestLegacyKeys(t *testing.T) {
 	r.start()
 	r.configure("early")
 	r.check("before finalize", want)
+	// Dead letters add a field to the state, which release 0.2 cannot read.
+	letters := maps.Clone(r.properties("old"))
+	letters["cdcd.dead.letter.topic"] = "letters"
+	if _, body := r.d.Configure("old", letters); !strings.Contains(body, "cdcd cluster finalize") {
+		t.Errorf("dead letters were accepted before finalize: %s", body)
+	}
 
 	r.command("cluster", "finalize")
 	r.configure("fresh")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -109,6 +110,9 @@ func (e *composer) requiredHeader(name string) *shape.Node {
 		v, err := n.Value(r)
 		if err == nil && v.Null() {
 			err = errors.New("the header " + name + " is null")
+			if !n.IsNull() {
+				err = rowerror.Mark(err)
+			}
 		}
 		return v, err
 	})}

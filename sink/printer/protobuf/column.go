@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
@@ -114,7 +115,7 @@ func timeEncoder(f field, get func(v *event.Value) (int64, bool)) shape.Encoder 
 
 // errTimeOutOfRange means that a TIME value is negative or above 24 hours. It applies only to
 // NOT NULL columns.
-var errTimeOutOfRange = errors.New("a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode")
+var errTimeOutOfRange = rowerror.Mark(errors.New("a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode"))
 
 func floatEncoder(f field, r shape.FloatReading) shape.Encoder {
 	get := r.Get

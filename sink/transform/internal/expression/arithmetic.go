@@ -4,9 +4,11 @@ import (
 	"errors"
 	"math"
 	"math/big"
+
+	"cdcd/sink/internal/rowerror"
 )
 
-var errDivisionByZero = errors.New("division by zero")
+var errDivisionByZero = rowerror.Mark(errors.New("division by zero"))
 
 // calculate applies +, -, *, / or % to two numbers as Groovy does. The result is a Double if
 // either operand is floating-point. Otherwise division returns a BigDecimal, and the other
@@ -27,7 +29,7 @@ func (f *frame) calculate(operator byte, a, b *value) (value, error) {
 		return divideDecimals(a, b).toValue(classBigDecimal)
 	case wider == classBigInteger && operator == '%': // Groovy uses BigInteger.mod here
 		if b.toDecimal().Unscaled.Sign() < 0 {
-			return value{}, errors.New("the right operand of % must be positive for a BigInteger")
+			return value{}, rowerror.Mark(errors.New("the right operand of % must be positive for a BigInteger"))
 		}
 		return bigNumber(wider, new(big.Int).Mod(a.toDecimal().Unscaled, b.toDecimal().Unscaled), 0), nil
 	case wider >= classBigInteger:

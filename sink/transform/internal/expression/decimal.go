@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 )
 
 // maxDigits limits the precision and the scale of a BigDecimal. docs/reference/limits.md lists it.
@@ -37,7 +38,9 @@ func (d decimal) toValue(c class) (value, error) {
 	return bigNumber(c, d.Unscaled, d.Scale), nil
 }
 
-func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
+func errTooManyDigits() error {
+	return rowerror.Mark(fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits))
+}
 
 // chargeDecimalWork accounts for slow arithmetic on very large or very precise numbers. The
 // evaluation's time limit is checked at least once per 64 such operations.
@@ -66,7 +69,7 @@ func decimalFromBytes(b []byte, scale int32) value {
 
 var (
 	decimalSyntax = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+))(?:[eE]([-+]?\d+))?$`)
-	errNotANumber = errors.New("the string is not a valid number of the requested type")
+	errNotANumber = rowerror.Mark(errors.New("the string is not a valid number of the requested type"))
 )
 
 // parseDecimal implements new BigDecimal(String).

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -87,7 +88,7 @@ func (p *Plan) Constant() (v shape.Value, ok bool, err error) {
 	if v, err = p.Evaluate(nil); errors.Is(err, errNeedsRow) {
 		return v, false, nil
 	}
-	return v, true, err
+	return v, true, rowerror.Unmark(err)
 }
 
 // Evaluate returns the result for a row. The result may refer to the row's memory.
@@ -104,6 +105,8 @@ func (p *Plan) Evaluate(row *shape.Row) (shape.Value, error) {
 		return shape.Value{}, err
 	case isCondition && v.class == classBoolean:
 		return shape.Flag(v.flag), nil
+	case isCondition && v.isNull():
+		return shape.Value{}, rowerror.Mark(fmt.Errorf("the expression returned %s instead of a Boolean", v.class))
 	case isCondition:
 		return shape.Value{}, fmt.Errorf("the expression returned %s instead of a Boolean", v.class)
 	case v.class == classString:

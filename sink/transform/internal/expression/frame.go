@@ -6,6 +6,7 @@ import (
 	"time"
 	"unsafe"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -85,7 +86,7 @@ func (f *frame) checkWorstCase(size float64) error {
 }
 
 func errMemoryLimit() error {
-	return fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20)
+	return rowerror.Mark(fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20))
 }
 
 // chargeWork records that size bytes were processed. After every workPerClockCheck bytes, it

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
 
@@ -125,7 +126,7 @@ func (p *planner) planOperation(n *operation) planned {
 	case p.unsupported == nil && (errors.Is(err, ErrUnsupported) || errors.Is(err, errLimit)):
 		p.unsupported = err
 	}
-	return planError(err)
+	return planError(rowerror.Unmark(err))
 }
 
 func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/rowerror"
 )
 
 // matchSize estimates the memory for the positions of one match.
@@ -17,7 +18,7 @@ const matchSize = 64
 // backtracking pattern can be slow even on a short string.
 func (f *frame) prepareMatch(subject []byte) error {
 	if hasSurrogate(subject) {
-		return fmt.Errorf("%w for a string that contains half of a surrogate pair", ErrUnsupported)
+		return rowerror.Mark(fmt.Errorf("%w for a string that contains half of a surrogate pair", ErrUnsupported))
 	}
 	return f.chargeWork(workPerClockCheck/4 + 64*len(subject))
 }
@@ -68,7 +69,7 @@ func (f *frame) firstMatch(matcher *value) (value, error) {
 	case err != nil:
 		return value{}, err
 	case offsets == nil:
-		return value{}, errors.New("the regular expression does not match, so there is no match at index 0")
+		return value{}, rowerror.Mark(errors.New("the regular expression does not match, so there is no match at index 0"))
 	}
 	if err := f.allocate(len(offsets) / 2 * valueSize); err != nil {
 		return value{}, err

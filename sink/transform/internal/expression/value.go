@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"cdcd/sink/internal/rowerror"
 )
 
 // class is the Java class of a value. It decides the result of most operations.
@@ -163,9 +165,9 @@ func groovyTruth(v *value) bool {
 }
 
 var (
-	errNullReceiver = errors.New("the receiver is null in a field access or method call; use ?. or test for null first")
-	errNullOperand  = errors.New("an operand is null")
-	errOutOfRange   = errors.New("the index is out of range")
+	errNullReceiver = rowerror.Mark(errors.New("the receiver is null in a field access or method call; use ?. or test for null first"))
+	errNullOperand  = rowerror.Mark(errors.New("an operand is null"))
+	errOutOfRange   = rowerror.Mark(errors.New("the index is out of range"))
 )
 
 // unsupportedFor returns ErrUnsupported with the classes of the operands.
@@ -175,7 +177,13 @@ func unsupportedFor(operands ...value) error {
 
 // undefinedFor returns the error for operand types that Groovy or JavaScript itself rejects.
 func undefinedFor(operands ...value) error {
-	return fmt.Errorf("the operation is not defined for %s", classNames(operands))
+	err := fmt.Errorf("the operation is not defined for %s", classNames(operands))
+	for i := range operands {
+		if operands[i].isNull() {
+			return rowerror.Mark(err)
+		}
+	}
+	return err
 }
 
 func classNames(operands []value) string {

@@ -1,0 +1,121 @@
+package pipeline
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// DeadLetters configures the limits and the reporting of the dead letters that the encoder
+// writes.
+type DeadLetters struct {
+	MaxConsecutive int64
+	Oversized      *Oversized
+	Logger         *zap.Logger
+	Count          func(cause string) // called for each dead letter
+}
+
+var errTooManyLetters = errors.New("too many consecutive dead letters")
+
+// letterLogInterval is the minimum time between two warnings about dead letters.
+const letterLogInterval = time.Minute
+
+// letterRuns counts each table's dead letters since its last published row. The counts are
+// committed with the position. A restarted connector therefore stops at the same row, instead of
+// skipping another run of rows.
+type letterRuns struct {
+	*DeadLetters
+
+	counts []event.TableCount // shared with committed states, so it is copied on write
+	logged time.Time
+}
+
+func newLetterRuns(c *Config) letterRuns {
+	if c.DeadLetters == nil {
+		return letterRuns{}
+	}
+	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters}
+}
+
+// checkChunk counts and reports the dead letters of c. It returns an error if they exceed the
+// limit. Tombstones and filtered rows do not end a run, because they do not show that the
+// table's rows can be encoded.
+func (l *letterRuns) checkChunk(c *chunk) error {
+	if l.DeadLetters == nil {
+		return nil
+	}
+	var letters []int
+	next := 0
+	for i := range c.tasks {
+		t := &c.tasks[i]
+		for inRun := len(l.counts) > 0 && t.rows != nil && t.rows.Op != event.Truncate; next < t.end; next++ {
+			switch r := &c.batch.Records[next]; {
+			case r.Rejection != 0:
+				if err := l.extendRun(t.rows.Table.ID); err != nil {
+					return fmt.Errorf("%s: %w; fix the cause, or raise the limit: %s", describeRows(t.rows), err, letterReason(c, next))
+				}
+				inRun, letters = true, append(letters, next)
+			case inRun && r.ValueLen >= 0:
+				l.endRun(t.rows.Table.ID)
+				inRun = false
+			}
+		}
+	}
+	l.report(c, letters)
+	return nil
+}
+
+func (l *letterRuns) indexOf(table schema.ID) int {
+	return slices.IndexFunc(l.counts, func(c event.TableCount) bool { return c.Table == table })
+}
+
+// extendRun counts a dead letter. The limit also applies to the number of tables in a run, which
+// bounds the state and detects a fault that affects many small tables.
+func (l *letterRuns) extendRun(table schema.ID) error {
+	counts, i := slices.Clone(l.counts), l.indexOf(table)
+	if i < 0 {
+		i, counts = len(counts), append(counts, event.TableCount{Table: table})
+	}
+	counts[i].Events++
+	switch {
+	case counts[i].Events > l.MaxConsecutive:
+		return fmt.Errorf("%w: the table exceeds cdcd.dead.letter.max.consecutive=%d", errTooManyLetters, l.MaxConsecutive)
+	case int64(len(counts)) > l.MaxConsecutive:
+		return fmt.Errorf("%w: the number of tables whose last row was rejected exceeds cdcd.dead.letter.max.consecutive=%d", errTooManyLetters, l.MaxConsecutive)
+	}
+	l.counts = counts
+	return nil
+}
+
+func (l *letterRuns) endRun(table schema.ID) {
+	if i := l.indexOf(table); i >= 0 {
+		l.counts = slices.Concat(l.counts[:i], l.counts[i+1:])
+	}
+}
+
+func (l *letterRuns) report(c *chunk, letters []int) {
+	for _, i := range letters {
+		l.Count(c.batch.Records[i].Rejection.String())
+	}
+	if len(letters) > 0 && time.Since(l.logged) >= letterLogInterval {
+		l.logged = time.Now()
+		first := letters[0]
+		l.Logger.Warn("row skipped and reported in the dead letter topic", zap.String("topic", c.batch.Records[first].Topic.Name),
+			zap.String("at", describeRows(c.rowsOfRecord(first))), zap.String("reason", letterReason(c, first)))
+	}
+}
+
+func letterReason(c *chunk, record int) string {
+	var letter struct {
+		Reason string `json:"reason"`
+	}
+	_ = json.Unmarshal(c.batch.Value(record), &letter) // the encoder wrote valid JSON
+	return letter.Reason
+}

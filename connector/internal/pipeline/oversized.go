@@ -1,0 +1,147 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"cdcd/sink/format"
+	"cdcd/sink/target"
+)
+
+const (
+	// sizeThreshold is the size above which a worker checks a record. Checking every record
+	// would look up new topics one by one. A lower topic limit costs one restart of the session.
+	sizeThreshold = 64 << 10
+	// addedBytes bounds the headers, transaction metadata and framing that are added to a record
+	// after its size was checked.
+	addedBytes = 1024
+	// maxSent is the number of checked records that can be traced back to their changes.
+	maxSent = 1 << 16
+	// maxRejected bounds the restarts without progress.
+	maxRejected = 1000
+)
+
+// Oversized remembers the changes that passed the size check, but that the sink or the broker
+// then rejected. The next session replaces them with dead letters. It is safe for concurrent use.
+type Oversized struct {
+	mu       sync.Mutex
+	sent     []sentRecord // the session's latest checked records, oldest first
+	rejected []rejectedChange
+	lowered  int // subtracted from sizeThreshold
+}
+
+// sentRecord maps a record to its change. The record contains the processing time, so only the
+// change's fingerprint is the same in the next session.
+type sentRecord struct {
+	checksum uint32
+	change   uint64
+}
+
+type rejectedChange struct {
+	change   uint64
+	replaced bool // the current session has replaced it with a dead letter
+}
+
+// checkedRecord is a large record of a chunk. Its index is relative to its task, because
+// numberChunk may insert records between tasks.
+type checkedRecord struct {
+	task, index int
+	change      uint64
+}
+
+// EndSession returns a session's error, and makes it retryable if the next session may replace
+// the rejected record. progressed is true if the session committed a later position.
+func (o *Oversized) EndSession(err error, progressed bool) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	sent, lowered := o.sent, o.lowered
+	o.sent = nil
+	o.rejected = slices.DeleteFunc(o.rejected, func(r rejectedChange) bool { return r.replaced && progressed })
+	for i := range o.rejected {
+		o.rejected[i].replaced = false
+	}
+	e, ok := errors.AsType[*target.TooLargeError](err)
+	if !ok || len(o.rejected) >= maxRejected {
+		return err
+	}
+	o.lowered = max(lowered, sizeThreshold-min(e.Limit, e.Size)+addedBytes)
+	for _, r := range slices.Backward(sent) {
+		if r.checksum == e.Checksum {
+			o.rejected = append(o.rejected, rejectedChange{change: r.change})
+			return target.Retryable("sink", err)
+		}
+	}
+	if o.lowered > lowered {
+		return target.Retryable("sink", err)
+	}
+	return err // the record is not a row, but a schema change, for example
+}
+
+// claimRejection reports whether an earlier session saw the change rejected. A rejection applies
+// once, so that a later snapshot can publish the row after the limit was raised.
+func (o *Oversized) claimRejection(change uint64) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	i := slices.Index(o.rejected, rejectedChange{change: change})
+	if i >= 0 {
+		o.rejected[i].replaced = true
+	}
+	return i >= 0
+}
+
+// recordSent remembers the checked records of a numbered chunk.
+func (o *Oversized) recordSent(c *chunk) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, r := range c.checked {
+		if i := c.taskStart(r.task) + r.index; i < c.tasks[r.task].end { // SkipRows may have removed it
+			o.sent = append(o.sent, sentRecord{target.Checksum(c.batch.Key(i), c.batch.Value(i)), r.change})
+		}
+	}
+	o.sent = o.sent[max(0, len(o.sent)-maxSent):]
+}
+
+func (o *Oversized) threshold() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return sizeThreshold - o.lowered
+}
+
+// taskStart returns the index of a task's first record.
+func (c *chunk) taskStart(task int) int {
+	if task == 0 {
+		return 0
+	}
+	return c.tasks[task-1].end
+}
+
+// setSizeLimit installs the size check of a chunk, which keeps it when it is reused.
+func (p *pipeline) setSizeLimit(ctx context.Context, c *chunk) {
+	if sink, ok := p.Sink.(target.SizeChecker); ok && c.sizeLimit == nil {
+		o := p.DeadLetters.Oversized
+		c.sizeLimit = &format.SizeLimit{
+			Threshold: o.threshold(),
+			Check:     func(i int, change uint64) (string, error) { return o.checkSize(ctx, sink, c, i, change) },
+		}
+	}
+	c.batch.SizeLimit, c.checked = c.sizeLimit, c.checked[:0]
+}
+
+// checkSize returns the reason why record i of c is too large, or "". The reason omits the topic,
+// because a transform may derive its name from a column.
+func (o *Oversized) checkSize(ctx context.Context, sink target.SizeChecker, c *chunk, i int, change uint64) (string, error) {
+	rejected, err := o.claimRejection(change), sink.CheckSize(ctx, &c.batch, i)
+	switch e, tooLarge := errors.AsType[*target.TooLargeError](err); {
+	case tooLarge:
+		return fmt.Sprintf("a record of %d bytes is larger than the topic's max.message.bytes=%d", e.Size, e.Limit), nil
+	case err != nil:
+		return "", err
+	case rejected:
+		return fmt.Sprintf("Kafka rejected a record of %d bytes, before compression, as too large", c.batch.Records[i].Size()), nil
+	}
+	c.checked = append(c.checked, checkedRecord{task: c.encoding, index: i - c.taskStart(c.encoding), change: change})
+	return "", nil
+}
