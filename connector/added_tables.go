@@ -19,14 +19,16 @@ import (
 
 // AddedTables returns the tables that cfg captures but the previous filter did not, and the
 // shell commands that snapshot them. It omits tables that cfg excludes from snapshots. It
-// returns nothing if the connector will take a new snapshot at its next start anyway.
+// returns nothing if the connector will snapshot or backfill them at its next start.
 //
 // Pass nil if the previous filter is unknown. AddedTables then fails if it needs that filter.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
 	// An unfinished snapshot resumes with its original table list, so it omits added tables.
 	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied()
 	startsWithSnapshot := stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
-	if startsWithSnapshot {
+	// A connector first stores its lists and its key version at the same start.
+	backfills := cfg.Snapshot.NewTables && stored.Keys != ""
+	if startsWithSnapshot || backfills {
 		return nil, nil, nil
 	}
 	if previous == nil {

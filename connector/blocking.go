@@ -91,7 +91,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 	if err := s.notify(ctx, types...); err != nil {
 		return err
 	}
-	s.at.state.Signals, s.delayed = s.at.state.Signals.WithAsked(nil), false
+	s.at.state.Signals, s.delayed = s.signalsAfterAbort(s.at.state.Signals, cause), false
 	return s.out.Commit(ctx, s.at.state)
 }
 
@@ -123,7 +123,7 @@ func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info
 	}
 	return s.newViewOpener().openView(ctx, srv, func() (*viewRequest, error) {
 		from, err := s.at.cloneWithTracker(info, s.trackerOptions(), history)
-		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: blockingQueries(request)}, err
+		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: s.blockingQueries(request)}, err
 	})
 }
 
@@ -166,8 +166,11 @@ func (s *session) newBlockingProgress(request *event.Blocking, info source.Serve
 }
 
 // blockingQueries returns a function that looks up the signal's SELECT statement for a table,
-// or "" if there is none.
-func blockingQueries(request *event.Blocking) func(schema.ID) string {
+// or "" if there is none. A backfill uses snapshot.select.statement.overrides.
+func (s *session) blockingQueries(request *event.Blocking) func(schema.ID) string {
+	if _, ok := request.Backfills(); ok {
+		return func(id schema.ID) string { return parseSelect(s.cfg.Snapshot.Select(id)).text }
+	}
 	return func(id schema.ID) string {
 		for _, t := range request.Tables {
 			if t.ID == id {
@@ -182,7 +185,7 @@ func blockingQueries(request *event.Blocking) func(schema.ID) string {
 // are already finished. It uses a separate connection that rejects multi-statement queries. The
 // snapshot's own connections would execute such a query.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
-	query := blockingQueries(request)
+	query := s.blockingQueries(request)
 	if !slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
 		return nil
 	}
@@ -224,7 +227,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) error {
 	}
 	s.at.snapshot.signal, s.at.snapshot.notices = &request.Signal, s.newNotices(ids, nil)
 	s.at.snapshot.wrap = func(rows Source) Source {
-		return &blockingRows{Source: rows, state: s.at.state, request: request, shouldAbort: func(err error) bool { return s.handleBlockingError(ctx, &request, err) }}
+		return &blockingRows{Source: rows, state: s.at.state, request: request, afterAbort: s.signalsAfterAbort, shouldAbort: func(err error) bool { return s.handleBlockingError(ctx, &request, err) }}
 	}
 	log := s.deps.Logger.With(zap.String("signal", request.Signal))
 	log.Info("starting a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))

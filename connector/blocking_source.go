@@ -149,7 +149,8 @@ type blockingRows struct {
 	state       event.State // the connector state at which streaming paused
 	request     event.Blocking
 	shouldAbort func(error) bool // reports whether an error aborts only the snapshot
-	remaining   []event.Item     // the items still to return after an abort
+	afterAbort  func(*event.Signals, error) *event.Signals
+	remaining   []event.Item // the items still to return after an abort
 	ended       bool
 }
 
@@ -182,7 +183,9 @@ func (s *blockingRows) Poll(ctx context.Context, deadline time.Time) (event.Item
 // snapshot but not the connector, it returns an ABORTED notification instead.
 func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, error) {
 	if err != nil && !errors.Is(err, io.EOF) && s.shouldAbort(err) {
-		s.ended, s.remaining = true, []event.Item{s.newCommit(nil)}
+		commit := s.newCommit(nil)
+		commit.Signals = s.afterAbort(s.state.Signals, err)
+		s.ended, s.remaining = true, []event.Item{commit}
 		return event.Notification{Aggregate: event.InitialSnapshot, Type: event.Aborted}, nil
 	}
 	if c, ok := item.(event.Commit); ok {

@@ -118,8 +118,9 @@ func TestBlockingRows_Backlog(t *testing.T) {
 	rows := &event.Rows{Table: &schema.Table{}, Op: event.Read, Size: 2 * pipelinetest.ChunkBytes, Meta: event.Meta{Pos: 1}}
 	commit, asked := event.Commit{Snapshot: progress}, event.Blocking{Signal: "s"}
 	source := &blockingRows{
-		Source: &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
-		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, request: asked,
+		afterAbort: new(session).signalsAfterAbort,
+		Source:     &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
+		state:      event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, request: asked,
 	}
 	sink := &pipelinetest.Grouping{}
 	if err := runToEnd(t.Context(), testConfig(source, sink, pipelinetest.Numbered{}, 1<<20)); !errors.Is(err, io.EOF) {

@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/source"
@@ -25,15 +26,16 @@ var unloggedReasons = []string{
 // package binlog also uses methods that [binlog.Tables] lacks.
 type warningTracker struct {
 	*schema.Tracker
-	c    *Connector
-	info source.ServerInfo
+	c        *Connector
+	info     source.ServerInfo
+	backfill *incremental.Backfill // may be nil
 }
 
 // withDDLWarnings wraps the schema tracker in cfg with a warningTracker. It returns cfg
 // unchanged if table definitions are read on demand instead of being tracked.
 func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
 	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
-		cfg.Tables = &warningTracker{tracker, s.Connector, info}
+		cfg.Tables = &warningTracker{tracker, s.Connector, info, s.backfill}
 	}
 	return cfg
 }
@@ -41,12 +43,17 @@ func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) bin
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	unlogged := w.UnloggedChanges(d)
+	if w.backfill != nil {
+		w.backfill.NoteDDL(w.Tracker, d)
+	}
 	changes, err := w.Tracker.Follow(d)
 	if err != nil {
 		return changes, err
 	}
 	w.warnUnloggedChanges(append(unlogged, vacatedNames(changes)...), d.Group)
-	w.warnRenamed(changes, d.Group)
+	if w.backfill == nil {
+		w.warnRenamed(changes, d.Group)
+	}
 	w.queueCascadeChecks(changes)
 	return changes, nil
 }
@@ -131,7 +138,7 @@ func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
 			continue
 		}
-		w.c.deps.Logger.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted",
+		w.c.deps.Logger.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
 			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
 			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
 	}

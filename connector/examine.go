@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/incremental"
 	"cdcd/connector/internal/failover"
 	"cdcd/event"
 	"cdcd/internal/monitor"
@@ -84,6 +85,9 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	r.Found = append(r.Found, found...)
 	r.Facts = append([]string{fmt.Sprintf("%s %s is reachable at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))
+	if _, err := incremental.NewBackfill(cfg, info, nil); err != nil {
+		r.Found = append(r.Found, event.Finding{Fatal: true, Text: err.Error()})
+	}
 	// A missing RELOAD privilege is only a warning. Only a snapshot needs it, and the snapshot
 	// may already be complete.
 	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) {

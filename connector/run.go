@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
+	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -35,6 +36,7 @@ type Deps struct {
 	OpenTopic incremental.TopicOpener // opens the Kafka signal topic; may be nil
 	Metrics   *Metrics
 	Logger    *zap.Logger
+	Key       property.Key // encrypts stored include and exclude lists that use references
 
 	// Reread returns the configuration with its ${...} references, such as passwords, resolved
 	// again. It is called before every session except the first. If it is nil, the

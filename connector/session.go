@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
+	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -28,6 +29,7 @@ type session struct {
 	out       target.Sink
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
+	backfill  *incremental.Backfill // nil unless cdcd.snapshot.new.tables is set
 	// The binlog position and table definitions from which reading continues. It is nil until
 	// session.start has returned.
 	at         *startPoint
@@ -86,6 +88,9 @@ func (s *session) connect(ctx context.Context) (err error) {
 		return err
 	}
 	if err := source.Check(s.info, s.cfg.Source()); err != nil {
+		return err
+	}
+	if s.backfill, err = incremental.NewBackfill(s.cfg, s.info, s.deps.Logger); err != nil {
 		return err
 	}
 	return source.InspectReplication(ctx, s.srv, &s.info)

@@ -21,6 +21,9 @@ func (s *session) streamLoop(ctx context.Context) error {
 		if err := s.runBlockingSnapshots(ctx); err != nil {
 			return err
 		}
+		if err := s.loadBackfillTables(ctx); err != nil {
+			return err
+		}
 		s.watch.streaming.Store(true)
 		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
 		if err := s.streamChanges(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
@@ -117,6 +120,7 @@ func (s *session) withHandover(stream Source) (Source, error) {
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: sameTable(info), Inbox: s.inbox, Logger: s.deps.Logger, Throttle: s.throttle,
+		Backfill: s.backfill,
 	})
 }
 

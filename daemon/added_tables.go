@@ -101,7 +101,7 @@ func (c configChange) warnAddedTables(ctx context.Context, log *zap.Logger) {
 		commands = []string{""}
 	}
 	for _, command := range commands {
-		log.Warn("the configuration adds tables whose existing rows are not published; to snapshot them, run the given command once the connector is streaming",
+		log.Warn("the configuration adds tables whose existing rows are not published; to snapshot them, run the given command once the connector is streaming (cdcd.snapshot.new.tables=true automates this for future changes)",
 			zap.String("connector", c.name), zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), maxNamed)]), zap.String("command", command))
 	}
 }

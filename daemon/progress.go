@@ -67,12 +67,13 @@ type IncrementalTable struct {
 	Signal   string `json:"signal"`
 	Rows     int64  `json:"rows"`
 	Expected int64  `json:"expected,omitempty"` // estimated rows; 0 if the snapshot has a filter
+	Waiting  bool   `json:"waiting,omitempty"`  // the table's backfill is not queued yet, or has failed
 }
 
 // IncrementalProgressOf returns the incremental snapshot progress, or nil if no table is
 // pending.
 func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
-	if s == nil || len(s.Tables) == 0 {
+	if s == nil || len(s.Tables)+len(s.Backfill) == 0 {
 		return nil
 	}
 	out := &IncrementalProgress{Paused: s.Paused}
@@ -82,6 +83,9 @@ func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
 			next.Expected = t.Expected
 		}
 		out.Tables = append(out.Tables, next)
+	}
+	for _, id := range s.Backfill {
+		out.Tables = append(out.Tables, IncrementalTable{Table: id.String(), Signal: event.BackfillSignal, Waiting: true})
 	}
 	return out
 }

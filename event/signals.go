@@ -23,6 +23,8 @@ type Signals struct {
 	Tables []*Incremental `json:"tables,omitempty"`
 	// Blocking is the queue of blocking snapshots.
 	Blocking []*Blocking `json:"blocking,omitempty"`
+	// Backfill lists the newly captured tables that wait for a place in one of the queues.
+	Backfill []schema.ID `json:"backfill,omitempty"`
 }
 
 // Incremental is the progress of one table in an incremental snapshot. It is immutable.

@@ -17,6 +17,7 @@ const (
 	Level2 Level = 2
 	// Level3 (release 0.3) adds the fields Offset.Keys and Offset.DeadLetters, and allows
 	// connector properties that older releases ignore.
+	// For backfills, it adds Offset.Signals.Backfill and the schema history's lists entry.
 	Level3 Level = 3
 	Newest       = Level3
 )
@@ -65,6 +66,8 @@ func Needs(c Command) Level {
 func offsetLevel(o Offset) Level {
 	switch {
 	case o.Keys != "", len(o.DeadLetters) > 0:
+		return Level3
+	case o.Signals != nil && len(o.Signals.Backfill) > 0:
 		return Level3
 	case o.Revision != 0:
 		return Level2

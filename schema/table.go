@@ -62,6 +62,8 @@ type Table struct {
 	// From is the ID of the binlog transaction at which this definition takes effect. It is set
 	// only for a definition that is registered in advance with [Tracker.Give].
 	From string `json:"from,omitempty"`
+	// Lists is set only in the entries from [Tracker.SetLists], which describe no table.
+	Lists string `json:"lists,omitempty"`
 	// Version is the definition's number in the schema history. The Tracker assigns it, and
 	// [Table.Hash] ignores it.
 	Version Version `json:"-"`

@@ -42,6 +42,7 @@ type Tracker struct {
 	// later binlog transaction.
 	supplied []*Table
 	version  Version
+	lists    string // see SetLists
 }
 
 // Option configures a Tracker.
@@ -122,6 +123,20 @@ func (t *Tracker) SetDatabase(name, charset, collation string) {
 	t.Put(&Table{ID: ID{Database: name}, Charset: charset, Collation: collation})
 }
 
+// listsName names the entries from SetLists. They have no database, unlike every table.
+const listsName = "lists"
+
+// SetLists returns a new schema history entry that records a connector's encoded include and
+// exclude lists. The entry is marked Dropped, so that it is never used as a table.
+func (t *Tracker) SetLists(lists string) *Table {
+	t.version++
+	t.lists = lists
+	return &Table{ID: ID{Name: listsName}, Dropped: true, Lists: lists, Version: t.version}
+}
+
+// Lists returns the latest lists in the schema history, or "" if there are none.
+func (t *Tracker) Lists() string { return t.lists }
+
 // Forget discards all table definitions, but keeps the lower_case_table_names setting that
 // [Load] detected. Call it before restoring many tables, so that the old and new definitions
 // are not in memory together.
@@ -150,7 +165,10 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 	if !complete {
 		return fmt.Errorf("the stored schema history does not contain version %d", v)
 	}
-	t.tables, t.version = tables, v
+	t.tables, t.version, t.lists = tables, v, ""
+	if entry := tables[ID{Name: listsName}]; entry != nil {
+		t.lists = entry.Lists
+	}
 	t.removeDropped()
 	t.restoreSupplied(supplied)
 	return nil

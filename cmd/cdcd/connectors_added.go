@@ -31,6 +31,7 @@ func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connect
 		return nil
 	}
 	lines := []string{"warning: the existing rows of these added tables are not published: " + message.List(added.Tables, maxNamed)}
+	lines = append(lines, "Set cdcd.snapshot.new.tables=true to snapshot the tables of future changes automatically.")
 	if len(added.Commands) > 0 {
 		lines = append(lines, "To snapshot these tables, wait until the connector is streaming, then run:")
 	}

@@ -185,6 +185,9 @@ func incrementalLines(p *daemon.IncrementalProgress) (lines []string) {
 		if t.Expected > 0 {
 			line += fmt.Sprintf(", %d %%", min(99, 100*t.Rows/t.Expected))
 		}
+		if t.Waiting {
+			line += ", waiting for its backfill"
+		}
 		lines = append(lines, line)
 	}
 	return lines

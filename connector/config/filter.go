@@ -23,6 +23,9 @@ type Filter struct {
 	// The ${provider:…} references in table.include.list and signal.data.collection. Messages
 	// show them instead of the resolved values, which may be secret.
 	tablesReference, signalsReference string
+	// The results of [Filter.Lists].
+	listsText   string
+	listsSecret bool
 
 	// The results of [Filter.Table] are cached, because it is called for every event and the
 	// include and exclude lists may be long.
@@ -52,11 +55,9 @@ func newFilter(v property.Values) *Filter {
 	}
 	f := &Filter{databases: pair("database"), tables: pair("table"), columns: pair("column"), signals: signalTable(v)}
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
+	f.encodeLists(v)
 	oldLists := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
-	for name, list := range map[string]**java.Matcher{
-		"database.include.list": &oldLists.databases.include, "database.exclude.list": &oldLists.databases.exclude,
-		"table.include.list": &oldLists.tables.include, "table.exclude.list": &oldLists.tables.exclude,
-	} {
+	for name, list := range oldLists.tableLists() {
 		if old := v.Lost(name); old != "" {
 			*list, f.oldLists = v.Matcher(old), oldLists
 		}

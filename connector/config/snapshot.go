@@ -27,6 +27,8 @@ type SnapshotConfig struct {
 	Selects map[schema.ID]property.Secret
 	Order   RowOrder // the order in which tables are read
 	Keyless Keyless
+	// NewTables enables the backfill of tables that become captured after the first start.
+	NewTables bool
 
 	Locking     Locking       // LockingUnset selects a mode that suits the server
 	LockTimeout time.Duration // how long to wait for a lock
@@ -217,6 +219,7 @@ func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 		Selects:     p.parseSelectOverrides(),
 		Order:       RowOrder(v.Choice("snapshot.tables.order.by.row.count")),
 		Keyless:     Keyless(v.Choice("cdcd.snapshot.keyless")),
+		NewTables:   v.Bool("cdcd.snapshot.new.tables"),
 		Locking:     p.parseLocking(flavor),
 		LockTimeout: v.Duration("snapshot.lock.timeout.ms"),
 		Delay:       v.Duration("snapshot.delay.ms"),
@@ -229,6 +232,9 @@ func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 	}
 	if s.Locking == LockingExtended && s.Limits != (throttle.Limits{}) {
 		p.warn("snapshot.locking.mode", "extended blocks writes during initial and blocking snapshots, so the rate limits apply only to incremental snapshots")
+	}
+	if s.NewTables && !s.Streams() {
+		p.fail("cdcd.snapshot.new.tables", "requires a snapshot.mode that streams changes")
 	}
 	if !s.EverCopies() && !s.Streams() {
 		p.warn("snapshot.mode", "neither takes a snapshot nor streams changes; set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")

@@ -99,6 +99,7 @@ func (e *Stream) applySignal(s signal.Signal) error {
 		e.log.Warn("ignoring an invalid signal", zap.String("id", s.ID), zap.Error(err))
 		return fmt.Errorf("%w: %w", ErrNotCaptured, err)
 	}
+	e.cfg.Backfill.reexamine()
 	switch a := s.Action.(type) {
 	case signal.Execute:
 		return e.executeSnapshot(s.ID, a)
@@ -244,20 +245,24 @@ func (e *Stream) matchTables(names []signal.Collection) (out []schema.ID, missin
 // stopSnapshot removes the named tables from the queue, or all tables if none is named.
 func (e *Stream) stopSnapshot(id string, a signal.Stop) {
 	var stopped []string
-	stops := func(t *event.Incremental) bool {
-		name := t.ID.String()
-		hit := len(a.Collections) == 0 || slices.ContainsFunc(a.Collections, func(c signal.Collection) bool { return c.Match(name) })
+	stops := func(table schema.ID) bool {
+		name := table.String()
+		hit := len(a.Collections) == 0 || slices.ContainsFunc(a.Collections, func(c signal.Collection) bool {
+			matches, _ := c.TryMatch(name) // checkPatterns has not tried the tables without a definition
+			return matches
+		})
 		if hit {
 			stopped = append(stopped, name)
 		}
 		return hit
 	}
-	tables := slices.DeleteFunc(slices.Clone(e.signals.Tables), stops)
+	tables := slices.DeleteFunc(slices.Clone(e.signals.Tables), func(t *event.Incremental) bool { return stops(t.ID) })
+	waiting := slices.DeleteFunc(slices.Clone(e.signals.Backfill), stops)
 	if len(stopped) == 0 {
 		e.log.Warn("ignoring a stop-snapshot signal: no matching incremental snapshot is running", zap.String("id", id))
 		return
 	}
-	e.updateSignals(func(n *event.Signals) { n.Tables = tables })
+	e.updateSignals(func(n *event.Signals) { n.Tables, n.Backfill = tables, waiting })
 	e.cancelUnlisted()
 	clear(e.attempts)
 	data := map[string]string{}
@@ -316,6 +321,10 @@ func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremen
 		}
 		n.Tables = slices.DeleteFunc(slices.Clone(n.Tables), func(o *event.Incremental) bool { return o == t })
 	})
+	e.cfg.Backfill.reexamine()
+	if e.isBackfill(t) && status != "SUCCEEDED" && status != "EMPTY" {
+		e.requestBackfill(t.ID)
+	}
 	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", t.ID), zap.String("status", status), zap.Int64("rows", rows))
 	if len(e.signals.Tables) == 0 {
 		e.notify(t.Signal, event.Completed, nil)

@@ -279,6 +279,9 @@ func (c *pendingChunk) dropStreamedRows() error {
 // failTable logs err and removes the chunk's table from the queue.
 func (e *Stream) failTable(c *pendingChunk, err error) {
 	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", c.table.ID), zap.Error(err))
+	if e.isBackfill(c.table) {
+		e.cfg.Backfill.Fail(c.table.ID, err)
+	}
 	status := "SQL_EXCEPTION"
 	if c.table.Surrogate != "" && errors.Is(err, snapshot.ErrSurrogate) {
 		status = "NO_PRIMARY_KEY"

@@ -97,6 +97,7 @@ type options struct {
 	// Same reports whether a CREATE TABLE statement matches a table definition.
 	Same     func(*schema.Table, string) (bool, error)
 	Throttle *throttle.Limiter
+	Backfill *Backfill // may be nil
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -107,16 +108,16 @@ type Session struct {
 	// SameTable reports whether a CREATE TABLE statement describes a known table version.
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
+	Backfill  *Backfill // may be nil
 	Logger    *zap.Logger
 	Throttle  *throttle.Limiter // nil for no rate limit
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
 func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *Stream {
-	m := watermarks{enabled: !cfg.Signals.ReadOnlyFor(s.Server), table: cfg.Signals.Table, deletes: cfg.Signals.Watermarks == config.InsertDelete}
-	m.unsupported = !m.enabled && !s.Server.TracksSnapshots()
+	m := newWatermarks(cfg, s.Server)
 	opts := options{
-		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m,
+		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m, Backfill: s.Backfill,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 	}
@@ -137,6 +138,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	}
 	e.updateSignals(func(*event.Signals) {})
 	e.dirty = false
+	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)
 	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
 	for _, t := range e.signals.Tables {
@@ -294,12 +296,13 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	if err := e.finishChunks(); err != nil {
 		return err
 	}
+	e.scheduleBackfill()
 	e.startChunks(ctx)
 	if !e.dirty {
 		switch {
 		case e.moved != nil:
 			return e.moved
-		case len(e.signals.Blocking) > e.initialBlocking:
+		case len(e.signals.Blocking) > e.initialBlocking, e.needsDefinitions():
 			return ErrBlocking
 		}
 		return nil
@@ -318,6 +321,9 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		e.inTxn = true
 		e.beginTracking(i)
 	case event.DDL:
+		// The tracker has already applied the statement, so no state may be committed before its end.
+		e.inTxn = true
+		e.updateBackfills(i)
 		for _, ch := range i.Changes {
 			e.handleTableChange(ch)
 		}
@@ -330,6 +336,7 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		if err := e.commitTracking(i.Position); err != nil {
 			return nil, err
 		}
+		e.backfillRenamed()
 		e.applyRowSignals()
 		if e.dirty = false; e.emitted != e.signals {
 			i.Signals, e.emitted = e.signals, e.signals

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"cdcd/connector/config"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -23,6 +24,12 @@ type watermarks struct {
 	// If deletes is true, the closing watermark is a DELETE of the opening watermark's row.
 	deletes     bool
 	unsupported bool // watermarks are needed, but the connector is read-only
+}
+
+func newWatermarks(cfg config.Config, server source.ServerInfo) watermarks {
+	m := watermarks{enabled: !cfg.Signals.ReadOnlyFor(server), table: cfg.Signals.Table, deletes: cfg.Signals.Watermarks == config.InsertDelete}
+	m.unsupported = !m.enabled && !server.TracksSnapshots()
+	return m
 }
 
 // errNoSignalTable means that watermarks are needed but no signal table is configured.

@@ -34,7 +34,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			transaction.boundary.interval.ms cdcd.commit.interval.ms cdcd.transaction.oversize cdcd.transaction.protocol
 			cdcd.event.headers cdcd.context.headers cdcd.revision.headers cdcd.snapshot.keyless
 			cdcd.snapshot.max.rows.per.second cdcd.snapshot.max.bytes.per.second
-			cdcd.snapshot.keys.as.streamed`},
+			cdcd.snapshot.keys.as.streamed cdcd.snapshot.new.tables`},
 		{"offsets.topic", "LOW", `
 			offsets.storage.topic`},
 		{"Producer", "LOW", `

@@ -101,6 +101,7 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"cdcd.snapshot.max.bytes.per.second":                        "Maximum bytes that snapshots read per second.",
 		"cdcd.snapshot.keyless":                                     "Delivery guarantee for snapshots of tables without a key.",
 		"cdcd.snapshot.keys.as.streamed":                            "Whether snapshot records encode key columns exactly as records from the binlog do.",
+		"cdcd.snapshot.new.tables":                                  "Whether the existing rows of newly captured tables are published automatically.",
 		"gtid.source.includes":                                      "Servers whose transactions are captured, as regular expressions for the source ID in a GTID. All others are excluded.",
 		"gtid.source.excludes":                                      "Servers whose transactions are excluded, as regular expressions for the source ID in a GTID.",
 		"gtid.source.filter.dml.events":                             "Whether to skip row changes from servers that gtid.source.includes or gtid.source.excludes filters out.",

@@ -155,6 +155,17 @@ func SaysUnopened(text string) bool {
 	return strings.Contains(text, wrongKeyMarker) || strings.Contains(text, noKeyMarker)
 }
 
+// SealText encrypts a string that belongs to a connector but is not a property.
+func (k Key) SealText(connector, text string) (string, error) { return k.seal(connector, "", text) }
+
+// OpenText is the inverse of [Key.SealText]. It returns an unencrypted string unchanged.
+func (k Key) OpenText(connector, text string) (string, error) {
+	if !containsSealed(text) {
+		return text, nil
+	}
+	return k.open(connector, "", text)
+}
+
 func (k Key) seal(connector, name, value string) (string, error) {
 	if k.IsZero() {
 		return "", errNoKey

@@ -49,6 +49,7 @@ func snapshotReadRows() []Definition {
 		supported("cdcd.snapshot.max.rows.per.second", Long, "0").since(3).checked(between(0, 1<<50)).note("cdcd only: [throttles](../guides/snapshots.md#throttling) all snapshots; 0 is unlimited. A change needs no restart"),
 		supported("cdcd.snapshot.max.bytes.per.second", Long, "0").since(3).checked(between(0, 1<<50)).note("cdcd only: [throttles](../guides/snapshots.md#throttling) all snapshots; 0 is unlimited. A change needs no restart"),
 		supported("cdcd.snapshot.keyless", Choice, "exactly-once").withChoices("exactly-once", "at-least-once").note("cdcd only: `exactly-once` snapshots a keyless table in one Kafka transaction, and fails if that takes too long; `at-least-once` uses several, and republishes an unfinished table after a restart"),
+		supported("cdcd.snapshot.new.tables", Bool, "false").since(3).note("cdcd only: `true` [snapshots newly captured tables](../guides/snapshots.md#automatic-backfill) while streaming continues"),
 		supported("cdcd.snapshot.keys.as.streamed", Bool, "false").since(3).note("cdcd only: `true` encodes key columns identically in snapshot and streamed records. With `false`, the two [sometimes differ](../guides/snapshots.md#keys-in-snapshots), as in Debezium"),
 		ignored("query.fetch.size", Int, "0", noJDBC),
 	}
