@@ -68,11 +68,13 @@ type batchMark struct{ records, data, dropped int }
 
 func (b *Batch) mark() batchMark { return batchMark{len(b.Records), len(b.Data), b.Dropped} }
 
-// checkSize returns a sizeError if a record was appended since m, and is too large.
+// needsSizeCheck reports whether a record above the threshold was appended since m.
+func (b *Batch) needsSizeCheck(m batchMark) bool {
+	return b.SizeLimit != nil && len(b.Records) > m.records && b.Records[m.records].Size() > b.SizeLimit.Threshold
+}
+
+// checkSize returns a sizeError if the record after m is too large.
 func (w *writer) checkSize(m batchMark) error {
-	if w.SizeLimit == nil || len(w.Records) == m.records || w.Records[m.records].Size() <= w.SizeLimit.Threshold {
-		return nil
-	}
 	reason, err := w.SizeLimit.Check(m.records, w.fingerprint())
 	if reason != "" {
 		return rowerror.Mark(sizeError(reason))
@@ -107,7 +109,7 @@ func (b *Batch) rollBack(m batchMark) {
 // writeOrReject writes a change event, or a dead letter in its place.
 func (w *writer) writeOrReject(kind recordKind) (rejected bool, err error) {
 	m := w.mark()
-	if err = w.encodeRecord(kind); err == nil {
+	if err = w.encodeRecord(kind); err == nil && w.needsSizeCheck(m) {
 		err = w.checkSize(m)
 	}
 	if err == nil || !rowerror.Is(err) {
@@ -131,7 +133,7 @@ func (w *writer) writeDeleteOrReject(kind, tombstoneKind recordKind) error {
 		return nil
 	}
 	m := w.mark()
-	if err = w.writeTombstone(forms, tombstoneKind, !rejected); err == nil {
+	if err = w.writeTombstone(forms, tombstoneKind, !rejected); err == nil && w.needsSizeCheck(m) {
 		err = w.checkSize(m)
 	}
 	if err == nil || !rowerror.Is(err) {
