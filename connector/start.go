@@ -33,7 +33,6 @@ type startPoint struct {
 
 	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
 
-	reordered     bool // see pipeline.Config.Reordered
 	hadHistory    bool // the tables were loaded on top of an earlier schema history
 	setByOperator bool // an operator set the position, so no snapshot precedes the stream
 }
@@ -195,7 +194,6 @@ func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) 
 		}
 	}
 	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
-	b.reordered = s.info.Flavor == event.MySQL && state.Position.Server != b.server
 	if state.Snapshot == nil || state.Snapshot.Copied() {
 		return b, nil
 	}

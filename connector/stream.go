@@ -92,7 +92,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	if err != nil {
 		return p, err
 	}
-	p.Heartbeats, p.SkipRows, p.Reordered = s.newHeartbeats(), s.skipFunc(), s.at.reordered
+	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.skipFunc(), s.at.server
 	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.RecordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)

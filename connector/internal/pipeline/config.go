@@ -12,15 +12,12 @@ import (
 
 // Config describes one run of a pipeline.
 type Config struct {
-	Source  Source
-	Encoder Encoder
-	Sink    target.Sink
-	Metrics Metrics
-	State   event.State // the state that Source resumes from
-	// Reordered means that State.Split was read from another MySQL server. A MySQL replica logs
-	// the updates and deletes of a table without a key in its own table scan order.
-	Reordered bool
-
+	Source     Source
+	Encoder    Encoder
+	Sink       target.Sink
+	Metrics    Metrics
+	State      event.State // the state that Source resumes from
+	Server     string      // the ID of the server that Source reads
 	Workers    int
 	QueueBytes int64 // limits the binlog bytes read but not yet appended to Sink
 	Atomic     bool  // Sink commits records and positions atomically

@@ -198,7 +198,7 @@ func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
 		}
 		p.addSchemaChanges(i)
 	case event.Commit:
-		p.endTransaction(&i)
+		return p.endTransaction(&i)
 	case event.Rollback:
 		return p.rollbackError(i)
 	case event.Notification:
@@ -255,8 +255,7 @@ func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) 
 			return err
 		}
 	}
-	p.endTransaction(&t.Commit)
-	return nil
+	return p.endTransaction(&t.Commit)
 }
 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
@@ -312,7 +311,10 @@ func (p *pipeline) beginTransaction(b *event.Begin) {
 	}
 }
 
-func (p *pipeline) endTransaction(c *event.Commit) {
+func (p *pipeline) endTransaction(c *event.Commit) error {
+	if p.published > 0 && p.rows > 0 {
+		return fmt.Errorf("transaction %s has fewer rows than were published: %w", p.state.Split.Group, ErrSplitMismatch)
+	}
 	if p.txn != nil {
 		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
 		p.txn = nil
@@ -328,6 +330,7 @@ func (p *pipeline) endTransaction(c *event.Commit) {
 	p.batch.tally.Transactions++
 	p.addHeartbeat()
 	p.addState(&c.Position)
+	return nil
 }
 
 // handleRotation advances the stored position when an idle server starts a new binlog file.
@@ -343,7 +346,11 @@ func (p *pipeline) handleRotation(pos event.Position) {
 
 // addState adds a commit point at binlog position pos to the batch.
 func (p *pipeline) addState(pos *event.Position) {
-	p.state.Position = *pos
+	if p.isForeignSplit() {
+		p.state.Position.GTIDs, p.state.Position.Prepared = pos.GTIDs, pos.Prepared
+	} else {
+		p.state.Position = *pos
+	}
 	p.state.Schema = p.Version()
 	p.batch.addBoundary()
 }
@@ -465,6 +472,7 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	}
 	if c.commit == nil {
 		p.base.Revision, p.base.DeadLetters = p.revisions.last, p.letters.counts
+		p.base.Position.Server = cmp.Or(p.Server, p.base.Position.Server)
 		p.offerSplit(p.Sink, c, p.txnMetadata)
 		return nil
 	}

@@ -9,8 +9,8 @@ import (
 
 // ErrSplitMismatch means that the connector stopped after publishing part of a source
 // transaction, and cannot find the rest of it in the binlog.
-var ErrSplitMismatch = errors.New("the server did not resend the split transaction, which is only partly published to Kafka; " +
-	"choose where to resume with cdcd offsets reset")
+var ErrSplitMismatch = errors.New("cannot resume a split transaction, which is only partly published to Kafka; " +
+	"restore the server and the table filter that it was read with, or choose where to resume with cdcd offsets reset")
 
 // skipPublished advances r past the rows that an earlier session published as part of a split
 // transaction, and reports whether none are left. It counts rows rather than events, because
@@ -28,7 +28,7 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		return true, nil // the earlier session skipped the event too, and counted no rows
 	case err != nil:
 		return false, fmt.Errorf("%s: %w", describeRows(r), err)
-	case n >= p.published && p.Reordered && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete):
+	case n >= p.published && p.mayBeReordered(r):
 		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key on another server: %w", describeRows(r), ErrSplitMismatch)
 	case n <= p.published:
 		p.published -= n
@@ -37,6 +37,18 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 	_, err = discardRows(r, p.published)
 	p.published = 0
 	return false, err
+}
+
+// isForeignSplit reports whether the last published part of a split transaction was read from
+// another server. Until the next part is committed, the position keeps naming that server.
+func (p *pipeline) isForeignSplit() bool {
+	return p.state.Split != nil && p.Server != "" && p.state.Position.Server != p.Server
+}
+
+// mayBeReordered reports whether this server may have logged r's rows in another order than the
+// previous one. A MySQL replica updates and deletes rows without a key in its own scan order.
+func (p *pipeline) mayBeReordered(r *event.Rows) bool {
+	return p.isForeignSplit() && p.state.Position.Flavor == event.MySQL && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete)
 }
 
 // countRows returns the number of rows in r without consuming them.

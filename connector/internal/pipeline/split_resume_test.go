@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 )
 
@@ -22,7 +23,7 @@ func (n *rowCounter) Next(_, _ []event.Value) (bool, error) {
 // The first server sent seven rows in two events. The next one sends events of three rows.
 func TestSkipPublished_OtherEventSize(t *testing.T) {
 	remaining := func(key ...int) (left []rowCounter, err error) {
-		p := newPipeline(Config{Reordered: true, State: event.State{Split: &event.Split{Group: "g:1", Events: 2, Rows: 7}}})
+		p := newPipeline(Config{Server: "b", State: event.State{Position: event.Position{Flavor: event.MySQL, Server: "a"}, Split: &event.Split{Group: "g:1", Events: 2, Rows: 7}}})
 		for range 4 {
 			n := rowCounter(3)
 			done, err := p.skipPublished(&event.Rows{Table: &schema.Table{Key: key}, Op: event.Delete, Reader: &n, Meta: event.Meta{Txn: &event.Txn{GTID: "g:1"}}})
@@ -40,5 +41,24 @@ func TestSkipPublished_OtherEventSize(t *testing.T) {
 	}
 	if _, err := remaining(); !errors.Is(err, ErrSplitMismatch) {
 		t.Errorf("without a key: %v", err)
+	}
+}
+
+func TestSplit_PositionNamesServerOfLastPart(t *testing.T) {
+	resume := func(published int64, items ...event.Item) (*divider, error) {
+		d := &divider{}
+		c := testConfig(&pipelinetest.Scripted{Items: items}, d, pipelinetest.Numbered{}, 1<<20)
+		c.Server, c.State = "b", event.State{Position: event.Position{Server: "a"}, Split: &event.Split{Group: "g:2", Part: 1, Rows: published}}
+		return d, runToEnd(t.Context(), c)
+	}
+	d, _ := resume(2, event.Commit{Position: event.Position{Server: "b", File: "f", GTIDs: event.GTIDText("g:3")}})
+	if p := d.Commits[0].Position; p.Server != "a" || p.File != "" || p.GTIDs != event.GTIDText("g:3") {
+		t.Errorf("after an uncaptured transaction: %#v", p)
+	}
+	if d, _ = resume(2, large(20)[3:]...); d.states[0].Position.Server != "b" {
+		t.Errorf("after the next part: %#v", d.states[0].Position)
+	}
+	if _, err := resume(21, large(20)[3:]...); !errors.Is(err, ErrSplitMismatch) {
+		t.Errorf("a shorter transaction: %v", err)
 	}
 }
