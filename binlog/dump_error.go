@@ -108,7 +108,7 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 	text := strings.ToLower(serverErr.Message)
 	for _, purged := range []string{
 		"purged", noSuchFile, "impossible position", "position > file size",
-		"not in the master's binlog", "not in the primary's binlog", "could not find gtid state",
+		"not in the master's binlog", "not in the primary's binlog", "could not find gtid state", "is missing the gtid",
 	} {
 		if strings.Contains(text, purged) {
 			err := fmt.Errorf("%w: requested %s; server error: %s. %s", ErrPurged, plan.describeRequest(), serverErr.Message, plan.purgeAdvice())

@@ -54,15 +54,31 @@ func examineServers(ctx context.Context, cfg config.Config) (all []CheckResult, 
 			tables = found
 		}
 	}
-	for i, e := range cfg.Servers.Endpoints {
-		if slices.ContainsFunc(all[i].Found, func(f event.Finding) bool { return f.Fatal }) {
+	examineCandidates(ctx, &failover.Examiner{Config: &cfg, Tables: capturedIDs(cfg.Filter, tables)}, all)
+	return all, tables
+}
+
+// examineCandidates adds to each server's result why it is not a candidate. If one server is
+// usable, the connector runs, so the problems of the others become warnings.
+func examineCandidates(ctx context.Context, x *failover.Examiner, results []CheckResult) {
+	usable := false
+	for i, e := range x.Config.Servers.Endpoints {
+		if slices.ContainsFunc(results[i].Found, func(f event.Finding) bool { return f.Fatal }) {
 			continue
 		}
-		if err := failover.Examine(ctx, &cfg, e, capturedIDs(cfg.Filter, tables)); err != nil {
-			all[i].Found = append(all[i].Found, event.Finding{Fatal: true, Text: err.Error()})
+		if err := x.Examine(ctx, e); err != nil {
+			results[i].Found = append(results[i].Found, event.Finding{Fatal: true, Text: err.Error()})
+		} else {
+			usable = true
 		}
 	}
-	return all, tables
+	for _, r := range results {
+		for i, f := range r.Found {
+			if f.Fatal && usable {
+				r.Found[i].Fatal, r.Found[i].Text = false, "unsuitable for a failover: "+f.Text
+			}
+		}
+	}
 }
 
 // examineServer checks the server and returns the captured tables that the account can see.

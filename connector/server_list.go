@@ -69,11 +69,15 @@ func (s *session) connectCandidate(ctx context.Context, state event.State) error
 func (s *session) reportServer(address string) {
 	switch previous := s.Status().Server; previous {
 	case address:
+		return
 	case "":
 		s.deps.Logger.Info("chose a server of the list", zap.String("server", address))
 	default:
 		s.deps.Metrics.failovers.Inc()
 		s.deps.Logger.Warn("failing over to another server", zap.String("from", previous), zap.String("server", address))
+	}
+	for _, problem := range s.selector.Problems {
+		s.deps.Logger.Warn("a server of the list has a problem", zap.Error(problem))
 	}
 	s.updateStatus(func(st *Status) { st.Server = address })
 }
@@ -107,6 +111,9 @@ func (s *session) adoptServer(b *startPoint) (moved bool, err error) {
 	}
 	if err := s.selector.CheckTables(capturedIDs(s.cfg.Filter, b.tracker.Tables())); err != nil {
 		return false, err
+	}
+	if b.state.Split != nil {
+		return false, nil // the pipeline assigns the position with the next part
 	}
 	moved = b.state.Position.Server != b.server
 	b.state.Position.Server = b.server

@@ -57,10 +57,11 @@ type viewOpener struct {
 	rowCounts  map[schema.ID]int64
 	tableBytes map[schema.ID]int64
 	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
+	failsOver  bool // the connector has a list of servers
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog}
+	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil}
 }
 
 // dialView opens one server connection for each snapshot thread.
@@ -206,7 +207,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
 	}
 	if plan.progress = u.progress; !u.blocking {
-		plan.progress = u.progress.WithView(event.View{Low: currentPosition(v.low)}, w.streamed)
+		plan.progress = u.progress.WithView(o.describeView(v, w.end), w.streamed)
 	}
 	for _, p := range u.progress.Tables {
 		if !p.Copied() && w.streamed[p.ID] {
@@ -231,6 +232,15 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		plan.tables = append(plan.tables, t)
 	}
 	return plan, nil
+}
+
+// describeView returns the stored form of a view whose binlog scan reached end.
+func (o *viewOpener) describeView(v *view, end event.Position) event.View {
+	stored := event.View{Low: currentPosition(v.low)}
+	if o.failsOver && end.GTIDs != nil {
+		stored.Window = end.GTIDs.String()
+	}
+	return stored
 }
 
 // beginView starts the consistent read view. It returns [snapshot.ErrWindow] if the caller must

@@ -23,6 +23,10 @@ type Progress struct {
 // reflect are read from the binlog.
 type View struct {
 	Low Position `json:"low"`
+	// Window is the GTID set after the transactions that ran while the view was opened. The
+	// snapshot leaves their rows to the stream, so a failover needs them. It is set only if the
+	// connector has a list of servers.
+	Window string `json:"window,omitempty"`
 }
 
 // TableProgress is the snapshot progress of one table.

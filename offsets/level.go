@@ -1,6 +1,11 @@
 package offsets
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"cdcd/event"
+)
 
 // Level is the version of the cluster's storage format. Each release that adds a raft command
 // or a field defines a new level. Nodes write only data that the cluster's current level
@@ -68,6 +73,8 @@ func offsetLevel(o Offset) Level {
 	case o.Keys != "", len(o.DeadLetters) > 0:
 		return Level3
 	case o.Signals != nil && len(o.Signals.Backfill) > 0:
+		return Level3
+	case o.Snapshot != nil && slices.ContainsFunc(o.Snapshot.Views, func(v event.View) bool { return v.Window != "" }):
 		return Level3
 	case o.Revision != 0:
 		return Level2

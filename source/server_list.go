@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -41,11 +42,11 @@ func (c Config) Choose(ctx context.Context, serverID string) (Config, error) {
 	first := Endpoint{c.Host, c.Port}
 	others := slices.DeleteFunc(slices.Clone(c.List.Endpoints), func(e Endpoint) bool { return e == first })
 	var reachable []Endpoint
-	var errs []error
+	failed := errors.New("no server of the list is reachable")
 	for _, e := range append([]Endpoint{first}, others...) {
 		switch id, err := queryServerID(ctx, c.At(e), c.List.Timeout); {
 		case err != nil:
-			errs = append(errs, err)
+			failed = fmt.Errorf("%w; %w", failed, err)
 		case serverID == "" || id == serverID:
 			return c.At(e), nil
 		default:
@@ -53,7 +54,7 @@ func (c Config) Choose(ctx context.Context, serverID string) (Config, error) {
 		}
 	}
 	if len(reachable) == 0 {
-		return c, errors.Join(errs...)
+		return c, failed
 	}
 	return c.At(reachable[0]), nil
 }

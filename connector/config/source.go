@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -20,8 +21,11 @@ func (c Config) Source() source.Config {
 	}
 }
 
-// maxServers limits the entries of database.hostname.
-const maxServers = 16
+// Limits of database.hostname.
+const (
+	maxServers    = 16
+	maxHostLength = 255
+)
 
 func (p *parser) parseServers(c *Config) {
 	const name = "database.hostname"
@@ -47,6 +51,18 @@ func (p *parser) parseServers(c *Config) {
 		c.Servers = &source.ServerList{
 			Endpoints: endpoints, Timeout: p.v.Duration("cdcd.failover.timeout.ms"), StallTimeout: p.v.Duration("cdcd.failover.stall.ms"),
 		}
+		p.warnOfWrites()
+	}
+}
+
+// warnOfWrites reports the properties with which a connector writes to its current server.
+func (p *parser) warnOfWrites() {
+	const text = "writes to the current server of the list; on a replica, that creates errant transactions, which prevent a failover"
+	if p.v.Text("heartbeat.action.query") != "" {
+		p.warn("heartbeat.action.query", text)
+	}
+	if p.v.Set("read.only") && !p.v.Bool("read.only") {
+		p.warn("read.only", "false "+text)
 	}
 }
 
@@ -59,6 +75,9 @@ func parseEndpoint(entry string, defaultPort uint16) (source.Endpoint, error) {
 			return e, errors.New("want a port from 1 to 65535")
 		}
 		e = source.Endpoint{Host: host, Port: uint16(port)}
+	}
+	if len(e.Host) > maxHostLength {
+		return e, fmt.Errorf("the host is longer than %d characters", maxHostLength)
 	}
 	if _, err := netip.ParseAddr(e.Host); err != nil && (e.Host == "" || strings.ContainsAny(e.Host, ":[]")) {
 		return e, errors.New("want host, host:port or [IPv6 address]:port")

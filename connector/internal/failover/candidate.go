@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cdcd/binlog"
@@ -19,6 +20,8 @@ var errNoGTIDs = errors.New("a list of servers in database.hostname requires GTI
 
 // errUnlogged means that a server's binlog would lack changes of captured tables.
 var errUnlogged = errors.New("the server does not log all captured tables")
+
+var errMissing = errors.New("missing GTIDs")
 
 // settingsError is a problem with a server's settings or privileges, which only an operator can
 // resolve.
@@ -58,6 +61,7 @@ type server struct {
 	endpoint    source.Endpoint
 	info        source.ServerInfo
 	replication *monitor.Status
+	errant      string // the unread transactions that were written directly on this replica
 }
 
 // inspect reads the settings, replication state and GTIDs of a server.
@@ -79,16 +83,6 @@ func inspect(ctx context.Context, srv *source.Server, cfg *config.Config) (s *se
 	return s, err
 }
 
-// Examine returns an error if a server's settings keep it from being a candidate for a connector
-// that captures the given tables.
-func Examine(ctx context.Context, cfg *config.Config, e source.Endpoint, tables []schema.ID) error {
-	s, err := new(Selector).probe(ctx, cfg, cfg.Source(), e, event.State{})
-	if err != nil {
-		return err
-	}
-	return s.checkLogging(tables)
-}
-
 // checkLogging verifies that changes of the captured tables reach the server's binlog. GTIDs do
 // not show this, because a server logs a filtered transaction as an empty one.
 func (s *server) checkLogging(tables []schema.ID) error {
@@ -96,7 +90,7 @@ func (s *server) checkLogging(tables []schema.ID) error {
 	switch {
 	case !r.ReplicationChecked:
 		return errors.New(r.Problems[len(r.Problems)-1].String())
-	case !s.info.LogsReplicated && (len(r.Channels) > 0 || s.info.Galera):
+	case !s.info.LogsReplicated && (s.isReplica() || s.info.Galera):
 		return fmt.Errorf("%w: log_replica_updates (log_slave_updates) is OFF", errUnlogged)
 	case r.FilteredTables > 0:
 		return fmt.Errorf("%w: a replication filter excludes %s", errUnlogged, r.FilteredNames)
@@ -123,7 +117,7 @@ func (s *server) checkContains(state event.State, sources config.Sources) error 
 	if state.Snapshot != nil {
 		for _, v := range state.Snapshot.Views {
 			if v.Low.GTIDs != nil {
-				sets = append(sets, v.Low.GTIDs.String())
+				sets = append(sets, v.Low.GTIDs.String(), v.Window)
 			}
 		}
 	}
@@ -133,7 +127,7 @@ func (s *server) checkContains(state event.State, sources config.Sources) error 
 			return err
 		}
 		if missing != "" {
-			return fmt.Errorf("missing GTIDs %s", missing)
+			return fmt.Errorf("%w %s", errMissing, missing)
 		}
 	}
 	return nil
@@ -146,7 +140,7 @@ func (s *server) checkRetained(ctx context.Context, srv *source.Server, pos even
 		pos.File, pos.Offset = "", 0 // they may belong to another server with the same server_id
 		file, err := binlog.OldestNeeded(ctx, srv.Query, s.info.ServerID, pos)
 		if err == nil && file.Name == "" {
-			err = fmt.Errorf("%w: purged GTIDs after %s", binlog.ErrPurged, pos)
+			err = fmt.Errorf("%w: purged GTIDs after %s", binlog.ErrPurged, pos.GTIDs)
 		}
 		return err
 	}
@@ -170,8 +164,26 @@ func (s *server) checkRetained(ctx context.Context, srv *source.Server, pos even
 	return err
 }
 
-// isStopped reports whether a replication thread of the server is not running.
-func (s *server) isStopped() bool { return s.replication.Replication() == "stopped" }
+// drawback returns the worst reason to prefer another candidate, and its rank, or 0.
+func (s *server) drawback() (rank int, reason string) {
+	switch {
+	case s.errant != "":
+		return 3, "its errant transactions " + s.errant + " would be published"
+	case !strings.HasPrefix(s.info.RowImage, "FULL"):
+		return 2, "binlog_row_image is " + s.info.RowImage
+	case slices.ContainsFunc(s.replication.Channels, func(c monitor.Channel) bool { return !c.Running() || c.Delay > 0 }):
+		return 1, "its replication is stopped or delayed"
+	}
+	return 0, ""
+}
+
+// penalty ranks candidates; the lowest is preferred.
+func (s *server) penalty() int {
+	rank, _ := s.drawback()
+	return rank
+}
+
+func (s *server) isReplica() bool { return len(s.replication.Channels) > 0 }
 
 // originated reports whether a GTID source, a UUID or MariaDB's domain and server ID, is s.
 func (s *server) originated(source string) bool {

@@ -107,10 +107,13 @@ func (p *pair) testPreference() {
 	state := p.write()
 	p.replica.CatchUp(p.t, p.primary)
 	p.chooses(&Selector{}, event.State{}, 0)
+	p.replica.Exec(p.t, "SET GLOBAL binlog_row_image=MINIMAL")
+	p.chooses(&Selector{}, event.State{}, 1)
+	p.replica.Exec(p.t, "SET GLOBAL binlog_row_image=FULL")
 	var s Selector
 	p.chooses(&s, state, 1) // the position's server
 	if one, err := p.cfg.Source().Choose(p.t.Context(), state.Position.Server); one.Address() != p.front.Addr() {
-		p.t.Errorf("commands use %s: %v", one.Address(), err)
+		p.t.Errorf("monitoring uses %s: %v", one.Address(), err)
 	}
 	p.front.Cut()
 	p.chooses(&s, state, 0)
@@ -152,6 +155,7 @@ func (p *pair) testMissing() {
 		after,
 		{Position: before.Position, Split: &event.Split{Group: gtid}},
 		{Position: before.Position, Snapshot: &event.Progress{Views: []event.View{{Low: after.Position}}}},
+		{Position: before.Position, Snapshot: &event.Progress{Views: []event.View{{Low: before.Position, Window: after.Position.GTIDs.String()}}}},
 	} {
 		p.refuses(&Selector{}, state, "missing GTIDs "+gtid)
 	}
@@ -200,11 +204,25 @@ func (p *pair) testPurged() {
 func (p *pair) testErrant() {
 	state := p.write()
 	p.replica.CatchUp(p.t, p.primary)
+	var s Selector
+	state.Position.Server = ""
+	p.chooses(&s, state, 0)
 	p.replica.Exec(p.t, "CREATE DATABASE errant1; CREATE DATABASE errant2")
-	if p.isBehind(1, state) {
-		p.t.Error("an errant transaction makes an idle primary appear stalled")
+	w := watcher{Session: Session{Config: &p.cfg, Login: p.cfg.Source()}, selector: &s, stall: stall{executed: s.current.executed}}
+	if now, err := queryGTIDs(p.t.Context(), p.dial(0), p.cfg.Flavor); err != nil || w.hasAdvanced(now) {
+		p.t.Errorf("a replica's own writes count as progress: %v", err)
 	}
-	p.replica.Exec(p.t, "STOP REPLICA; RESET REPLICA ALL")
+	p.chooses(&Selector{}, state, 1)
+	x, entries := Examiner{Config: &p.cfg}, p.cfg.Servers.Endpoints
+	if first, second := x.Examine(p.t.Context(), entries[1]), x.Examine(p.t.Context(), entries[0]); first != nil || !strings.Contains(fmt.Sprint(second), "errant") {
+		p.t.Errorf("Examine returned %v for the primary and %v for the replica", first, second)
+	}
+	for _, next := range []string{"STOP REPLICA", "RESET REPLICA ALL"} {
+		if p.isBehind(1, state) {
+			p.t.Errorf("before %s, an errant transaction makes an idle primary appear stalled", next)
+		}
+		p.replica.Exec(p.t, next)
+	}
 	if !p.isBehind(1, state) {
 		p.t.Error("a promoted replica is not ahead")
 	}
@@ -219,6 +237,7 @@ func TestNoCandidateError(t *testing.T) {
 		want       error
 	}{
 		{[]error{invalid, invalid}, false, errNoGTIDs},
+		{[]error{source.ErrInitial, source.ErrInitial}, false, source.ErrInitial},
 		{[]error{invalid, down}, false, ErrNoCandidate},
 		{[]error{binlog.ErrPurged, binlog.ErrPurged}, false, ErrNoCandidate},
 		{[]error{binlog.ErrPurged, binlog.ErrPurged}, true, binlog.ErrPurged},

@@ -29,6 +29,9 @@ const rejectionTTL = time.Minute
 // Selector remembers a connector's server between sessions. The zero value is ready to use. Only
 // CheckTables may be called concurrently with another method.
 type Selector struct {
+	// Problems lists what the last call of Choose found wrong with the servers that it inspected.
+	Problems []error
+
 	current *server // nil until Choose has succeeded
 	// first is the server to try first: the current one, or the replacement that Watch found.
 	first    source.Endpoint
@@ -44,29 +47,32 @@ type rejection struct {
 
 // Choose returns a candidate for a session that resumes from state, or starts if state is zero.
 // It keeps the previous session's server, or else the stored position's. Among the others, it
-// takes the first, and prefers those whose replication is not stopped.
+// takes the first with the lowest penalty.
 func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.Config, state event.State) (source.Endpoint, error) {
 	if !state.Position.IsZero() && state.Position.GTIDs == nil {
 		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", errNoGTIDs, state.Position)
 	}
 	var best *server
-	var errs []error
+	s.Problems = nil
 	// Without a previous session, any later entry may be the stored position's server.
 	searching := s.current == nil && state.Position.Server != ""
 	for _, e := range s.orderEndpoints(login.List) {
-		if best != nil && (e == s.last || !searching && !best.isStopped()) {
+		if best != nil && (e == s.last || !searching && best.penalty() == 0) {
 			break
 		}
 		found, err := s.probe(ctx, cfg, login, e, state)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", e, err))
+			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
 			continue
+		}
+		if _, reason := found.drawback(); reason != "" {
+			s.Problems = append(s.Problems, fmt.Errorf("%s: %s", e, reason))
 		}
 		if e == s.first || searching && found.info.ServerID == state.Position.Server {
 			best = found
 			break
 		}
-		if best == nil || best.isStopped() && !found.isStopped() {
+		if best == nil || found.penalty() < best.penalty() {
 			best = found
 		}
 	}
@@ -74,7 +80,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		if s.current != nil { // after an outage of all servers, resume on the same one
 			s.first, s.last = s.current.endpoint, source.Endpoint{}
 		}
-		return source.Endpoint{}, cmp.Or(context.Cause(ctx), noCandidateError(errs, cfg.Snapshot.StartsOver()))
+		return source.Endpoint{}, cmp.Or(context.Cause(ctx), noCandidateError(s.Problems, cfg.Snapshot.StartsOver()))
 	}
 	s.current, s.first, s.last = best, best.endpoint, source.Endpoint{}
 	return best.endpoint, nil
@@ -86,14 +92,15 @@ func (s *Selector) orderEndpoints(list *source.ServerList) []source.Endpoint {
 }
 
 // noCandidateError combines the reasons why each server is not a candidate. The result is an
-// ErrNoCandidate unless all servers have invalid settings, or all have purged the position and
-// snapshot.mode then takes a new snapshot.
+// ErrNoCandidate unless all servers have invalid settings or reject the login, or all have purged
+// the position and snapshot.mode then takes a new snapshot.
 func noCandidateError(errs []error, startsOver bool) error {
 	invalid, purged := true, startsOver
 	var reasons []string
 	for _, err := range errs {
 		_, settings := errors.AsType[settingsError](err)
-		invalid, purged = invalid && settings, purged && errors.Is(err, binlog.ErrPurged)
+		login := isRejection(err) || errors.Is(err, source.ErrInitial) || errors.Is(err, source.ErrInClear)
+		invalid, purged = invalid && (settings || login), purged && errors.Is(err, binlog.ErrPurged)
 		reasons = append(reasons, err.Error())
 	}
 	if invalid || purged {
@@ -133,6 +140,13 @@ func (s *Selector) checkCandidate(ctx context.Context, srv *source.Server, found
 	}
 	if err := found.checkContains(state, sources); err != nil {
 		return err
+	}
+	own, err := binlog.Subtract(found.info.Flavor, found.position, state.Position.GTIDs.String(), found.originated)
+	if err != nil {
+		return err
+	}
+	if found.isReplica() {
+		found.errant = own
 	}
 	return found.checkRetained(ctx, srv, state.Position, sources)
 }

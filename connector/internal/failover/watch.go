@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -97,7 +98,7 @@ func (w *watcher) disconnect() {
 	}
 }
 
-// dial connects to a server, unless it has recently rejected the credentials.
+// dial connects to a server, unless it has recently rejected the login.
 func (w *watcher) dial(ctx context.Context, e source.Endpoint) (*source.Server, error) {
 	b, denied := w.logins[e]
 	if time.Now().Before(b.until) {
@@ -110,8 +111,11 @@ func (w *watcher) dial(ctx context.Context, e source.Endpoint) (*source.Server, 
 	}
 	srv, err := dial(ctx, w.Login, e)
 	delete(w.logins, e)
-	if errors.Is(err, source.ErrAccess) {
-		delay := min(max(2*b.delay, minLoginBackoff), maxLoginBackoff)
+	if isRejection(err) {
+		delay := minLoginBackoff
+		if errors.Is(err, source.ErrAccess) {
+			delay = min(max(2*b.delay, delay), maxLoginBackoff)
+		}
 		w.logins[e] = loginBackoff{err, delay, time.Now().Add(delay)}
 		w.Logger.Warn("cannot log in to a server of the list", zap.Error(err))
 	}
@@ -140,7 +144,7 @@ func (w *watcher) poll(ctx context.Context) (now gtids, err error) {
 // distinguishes a stall from the first write after an idle period.
 func (w *watcher) checkStall(ctx context.Context, now gtids) error {
 	timeout := w.Login.List.StallTimeout
-	if now.executed != w.stall.executed || !w.Streaming() {
+	if w.hasAdvanced(now) || !w.Streaming() {
 		w.stall = stall{executed: now.executed, nextCheck: time.Now().Add(timeout / 3)}
 	}
 	if time.Now().Before(w.stall.nextCheck) {
@@ -164,8 +168,28 @@ func (w *watcher) checkStall(ctx context.Context, now gtids) error {
 	return nil
 }
 
-// findAhead returns a candidate that is ahead of the current server, preferably one whose
-// replication is not stopped. It also returns why other servers that are ahead are not candidates.
+// hasAdvanced reports whether the current server has applied a transaction since w.stall began.
+func (w *watcher) hasAdvanced(now gtids) bool {
+	if now.executed == w.stall.executed {
+		return false
+	}
+	for part := range strings.SplitSeq(now.executed, ",") {
+		if added, err := binlog.Subtract(w.Login.Flavor, part, w.stall.executed, w.showsProgress); added != "" || err != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// showsProgress reports whether transactions of a GTID source count as progress. A replica's own
+// writes do not.
+func (w *watcher) showsProgress(source string) bool {
+	current := w.selector.current
+	return w.Config.Sources.Allows(source) && (!current.isReplica() || !current.originated(source))
+}
+
+// findAhead returns the best candidate that is ahead of the current server. It also returns why
+// other servers that are ahead are not candidates.
 func (w *watcher) findAhead(ctx context.Context) (best *server, reasons error) {
 	for _, e := range w.Login.List.Endpoints {
 		if e == w.selector.current.endpoint {
@@ -182,9 +206,9 @@ func (w *watcher) findAhead(ctx context.Context) (best *server, reasons error) {
 		case !ahead:
 		case err != nil:
 			reasons = errors.Join(reasons, fmt.Errorf("%s: %w", e, err))
-		case !found.isStopped():
+		case found.penalty() == 0:
 			return found, nil
-		case best == nil:
+		case best == nil || found.penalty() < best.penalty():
 			best = found
 		}
 	}
@@ -198,7 +222,7 @@ func (w *watcher) compare(ctx context.Context, srv *source.Server, e source.Endp
 	if err != nil {
 		return nil, false, err
 	}
-	extra, err := binlog.Subtract(w.Login.Flavor, other.position, w.stall.executed, w.Config.Sources.Allows)
+	extra, err := binlog.Subtract(w.Login.Flavor, other.position, w.stall.executed, w.showsProgress)
 	if extra == "" || err != nil {
 		return nil, false, err
 	}
@@ -221,11 +245,15 @@ func (w *watcher) isErrant(ctx context.Context, other *server, extra string) boo
 		return false
 	case other.readOnly:
 		return true
-	case other.replication.Replication() != "running":
-		return false // a primary, or a promoted replica
+	case !other.isReplica():
+		return false
 	}
-	// A writable replica may also be the active one of two primaries. The current server's
-	// replication is then stopped or lagging.
+	// A writable server with a channel may also be a promoted replica, or the active one of two
+	// primaries. The current server then no longer receives writes.
 	current, err := inspect(ctx, w.conn, w.Config)
-	return err != nil || !slices.ContainsFunc(current.replication.Channels, func(c monitor.Channel) bool { return !c.Running() || c.Lag > 0 })
+	if err != nil {
+		return true
+	}
+	demoted := current.readOnly && !current.isReplica()
+	return !demoted && !slices.ContainsFunc(current.replication.Channels, func(c monitor.Channel) bool { return !c.Running() || c.Lag > 0 })
 }

@@ -321,12 +321,15 @@ func (r *listRun) testSnapshot() {
 			return cond()
 		})
 	}
-	for i, fault := range []string{"killed", "frozen"} {
+	move := func(fault string, i int) (repair func()) {
 		before := tap.Records()
 		underLoad("snapshot rows arrived", func() bool { return tap.Records() > before+10_000 })
-		defer r.inject(fault, i)()
+		repair = r.inject(fault, i)
 		underLoad("the connector moved", func() bool { return !r.runsOn(i) && (r.runsOn(i+1) || r.runsOn(primary)) })
+		return repair
 	}
+	defer move("killed", 0)()
+	defer move("frozen", 1)()
 	if tap.Records() >= rows {
 		r.t.Error("the snapshot was complete before the failovers")
 	}

@@ -39,11 +39,13 @@ func TestLegacyKeys(t *testing.T) {
 	r.start()
 	r.configure("early")
 	r.check("before finalize", want)
-	// Dead letters add a field to the state, which release 0.2 cannot read.
-	letters := maps.Clone(r.properties("old"))
-	letters["cdcd.dead.letter.topic"] = "letters"
-	if _, body := r.d.Configure("old", letters); !strings.Contains(body, "cdcd cluster finalize") {
-		t.Errorf("dead letters were accepted before finalize: %s", body)
+	// These settings add fields to the state, which release 0.2 cannot read.
+	for name, value := range map[string]string{"cdcd.dead.letter.topic": "letters", "database.hostname": "127.0.0.1,localhost"} {
+		newer := maps.Clone(r.properties("old"))
+		newer[name] = value
+		if _, body := r.d.Configure("old", newer); !strings.Contains(body, "cdcd cluster finalize") {
+			t.Errorf("%s was accepted before finalize: %s", name, body)
+		}
 	}
 
 	r.command("cluster", "finalize")

@@ -1,0 +1,44 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// Examiner checks the servers of a list, one after another.
+type Examiner struct {
+	Config *config.Config
+	Tables []schema.ID // the captured tables
+
+	state event.State // the end of the first usable server's binlog
+}
+
+// Examine returns an error unless the server is a candidate for a connector that has read the
+// first usable server. It allows the failover timeout for replication lag.
+func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
+	var s Selector
+	s.tables.Store(&x.Tables)
+	deadline := time.Now().Add(x.Config.Servers.Timeout)
+	for {
+		found, err := s.probe(ctx, x.Config, x.Config.Source(), e, x.state)
+		switch {
+		case errors.Is(err, errMissing) && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
+			continue
+		case err != nil:
+			return err
+		case found.errant != "":
+			_, reason := found.drawback()
+			return errors.New(reason)
+		case x.state.Position.IsZero():
+			x.state.Position = event.Position{Flavor: found.info.Flavor, GTIDs: event.GTIDText(found.position)}
+		}
+		return nil
+	}
+}
