@@ -51,6 +51,18 @@ func (c ExecutedSet) Has(id string) (bool, error) {
 	return err == nil && c.mysql.Includes(one), err
 }
 
+// HasTxn is like Has, but also works if only the position or only the transaction has GTIDs,
+// because gtid_mode was turned on between them.
+func (c ExecutedSet) HasTxn(t *event.Txn) (bool, error) {
+	switch {
+	case c.mysql == nil && c.maria == nil:
+		return ComparePlaces(t.File, t.Pos, c.file, c.offset) < 0, nil
+	case t.GTID == "":
+		return true, nil
+	}
+	return c.Has(t.GTID)
+}
+
 func (c ExecutedSet) hasFileOffset(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)

@@ -26,6 +26,7 @@
 //     transaction metadata.
 //   - tailer.go connects, and reconnects between transactions. [Tailer.Poll]
 //     distinguishes a backlog from an idle server.
+//   - survey.go lists the groups of a binlog without decoding rows, to find a position.
 //   - temporary.go tracks the temporary tables of each database session.
 //   - rows_query.go extracts the text and tags of the statement that produced rows.
 //   - xa_buffer.go and xa_spill.go buffer the rows of unresolved XA branches.

@@ -19,6 +19,8 @@ type gtidEvent struct {
 	// noOpAlter is true for the START ALTER and ROLLBACK ALTER steps of MariaDB's two-phase
 	// ALTER. They log the statement but do not change the table.
 	noOpAlter bool
+	// anonymousMicros is the commit time of an anonymous transaction, which records do not use.
+	anonymousMicros int64
 }
 
 // originalFollows is a flag bit in a GTID event's immediate_commit_timestamp. It is set if an
@@ -45,6 +47,9 @@ func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 		return fmt.Errorf("GTID event: %w", fields.ErrTruncated)
 	}
 	if anonymous {
+		if len(body) >= times+7 {
+			e.anonymousMicros = commitMicros(&fields.Reader{Data: body[times:]})
+		}
 		return nil
 	}
 	e.mysql.SID.UUID, e.mysql.GNO = [16]byte(body[uuid:]), binary.LittleEndian.Uint64(body[number:])

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/binlog/internal/fields"
+	"cdcd/schema"
 )
 
 // queryEvent is a decoded QUERY event.
@@ -133,4 +135,30 @@ func skipSpace(s string) string {
 			return s
 		}
 	}
+}
+
+// DecodeText converts text from the named MySQL character set to UTF-8, in the same way as
+// column values. It returns false if the character set is unknown or the result is not valid
+// UTF-8.
+func DecodeText(charsetName string, text []byte) (string, bool) {
+	decoded, err := column.ToUTF8(charsetName, string(text))
+	if err != nil {
+		return "", false
+	}
+	return decoded, utf8.ValidString(decoded)
+}
+
+// toUTF8 converts a statement from its session's character_set_client.
+func toUTF8(collation uint16, text string) (string, error) {
+	if collation == 0 {
+		return text, nil
+	}
+	name, ok := schema.CollationCharset(uint64(collation))
+	if !ok {
+		return "", fmt.Errorf("statement has an unknown character set: collation id %d", collation)
+	}
+	if name == "binary" {
+		return text, nil
+	}
+	return column.ToUTF8(name, text)
 }

@@ -106,32 +106,31 @@ func countRead(ctx context.Context, query queryFunc, files []listedFile, p event
 
 // readBefore reports whether p contains all transactions that were logged before a file.
 func readBefore(ctx context.Context, query queryFunc, file string, p event.Position) (bool, error) {
-	before := event.Position{Flavor: p.Flavor}
-	if p.Flavor == event.MariaDB {
-		rows, err := query(ctx, PlaceQuery(event.Position{File: file, Offset: uint64(len(magic))}))
-		if err != nil {
-			return false, err
-		}
-		if len(rows) == 1 && len(rows[0]) == 1 && rows[0][0].Valid {
-			before.GTIDs = event.GTIDText(rows[0][0].String)
-		}
-	} else {
-		set, err := previousGTIDs(ctx, query, file)
-		if err != nil {
-			return false, err
-		}
-		if set != nil {
-			before.GTIDs = set
-		}
+	before, err := gtidsBefore(ctx, query, p.Flavor, file)
+	if err != nil {
+		return false, err
 	}
-	if before.GTIDs == nil {
-		return false, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
-	}
-	cover, err := NewCover(before)
+	cover, err := NewCover(event.Position{Flavor: p.Flavor, GTIDs: before})
 	if err != nil {
 		return false, err
 	}
 	return cover.PassedBy(p)
+}
+
+// gtidsBefore returns the transactions that were logged before a file.
+func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (event.GTIDSet, error) {
+	if flavor == event.MariaDB {
+		rows, err := query(ctx, PlaceQuery(event.Position{File: file, Offset: uint64(len(magic))}))
+		if err != nil {
+			return nil, err
+		}
+		if len(rows) == 1 && len(rows[0]) == 1 && rows[0][0].Valid {
+			return event.GTIDText(rows[0][0].String), nil
+		}
+	} else if set, err := previousGTIDs(ctx, query, file); err != nil || set != nil {
+		return set, err
+	}
+	return nil, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
 }
 
 // LastWrite estimates the file's modification time. The server uses that time to expire binlog

@@ -68,6 +68,7 @@ type readerConfig struct {
 	// lastFile identifies the binlog file that was read last, so that a binlog reset is
 	// detected after a reconnect. It is nil when reading local files.
 	lastFile *fileIdentity
+	survey   *survey // nil unless the reader belongs to [Survey]
 }
 
 // reader is the state machine for one stream. It tracks the position, the open transaction and

@@ -143,6 +143,9 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	case b.err != nil:
 		return r.skipOrFail(r.txn, held, b.err)
 	case b.table == nil:
+		if s := r.cfg.survey; s != nil {
+			s.recordTable(b.id)
+		}
 		return nil
 	}
 	if !r.inTxn && r.xa.current == nil {

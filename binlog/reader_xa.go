@@ -61,7 +61,11 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		return nil
 	}
 	e := event.Branch{XID: string(x)}
-	if b.len() > 0 {
+	captured := b.len() > 0
+	if s := r.cfg.survey; s != nil {
+		s.group.Prepares, captured = e.XID, len(s.group.Tables) > 0
+	}
+	if captured {
 		e.GTID, e.File, e.Offset = b.txn.GTID, b.txn.File, b.txn.Pos
 		if r.cfg.flavor == event.MariaDB && r.gtids != nil {
 			e.Before = r.gtids.String()
@@ -107,6 +111,9 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	}
 	if r.txn == nil {
 		r.txn = &event.Txn{File: r.file, Pos: start}
+	}
+	if s := r.cfg.survey; s != nil {
+		s.group.Resolves, s.group.RollsBack = string(x), !commit
 	}
 	b := r.xa.branches[x]
 	i := slices.IndexFunc(r.prepared, func(e event.Branch) bool { return e.XID == string(x) })

@@ -86,5 +86,34 @@ func TestLocate_Purged(t *testing.T) {
 	p.is(set, fmt.Sprintf("GTIDs (%s)", set))
 	server.Exec(t, "INSERT INTO d.t VALUES (2)", "FLUSH LOGS", "PURGE BINARY LOGS TO 'binlog.000002'")
 	p.refused(set, "the server has purged", "not in the set")
-	p.refused("binlog.000002:4", "the server uses GTIDs", "SHOW BINLOG EVENTS IN 'binlog.000002'")
+	p.refused("binlog.000001:4", "there is no binlog file")
+}
+
+// Every event of a transaction is either a boundary with the right GTID set, or refused.
+func TestLocate_TransactionBoundary(t *testing.T) {
+	t.Parallel()
+	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+		server := mysqltest.Start(t, v)
+		p := placesOf(t, server)
+		p.is(fmt.Sprintf("%s:%d", p.end.File, p.end.Offset), p.end.String())
+		server.Exec(t, "INSERT INTO d.t VALUES (2)")
+		events, err := open(t, p.cfg).Query(t.Context(), fmt.Sprintf("SHOW BINLOG EVENTS IN '%s' FROM %d", p.end.File, p.end.Offset))
+		if err != nil || len(events) < 4 {
+			t.Fatalf("%d events, %v", len(events), err)
+		}
+		for i, e := range events {
+			if text := p.end.File + ":" + e[1].String; i == 0 || e[5].String == "BEGIN" {
+				p.is(text, p.end.String())
+			} else {
+				p.refused(text, "inside a transaction")
+			}
+		}
+		server.Exec(t, "FLUSH LOGS")
+		info, err := open(t, p.cfg).Inspect(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		info.Position.Offset = 4
+		p.is(info.Position.File+":4", info.Position.String())
+	}
 }

@@ -2,8 +2,10 @@ package source
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -21,6 +23,9 @@ func Locate(ctx context.Context, cfg Config, text string) (event.Position, error
 	if err != nil {
 		return pos, err
 	}
+	if cfg, err = cfg.Choose(ctx, ""); err != nil {
+		return pos, err
+	}
 	srv, err := Dial(ctx, cfg)
 	if err != nil {
 		return pos, fmt.Errorf("verify position %s on the server: %w", pos, err)
@@ -33,23 +38,72 @@ func Locate(ctx context.Context, cfg Config, text string) (event.Position, error
 	if err := Check(info, cfg); err != nil {
 		return pos, err
 	}
-	pos, err = locate(ctx, srv, info, pos)
+	pos, err = locate(ctx, srv, cfg, info, pos)
 	if errors.Is(err, ErrNoPlace) {
 		err = fmt.Errorf("%w. %s", err, DescribeRetained(ctx, srv))
 	}
 	return pos, err
 }
 
-func locate(ctx context.Context, s Querier, info ServerInfo, pos event.Position) (event.Position, error) {
+func locate(ctx context.Context, s *Server, cfg Config, info ServerInfo, pos event.Position) (event.Position, error) {
 	pos.Server = info.ServerID
 	if pos.GTIDs != nil {
 		return pos, locateSet(ctx, s, info, pos.GTIDs.String())
 	}
-	if info.GTIDMode == "ON" {
-		return pos, fmt.Errorf("%w: the server uses GTIDs, so specify a GTID set, which is valid on every replica. "+
-			"To build the set, run SHOW BINLOG EVENTS IN '%s' and combine Previous_gtids with each GTID before %s", ErrNoPlace, pos.File, pos)
+	pos, err := locateFile(ctx, s, info, pos)
+	if err != nil || info.GTIDMode != "ON" {
+		return pos, err
 	}
-	return locateFile(ctx, s, info, pos)
+	return deriveGTIDs(ctx, s, s.BinlogConfig(cfg, info), pos)
+}
+
+// BinlogConfig returns the settings for a dump from the server that s is connected to. With a
+// server list, cfg must be the result of [Config.Choose] that s was dialed with.
+func (s *Server) BinlogConfig(cfg Config, info ServerInfo) binlog.Config {
+	return binlog.Config{
+		Flavor: cfg.Flavor, Host: cfg.Host, Port: cfg.Port, User: cfg.User, Password: cfg.Password.Reveal(), TLS: s.TLS(),
+		ConnectTimeout: cfg.ConnectTimeout, Session: SessionSettings(), Server: info.ServerID, Instance: info.Instance,
+	}
+}
+
+// deriveGTIDs adds the GTID set to a MySQL file and offset, by reading the file up to the offset.
+// Debezium's offsets point just after a GTID event; such a position moves back to that event.
+func deriveGTIDs(ctx context.Context, s *Server, cfg binlog.Config, pos event.Position) (event.Position, error) {
+	cfg.Start, pos.GTIDs = pos, event.GTIDText("")
+	var last binlog.Group
+	found, err := binlog.Survey(ctx, cfg, s.Query, pos, func(g *binlog.Group) error {
+		last = *g
+		return nil
+	})
+	switch {
+	case err != nil:
+		return pos, fmt.Errorf("derive the GTID set at %s:%d: %w", pos.File, pos.Offset, err)
+	case last.Body == pos.Offset:
+		found = last.Before
+	case found.File == pos.File && found.Offset != pos.Offset:
+		return pos, insideTransactionError(pos)
+	}
+	found.Prepared = nil // one file does not show all branches
+	return found, nil
+}
+
+func insideTransactionError(pos event.Position) error {
+	return fmt.Errorf("%w: %s:%d is inside a transaction; use the offset of its first event, or the offset after its last", ErrNoPlace, pos.File, pos.Offset)
+}
+
+// Types of events, and statements in Query events, that cannot begin a transaction.
+var (
+	innerEvent     = regexp.MustCompile(`(?i)^(Table_map|Xid|XA_prepare|Rows_query|Partial_row)|_rows`)
+	innerStatement = regexp.MustCompile(`^(COMMIT|ROLLBACK|SAVEPOINT|XA END)\b`)
+)
+
+// isInsideTransaction reports whether a row of SHOW BINLOG EVENTS continues a transaction.
+func isInsideTransaction(flavor event.Flavor, row []sql.NullString) bool {
+	if len(row) < 6 {
+		return false
+	}
+	kind := row[2].String
+	return innerEvent.MatchString(kind) || strings.HasPrefix(kind, "Query") && (flavor == event.MariaDB || innerStatement.MatchString(row[5].String))
 }
 
 // locateSet verifies that streaming can start after a GTID set. It fails if the server has not
@@ -79,8 +133,8 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) erro
 	return err
 }
 
-// locateFile fails if the binlog file does not exist or no event starts at the offset. On
-// MariaDB it adds the GTID set to the position.
+// locateFile fails if the binlog file does not exist or the offset is not between transactions.
+// On MariaDB it adds the GTID set to the position.
 func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Position) (event.Position, error) {
 	logs, err := s.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil {
@@ -101,8 +155,12 @@ func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Posit
 	case pos.Offset < firstEvent || pos.Offset > size:
 		return pos, fmt.Errorf("%w: offset %d is outside of %s; the file has %d bytes, and its first event begins at %d", ErrNoPlace, pos.Offset, pos.File, size, firstEvent)
 	}
-	if _, err := s.Query(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN '%s' FROM %d LIMIT 1", pos.File, pos.Offset)); err != nil {
+	events, err := s.Query(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN '%s' FROM %d LIMIT 1", pos.File, pos.Offset))
+	if err != nil {
 		return pos, fmt.Errorf("%w: no event begins at %s (%w)", ErrNoPlace, pos, err)
+	}
+	if len(events) > 0 && isInsideTransaction(info.Flavor, events[0]) {
+		return pos, insideTransactionError(pos)
 	}
 	if info.Flavor == event.MariaDB {
 		set, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", pos.File, pos.Offset))

@@ -1,0 +1,164 @@
+package binlog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// Group summarizes a transaction or standalone statement.
+type Group struct {
+	Txn *event.Txn
+	// Before is the position at which the group begins. Its Prepared field lists the XA branches
+	// that were prepared during the survey.
+	Before event.Position
+	Body   uint64 // offset of the first event after the GTID event
+	// Committed is the original commit time. If the server logs none, it is the timestamp of the
+	// group's last event, and Precision is a second.
+	Committed time.Time
+	Precision time.Duration
+	DDL       []schema.DDL
+	// Tables lists the captured tables whose rows the group changes.
+	Tables []schema.ID
+	// Prepares is the XID of the XA branch that the group prepares. Resolves is the XID of the
+	// branch that it commits or, if RollsBack is set, rolls back.
+	Prepares, Resolves string
+	RollsBack          bool
+}
+
+// Survey calls visit for each group from the start of cfg.Start.File to the first group boundary
+// at or after end, and returns the position of that boundary. The Group is reused after the call.
+// Positions have GTIDs if end has any.
+//
+// Survey decodes no rows, so it ignores cfg.Tables. It does not interrupt other dumps.
+func Survey(ctx context.Context, cfg Config, query queryFunc, end event.Position, visit func(*Group) error) (event.Position, error) {
+	cfg = cfg.withDefaults()
+	cfg.ServerID = 0
+	start := event.Position{Flavor: cfg.Flavor, Server: cfg.Server, File: cfg.Start.File, Offset: uint64(len(magic))}
+	if end.GTIDs != nil {
+		var err error
+		if start.GTIDs, err = gtidsBefore(ctx, query, cfg.Flavor, start.File); err != nil {
+			return start, err
+		}
+	}
+	stream, err := openDump(ctx, cfg, resumePlan{request: start})
+	if err != nil {
+		return start, fmt.Errorf("open binlog file %s: %w", start.File, err)
+	}
+	defer func() { _ = stream.Close() }()
+	s := &survey{capture: cfg.Capture, visit: visit}
+	s.reader, err = newReader(readerConfig{
+		flavor: cfg.Flavor, server: cfg.Server, sources: cfg.Sources, tables: s, capture: func(schema.ID) bool { return false }, survey: s,
+	}, stream, start)
+	if err != nil {
+		return start, err
+	}
+	return s.run(ctx, end)
+}
+
+// survey collects groups from a reader that captures no table.
+type survey struct {
+	Tables  // nil: without captured tables, the reader calls only Follow and Table
+	reader  *reader
+	capture func(schema.ID) bool // may be nil
+	visit   func(*Group) error
+	group   Group
+	// captured caches the results of capture.
+	captured map[schema.ID]bool
+}
+
+func (s *survey) run(ctx context.Context, end event.Position) (last event.Position, err error) {
+	r, g := s.reader, &s.group
+	r.guard, s.captured = nil, map[schema.ID]bool{}
+	for err == nil && (r.txn != nil || !Reached(r.file, r.pos, end)) {
+		between := r.txn == nil
+		if between {
+			*g = Group{Tables: g.Tables[:0]}
+			r.fillPosition(&g.Before)
+		}
+		if err = s.step(ctx); between {
+			g.Txn, g.Body = r.txn, g.Before.Offset
+			if r.header.Type.betweenGroups() {
+				g.Body = r.pos
+			}
+		}
+		if err == nil && s.endsGroup() {
+			err = s.finishGroup()
+		}
+	}
+	if r.payload != nil {
+		r.payload.close()
+	}
+	r.fillPosition(&last)
+	return last, err
+}
+
+// step handles one event.
+func (s *survey) step(ctx context.Context) error {
+	r := s.reader
+	r.clearReady()
+	if r.payload != nil {
+		return r.stepPayload(ctx)
+	}
+	err := r.stepEvent(ctx)
+	if errors.Is(err, ErrIncident) { // an incident stops only a connector that streams it
+		r.endGroup()
+		return nil
+	}
+	return err
+}
+
+// endsGroup reports whether the last event completed a group.
+func (s *survey) endsGroup() bool {
+	r := s.reader
+	ended := len(r.ready) > 0 || r.resolved != nil
+	r.resolved = nil // the branch has no buffered rows
+	return ended && r.txn == nil && !r.header.Type.betweenGroups()
+}
+
+func (s *survey) finishGroup() error {
+	r, g := s.reader, &s.group
+	if g.Txn == nil { // a single event, on a server that logs no GTID events
+		g.Txn = &event.Txn{File: g.Before.File, Pos: g.Before.Offset}
+	}
+	g.Before.File, g.Before.Offset = g.Txn.File, g.Txn.Pos
+	g.Committed, g.Precision = time.UnixMicro(r.micros), time.Second
+	if micros := cmp.Or(g.Txn.CommitMicros, r.lastGTID.anonymousMicros); micros != 0 {
+		g.Committed, g.Precision = time.UnixMicro(micros), time.Microsecond
+	}
+	return s.visit(g)
+}
+
+// recordTable adds the table of a rows event to the current group.
+func (s *survey) recordTable(id schema.ID) {
+	captured, known := s.captured[id]
+	if !known {
+		captured = s.capture != nil && s.capture(id)
+		s.captured[id] = captured
+	}
+	if captured && !slices.Contains(s.group.Tables, id) {
+		s.group.Tables = append(s.group.Tables, id)
+	}
+}
+
+// Follow adds a statement to the current group.
+func (s *survey) Follow(d schema.DDL) ([]schema.Change, error) {
+	s.group.DDL = append(s.group.DDL, d)
+	return nil, nil
+}
+
+// Table returns nil, because a survey tracks no definitions.
+func (s *survey) Table(schema.ID) *schema.Table { return nil }
+
+// FileCreated returns the creation time of a binlog file, rounded down to a second. It does not
+// interrupt other dumps.
+func FileCreated(ctx context.Context, cfg Config, file string) (time.Time, error) {
+	times, err := readFileTimes(ctx, cfg, file, 0)
+	return time.Unix(int64(times.created), 0), err
+}
