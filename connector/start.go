@@ -125,6 +125,7 @@ func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoin
 	case s.discardsPosition(t.state):
 		t.abortsSnapshot = incomplete
 		t.state.Position, t.state.Snapshot = event.Position{}, nil
+		t.state.Signals = withoutHandled(t.state.Signals)
 	case stored && (s.started || !mode.Recovers()):
 		return s.resume(ctx, t)
 	}

@@ -88,25 +88,44 @@ func (c connectWorker) currentBinlogFile(ctx context.Context, name string) strin
 
 // Move sets the position from which a connector resumes, like cdcd offsets reset.
 func (c connectWorker) Move(ctx context.Context, name string, to connector.Target) error {
+	_, err := c.MoveAndDescribe(ctx, name, to)
+	return err
+}
+
+// MoveAndDescribe is like Move, but also returns [connector.ResetPlan.Summary].
+func (c connectWorker) MoveAndDescribe(ctx context.Context, name string, to connector.Target) (string, error) {
+	h, err := c.openStopped(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	plan, err := h.Plan(ctx, to)
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, editTimeout)
+		defer cancel()
+		err = wrapUnavailable(h.Apply(ctx, plan))
+	}
+	if errors.Is(err, source.ErrNoPlace) || errors.Is(err, binlog.ErrBadGTID) || errors.Is(err, connector.ErrNoReset) {
+		return "", &connect.Problem{Code: 400, Message: err.Error()}
+	}
+	return plan.Summary, err
+}
+
+// editTimeout limits the steps before and after a binlog search, which may take much longer.
+const editTimeout = 2 * raftTimeout
+
+// openStopped waits for a stopped connector to exit, and loads its offsets.
+func (c connectWorker) openStopped(ctx context.Context, name string) (*StoredConnector, error) {
+	ctx, cancel := context.WithTimeout(ctx, editTimeout)
+	defer cancel()
 	cfg, err := c.loadConfig(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := errors.Join(c.awaitUnplaced(ctx, name), c.awaitEnded(ctx, name)); err != nil {
-		return wrapUnavailable(err)
+		return nil, wrapUnavailable(err)
 	}
 	h := &StoredConnector{store: c.offsetStore(name), config: cfg, settings: c.settings}
-	if err := h.loadOffsets(ctx); err != nil {
-		return wrapUnavailable(err)
-	}
-	state, err := h.PlanReset(ctx, to)
-	if errors.Is(err, source.ErrNoPlace) || errors.Is(err, binlog.ErrBadGTID) {
-		return &connect.Problem{Code: 400, Message: err.Error()}
-	}
-	if err != nil {
-		return err
-	}
-	return wrapUnavailable(h.Reset(ctx, state))
+	return h, wrapUnavailable(h.loadOffsets(ctx))
 }
 
 // offsetStore returns a store for the connector's offsets in raft. The store is bound to the

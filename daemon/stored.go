@@ -18,7 +18,6 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/source"
 )
 
 // Timeouts for raft requests, for Kafka requests, and for a connector to finish stopping.
@@ -220,16 +219,11 @@ func (sc *StoredConnector) waitStopped(ctx context.Context) error {
 // PlanReset returns the connector state that resetting the offsets would store, without storing
 // it. If the target is an explicit binlog position, it is looked up on the database server.
 func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (event.State, error) {
-	var position event.Position
 	switch to {
 	case connector.ToLast, connector.ToKafka, connector.ToNow:
-	default:
-		var err error
-		if position, err = source.Locate(ctx, sc.config.Source(), string(to)); err != nil {
-			return event.State{}, err
-		}
+		return sc.offsets.Reset(to, event.Position{})
 	}
-	return sc.offsets.Reset(to, position)
+	return sc.offsets.Move(ctx, sc.config, sc.level, to)
 }
 
 // Reset stores s in raft as the state from which the connector resumes. It first registers a

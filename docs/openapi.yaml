@@ -190,5 +190,5 @@ components:
               partition: {type: object, properties: {server: {type: string, description: topic.prefix}}}
               offset:
                 type: [object, "null"]
-                properties: {file: {type: string}, pos: {type: integer}, gtids: {type: string}, snapshot: {type: string}}
+                properties: {file: {type: string}, pos: {type: integer}, gtids: {type: string}, snapshot: {type: string}, time: {type: string, format: date-time, writeOnly: true, description: Rewinds to this time; excludes the other keys}}
     Error: {type: object, properties: {error_code: {type: integer}, message: {type: string}}}

@@ -17,6 +17,9 @@ type Signals struct {
 	// Moved lists the IDs of recent signals that changed the connector's position, so that they
 	// are not applied twice if read again.
 	Moved []string `json:"moved,omitempty"`
+	// Handled lists the positions that the connector had reached before its offsets were reset.
+	// Rows of the signal table that precede any of them are not applied again.
+	Handled []Position `json:"handled,omitempty"`
 	// Paused is true while incremental snapshots are paused.
 	Paused bool `json:"paused,omitempty"`
 	// Tables is the queue of incremental snapshots, with the tables in progress first.

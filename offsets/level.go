@@ -23,6 +23,7 @@ const (
 	// Level3 (release 0.3) adds the fields Offset.Keys and Offset.DeadLetters, and allows
 	// connector properties that older releases ignore.
 	// For backfills, it adds Offset.Signals.Backfill and the schema history's lists entry.
+	// For offset resets, it adds Offset.Signals.Handled.
 	Level3 Level = 3
 	Newest       = Level3
 )
@@ -72,7 +73,7 @@ func offsetLevel(o Offset) Level {
 	switch {
 	case o.Keys != "", len(o.DeadLetters) > 0:
 		return Level3
-	case o.Signals != nil && len(o.Signals.Backfill) > 0:
+	case o.Signals != nil && len(o.Signals.Backfill)+len(o.Signals.Handled) > 0:
 		return Level3
 	case o.Snapshot != nil && slices.ContainsFunc(o.Snapshot.Views, func(v event.View) bool { return v.Window != "" }):
 		return Level3

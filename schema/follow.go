@@ -142,6 +142,13 @@ func Touches(d DDL, flavor Flavor, id ID) bool {
 	return containsName(tokens, id.Name)
 }
 
+// TouchesAny reports whether a statement may change the definition of any table or database.
+func TouchesAny(d DDL, flavor Flavor) bool {
+	_, first := leadingTokens(d, flavor)
+	k := classify(first)
+	return k != noTableChange && k != changesRows && k != truncateTable
+}
+
 // containsName reports whether a name is among tokens.
 func containsName(tokens []token, name string) bool {
 	return slices.ContainsFunc(tokens, func(t token) bool { return t.isName() && equalFold(t.text, name) })

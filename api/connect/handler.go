@@ -18,6 +18,9 @@ const clusterTimeout = 10 * time.Second
 // connector to stop. Each cluster call within the request still has its own, shorter timeout.
 const serverTimeout = 2 * clusterTimeout
 
+// searchTimeout limits an HTTP request that may read a server's whole binlog.
+const searchTimeout = 6 * time.Hour
+
 // Config holds the dependencies of the routes.
 type Config struct {
 	Worker  Worker
@@ -69,7 +72,7 @@ func Register(t *Router, cfg Config) {
 	operate(http.MethodPut, "/connectors/{name}/stop", "stopped", c.stop)
 	operate(http.MethodPost, "/connectors/{name}/restart", "restarted", c.restart)
 	operate(http.MethodPost, "/connectors/{name}/tasks/{task}/restart", "restarted", c.restartTask)
-	administer(http.MethodPatch, "/connectors/{name}/offsets", "another position", c.alterOffsets)
+	t.add(http.MethodPatch, "/connectors/{name}/offsets", true, c.changeHandler(access.Administer, searchTimeout, "another position", c.alterOffsets))
 	administer(http.MethodDelete, "/connectors/{name}/offsets", "no position", c.resetOffsets)
 	operate(http.MethodPut, "/connectors/{name}/topics/reset", "topics forgotten", c.resetTopics)
 
@@ -118,6 +121,9 @@ func (c rest) newHandler(timeout time.Duration, do endpoint) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
+		if timeout > serverTimeout { // the request may outlast the HTTP server's write timeout
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(timeout + serverTimeout))
+		}
 		a, err := do(r.WithContext(ctx))
 		if err != nil {
 			Refuse(w, err)

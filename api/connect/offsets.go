@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strconv"
@@ -61,7 +62,9 @@ func (c rest) alterOffsets(r *http.Request) (reply, error) {
 }
 
 func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Target, error), done string) (reply, error) {
-	name, s, at, err := c.lookUpConnector(r)
+	ctx, cancel := context.WithTimeout(r.Context(), serverTimeout)
+	defer cancel()
+	name, s, at, err := c.lookUpConnector(r.WithContext(ctx))
 	if err != nil {
 		return reply{}, err
 	}
@@ -73,7 +76,16 @@ func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Targ
 	if err != nil {
 		return reply{}, err
 	}
+	if w, describes := c.Worker.(moveDescriber); describes && position.IsTime() {
+		summary, err := w.MoveAndDescribe(r.Context(), name, position)
+		return ok(map[string]string{"message": done + ". " + summary}), err
+	}
 	return ok(map[string]string{"message": done}), c.Worker.Move(r.Context(), name, position)
+}
+
+// moveDescriber is a [Worker] that reports which transaction it found for a time.
+type moveDescriber interface {
+	MoveAndDescribe(ctx context.Context, name string, to connector.Target) (string, error)
 }
 
 // parseOffsets parses the "offsets" list of a request, which must contain exactly one offset.
@@ -96,8 +108,25 @@ func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error)
 		return badRequest("offsets: must contain exactly one offset, with the partition {\"server\": %q}", prefix)
 	case all[0].Offset == nil:
 		return connector.ToNow, nil
+	case !isNull(all[0].Offset["time"]):
+		return parseTimeOffset(all[0].Offset)
 	}
 	return parseOffset(all[0].Offset)
+}
+
+// parseTimeOffset parses an offset with the key "time", which is a cdcd extension.
+func parseTimeOffset(offset map[string]json.RawMessage) (connector.Target, error) {
+	if len(offset) > 1 {
+		return "", newProblem(http.StatusBadRequest, "offset: time cannot be combined with other keys")
+	}
+	text, err := parseScalar("time", offset["time"])
+	if err != nil {
+		return "", err
+	}
+	if _, err := connector.Target(text).Time(); err != nil {
+		return "", newProblem(http.StatusBadRequest, "offset: time: %v", err)
+	}
+	return connector.Target(text), nil
 }
 
 // parseOffset converts a Debezium offset to the position from which to resume. Debezium's last
@@ -127,7 +156,7 @@ func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	case text["gtids"] != "":
 		return connector.Target(text["gtids"]), nil
 	case text["file"] == "":
-		return badRequest("must contain either gtids, or both file and pos")
+		return badRequest("must contain either gtids, or both file and pos, or time")
 	}
 	if _, err := strconv.ParseUint(text["pos"], 10, 64); err != nil {
 		return badRequest("pos is not a number")

@@ -281,7 +281,7 @@ repair a position, use "cdcd offsets show" and "cdcd offsets reset".`,
 			if err := json.Unmarshal(text, &body); err != nil {
 				return fmt.Errorf("%s: %w", from, err)
 			}
-			method = http.MethodPatch
+			method, n.noTimeout = http.MethodPatch, true
 		}
 		text, err := n.do(cmd.Context(), method, connectorPath(args[0], "offsets"), body)
 		if err != nil {

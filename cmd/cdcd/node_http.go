@@ -40,9 +40,10 @@ func (f *nodeFlags) register(cmd *cobra.Command) {
 
 // nodeClient calls a node's HTTP API.
 type nodeClient struct {
-	url    string
-	token  string // optional
-	client *http.Client
+	url       string
+	token     string // optional
+	client    *http.Client
+	noTimeout bool // the node limits the duration of the request
 }
 
 // newClient returns a client for --node, or else for the node in the configuration file.
@@ -128,8 +129,11 @@ func dialAddress(listen string) string {
 // do sends a request with an optional JSON body, and returns the response body. If the node
 // responds with an error message, the error wraps a [connect.Problem].
 func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
+	if !n.noTimeout {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, clusterTimeout)
+		defer cancel()
+	}
 	var sent io.Reader = http.NoBody
 	if body != nil {
 		text, err := json.Marshal(body)

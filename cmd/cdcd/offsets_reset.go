@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"cdcd/binlog"
 	"cdcd/connector"
 	"cdcd/daemon"
 	"cdcd/event"
@@ -25,7 +25,7 @@ type resetFlags struct {
 func offsetsResetCommand() *cobra.Command {
 	var f resetFlags
 	cmd := &cobra.Command{
-		Use:   "reset --connector NAME --to last|kafka|now|GTIDS|FILE:OFFSET",
+		Use:   "reset --connector NAME --to last|kafka|now|TIME|GTIDS|FILE:OFFSET",
 		Short: "Reset the position of a stopped connector",
 		Long: `Set the position at which a connector resumes. On a single node, stop the daemon
 first. In a cluster, leave the daemons running and stop the connector with
@@ -34,16 +34,19 @@ first. In a cluster, leave the daemons running and stop the connector with
   last         the last position in the data directory, ignoring Kafka
   kafka        the position in Kafka's state topic, even if another cluster wrote it
   now          no position: start like a new connector, according to snapshot.mode
+  TIME         the first transaction that committed at or after this RFC 3339 time
   GTIDS        the position after this GTID set
-  FILE:OFFSET  this binlog position, on MariaDB or on MySQL without GTIDs
+  FILE:OFFSET  this binlog position
+
+TIME uses the table definitions of that time. GTIDS and FILE:OFFSET use the current ones.
 
 To import offsets from Debezium, use "cdcd connectors offsets --set" instead.`,
-		Example: "  cdcd offsets reset --connector shop --to last",
+		Example: "  cdcd offsets reset --connector shop --to last\n  cdcd offsets reset --connector shop --to 2026-12-24T10:00:00Z",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return resetOffsets(cmd, f) },
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.to, "to", "", "new position: last, kafka, now, a GTID set or file:offset")
+	cmd.Flags().StringVar(&f.to, "to", "", "new position: last, kafka, now, a time, a GTID set or file:offset")
 	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation")
 	markRequired(cmd, "to")
 	return cmd
@@ -51,7 +54,12 @@ To import offsets from Debezium, use "cdcd connectors offsets --set" instead.`,
 
 func resetOffsets(cmd *cobra.Command, f resetFlags) error {
 	if strings.TrimSpace(f.to) == "" {
-		return errors.New("--to: want last, kafka, now, a GTID set or file:offset")
+		return errors.New("--to: want last, kafka, now, a time, a GTID set or file:offset")
+	}
+	if to := connector.Target(f.to); to.IsTime() {
+		if _, err := to.Time(); err != nil {
+			return fmt.Errorf("--to %s: %w", f.to, err)
+		}
 	}
 	return withStored(cmd, f.offsetsFlags, daemon.Edit, func(stored *daemon.StoredConnector) error { return confirmReset(cmd, stored, f) })
 }
@@ -63,20 +71,27 @@ func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFla
 		return err
 	}
 	to := connector.Target(f.to)
-	state, err := stored.PlanReset(cmd.Context(), to)
+	if to.IsTime() {
+		cmd.PrintErrln("Searching all binlog files on the server...")
+	}
+	plan, err := stored.Plan(cmd.Context(), to)
 	if err != nil {
-		if !strings.ContainsAny(f.to, ":-") && !slices.Contains([]connector.Target{connector.ToLast, connector.ToKafka, connector.ToNow}, to) {
-			err = fmt.Errorf("%w; want last, kafka, now, a GTID set or file:offset", err)
+		if errors.Is(err, binlog.ErrBadGTID) {
+			err = fmt.Errorf("%w; want last, kafka, now, a time such as 2026-12-24T10:00:00Z, a GTID set or file:offset", err)
 		}
 		return fmt.Errorf("--to %s: %w", f.to, err)
 	}
-	if err := printText(out, describeReset(stored.Offsets(), to, state)); err != nil {
+	text := describeReset(stored.Offsets(), to, plan.State)
+	if plan.Summary != "" {
+		text = "\n" + plan.Summary + text
+	}
+	if err := printText(out, text); err != nil {
 		return err
 	}
 	if err := confirm(cmd, f.yes, f.connector); err != nil {
 		return err
 	}
-	if err := stored.Reset(cmd.Context(), state); err != nil {
+	if err := stored.Apply(cmd.Context(), plan); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintln(out, "Done. "+resumeHint(stored))
@@ -115,6 +130,9 @@ func resetWarning(to connector.Target) string {
 		return "Changes between the stored position and the next start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
 			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, see \"Delete stale rows\" in\n" +
 			"docs/guides/libraries.md before you start the connector."
+	}
+	if to.IsTime() {
+		return "Changes after the position are written even if they were published before. Unpublished changes before it are skipped."
 	}
 	return "Make sure that no table was altered since the new position, because all rows are decoded with the current table\n" +
 		"definitions. Changes after the position are written even if they were published before. Unpublished\n" +

@@ -333,7 +333,7 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		}
 	case event.Commit:
 		e.recordCommit(&i)
-		if err := e.commitTracking(i.Position); err != nil {
+		if err := errors.Join(e.dropHandledSignals(), e.commitTracking(i.Position)); err != nil {
 			return nil, err
 		}
 		e.backfillRenamed()
@@ -366,6 +366,7 @@ func (e *Stream) recordHeartbeat(h event.Heartbeat) {
 		e.lastCommit.Position = h.Position
 	}
 	e.advanceFilePos(h.File, h.Offset)
+	e.forgetPassedPositions()
 }
 
 // advanceFilePos records how far the binlog has been read.

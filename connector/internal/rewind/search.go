@@ -1,0 +1,161 @@
+package rewind
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// step is a DDL statement and the row changes up to the next one. A step without a statement
+// begins at the start of the binlog and at the new position.
+type step struct {
+	ddl      schema.DDL
+	read     bool // the statement precedes the position of the known definitions
+	replayed bool // the step follows the new position
+	undone   bool // the statement's entries were removed from the history
+	rows     map[schema.ID]bool
+}
+
+// search collects the facts of one pass over the binlog.
+type search struct {
+	Request
+	result Result
+	read   binlog.ExecutedSet
+	first  event.Position // the start of the binlog
+	newest time.Time
+	steps  []step
+	// unseen holds the XIDs of branches that are known to have been prepared, but have not
+	// appeared in the binlog.
+	unseen map[string]bool
+	// branches maps the XID of each prepared branch to the captured tables that it changes.
+	branches map[string][]schema.ID
+}
+
+func newSearch(r Request, prepared []string) (*search, error) {
+	read, err := binlog.NewCover(r.Read)
+	s := &search{Request: r, read: read, unseen: map[string]bool{}, branches: map[string][]schema.ID{}}
+	s.addStep(schema.DDL{}, false)
+	for _, xid := range prepared {
+		s.unseen[xid] = true
+	}
+	for _, b := range r.Read.Prepared {
+		s.unseen[b.XID] = true
+	}
+	return s, err
+}
+
+func (s *search) isFound() bool { return s.result.Transaction != "" }
+
+func (s *search) addStep(d schema.DDL, read bool) {
+	s.steps = append(s.steps, step{ddl: d, read: read, replayed: s.isFound(), rows: map[schema.ID]bool{}})
+}
+
+func (s *search) visit(g *binlog.Group) error {
+	if s.first.IsZero() {
+		s.first = g.Before
+		s.first.Offset = 0
+	}
+	if !s.isFound() && g.Prepares == "" && !g.RollsBack {
+		s.compareTime(g)
+	}
+	for _, d := range g.DDL {
+		if !schema.TouchesAny(d, s.Binlog.Flavor.Dialect()) {
+			continue
+		}
+		read, err := s.read.HasTxn(g.Txn)
+		if err != nil {
+			return err
+		}
+		s.addStep(d, read)
+	}
+	s.recordRows(g.Tables)
+	return s.trackBranch(g)
+}
+
+func (s *search) recordRows(tables []schema.ID) {
+	for _, id := range tables {
+		s.steps[len(s.steps)-1].rows[id] = true
+	}
+}
+
+// compareTime selects g if it may have committed at or after the requested time.
+func (s *search) compareTime(g *binlog.Group) {
+	if g.Committed.After(s.newest) {
+		s.newest = g.Committed
+	}
+	if !g.Committed.Before(s.Time.Truncate(g.Precision)) {
+		s.result = Result{Position: g.Before, Transaction: g.Txn.ID(), Committed: g.Committed}
+		s.addStep(schema.DDL{}, false)
+		for _, tables := range s.branches {
+			s.recordRows(tables)
+		}
+	}
+}
+
+func (s *search) trackBranch(g *binlog.Group) error {
+	switch {
+	case g.Prepares != "":
+		delete(s.unseen, g.Prepares)
+		s.branches[g.Prepares] = slices.Clone(g.Tables)
+	case g.Resolves != "":
+		if _, known := s.branches[g.Resolves]; !known && s.isFound() && !g.RollsBack {
+			return purgedBranchError(g.Resolves)
+		}
+		delete(s.unseen, g.Resolves)
+		delete(s.branches, g.Resolves)
+	}
+	return nil
+}
+
+// finish returns an error unless the search found a position with all its XA branches.
+func (s *search) finish() error {
+	end := s.result.End
+	switch {
+	case s.newest.IsZero():
+		return refusef("the binlog contains no transaction; to start at its end, reset to %s:%d", end.File, end.Offset)
+	case !s.isFound():
+		return refusef("no transaction committed at or after %s; the latest commit time is %s. To start at the end of the binlog, reset to %s:%d",
+			formatTime(s.Time), formatTime(s.newest), end.File, end.Offset)
+	case len(s.unseen) > 0:
+		return purgedBranchError(slices.Min(slices.Collect(maps.Keys(s.unseen))))
+	}
+	return nil
+}
+
+func purgedBranchError(xid string) error {
+	return refusef("XA branch %s was prepared at that time, and the binlog no longer contains its rows; choose a time after its XA COMMIT", xid)
+}
+
+// listPrepared returns the XIDs of the server's prepared XA branches. It returns none if the
+// account lacks XA_RECOVER_ADMIN.
+func listPrepared(ctx context.Context, srv *source.Server) (xids []string, err error) {
+	rows, err := srv.Query(ctx, "XA RECOVER")
+	if source.HasCode(err, mysql.ER_XAER_RMERR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR) {
+		return nil, nil
+	}
+	for _, row := range rows {
+		malformed := errors.New("cannot parse the result of XA RECOVER")
+		if len(row) < 4 {
+			return nil, malformed
+		}
+		format, err1 := strconv.ParseInt(row[0].String, 10, 64)
+		length, err2 := strconv.ParseUint(row[1].String, 10, 8)
+		data := row[3].String
+		if err1 != nil || err2 != nil || int(length) > len(data) {
+			return nil, malformed
+		}
+		xids = append(xids, fmt.Sprintf("X'%x',X'%x',%d", data[:length], data[length:], uint32(format)))
+	}
+	return xids, err
+}

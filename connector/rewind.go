@@ -1,0 +1,226 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/connector/config"
+	"cdcd/connector/internal/rewind"
+	"cdcd/event"
+	"cdcd/offsets"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// timeLike matches a date, with or without a time. A MariaDB GTID such as 2026-12-24 looks the
+// same as a date, so a date alone matches only if it has a leading zero.
+var timeLike = regexp.MustCompile(`^\d{4}-(\d\d?-\d\d?[Tt ]\d|0\d-\d\d$|\d\d-0\d$)`)
+
+// IsTime reports whether t is meant as a time, even if it is malformed.
+func (t Target) IsTime() bool { return timeLike.MatchString(string(t)) }
+
+// Time parses t as an RFC 3339 time. The error does not quote t.
+func (t Target) Time() (time.Time, error) {
+	at, err := time.Parse(time.RFC3339, strings.ToUpper(strings.Replace(string(t), " ", "T", 1)))
+	if err != nil {
+		return at, errors.New("want an RFC 3339 time with a time zone, such as 2026-12-24T10:00:00Z or 2026-12-24T11:00:00+01:00")
+	}
+	return at, nil
+}
+
+// ResetPlan is the result of an offset reset that has not been stored yet.
+type ResetPlan struct {
+	State  event.State
+	Tables []*schema.Table // entries to append to the schema history before State is stored
+	// Summary names the first transaction after a rewind to a time. It is "" for other resets.
+	Summary string
+}
+
+// Rewind plans a reset to the first transaction, in binlog order, that committed at or after a
+// time. It reads the server's whole binlog. A refusal wraps [ErrNoReset] or [source.ErrNoPlace].
+func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Level, history []*schema.Table, at time.Time) (ResetPlan, error) {
+	last, err := s.stateToRewind(cfg, level)
+	if err != nil {
+		return ResetPlan{}, err
+	}
+	probe, login, err := dialProbe(ctx, cfg, last.Position)
+	if err != nil {
+		return ResetPlan{}, err
+	}
+	defer probe.srv.Close()
+	read, err := probe.validPositions(ctx, last.Position)
+	if err != nil {
+		return ResetPlan{}, err
+	}
+	if at := last.Position; len(read) == 0 && at.GTIDs != nil && probe.mayLag(probe.info, at) {
+		return ResetPlan{}, fmt.Errorf("%w: the server has not reached the connector's position %s; wait for it, or discard that position with a reset to \"now\"", ErrNoReset, at)
+	}
+	// The connection is idle during the search and may time out, so all queries come first.
+	state, _ := s.Reset("", event.Position{})
+	state.Revision, probe.revisions.Counted = max(state.Revision, s.kafkaState().Revision), level >= offsets.Level2
+	if err := probe.raiseRevision(ctx, probe.srv, &state); err != nil {
+		return ResetPlan{}, err
+	}
+	if state.Signals, err = probe.signalsAfterReset(ctx, last, level); err != nil {
+		return ResetPlan{}, err
+	}
+	request := rewind.Request{
+		Time: at, Server: probe.srv, Binlog: probe.srv.BinlogConfig(login, probe.info), Version: last.Schema, History: history,
+		NewTracker: func() *schema.Tracker { return newTracker(probe.info, probe.trackerOptions()...) },
+	}
+	request.Binlog.Capture, request.Binlog.Sources = cfg.Filter.Table, cfg.Sources.Published()
+	if len(read) > 0 {
+		request.Read = last.Position
+	}
+	found, err := rewind.Plan(ctx, request)
+	if err != nil {
+		return ResetPlan{}, err
+	}
+	if len(read) == 0 && level >= offsets.Level3 { // without a position, every existing signal is old
+		state.Signals.Handled = []event.Position{found.End}
+	}
+	state.Position, state.Schema = found.Position, found.Version
+	return ResetPlan{State: state, Tables: found.Tables, Summary: summarizeRewind(found, last.Signals)}, nil
+}
+
+func summarizeRewind(found rewind.Result, pending *event.Signals) string {
+	text := fmt.Sprintf("The first transaction is %s, committed at %s.", found.Transaction, found.Committed.UTC().Format(time.RFC3339Nano))
+	if pending != nil && len(pending.Tables)+len(pending.Blocking) > 0 {
+		text += " Unfinished signal snapshots restart, except that those with a condition are cancelled."
+	}
+	return text
+}
+
+// stateToRewind returns the connector's current state, or an error if it cannot be rewound.
+func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.State, error) {
+	last, err := s.Next()
+	switch mode := cfg.Snapshot; {
+	case s.Unread != nil && s.Delivery != config.Disabled:
+		err = fmt.Errorf("cannot read the stored position from Kafka: %w", s.Unread)
+	case err != nil:
+	case s.Raft.Tables < last.Schema, s.Delivery != config.Disabled && s.Raft.Tables < s.kafkaState().Schema:
+		err = fmt.Errorf("table definitions in the Kafka state topic are missing from raft; start connector %s once to restore them", s.Connector)
+	case mode.Copies(true, false) || mode.Recovers() || !mode.Streams():
+		err = errors.New("this snapshot.mode does not resume streaming with the stored position and definitions; set it to initial or no_data first")
+	case last.Snapshot != nil && !last.Snapshot.Copied():
+		err = errors.New("the initial snapshot is incomplete; let it finish first")
+	case level < offsets.Level3 && cfg.Signals.Source && cfg.Signals.Table != (schema.ID{}):
+		err = errors.New("nodes of an earlier release would run the old rows of the signal table again; upgrade all nodes and run cdcd cluster finalize")
+	}
+	if err != nil {
+		return last, fmt.Errorf("%w: %w", ErrNoReset, err)
+	}
+	return last, nil
+}
+
+// Move plans a reset to a GTID set or to file:offset. The connector loads the server's current
+// table definitions when it starts there.
+func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (event.State, error) {
+	position, err := binlog.ParsePosition(cfg.Flavor, string(to))
+	if err != nil {
+		return event.State{}, err
+	}
+	last, err := s.Next()
+	if err != nil { // the reset repairs this conflict between raft and Kafka
+		last = s.Raft.State
+	}
+	probe, login, err := dialProbe(ctx, cfg, last.Position)
+	if err != nil {
+		return event.State{}, fmt.Errorf("verify position %s on the server: %w", position, err)
+	}
+	defer probe.srv.Close()
+	if cfg.Source().List != nil && position.GTIDs == nil && probe.info.ServerID != last.Position.Server {
+		return event.State{}, fmt.Errorf("%w: with a server list, a file and offset refer to the server of the stored position, which is unknown or unreachable; specify a time or a GTID set", ErrNoReset)
+	}
+	if position, err = source.Locate(ctx, login, string(to)); err != nil {
+		return event.State{}, err
+	}
+	state, err := s.Reset(to, position)
+	if err != nil || last.Position.IsZero() {
+		return state, err
+	}
+	if last.Schema == 0 { // an operator set this position, and the connector has not read up to it
+		last.Position = event.Position{}
+	}
+	state.Signals, err = probe.signalsAfterReset(ctx, last, level)
+	return state, err
+}
+
+// dialProbe returns a session that only queries the server, and the settings of its connection,
+// which the caller must close. With a server list, it prefers the server of the given position.
+func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*session, source.Config, error) {
+	login, err := cfg.Source().Choose(ctx, at.Server)
+	if err != nil {
+		return nil, login, err
+	}
+	srv, err := source.Dial(ctx, login)
+	if err != nil {
+		return nil, login, err
+	}
+	info, err := srv.Inspect(ctx)
+	if err == nil {
+		err = source.Check(info, login)
+	}
+	if err != nil {
+		return nil, login, errors.Join(err, srv.Close())
+	}
+	return &session{Connector: &Connector{cfg: cfg}, srv: srv, info: info}, login, nil
+}
+
+// signalsAfterReset returns the signal state with which no signal runs twice. Unfinished
+// snapshots restart, because raft must not store row keys.
+func (s *session) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level) (_ *event.Signals, err error) {
+	signals := last.Signals.WithoutKeys()
+	if signals == nil {
+		signals = &event.Signals{}
+	}
+	for _, b := range signals.Blocking {
+		b.Progress = nil // the progress is valid only at the old position
+	}
+	if level >= offsets.Level3 {
+		signals.Handled, err = s.validPositions(ctx, append(slices.Clone(signals.Handled), last.Position)...)
+	}
+	return signals, err
+}
+
+// validPositions returns the positions that the server has reached. It omits those that belong
+// to another binlog, in which the same GTIDs or offsets may identify other transactions.
+func (s *session) validPositions(ctx context.Context, positions ...event.Position) (valid []event.Position, err error) {
+	for _, p := range positions {
+		if p.IsZero() || p.Flavor != s.info.Flavor {
+			continue
+		}
+		if p.GTIDs == nil || s.info.Position.GTIDs == nil {
+			if p.GTIDs == nil && p.Server == s.info.ServerID && binlog.Reached(s.info.Position.File, s.info.Position.Offset, p) {
+				valid = append(valid, p)
+			}
+			continue
+		}
+		if _, err = source.HasOffset(ctx, s.srv, s.info, p); err == nil {
+			err = source.CheckExecuted(ctx, s.srv, s.info, p, true)
+		}
+		if err == nil {
+			valid = append(valid, p)
+		} else if !isPositionLost(err) && !errors.Is(err, source.ErrLagging) {
+			return nil, err
+		}
+	}
+	return valid, nil
+}
+
+// withoutHandled returns a copy of signals for a connector that abandons its position. The
+// binlog may have been reset, so that new signals would appear to precede the old positions.
+func withoutHandled(signals *event.Signals) *event.Signals {
+	if signals == nil {
+		return nil
+	}
+	next := *signals
+	next.Handled = nil
+	return &next
+}

@@ -1,0 +1,52 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"cdcd/connector"
+)
+
+// Plan is like [StoredConnector.PlanReset], but also accepts a time. Pass the result to
+// [StoredConnector.Apply].
+func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
+	if !to.IsTime() {
+		state, err := sc.PlanReset(ctx, to)
+		return connector.ResetPlan{State: state}, err
+	}
+	at, err := to.Time()
+	if err != nil {
+		return connector.ResetPlan{}, err
+	}
+	history, err := sc.History(ctx)
+	if err != nil {
+		return connector.ResetPlan{}, err
+	}
+	return sc.offsets.Rewind(ctx, sc.config, sc.level, history, at)
+}
+
+// Apply stores a planned reset. If it fails midway, the connector keeps its position and discards
+// the unreferenced table definitions when it starts.
+func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) error {
+	now, err := sc.loadFromRaft(ctx)
+	if err != nil {
+		return err
+	}
+	if uint64(now.Session.ID) != sc.offsets.Raft.Session {
+		return fmt.Errorf("%w: connector %s was started or reset meanwhile; stop it and repeat the reset", connector.ErrNoReset, sc.Name())
+	}
+	if err := sc.openSession(ctx); err != nil {
+		return err
+	}
+	for batch := range slices.Chunk(plan.Tables, tableBatch) {
+		tables, err := encodeTables(batch)
+		if err != nil {
+			return err
+		}
+		if err := sc.store.PutTables(ctx, tables); err != nil {
+			return err
+		}
+	}
+	return sc.storeState(ctx, plan.State)
+}
