@@ -204,7 +204,7 @@ func (n *Node) serveLoad(ctx context.Context, connector string) (Stored, error) 
 	n.Read(func(s *offsets.State) {
 		o = Stored{
 			Offset: s.Offset(connector), Writer: s.Writer(connector), Session: s.Session(connector), Tables: s.NewestTable(connector),
-			Generation: s.Generation(connector), Node: s.Placement(connector).Node, Level: s.Level(),
+			Generation: s.Generation(connector), Node: s.Placement(connector).Node, Level: s.Level(), Config: s.Config(connector),
 		}
 	})
 	return o, nil

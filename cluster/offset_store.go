@@ -42,6 +42,9 @@ type Stored struct {
 	// Level is the cluster's storage format level, which cdcd cluster finalize raises. It is 0 if the
 	// leader runs release 0.1 or 0.2.
 	Level offsets.Level `json:",omitempty"`
+	// Config is the configuration with its secrets encrypted. It is nil if there is none, or if the
+	// leader runs release 0.1 or 0.2.
+	Config []byte `json:",omitempty"`
 }
 
 // offsetStore implements the operations that Store and RemoteStore share. It is safe for

@@ -50,7 +50,7 @@ func (c connectWorker) Place(ctx context.Context, name string) (*connect.Place, 
 		at.Snapshot = "INITIAL"
 	}
 	if at.File == "" {
-		at.File, at.Pos = c.currentBinlogFile(ctx, name), firstEventOffset
+		at.File, at.Pos = c.currentBinlogFile(ctx, name, state.Position.Server), firstEventOffset
 	}
 	return at, nil
 }
@@ -69,12 +69,16 @@ const firstEventOffset = 4
 
 // currentBinlogFile returns the current binlog file of a connector's server, or "" on any
 // error.
-func (c connectWorker) currentBinlogFile(ctx context.Context, name string) string {
+func (c connectWorker) currentBinlogFile(ctx context.Context, name, serverID string) string {
 	cfg, err := c.loadConfig(ctx, name)
 	if err != nil {
 		return ""
 	}
-	server, err := source.Dial(ctx, cfg.Source())
+	login, err := cfg.Source().Choose(ctx, serverID)
+	if err != nil {
+		return ""
+	}
+	server, err := source.Dial(ctx, login)
 	if err != nil {
 		return ""
 	}

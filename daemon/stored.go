@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,25 +108,64 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	file, err := findConnectorFile(files, name)
-	if err != nil || rejected.hasConnector(name) {
-		return nil, errors.Join(err, rejected.joinErrors())
+	file, noFile := findConnectorFile(files, name)
+	if noFile != nil || rejected.hasConnector(name) {
+		noFile = errors.Join(noFile, rejected.joinErrors())
 	}
-	if readOnly { // reading needs no database connection
-		delete(file.Config, "database.password")
+	if rejected.hasConnector(name) {
+		return nil, noFile
 	}
-	s, err := NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
+	sc := &StoredConnector{config: config.Config{Name: name}}
+	var err error
+	if len(cfg.Cluster.Peers) > 1 {
+		err = sc.dial(ctx, cfg)
+	} else {
+		err = sc.openDataDir(ctx, cfg, log)
+	}
+	parse := func() (err error) {
+		if readOnly { // reading needs no database connection
+			delete(file.Config, "database.password")
+		}
+		sc.settings, err = NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
+		return err
+	}
 	if err != nil {
+		if noFile == nil {
+			err = errors.Join(parse(), err)
+		}
 		return nil, err
 	}
-	s.Kafka.Logger = log
-	sc := &StoredConnector{config: s.connectors[0], settings: s}
-	if len(s.Config.Cluster.Peers) > 1 {
-		err = sc.dial(ctx, s.Config)
-	} else {
-		err = sc.openDataDir(ctx, s.Config, log)
+	if file, err = sc.chooseConfig(ctx, cfg, file, noFile); err == nil {
+		err = parse()
 	}
-	return sc, err
+	if err != nil {
+		return nil, errors.Join(err, sc.Close())
+	}
+	sc.config, sc.settings.Kafka.Logger = sc.settings.connectors[0], log
+	return sc, nil
+}
+
+// chooseConfig returns the configuration that the connector would run with: its file if that is
+// new or edited, and otherwise the stored one. noFile is the error if there is no file. The file
+// also serves if the stored configuration cannot be decrypted.
+func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file configfile.Connector, noFile error) (configfile.Connector, error) {
+	stored, err := sc.loadFromRaft(ctx)
+	if err != nil || stored.Config == nil {
+		return file, cmp.Or(err, noFile)
+	}
+	key, keyErr := secretKey(cfg, nil)
+	props, err := openConfig(key, sc.Name(), stored.Config)
+	if noFile == nil {
+		// An unreadable record of the submitted files marks the file as edited.
+		edited, _ := submission{key: key, dataDir: cfg.Node.Data}.changedConnectors([]configfile.Connector{file})
+		if len(edited) > 0 || err != nil {
+			return file, nil
+		}
+	}
+	if err != nil {
+		return file, cmp.Or(keyErr, err)
+	}
+	return configfile.Connector{Name: sc.Name(), Path: "the stored configuration", Config: props}, nil
 }
 
 // dial connects to the running cluster.

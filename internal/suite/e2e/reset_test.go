@@ -204,3 +204,29 @@ func TestReset_Refused(t *testing.T) {
 	refuses("kafka", "Kafka: unknown", "connection refused", "cannot read the stored position from Kafka")
 	refuses("last", "resumes after commit", "Kafka could not be read", "repeat this command when Kafka is available", "no confirmation on standard input")
 }
+
+// The commands use a configuration from the REST API, with or without an older file.
+func TestReset_StoredConfiguration(t *testing.T) {
+	t.Parallel()
+	server, kafka := mysqltest.Start(t, mysqltest.MySQL97), kafkatest.Start(t, kafkatest.Config{})
+	db := server.Database(t)
+	d := newDaemon(t, kafka.Brokers()[0], following(t, server, db, 7951, map[string]string{"name": db, "database.user": "nobody"}))
+	d.Start()
+	names := []string{db, db + "-rest"}
+	for i, name := range names {
+		props := following(t, server, db, 7951+i, map[string]string{"name": name, "topic.prefix": name})
+		d.Until(time.Minute, "the connector is configured", func() bool {
+			if d.Part(db).Phase == "" {
+				return false
+			}
+			code, _ := d.Configure(name, props)
+			return code/100 == 2
+		})
+	}
+	d.halt()
+	for _, name := range names {
+		if code, text := d.offsets("reset", "--connector", name, "--to", executed(t, server), "--yes"); code != 0 {
+			t.Errorf("%s: code %d\n%s", name, code, text)
+		}
+	}
+}
