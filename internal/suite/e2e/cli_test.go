@@ -108,8 +108,11 @@ func put(t *testing.T, path, text string) {
 	}
 }
 
-func url(server *mysqltest.Server) string {
-	return fmt.Sprintf("%s://cli:%s@%s", server.Flavor, secretPassword, server.Addr())
+// loginURL creates an account and returns its URL. Tests that share a server need different users.
+func loginURL(t *testing.T, server *mysqltest.Server, user, grants string) string {
+	t.Helper()
+	login(t, server, user, grants)
+	return fmt.Sprintf("%s://%s:%s@%s", server.Flavor, user, secretPassword, server.Addr())
 }
 
 // tail begins with the oldest file that the server has, whatever the table has
@@ -120,10 +123,10 @@ func TestCLI_Tail(t *testing.T) {
 		t.Run(string(v), func(t *testing.T) {
 			server := mysqltest.Shared(t, v)
 			db := server.Database(t)
-			login(t, server, "cli", allGrants)
+			url := loginURL(t, server, "cli_tail", allGrants)
 			server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY, note TEXT)", "INSERT INTO "+db+".t VALUES (1,'"+secretRow+"'),(2,'b')",
 				"DELETE FROM "+db+".t WHERE id=1")
-			args := []string{"tail", "--mysql", url(server), "--tables", db + ".t", "--from", "earliest"}
+			args := []string{"tail", "--mysql", url, "--tables", db + ".t", "--from", "earliest"}
 			code, out, errs := cdcd(t, append(args, "--max", "3", "--format", "json")...)
 			lines := strings.Split(strings.TrimSpace(out), "\n")
 			if code != 0 || len(lines) != 3 {
@@ -159,14 +162,14 @@ func opOf(t *testing.T, line string) string {
 func TestCLI_TailRefused(t *testing.T) {
 	t.Parallel()
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
-	login(t, server, "cli", "SELECT")
-	code, _, errs := cdcd(t, "tail", "--mysql", url(server), "--tables", "d.t")
+	url := loginURL(t, server, "cli_refused", "SELECT")
+	code, _, errs := cdcd(t, "tail", "--mysql", url, "--tables", "d.t")
 	if code != 1 {
 		t.Errorf("code %d", code)
 	}
-	mentions(t, "tail", errs, "GRANT REPLICATION SLAVE ON *.* TO 'cli'@'%'")
-	login(t, server, "cli", allGrants)
-	code, _, errs = cdcd(t, "tail", "--mysql", strings.Replace(url(server), "cli:", "cli:no", 1), "--tables", "d.t")
+	mentions(t, "tail", errs, "GRANT REPLICATION SLAVE ON *.* TO 'cli_refused'@'%'")
+	login(t, server, "cli_refused", allGrants)
+	code, _, errs = cdcd(t, "tail", "--mysql", strings.Replace(url, secretPassword, "no"+secretPassword, 1), "--tables", "d.t")
 	if code != 1 {
 		t.Errorf("code %d", code)
 	}
@@ -225,9 +228,9 @@ func TestCLI_TailFromNow(t *testing.T) {
 	t.Parallel()
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
 	db := server.Database(t)
-	login(t, server, "cli", allGrants)
+	url := loginURL(t, server, "cli_now", allGrants)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)")
-	cmd, out := follower(t, "tail", "--mysql", url(server), "--tables", db+".t,"+db+".u", "--format", "json")
+	cmd, out := follower(t, "tail", "--mysql", url, "--tables", db+".t,"+db+".u", "--format", "json")
 	eventually(t, "the warning", func() bool { return strings.Contains(out.String(), `"entry": "`+db+`.u"`) })
 	eventually(t, "a change", func() bool {
 		server.Exec(t, "INSERT INTO "+db+".t (note) VALUES ('x')")
@@ -246,9 +249,9 @@ func TestCLI_TailSnapshot(t *testing.T) {
 			server := mysqltest.Start(t, v, mysqltest.Own())
 			server.MakeOdd(t)
 			db := server.Database(t)
-			login(t, server, "cli", allGrants)
+			url := loginURL(t, server, "cli_snapshot", allGrants)
 			server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)", "INSERT INTO "+db+".t VALUES (1,'a'),(2,'b'),(3,'c')")
-			args := []string{"tail", "--mysql", url(server), "--tables", db + ".t", "--snapshot", "--format", "json"}
+			args := []string{"tail", "--mysql", url, "--tables", db + ".t", "--snapshot", "--format", "json"}
 			cmd, out := follower(t, args...)
 			eventually(t, "the copy", func() bool { return strings.Contains(out.String(), "initial snapshot completed") })
 			eventually(t, "a change", func() bool {
@@ -283,14 +286,14 @@ func opsOf(t *testing.T, lines string) (ops string) {
 func TestCLI_Dev(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
 	db := server.Database(t)
-	login(t, server, "cli", allGrants)
+	url := loginURL(t, server, "cli_dev", allGrants)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY, note TEXT)")
 	if _, err := daemontest.Binary(); err != nil { // before the folder for temporary files is changed
 		t.Fatal(err)
 	}
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)
-	cmd, out := follower(t, "dev", "--mysql", url(server), "--tables", db+".t", "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0", "--prefix", "dev")
+	cmd, out := follower(t, "dev", "--mysql", url, "--tables", db+".t", "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0", "--prefix", "dev")
 	where := regexp.MustCompile(`kafka\.bootstrap\.servers=(\S+)\nhttp=http://(\S+)\n`)
 	eventually(t, "the addresses", func() bool { return where.MatchString(out.String()) })
 	found := where.FindStringSubmatch(out.String())
