@@ -25,48 +25,75 @@ import (
 // unknownLists replaces lists that cannot be stored, so that older ones are not used instead.
 const unknownLists = "unknown"
 
-// resumeBackfill applies changed lists to a resumed state, and stores the result.
-func (s *session) resumeBackfill(ctx context.Context, b *startPoint) error {
-	before := b.state.Signals
-	entries, err := s.planBackfill(ctx, b)
-	if err == nil && len(entries) > 0 {
-		err = s.storeTables(ctx, entries)
-	}
-	// Inside a split transaction, the next commit stores the state.
-	if err != nil || len(entries) == 0 && b.state.Signals == before || b.state.Split != nil {
-		return err
-	}
-	return s.storeState(ctx, b.state)
+// recordsLists reports whether the schema history may contain lists.
+func (s *session) recordsLists() bool {
+	store, ok := s.deps.Store.(Clustered)
+	return s.backfill != nil || ok && store.Level() >= offsets.Level3
 }
 
-// planBackfill updates the backfills in b.state for the current configuration. The caller must
-// add the returned entries to the schema history before it stores that state.
-func (s *session) planBackfill(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
-	snapshotsAll := b.initial && b.snapshot != nil
-	s.cancelBackfills(b, func(id schema.ID) bool { return snapshotsAll || !s.backfill.Selects(id) })
-	if store, ok := s.deps.Store.(Clustered); s.backfill == nil && (!ok || store.Level() < offsets.Level3) {
+// committedLists returns the lists of the connector's last run, or "" at its first start. The
+// history may end with entries from a start that failed before its commit.
+func (s *session) committedLists(t *takeover, history []*schema.Table) string {
+	if len(history) == 0 {
+		return ""
+	}
+	version, lists := t.state.Schema, unknownLists
+	if version == 0 && t.last != nil && s.isTransactional() { // a reset has cleared the version
+		version = t.last.State.Schema
+	}
+	for _, entry := range history {
+		if entry.Lists != "" && (version == 0 || entry.Version <= version) {
+			lists = entry.Lists
+		}
+	}
+	return lists
+}
+
+// initializeLists returns the history entries to store with newly loaded definitions. If a
+// backfill may be due, it keeps the previous lists for applyLists, because the next load does not
+// discard these entries if their commit fails.
+func (s *session) initializeLists(b *startPoint) (_ []*schema.Table, err error) {
+	s.cancelBackfills(b, func(schema.ID) bool { return b.snapshot != nil })
+	if !s.recordsLists() {
 		return nil, nil
 	}
-	stored := b.tracker.Lists()
-	current, err := s.encodeLists()
-	if err != nil && s.backfill != nil {
-		return nil, fmt.Errorf("cannot use cdcd.snapshot.new.tables: %w", err)
-	}
-	// Lists that cannot be decrypted, because cluster.secret changed, are unknown.
-	previous, _ := s.deps.Key.OpenText(s.cfg.Name, stored)
-	text, _ := s.cfg.Filter.Lists()
-	unchanged := previous == text || stored == current
-	if unchanged && !b.initial {
-		return nil, nil
-	}
-	if firstStart := b.initial && !b.hadHistory; s.backfill != nil && !unchanged && !snapshotsAll && !firstStart {
-		if err := s.requestAddedTables(ctx, b, previous); err != nil {
+	lists := b.previousLists
+	if lists == "" || s.backfill == nil || b.snapshot != nil {
+		if lists, err = s.encodeLists(); err != nil {
 			return nil, err
 		}
 	}
-	entry := b.tracker.SetLists(current)
+	return b.setLists(lists), nil
+}
+
+// setLists returns the history entries that record the lists, and makes b.state refer to them.
+func (b *startPoint) setLists(lists string) []*schema.Table {
+	entry := b.tracker.SetLists(lists)
 	b.state.Schema = entry.Version
-	return []*schema.Table{entry}, nil
+	return []*schema.Table{entry}
+}
+
+// applyLists updates the lists and backfills in b for the current configuration. It reports
+// whether b.state has changed.
+func (s *session) applyLists(ctx context.Context, b *startPoint) (changed bool, err error) {
+	before := b.state.Signals
+	s.cancelBackfills(b, func(id schema.ID) bool { return !s.backfill.Selects(id) })
+	if changed = b.state.Signals != before; !s.recordsLists() {
+		return changed, nil
+	}
+	stored := b.tracker.Lists()
+	current, err := s.encodeLists()
+	// Lists that cannot be decrypted, because cluster.secret changed, are unknown.
+	previous, _ := s.deps.Key.OpenText(s.cfg.Name, stored)
+	if text, _ := s.cfg.Filter.Lists(); err != nil || previous == text || stored == current {
+		return changed, err
+	}
+	if s.backfill != nil {
+		if err := s.requestAddedTables(ctx, b, previous); err != nil {
+			return false, err
+		}
+	}
+	return true, s.storeTables(ctx, b.setLists(current))
 }
 
 func (s *session) cancelBackfills(b *startPoint, match func(schema.ID) bool) {
@@ -80,19 +107,23 @@ func tableFields(ids []schema.ID) []zap.Field {
 	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), maxLoggedNames)])}
 }
 
-// encodeLists returns the current lists for the schema history, or unknownLists and an error.
+// encodeLists returns the current lists for the schema history. Lists that cannot be stored are an
+// error only if cdcd.snapshot.new.tables is set.
 func (s *session) encodeLists() (text string, err error) {
 	const maxBytes = offsets.MaxEntry - 4<<10 // leaves room for the entry's other fields
 	text, secret := s.cfg.Filter.Lists()
-	if _, durable := s.deps.Store.(Clustered); secret && durable {
-		if text, err = s.deps.Key.SealText(s.cfg.Name, text); err != nil {
-			return unknownLists, errors.New("an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
-		}
+	if _, inMemory := s.deps.Store.(*Memory); secret && (!inMemory || s.isTransactional()) {
+		text, err = s.deps.Key.SealText(s.cfg.Name, text)
 	}
-	if len(text) > maxBytes {
-		return unknownLists, fmt.Errorf("the encoded include and exclude lists exceed %d bytes; shorten them with patterns", maxBytes)
+	switch {
+	case err == nil && len(text) <= maxBytes:
+		return text, nil
+	case s.backfill == nil:
+		return unknownLists, nil
+	case err != nil:
+		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
 	}
-	return text, nil
+	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", maxBytes)
 }
 
 // requestAddedTables requests the backfill of the captured tables that the previous lists excluded.
@@ -114,7 +145,12 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 	if err != nil {
 		return fmt.Errorf("find the tables to backfill: %w", err)
 	}
-	ids = append(ids, s.cfg.Filter.Missing(ids)...)
+	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
+	if _, secret := s.cfg.Filter.Lists(); !secret {
+		for _, id := range s.cfg.Filter.Missing(ids) {
+			ids = append(ids, b.tracker.Stored(id))
+		}
+	}
 	ids = slices.DeleteFunc(ids, func(id schema.ID) bool { return !publishesRows(s.cfg.Filter, id) || previous.Table(id) })
 	s.cfg.Filter.Sort(ids)
 	ids = slices.Compact(ids)

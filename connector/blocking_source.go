@@ -135,7 +135,12 @@ func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if f.lastTxn != nil {
 		request.GTID, request.Thread = f.lastTxn.GTID, f.lastTxn.Thread
 	}
-	if f.progress != nil {
+	// A backfill starts over instead of ending, because the table may still exist with an unknown
+	// definition.
+	if id, ok := request.Backfills(); ok && f.streamed[id] {
+		f.progress = nil
+	}
+	if request.Progress = nil; f.progress != nil {
 		request.Progress = f.progress.Anew(f.reordered).Streamed(f.streamed)
 	}
 	return f.signals.WithAsked(&request)

@@ -33,8 +33,8 @@ type startPoint struct {
 
 	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
 
-	hadHistory    bool // the tables were loaded on top of an earlier schema history
-	setByOperator bool // an operator set the position, so no snapshot precedes the stream
+	previousLists string // the result of committedLists, if initial is set
+	setByOperator bool   // an operator set the position, so no snapshot precedes the stream
 }
 
 // close closes the snapshot's connections, if any. b may be nil.
@@ -95,10 +95,11 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 // nothing. This is unnecessary when resuming inside a source transaction: a commit follows soon.
 func (s *session) storeStartChanges(ctx context.Context, b *startPoint, keysChanged bool) error {
 	moved, err := s.adoptServer(b)
-	if err == nil && !b.initial {
-		err = s.resumeBackfill(ctx, b)
+	if err != nil {
+		return err
 	}
-	if err == nil && (moved || keysChanged && !b.initial) && b.state.Split == nil {
+	listsChanged, err := s.applyLists(ctx, b)
+	if err == nil && (moved || listsChanged || keysChanged && !b.initial) && b.state.Split == nil {
 		err = s.storeState(ctx, b.state)
 	}
 	return err
@@ -249,7 +250,7 @@ func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, err
 		if err == nil {
 			b.initial, b.abortsSnapshot, b.state.Signals, b.state.Revision = true, t.abortsSnapshot, t.state.Signals, t.state.Revision
 			b.state.Keys = t.state.Keys
-			b.hadHistory = len(history) > 0
+			b.previousLists = s.committedLists(t, history)
 			b.setByOperator = !requested.IsZero() && t.state.Schema == 0
 			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {
 				return b, err
@@ -392,7 +393,7 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
-	lists, err := s.planBackfill(ctx, b)
+	lists, err := s.initializeLists(b)
 	if err != nil {
 		return err
 	}

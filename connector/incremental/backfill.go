@@ -3,7 +3,6 @@ package incremental
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
@@ -105,9 +104,9 @@ func (e *Stream) backfillRenamed() {
 	b.renames = nil
 }
 
-// updateBackfills retries the failed backfills of the tables that d changes. It cancels those of
-// newly created tables, because the binlog contains all of their rows.
-func (e *Stream) updateBackfills(d event.DDL) {
+// retryBackfills retries the failed backfills of the tables that d changes. CREATE TABLE cancels
+// no backfill, because a later swap or import can fill the table without row events.
+func (e *Stream) retryBackfills(d event.DDL) {
 	b := e.cfg.Backfill
 	if b == nil {
 		return
@@ -115,10 +114,6 @@ func (e *Stream) updateBackfills(d event.DDL) {
 	b.reexamine()
 	for _, ch := range d.Changes {
 		delete(b.failed, ch.ID)
-		// A supplied definition, which has no statement, and IF NOT EXISTS may describe an old table.
-		if ch.Kind == schema.Created && d.Text != "" && !strings.Contains(strings.ToUpper(d.Text), "EXISTS") {
-			e.cancelBackfill(ch.ID)
-		}
 	}
 }
 

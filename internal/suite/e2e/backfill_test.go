@@ -83,6 +83,10 @@ func TestBackfill_Scenarios(t *testing.T) {
 		{"rewind", backfillReset, true},
 		{"restarts", backfillRestarts, true},
 		{"at-least-once", func(r *backfillRig) { r.set("exactly.once.support", "disabled"); backfillSignals(r) }, true},
+		{"failed-start", backfillFailedStart, false},
+		{"failed-start-at-least-once", func(r *backfillRig) { r.set("exactly.once.support", "disabled"); backfillFailedStart(r) }, true},
+		{"created-in-backlog", backfillCreatedInBacklog, false},
+		{"rewind-across-ddl", backfillRewindAcrossDDL, true},
 	} {
 		for j, version := range bothServers {
 			if daemontest.Everything() || !scenario.long && i%2 == j {
@@ -197,7 +201,7 @@ func backfillUntracked(r *backfillRig) {
 	r.create(3, "$o.created")
 	r.set("database.include.list", "$d,$o")
 	r.startFromFile()
-	r.expect(3, "a", "altered")
+	r.expect(3, "a", "altered", "created")
 }
 
 func backfillPrivileges(r *backfillRig) {
@@ -249,13 +253,17 @@ func backfillReference(r *backfillRig) {
 	r.Write("lists.properties", r.expand("tables=$d.mark|"+secretRow))
 	r.set("table.include.list", "${file:"+filepath.Join(r.Dir, "lists.properties")+":tables}")
 	r.startFromFile()
-	r.Write("lists.properties", r.expand("tables=$d.mark,$d.a"))
+	r.Write("lists.properties", r.expand("tables=$d.mark,$d.a,$d."+secretRow))
 	r.run("connectors", "restart", "it")
 	r.expect(3, "a")
+	var stored []byte
 	for _, record := range r.kafka.Consume(r.t, target.StateTopic("it")) {
-		plain, _ := s2.Decode(nil, record.Value)
-		checkDiscreet(r.t, string(plain))
+		plain, _ := s2.Decode(nil, record.Value) // not every record is compressed
+		stored = slices.Concat(stored, plain, record.Value)
 	}
+	mentions(r.t, "the state topic", string(stored), `"lists":`, `"backfill":`)
+	checkDiscreet(r.t, string(stored))
+	checkDiscreet(r.t, r.Log.String())
 }
 
 func backfillDuringInitial(r *backfillRig) {
