@@ -173,6 +173,24 @@ func TestOversized_ReplacesOnlyRejectedRows(t *testing.T) {
 	}
 }
 
+// A snapshot chunk is read again after each restart, while the binlog position advances.
+func TestOversized_ProgressElsewhereDoesNotLoop(t *testing.T) {
+	var o Oversized
+	for range 12 {
+		sink, err := runRows(t, "a? a+ b? b+ a? a+ c?", event.State{}, &o)
+		if err == nil {
+			if got := sink.topics(); got != "p.txn dead p.d.a dead p.d.b dead p.d.a dead p.txn" {
+				t.Errorf("got %s", got)
+			}
+			return
+		}
+		if !isRetryable(o.EndSession(err, true)) {
+			t.Fatalf("got %v, want a retry", err)
+		}
+	}
+	t.Error("the connector keeps restarting")
+}
+
 func TestOversized_UnknownRecordStops(t *testing.T) {
 	var o Oversized
 	err := &target.TooLargeError{Size: 5000, Limit: 4000}

@@ -30,7 +30,8 @@ type Oversized struct {
 	mu       sync.Mutex
 	sent     []sentRecord // the session's latest checked records, oldest first
 	rejected []rejectedChange
-	lowered  int // subtracted from sizeThreshold
+	expired  []uint64 // the latest changes removed from rejected, oldest first
+	lowered  int      // subtracted from sizeThreshold
 }
 
 // sentRecord maps a record to its change. The record contains the processing time, so only the
@@ -43,6 +44,7 @@ type sentRecord struct {
 type rejectedChange struct {
 	change   uint64
 	replaced bool // the current session has replaced it with a dead letter
+	repeated bool // it was rejected again after it had expired
 }
 
 // checkedRecord is a large record of a chunk. Its index is relative to its task, because
@@ -59,18 +61,20 @@ func (o *Oversized) EndSession(err error, progressed bool) error {
 	defer o.mu.Unlock()
 	sent, lowered := o.sent, o.lowered
 	o.sent = nil
-	o.rejected = slices.DeleteFunc(o.rejected, func(r rejectedChange) bool { return r.replaced && progressed })
+	e, ok := errors.AsType[*target.TooLargeError](err)
+	if progressed {
+		o.expireReplaced(ok)
+	}
 	for i := range o.rejected {
 		o.rejected[i].replaced = false
 	}
-	e, ok := errors.AsType[*target.TooLargeError](err)
 	if !ok || len(o.rejected) >= maxRejected {
 		return err
 	}
 	o.lowered = max(lowered, sizeThreshold-min(e.Limit, e.Size)+addedBytes)
 	for _, r := range slices.Backward(sent) {
 		if r.checksum == e.Checksum {
-			o.rejected = append(o.rejected, rejectedChange{change: r.change})
+			o.rejected = append(o.rejected, rejectedChange{change: r.change, repeated: slices.Contains(o.expired, r.change)})
 			return target.Retryable("sink", err)
 		}
 	}
@@ -80,12 +84,28 @@ func (o *Oversized) EndSession(err error, progressed bool) error {
 	return err // the record is not a row, but a schema change, for example
 }
 
+// expireReplaced forgets the replaced changes after progress. Progress does not prove that their
+// letters were committed: the binlog position also advances before a snapshot chunk is read again.
+// Repeated changes are therefore kept while rejections continue, or two rows could restart the
+// connector in turn forever.
+func (o *Oversized) expireReplaced(keepRepeated bool) {
+	kept := o.rejected[:0]
+	for _, r := range o.rejected {
+		if !r.replaced || r.repeated && keepRepeated {
+			kept = append(kept, r)
+		} else {
+			o.expired = append(o.expired, r.change)
+		}
+	}
+	o.rejected, o.expired = kept, o.expired[max(0, len(o.expired)-maxRejected):]
+}
+
 // claimRejection reports whether an earlier session saw the change rejected. A rejection applies
 // once, so that a later snapshot can publish the row after the limit was raised.
 func (o *Oversized) claimRejection(change uint64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	i := slices.Index(o.rejected, rejectedChange{change: change})
+	i := slices.IndexFunc(o.rejected, func(r rejectedChange) bool { return r.change == change && !r.replaced })
 	if i >= 0 {
 		o.rejected[i].replaced = true
 	}
