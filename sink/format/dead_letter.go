@@ -132,30 +132,45 @@ func (w *writer) writeDeleteOrReject(kind, tombstoneKind recordKind) error {
 	} else if !w.encoder.cfg.Tombstones {
 		return nil
 	}
-	m := w.mark()
-	if err = w.writeTombstone(forms, tombstoneKind, !rejected); err == nil && w.needsSizeCheck(m) {
-		err = w.checkSize(m)
+	reason := w.writeCheckedTombstone(forms, tombstoneKind, !rejected)
+	switch {
+	case reason == nil || !rowerror.Is(reason):
+		return reason
+	case !rejected:
+		return w.writeDeadLetter(reason, false)
 	}
-	if err == nil || !rowerror.Is(err) {
+	if err := w.writeCheckedTombstone(w.bareTombstone, tombstoneRecord, false); !rowerror.Is(err) {
 		return err
 	}
-	if w.rollBack(m); rejected {
-		return nil
-	}
-	return w.writeDeadLetter(err, false)
+	return nil
 }
 
-// initKeptTombstones prepares the tombstones of rejected deletes, if the transforms would drop
-// them.
+// writeCheckedTombstone writes a tombstone and checks its size. An error leaves no output.
+func (w *writer) writeCheckedTombstone(forms *formSet, kind recordKind, afterDelete bool) error {
+	m := w.mark()
+	err := w.writeTombstone(forms, kind, afterDelete)
+	if err == nil && w.needsSizeCheck(m) {
+		err = w.checkSize(m)
+	}
+	if err != nil {
+		w.rollBack(m)
+	}
+	return err
+}
+
+// initKeptTombstones prepares the tombstones of rejected deletes.
 func (p *plan) initKeptTombstones(inputs []formInput) {
-	chain := p.encoder.cfg.Transforms.KeepingTombstones()
-	if chain == nil {
-		return
+	chain := p.encoder.cfg.Transforms
+	newForms := func(input formInput) *formSet {
+		return &formSet{tree: &formTree{encoder: p.encoder, chain: chain, table: p.table.ID.String(), input: input}}
 	}
-	p.keptTombstones = map[recordKind]*formSet{}
-	for _, kind := range []recordKind{tombstoneRecord, oldKeyTombstone} {
-		p.keptTombstones[kind] = &formSet{tree: &formTree{encoder: p.encoder, chain: chain, table: p.table.ID.String(), input: inputs[kind]}}
+	if kept := chain.KeepingTombstones(p.encoder.cfg.Tombstones); kept != nil {
+		chain = kept
+		p.keptTombstones = map[recordKind]*formSet{tombstoneRecord: newForms(inputs[tombstoneRecord]), oldKeyTombstone: newForms(inputs[oldKeyTombstone])}
 	}
+	bare := inputs[tombstoneRecord]
+	bare.Deleted = nil
+	p.bareTombstone = newForms(bare)
 }
 
 // deferRowError returns nil if err would become a dead letter. It is for an error in a

@@ -11,6 +11,10 @@ import (
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
+	"cdcd/sink/printer/avro"
+	"cdcd/sink/printer/protobuf"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
 )
 
 const (
@@ -84,6 +88,32 @@ func TestDeadLetter_RowErrors(t *testing.T) {
 	f("1", str("secret"), filter+"value.after.c.toInteger()>0")
 	f("1", str("0"), filter+"1/value.after.c.toInteger()>0")
 	f("1", event.Value{Kind: event.Null}, filter+"value.after.c.length()>0")
+	f("1", event.Value{Kind: event.Null}, filter+"'12'.indexOf(value.after.c)==0")
+	f("topic", str(strings.Repeat("secret", 41)), unwrapRows+" route.by.field=c", "RegexRouter regex=(.*) replacement=prefix.$1")
+}
+
+func TestDeadLetter_OutboxPayloadSchema(t *testing.T) {
+	f := func(printer shape.Printer, payload, want string) {
+		t.Helper()
+		config := withChain(t, "EventRouter table.expand.json.payload=true")
+		config.ValuePrinter = printer
+		b, err := encodeWithLetters(t, config, textTable("aggregatetype", "aggregateid", "payload"), event.Create, rowChange{after: textRow("secret", "1", payload)})
+		if wantOutcome(t, b, err, want); bytes.Contains(b.Data, []byte("secret")) {
+			t.Errorf("the letter contains a column value: %s", b.Data)
+		}
+	}
+	const letter = `"cause":"converter"`
+	unavailable := func(avro.Schema) ([]byte, error) { return nil, io.ErrClosedPipe }
+	f(avro.Converter{Register: unavailable}, `{"valid":1}`, "error: ")
+	f(avro.Converter{Register: unavailable}, `{"secret-name":1}`, letter)
+	f(avro.Converter{Register: unavailable, Scrub: true}, `{"secret-a":1,"secret_a":1}`, letter)
+	f(protobuf.Converter{}, `{"secret name":1}`, letter)
+	f(protobuf.Converter{}, `{"secret":[[1]]}`, letter)
+
+	config := withChain(t, unwrapRows)
+	config.ValuePrinter = protobuf.Converter{}
+	b, err := encodeWithLetters(t, config, textTable("invalid name"), event.Create, changeOf(1, str("x")))
+	wantOutcome(t, b, err, "error: ")
 }
 
 func TestDeadLetter_OtherErrorsStop(t *testing.T) {
@@ -101,6 +131,7 @@ func TestDeadLetter_OtherErrorsStop(t *testing.T) {
 	f("receiver is null", readsRow, parseOldC)
 	f("receiver is null", readsRow+"&&value.before.id>0")
 	f("invalid topic name", readsRow, "RegexRouter regex=.* replacement=a/b")
+	f("invalid topic name", unwrapRows+" route.by.field=c", "RegexRouter regex=(.*) replacement=a/$1")
 	f("is also the dead letter topic", "RegexRouter regex=.* replacement=dead")
 }
 
@@ -124,6 +155,31 @@ func TestDeadLetter_DeleteKeepsTombstone(t *testing.T) {
 	config := withChain(t, parseOldC)
 	config.Tombstones = false
 	checkLetters(t, "transform d {id:1}", config, table, event.Delete, bad)
+}
+
+func TestDeadLetter_TombstoneReplacesUnwrappedDelete(t *testing.T) {
+	const letter, both = "transform d {id:1}", "transform d {id:1}; tombstone {id:1}"
+	table, bad := textTable("c"), changeOf(1, str("secret"))
+	checkLetters(t, both, withChain(t, parseOldC+" null.handling.mode=drop", unwrapRows), table, event.Delete, bad)
+	dropping := withChain(t, parseOldC, "org.apache.kafka.connect.transforms.Filter", unwrapRows)
+	dropping.Transforms[1].Predicate = (*transform.Record).IsTombstone
+	checkLetters(t, both, dropping, table, event.Delete, bad)
+	f := func(want string, unwraps transform.Predicate) {
+		t.Helper()
+		config := withChain(t, parseOldC, unwrapRows)
+		config.Tombstones, config.Transforms[1].Predicate = false, unwraps
+		checkLetters(t, want, config, table, event.Delete, bad)
+	}
+	f(both, nil)
+	f(both, func(r *transform.Record) bool { return !r.IsTombstone() })
+	f(letter, func(r *transform.Record) bool { return r.Topic == "other" })
+}
+
+func TestDeadLetter_TombstoneDropsRejectedHeaders(t *testing.T) {
+	table, large := textTable("c"), changeOf(1, largeValue())
+	checkLetters(t, "size d {id:1}; tombstone {id:1}", withChain(t, unwrapRows+" add.headers=before.c"), table, event.Delete, large)
+	table.Key = []int{1}
+	checkLetters(t, "size d {c:x}; tombstone {c:x}; size c {}[c]", plainConfig(), table, event.Update, rowChange{changeOf(1, str("x")).before, large.after})
 }
 
 func TestDeadLetter_KeyChange(t *testing.T) {
@@ -163,6 +219,8 @@ func TestDeadLetter_MasksApplyToKey(t *testing.T) {
 		{"ReplaceField$Key renames=c:other", "MaskField$Key fields=other"},
 		{"Flatten$Value", "MaskField$Value fields=after.c"},
 		{unwrapRows, "ReplaceField$Value include=id,large", "ValueToKey fields=id"},
+		{unwrapRows, "ReplaceField$Value include=id,large", "ExtractField$Key field=id"},
+		{unwrapRows, "ValueToKey fields=id", "ExtractField$Value field=large"},
 	} {
 		f(withChain(t, specs...), "{id:7}[c]")
 	}

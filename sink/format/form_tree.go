@@ -1,6 +1,7 @@
 package format
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -119,7 +120,8 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		return &decisionNode{}, nil
 	}
 	if err := checkRoutedTopic(r.Topic, len(answers) > 0); err != nil {
-		if c.RoutedByRow {
+		// If the row chose a valid name, an invalid character comes from a later step's options.
+		if c.RowTopic != nil && (checkRoutedTopic(*c.RowTopic, true) != nil || r.Topic == "" || len(r.Topic) > maxTopicLength) {
 			err = rowerror.Mark(err)
 		}
 		if c.RoutedBy != "" {
@@ -128,6 +130,9 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		return nil, err
 	}
 	compiled, err := f.encoder.newCompiler(r.Topic).compileForm(&r, f.input.images)
+	if _, invalid := errors.AsType[rowerror.SchemaError](err); invalid && c.SchemaFromRow {
+		return nil, errPayloadSchema
+	}
 	if err != nil && slices.ContainsFunc(answers, func(v shape.Value) bool { return v.Kind == shape.Struct || v.Kind == shape.Array }) {
 		return nil, payloadSchemaError{err}
 	}
@@ -139,6 +144,11 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	}
 	return &decisionNode{form: compiled, size: formBytes + fields*fieldBytes}, err
 }
+
+// errPayloadSchema replaces the converter's error, which contains names from the payload.
+var errPayloadSchema = rowerror.Mark(errors.New("value.converter: cannot build a schema for the expanded payload: " +
+	"a name in the row is not a valid field name or is repeated, or Protobuf does not support one of its arrays; " +
+	"set field.name.adjustment.mode=avro_unicode on EventRouter, or disable table.expand.json.payload"))
 
 // payloadSchemaError wraps an error in a schema that is derived from a row, such as that of an
 // outbox payload. It redacts quoted names, because they are row data.

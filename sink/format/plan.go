@@ -35,6 +35,9 @@ type plan struct {
 	after         []*shape.Node // the columns of the after image
 	// keptTombstones, if not nil, replaces forms for the tombstone of a rejected delete.
 	keptTombstones map[recordKind]*formSet
+	// bareTombstone replaces that tombstone if it is rejected too. It lacks the headers that contain
+	// the new key or fields of the delete.
+	bareTombstone *formSet
 }
 
 var _ Plan = (*plan)(nil)

@@ -56,6 +56,7 @@ func (e *expansion) expandColumn(c *Context, name string, column *shape.Node) (*
 	if err != nil || s == nil {
 		return column, err
 	}
+	c.SchemaFromRow = true
 	expanded := &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := column.Value(r)
 		if err != nil {

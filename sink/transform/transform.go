@@ -67,11 +67,14 @@ type Context struct {
 	Asked shape.Computed
 	// RoutedBy is the name of the last step that changed the topic.
 	RoutedBy string
-	// RoutedByRow is true if a step used a row value to change the topic.
-	RoutedByRow bool
+	// RowTopic is the last topic that a step chose by a row value, or nil. Later steps may rename it.
+	RowTopic *string
+	// SchemaFromRow is true if a step inferred a schema from a row value.
+	SchemaFromRow bool
 
 	log        *zap.Logger // the step's logger
 	legacyKeys bool        // the step must produce the keys and partitions of release 0.2
+	unwrapped  bool        // the record is a tombstone that ExtractNewRecordState kept in place of its delete
 }
 
 // errNeedsRowValue interrupts a chain until the caller supplies a row value.
@@ -169,7 +172,9 @@ func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
 	}
 	if r.Topic != input.Topic {
 		c.RoutedBy = s.Name
-		c.RoutedByRow = c.RoutedByRow || len(c.Answers) < answers
+		if len(c.Answers) < answers {
+			c.RowTopic = new(r.Topic)
+		}
 	}
 	return true, checkFieldNames(&input, r)
 }

@@ -25,3 +25,10 @@ func Unmark(err error) error {
 	}
 	return err
 }
+
+// SchemaError means that a converter cannot express a schema. It is a row error only if the
+// schema was inferred from a row. Its message then contains row data.
+type SchemaError struct{ Err error }
+
+func (e SchemaError) Error() string { return e.Err.Error() }
+func (e SchemaError) Unwrap() error { return e.Err }

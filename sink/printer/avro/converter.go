@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
@@ -62,7 +63,10 @@ func (c Converter) Labels(topic string, s *shape.Schema) ([]shape.Label, error) 
 
 func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, error) {
 	text, err := c.schemaText(c.topLevel(s))
-	return Schema{Topic: topic, Name: c.fullName(s), Text: text}, err
+	if err != nil {
+		return Schema{}, rowerror.SchemaError{Err: err}
+	}
+	return Schema{Topic: topic, Name: c.fullName(s), Text: text}, nil
 }
 
 // topLevel returns the schema to register for a key or value with schema s. The result is s,

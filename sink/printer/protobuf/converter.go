@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
@@ -32,8 +33,11 @@ var _ shape.Printer = Converter{}
 // indexes.
 func (c Converter) registerSchema(topic string, s *shape.Schema) ([]byte, error) {
 	schema, indexes, err := c.buildSchema(topic, s)
-	if err != nil || c.Register == nil {
-		return indexes, err
+	if err != nil {
+		return nil, rowerror.SchemaError{Err: err}
+	}
+	if c.Register == nil {
+		return indexes, nil
 	}
 	prefix, err := c.Register(schema)
 	return slices.Concat(prefix, indexes), err

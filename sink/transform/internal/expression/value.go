@@ -172,12 +172,16 @@ var (
 
 // unsupportedFor returns ErrUnsupported with the classes of the operands.
 func unsupportedFor(operands ...value) error {
-	return fmt.Errorf("%w for %s", ErrUnsupported, classNames(operands))
+	return markIfNull(fmt.Errorf("%w for %s", ErrUnsupported, classNames(operands)), operands)
 }
 
 // undefinedFor returns the error for operand types that Groovy or JavaScript itself rejects.
 func undefinedFor(operands ...value) error {
-	err := fmt.Errorf("the operation is not defined for %s", classNames(operands))
+	return markIfNull(fmt.Errorf("the operation is not defined for %s", classNames(operands)), operands)
+}
+
+// markIfNull marks err as a row error if an operand is null. Other classes depend on the schema.
+func markIfNull(err error, operands []value) error {
 	for i := range operands {
 		if operands[i].isNull() {
 			return rowerror.Mark(err)
