@@ -225,7 +225,9 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 	if cfg.Heartbeat.Interval > 0 {
 		add(cfg.Heartbeat.Topic, "")
 	}
-	add(cfg.TransactionTopic, "")
+	if cfg.TransactionTopic != "" {
+		add(cfg.Format.TopicPrefix+cfg.Format.TopicDelimiter+cfg.TransactionTopic, "")
+	}
 	add(cfg.Notifications.Topic, "")
 	add(cfg.Format.DeadLetterTopic, "")
 	return n, nil

@@ -253,10 +253,12 @@ func TestDeadLetters_SizeLimits(t *testing.T) {
 
 func TestDeadLetters_Check(t *testing.T) {
 	t.Parallel()
-	f := newLetterFixture(t, mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Fake(t), 8440, map[string]string{"topic.creation.enable": "false"})
+	f := newLetterFixture(t, mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Fake(t), 8440, map[string]string{
+		"topic.creation.enable": "false", "provide.transaction.metadata": "true",
+	})
 	args := []string{"check", "--connect", "--config", filepath.Join(f.Dir, "cdcd.yaml"), filepath.Join(f.Dir, "connectors.d")}
 	_, out, _ := cdcd(t, args...)
-	mentions(t, "cdcd check", out, "topic.creation is off", f.letters)
+	mentions(t, "cdcd check", out, "topic.creation is off", f.letters, "dead8440.transaction")
 	f.props["cdcd.dead.letter.topic"] = f.topic
 	f.Connector(f.props["name"], f.props)
 	_, out, _ = cdcd(t, args...)
