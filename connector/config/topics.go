@@ -2,7 +2,9 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"strings"
 
@@ -16,19 +18,20 @@ const maxTopicPartitions = 100_000
 // partition count and replication factor, but none of its other settings.
 // Source: KIP-158; SourceConnectorConfig.enrich and topicCreationOtherConfigs.
 func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
-	base := p.parseTopicGroup("default")
+	var groups []string
+	if !p.v.Wrong("topic.creation.groups") {
+		groups = p.v.List("topic.creation.groups")
+	}
+	base := p.parseTopicGroup("default", groups)
 	t := kafka.TopicDefaults{
 		AutoCreate: p.v.Bool("topic.creation.enable"), Partitions: base.Partitions, Replication: base.Replication, Configs: base.Configs,
 	}
-	if p.v.Wrong("topic.creation.groups") {
-		return t
-	}
-	for _, name := range p.v.List("topic.creation.groups") {
+	for _, name := range groups {
 		if name == "default" {
 			p.warn("topic.creation.groups", "listing the group default has no effect: it always exists and is tried last")
 			continue
 		}
-		g := p.parseTopicGroup(name)
+		g := p.parseTopicGroup(name, groups)
 		g.Partitions, g.Replication = cmp.Or(g.Partitions, base.Partitions), cmp.Or(g.Replication, base.Replication)
 		if g.Matches = p.parseTopicFilter(name); g.Matches != nil {
 			t.Groups = append(t.Groups, g)
@@ -37,8 +40,9 @@ func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
 	return t
 }
 
-// parseTopicGroup parses the settings with which a group creates topics.
-func (p *parser) parseTopicGroup(name string) kafka.TopicGroup {
+// parseTopicGroup parses the settings with which a group creates topics. If groups contains both a
+// and a.b, the properties of a.b are not topic settings of a.
+func (p *parser) parseTopicGroup(name string, groups []string) kafka.TopicGroup {
 	prefix := "topic.creation." + name + "."
 	g := kafka.TopicGroup{
 		Name:        name,
@@ -48,6 +52,11 @@ func (p *parser) parseTopicGroup(name string) kafka.TopicGroup {
 	}
 	for _, option := range []string{"partitions", "replication.factor", "include", "exclude"} {
 		delete(g.Configs, option)
+	}
+	for _, other := range groups {
+		if nested, ok := strings.CutPrefix(other+".", name+"."); ok && nested != "" {
+			maps.DeleteFunc(g.Configs, func(option, _ string) bool { return strings.HasPrefix(option, nested) })
+		}
 	}
 	return g
 }
@@ -93,7 +102,11 @@ func (p *parser) parseTopicPatterns(name string) (re *java.Regexp) {
 	}
 	for _, pattern := range patterns {
 		var err error
-		if re, err = p.patterns.CompileRegexp(pattern); err != nil {
+		switch re, err = p.patterns.CompileRegexp(pattern); {
+		case errors.Is(err, java.ErrOpenRepetition):
+			p.fail(name, "a repetition is not closed; every comma in this list separates two regular expressions, so write x{1,3} as x(?:x?){2}, and x{2,} as x{2}x*")
+			return nil
+		case err != nil:
 			p.fail(name, "%v", err)
 			return nil
 		}

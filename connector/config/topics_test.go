@@ -20,7 +20,8 @@ func TestTopicGroups_Messages(t *testing.T) {
 		{"a.partitions", "-2", "want a positive number", false},
 		{"a.replication.factor", "65537", "up to 32767", false},
 		{"a.include", "(x,y)", "regular expression", false},
-		{"a.exclude", "x{1,3}", "regular expression", false},
+		{"a.exclude", "x{1,3}", "write x{1,3} as", false},
+		{"a.include", `x{1\,3}`, "write x{1,3} as", false},
 		{"a.exclude", "${env:CDCD_TEST_PATTERN}", "", false},
 		{"unlisted.partitions", "0", "has no effect", true},
 	} {
@@ -30,5 +31,21 @@ func TestTopicGroups_Messages(t *testing.T) {
 		if (err == nil) != tc.valid || !strings.Contains(got, name+": ") || !strings.Contains(got, tc.want) || strings.Contains(got, "hunter2") {
 			t.Errorf("%s=%.20s: got %s, want %q", name, tc.value, got, tc.want)
 		}
+	}
+}
+
+func TestTopicGroups_NestedNames(t *testing.T) {
+	const p = "topic.creation."
+	c, _, err := Parse("shop", shop(p+"groups", "a.b,a,default.c", p+"a.include", "x(?:x?){2},x{2}x*", p+"a.retention.ms", "1",
+		p+"a.b.include", "y", p+"a.b.cleanup.policy", "compact", p+"default.c.include", "z", p+"default.c.partitions", "3"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(c.Topics.Configs)
+	for _, g := range c.Topics.Groups {
+		got += fmt.Sprint("; ", g.Partitions, g.Configs)
+	}
+	if want := "map[]; 0 map[cleanup.policy:compact]; 0 map[retention.ms:1]; 3 map[]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

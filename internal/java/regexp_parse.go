@@ -290,7 +290,7 @@ func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
 	}
 	m := repeatCount.FindStringSubmatch(p.rest)
 	if m == nil {
-		return 0, 0, errors.New(`repetition is not closed; in a comma-separated list, write {n\,m} for {n,m}`)
+		return 0, 0, ErrOpenRepetition
 	}
 	p.accept(m[0])
 	least, _ = strconv.Atoi(m[1]) // an overflow gives MaxInt, which is rejected below
@@ -371,3 +371,6 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	size := min(body.size*max(least, most, 1)+max(most-least, 1), tooLarge)
 	return fragment{size, body.nullable || least == 0, body.earlyEmpty}, err
 }
+
+// ErrOpenRepetition means that a "{" starts no valid repetition. Its advice is for [ParseMatcher].
+var ErrOpenRepetition = errors.New(`repetition is not closed; in a comma-separated list, write {n\,m} for {n,m}`)
