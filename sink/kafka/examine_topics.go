@@ -267,17 +267,36 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 		c.addFatal(fix, "topic does not exist and topic.creation is off: %s", listTopics(names))
 		return nil
 	}
+	var wanted []kmsg.CreateTopicsRequestTopic
+	for _, name := range names {
+		wanted = append(wanted, g.newTopic(name))
+	}
+	findings := len(c.Found)
+	c.checkGroupKeys(g, names)
+	if err := c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...); err != nil || len(c.Found) > findings {
+		return err // do not advise creating the topics with invalid settings
+	}
 	customized := len(g.Configs) > 0 || g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions)
 	// Warn only before the connector starts, because a running connector soon creates the
 	// topics itself.
 	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" {
 		c.addWarning(fix, "auto.create.topics.enable is on: a consumer that connects first creates topics with the broker defaults instead of topic.creation.%s.*: %s", g.Name, listTopics(names))
 	}
-	var wanted []kmsg.CreateTopicsRequestTopic
-	for _, name := range names {
-		wanted = append(wanted, g.newTopic(name))
+	return nil
+}
+
+// checkGroupKeys reports the topics of keyless tables that a group would compact. names is sorted.
+func (c *checker) checkGroupKeys(g TopicGroup, names []string) {
+	policy := g.Configs["cleanup.policy"]
+	if !strings.Contains(policy, "compact") {
+		return
 	}
-	return c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...)
+	for _, d := range c.needs.Topics {
+		if _, member := slices.BinarySearch(names, d.Name); member && d.Keyless != "" {
+			c.addFatal("", "topic %s would be created with topic.creation.%s.cleanup.policy=%s, which rejects records without a key, but table %s has no key; "+
+				"set message.key.columns, or put the topic in a group without compaction", d.Name, g.Name, policy, d.Keyless)
+		}
+	}
 }
 
 // validateCreation sends validate-only CreateTopics requests and reports the rejected topics.
@@ -306,7 +325,7 @@ func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operat
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(refused)) {
-		c.addFatal(fix[reason], "Kafka would refuse to create topic %s: %s", listTopics(refused[reason]), reason)
+		c.addFatal(fix[reason], "Kafka would refuse to create topic %s with topic.creation.%s.*: %s", listTopics(refused[reason]), group, reason)
 	}
 	return nil
 }

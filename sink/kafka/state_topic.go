@@ -44,12 +44,12 @@ func (t *Transactional) createStateTopic(ctx context.Context, controller int32) 
 	for _, s := range optionalStateSettings {
 		r.Configs = append(r.Configs, topicConfig(s.name, s.value))
 	}
-	err := t.k.createTopic(ctx, controller, r)
+	err := t.k.createTopic(ctx, controller, r, defaultGroup)
 	if !errors.Is(err, kafkago.InvalidConfiguration) && !errors.Is(err, kafkago.PolicyViolation) {
 		return err
 	}
 	r.Configs = needed
-	return t.k.createTopic(ctx, controller, r)
+	return t.k.createTopic(ctx, controller, r, defaultGroup)
 }
 
 // annotateNameCollision adds the cause to an InvalidTopic error. State topic names are always

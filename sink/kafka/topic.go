@@ -161,19 +161,19 @@ func (k *Kafka) createDataTopic(ctx context.Context, controller int32, name stri
 	if err != nil {
 		return err
 	}
-	return k.createTopic(ctx, controller, group.newTopic(name))
+	return k.createTopic(ctx, controller, group.newTopic(name), group.Name)
 }
 
 // createTopic creates a topic, tolerating concurrent creation. On success it returns
 // LeaderNotAvailable instead of nil, so that the caller retries until the topic appears in the
 // metadata.
-func (k *Kafka) createTopic(ctx context.Context, controller int32, t kmsg.CreateTopicsRequestTopic) error {
+func (k *Kafka) createTopic(ctx context.Context, controller int32, t kmsg.CreateTopicsRequestTopic, group string) error {
 	results, err := k.sendCreateTopics(ctx, controller, t)
 	if err != nil {
 		return err
 	}
 	if err := k.checkCreated(&results[0]); err != nil {
-		return err
+		return fmt.Errorf("create topic %s with topic.creation.%s.*: %w", t.Topic, group, err)
 	}
 	return kafkago.LeaderNotAvailable
 }
@@ -201,7 +201,7 @@ func (k *Kafka) checkCreated(t *kmsg.CreateTopicsResponseTopic) error {
 	case err == nil:
 		k.log.Info("topic created", zap.String("topic", t.Topic))
 	case !errors.Is(err, kafkago.TopicAlreadyExists):
-		return fmt.Errorf("create: %w%s", annotateMissingACL(err, "Create", t.Topic), messageSuffix(t.ErrorMessage))
+		return fmt.Errorf("%w%s", annotateMissingACL(err, "Create", t.Topic), messageSuffix(t.ErrorMessage))
 	}
 	return nil
 }
