@@ -171,6 +171,10 @@ func TestOversized_ReplacesOnlyRejectedRows(t *testing.T) {
 	if got := sink.topics(); err != nil || got != "p.txn dead p.d.a dead p.d.a p.txn" {
 		t.Errorf("got %s, %v", got, err)
 	}
+	_ = o.EndSession(nil, true)
+	if _, err := runRows(t, rows, event.State{}, &o); err == nil {
+		t.Error("a later snapshot does not send the rows to the broker again")
+	}
 }
 
 // A snapshot chunk is read again after each restart, while the binlog position advances.
