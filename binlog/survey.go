@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -43,7 +44,7 @@ func Survey(ctx context.Context, cfg Config, query queryFunc, end event.Position
 	start := event.Position{Flavor: cfg.Flavor, Server: cfg.Server, File: cfg.Start.File, Offset: uint64(len(magic))}
 	if end.GTIDs != nil {
 		var err error
-		if start.GTIDs, err = gtidsBefore(ctx, query, cfg.Flavor, start.File); err != nil {
+		if start.GTIDs, err = executedBefore(ctx, query, cfg.Flavor, start.File); err != nil {
 			return start, err
 		}
 	}
@@ -60,6 +61,23 @@ func Survey(ctx context.Context, cfg Config, query queryFunc, end event.Position
 		return start, err
 	}
 	return s.run(ctx, end)
+}
+
+// executedBefore returns the GTID set at the start of a file. It includes MySQL's gtid_purged,
+// because Previous_gtids omits the transactions that were restored from a backup.
+func executedBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (event.GTIDSet, error) {
+	logged, err := gtidsBefore(ctx, query, flavor, file)
+	if err != nil || flavor == event.MariaDB {
+		return logged, err
+	}
+	rows, err := query(ctx, "SELECT @@GLOBAL.gtid_purged")
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) != 1 || len(rows[0]) != 1 {
+		return nil, errors.New("cannot parse the server's GTID variables")
+	}
+	return gtid.ParseMySQLSet(logged.String() + "," + rows[0][0].String)
 }
 
 // survey collects groups from a reader that captures no table.
@@ -135,10 +153,16 @@ func (s *survey) finishGroup() error {
 	return s.visit(g)
 }
 
+// maxCachedTables limits survey.captured, because some applications keep creating new tables.
+const maxCachedTables = 1 << 16
+
 // recordTable adds the table of a rows event to the current group.
 func (s *survey) recordTable(id schema.ID) {
 	captured, known := s.captured[id]
 	if !known {
+		if len(s.captured) >= maxCachedTables {
+			clear(s.captured)
+		}
 		captured = s.capture != nil && s.capture(id)
 		s.captured[id] = captured
 	}

@@ -117,3 +117,12 @@ func TestLocate_TransactionBoundary(t *testing.T) {
 		p.is(info.Position.File+":4", info.Position.String())
 	}
 }
+
+// A server that was restored from a backup has GTIDs that no binlog file lists.
+func TestLocate_RestoredServer(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MySQL97)
+	server.Exec(t, "SET GLOBAL gtid_purged='+11111111-1111-1111-1111-111111111111:1-100'", "FLUSH LOGS")
+	p := placesOf(t, server)
+	p.is(fmt.Sprintf("%s:%d", p.end.File, p.end.Offset), p.end.String())
+}
