@@ -41,12 +41,16 @@ func Plan(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	before, err := r.Server.Inspect(ctx)
+	if err != nil {
+		return Result{}, err
+	}
 	// The definitions and branches are read first, so that the search covers concurrent changes.
 	current, err := schema.Reload(ctx, r.Server, r.NewTracker(), nil)
 	if err != nil {
 		return Result{}, fmt.Errorf("read table definitions: %w", err)
 	}
-	prepared, err := listPrepared(ctx, r.Server)
+	prepared, err := listPrepared(ctx, r.Server, r.Read)
 	if err != nil {
 		return Result{}, err
 	}
@@ -65,7 +69,7 @@ func Plan(ctx context.Context, r Request) (Result, error) {
 	if err := s.finish(); err != nil {
 		return Result{}, err
 	}
-	s.result.Version, s.result.Tables, err = proveDefinitions(ctx, s, current)
+	s.result.Version, s.result.Tables, err = proveDefinitions(ctx, s, current, before.Position)
 	return s.result, err
 }
 

@@ -10,12 +10,13 @@ import (
 	"strings"
 
 	"cdcd/binlog"
+	"cdcd/event"
 	"cdcd/schema"
 )
 
 // proveDefinitions returns the table version at the new position, and the entries to append to
-// the history for it. The current argument holds the server's definitions.
-func proveDefinitions(ctx context.Context, s *search, current history) (schema.Version, history, error) {
+// the history for it. The current argument holds the server's definitions, read after loadStart.
+func proveDefinitions(ctx context.Context, s *search, current history, loadStart event.Position) (schema.Version, history, error) {
 	if err := checkSupplied(s); err != nil {
 		return 0, nil, err
 	}
@@ -25,6 +26,9 @@ func proveDefinitions(ctx context.Context, s *search, current history) (schema.V
 		return s.Version, nil, nil
 	}
 	if entries == nil {
+		if !binlog.Reached(loadStart.File, loadStart.Offset, s.result.Position) {
+			return 0, nil, refusef("cannot prove the table definitions of that time: the server reached it while they were being read; repeat the reset")
+		}
 		p := newProof(s, sortByVersion(current))
 		p.exhausted = true
 		for i := range p.steps {
@@ -45,10 +49,10 @@ func proveDefinitions(ctx context.Context, s *search, current history) (schema.V
 }
 
 // proveFromHistory derives the definitions from those at the connector's position. It returns no
-// entries if there are none, or if the binlog no longer reaches back to that position.
+// entries if there are none, or if the search does not reach back to that position.
 func proveFromHistory(ctx context.Context, s *search) (_ history, changed bool, err error) {
 	stored := history(s.History).upTo(s.Version)
-	if s.Read.IsZero() || len(stored) == 0 {
+	if s.Read.IsZero() || len(stored) == 0 || s.incomplete {
 		return nil, false, nil
 	}
 	purged, err := binlog.NewCover(s.first)
@@ -109,10 +113,13 @@ func newProof(s *search, entries history) *proof {
 
 func (p *proof) run(ctx context.Context) error {
 	for i, s := range slices.Backward(p.steps) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		if !s.read || !s.replayed || !p.exhausted && p.undo(i) {
 			continue
 		}
-		if err := cmp.Or(ctx.Err(), p.forgetChanged(s.ddl)); err != nil {
+		if err := p.forgetChanged(s.ddl); err != nil {
 			return err
 		}
 	}

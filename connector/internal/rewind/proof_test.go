@@ -22,6 +22,9 @@ type model struct {
 	lines   []string
 	history history
 	read    int
+	// uncaptured names a table that is captured only after each rewind. It may be unknown, but not wrong.
+	uncaptured string
+	concurrent int // the number of lines that follow the load of the server's definitions
 }
 
 func (m *model) statement(i int) schema.DDL {
@@ -76,32 +79,38 @@ func (m *model) streamTo(end int) {
 		m.history = append(m.history, m.follow(tracker, m.read, m.read+1)...)
 		m.follow(server, m.read, m.read+1)
 		id := schema.ID{Database: "d", Name: m.lines[m.read]}
-		if got, want := tracker.Table(id), server.Table(id); !(history{got}).equal(history{want}) {
+		if got, want := tracker.Table(id), server.Table(id); (got != nil || id.Name != m.uncaptured) && !(history{got}).equal(history{want}) {
 			m.t.Fatalf("line %d of %q:\n got %+v\nwant %+v", m.read, m.lines, got, want)
 		}
 	}
 }
 
 func (m *model) rewindTo(line int) error {
+	// The history ends with an entry that the connector stored, but never committed.
+	stale := append(slices.Clone(m.history), &schema.Table{ID: schema.ID{Database: "d", Name: "b"}, Version: m.history.version() + 1})
 	s, _ := newSearch(Request{
-		Time: time.Unix(int64(line), 0), Read: event.Position{File: "b.1", Offset: uint64(m.read)}, Version: m.history.version(), History: m.history,
-		Binlog: binlog.Config{Capture: func(id schema.ID) bool { return id.Name != "other" }}, NewTracker: func() *schema.Tracker { return schema.New() },
+		Time: time.Unix(int64(line), 0), Read: event.Position{File: "b.1", Offset: uint64(m.read)}, Version: m.history.version(), History: stale,
+		Binlog: binlog.Config{Capture: func(id schema.ID) bool { return id.Name != m.uncaptured }}, NewTracker: func() *schema.Tracker { return schema.New() },
 	}, nil)
 	for i, text := range m.lines {
 		g := &binlog.Group{
 			Txn: &event.Txn{File: "b.1", Pos: uint64(i)}, Before: event.Position{File: "b.1", Offset: uint64(i)},
 			Committed: time.Unix(int64(i), 0), DDL: []schema.DDL{m.statement(i)},
 		}
-		if !strings.Contains(text, " ") {
+		if !strings.Contains(text, " ") && text != m.uncaptured {
 			g.Tables = []schema.ID{{Database: "d", Name: text}}
 		}
 		if err := s.visit(g); err != nil {
 			return err
 		}
 	}
-	_, added, err := proveDefinitions(m.t.Context(), s, m.loadAt(len(m.lines)))
+	loaded := len(m.lines) - m.concurrent
+	_, added, err := proveDefinitions(m.t.Context(), s, m.loadAt(loaded), event.Position{File: "b.1", Offset: uint64(loaded)})
 	if err == nil {
-		m.history, m.read = append(m.history, added...), line
+		m.read = line
+	}
+	if len(added) > 0 {
+		m.history = slices.Concat(stale, added)
 	}
 	return err
 }
@@ -120,7 +129,7 @@ func TestProof(t *testing.T) {
 		"TIME;CREATE TABLE b (x TEXT);b;ALTER DATABASE d CHARSET latin1;LOAD;STOP":             false,
 		"LOAD;ALTER TABLE a MODIFY x INT UNSIGNED;TIME;a;ALTER TABLE a MODIFY x INT;LOAD;STOP": false,
 	} {
-		m := &model{t: t, lines: []string{"CREATE TABLE a (x INT)", "CREATE TABLE other (x INT)"}}
+		m := &model{t: t, uncaptured: "other", lines: []string{"CREATE TABLE a (x INT)", "CREATE TABLE other (x INT)"}}
 		target := 0
 		for line := range strings.SplitSeq(script, ";") {
 			switch line {
@@ -194,7 +203,7 @@ func FuzzProof(f *testing.F) {
 	f.Add(uint64(608)) // a database default stays unknown after a rewind
 	f.Fuzz(func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		m := &model{t: t, lines: randomLines(r)}
+		m := &model{t: t, lines: randomLines(r), uncaptured: []string{"", "c"}[seed%2]}
 		n := len(m.lines)
 		m.startAt(r.IntN(n))
 		load := r.IntN(n)
@@ -209,4 +218,26 @@ func FuzzProof(f *testing.F) {
 		}
 		m.streamTo(n)
 	})
+}
+
+// The server ran the ALTER TABLE after its definitions were read, but before the search ended.
+func TestProof_ConcurrentDDL(t *testing.T) {
+	m := &model{t: t, lines: []string{"CREATE TABLE a (x INT)", "ALTER TABLE a RENAME COLUMN x TO y", "a"}, concurrent: 2}
+	if err := m.rewindTo(2); !errors.Is(err, source.ErrNoPlace) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestSearch_LimitsMemory(t *testing.T) {
+	large := "ALTER TABLE a MODIFY x INT /*" + strings.Repeat(" ", maxStepBytes/16) + "*/"
+	for _, target := range []int64{1, 40} {
+		s, _ := newSearch(Request{Time: time.Unix(target, 0)}, nil)
+		var err error
+		for i := int64(0); i <= 40 && err == nil; i++ {
+			err = s.visit(&binlog.Group{Txn: &event.Txn{File: "b.1"}, Committed: time.Unix(i, 0), DDL: []schema.DDL{{Statement: large}}})
+		}
+		if len(s.steps) > 20 || errors.Is(err, source.ErrNoPlace) != (target == 1) {
+			t.Errorf("target %d: %d steps, %v", target, len(s.steps), err)
+		}
+	}
 }

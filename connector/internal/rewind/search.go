@@ -27,6 +27,15 @@ type step struct {
 	rows     map[schema.ID]bool
 }
 
+// maxStepBytes limits the memory for the steps of a search, which may run inside a node.
+const maxStepBytes = 64 << 20
+
+// Approximate sizes of a step without its statement, and of an entry of step.rows.
+const (
+	stepBytes  = 512
+	tableBytes = 64
+)
+
 // search collects the facts of one pass over the binlog.
 type search struct {
 	Request
@@ -35,6 +44,9 @@ type search struct {
 	first  event.Position // the start of the binlog
 	newest time.Time
 	steps  []step
+	bytes  int // the approximate size of steps
+	// incomplete is set if steps lacks a statement that the connector has not read.
+	incomplete bool
 	// unseen holds the XIDs of branches that are known to have been prepared, but have not
 	// appeared in the binlog.
 	unseen map[string]bool
@@ -49,15 +61,13 @@ func newSearch(r Request, prepared []string) (*search, error) {
 	for _, xid := range prepared {
 		s.unseen[xid] = true
 	}
-	for _, b := range r.Read.Prepared {
-		s.unseen[b.XID] = true
-	}
 	return s, err
 }
 
 func (s *search) isFound() bool { return s.result.Transaction != "" }
 
 func (s *search) addStep(d schema.DDL, read bool) {
+	s.bytes += stepBytes + len(d.Statement)
 	s.steps = append(s.steps, step{ddl: d, read: read, replayed: s.isFound(), rows: map[schema.ID]bool{}})
 }
 
@@ -80,12 +90,32 @@ func (s *search) visit(g *binlog.Group) error {
 		s.addStep(d, read)
 	}
 	s.recordRows(g.Tables)
-	return s.trackBranch(g)
+	return errors.Join(s.trackBranch(g), s.limitSteps())
+}
+
+// limitSteps discards the oldest steps to stay within maxStepBytes. It fails if the proof needs them.
+func (s *search) limitSteps() error {
+	for s.bytes > maxStepBytes && len(s.steps) > 1 {
+		oldest := s.steps[0]
+		if oldest.replayed {
+			return refusef("cannot prove the table definitions of that time: too many DDL statements follow it; choose a later time")
+		}
+		if !oldest.read && oldest.ddl.Statement != "" {
+			s.incomplete = true
+		}
+		s.bytes -= stepBytes + len(oldest.ddl.Statement) + tableBytes*len(oldest.rows)
+		s.steps[0], s.steps = step{}, s.steps[1:]
+	}
+	return nil
 }
 
 func (s *search) recordRows(tables []schema.ID) {
+	rows := s.steps[len(s.steps)-1].rows
 	for _, id := range tables {
-		s.steps[len(s.steps)-1].rows[id] = true
+		if !rows[id] {
+			rows[id] = true
+			s.bytes += tableBytes
+		}
 	}
 }
 
@@ -137,12 +167,15 @@ func purgedBranchError(xid string) error {
 	return refusef("XA branch %s was prepared at that time, and the binlog no longer contains its rows; choose a time after its XA COMMIT", xid)
 }
 
-// listPrepared returns the XIDs of the server's prepared XA branches. It returns none if the
-// account lacks XA_RECOVER_ADMIN.
-func listPrepared(ctx context.Context, srv *source.Server) (xids []string, err error) {
+// listPrepared returns the XIDs of the server's prepared XA branches. If the account lacks
+// XA_RECOVER_ADMIN, it returns those of the connector's position, which may be resolved by now.
+func listPrepared(ctx context.Context, srv *source.Server, read event.Position) (xids []string, err error) {
 	rows, err := srv.Query(ctx, "XA RECOVER")
 	if source.HasCode(err, mysql.ER_XAER_RMERR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR) {
-		return nil, nil
+		for _, b := range read.Prepared {
+			xids = append(xids, b.XID)
+		}
+		return xids, nil
 	}
 	for _, row := range rows {
 		malformed := errors.New("cannot parse the result of XA RECOVER")
