@@ -38,7 +38,7 @@ func (t Target) Time() (time.Time, error) {
 type ResetPlan struct {
 	State  event.State
 	Tables []*schema.Table // entries to append to the schema history before State is stored
-	// Summary names the first transaction after a rewind to a time. It is "" for other resets.
+	// Summary names the server that was used and, for a time, the first transaction. It may be "".
 	Summary string
 }
 
@@ -54,7 +54,7 @@ func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Le
 		return ResetPlan{}, err
 	}
 	defer probe.srv.Close()
-	read, err := probe.validPositions(ctx, last.Position)
+	read, err := probe.validPositions(ctx, false, last.Position)
 	if err != nil {
 		return ResetPlan{}, err
 	}
@@ -63,11 +63,11 @@ func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Le
 	}
 	// The connection is idle during the search and may time out, so all queries come first.
 	state, _ := s.Reset("", event.Position{})
-	state.Revision, probe.revisions.Counted = max(state.Revision, s.kafkaState().Revision), level >= offsets.Level2
+	state.Revision, probe.revisions.Counted = max(state.Revision, s.kafkaState().Revision), level >= offsets.Level2 || state.Revision != 0
 	if err := probe.raiseRevision(ctx, probe.srv, &state); err != nil {
 		return ResetPlan{}, err
 	}
-	if state.Signals, err = probe.signalsAfterReset(ctx, last, level); err != nil {
+	if state.Signals, err = probe.signalsAfterReset(ctx, last, level, true); err != nil {
 		return ResetPlan{}, err
 	}
 	request := rewind.Request{
@@ -86,7 +86,7 @@ func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Le
 		state.Signals.Handled = []event.Position{found.End}
 	}
 	state.Position, state.Schema = found.Position, found.Version
-	return ResetPlan{State: state, Tables: found.Tables, Summary: summarizeRewind(found, last.Signals)}, nil
+	return ResetPlan{State: state, Tables: found.Tables, Summary: describeServer(login) + " " + summarizeRewind(found, last.Signals)}, nil
 }
 
 func summarizeRewind(found rewind.Result, pending *event.Signals) string {
@@ -121,10 +121,10 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.St
 
 // Move plans a reset to a GTID set or to file:offset. The connector loads the server's current
 // table definitions when it starts there.
-func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (event.State, error) {
+func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (ResetPlan, error) {
 	position, err := binlog.ParsePosition(cfg.Flavor, string(to))
 	if err != nil {
-		return event.State{}, err
+		return ResetPlan{}, err
 	}
 	last, err := s.Next()
 	if err != nil { // the reset repairs this conflict between raft and Kafka
@@ -132,24 +132,47 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 	}
 	probe, login, err := dialProbe(ctx, cfg, last.Position)
 	if err != nil {
-		return event.State{}, fmt.Errorf("verify position %s on the server: %w", position, err)
+		return ResetPlan{}, fmt.Errorf("verify position %s on the server: %w", position, err)
 	}
 	defer probe.srv.Close()
-	if cfg.Source().List != nil && position.GTIDs == nil && probe.info.ServerID != last.Position.Server {
-		return event.State{}, fmt.Errorf("%w: with a server list, a file and offset refer to the server of the stored position, which is unknown or unreachable; specify a time or a GTID set", ErrNoReset)
+	var plan ResetPlan
+	if cfg.Servers != nil && position.GTIDs == nil {
+		if err := probe.checkStoredServer(ctx, last.Position); err != nil {
+			return ResetPlan{}, err
+		}
+		plan.Summary = describeServer(login)
 	}
 	if position, err = source.Locate(ctx, login, string(to)); err != nil {
-		return event.State{}, err
+		return ResetPlan{}, err
 	}
-	state, err := s.Reset(to, position)
+	plan.State, err = s.Reset(to, position)
 	if err != nil || last.Position.IsZero() {
-		return state, err
+		return plan, err
 	}
 	if last.Schema == 0 { // an operator set this position, and the connector has not read up to it
 		last.Position = event.Position{}
 	}
-	state.Signals, err = probe.signalsAfterReset(ctx, last, level)
-	return state, err
+	// Outside a list, another MariaDB server may be unrelated and reuse the sequence numbers.
+	plan.State.Signals, err = probe.signalsAfterReset(ctx, last, level, cfg.Servers != nil || cfg.Flavor == event.MySQL)
+	return plan, err
+}
+
+// checkStoredServer returns an error unless the session is connected to the server of the stored
+// position. MariaDB servers may share a server_id, so their binlog must match the position too.
+func (s *session) checkStoredServer(ctx context.Context, stored event.Position) (err error) {
+	same := stored.Server == s.info.ServerID
+	if same && s.info.Flavor == event.MariaDB {
+		same, err = source.HasOffset(ctx, s.srv, s.info, stored)
+		same = same && stored.File != ""
+	}
+	if err != nil || same {
+		return err
+	}
+	return fmt.Errorf("%w: with a server list, a file and offset refer to the server of the stored position, which is unknown or unreachable; specify a time or a GTID set", ErrNoReset)
+}
+
+func describeServer(login source.Config) string {
+	return fmt.Sprintf("The position was found on server %s.", source.Endpoint{Host: login.Host, Port: login.Port})
 }
 
 // dialProbe returns a session that only queries the server, and the settings of its connection,
@@ -175,7 +198,7 @@ func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*sess
 
 // signalsAfterReset returns the signal state with which no signal runs twice. Unfinished
 // snapshots restart, because raft must not store row keys.
-func (s *session) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level) (_ *event.Signals, err error) {
+func (s *session) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level, keepAhead bool) (_ *event.Signals, err error) {
 	signals := last.Signals.WithoutKeys()
 	if signals == nil {
 		signals = &event.Signals{}
@@ -184,14 +207,15 @@ func (s *session) signalsAfterReset(ctx context.Context, last event.State, level
 		b.Progress = nil // the progress is valid only at the old position
 	}
 	if level >= offsets.Level3 {
-		signals.Handled, err = s.validPositions(ctx, append(slices.Clone(signals.Handled), last.Position)...)
+		signals.Handled, err = s.validPositions(ctx, keepAhead, append(slices.Clone(signals.Handled), last.Position)...)
 	}
 	return signals, err
 }
 
 // validPositions returns the positions that the server has reached. It omits those that belong
-// to another binlog, in which the same GTIDs or offsets may identify other transactions.
-func (s *session) validPositions(ctx context.Context, positions ...event.Position) (valid []event.Position, err error) {
+// to another binlog, in which the same GTIDs or offsets may identify other transactions. With
+// keepAhead, it also returns the positions of another server that this one has yet to reach.
+func (s *session) validPositions(ctx context.Context, keepAhead bool, positions ...event.Position) (valid []event.Position, err error) {
 	for _, p := range positions {
 		if p.IsZero() || p.Flavor != s.info.Flavor {
 			continue
@@ -205,7 +229,7 @@ func (s *session) validPositions(ctx context.Context, positions ...event.Positio
 		if _, err = source.HasOffset(ctx, s.srv, s.info, p); err == nil {
 			err = source.CheckExecuted(ctx, s.srv, s.info, p, true)
 		}
-		if err == nil {
+		if err == nil || keepAhead && errors.Is(err, source.ErrLagging) && s.mayLag(s.info, p) {
 			valid = append(valid, p)
 		} else if !isPositionLost(err) && !errors.Is(err, source.ErrLagging) {
 			return nil, err

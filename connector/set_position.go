@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/retry"
@@ -55,6 +56,9 @@ func (s *session) setPosition(ctx context.Context, last event.State, m *incremen
 
 // resolvePosition resolves the signal's position on the server, retrying transient errors.
 func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
+	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.servers != nil {
+		return pos, errors.New("a file and offset are ambiguous with a server list; specify gtid_set")
+	}
 	backoff := retry.Backoff{Min: minBackoff}
 	err = backoff.Do(ctx, func() (bool, error) {
 		pos, err = source.Locate(ctx, s.cfg.Source(), m.Target())

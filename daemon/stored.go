@@ -37,6 +37,7 @@ type StoredConnector struct {
 	settings Settings
 	offsets  connector.Offsets // positions in raft and Kafka; set by loadOffsets
 	level    offsets.Level     // the cluster's storage format level; set by loadOffsets
+	sealed   []byte            // the configuration in raft; set by loadOffsets
 	client   *cluster.Client   // nil unless connected to a running cluster
 }
 
@@ -231,7 +232,7 @@ func (sc *StoredConnector) loadOffsets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sc.level = stored.Level
+	sc.level, sc.sealed = stored.Level, stored.Config
 	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: convertStored(stored)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
@@ -259,11 +260,8 @@ func (sc *StoredConnector) waitStopped(ctx context.Context) error {
 // PlanReset returns the connector state that resetting the offsets would store, without storing
 // it. If the target is an explicit binlog position, it is looked up on the database server.
 func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (event.State, error) {
-	switch to {
-	case connector.ToLast, connector.ToKafka, connector.ToNow:
-		return sc.offsets.Reset(to, event.Position{})
-	}
-	return sc.offsets.Move(ctx, sc.config, sc.level, to)
+	plan, err := sc.planPosition(ctx, to)
+	return plan.State, err
 }
 
 // Reset stores s in raft as the state from which the connector resumes. It first registers a

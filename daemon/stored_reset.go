@@ -1,19 +1,20 @@
 package daemon
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 
 	"cdcd/connector"
+	"cdcd/event"
 )
 
 // Plan is like [StoredConnector.PlanReset], but also accepts a time. Pass the result to
 // [StoredConnector.Apply].
 func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
 	if !to.IsTime() {
-		state, err := sc.PlanReset(ctx, to)
-		return connector.ResetPlan{State: state}, err
+		return sc.planPosition(ctx, to)
 	}
 	at, err := to.Time()
 	if err != nil {
@@ -26,6 +27,16 @@ func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (conne
 	return sc.offsets.Rewind(ctx, sc.config, sc.level, history, at)
 }
 
+// planPosition plans a reset to any target but a time.
+func (sc *StoredConnector) planPosition(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
+	switch to {
+	case connector.ToLast, connector.ToKafka, connector.ToNow:
+		state, err := sc.offsets.Reset(to, event.Position{})
+		return connector.ResetPlan{State: state}, err
+	}
+	return sc.offsets.Move(ctx, sc.config, sc.level, to)
+}
+
 // Apply stores a planned reset. If it fails midway, the connector keeps its position and discards
 // the unreferenced table definitions when it starts.
 func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) error {
@@ -33,8 +44,8 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 	if err != nil {
 		return err
 	}
-	if uint64(now.Session.ID) != sc.offsets.Raft.Session {
-		return fmt.Errorf("%w: connector %s was started or reset meanwhile; stop it and repeat the reset", connector.ErrNoReset, sc.Name())
+	if uint64(now.Session.ID) != sc.offsets.Raft.Session || !bytes.Equal(now.Config, sc.sealed) {
+		return fmt.Errorf("%w: connector %s was started, reconfigured or reset meanwhile; stop it and repeat the reset", connector.ErrNoReset, sc.Name())
 	}
 	if err := sc.openSession(ctx); err != nil {
 		return err

@@ -76,14 +76,17 @@ func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Targ
 	if err != nil {
 		return reply{}, err
 	}
-	if w, describes := c.Worker.(moveDescriber); describes && position.IsTime() {
+	if w, describes := c.Worker.(moveDescriber); describes {
 		summary, err := w.MoveAndDescribe(r.Context(), name, position)
-		return ok(map[string]string{"message": done + ". " + summary}), err
+		if summary != "" {
+			done += ". " + summary
+		}
+		return ok(map[string]string{"message": done}), err
 	}
 	return ok(map[string]string{"message": done}), c.Worker.Move(r.Context(), name, position)
 }
 
-// moveDescriber is a [Worker] that reports which transaction it found for a time.
+// moveDescriber is a [Worker] that reports the server and transaction that it chose.
 type moveDescriber interface {
 	MoveAndDescribe(ctx context.Context, name string, to connector.Target) (string, error)
 }

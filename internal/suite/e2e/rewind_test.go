@@ -227,12 +227,7 @@ func TestRewind_XA(t *testing.T) {
 		r.resume()
 		r.expect(first[1:3])
 
-		file, _ := r.binlogEnd()
-		r.Until(30*time.Second, "the first file is purged", func() bool {
-			r.server.Exec(t, "PURGE BINARY LOGS TO '"+file+"'")
-			files, err := r.server.Binlogs()
-			return err == nil && len(files) == 1
-		})
+		r.purge()
 		r.patchTime(10, "XA branch X'7831'")
 		r.patchTime(30, "XA branch X'7833'")
 		r.commitAt(50, "XA ROLLBACK 'x3'")
@@ -294,18 +289,8 @@ func TestRewind_SignalsRunOnce(t *testing.T) {
 // The stored position belongs to the primary, whose files and offsets differ from the replica's.
 func TestRewind_OtherServer(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("CDCD_TEST_ALL") == "" {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
-	forEachRewindRig(t, func(r *rewindRig) {
-		t := r.t
-		if v := r.version; v != mysqltest.MySQL97 && v != mysqltest.MariaDB1011 {
-			t.Skip("one server of each flavor is enough")
-		}
-		replica := mysqltest.Start(t, r.version, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
-		replica.Exec(t, "FLUSH LOCAL LOGS")
-		replica.Follow(t, r.server)
-		r.server.Exec(t, "GRANT ALL ON *.* TO "+r.props["database.user"]) // a server list needs the replication status
+	forEachLongRewindRig(t, func(r *rewindRig) {
+		t, replica := r.t, r.startReplica()
 		r.Start()
 		r.streams("it")
 		r.commitAt(10, "INSERT INTO r.t VALUES (1, 1)")
