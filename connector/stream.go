@@ -55,11 +55,16 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	endChannels := s.runChannels(ctx, s.at.state.Signals)
 	result, err := pipeline.Run(ctx, p)
 	err = errors.Join(s.explainPurged(ctx, err), src.Close())
+	paused := result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached))
+	if paused && s.cfg.Signals.File != "" {
+		// The file channel would resend a signal that is not durable when the channel ends.
+		err = cmp.Or(s.out.Flush(ctx), err)
+	}
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
 		return s.setPosition(ctx, result.State, moved)
 	}
-	if result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
+	if paused {
 		s.at.state, s.at.initial = result.State, false
 		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}

@@ -146,5 +146,8 @@ func (f *fileChannel) sendLine(ctx context.Context, text []byte) error {
 		f.log.Warn("ignoring an invalid signal", zap.Error(err))
 		return nil
 	}
-	return f.send(ctx, withID(s, string(text)))
+	if err := f.send(ctx, withID(s, string(text))); !errors.Is(err, ErrNotCaptured) {
+		return err
+	}
+	return nil // the stream has applied the signal and logged the ignored tables
 }

@@ -257,3 +257,10 @@ func TestFileChannel_LineTooLong(t *testing.T) {
 		t.Errorf("log %v", all)
 	}
 }
+
+func TestFileChannel_UncapturedTable(t *testing.T) {
+	f := &fileChannel{send: func(context.Context, signal.Signal) error { return ErrNotCaptured }}
+	if err := f.sendLine(t.Context(), []byte(`{"type": "execute-snapshot", "data": {"data-collections": ["d.missing"]}}`)); err != nil {
+		t.Errorf("the line would be sent again: %v", err)
+	}
+}

@@ -103,8 +103,12 @@ func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
 	}
 	select {
 	case <-durable:
-		return applyErr
 	case <-ctx.Done():
+	}
+	select {
+	case <-durable: // even if ctx has ended too
+		return applyErr
+	default:
 		return fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))
 	}
 }
