@@ -186,7 +186,7 @@ func incrementalLines(p *daemon.IncrementalProgress) (lines []string) {
 			line += fmt.Sprintf(", %d %%", min(99, 100*t.Rows/t.Expected))
 		}
 		if t.Waiting {
-			line += ", waiting for its backfill"
+			line += ", waiting for its backfill (if this persists, see the log)"
 		}
 		lines = append(lines, line)
 	}

@@ -38,7 +38,7 @@ func Table() []Section {
 const (
 	ownReconnect = "cdcd reconnects automatically"
 	noJDBC       = "cdcd has no JDBC driver"
-	stopsOnError = "cdcd stops on errors and reports the position and table; to skip rejected rows, set cdcd.dead.letter.topic"
+	stopsOnError = "cdcd skips rejected rows only if cdcd.dead.letter.topic is set; otherwise it stops and reports the position and table"
 	noClasses    = "cdcd runs no Java classes"
 	ownHistory   = "cdcd stores table definitions with its binlog position"
 	javaOnly     = "applies only to Debezium's Java process"

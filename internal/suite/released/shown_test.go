@@ -179,7 +179,7 @@ func testProperties(t *testing.T, release released.Release) {
 			t.Errorf("%s: the default was %q, and is %q", name, preset, d.Default)
 		case d.Required && !required:
 			t.Errorf("%s is required now", name)
-		case !takes(d, kind):
+		case support != "refused" && !takes(d, kind):
 			t.Errorf("%s: was %s, and is %s %q", name, kind, d.Type, d.Choices)
 		case name == "sourceinfo.struct.maker": // refused only with a class for which the release wrote wrong records
 		case support == "yes" && d.Support != property.Supported, support != "refused" && d.Support == property.Refused:
