@@ -8,7 +8,9 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"cdcd/event"
 	"cdcd/offsets"
+	"cdcd/schema"
 )
 
 // TestLevel_NewCluster: one that begins has no earlier release to go back to, so it needs
@@ -89,5 +91,19 @@ func TestMixture(t *testing.T) {
 	m.warnIfMixed(zap.New(core), map[string]Release{"n1": {}, "n2": {}}, now)
 	if m != (versionSkew{}) {
 		t.Error("one release alone is taken for several")
+	}
+}
+
+// A data directory from before the upgrade may be restored beside a newer state topic.
+func TestMirror_OmitsNewerSignals(t *testing.T) {
+	store := levelOneCluster(t)[0].Store("restored", 0)
+	if _, err := store.Session(soon(t), offsets.NoProducer, 0); err != nil {
+		t.Fatal(err)
+	}
+	o := offset(1)
+	o.Signals = &event.Signals{Handled: []event.Position{o.Position}, Backfill: []schema.ID{{Database: "d", Name: "t"}}}
+	store.Mirror(o)
+	if err := store.Flush(soon(t)); err != nil || o.Signals.Handled == nil {
+		t.Errorf("got %v, and the caller's signals are %+v", err, o.Signals)
 	}
 }

@@ -68,6 +68,10 @@ func (s *Store) Mirror(o offsets.Offset) {
 	}
 	if level < offsets.Level3 {
 		o.Keys, o.DeadLetters = "", nil
+		if o.Signals != nil {
+			o.Signals = new(*o.Signals)
+			o.Signals.Handled, o.Signals.Backfill = nil, nil
+		}
 	}
 	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.currentSession().session, Offset: o})
 }

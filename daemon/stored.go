@@ -160,7 +160,7 @@ func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file co
 		// An unreadable record of the submitted files marks the file as edited.
 		edited, _ := submission{key: key, dataDir: cfg.Node.Data}.changedConnectors([]configfile.Connector{file})
 		if len(edited) > 0 || err != nil {
-			return file, nil
+			return file, nil //nolint:nilerr // the file replaces an unreadable configuration
 		}
 	}
 	if err != nil {
