@@ -108,7 +108,7 @@ func TestParse_Warns(t *testing.T) {
 	f("something.else: unknown property, which has no effect", "something.else", "a")
 	f("database.hostnmae: has no effect: unknown to cdcd and Debezium, and cdcd has no JDBC driver; did you mean database.hostname?", "database.hostnmae", "a")
 	f("driver.useSSL: has no effect: cdcd has no JDBC driver", "driver.useSSL", "a")
-	f(`errors.tolerance: "all" has no effect yet: cdcd stops on errors and reports the position and table; to skip rejected rows, set cdcd.dead.letter.topic`, "errors.tolerance", "all")
+	f(`errors.tolerance: "all" has no effect yet: cdcd skips rejected rows only if cdcd.dead.letter.topic is set; otherwise it stops and reports the position and table`, "errors.tolerance", "all")
 	f("database.blacklist: is the old name of database.exclude.list and has no effect", "database.blacklist", "a", "database.exclude.list", "a")
 	f("include.query: the published SQL statements contain all their values, including those hidden by column.exclude.list, column.mask.hash.MD5.with.salt.********, column.truncate.to.5.chars",
 		"include.query", "true", "column.exclude.list", "a.b.c", "column.mask.hash.MD5.with.salt.x", "a.b.d", "column.truncate.to.5.chars", "a.b.e")
