@@ -143,6 +143,9 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 		plan.Summary = describeServer(login)
 	}
 	if position, err = source.Locate(ctx, login, string(to)); err != nil {
+		if _, notDate := time.Parse(time.DateOnly, string(to)); notDate == nil {
+			err = fmt.Errorf("%w (%s is a MariaDB GTID; for that date, use %[2]sT00:00:00Z)", err, to)
+		}
 		return ResetPlan{}, err
 	}
 	plan.State, err = s.Reset(to, position)
