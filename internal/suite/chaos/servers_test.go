@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/retry"
 )
 
 // topology is two replicas and their primary, in the order of database.hostname.
@@ -59,6 +60,9 @@ type listRun struct {
 	proxies [3]*proxy.Proxy
 	front   *proxy.Kafka
 	d       *daemontest.Daemon
+
+	loaded      bool // another captured table receives inserts from start until check
+	stopInserts func()
 }
 
 func (r *listRun) exec(statement string) {
@@ -86,6 +90,30 @@ func (r *listRun) start(extra map[string]string, tables ...string) {
 	r.d = daemontest.New(r.t, daemontest.Config{Kafka: r.front.Brokers()[0], Connectors: map[string]map[string]string{r.db: props}})
 	r.d.Start()
 	r.awaitServer(0)
+	if r.loaded {
+		r.startInserts()
+	}
+}
+
+func (r *listRun) startInserts() {
+	r.kafka.CreateTopic(r.t, r.topic("busy"), 3, nil)
+	r.exec("CREATE TABLE busy (id INT PRIMARY KEY)")
+	tap, db := watch.StartArrivalTracker(r.t, r.kafka, r.topic("busy")), r.servers[primary].DB(r.t)
+	ctx, cancel := context.WithCancel(r.t.Context())
+	rows, done := 0, make(chan error, 1)
+	go func() {
+		var err error
+		for err == nil && retry.Sleep(ctx, 5*time.Millisecond) == nil {
+			rows++
+			_, err = db.ExecContext(r.t.Context(), "INSERT INTO "+r.db+".busy VALUES (?)", rows)
+		}
+		done <- err
+	}()
+	r.stopInserts = func() {
+		cancel()
+		r.must(<-done)
+		r.d.Until(time.Minute, "every insert arrived", func() bool { return tap.Complete(rows) })
+	}
 }
 
 func (r *listRun) catchUp() {
@@ -143,6 +171,10 @@ func (r *listRun) inject(fault string, i int) (repair func()) {
 // check stops the daemon and compares the topics with the primary's binlog.
 func (r *listRun) check(sums map[string]string, tables ...string) {
 	r.t.Helper()
+	if r.loaded {
+		r.stopInserts()
+		tables = append(tables, "busy")
+	}
 	r.d.Stop()
 	report, err := checker.Run(r.t.Context(), checker.Config{
 		Brokers: r.kafka.Brokers(), StateTopic: "__cdcd-state-" + r.db, Server: r.servers[primary], Tables: checker.Tables(r.db, r.db, tables...), Bank: sums,
@@ -173,6 +205,8 @@ func TestServerList(t *testing.T) {
 			run("XA and restart", (*listRun).testPreparedBranch)
 			run("split", (*listRun).testSplit)
 			if daemontest.Everything() {
+				run("XA under load", func(r *listRun) { r.loaded = true; r.testPreparedBranch() })
+				run("split under load", func(r *listRun) { r.loaded = true; r.testSplit() })
 				run("snapshot", (*listRun).testSnapshot)
 				run("load", (*listRun).testLoad)
 			}
@@ -259,7 +293,7 @@ func (r *listRun) testPreparedBranch() {
 	repair()
 	r.d.Kill()
 	r.d.Start()
-	r.awaitServer(1) // although nothing was read from it
+	r.awaitServer(1) // even if nothing was read from it
 
 	repair = r.inject("stopped applying", 1)
 	insert(2)
