@@ -150,7 +150,10 @@ func lateCommit(r *rig) {
 	before := r.last
 	r.writeLarge(400, 100)
 	r.held(first)
+	stored := r.proxy.Hold(kmsg.Produce, proxy.Response) // the second request does not wait for it
 	first.Release()
+	r.held(stored)
+	stored.Release()
 	r.held(second)
 	h.Release()
 	r.soon(3*time.Second, func() bool { return r.tap.Beyond(before) })
