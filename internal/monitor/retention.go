@@ -117,10 +117,7 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	if !history.lastWrite.IsZero() {
 		return nil
 	}
-	at, rotated, err := file.LastWrite(ctx, binlog.Config{
-		Flavor: c.info.Flavor, Host: c.cfg.Source.Host, Port: c.cfg.Source.Port, User: c.cfg.Source.User, Password: c.cfg.Source.Password.Reveal(),
-		TLS: c.server.TLS(), ConnectTimeout: c.cfg.Source.ConnectTimeout, Session: source.SessionSettings(), Server: c.info.ServerID, Instance: c.info.Instance,
-	})
+	at, rotated, err := file.LastWrite(ctx, c.server.BinlogConfig(c.cfg.Source, c.info))
 	if err != nil {
 		return err
 	}
