@@ -175,7 +175,7 @@ func (s *session) checkStoredServer(ctx context.Context, stored event.Position) 
 }
 
 func describeServer(login source.Config) string {
-	return fmt.Sprintf("The position was found on server %s.", source.Endpoint{Host: login.Host, Port: login.Port})
+	return fmt.Sprintf("The position was found on server %s.", login.Address())
 }
 
 // dialProbe returns a session that only queries the server, and the settings of its connection,

@@ -37,7 +37,8 @@ func (s *session) snapshotThrottle() *throttle.Limiter {
 	return s.throttle
 }
 
-// throttleHazards holds the facts for warnings about the rate limits of an initial or blocking snapshot.
+// throttleHazards holds the properties of an initial or blocking snapshot that cause warnings
+// about its rate limits.
 type throttleHazards struct {
 	locked           bool     // the snapshot blocks writes, so no limit applies
 	unthrottled      []string // the tables that are read at full speed

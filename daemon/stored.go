@@ -110,11 +110,11 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		return nil, err
 	}
 	file, noFile := findConnectorFile(files, name)
-	if noFile != nil || rejected.hasConnector(name) {
-		noFile = errors.Join(noFile, rejected.joinErrors())
-	}
 	if rejected.hasConnector(name) {
-		return nil, noFile
+		return nil, errors.Join(noFile, rejected.joinErrors())
+	}
+	if noFile != nil {
+		noFile = errors.Join(noFile, rejected.joinErrors())
 	}
 	sc := &StoredConnector{config: config.Config{Name: name}}
 	var err error

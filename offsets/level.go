@@ -20,10 +20,9 @@ const (
 	// Level2 (release 0.2) adds the commands SetLevel, Configure, Restart and NoteTopics, and
 	// the fields PutConnector.File and Offset.Revision.
 	Level2 Level = 2
-	// Level3 (release 0.3) adds the fields Offset.Keys and Offset.DeadLetters, and allows
+	// Level3 (release 0.3) adds the fields Offset.Keys, Offset.DeadLetters, Signals.Backfill,
+	// Signals.Handled and View.Window, and the schema history's lists entry. It also allows
 	// connector properties that older releases ignore.
-	// For backfills, it adds Offset.Signals.Backfill and the schema history's lists entry.
-	// For offset resets, it adds Offset.Signals.Handled.
 	Level3 Level = 3
 	Newest       = Level3
 )

@@ -1,3 +1,3 @@
-// Package progress compares what a connector has read with what its sink has committed, for the
-// commit lag metric and for the detection of crash loops.
+// Package progress compares a connector's read and committed positions, to measure the commit lag
+// and to detect crash loops.
 package progress

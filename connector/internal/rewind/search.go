@@ -36,7 +36,7 @@ const (
 	tableBytes = 64
 )
 
-// search collects the facts of one pass over the binlog.
+// search collects the start position, DDL and XA branches in one pass over the binlog.
 type search struct {
 	Request
 	result Result
