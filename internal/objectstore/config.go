@@ -1,0 +1,114 @@
+package objectstore
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Config selects a store. All fields except URL are optional and apply only to S3.
+type Config struct {
+	URL      string // s3://bucket[/prefix] or file:///directory
+	Endpoint string // the HTTP or HTTPS URL of a compatible store
+	Region   string
+	// If the keys are empty, the AWS SDK's default chain provides the credentials.
+	AccessKeyID, SecretAccessKey string
+	Encryption                   string // AES256, aws:kms or aws:kms:dsse
+	KMSKeyID                     string
+}
+
+// ConfigError reports an invalid field of a Config. It never contains the value.
+type ConfigError struct {
+	Field  string // the name of the Go field
+	Reason string
+}
+
+func (e *ConfigError) Error() string { return "object store " + e.Field + " " + e.Reason }
+
+// Consumers parse addresses with java.net.URI. It needs a bucket that is a valid host name, and
+// a path that needs no percent-encoding.
+var (
+	bucketPattern = regexp.MustCompile(`^(([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]|[a-z0-9])([a-z0-9-]*[a-z0-9])?$`)
+	pathPattern   = regexp.MustCompile(`^[A-Za-z0-9/._~=-]*$`)
+	regionPattern = regexp.MustCompile(`^[A-Za-z0-9-]{0,63}$`)
+)
+
+// Validate returns a *ConfigError for the first invalid field. It performs no I/O.
+func (c Config) Validate() error {
+	_, err := c.parse()
+	return err
+}
+
+func (c Config) parse() (location, error) {
+	loc, err := parseURL(c.URL)
+	if err != nil {
+		return loc, err
+	}
+	if loc.bucket != "" {
+		return loc, c.validateS3()
+	}
+	for _, field := range []struct{ name, value string }{
+		{"Endpoint", c.Endpoint},
+		{"Region", c.Region},
+		{"AccessKeyID", c.AccessKeyID},
+		{"SecretAccessKey", c.SecretAccessKey},
+		{"Encryption", c.Encryption},
+		{"KMSKeyID", c.KMSKeyID},
+	} {
+		if field.value != "" {
+			return loc, &ConfigError{field.name, "applies only to an s3:// store"}
+		}
+	}
+	return loc, nil
+}
+
+// parseURL normalizes only the trailing slash, because consumers compare addresses literally.
+func parseURL(raw string) (location, error) {
+	scheme, rest, _ := strings.Cut(raw, "://")
+	host, path, hasPath := strings.Cut(strings.TrimSuffix(rest, "/"), "/")
+	base := strings.TrimSuffix(raw, "/")
+	var reason string
+	switch {
+	case scheme != "s3" && scheme != "file":
+		reason = "must start with s3:// or file://, in lower case"
+	case scheme == "s3" && strings.Contains(rest, "@"):
+		reason = "must not contain credentials or @"
+	case scheme == "s3" && !bucketPattern.MatchString(host):
+		reason = "must name a bucket that is a valid lower-case host name, as in s3://bucket/prefix"
+	case scheme == "file" && (host != "" || !hasPath):
+		reason = "must name an absolute directory and no host, as in file:///var/lib/values"
+	case !pathPattern.MatchString(path):
+		reason = "must contain only ASCII letters, digits and / . _ ~ = - in its path"
+	case hasPath && !validPath(path):
+		reason = `must not contain an empty, "." or ".." path segment`
+	case scheme == "file":
+		return location{base: base, path: "/" + path}, nil
+	default:
+		return location{base: base, bucket: host, path: strings.TrimPrefix(path+"/", "/")}, nil
+	}
+	return location{}, &ConfigError{"URL", reason}
+}
+
+func (c Config) validateS3() error {
+	switch {
+	case c.Endpoint != "" && !validEndpoint(c.Endpoint):
+		return &ConfigError{"Endpoint", "must be an http:// or https:// URL without credentials, query or fragment"}
+	case !regionPattern.MatchString(c.Region):
+		return &ConfigError{"Region", "must be a region name such as eu-west-1"}
+	case c.AccessKeyID == "" && c.SecretAccessKey != "":
+		return &ConfigError{"AccessKeyID", "is required with a secret access key"}
+	case c.AccessKeyID != "" && c.SecretAccessKey == "":
+		return &ConfigError{"SecretAccessKey", "is required with an access key ID"}
+	case !slices.Contains([]string{"", "AES256", "aws:kms", "aws:kms:dsse"}, c.Encryption):
+		return &ConfigError{"Encryption", "must be AES256, aws:kms or aws:kms:dsse"}
+	case c.KMSKeyID != "" && !strings.HasPrefix(c.Encryption, "aws:kms"):
+		return &ConfigError{"KMSKeyID", "requires the encryption aws:kms or aws:kms:dsse"}
+	}
+	return nil
+}
+
+func validEndpoint(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != "" && !strings.ContainsAny(endpoint, "@?#")
+}

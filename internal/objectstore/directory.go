@@ -1,0 +1,231 @@
+package objectstore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// directory stores each object as a file. It never creates its root, because a missing root may
+// be an unmounted volume.
+type directory struct{ location }
+
+func (*directory) Close() error { return nil }
+
+// withRoot calls f with the root directory, which it opens each time to follow a remount.
+// A system call on a hung filesystem cannot be interrupted, so f is abandoned if ctx ends.
+func (d *directory) withRoot(ctx context.Context, op operation, f func(*os.Root) error) error {
+	if err := ctx.Err(); err != nil {
+		return d.annotate(op, err)
+	}
+	done := make(chan error, 1)
+	go func() {
+		root, err := os.OpenRoot(d.path)
+		if err == nil {
+			defer root.Close()
+			err = f(root)
+		} else if isMissing(err) {
+			err = errors.New("the directory does not exist; create or mount it")
+		}
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return d.annotate(op, withoutPath(err))
+	case <-ctx.Done():
+		return d.annotate(op, ctx.Err())
+	}
+}
+
+func (d *directory) Put(ctx context.Context, key string, r io.Reader) error {
+	if err := validateKeys(key); err != nil {
+		return d.annotate(opPut, err)
+	}
+	// The pipe keeps an abandoned write from using r.
+	content, w := io.Pipe()
+	done := make(chan error, 1)
+	go func() {
+		defer content.Close()
+		done <- d.withRoot(ctx, opPut, func(root *os.Root) error { return writeFile(root, key, content) })
+	}()
+	_, err := io.Copy(w, r)
+	w.CloseWithError(err)
+	return <-done
+}
+
+func writeFile(root *os.Root, key string, r io.Reader) error {
+	temp := key + ".tmp-" + rand.Text()
+	f, err := createFile(root, temp)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(f, r); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = root.Rename(temp, key)
+	}
+	if err != nil {
+		_ = removeFile(root, temp) // List reports the file if it remains.
+		return err
+	}
+	// Another writer may have created a parent and not synced it, so all parents are synced.
+	for dir := key; dir != "." && err == nil; {
+		dir = path.Dir(dir)
+		err = syncDirectory(root, dir)
+	}
+	return err
+}
+
+// createFile creates a file and its parents. It retries if a concurrent Delete removes a parent
+// that is still empty.
+func createFile(root *os.Root, name string) (f *os.File, err error) {
+	for range 100 {
+		if err = root.MkdirAll(path.Dir(name), 0o770); err == nil {
+			f, err = root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+		}
+		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
+			break
+		}
+	}
+	return f, err
+}
+
+func syncDirectory(root *os.Root, name string) error {
+	dir, err := root.Open(name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return dir.Sync()
+}
+
+func (d *directory) Get(ctx context.Context, key string) (io.ReadCloser, error) {
+	if err := validateKeys(key); err != nil {
+		return nil, d.annotate(opGet, err)
+	}
+	content, w := io.Pipe()
+	opened := make(chan error, 2)
+	go func() {
+		err := d.withRoot(ctx, opGet, func(root *os.Root) error {
+			if info, err := root.Stat(key); isMissing(err) || err == nil && info.IsDir() {
+				return fs.ErrNotExist
+			}
+			f, err := root.Open(key)
+			if err != nil {
+				return err
+			}
+			defer f.Close()
+			opened <- nil
+			_, err = io.Copy(w, f)
+			return err
+		})
+		w.CloseWithError(err)
+		opened <- err
+	}()
+	if err := <-opened; err != nil {
+		return nil, err
+	}
+	return content, nil
+}
+
+func (d *directory) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) { d.walk(ctx, "", prefix, yield) }
+}
+
+// walk yields the objects below dir, and reports whether the list continues.
+func (d *directory) walk(ctx context.Context, dir, prefix string, yield func(Object, error) bool) bool {
+	var entries []Object
+	if err := d.withRoot(ctx, opList, func(root *os.Root) (err error) {
+		entries, err = readDirectory(root, dir, prefix)
+		return err
+	}); err != nil {
+		yield(Object{}, err)
+		return false
+	}
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Key, "/") {
+			if !d.walk(ctx, entry.Key, prefix, yield) {
+				return false
+			}
+		} else if !yield(entry, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// readDirectory returns the files and subdirectories of dir that can match prefix, in key order.
+// The key of a subdirectory ends with a slash. Symbolic links are not objects.
+func readDirectory(root *os.Root, dir, prefix string) ([]Object, error) {
+	entries, err := fs.ReadDir(root.FS(), path.Clean(dir))
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	var objects []Object
+	for _, entry := range entries {
+		switch key := dir + entry.Name(); {
+		case entry.IsDir() && (strings.HasPrefix(key, prefix) || strings.HasPrefix(prefix, key+"/")):
+			objects = append(objects, Object{Key: key + "/"})
+		case entry.Type().IsRegular() && strings.HasPrefix(key, prefix):
+			if info, err := entry.Info(); err == nil {
+				objects = append(objects, Object{key, info.Size(), info.ModTime()})
+			} else if !isMissing(err) {
+				return nil, err
+			}
+		}
+	}
+	slices.SortFunc(objects, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
+	return objects, nil
+}
+
+func (d *directory) Delete(ctx context.Context, keys ...string) error {
+	if err := validateKeys(keys...); err != nil {
+		return d.annotate(opDelete, err)
+	}
+	for _, key := range keys {
+		if err := d.withRoot(ctx, opDelete, func(root *os.Root) error { return removeFile(root, key) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeFile removes a file and the parents that become empty.
+func removeFile(root *os.Root, name string) error {
+	if err := root.Remove(name); err != nil && !isMissing(err) && !errors.Is(err, syscall.ENOTEMPTY) {
+		return err
+	}
+	for dir := path.Dir(name); dir != "." && removeEmptyDirectory(root, dir); {
+		dir = path.Dir(dir)
+	}
+	return nil
+}
+
+func removeEmptyDirectory(root *os.Root, name string) bool {
+	info, err := root.Lstat(name)
+	return err == nil && info.IsDir() && root.Remove(name) == nil
+}
+
+func isMissing(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}
+
+// withoutPath returns the cause of a filesystem error, because its path contains the key.
+func withoutPath(err error) error {
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		return withoutPath(e.Err)
+	}
+	if e, ok := errors.AsType[*os.LinkError](err); ok {
+		return withoutPath(e.Err)
+	}
+	return err
+}
