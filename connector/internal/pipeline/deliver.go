@@ -1,0 +1,113 @@
+package pipeline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/schema"
+	"cdcd/sink/target"
+)
+
+// orderLoop is the third stage: it delivers chunks to the sink in binlog order.
+func (p *pipeline) orderLoop(ctx context.Context) error {
+	for {
+		c := p.queue.peekOldest(ctx)
+		if c == nil {
+			return nil
+		}
+		select {
+		case <-c.done:
+		case <-ctx.Done():
+			return nil
+		}
+		if err := p.deliverChunk(ctx, c); err != nil {
+			return err
+		}
+		p.queue.releaseChunk(c)
+	}
+}
+
+func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
+	defer panics.RecoverAt(ctx, &err, func() string {
+		if first := c.rowsOfRecord(0); first != nil {
+			return "at or after " + describeRows(first)
+		}
+		return ""
+	})
+	if c.err != nil {
+		return c.err
+	}
+	if err := p.letters.checkChunk(c); err != nil {
+		return err
+	}
+	if err := p.numberChunk(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
+		return err
+	}
+	if len(c.checked) > 0 {
+		p.DeadLetters.Oversized.recordSent(c)
+	}
+	p.Metrics.Encoded(&c.batch)
+	if err := p.Sink.Append(ctx, &c.batch); err != nil {
+		return annotateRejected(c, err)
+	}
+	if c.commit == nil {
+		p.base.Revision, p.base.DeadLetters = p.revisions.last, p.letters.counts
+		p.base.Position.Server = cmp.Or(p.Server, p.base.Position.Server)
+		p.offerSplit(p.Sink, c, p.txnMetadata)
+		return nil
+	}
+	state := c.commit.state
+	state.Revision, state.DeadLetters = p.revisions.last, p.letters.counts
+	p.numbering = newNumbering(state)
+	return p.commit(ctx, state, c.commit.more)
+}
+
+// commit commits a connector state to the sink. If more is true, another commit follows
+// shortly, so a transactional sink may combine the two.
+func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
+	if g, ok := p.Sink.(target.Transactional); ok && more {
+		return g.CommitWithNext(ctx, s)
+	}
+	return p.Sink.Commit(ctx, s)
+}
+
+// annotateRejected adds the table and the position to the sink's error about one record.
+func annotateRejected(c *chunk, err error) error {
+	var r *event.Rows
+	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
+		r = c.rowsOfRecord(e.Index)
+	} else if e, ok := errors.AsType[*target.PartitionError](err); ok {
+		r = c.rowsOfRecord(e.Index)
+	}
+	if r == nil {
+		return err
+	}
+	return fmt.Errorf("%s, row %s: %w", describeRows(r), describeKey(r.Table), err)
+}
+
+// rowsOfRecord returns the row event that produced a record of the batch, or nil.
+func (c *chunk) rowsOfRecord(record int) *event.Rows {
+	for _, t := range c.tasks {
+		if record >= 0 && record < t.end {
+			return t.rows
+		}
+	}
+	return nil
+}
+
+// describeKey lists a table's key columns for an error message.
+func describeKey(t *schema.Table) string {
+	if len(t.Key) == 0 {
+		return "without key"
+	}
+	names := make([]string, len(t.Key))
+	for i, column := range t.Key {
+		names[i] = t.Columns[column].Name
+	}
+	return "with key (" + strings.Join(names, ", ") + ")"
+}

@@ -1,0 +1,83 @@
+package pipeline
+
+import (
+	"context"
+	"fmt"
+
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/sink/format"
+)
+
+// encodeLoop is the second stage: it encodes chunks until the queue is closed.
+func (p *pipeline) encodeLoop(ctx context.Context) {
+	var c *chunk
+	awaitEarlier := func() { p.queue.awaitEarlier(c) }
+	for {
+		if c = p.queue.takeChunk(ctx); c == nil {
+			return
+		}
+		c.batch.BeforeCompile = awaitEarlier
+		if p.DeadLetters != nil {
+			p.setSizeLimit(ctx, c)
+		}
+		c.err = p.encodeChunk(ctx, c)
+		c.batch.BeforeCompile = nil
+		close(c.done)
+	}
+}
+
+// encodeChunk encodes the chunk's events into c.batch. If the SkipRows callback chooses to skip
+// an unreadable row event, all rows of the event are dropped, even the readable ones.
+func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
+	var t *task
+	defer panics.RecoverAt(ctx, &err, func() string {
+		if t.rows == nil {
+			return ""
+		}
+		return describeRows(t.rows)
+	})
+	for i := range c.tasks {
+		t, c.encoding = &c.tasks[i], i
+		if err := p.encodeTask(t, &c.batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
+	records, data := len(b.Records), len(b.Data)
+	if t.metadata != nil {
+		err = t.metadata.encode(b)
+	} else if t.count, err = t.plan.Append(b, t.rows); err != nil {
+		if p.SkipRows != nil && p.SkipRows(t.rows, err) {
+			t.count, b.Records, b.Data, err = 0, b.Records[:records], b.Data[:data], nil
+		} else {
+			err = fmt.Errorf("%s: %w", describeRows(t.rows), err)
+		}
+	} else {
+		t.dropped = b.Dropped
+	}
+	t.end, t.plan = len(b.Records), nil
+	return err
+}
+
+// describeRows returns the position and the table of rows, for errors.
+func describeRows(r *event.Rows) string {
+	switch {
+	case r.Op != event.Read:
+		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, GTIDOf(r.Meta), r.Table.ID)
+	case r.Meta.Snapshot == event.IncrementalRead:
+		return "incremental snapshot, table " + r.Table.ID.String()
+	}
+	return "snapshot, table " + r.Table.ID.String()
+}
+
+// GTIDOf returns an event's GTID for messages, or "none".
+func GTIDOf(m event.Meta) string {
+	if m.Txn == nil || m.Txn.GTID == "" {
+		return "none"
+	}
+	return m.Txn.GTID
+}

@@ -1,0 +1,253 @@
+package pipeline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"time"
+
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/schema"
+	"cdcd/sink/format"
+)
+
+// readLoop is the first stage: it reads items and queues them in batches.
+func (p *pipeline) readLoop(ctx context.Context) (err error) {
+	defer panics.RecoverAt(ctx, &err, func() string { return "reading after " + p.state.Position.String() })
+	p.addIdleHeartbeat()
+	err = p.flush(ctx, false)
+	for err == nil {
+		more, readErr := p.fillBatch(ctx)
+		if readErr != nil && !errors.Is(readErr, io.EOF) {
+			p.batch.dropOpen()
+		}
+		err = cmp.Or(p.flush(ctx, more), readErr)
+	}
+	return err
+}
+
+// fillBatch waits for one item and adds it to the batch, with the items that arrive within
+// maxLinger. It reports whether the source has more items ready.
+func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
+	item, err := p.Source.Next(ctx)
+	deadline := p.beginBatch()
+	for ; item != nil && err == nil; item, more, err = event.Poll(ctx, p.Source, deadline) {
+		if p.batch.isFull(p.queue.maxBytes) {
+			if err := p.flush(ctx, true); err != nil {
+				return false, err
+			}
+			deadline = p.beginBatch()
+		}
+		if err := p.acceptItem(ctx, item); err != nil {
+			return false, err
+		}
+	}
+	return more, err
+}
+
+// beginBatch records the batch's start time and returns its flush deadline.
+func (p *pipeline) beginBatch() time.Time {
+	p.batchStart = time.Now()
+	return p.batchStart.Add(maxLinger)
+}
+
+// flush passes the current batch to the encoding workers. Call it before any slow operation, so
+// that the items already read are not delayed.
+func (p *pipeline) flush(ctx context.Context, more bool) error {
+	p.updateMetrics()
+	p.reportPosition(p.state.Position.File, p.state.Position.Offset)
+	return p.batch.flush(ctx, p.queue, &p.state, more)
+}
+
+// reportPosition records how far the binlog has been read.
+func (p *pipeline) reportPosition(file string, offset uint64) {
+	if p.OnRead != nil {
+		p.OnRead(file, offset, p.state.Boundary)
+	}
+}
+
+// updateMetrics adds the batch's counts to the metrics. To measure commit lag, the metrics
+// number the transaction boundaries. The newest number is saved in p.state.Boundary.
+func (p *pipeline) updateMetrics() {
+	if boundary := p.Metrics.Accepted(&p.batch.tally, p.batchStart); boundary > 0 {
+		p.state.Boundary = boundary
+	}
+	p.batch.tally = Tally{}
+}
+
+// acceptItem adds one item to the batch.
+func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
+	switch i := item.(type) {
+	case *event.Rows:
+		return p.acceptRows(ctx, i)
+	case *event.Transaction:
+		return p.acceptTransaction(ctx, i)
+	case event.Begin:
+		p.beginTransaction(&i)
+	case event.DDL:
+		p.lastTxn = i.Meta.Txn
+		if err := p.applyTableChanges(ctx, i); err != nil {
+			return err
+		}
+		p.addSchemaChanges(i)
+	case event.Commit:
+		return p.endTransaction(&i)
+	case event.Rollback:
+		return p.rollbackError(i)
+	case event.Notification:
+		return p.addNotification(ctx, i)
+	case event.Heartbeat:
+		p.updateMetrics()
+		p.Metrics.Idle()
+		p.reportPosition(i.File, i.Offset)
+		p.handleRotation(i.Position)
+		p.addIdleHeartbeat()
+	default:
+		return fmt.Errorf("unknown item type %T", item)
+	}
+	return nil
+}
+
+// applyTableChanges stores the table versions that a statement created and queues its truncate
+// events.
+func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
+	if len(d.Changes) == 0 {
+		return nil
+	}
+	if err := p.flush(ctx, true); err != nil {
+		return err
+	}
+	p.evictPlans(d.Changes)
+	if p.OnTableChange != nil {
+		p.OnTableChange(d.Changes)
+	}
+	var tables []*schema.Table
+	for _, ch := range d.Changes {
+		tables = append(tables, ch.Stored()...)
+	}
+	if err := p.StoreTables(ctx, tables); err != nil {
+		return err
+	}
+	return p.addTruncates(ctx, d)
+}
+
+// evictPlans removes the cached row encoders of the changed tables only, so that DDL on one
+// table does not recompile those of all tables.
+func (p *pipeline) evictPlans(changes []schema.Change) {
+	gone := map[schema.ID]bool{}
+	for _, ch := range changes {
+		gone[ch.ID], gone[ch.Previous] = true, true
+	}
+	maps.DeleteFunc(p.plans, func(t *schema.Table, _ format.Plan) bool { return gone[t.ID] })
+}
+
+func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) error {
+	p.beginTransaction(&t.Begin)
+	for _, r := range t.Rows {
+		if err := p.acceptRows(ctx, r); err != nil {
+			return err
+		}
+	}
+	return p.endTransaction(&t.Commit)
+}
+
+func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
+	// Record the change first, so that the commit lag grows while planFor waits for a schema
+	// registry.
+	p.batch.tally.addChange(r.Meta.Micros)
+	plan, err := p.planFor(ctx, r.Table)
+	if err != nil {
+		return err // the error already names the table
+	}
+	if r.Meta.Snapshot == event.LastOfTable { // the plans of 10,000 tables would need 200 MB
+		delete(p.plans, r.Table)
+	}
+	p.rows++
+	resumed := p.state.Split != nil
+	if resumed {
+		if done, err := p.skipPublished(r); done || err != nil {
+			return err
+		}
+	}
+	p.batch.addRows(r, plan, p.rows == 1 && !resumed)
+	return nil
+}
+
+// planFor returns the cached row encoder for a table definition, compiling it on first use.
+func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (format.Plan, error) {
+	if plan, ok := p.plans[t]; ok {
+		return plan, nil
+	}
+	return p.compilePlan(ctx, t)
+}
+
+func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan format.Plan, err error) {
+	defer panics.RecoverAt(ctx, &err, func() string { return fmt.Sprintf("table %s, after %s", t.ID, p.state.Position) })
+	// Flush first, because Encoder.Plan blocks while the schema registry is unavailable.
+	if err := p.flush(ctx, true); err != nil {
+		return nil, err
+	}
+	plan, err = p.Encoder.Plan(t)
+	if err == nil {
+		p.plans[t] = plan
+	}
+	return plan, err
+}
+
+// beginTransaction opens a transaction. As in Debezium, an XA branch gets no transaction
+// metadata.
+func (p *pipeline) beginTransaction(b *event.Begin) {
+	p.lastTxn = b.Txn
+	if p.txnMetadata != nil && !b.Branch {
+		p.txn = b.Txn
+		p.batch.addMetadata(newBeginRecord(*b, p.state.Split), 0)
+	}
+}
+
+func (p *pipeline) endTransaction(c *event.Commit) error {
+	if p.published > 0 && p.rows > 0 {
+		return fmt.Errorf("transaction %s has fewer rows than were published: %w", p.state.Split.Group, ErrSplitMismatch)
+	}
+	if p.txn != nil {
+		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
+		p.txn = nil
+	}
+	if p.rows > 0 {
+		p.state.Split = nil // any partly published transaction is now complete
+	}
+	p.rows = 0
+	p.state.Snapshot = c.Snapshot
+	if c.Signals != nil {
+		p.state.Signals = c.Signals
+	}
+	p.batch.tally.Transactions++
+	p.addHeartbeat()
+	p.addState(&c.Position)
+	return nil
+}
+
+// handleRotation advances the stored position when an idle server starts a new binlog file.
+// Otherwise the position would stay in a file that is eventually purged.
+//
+// A position with only GTIDs is left unchanged. The server skips already-read transactions by
+// GTID, and resuming by file would repeat them.
+func (p *pipeline) handleRotation(pos event.Position) {
+	if last := p.state.Position.File; last != "" && pos.File != last {
+		p.addState(&pos)
+	}
+}
+
+// addState adds a commit point at binlog position pos to the batch.
+func (p *pipeline) addState(pos *event.Position) {
+	if p.isForeignSplit() {
+		p.state.Position.GTIDs, p.state.Position.Prepared = pos.GTIDs, pos.Prepared
+	} else {
+		p.state.Position = *pos
+	}
+	p.state.Schema = p.Version()
+	p.batch.addBoundary()
+}
