@@ -45,6 +45,7 @@ type Config struct {
 	SchemaChanges SchemaChangeConfig
 	Delivery      Delivery
 	Oversize      Oversize
+	Large         LargeConfig
 	EventIDs      bool // add the headers cdcd.gtid and cdcd.seq
 	Revisions     bool // add the headers cdcd.revision and cdcd.stream
 	// TransactionTopic is the name, without the topic prefix, of the topic for BEGIN and END
@@ -146,6 +147,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Snapshot = p.parseSnapshot(c.Flavor)
 	c.Format = p.parseFormat(&c)
 	p.parseDeadLetters(&c)
+	c.Large = p.parseLarge(&c)
 	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p

@@ -24,6 +24,10 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			errors.retry.timeout errors.retry.delay.max.ms errors.tolerance errors.log.enable
 			cdcd.dead.letter.topic cdcd.dead.letter.max.consecutive
 			errors.log.include.messages`},
+		{"Large Values", "LOW", `
+			cdcd.large.values cdcd.large.threshold.bytes cdcd.large.store.url cdcd.large.store.endpoint
+			cdcd.large.store.region cdcd.large.store.access.key.id cdcd.large.store.secret.access.key
+			cdcd.large.store.sse cdcd.large.store.sse.kms.key.id`},
 		{"Topic Creation", "MEDIUM", `
 			topic.creation.enable topic.creation.default.replication.factor topic.creation.default.partitions`},
 		{"Topic Creation", "LOW", `

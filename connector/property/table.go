@@ -24,6 +24,7 @@ func Table() []Section {
 		{"Producer", producerRows()},
 		{"Kafka Connect", connectRows()},
 		{"Delivery", deliveryRows()},
+		{"Large values", largeValueRows()},
 		{"Streaming", streamingRows()},
 		{"Heartbeats", heartbeatRows()},
 		{"Errors", errorRows()},

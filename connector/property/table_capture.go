@@ -37,7 +37,7 @@ func valueRows() []Definition {
 		supported("unavailable.value.placeholder", Text, "__debezium_unavailable_value"),
 		ignored("event.converting.failure.handling.mode", Choice, "warn", "a conversion failure always stops the connector").withChoices("fail", "warn", "skip"),
 		supported("converters", List, "").note("supports only `TinyIntOneToBooleanConverter`, `JdbcSinkDataTypesConverter` and `ZeroDateFallbackConverter` in `io.debezium.connector.binlog.converters`, with all options. The first two are also accepted in `…connector.mysql.converters`"),
-		refused("post.processors", List, "", "cdcd has no post processors"),
+		refused("post.processors", List, "", "cdcd has no post processors; for large values, use cdcd.large.values"),
 	}
 }
 

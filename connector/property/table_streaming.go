@@ -29,6 +29,20 @@ func heartbeatRows() []Definition {
 	}
 }
 
+func largeValueRows() []Definition {
+	return []Definition{
+		supported("cdcd.large.values", Choice, "fail").withChoices("fail", "store", "chunk").since(3).note("cdcd only: publishes a [value that exceeds its topic's limit](../guides/large-values.md) as a reference or in parts"),
+		supported("cdcd.large.threshold.bytes", Int, "").since(3).checked(atLeast(1024)).note("cdcd only: also treats values above this uncompressed size as large; at least 1024"),
+		supported("cdcd.large.store.url", Text, "").since(3).note("cdcd only: `s3://bucket/prefix` or `file:///directory`"),
+		supported("cdcd.large.store.endpoint", Text, "").since(3).note("cdcd only: the URL of an S3-compatible server"),
+		supported("cdcd.large.store.region", Text, "").since(3).note("cdcd only: overrides the region of the AWS environment"),
+		supported("cdcd.large.store.access.key.id", Text, "").since(3).note("cdcd only: overrides the AWS SDK's default credential chain"),
+		supported("cdcd.large.store.secret.access.key", Password, "").since(3).note("cdcd only: required with an access key ID"),
+		supported("cdcd.large.store.sse", Choice, "").withChoices("AES256", "aws:kms", "aws:kms:dsse").since(3).note("cdcd only: overrides the bucket's server-side encryption"),
+		supported("cdcd.large.store.sse.kms.key.id", Text, "").since(3).note("cdcd only: the key for `aws:kms` and `aws:kms:dsse`"),
+	}
+}
+
 func errorRows() []Definition {
 	return []Definition{
 		supported("event.processing.failure.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to undecodable row events; skipped events are logged and counted"),

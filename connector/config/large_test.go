@@ -1,0 +1,38 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestLarge_Validation(t *testing.T) {
+	const s3 = "*values=store *store.url=s3://bucket/p "
+	for settings, want := range map[string]string{
+		"*values=CHUNK": "",
+		"*values=store": "cdcd.large.store.url: is required",
+		"*values=chunk exactly.once.support=disabled":                          "requires Kafka transactions",
+		"*values=chunk topic.creation.default.cleanup.policy=delete,compact":   "compaction",
+		"*values=chunk *threshold.bytes=1023":                                  "1024",
+		"*values=store *store.url=s3://id:hunter2@bucket":                      "cdcd.large.store.url: must not contain credentials",
+		"*threshold.bytes=2000":                                                "has no effect",
+		"*store.url=file:///values":                                            "only by cdcd store gc",
+		s3 + "*store.sse=aes256 topic.creation.default.cleanup.policy=compact": "",
+		s3 + "*store.sse.kms.key.id=k":                                         "cdcd.large.store.sse.kms.key.id: requires",
+		s3 + "*store.secret.access.key=hunter2":                                "cdcd.large.store.access.key.id: is required",
+	} {
+		props := map[string]string{
+			"connector.class": "io.debezium.connector.mysql.MySqlConnector", "database.hostname": "localhost", "database.user": "u",
+			"database.server.id": "1", "topic.prefix": "p",
+		}
+		for setting := range strings.FieldsSeq(strings.ReplaceAll(settings, "*", "cdcd.large.")) {
+			name, value, _ := strings.Cut(setting, "=")
+			props[name] = value
+		}
+		c, warnings, err := Parse("c", props)
+		got := fmt.Sprint(warnings, err)
+		if want == "" && err != nil || !strings.Contains(got, want) || strings.Contains(fmt.Sprintf("%s %+v %#v", got, c, c), "hunter2") {
+			t.Errorf("%s: got %s, want %q and no secret", settings, got, want)
+		}
+	}
+}
