@@ -27,6 +27,7 @@ type client struct {
 	format      *kmsg.RequestFormatter
 	clientID    string
 	timeout     time.Duration
+	fetchLimit  uint32       // replaces maxResponse if it is larger
 	topicIDs    bool         // request topic IDs, available since Metadata v10 (Kafka 2.8)
 	correlation atomic.Int32 // the last correlation ID used
 	brokerIndex atomic.Int32 // selects the broker for requestAny
@@ -100,7 +101,7 @@ func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	x := &exchange{
-		route: route{broker: broker, key: req.Key()}, correlation: id, response: resp,
+		route: route{broker: broker, key: req.Key()}, correlation: id, response: resp, limit: c.fetchLimit,
 		parts: [][]byte{c.format.AppendRequest(nil, req, id)},
 	}
 	sent, err := c.run(ctx, x)

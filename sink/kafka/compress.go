@@ -211,8 +211,8 @@ func addZstdContentSize(batch []byte, size int) []byte {
 // maxInflated limits the decompressed size of a batch, which another producer may have written.
 const maxInflated = 64 << 20
 
-// decompress decodes b with codec c.
-func decompress(c Compression, b []byte) ([]byte, error) {
+// decompress decodes b with codec c, into at most limit bytes.
+func decompress(c Compression, b []byte, limit int) ([]byte, error) {
 	if c == None {
 		return b, nil
 	}
@@ -222,12 +222,12 @@ func decompress(c Compression, b []byte) ([]byte, error) {
 	}
 	r := codec.NewReader(bytes.NewReader(b))
 	defer r.Close()
-	out, err := io.ReadAll(io.LimitReader(r, maxInflated+1))
+	out, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("decompress %s: %w", c, err)
-	case len(out) > maxInflated:
-		return nil, fmt.Errorf("decompress %s: output exceeds %d bytes", c, maxInflated)
+	case len(out) > limit:
+		return nil, fmt.Errorf("decompress %s: output exceeds %d bytes", c, limit)
 	}
 	return out, nil
 }

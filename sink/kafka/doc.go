@@ -62,5 +62,5 @@
 //	topic deleted during a transaction  *ResolveError before the commit; the next owner rewrites the transaction
 //	state topic deleted or foreign      stop with an error; never recreate the topic silently
 //
-// [Reader] consumes the signal topic.
+// [Reader] consumes the signal topic, and [Scanner] reads whole topics.
 package kafka

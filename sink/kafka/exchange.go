@@ -30,6 +30,7 @@ type exchange struct {
 	// x.done is closed.
 	parts    [][]byte
 	response kmsg.Response
+	limit    uint32 // replaces maxResponse if it is larger
 
 	mu      sync.Mutex // guards the following fields
 	conn    deadliner  // the connection, once the exchange has started
@@ -136,7 +137,7 @@ func (x *exchange) read(r io.Reader) error {
 		return err
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if n < 4 || n > maxResponse {
+	if n < 4 || n > max(maxResponse, x.limit) {
 		return fmt.Errorf("sink: invalid response size %d from broker %d", n, x.broker)
 	}
 	body := make([]byte, n)

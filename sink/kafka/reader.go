@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// ErrMissingTopic means that a Reader's topic does not exist.
+// ErrMissingTopic means that the topic of a Reader or Scanner does not exist.
 var ErrMissingTopic = errors.New("the topic does not exist")
 
 // Reader consumes partition 0 of a topic. The caller tracks the offset; none is committed to
@@ -69,7 +69,7 @@ func (r *Reader) read(ctx context.Context, from int64, wait time.Duration, f fun
 		}
 		r.partition = state
 	}
-	part, err := r.partition.fetch(ctx, from, wait)
+	part, err := r.partition.fetch(ctx, from, wait, committed)
 	if err != nil {
 		return from, err
 	}

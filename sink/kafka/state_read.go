@@ -33,18 +33,19 @@ const (
 // read_committed fetch stops there, so it could miss the latest position.
 var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; wait for it to time out or, if a broker was killed during the commit, run kafka-transactions --abort")
 
-// partitionReader reads partition 0 of a topic from its leader. The state topic has no other
-// partition.
+// partitionReader reads one partition from its leader.
 type partitionReader struct {
-	client *client
-	topic  string
-	leader int32
+	client    *client
+	topic     string
+	partition int32
+	leader    int32
 }
 
-// record is one committed record of the state topic.
+// record is one record of a fetched batch.
 type record struct {
 	offset     int64
 	key, value []byte
+	headers    []byte // encoded, with their count
 }
 
 // lastState returns the last committed record that holds the connector's position. It searches
@@ -121,7 +122,7 @@ func (l *partitionReader) listOffset(ctx context.Context, timestamp int64, isola
 	req.SetVersion(4)
 	req.ReplicaID, req.IsolationLevel = -1, isolation
 	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Timestamp, p.CurrentLeaderEpoch = timestamp, -1
+	p.Partition, p.Timestamp, p.CurrentLeaderEpoch = l.partition, timestamp, -1
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
 	r, err := l.client.do(ctx, l.leader, req)
 	if err != nil {
@@ -138,7 +139,7 @@ func (l *partitionReader) listOffset(ctx context.Context, timestamp int64, isola
 // read calls f for each committed record in the offset range [from, to).
 func (l *partitionReader) read(ctx context.Context, from, to int64, f func(record) error) error {
 	for emptyFetches := 0; from < to; {
-		part, err := l.fetch(ctx, from, stateWait)
+		part, err := l.fetch(ctx, from, stateWait, committed)
 		if err != nil {
 			return err
 		}
@@ -160,13 +161,13 @@ const stateWait = 100 * time.Millisecond
 
 // fetch requests the records starting at the given offset. If there are none, the broker waits
 // for new ones for at most the given duration.
-func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
+func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Duration, isolation int8) (*kmsg.FetchResponseTopicPartition, error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
-	req.ReplicaID, req.IsolationLevel, req.SessionEpoch = -1, committed, -1
+	req.ReplicaID, req.IsolationLevel, req.SessionEpoch = -1, isolation, -1
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, readBytes
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch = from, readBytes, -1
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch = l.partition, from, readBytes, -1
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.Partitions = l.topic, append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
@@ -213,7 +214,7 @@ func readBatches(b []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTran
 			}
 		case h.attributes()&attrTransactional != 0 && dropped[h.producerID()]:
 		default:
-			if err := h.forEachRecord(from, to, f); err != nil {
+			if err := h.forEachRecord(from, to, maxInflated, f); err != nil {
 				return next, err
 			}
 		}
@@ -257,20 +258,25 @@ func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64
 // key (version int16, type int16), and type 0 means abort.
 func (h fetchedBatch) isAbortMarker() bool {
 	abort := false
-	err := h.forEachRecord(0, 1<<63-1, func(r record) error {
+	err := h.forEachRecord(0, 1<<63-1, maxInflated, func(r record) error {
 		abort = len(r.key) >= 4 && binary.BigEndian.Uint16(r.key[2:]) == 0
 		return nil
 	})
 	return err == nil && abort
 }
 
-// forEachRecord calls f with the records of the batch that are in [from, to).
-func (h fetchedBatch) forEachRecord(from, to int64, f func(record) error) error {
-	b, err := decompress(Compression(h.attributes()&attrCodec), h[headerSize:])
+// forEachRecord calls f with the records of the batch that are in [from, to). It fails if they
+// decompress to more than limit bytes.
+func (h fetchedBatch) forEachRecord(from, to int64, limit int, f func(record) error) error {
+	count := binary.BigEndian.Uint32(h[offCount:])
+	if count == 0 { // compaction can leave only the batch header
+		return nil
+	}
+	b, err := decompress(Compression(h.attributes()&attrCodec), h[headerSize:], limit)
 	if err != nil {
 		return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 	}
-	for range binary.BigEndian.Uint32(h[offCount:]) {
+	for range count {
 		body, rest, err := cutBytes(b)
 		if err != nil {
 			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
@@ -291,7 +297,7 @@ func (h fetchedBatch) forEachRecord(from, to int64, f func(record) error) error 
 	return nil
 }
 
-// parseRecord parses a record, ignoring its headers. The offset is relative to the batch.
+// parseRecord parses a record. The offset is relative to the batch.
 func parseRecord(b []byte) (r record, err error) {
 	if len(b) < 1 {
 		return r, io.ErrUnexpectedEOF
@@ -306,7 +312,7 @@ func parseRecord(b []byte) (r record, err error) {
 	if r.key, b, err = cutBytes(b); err != nil {
 		return r, err
 	}
-	r.value, _, err = cutBytes(b)
+	r.value, r.headers, err = cutBytes(b)
 	return r, err
 }
 
