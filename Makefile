@@ -38,6 +38,9 @@ tests = $(if $(strip $3),$(TOOL) gotestsum --format pkgname $(if $(RESULTS),--js
 # TestCombination is not built with the race detector, so it needs a step of its own.
 COMBINATION = $(and $(RACE),$(filter TestCombination,$(or $(ONLY),TestCombination)),$(filter cdcd/connector,$(LIST)))
 
+# No test may query the EC2 instance metadata service.
+export AWS_EC2_METADATA_DISABLED = true
+
 .DEFAULT_GOAL := help
 
 help: ## list these commands

@@ -42,7 +42,7 @@ type Object struct {
 }
 
 // Open validates c and returns its store. It sends no request.
-func Open(_ context.Context, c Config) (Store, error) {
+func Open(ctx context.Context, c Config) (Store, error) {
 	loc, err := c.parse()
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func Open(_ context.Context, c Config) (Store, error) {
 	if loc.bucket == "" {
 		return &directory{loc}, nil
 	}
-	return nil, errors.ErrUnsupported
+	return openBucket(ctx, c, loc)
 }
 
 // location is a parsed store URL.

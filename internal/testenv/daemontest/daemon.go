@@ -210,7 +210,7 @@ func (d *Daemon) newCommand(ctx context.Context, args ...string) *exec.Cmd {
 		}
 	}
 	cmd := exec.CommandContext(ctx, path, append(args, "--config", filepath.Join(d.Dir, "cdcd.yaml"))...)
-	cmd.Env = append(os.Environ(), d.environ...)
+	cmd.Env = append(append(os.Environ(), d.environ...), "AWS_EC2_METADATA_DISABLED=true")
 	return cmd
 }
 

@@ -1,7 +1,7 @@
 // Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
-// no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, Debezium's classes
-// and the Python deserializers. CDCD_TEST_ALL adds older and newer servers. Cached items are
-// not downloaded again.
+// no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, an S3 server,
+// Debezium's classes and the Python deserializers. CDCD_TEST_ALL adds older and newer servers.
+// Cached items are not downloaded again.
 package main
 
 import (
@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pythontest"
 	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/testenv/s3test"
 )
 
 func main() {
@@ -57,6 +58,7 @@ func run(ctx context.Context) error {
 	}
 	get("Kafka", func() (string, error) { return kafkatest.Fetch(ctx) })
 	get("registry", func() (string, error) { return registrytest.Fetch(ctx) })
+	get("S3", func() (string, error) { return s3test.Fetch(ctx) })
 	get("Java classes", func() (string, error) {
 		_, err := javatest.Fetch(ctx)
 		return "Kafka Connect, Debezium and Groovy", err

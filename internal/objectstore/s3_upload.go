@@ -1,0 +1,102 @@
+package objectstore
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5" //nolint:gosec // Content-MD5 only detects corruption
+	"encoding/base64"
+	"fmt"
+	"io"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+)
+
+const (
+	partSize   = 8 << 20
+	maxParts   = 10_000  // S3's limit for one upload
+	maxPutSize = 5 << 30 // S3's limit for one request
+)
+
+func (s *s3Store) Put(ctx context.Context, key string, r io.Reader) error {
+	if err := validateKeys(key); err != nil {
+		return s.annotate(opPut, err)
+	}
+	return s.describeError(ctx, opPut, s.upload(ctx, s.path+key, r))
+}
+
+// upload prefers a single request, which leaves no parts behind if the process is killed.
+func (s *s3Store) upload(ctx context.Context, key string, r io.Reader) error {
+	content, ok := r.(*bytes.Reader)
+	if !ok || int64(content.Len()) > maxPutSize {
+		var part bytes.Buffer
+		if err := readPart(&part, r); err != nil {
+			return err
+		}
+		if part.Len() == partSize {
+			return s.uploadParts(ctx, key, &part, r)
+		}
+		content = bytes.NewReader(part.Bytes())
+	}
+	_, err := s.client.PutObject(ctx, &s3.PutObjectInput{
+		Bucket: &s.bucket, Key: &key, Body: content, ContentMD5: contentMD5(*content),
+		ServerSideEncryption: s.encryption, SSEKMSKeyId: s.kmsKeyID,
+	})
+	return err
+}
+
+// uploadParts uploads the first part and then the rest, reusing the part's buffer.
+func (s *s3Store) uploadParts(ctx context.Context, key string, part *bytes.Buffer, rest io.Reader) (err error) {
+	upload, err := s.client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{
+		Bucket: &s.bucket, Key: &key, ServerSideEncryption: s.encryption, SSEKMSKeyId: s.kmsKeyID,
+	})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.http.stallTimeout/3)
+			defer cancel()
+			// If this fails too, only the bucket's lifecycle rule removes the parts.
+			_, _ = s.client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &s.bucket, Key: &key, UploadId: upload.UploadId})
+		}
+	}()
+	var parts []types.CompletedPart
+	for part.Len() > 0 {
+		if len(parts) == maxParts {
+			return fmt.Errorf("the object exceeds %d parts of %d bytes", maxParts, partSize)
+		}
+		number, content := int32(len(parts)+1), bytes.NewReader(part.Bytes())
+		out, err := s.client.UploadPart(ctx, &s3.UploadPartInput{
+			Bucket: &s.bucket, Key: &key, UploadId: upload.UploadId, PartNumber: &number, Body: content, ContentMD5: contentMD5(*content),
+		})
+		if err != nil {
+			return err
+		}
+		parts = append(parts, types.CompletedPart{ETag: out.ETag, PartNumber: &number})
+		if err := readPart(part, rest); err != nil {
+			return err
+		}
+	}
+	_, err = s.client.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{
+		Bucket: &s.bucket, Key: &key, UploadId: upload.UploadId, MultipartUpload: &types.CompletedMultipartUpload{Parts: parts},
+	}, func(o *s3.Options) {
+		// A server may copy all parts before it responds.
+		o.HTTPClient = &httpClient{s.http.transport, s.http.commitTimeout(int64(len(parts)) * partSize)}
+	})
+	return err
+}
+
+// readPart replaces the content of part with up to partSize bytes from r.
+func readPart(part *bytes.Buffer, r io.Reader) error {
+	part.Reset()
+	_, err := part.ReadFrom(io.LimitReader(r, partSize))
+	return err
+}
+
+// contentMD5 returns the checksum of the unread bytes. It advances only its copy of the reader.
+func contentMD5(r bytes.Reader) *string {
+	hash := md5.New()      //nolint:gosec // Content-MD5 only detects corruption
+	_, _ = r.WriteTo(hash) // A hash never fails.
+	return new(base64.StdEncoding.EncodeToString(hash.Sum(nil)))
+}

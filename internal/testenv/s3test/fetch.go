@@ -1,0 +1,33 @@
+package s3test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+
+	"cdcd/internal/testenv/fetch"
+)
+
+const version = "v1.8.0"
+
+// Fetch builds the server unless it is cached, and returns its name and version.
+func Fetch(ctx context.Context) (string, error) {
+	server, err := serverItem().Get(ctx)
+	return server.Got, err
+}
+
+func serverItem() fetch.Item {
+	const program = "github.com/versity/versitygw/cmd/versitygw@" + version
+	return fetch.Item{
+		Name: "versitygw-" + version, Recipe: program,
+		Make: func(ctx context.Context, dir string) (string, error) {
+			cmd := exec.CommandContext(ctx, "go", "install", "-ldflags=-s -w", program)
+			cmd.Env = append(os.Environ(), "GOBIN="+dir, "CGO_ENABLED=0")
+			if out, err := cmd.CombinedOutput(); err != nil {
+				return "", fmt.Errorf("go install %s: %w\n%s", program, err, out)
+			}
+			return "versitygw " + version, nil
+		},
+	}
+}
