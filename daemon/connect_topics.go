@@ -84,6 +84,16 @@ func (w watchedSink) CheckSize(ctx context.Context, b *format.Batch, i int) erro
 	return nil
 }
 
+// Measure implements [target.Measurer].
+func (w watchedTransactional) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
+	return target.Measure(ctx, w.Transactional, b, i)
+}
+
+// Measure implements [target.Measurer].
+func (w watchedSink) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
+	return target.Measure(ctx, w.Sink, b, i)
+}
+
 // topicWatch records the topics of one sink. It is not safe for concurrent use.
 type topicWatch struct {
 	tracker   *topicTracker

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -272,7 +273,7 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 		wanted = append(wanted, g.newTopic(name))
 	}
 	findings := len(c.Found)
-	c.checkGroupKeys(g, names)
+	c.checkGroupCompaction(g, names)
 	if err := c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...); err != nil || len(c.Found) > findings {
 		return err // do not advise creating the topics with invalid settings
 	}
@@ -285,14 +286,18 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 	return nil
 }
 
-// checkGroupKeys reports the topics of keyless tables that a group would compact. names is sorted.
-func (c *checker) checkGroupKeys(g TopicGroup, names []string) {
+// checkGroupCompaction reports the topics that a group must not compact. names is sorted.
+func (c *checker) checkGroupCompaction(g TopicGroup, names []string) {
 	policy := g.Configs["cleanup.policy"]
 	if !strings.Contains(policy, "compact") {
 		return
 	}
 	for _, d := range c.needs.Topics {
-		if _, member := slices.BinarySearch(names, d.Name); member && d.Keyless != "" {
+		_, member := slices.BinarySearch(names, d.Name)
+		if member && d.Chunked {
+			c.addFatal("cdcd.large.values=store", "cdcd.large.values=chunk requires cleanup.policy=delete, but topic %s would be created with topic.creation.%s.cleanup.policy=%s", d.Name, g.Name, policy)
+		}
+		if member && d.Keyless != "" {
 			c.addFatal("", "topic %s would be created with topic.creation.%s.cleanup.policy=%s, which rejects records without a key, but table %s has no key; "+
 				"set message.key.columns, or put the topic in a group without compaction", d.Name, g.Name, policy, d.Keyless)
 		}
@@ -337,8 +342,11 @@ func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg
 			"topic %s has a partition count of %d, not %d, because topic.creation.%s.partitions applies only to new topics; if you add partitions, later changes to a row may go to a different partition", d.Name, actual, wanted, g.Name)
 	}
 	c.checkReplicas(m, values)
-	if n, err := strconv.Atoi(values["max.message.bytes"]); err == nil && n < minMessageLimit {
+	if n, err := strconv.Atoi(values["max.message.bytes"]); err == nil && n < minMessageLimit && !c.needs.LargeValues {
 		c.addWarning(c.fix.alterTopic(d.Name, "max.message.bytes="+strconv.Itoa(defaultLimit)), "max.message.bytes of topic %s is %d: a larger row stops the connector or becomes a dead letter", d.Name, n)
+	}
+	if policy := values["cleanup.policy"]; d.Chunked && mayCompact(policy) {
+		c.addFatal("cdcd.large.values=store", "cdcd.large.values=chunk requires cleanup.policy=delete, but that of topic %s is %s", d.Name, cmp.Or(policy, "unknown"))
 	}
 	if !strings.Contains(values["cleanup.policy"], "compact") {
 		return

@@ -22,9 +22,12 @@ const defaultLimit = 1<<20 + 12
 
 // topic holds a topic's partitions and size limit. Fields are guarded by Kafka.mu.
 type topic struct {
-	name  string
-	id    [16]byte // the topic ID; zero if unknown
-	limit int      // the topic's max.message.bytes
+	name         string
+	id           [16]byte  // the topic ID; zero if unknown
+	limit        int       // the topic's max.message.bytes
+	policy       string    // the topic's cleanup.policy; "" if unknown
+	recompresses bool      // the broker compresses batches with another codec, and checks their size again
+	described    time.Time // when the settings above were fetched
 	// uncompressedLimit bounds a batch before compression, or is 0. It is set if the broker
 	// recompresses batches, or has rejected one as too large.
 	uncompressedLimit int
@@ -108,6 +111,25 @@ func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error
 	}
 	return t, t.applyMetadata(m)
 }
+
+// deletionGracePeriod is how long brokers must report a topic as missing before it is treated
+// as deleted. A starting or lagging broker does not know every topic yet.
+const deletionGracePeriod = 3 * time.Second
+
+// missingTimer tracks how long brokers have reported a topic or partition as missing. The zero
+// value means that nothing is missing.
+type missingTimer struct{ since time.Time }
+
+// confirmMissing starts the timer if necessary, and reports whether the grace period has
+// elapsed.
+func (d *missingTimer) confirmMissing(now time.Time) bool {
+	if d.since.IsZero() {
+		d.since = now
+	}
+	return now.Sub(d.since) >= deletionGracePeriod
+}
+
+func (d *missingTimer) reset() { d.since = time.Time{} }
 
 // errTopicDeleted means that a topic in use was deleted. Its written records are lost and its
 // queued batches are no longer valid, so the connector must resume from the last committed
@@ -236,7 +258,7 @@ func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.Des
 		resource := kmsg.NewDescribeConfigsRequestResource()
 		resource.ResourceType = kmsg.ConfigResourceTypeTopic
 		resource.ResourceName = name
-		resource.ConfigNames = []string{"max.message.bytes", "compression.type"}
+		resource.ConfigNames = []string{"max.message.bytes", "compression.type", "cleanup.policy"}
 		req.Resources = append(req.Resources, resource)
 	}
 	r, err := k.client.requestAny(ctx, req)
@@ -267,12 +289,12 @@ func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) e
 			settings[c.Name] = *c.Value
 		}
 	}
-	t.limit = defaultLimit
+	t.limit, t.policy, t.described = defaultLimit, settings["cleanup.policy"], time.Now()
 	if n, err := strconv.Atoi(settings["max.message.bytes"]); err == nil && n > headerSize {
 		t.limit = n
 	}
 	if codec := settings["compression.type"]; codec != "" && codec != "producer" && codec != k.cfg.Compression.String() {
-		t.uncompressedLimit = min(t.limit, k.cfg.BatchSize) // the broker checks the size again after it recompresses
+		t.recompresses, t.uncompressedLimit = true, min(t.limit, k.cfg.BatchSize)
 	}
 	return nil
 }

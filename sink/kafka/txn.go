@@ -37,6 +37,9 @@ type TxnConfig struct {
 	// Split allows a source transaction that would exceed Timeout to be written as several
 	// Kafka transactions; see [Transactional.Offer]. Otherwise the sink fails with ErrOversize.
 	Split bool
+	// SlowRecords means that one record may take up to half of Timeout to arrive. An open Kafka
+	// transaction then never waits for the next source transaction, and Split applies earlier.
+	SlowRecords bool
 	// Quiet is the interval between commits that only advance the position and contain no
 	// records. The default is 5 s.
 	Quiet time.Duration
@@ -134,7 +137,7 @@ func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transaction
 	t.batcher = &txnBatcher{
 		k: k, limits: limits{
 			age: c.Age, quiet: c.Quiet, interval: c.Interval, maxExtension: c.Timeout / 10,
-			bytes: c.Size, stream: min(c.Size, c.BufferBytes/2),
+			bytes: c.Size, stream: min(c.Size, c.BufferBytes/2), slowRecords: c.SlowRecords,
 		},
 		stateTopic: t.stateTopic, connector: c.Connector, encode: t.encodeState, committed: time.Now(),
 	}
@@ -160,6 +163,11 @@ func (t *Transactional) Append(ctx context.Context, b *format.Batch) error { ret
 // CheckSize implements [target.SizeChecker].
 func (t *Transactional) CheckSize(ctx context.Context, b *format.Batch, i int) error {
 	return t.k.CheckSize(ctx, b, i)
+}
+
+// Measure implements [target.Measurer].
+func (t *Transactional) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
+	return t.k.Measure(ctx, b, i)
 }
 
 // Commit marks the end of a source transaction at position s, without blocking. OnCommit
@@ -200,8 +208,11 @@ func (t *Transactional) PutTables(tables []target.TableRecord) {
 func (t *Transactional) Offer(s event.State) bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	now := time.Now()
-	if !t.cfg.Split || !t.batcher.shouldSplit(now, t.cfg.Timeout*4/5) {
+	now, limit := time.Now(), t.cfg.Timeout*4/5
+	if t.cfg.SlowRecords {
+		limit /= 2
+	}
+	if !t.cfg.Split || !t.batcher.shouldSplit(now, limit) {
 		return false
 	}
 	t.batcher.addBoundary(s, now)

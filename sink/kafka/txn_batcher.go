@@ -44,6 +44,7 @@ type limits struct {
 	maxExtension time.Duration // upper bound of minDuration
 	bytes        int64
 	stream       int64 // size above which a transaction is sent before it is complete
+	slowRecords  bool  // see TxnConfig.SlowRecords
 }
 
 // canExtend reports whether new records may be added to b. A batch must not span two Kafka
@@ -98,7 +99,7 @@ func (g *txnBatcher) reachedLimit(in *interval, now time.Time) bool {
 	if in != g.active {
 		return in.bytes >= g.limits.bytes && now.Sub(g.since) >= g.minDuration()
 	}
-	return in.records && (in.bytes >= g.limits.bytes || now.Sub(g.since) >= g.limits.age) && now.Sub(in.began) >= g.minDuration()
+	return g.limits.slowRecords || in.records && (in.bytes >= g.limits.bytes || now.Sub(g.since) >= g.limits.age) && now.Sub(in.began) >= g.minDuration()
 }
 
 // needsCommitter reports whether a new boundary gives the committer work earlier than it
@@ -159,7 +160,7 @@ func (g *txnBatcher) activateNext(now time.Time) *interval {
 	in := g.k.ledger.intervals[0]
 	g.active, in.began = in, now
 	backlog := g.more || in.closed || in.bytes >= minCommitBytes || g.k.space != nil
-	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0 {
+	if !in.closed && g.state != nil && (g.limits.slowRecords || in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0) {
 		g.closeAtBoundary()
 	}
 	if backlog {

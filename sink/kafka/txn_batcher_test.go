@@ -225,3 +225,25 @@ func TestGroup_Outruns(t *testing.T) {
 	f("no backlog", false, half+1, 1, false, false)
 	f("inside of a transaction", false, half+1, 1, true, true)
 }
+
+// A Kafka transaction that stayed open for a source transaction with slow uploads would time
+// out in every session.
+func TestGroup_SlowRecordsEndAtEachBoundary(t *testing.T) {
+	for _, slow := range []bool{false, true} {
+		for _, activeFirst := range []bool{false, true} {
+			m := newGroupModel()
+			g := m.k.batcher
+			g.limits.slowRecords = slow
+			m.append(nil, 0, 100)
+			if activeFirst {
+				g.activateNext(time.Now())
+			}
+			if m.commit(); !activeFirst {
+				g.activateNext(time.Now())
+			}
+			if g.active.closed != slow {
+				t.Errorf("slow %v, active before the boundary %v: closed is %v", slow, activeFirst, g.active.closed)
+			}
+		}
+	}
+}

@@ -15,6 +15,7 @@ type Needs struct {
 	// uses transactions if the brokers support them (exactly.once.support=requested).
 	Plain, Requested bool
 	Tombstones       bool // the connector writes tombstones for deleted rows
+	LargeValues      bool // values may exceed the size limit of their topic
 	Topics           []Destination
 }
 
@@ -22,4 +23,5 @@ type Needs struct {
 type Destination struct {
 	Name    string
 	Keyless string // name of a table whose records in this topic have no key, or ""
+	Chunked bool   // large values are written in parts
 }

@@ -2,6 +2,7 @@ package target
 
 import (
 	"context"
+	"math"
 
 	"cdcd/event"
 	"cdcd/sink/format"
@@ -65,6 +66,28 @@ type SizeChecker interface {
 	// CheckSize returns a [*TooLargeError] if Append would reject record i of b. It writes no
 	// record, and may be called concurrently with itself and with Append.
 	CheckSize(ctx context.Context, b *format.Batch, i int) error
+}
+
+// Measurer is a [Sink] whose topics have settings that affect large values.
+type Measurer interface {
+	// Measure compares record i of b with its topic's limit. It is safe for concurrent use.
+	Measure(ctx context.Context, b *format.Batch, i int) (Measurement, error)
+}
+
+// Measure calls s.Measure if s is a [Measurer]. Other sinks have no limit.
+func Measure(ctx context.Context, s Sink, b *format.Batch, i int) (Measurement, error) {
+	if m, ok := s.(Measurer); ok {
+		return m.Measure(ctx, b, i)
+	}
+	return Measurement{Limit: math.MaxInt}, nil
+}
+
+// Measurement describes a record and its topic.
+type Measurement struct {
+	TooLarge   bool // the record may be rejected even after compression
+	Limit      int  // the [format.Record.Size] up to which every record fits
+	Partitions int  // 0 if the target has no partitions
+	MayCompact bool // the topic is compacted, or its settings are unknown
 }
 
 // Transactional is a Sink that stores records, table definitions and the source position
