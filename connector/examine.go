@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/failover"
+	"cdcd/connector/internal/large"
 	"cdcd/event"
 	"cdcd/internal/monitor"
 	"cdcd/schema"
@@ -19,12 +20,13 @@ import (
 
 // CheckResult is the result of checking one system that a connector depends on.
 type CheckResult struct {
-	Part string // the system: "server" (with its address, for a list), "kafka" or "schema registry"
+	Part string // the system: "server" (with its address, for a list), "kafka", "object store" or "schema registry"
 	target.Report
 }
 
 // ExamineWith runs a connector's startup checks against its database server, its target (such
-// as Kafka) and its schema registries. It changes nothing.
+// as Kafka) and its schema registries. It changes nothing, except for a temporary object in the
+// store of large values.
 func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []CheckResult {
 	all, tables := examineServers(ctx, cfg)
 	needs, err := targetNeeds(ctx, cfg, tables)
@@ -32,6 +34,9 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 		return append(all, CheckResult{out.Name(), fatalReport(err)})
 	}
 	all = append(all, CheckResult{out.Name(), out.Examine(ctx, needs)})
+	if cfg.Large.Mode == config.LargeStore {
+		all = append(all, CheckResult{"object store", large.ExamineStore(ctx, &cfg)})
+	}
 	return append(all, examineRegistries(ctx, cfg)...)
 }
 
@@ -188,7 +193,10 @@ func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed b
 // targetNeeds returns the topics and features that a connector with these tables requires of
 // Kafka.
 func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {
-	n := target.Needs{Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested, Tombstones: cfg.Format.Tombstones}
+	n := target.Needs{
+		Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested && cfg.Large.Mode != config.LargeChunk,
+		Tombstones: cfg.Format.Tombstones, LargeValues: cfg.Large.Mode != "",
+	}
 	f, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
 		return n, err
@@ -200,7 +208,7 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 		case topic == "":
 		case !known:
 			at[topic] = len(n.Topics)
-			n.Topics = append(n.Topics, target.Destination{Name: topic, Keyless: keyless})
+			n.Topics = append(n.Topics, target.Destination{Name: topic, Keyless: keyless, Chunked: large.IsChunked(&cfg, topic)})
 		case n.Topics[i].Keyless == "":
 			n.Topics[i].Keyless = keyless
 		}

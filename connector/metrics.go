@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cdcd/connector/internal/large"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
 	"cdcd/event"
@@ -24,6 +25,7 @@ type Metrics struct {
 	failovers                                prometheus.Counter
 	errors, skipped, deadLetters             *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
+	large                                    large.Metrics
 	cascadingKeys                            prometheus.Gauge
 
 	sourceBytes atomic.Uint64 // the total size of the row events read
@@ -65,6 +67,12 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	for _, cause := range []string{"transform", "converter", "size"} {
 		m.deadLetters.WithLabelValues(cause)
 	}
+	m.large = large.Metrics{
+		Values:        counter("large_values_total", "Values passed to the Kafka producer as a reference or in parts."),
+		Bytes:         counter("large_value_bytes_total", "Bytes of the values that were stored or split."),
+		Parts:         counter("large_value_parts_total", "Parts of large values passed to the Kafka producer."),
+		UploadSeconds: counter("large_value_upload_seconds_total", "Time spent uploading large values, including failed uploads."),
+	}
 	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL, such as DROP PARTITION, changed the rows of a captured table without row events, by operation.")
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
@@ -72,6 +80,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
 		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
+		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),

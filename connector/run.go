@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/failover"
+	"cdcd/connector/internal/large"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
 	"cdcd/connector/property"
@@ -74,6 +75,7 @@ type Connector struct {
 	cascades   cascadeWatch
 	advisor    advisor
 	oversized  pipeline.Oversized
+	large      large.Publisher
 
 	// servers is nil unless database.hostname is a list. cfg names only the session's server.
 	servers  *source.ServerList
@@ -197,6 +199,8 @@ func (c *Connector) runSessions(ctx context.Context) error {
 func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (retryable bool, err error) {
 	started, before := time.Now(), c.Status().State
 	err = (&session{Connector: c}).runWatched(ctx)
+	progressed := madeProgress(before, c.Status().State)
+	err = c.large.EndSession(&c.cfg, err, progressed)
 	if ctx.Err() != nil {
 		return false, err
 	}
@@ -211,7 +215,7 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 	}
 	c.recordRollback(err)
 	if c.cfg.Format.DeadLetterTopic != "" {
-		err = c.oversized.EndSession(err, madeProgress(before, c.Status().State))
+		err = c.oversized.EndSession(err, progressed)
 	}
 	class, retryable := classifyError(err)
 	if c.cfg.Snapshot.StartsOver() && isPositionLost(err) && !c.discardPosition {
@@ -225,7 +229,7 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 	}
 	c.setPhase(Starting, err)
 	c.deps.Logger.Warn("session ended; restarting from the last stored state", zap.String("class", class), zap.Error(err))
-	if time.Since(started) > backoffResetAfter || madeProgress(before, c.Status().State) || errors.Is(err, errDefinitionRead) || errors.Is(err, errPositionSet) {
+	if time.Since(started) > backoffResetAfter || progressed || errors.Is(err, errDefinitionRead) || errors.Is(err, errPositionSet) {
 		backoff.Reset()
 	}
 	c.restarted = true
@@ -283,7 +287,7 @@ var errUnresolved = errors.New("cannot reload the configuration")
 
 // reloadCredentials resolves the configuration's ${...} references again, because a password
 // may have been rotated. For the database, it updates the address, login and TLS settings. For
-// Kafka, it updates only the security settings.
+// Kafka and the object store, it updates only the security settings.
 func (c *Connector) reloadCredentials() error {
 	if !c.restarted || c.deps.Reread == nil {
 		return nil
@@ -297,6 +301,7 @@ func (c *Connector) reloadCredentials() error {
 	if own := c.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
 		c.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
 	}
+	c.cfg.Large.Store.AccessKeyID, c.cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
 	c.cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
 	return nil
 }

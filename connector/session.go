@@ -43,6 +43,9 @@ func (s *session) run(ctx context.Context) (err error) {
 	if err := s.reloadCredentials(); err != nil {
 		return err
 	}
+	if err := s.large.BeginSession(ctx, &s.cfg, s.deps.Metrics.large); err != nil {
+		return err
+	}
 	defer func() {
 		if s.srv != nil {
 			_ = s.srv.Close()
@@ -67,6 +70,9 @@ func (s *session) run(ctx context.Context) (err error) {
 	defer s.transactional.Store(false)
 	defer s.drainSink(ctx)
 	defer panics.Recover(ctx, &err) // runs before drainSink, which must not flush after a panic
+	if s.out, err = s.large.Wrap(s.out, atomic); err != nil {
+		return err
+	}
 	if s.at, err = s.start(ctx); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clus
 	return kafka.Target{
 		TxnConfig: kafka.TxnConfig{
 			Config: c.Sink.Apply(base), Connector: c.Name, Cluster: cluster, Interval: c.CommitInterval,
-			Timeout: c.TransactionTimeout, Split: c.Oversize == SplitOversize, Classic: c.ClassicProtocol,
+			Timeout: c.TransactionTimeout, Split: c.Oversize == SplitOversize, SlowRecords: c.Large.Seen, Classic: c.ClassicProtocol,
 		},
 		AtLeastOnce: c.Delivery == Disabled, Fallback: c.Delivery == Requested, Clusters: known,
 	}

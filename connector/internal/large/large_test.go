@@ -1,0 +1,192 @@
+package large
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cdcd/connector/config"
+	"cdcd/sink/format"
+	"cdcd/sink/kafka"
+	"cdcd/sink/target"
+)
+
+const limit = 2000
+
+// growingSink limits the size of records, and gains a partition with each record.
+type growingSink struct {
+	target.Sink
+
+	compacted  bool
+	values     []string
+	partitions []int
+}
+
+func (s *growingSink) Measure(_ context.Context, b *format.Batch, i int) (target.Measurement, error) {
+	return target.Measurement{TooLarge: b.Records[i].Size() > limit, Limit: limit, Partitions: 3 + len(s.values), MayCompact: s.compacted}, nil
+}
+
+func (*growingSink) CheckSize(_ context.Context, b *format.Batch, i int) error {
+	if b.Records[i].Size() > limit {
+		return &target.TooLargeError{Index: i}
+	}
+	return nil
+}
+
+func (s *growingSink) Append(ctx context.Context, b *format.Batch) error {
+	for i, r := range b.Records {
+		if err := s.CheckSize(ctx, b, i); err != nil {
+			return err
+		}
+		n, _ := r.Partition(3 + len(s.values))
+		s.values, s.partitions = append(s.values, string(b.Value(i))), append(s.partitions, n)
+	}
+	return nil
+}
+
+// newBatch returns records with the given pairs of key size and value size.
+func newBatch(name string, sizes ...int32) *format.Batch {
+	b, topic := &format.Batch{}, &format.Topic{Name: name}
+	for i := 0; i < len(sizes); i += 2 {
+		b.Records = append(b.Records, format.Record{Topic: topic, Hash: 101, Start: int32(len(b.Data)), KeyLen: sizes[i], ValueLen: sizes[i+1]})
+		for range max(sizes[i], 0) + max(sizes[i+1], 0) {
+			b.Data = append(b.Data, byte(len(b.Data)%251))
+		}
+	}
+	return b
+}
+
+type fixture struct {
+	Publisher
+
+	cfg config.Config
+	dir string
+}
+
+func newFixture(t *testing.T, mode string) *fixture {
+	t.Helper()
+	f := &fixture{dir: t.TempDir()}
+	f.cfg.Name, f.cfg.Heartbeat.Topic, f.cfg.Large.Mode, f.cfg.Large.Store.URL = "c", "beat", mode, "file://"+f.dir
+	return f
+}
+
+func (f *fixture) open(t *testing.T, s target.Sink) target.Sink {
+	t.Helper()
+	c := prometheus.NewCounter(prometheus.CounterOpts{Name: "test_total", Help: "Test."})
+	err := f.BeginSession(t.Context(), &f.cfg, Metrics{c, c, c, c})
+	if err == nil {
+		s, err = f.Wrap(s, true)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func isRetryable(err error) bool {
+	e, ok := errors.AsType[target.Error](err)
+	if ok {
+		_, ok = e.Retry()
+	}
+	return ok
+}
+
+func TestAppend_PartsStayOnOnePartition(t *testing.T) {
+	for _, key := range []int32{-1, 0, 1000} {
+		s, b := &growingSink{}, newBatch("t", key, 10*(limit-headerBytes))
+		if err := newFixture(t, config.LargeChunk).open(t, s).Append(t.Context(), b); err != nil || strings.Join(s.values, "") != string(b.Value(0)) {
+			t.Fatalf("key of %d bytes: the parts differ from the value: %v", key, err)
+		}
+		for i, n := range s.partitions {
+			if n != 101%3 || s.values[i] == "" {
+				t.Errorf("part %d has %d bytes on partition %d", i, len(s.values[i]), n)
+			}
+		}
+	}
+}
+
+func TestAppend_LargeKeyIsRejected(t *testing.T) {
+	for _, mode := range []string{config.LargeStore, config.LargeChunk} {
+		for _, last := range [][2]int32{{limit - 100, 5000}, {limit + 1, -1}} {
+			s, b := newFixture(t, mode).open(t, &growingSink{}), newBatch("t", 1, 1, 1, 5000, 1, -1, last[0], last[1])
+			if e, ok := errors.AsType[*target.TooLargeError](s.Append(t.Context(), b)); !ok || e.Index != 3 {
+				t.Errorf("%s: got %#v, want an error for record 3", mode, e)
+			}
+			for i := range b.Records {
+				if err := s.(target.SizeChecker).CheckSize(t.Context(), b, i); (err != nil) != (i == 3) {
+					t.Errorf("%s: CheckSize(%d) = %v", mode, i, err)
+				}
+			}
+		}
+	}
+}
+
+type discardSink struct{ growingSink }
+
+func (*discardSink) Append(context.Context, *format.Batch) error { return nil }
+
+func TestAppend_SmallRecordsDoNotAllocate(t *testing.T) {
+	s, b := newFixture(t, config.LargeStore).open(t, &discardSink{}), newBatch("t", 10, 100, 10, -1)
+	if n := testing.AllocsPerRun(10, func() { _ = s.Append(t.Context(), b) }); n > 0 {
+		t.Errorf("%v allocations", n)
+	}
+}
+
+func TestChunk_Requirements(t *testing.T) {
+	f := newFixture(t, config.LargeChunk)
+	s := f.open(t, &growingSink{compacted: true})
+	for topic, want := range map[string]error{"t": errCompacted, "beat": nil} {
+		if err := s.Append(t.Context(), newBatch(topic, 1, 1)); !errors.Is(err, want) {
+			t.Errorf("compacted topic %s: got %v, want %v", topic, err, want)
+		}
+	}
+	if _, err := f.Wrap(s, false); !errors.Is(err, errNoTransactions) {
+		t.Errorf("without transactions: got %v", err)
+	}
+}
+
+func TestEndSession_TimeoutCountsOnlyWithWorkingStore(t *testing.T) {
+	f := newFixture(t, config.LargeStore)
+	timeOut := func(size int32, times int, retryable bool) {
+		t.Helper()
+		for range times {
+			if err := f.open(t, &growingSink{}).Append(t.Context(), newBatch("t", 1, size)); err != nil {
+				t.Fatal(err)
+			}
+			if err := f.EndSession(&f.cfg, kafka.ErrOversize, false); isRetryable(err) != retryable || f.cfg.Large.Seen != (size > limit) {
+				t.Fatalf("got %v with Seen %v, want retryable %v", err, f.cfg.Large.Seen, retryable)
+			}
+		}
+	}
+	timeOut(10, 1, false)
+	timeOut(5000, maxTimeouts, true)
+	moved := filepath.Join(t.TempDir(), "moved")
+	if err := os.Rename(f.dir, moved); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 * maxTimeouts {
+		if err := f.EndSession(&f.cfg, f.BeginSession(t.Context(), &f.cfg, Metrics{}), false); !isRetryable(err) {
+			t.Fatalf("without the store: got %v", err)
+		}
+	}
+	if err := os.Rename(moved, f.dir); err != nil {
+		t.Fatal(err)
+	}
+	timeOut(5000, maxTimeouts, true)
+	timeOut(5000, 1, false)
+}
+
+func TestEndSession_RejectionIsRetriedOncePerLimit(t *testing.T) {
+	f := newFixture(t, config.LargeChunk)
+	for i, assumed := range []int{3000, 2000, 2000} {
+		f.open(t, &growingSink{})
+		if err := f.EndSession(&f.cfg, &target.TooLargeError{Topic: "t", Limit: assumed, Index: -1}, true); isRetryable(err) != (i < 2) {
+			t.Errorf("rejection %d: got %v", i, err)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package large
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/objectstore"
+	"cdcd/sink/format"
+	"cdcd/sink/kafka"
+	"cdcd/sink/target"
+)
+
+var (
+	errStore          = errors.New("waiting for the store of large values")
+	errNoTransactions = errors.New("cdcd.large.values=chunk requires Kafka transactions, which the brokers do not support; use store")
+)
+
+func storeError(cause error) error {
+	return target.Retryable("store", fmt.Errorf("%w: %w", errStore, cause))
+}
+
+// maxTimeouts is how often a transaction with large values is retried after it has exceeded the
+// Kafka transaction timeout, while the store works.
+const maxTimeouts = 3
+
+// Metrics counts large values.
+type Metrics struct{ Values, Bytes, Parts, UploadSeconds prometheus.Counter }
+
+// Publisher handles the large values of a connector's successive sessions. Each session calls
+// BeginSession, Wrap and EndSession, which do nothing unless cdcd.large.values is set.
+type Publisher struct {
+	writer *writer // nil between sessions
+
+	probeFirst bool           // the store may have caused the last session's error
+	timeouts   int            // transaction timeouts since the last progress or store failure
+	rejected   map[string]int // by topic, the assumed limit when the broker last rejected a record
+}
+
+// BeginSession opens the store. After a store failure it returns an error until the store accepts
+// a write, so that the connector waits without a Kafka transaction or a database snapshot.
+func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metrics) (err error) {
+	if cfg.Large.Mode == "" {
+		return nil
+	}
+	p.writer = &writer{LargeConfig: cfg.Large, connector: cfg.Name, exempt: exemptTopics(cfg), metrics: m, limits: map[*format.Topic]int{}}
+	if cfg.Large.Mode != config.LargeStore {
+		return nil
+	}
+	store, err := objectstore.Open(ctx, cfg.Large.Store)
+	if err != nil {
+		return storeError(err)
+	}
+	if p.writer.store = store; p.probeFirst {
+		if err := probe(ctx, store, cfg.Name); err != nil {
+			return storeError(err)
+		}
+	}
+	return nil
+}
+
+// exemptTopics returns the topics whose records are always small. They are never replaced, so
+// these topics may be compacted.
+func exemptTopics(cfg *config.Config) []string {
+	return []string{cfg.Heartbeat.Topic, cfg.Format.DeadLetterTopic}
+}
+
+// IsChunked reports whether the connector may write parts to a topic.
+func IsChunked(cfg *config.Config, topic string) bool {
+	return cfg.Large.Mode == config.LargeChunk && !slices.Contains(exemptTopics(cfg), topic)
+}
+
+// Wrap returns a sink that replaces large records. atomic is true if s uses transactions.
+func (p *Publisher) Wrap(s target.Sink, atomic bool) (target.Sink, error) {
+	w := p.writer
+	if w == nil {
+		return s, nil
+	}
+	if w.Mode == config.LargeChunk && !atomic {
+		return s, errNoTransactions
+	}
+	w.sink = s
+	if t, ok := s.(target.Transactional); ok {
+		return transactionalSink{w, transactionalBase{t}}, nil
+	}
+	return plainSink{w, plainBase{s}}, nil
+}
+
+// The sinks are embedded one level deeper than the writer, so its methods take precedence.
+type (
+	plainBase struct{ target.Sink }
+	plainSink struct {
+		*writer
+		plainBase
+	}
+	transactionalBase struct{ target.Transactional }
+	transactionalSink struct {
+		*writer
+		transactionalBase
+	}
+)
+
+// Examine adds a store that rejects writes to the sink's report.
+func (w *writer) Examine(ctx context.Context, n target.Needs) target.Report {
+	r := w.sink.Examine(ctx, n)
+	if w.store != nil {
+		if err := probe(ctx, w.store, w.connector); err != nil {
+			r.Found = append(r.Found, event.Finding{Fatal: true, Text: "the connector will wait at its first large value: " + err.Error()})
+		}
+	}
+	return r
+}
+
+// EndSession closes the store and updates cfg.Large.Seen. It returns the session's error, made
+// retryable if the next session may succeed. progressed is true if the session committed a
+// later position.
+func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) error {
+	w := p.writer
+	if p.writer = nil; w == nil {
+		return err
+	}
+	if w.store != nil {
+		_ = w.store.Close()
+	}
+	cfg.Large.Seen = cfg.Large.Seen || w.replaced
+	if p.probeFirst = errors.Is(err, errStore); p.probeFirst || progressed {
+		p.timeouts = 0
+	}
+	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
+		return p.classifyRejection(err, e)
+	}
+	if w.store == nil || !w.replaced || !errors.Is(err, kafka.ErrOversize) {
+		return err
+	}
+	// A stalled store may have used up the transaction's time before an upload failed.
+	if p.timeouts++; p.timeouts > maxTimeouts {
+		return fmt.Errorf("%w; the time includes the uploads of large values", err)
+	}
+	p.probeFirst = true
+	return storeError(errors.New("the Kafka transaction timed out in a session with uploads"))
+}
+
+// classifyRejection retries the broker's first rejection under a limit, because an operator may
+// have lowered the limit. The result does not wrap e, so the record becomes no dead letter.
+func (p *Publisher) classifyRejection(err error, e *target.TooLargeError) error {
+	if e.Index >= 0 {
+		return fmt.Errorf("%w. That option moves only the value, and this record's key and headers are too large", err)
+	}
+	if p.rejected[e.Topic] == e.Limit {
+		return fmt.Errorf("%w. If cdcd cannot read the broker's real limit, set cdcd.large.threshold.bytes below it", err)
+	}
+	if p.rejected == nil {
+		p.rejected = map[string]int{}
+	}
+	p.rejected[e.Topic] = e.Limit
+	return target.Retryable("sink", fmt.Errorf("topic %s rejected a record of %d bytes; reloading its size limit", e.Topic, e.Size))
+}
