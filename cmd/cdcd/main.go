@@ -58,7 +58,7 @@ func rootCommand() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), versionCommand(), manCommand())
+	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), storeCommand(), versionCommand(), manCommand())
 	root.SetVersionTemplate("{{.Version}}")
 	addUsageToArgErrors(root)
 	return root

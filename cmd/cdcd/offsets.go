@@ -21,7 +21,7 @@ func offsetsCommand() *cobra.Command {
 	return cmd
 }
 
-// offsetsFlags selects the connector for the offsets and schema commands.
+// offsetsFlags selects the connector for the offsets, schema and store commands.
 type offsetsFlags struct {
 	config    string
 	connector string

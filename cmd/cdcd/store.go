@@ -1,0 +1,161 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cdcd/daemon"
+	"cdcd/internal/largevalue"
+	"cdcd/internal/objectstore"
+	"cdcd/internal/storegc"
+)
+
+const storeGCHelp = `Delete a connector's objects under cdcd.large.store.url that are older than the
+grace period and that no retained Kafka record refers to. The command reads the
+objects' topics completely, and deletes nothing if one cannot be read. The
+connector may keep running.
+
+References outside this Kafka cluster, such as in mirrored topics, are not seen.
+Do not run the command if another cluster uses the same URL and connector name.`
+
+func storeCommand() *cobra.Command {
+	cmd := newCommandGroup("store", "Manage the object store for large values", "  cdcd store gc --connector shop --dry-run")
+	cmd.AddCommand(storeGCCommand())
+	return cmd
+}
+
+type storeGCFlags struct {
+	offsetsFlags
+	file, grace string
+	options     storegc.Options
+}
+
+func storeGCCommand() *cobra.Command {
+	var f storeGCFlags
+	cmd := &cobra.Command{
+		Use:   "gc --connector NAME",
+		Short: "Delete unreferenced large values",
+		Long:  storeGCHelp,
+		Example: `  cdcd store gc --connector shop --dry-run
+  cdcd store gc --connector shop --grace 30d --extra-topic orders.retry
+  cdcd store gc --connector old --file old.json --deleted-topic old.shop.orders`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runStoreGC(cmd, f) },
+	}
+	f.register(cmd)
+	flags, o := cmd.Flags(), &f.options
+	flags.StringVar(&f.file, "file", "", "read the connector from this file instead of the running cluster")
+	flags.StringVar(&f.grace, "grace", "7d", "keep objects newer than this `duration`, such as 30d or 36h; at least 1d")
+	flags.BoolVar(&o.DryRun, "dry-run", false, "print the summary without deleting anything")
+	flags.StringSliceVar(&o.ExtraTopics, "extra-topic", nil, "also scan this `topic` for copied references (repeatable)")
+	flags.StringSliceVar(&o.DeletedTopics, "deleted-topic", nil, "treat this `topic` as empty if it does not exist (repeatable)")
+	flags.BoolVar(&o.SkipClusterCheck, "skip-cluster-check", false, "do not require the connector's state topic in the Kafka cluster")
+	flags.DurationVar(&o.Timeout, "timeout", time.Minute, "how long to retry each Kafka request")
+	return cmd
+}
+
+func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
+	ctx, o := cmd.Context(), f.options
+	if o.Grace, err = parseGrace(f.grace); err != nil {
+		return err
+	}
+	if err := o.Validate(); err != nil {
+		return err
+	}
+	cfg, target, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
+	if err != nil {
+		return err
+	}
+	if cfg.Large.Store.URL == "" {
+		return fmt.Errorf("connector %s has no cdcd.large.store.url; for a store that it used earlier, pass that configuration with --file", cfg.Name)
+	}
+	store, err := objectstore.Open(ctx, cfg.Large.Store)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	if err := printText(cmd.OutOrStdout(), fmt.Sprintf("store: %s\nKafka: %s\n", store.URL(largevalue.Prefix(cfg.Name)), strings.Join(target.Brokers, ","))); err != nil {
+		return err
+	}
+	progress := stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
+	o.Now, o.Progress = time.Now(), progress.report
+	summary, err := storegc.Run(ctx, store, target, o)
+	progress.erase()
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("interrupted: %s", err.Error()) // a wrapped cancellation would count as success
+	}
+	if err != nil {
+		return err
+	}
+	return printText(cmd.OutOrStdout(), formatGCSummary(summary, o.DryRun))
+}
+
+// parseGrace parses a Go duration or a whole number of days.
+func parseGrace(s string) (time.Duration, error) {
+	if number, ok := strings.CutSuffix(s, "d"); ok {
+		if days, err := strconv.ParseUint(number, 10, 16); err == nil {
+			return time.Duration(days) * 24 * time.Hour, nil
+		}
+	}
+	d, err := time.ParseDuration(s)
+	if err != nil {
+		return 0, fmt.Errorf("--grace: invalid duration %q; use a value such as 7d or 36h", s)
+	}
+	return d, nil
+}
+
+func formatGCSummary(s storegc.Summary, dryRun bool) string {
+	line := func(label string, c storegc.Count) string {
+		return fmt.Sprintf("%-20s%s, %s\n", label, plural(int(c.Objects), "object"), formatBytes(c.Bytes))
+	}
+	action := "deleted:"
+	if dryRun {
+		action = "would delete:"
+	}
+	return fmt.Sprintf("%-20s%s in %s\n", "scanned:", plural(int(s.Records), "record"), plural(int(s.Topics), "topic")) +
+		line("kept, recent:", s.Recent) + line("kept, referenced:", s.Referenced) + line("kept, unrecognized:", s.Unrecognized) + line(action, s.Garbage)
+}
+
+// stepProgress redraws one line on a terminal. Otherwise it prints a line for each step, and
+// every 30 seconds within a step. Write errors are ignored.
+type stepProgress struct {
+	w       io.Writer
+	footer  footer // has no screen unless w is a terminal
+	step    string
+	printed time.Time
+}
+
+func (p *stepProgress) report(step string, done, total int64) {
+	interval := 30 * time.Second
+	if p.footer.screen != nil {
+		interval = 200 * time.Millisecond
+	}
+	if step == p.step && time.Since(p.printed) < interval {
+		return
+	}
+	p.step, p.printed = step, time.Now()
+	line := step
+	if done > 0 {
+		line += ": " + formatCount(done)
+		if total > 0 {
+			line += fmt.Sprintf(" of %s (%d%%)", formatCount(total), done*100/total)
+		}
+	}
+	if p.footer.screen == nil {
+		_, _ = fmt.Fprintln(p.w, line)
+		return
+	}
+	columns, _ := p.footer.screen.Size()
+	_ = p.footer.draw([]string{truncateLine(line, columns-1)})
+}
+
+func (p *stepProgress) erase() {
+	if p.footer.screen != nil {
+		_ = p.footer.draw(nil)
+	}
+}

@@ -1,0 +1,79 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/connector/configfile"
+	"cdcd/sink/kafka"
+)
+
+// FindConnector returns a connector's configuration, without the database password, and its Kafka
+// settings. The path argument is the location of cdcd.yaml. The connector is read from file or, if
+// that is empty, from the running cluster.
+func FindConnector(ctx context.Context, path, name, file string) (config.Config, kafka.Target, error) {
+	cfg, err := LoadConfig(path)
+	if err != nil {
+		return config.Config{}, kafka.Target{}, err
+	}
+	var found configfile.Connector
+	if file == "" {
+		found, err = fetchAppliedConnector(ctx, cfg, name)
+	} else {
+		found, err = readNamedConnector(file, name)
+	}
+	if err != nil {
+		return config.Config{}, kafka.Target{}, err
+	}
+	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
+	s, err := NewSettings(cfg, []configfile.Connector{found}, zap.NewNop())
+	if err != nil {
+		return config.Config{}, kafka.Target{}, err
+	}
+	return s.connectors[0], s.connectors[0].KafkaTarget(s.Kafka, cfg.Cluster.Name, nil), nil
+}
+
+// fetchAppliedConnector ignores the connectors directory, because an edited file may name a Kafka
+// cluster that the connector has never used. It does not open a stopped node's data directory,
+// because a scheduled command could then keep the daemon from starting.
+func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (configfile.Connector, error) {
+	found := configfile.Connector{Name: name}
+	sc := &StoredConnector{config: config.Config{Name: name}}
+	if err := sc.dial(ctx, cfg); err != nil {
+		return found, err
+	}
+	defer sc.Close()
+	stored, err := sc.loadFromRaft(ctx)
+	if err != nil {
+		return found, fmt.Errorf("load connector %s from the cluster: %w; start the daemon, or use --file", name, err)
+	}
+	if stored.Config == nil {
+		return found, fmt.Errorf("--connector: unknown connector %q; for a deleted connector, use --file", name)
+	}
+	key, keyErr := secretKey(cfg, nil) // needed only if the configuration contains secrets
+	if found.Config, err = openConfig(key, name, stored.Config); err != nil {
+		return found, cmp.Or(keyErr, err)
+	}
+	return found, nil
+}
+
+func readNamedConnector(file, name string) (configfile.Connector, error) {
+	all := configfile.Reader{All: true}.File(file)
+	if len(all) == 0 {
+		return configfile.Connector{}, fmt.Errorf("%s defines no connector", file)
+	}
+	var errs []error
+	for _, c := range all {
+		errs = append(errs, c.Err)
+	}
+	found, err := findConnectorFile(all, name)
+	if err != nil {
+		return found, cmp.Or(errors.Join(errs...), err)
+	}
+	return found, found.Err
+}
