@@ -94,11 +94,11 @@ func inflateMaria(b []byte, limit int) ([]byte, error) {
 	if err != nil {
 		return nil, errors.New("compressed data is malformed")
 	}
-	var out bytes.Buffer
-	if m, err := io.Copy(&out, io.LimitReader(z, int64(size)+1)); err != nil || m != int64(size) {
+	out, err := readSized(z, nil, size)
+	if extra, end := io.CopyN(io.Discard, z, 1); err != nil || extra > 0 || !errors.Is(end, io.EOF) {
 		return nil, errors.New("decompressed data does not match its declared length")
 	}
-	return out.Bytes(), nil
+	return out, nil
 }
 
 // utf8Text returns the statement converted to UTF-8.

@@ -13,6 +13,7 @@ import (
 	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/schema"
 )
 
@@ -221,6 +222,9 @@ func (r *reader) stepEvent(ctx context.Context) (err error) {
 		r.verified = r.format != nil && r.format.checksum != 0 && r.stream.Verified()
 	}
 	raw := r.events[0]
+	if len(raw) >= largebuf.Threshold {
+		r.events[0] = nil // the stream would keep the event in memory until the next read
+	}
 	r.events = r.events[1:]
 	h := &r.header
 	if err := h.parse(raw); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"cdcd/binlog/internal/fields"
+	"cdcd/internal/largebuf"
 )
 
 // payloadStream reads the events inside a TRANSACTION_PAYLOAD event one at a time, because the
@@ -170,6 +171,6 @@ func readSized(in io.Reader, head []byte, size int) ([]byte, error) {
 			return raw, nil
 		}
 		more := min(len(raw), size-got)
-		raw = slices.Grow(raw, more)[:got+more]
+		raw = largebuf.Grow(raw, more)[:got+more]
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"cdcd/binlog/internal/column"
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 )
 
 // rowsReader is the [event.RowReader] of one rows event.
@@ -37,7 +38,22 @@ func (r *rowsReader) Next(before, after []event.Value) (bool, error) {
 		return false, r.err
 	}
 	r.read++
+	if len(r.header.images) >= largebuf.Threshold && r.atEnd() {
+		r.detach(before, after)
+	}
 	return true, nil
+}
+
+// detach drops the references to a large event after its last row has been decoded.
+func (r *rowsReader) detach(before, after []event.Value) {
+	h := &r.header
+	h.images, h.before.bitmap, h.after.bitmap = nil, nil, nil
+	if h.op != event.Create {
+		r.cursor.Detach(before)
+	}
+	if h.op != event.Delete {
+		r.cursor.Detach(after)
+	}
 }
 
 // Again returns an independent reader of the same rows event. It must be called before Next.

@@ -17,7 +17,8 @@ type Stream interface {
 	// Next returns io.EOF at the end of the stream, and a [Retryable] error if the stream is
 	// interrupted. It never returns both events and an error.
 	//
-	// The next call may overwrite the slice and any event of up to 256 KiB.
+	// The next call may overwrite the slice and any event of up to 256 KiB. The caller may
+	// clear the elements of the slice.
 	Next(ctx context.Context) ([][]byte, error)
 	// Verified reports whether the stream has verified the CRC-32 of all events that the last
 	// call to Next returned. If not, the caller must verify each event.

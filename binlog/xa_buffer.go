@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 )
 
 // xaBuffer stores the rows of XA branches until they commit or roll back. It belongs to one
@@ -238,7 +239,7 @@ var errSpillShort = errors.New("buffered XA rows are truncated")
 // readBytes returns the next n bytes, which the caller may keep, or io.EOF at the end.
 func (r *branchReader) readBytes(n int) ([]byte, error) {
 	if r.file != nil {
-		b := make([]byte, n)
+		b := largebuf.Make(n)[:n]
 		_, err := io.ReadFull(r.file, b)
 		return b, err
 	}

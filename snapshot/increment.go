@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
@@ -177,6 +178,7 @@ func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error
 	c.keys = append(c.keys, identity.mapKey())
 	c.packets = append(c.packets, appendPacket(nil, packet))
 	c.size += len(packet)
+	clear(values) // they would keep a large packet in memory
 	return nil
 }
 
@@ -225,10 +227,13 @@ func (c *Chunk) Rows(meta event.Meta) (out []*event.Rows) {
 		buffer = nil
 	}
 	for _, p := range c.packets {
-		if p == nil {
-			continue
+		if len(p) >= largebuf.Threshold { // a large row is not copied
+			flush()
+			buffer = p
+		} else {
+			buffer = append(buffer, p...)
 		}
-		if buffer = append(buffer, p...); len(buffer) >= batchBytes {
+		if len(buffer) >= batchBytes {
 			flush()
 		}
 	}

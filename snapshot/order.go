@@ -142,7 +142,7 @@ func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
 	t, meta := b.part.table, r.cfg.Meta
 	meta.Micros, meta.Snapshot = t.micros, marker
 	rows := newPacketReader(t.decoder, data)
-	if len(data) == len(b.data) { // no other event uses the buffer, so it can be recycled
+	if len(data) == len(b.data) && cap(data) == bufferBytes { // no other event uses the pooled buffer
 		rows.buffer, rows.buffers = data, &r.buffers
 	}
 	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta})

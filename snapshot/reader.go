@@ -94,6 +94,7 @@ type Reader struct {
 
 	// Only the goroutine that calls Next accesses the following fields.
 	ready    []event.Item
+	consumed chan struct{} // batch.consumed of the last batch received
 	progress *event.Progress
 	// final is a table's last batch. The very last row of a snapshot needs a special marker, so
 	// this batch is held back until the Reader knows whether more rows follow.
@@ -174,9 +175,14 @@ func (r *Reader) Poll(ctx context.Context, _ time.Time) (item event.Item, more b
 
 // receiveBatch waits for one batch and processes it.
 func (r *Reader) receiveBatch(ctx context.Context) error {
+	if r.consumed != nil {
+		close(r.consumed)
+		r.consumed = nil
+	}
 	select {
 	case b, more := <-r.batches:
 		if more {
+			r.consumed = b.consumed
 			r.scheduler.releaseWorkers()
 			r.handleBatch(b)
 			r.updateThrottleState(b)

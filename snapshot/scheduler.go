@@ -61,6 +61,8 @@ type batch struct {
 	last  int  // the byte offset in batch.data of the last row
 	key   Key  // the key of the last row
 	end   bool // this is the last batch of its key range
+	// consumed, if not nil, is closed when the Reader needs the next batch.
+	consumed chan struct{}
 }
 
 // progressParts converts the table's key ranges to the form in which snapshot progress is

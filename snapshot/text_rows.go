@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 )
 
 // packetHeaderSize is the size of the little-endian length that precedes each packet in a
@@ -13,6 +14,9 @@ const packetHeaderSize = 4
 
 // appendPacket appends a length-prefixed packet to a row buffer.
 func appendPacket(buffer, packet []byte) []byte {
+	if len(packet) >= largebuf.Threshold {
+		buffer = largebuf.Grow(buffer, packetHeaderSize+len(packet))
+	}
 	buffer = binary.LittleEndian.AppendUint32(buffer, uint32(len(packet)))
 	return append(buffer, packet...)
 }
@@ -41,6 +45,7 @@ func (r *packetReader) Next(_, after []event.Value) (bool, error) {
 		return false, r.err
 	}
 	if len(r.packets) == 0 {
+		r.packets = nil // even an empty slice would keep a large row in memory
 		r.releaseScratch()
 		return false, nil
 	}

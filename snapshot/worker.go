@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
@@ -41,8 +42,9 @@ type worker struct {
 	session Session
 	reader  *Reader
 
-	row     []event.Value // the decoding buffer for a row of the current table
-	scratch []byte
+	row       []event.Value // the decoding buffer for a row of the current table
+	scratch   []byte
+	sentLarge bool // the last batch with rows was large
 }
 
 // run reads key ranges until none is left.
@@ -329,6 +331,7 @@ func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 // decodeKey returns the key of a row packet.
 func (c *partScanner) decodeKey(packet []byte) (Key, error) {
 	t := c.part.table
+	defer clear(c.row) // the values would keep a large row in memory
 	if err := t.decoder.decodeRow(packet, &c.scratch, c.row); err != nil {
 		return nil, err
 	}
@@ -356,8 +359,28 @@ func (c *partScanner) sendBatch(ctx context.Context) error {
 	} else {
 		c.reader.readAhead.adjustReserved(0, b.count)
 	}
+	return c.deliverBatch(ctx, b)
+}
+
+// deliverBatch passes b to the Reader. To avoid reading ahead of a large row, it then waits until
+// the Reader needs more rows. The Reader holds back one batch, so deliverBatch also waits after
+// the batch that follows a large one.
+func (w *worker) deliverBatch(ctx context.Context, b *batch) error {
+	var consumed chan struct{}
+	if large := len(b.data) >= largebuf.Threshold; large || w.sentLarge {
+		consumed = make(chan struct{})
+		b.consumed, w.sentLarge = consumed, large || b.count == 0
+	}
 	select {
-	case c.reader.batches <- b:
+	case w.reader.batches <- b:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	if consumed == nil {
+		return nil
+	}
+	select {
+	case <-consumed:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -74,6 +75,9 @@ func (e *Stream) startChunks(ctx context.Context) {
 	if e.signals.Paused || len(e.signals.Blocking) > 0 || e.filePos.File == "" {
 		return
 	}
+	if slices.ContainsFunc(e.ready, isLargeRows) {
+		return // the next chunk starts after the caller has consumed these rows
+	}
 	for i := 0; i < min(e.cfg.Threads, len(e.signals.Tables)); {
 		t := e.signals.Tables[i]
 		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.isThrottled() && !e.startChunk(ctx, t) {
@@ -81,6 +85,11 @@ func (e *Stream) startChunks(ctx context.Context) {
 		}
 		i++
 	}
+}
+
+func isLargeRows(item event.Item) bool {
+	r, ok := item.(*event.Rows)
+	return ok && r.Size >= largebuf.Threshold
 }
 
 // startChunk starts reading a table's next chunk. It returns false if it removed the table from

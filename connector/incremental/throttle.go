@@ -34,7 +34,11 @@ func (e *Stream) watchThrottle(ctx context.Context) {
 
 // reserveChunk returns the row limit of a table's next chunk, and its reservation.
 func (e *Stream) reserveChunk(t *schema.Table) (rows int, g throttle.Grant) {
-	g = e.cfg.Throttle.Reserve(e.cfg.Rows, e.lastChunks[t.ID])
+	rows, last := e.cfg.Rows, e.lastChunks[t.ID]
+	if last.Bytes > 0 { // rows beyond maxChunkBytes would be transferred and then discarded
+		rows = min(rows, max(1, maxChunkBytes*last.Rows/last.Bytes))
+	}
+	g = e.cfg.Throttle.Reserve(rows, last)
 	if len(t.Key) == 0 { // all rows with the same surrogate key must fit in one chunk
 		return e.cfg.Rows, g
 	}

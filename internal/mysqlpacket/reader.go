@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+
+	"cdcd/internal/largebuf"
 )
 
 // A MySQL packet header has a three-byte length and a one-byte sequence number. A message
@@ -28,7 +29,7 @@ type Options struct {
 	// ErrTooLarge.
 	MaxMessage     int
 	IgnoreSequence bool // accept any sequence number
-	ReuseLarge     bool // reuse the memory of messages that exceed MaxBuffer
+	ReuseLarge     bool // reuse the memory of messages between MaxBuffer and largebuf.Threshold
 }
 
 // Reader splits a connection's stream into messages, reusing one buffer. A failed read loses no
@@ -41,10 +42,11 @@ type Reader struct {
 	buf        []byte
 	start, end int // buf[start:end] is the unconsumed data
 
-	large   []byte // partial message that does not fit into buf
-	missing int    // bytes left to read of the packet being added to p.large
-	last    bool   // the current packet completes the message in p.large
-	spare   []byte // memory for the next large message
+	parts   [][]byte // the earlier packets of a multi-packet message
+	large   []byte   // the current packet of a message that does not fit into buf
+	missing int      // bytes left to read of the packet being added to p.large
+	last    bool     // the current packet completes the message in p.large
+	spare   []byte   // memory for the next large message
 }
 
 // NewReader returns a reader for the response to a MySQL command. The sequence argument is the
@@ -62,12 +64,8 @@ func (p *Reader) Next() ([]byte, error) {
 				return nil, err
 			}
 		}
-		if message := p.large; p.last {
-			p.large, p.last = nil, false
-			if p.opts.ReuseLarge {
-				p.spare = message[:0]
-			}
-			return message, nil
+		if p.last {
+			return p.finishLarge(), nil
 		}
 		if err := p.fill(HeaderSize); err != nil {
 			return nil, err
@@ -80,15 +78,32 @@ func (p *Reader) Next() ([]byte, error) {
 		if p.large == nil && HeaderSize+length <= p.opts.MaxBuffer {
 			return p.readInPlace(length)
 		}
-		if p.opts.MaxMessage > 0 && len(p.large) > p.opts.MaxMessage {
+		if p.opts.MaxMessage > 0 && len(p.parts)*MaxPayload+len(p.large) > p.opts.MaxMessage {
 			return nil, ErrTooLarge
 		}
-		if p.large == nil {
-			p.large = p.spare
+		if p.large != nil {
+			p.parts = append(p.parts, p.large)
 		}
 		p.start, p.sequence = p.start+HeaderSize, p.sequence+1
-		p.large, p.missing, p.last = slices.Grow(p.large, length), length, length < MaxPayload
+		p.large, p.missing, p.last = largebuf.Grow(p.spare, length), length, length < MaxPayload
 	}
+}
+
+// finishLarge returns the message whose last packet has been read. Its size is unknown until
+// then, so the packets are stored separately and joined once.
+func (p *Reader) finishLarge() []byte {
+	message := p.large
+	if p.parts != nil {
+		message = largebuf.Make(len(p.parts)*MaxPayload + len(p.large))
+		for _, part := range append(p.parts, p.large) {
+			message = append(message, part...)
+		}
+	}
+	p.parts, p.large, p.last = nil, nil, false
+	if p.opts.ReuseLarge && len(message) < largebuf.Threshold {
+		p.spare = message[:0]
+	}
+	return message
 }
 
 // Pending reports whether part of the next message has arrived.

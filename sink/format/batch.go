@@ -96,6 +96,7 @@ type scratch struct {
 	clock         clock
 	row           shape.Row
 	room          shape.Arena // memory for the values of the current row
+	largeEvent    bool        // the current event may contain a large row
 
 	// feedRoom is the arena for encoding records that belong to no table, such as a
 	// transaction's BEGIN and END. They cannot use scratch.room, which may still hold their

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 )
@@ -51,7 +52,11 @@ func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 			e.EscapeJSON()
 		}
 	}
+	b.scratch.largeEvent = r.Size >= largebuf.Threshold
 	err := w.writeRows(r)
+	if b.scratch.largeEvent {
+		b.scratch.endLargeEvent()
+	}
 	if err != nil {
 		err = fmt.Errorf("encode %s: %w", p.table.ID, p.addRowImageHint(err))
 	}

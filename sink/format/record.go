@@ -13,7 +13,7 @@ import (
 const maxData = math.MaxInt32
 
 var (
-	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB")
+	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB; exclude or truncate the largest column")
 	errNegativePartition = rowerror.Mark(errors.New("a transform chose a negative partition; correct the field from which it reads the partition number"))
 )
 
@@ -127,6 +127,11 @@ func (b *Batch) appendOutput(p *shape.Program, shared *shape.EventCache) (length
 		return -1, 0, nil
 	}
 	r, start := &b.scratch.row, len(b.Data)
+	if b.scratch.largeEvent && b.scratch.isLargeRow() {
+		if err := b.reserve(p.Capacity(shared, r)); err != nil {
+			return -1, 0, err
+		}
+	}
 	r.Null = false
 	if b.Data, blockAt, err = p.Append(b.Data, shared, r); err != nil || r.Null {
 		b.Data, r.Gaps = b.Data[:start], r.Gaps[:0]

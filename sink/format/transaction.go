@@ -5,6 +5,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/internal/largebuf"
 	"cdcd/schema"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/shape"
@@ -144,6 +145,11 @@ func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error
 		if r.sharesKey = r.sharesKey && i > from; r.sharesKey {
 			r.Start = b.Records[len(b.Records)-2].Start
 			continue
+		}
+		if r.ValueLen >= largebuf.Threshold {
+			if err := b.reserveCopy(r); err != nil {
+				return err
+			}
 		}
 		r.Start = int32(len(b.Data))
 		b.Data = append(b.Data, src.Key(i)...)

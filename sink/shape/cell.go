@@ -24,6 +24,7 @@ type cellFallback struct {
 	null, serverDefault, placeholder []byte
 	name                             string
 	errInvalid                       error
+	proportional                     bool // see isProportional
 }
 
 // NewCell returns a Cell that encodes column c. Its arguments include:
@@ -32,7 +33,7 @@ type cellFallback struct {
 //   - write: the encoder of c.Given and c.Lost, which replace a value that the row image omits.
 //     It must not replace a null with the schema's default.
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
-	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit}
+	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit, proportional: isProportional(c.Reading)}
 	if c.Given != nil {
 		r.serverDefault = write(nil, c.Given)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/schema"
 )
 
@@ -132,6 +133,9 @@ func (c *Cursor) formatDocument(b []byte, v *event.Value) error {
 	*v = event.Value{Kind: event.JSON}
 	if len(b) == 0 {
 		return nil
+	}
+	if len(b) >= largebuf.Threshold {
+		c.reserveDocument(b)
 	}
 	start, escaped, err := len(c.scratch), false, error(nil)
 	if c.Escapes {

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"unicode/utf8"
+
+	"cdcd/internal/largebuf"
 )
 
 // charset is a character set of the server. It is immutable.
@@ -54,6 +56,9 @@ func ToUTF8(charsetName, text string) (string, error) {
 func (c *charset) toUTF8(r *Cursor, b []byte) []byte {
 	if c.transcode == nil || c.ascii && isASCII(b) {
 		return b
+	}
+	if len(b) >= largebuf.Threshold {
+		r.reserveText(c, b)
 	}
 	start := len(r.scratch)
 	r.scratch = c.transcode(r.scratch, b)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"cdcd/internal/largebuf"
 	"cdcd/schema"
 )
 
@@ -167,6 +168,12 @@ func FuzzJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		checkEscaped(t, doc)
 		out, err := appendJSON(nil, doc)
+		if len(doc) > 0 {
+			m := jsonMeter{printer: jsonPrinter{mark: plainMark, unclaimed: len(doc)}}
+			if measured := m.addValue(doc[0], doc[1:]); err == nil && (measured != nil || m.Capacity()-new(largebuf.Meter).Capacity() < len(out)) {
+				t.Errorf("measured a capacity of %d for %d bytes: %v", m.Capacity(), len(out), measured)
+			}
+		}
 		if len(out) > 1100*(len(doc)+1) {
 			t.Errorf("%d bytes of text for %d", len(out), len(doc))
 		}

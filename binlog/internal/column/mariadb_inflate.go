@@ -6,6 +6,8 @@ import (
 	"compress/zlib"
 	"errors"
 	"io"
+
+	"cdcd/internal/largebuf"
 )
 
 // MaxInflated limits the decompressed size of an event or value. It equals the maximum packet
@@ -45,7 +47,7 @@ func inflateTo(b []byte, size int, rawDeflate bool) ([]byte, error) {
 	if err != nil {
 		return nil, errInflate
 	}
-	out := make([]byte, size)
+	out := largebuf.Make(size)[:size]
 	if _, err := io.ReadFull(z, out); err != nil {
 		return nil, errInflate
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -51,6 +52,7 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	if len(c.checked) > 0 {
 		p.DeadLetters.Oversized.recordSent(c)
 	}
+	largebuf.Reclaim(int(c.bytes)) // frees the decoded rows before the sink fills its buffers
 	p.Metrics.Encoded(&c.batch)
 	if err := p.Sink.Append(ctx, &c.batch); err != nil {
 		return annotateRejected(c, err)

@@ -60,6 +60,7 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 	}
 	if m != nil {
 		c.batch, m.spare = m.spare, c.batch
+		c.dropIfLarge(&m.spare)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/sink/format"
 )
 
@@ -301,17 +302,25 @@ func (q *queue) awaitEarlier(c *chunk) {
 	}
 }
 
-// maxReused is a limit in bytes: a chunk with a larger buffer is discarded instead of reused.
+// maxReused is the capacity in bytes above which even a buffer of small records is discarded.
 const maxReused = 4 << 20
+
+// dropIfLarge discards the memory of b, a batch of c's records, if it is too large for reuse.
+func (c *chunk) dropIfLarge(b *format.Batch) {
+	if size := cap(b.Data); size > maxReused || size >= largebuf.Threshold && c.bytes >= largebuf.Threshold {
+		*b = format.Batch{}
+	}
+}
 
 // releaseChunk removes the oldest chunk after it has been delivered.
 func (q *queue) releaseChunk(c *chunk) {
 	c.recycleRows()
+	c.dropIfLarge(&c.batch)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.inflight = append(q.inflight[:0], q.inflight[1:]...)
 	q.size, q.taken = q.size-c.bytes, q.taken-c.bytes
-	if cap(c.batch.Data) <= maxReused && len(q.free) < q.maxChunks {
+	if len(q.free) < q.maxChunks {
 		clear(c.tasks)
 		c.tasks, c.commit, c.bytes = c.tasks[:0], nil, 0
 		c.batch.Reset()
@@ -325,9 +334,14 @@ func (q *queue) awaitEmpty(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	defer q.wakeOnDone(ctx)()
+	q.awaitSize(ctx, 0)
+}
+
+// awaitSize waits until at most size bytes are undelivered. It returns false if ctx has ended.
+func (q *queue) awaitSize(ctx context.Context, size int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waitUntil(ctx, func() bool { return q.size == 0 })
+	return q.waitUntil(ctx, func() bool { return q.size <= size })
 }
 
 // close marks the end of the input. Queued entries are still processed.

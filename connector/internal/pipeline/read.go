@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -45,8 +46,29 @@ func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
 		if err := p.acceptItem(ctx, item); err != nil {
 			return false, err
 		}
+		if p.batch.bytes >= largebuf.Threshold {
+			if err := p.flushLarge(ctx); err != nil {
+				return false, err
+			}
+			deadline = p.beginBatch()
+		}
 	}
 	return more, err
+}
+
+// maxLargeBacklog is the queue size up to which reading continues after a large event.
+const maxLargeBacklog = 4 << 20
+
+// flushLarge flushes a batch that ends with a large event, and waits until the queue is almost
+// empty. The queue's own limit applies only after the next event is already in memory.
+func (p *pipeline) flushLarge(ctx context.Context) error {
+	if err := p.flush(ctx, true); err != nil {
+		return err
+	}
+	if !p.queue.awaitSize(ctx, maxLargeBacklog) {
+		return context.Cause(ctx)
+	}
+	return nil
 }
 
 // beginBatch records the batch's start time and returns its flush deadline.
