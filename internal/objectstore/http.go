@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -54,18 +55,24 @@ func (stallError) RetryableError() bool { return false }
 // Do implements s3.HTTPClient.
 func (c *httpClient) Do(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
-	timer := time.AfterFunc(c.stallTimeout, func() { cancel(stallError{c.stallTimeout}) })
+	var responded atomic.Bool // The request body may restart the timer after RoundTrip returns.
+	timer := time.AfterFunc(c.stallTimeout, func() {
+		if !responded.Load() {
+			cancel(stallError{c.stallTimeout})
+		}
+	})
 	defer timer.Stop()
 	r = r.WithContext(ctx)
 	if r.ContentLength > 0 {
 		r.Body = &requestBody{ReadCloser: r.Body, client: c, timer: timer, size: r.ContentLength}
 	}
 	response, err := c.transport.RoundTrip(r)
+	responded.Store(true)
 	if err != nil {
 		cancel(err)
 		return nil, context.Cause(ctx)
 	}
-	response.Body = &responseBody{response.Body, timer, c.stallTimeout, cancel}
+	response.Body = &responseBody{response.Body, c.stallTimeout, cancel}
 	return response, nil
 }
 
@@ -87,17 +94,16 @@ func (b *requestBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// responseBody runs the timer only during Read, so that a slow caller causes no timeout.
+// responseBody runs a timer only during Read, so that a slow caller causes no timeout.
 type responseBody struct {
 	body    io.ReadCloser
-	timer   *time.Timer
 	timeout time.Duration
 	cancel  context.CancelCauseFunc
 }
 
 func (b *responseBody) Read(p []byte) (int, error) {
-	b.timer.Reset(b.timeout)
-	defer b.timer.Stop()
+	timer := time.AfterFunc(b.timeout, func() { b.cancel(stallError{b.timeout}) })
+	defer timer.Stop()
 	return b.body.Read(p)
 }
 

@@ -29,12 +29,12 @@ func (s *s3Store) Put(ctx context.Context, key string, r io.Reader) error {
 func (s *s3Store) upload(ctx context.Context, key string, r io.Reader) error {
 	content, ok := r.(*bytes.Reader)
 	if !ok || int64(content.Len()) > maxPutSize {
-		var part bytes.Buffer
-		if err := readPart(&part, r); err != nil {
+		part := bytes.NewBuffer(make([]byte, 0, partSize+bytes.MinRead))
+		if err := readPart(part, r); err != nil {
 			return err
 		}
 		if part.Len() == partSize {
-			return s.uploadParts(ctx, key, &part, r)
+			return s.uploadParts(ctx, key, part, r)
 		}
 		content = bytes.NewReader(part.Bytes())
 	}

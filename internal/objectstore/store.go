@@ -17,8 +17,9 @@ import (
 //
 //nolint:interfacebloat // each method is a basic operation of a store
 type Store interface {
-	// Put creates or replaces an object atomically and durably. It does not buffer a
-	// *bytes.Reader, and does not use r after it returns.
+	// Put creates or replaces an object atomically and durably. It does not use r after it
+	// returns. S3 sends a *bytes.Reader without a copy, and up to 78 GiB from another reader
+	// through an 8 MiB buffer.
 	Put(ctx context.Context, key string, r io.Reader) error
 	// Get opens an object. The error matches fs.ErrNotExist if the object is missing,
 	// but not if the bucket or the root directory is.

@@ -27,6 +27,10 @@ func Start(t testing.TB, handler http.HandlerFunc) string {
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", server.URL)
 	t.Setenv("AWS_ENDPOINT_URL", server.URL)
+	// The SDK's credential chain ignores AWS_ENDPOINT_URL.
+	for _, service := range []string{"STS", "SSO", "SSO_OIDC", "SIGNIN"} {
+		t.Setenv("AWS_ENDPOINT_URL_"+service, server.URL)
+	}
 	SetFile(t, "AWS_CONFIG_FILE", "")
 	SetFile(t, "AWS_SHARED_CREDENTIALS_FILE", "")
 	return server.URL

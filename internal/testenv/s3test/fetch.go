@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
+// While go.mod requires the same AWS SDK as this version, both share its compiled packages.
 const version = "v1.8.0"
 
 // Fetch builds the server unless it is cached, and returns its name and version.
@@ -23,7 +24,7 @@ func serverItem() fetch.Item {
 		Name: "versitygw-" + version, Recipe: program,
 		Make: func(ctx context.Context, dir string) (string, error) {
 			cmd := exec.CommandContext(ctx, "go", "install", "-ldflags=-s -w", program)
-			cmd.Env = append(os.Environ(), "GOBIN="+dir, "CGO_ENABLED=0")
+			cmd.Env = append(os.Environ(), "GOBIN="+dir)
 			if out, err := cmd.CombinedOutput(); err != nil {
 				return "", fmt.Errorf("go install %s: %w\n%s", program, err, out)
 			}

@@ -1,0 +1,100 @@
+package objectstore_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"cdcd/internal/objectstore"
+)
+
+func openDirectory(t *testing.T) (objectstore.Store, string) {
+	t.Helper()
+	root := t.TempDir()
+	return open(t, objectstore.Config{URL: "file://" + root}), root
+}
+
+func TestDirectory_MissingRoot(t *testing.T) {
+	s, root := openDirectory(t)
+	must(t, os.Remove(root))
+	for _, err := range tryAll(t.Context(), s) {
+		wantError(t, err, "create or mount it")
+		if errors.Is(err, fs.ErrNotExist) {
+			t.Error("a missing root is reported as a missing object")
+		}
+	}
+}
+
+func TestDirectory_SymlinkOutsideRoot(t *testing.T) {
+	s, root := openDirectory(t)
+	must(t, os.Symlink(t.TempDir(), root+"/private"))
+	wantError(t, s.Put(t.Context(), privateKey, strings.NewReader("x")), "escapes")
+}
+
+func TestDirectory_Modes(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o022))
+	s, root := openDirectory(t)
+	must(t, s.Put(t.Context(), "a/b", strings.NewReader("x")))
+	for name, want := range map[string]fs.FileMode{"/a": 0o750, "/a/b": 0o640} {
+		info, err := os.Stat(root + name)
+		must(t, err)
+		if got := info.Mode().Perm(); got != want {
+			t.Errorf("mode of %s = %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestDirectory_UnfinishedUpload(t *testing.T) {
+	s, _ := openDirectory(t)
+	r, w := io.Pipe()
+	done := make(chan error)
+	go func() { done <- s.Put(t.Context(), privateKey, r) }()
+	_, _ = w.Write(make([]byte, 1<<20))
+	keys, err := list(t.Context(), s, "")
+	if len(keys) != 1 || !strings.HasPrefix(keys[0], privateKey+".tmp-") {
+		t.Errorf("List = %q, %v; want the temporary file", keys, err)
+	}
+	must(t, s.Delete(t.Context(), keys...))
+	must(t, w.Close())
+	wantError(t, <-done, "cannot write to")
+}
+
+func TestDirectory_DeleteDuringPut(t *testing.T) {
+	s, root := openDirectory(t)
+	var writers sync.WaitGroup
+	for _, key := range []string{"a/b/c/1", "a/b/c/2", "a/d/3"} {
+		writers.Go(func() {
+			for range 100 {
+				_, err := list(t.Context(), s, "")
+				if err := errors.Join(err, s.Put(t.Context(), key, strings.NewReader("x")), s.Delete(t.Context(), key)); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	writers.Wait()
+	if entries, err := os.ReadDir(root); err != nil || len(entries) > 0 {
+		t.Errorf("the root contains %v, %v", entries, err)
+	}
+}
+
+// Reading an empty FIFO blocks like a hung filesystem.
+func TestDirectory_CancelBlockedRead(t *testing.T) {
+	s, root := openDirectory(t)
+	must(t, syscall.Mkfifo(root+"/a", 0o600))
+	fifo, err := os.OpenFile(root+"/a", os.O_RDWR, 0)
+	must(t, err)
+	defer fifo.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	r, err := s.Get(ctx, "a")
+	cancel()
+	must(t, err)
+	_, err = io.ReadAll(r)
+	wantError(t, err, "context canceled")
+}

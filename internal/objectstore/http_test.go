@@ -1,0 +1,58 @@
+package objectstore
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// TestHTTPClient_Progress uses a fake clock and an in-memory connection.
+func TestHTTPClient_Progress(t *testing.T) {
+	const slow, stalled = 9 * time.Second, time.Minute
+	for name, test := range map[string]struct {
+		upload, commit, download, caller time.Duration
+		fails                            bool
+	}{
+		"slow":             {upload: slow, commit: 11 * time.Second, download: slow},
+		"slow caller":      {caller: stalled},
+		"stalled upload":   {upload: stalled, fails: true},
+		"no response":      {commit: stalled, fails: true},
+		"stalled download": {download: stalled, fails: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			conn, server := net.Pipe()
+			go func() {
+				defer server.Close()
+				r, _ := http.ReadRequest(bufio.NewReader(server))
+				for range 4 {
+					time.Sleep(test.upload)
+					_, _ = io.CopyN(io.Discard, r.Body, partSize/2)
+				}
+				time.Sleep(test.commit)
+				for _, text := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n", "a", "b"} {
+					_, _ = io.WriteString(server, text)
+					time.Sleep(test.download)
+				}
+			}()
+			client := httpClient{&http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}, 10 * time.Second}
+			r, _ := http.NewRequest(http.MethodPut, "http://localhost", bytes.NewReader(make([]byte, 2*partSize)))
+			response, err := client.Do(r)
+			if err == nil {
+				defer response.Body.Close()
+				time.Sleep(test.caller)
+				_, err = io.ReadAll(response.Body)
+			}
+			if _, stall := errors.AsType[stallError](err); stall != test.fails || !stall && err != nil {
+				t.Errorf("%s: error = %v", name, err)
+			}
+			time.Sleep(time.Hour) // lets the server finish
+		})
+	}
+}
