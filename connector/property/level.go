@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -52,13 +53,17 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		raise(providerLevel(m[1]), "the provider "+m[1])
 	}
 	hostname := name == "database.hostname"
-	if d.newestLevel() > level || hostname && level < 3 {
+	jaas := strings.HasSuffix(name, ".sasl.jaas.config")
+	if d.newestLevel() > level || (hostname || jaas) && level < 3 {
 		if resolved, err := r.Resolve(value); err == nil {
 			value = strings.TrimSpace(resolved)
 		}
 	}
 	if hostname && hasPortOrList(value) {
 		raise(3, "a port or a list of servers")
+	}
+	if jaas && newAWSOption.MatchString(value) {
+		raise(3, "an AWS option other than awsProfileName")
 	}
 	if differsBetweenConverters(props, name) {
 		raise(2, "setting this option differently for key.converter and value.converter")
@@ -77,6 +82,9 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	}
 	return need, feature
 }
+
+// newAWSOption matches the options in sasl.jaas.config that cdcd 0.2 rejects.
+var newAWSOption = regexp.MustCompile(`\saws(Role\w+|Max\w+|StsRegion|ShouldUseFips|AddDefaultProviders)\s*=`)
 
 // hasPortOrList reports whether a value of database.hostname is more than one host.
 func hasPortOrList(value string) bool {

@@ -155,3 +155,14 @@ func TestProviders_Levels(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckLevel_AWSOptions(t *testing.T) {
+	for option, need := range map[string]int{"awsProfileName": 2, "awsRoleArn": 3, "awsMaxRetries": 3} {
+		props := Map{"producer.override.sasl.jaas.config": "x required " + option + `="1";`}
+		for _, level := range []int{2, 3} {
+			if err := (References{}).CheckLevel(props, func(string) bool { return false }, level); (err != nil) != (level < need) {
+				t.Errorf("%s at level %d: %v", option, level, err)
+			}
+		}
+	}
+}

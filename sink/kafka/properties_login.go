@@ -29,12 +29,17 @@ var tokenMechanisms = map[string][]string{
 	"AWS_MSK_IAM": {"software.amazon.msk.auth.iam.IAMClientCallbackHandler"},
 }
 
+// mskOAuthHandler sends AWS credentials through OAUTHBEARER. The same listener accepts AWS_MSK_IAM.
+const mskOAuthHandler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
+
 // callbackHandler returns a parser for a SASL callback handler property. It accepts only the
 // Java classes that cdcd emulates. With PLAIN and SCRAM the property is ignored.
 func callbackHandler(name string) func(*propertyParser, string) {
 	return func(k *propertyParser, class string) {
 		mechanism := k.props["sasl.mechanism"]
-		if classes, tokens := tokenMechanisms[mechanism]; tokens && !slices.Contains(classes, class) {
+		if mechanism == "OAUTHBEARER" && class == mskOAuthHandler {
+			k.addError(name, ": %s is not supported; remove the property and set sasl.mechanism=AWS_MSK_IAM, which uses the same port and credentials", class)
+		} else if classes, tokens := tokenMechanisms[mechanism]; tokens && !slices.Contains(classes, class) {
 			k.addError(name, ": Java class %s is not supported; remove the property to use cdcd's built-in %s login", class, mechanism)
 		}
 	}
@@ -42,6 +47,9 @@ func callbackHandler(name string) func(*propertyParser, string) {
 
 // parseOAuth reads the token endpoint and the client credentials.
 func (k *propertyParser) parseOAuth() {
+	if k.props["sasl.login.callback.handler.class"] == mskOAuthHandler || k.props["sasl.client.callback.handler.class"] == mskOAuthHandler {
+		return // callbackHandler reports the fix
+	}
 	const extension, tlsOption = "extension_", "ssl."
 	given, ok := k.resolveJAASOptions(k.props[jaasConfig], func(name string) bool {
 		return slices.Contains([]string{"clientId", "clientSecret", "scope"}, name) || strings.HasPrefix(name, extension) || strings.HasPrefix(name, tlsOption)
@@ -92,16 +100,40 @@ func (k *propertyParser) tokenTLS(given map[string]string, prefix string) *tls.C
 	return c.TLS
 }
 
-// parseAWS reads the AWS profile name from sasl.jaas.config.
+// parseAWS reads the options of aws-msk-iam-auth from sasl.jaas.config.
 func (k *propertyParser) parseAWS() {
 	given, ok := k.resolveJAASOptions(k.props[jaasConfig], func(name string) bool { return strings.HasPrefix(name, "aws") })
 	if !ok {
 		return
 	}
-	for name := range given {
-		if name != "awsProfileName" && name != "awsDebugCreds" {
-			k.addError(jaasConfig, ": %s is not supported; attach the role to the instance or pod, or select a profile with awsProfileName", name)
+	a := new(login.AWS)
+	role := &a.Role
+	role.FIPS = given["awsShouldUseFips"] == "true"
+	fields := map[string]*string{
+		"awsProfileName": &a.Profile, "awsRoleArn": &role.ARN, "awsStsRegion": &role.STSRegion,
+		"awsRoleSessionName": &role.SessionName, "awsRoleExternalId": &role.ExternalID,
+		"awsRoleAccessKeyId": &role.Source.ID, "awsRoleSecretAccessKey": &role.Source.Secret, "awsRoleSessionToken": &role.Source.Session,
+		"awsShouldUseFips": nil, "awsAddDefaultProviders": nil, "awsDebugCreds": nil, "awsMaxRetries": nil, "awsMaxBackOffTimeMs": nil,
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		switch field, known := fields[name]; {
+		case name == "awsMskRegionProvider":
+			k.addError(jaasConfig, ": %s is not supported; set AWS_REGION instead", name)
+		case !known:
+			k.addError(jaasConfig, ": unknown option %s", name)
+		case strings.HasPrefix(name, "awsRole") && given["awsRoleArn"] == "":
+			k.addError(jaasConfig, ": %s needs a role in awsRoleArn", name)
+		case field != nil:
+			*field = given[name]
 		}
 	}
-	k.config.SASL.AWS = &login.AWS{Profile: given["awsProfileName"]}
+	switch defaults, set := given["awsAddDefaultProviders"]; {
+	case a.Profile != "" && role.ARN != "": // The Java library would use the role only if the profile failed.
+		k.addError(jaasConfig, ": set either awsProfileName or awsRoleArn; a profile can assume a role with role_arn")
+	case role.Source != login.Credentials{} && (role.Source.ID == "" || role.Source.Secret == ""):
+		k.addError(jaasConfig, ": set both awsRoleAccessKeyId and awsRoleSecretAccessKey")
+	case set && defaults != "true" && a.Profile == "" && role.ARN == "":
+		k.addError(jaasConfig, ": awsAddDefaultProviders=false needs awsProfileName or awsRoleArn")
+	}
+	k.config.SASL.AWS = a
 }

@@ -1,22 +1,18 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
-	"strings"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/segmentio/kafka-go/sasl"
 	franz "github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/aws"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
 	"cdcd/sink/login"
+	"cdcd/sink/target"
 )
 
 // tokenMechanism adapts franz-go's token-based SASL mechanisms to kafka-go, which lacks them.
@@ -30,8 +26,7 @@ func (m tokenMechanism) Name() string { return m.name }
 
 // Start implements sasl.Mechanism.
 func (m tokenMechanism) Start(ctx context.Context) (sasl.StateMachine, []byte, error) {
-	at := sasl.MetadataFromContext(ctx)
-	session, first, err := m.start(ctx, net.JoinHostPort(at.Host, strconv.Itoa(at.Port)))
+	session, first, err := m.start(ctx, sasl.MetadataFromContext(ctx).Host)
 	if errors.Is(err, login.ErrRefused) {
 		err = fmt.Errorf("%w: %w", kafkago.SASLAuthenticationFailed, err)
 	}
@@ -70,20 +65,21 @@ func oauthBearer(from *login.OAuth) sasl.Mechanism {
 // mskIAM returns the AWS_MSK_IAM mechanism, which signs a request for each broker.
 func mskIAM(from *login.AWS) sasl.Mechanism {
 	start := func(ctx context.Context, host string) (franz.Session, []byte, error) {
-		return aws.ManagedStreamingIAM(func(ctx context.Context) (aws.Auth, error) {
-			c, err := from.Credentials(ctx, regionOf(host))
-			return aws.Auth{AccessKey: c.ID, SecretKey: c.Secret, SessionToken: c.Session, UserAgent: "cdcd"}, err
-		}).Authenticate(ctx, host)
+		message, err := from.SignLogin(ctx, host)
+		if err != nil && !errors.Is(err, login.ErrRefused) {
+			err = target.Retryable("sink", err)
+		}
+		return mskSession{}, message, err
 	}
 	return tokenMechanism{"AWS_MSK_IAM", start}
 }
 
-// regionOf extracts the region from a broker address such as
-// b-1.name.id.c2.kafka.REGION.amazonaws.com:9098.
-func regionOf(host string) string {
-	_, region, _ := strings.Cut(host, ".kafka.")
-	region, _, _ = strings.Cut(region, ".")
-	_, serverless, _ := strings.Cut(host, ".kafka-serverless.")
-	serverless, _, _ = strings.Cut(serverless, ".")
-	return cmp.Or(region, serverless)
+type mskSession struct{}
+
+// Challenge implements franz.Session. A broker confirms the login with a request ID.
+func (mskSession) Challenge(response []byte) (bool, []byte, error) {
+	if len(response) == 0 {
+		return false, nil, errors.New("empty response")
+	}
+	return true, nil, nil
 }

@@ -11,10 +11,14 @@ import (
 	"testing"
 
 	kafkago "github.com/segmentio/kafka-go"
+	"github.com/segmentio/kafka-go/sasl"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/awstest"
 	"cdcd/sink/format"
+	"cdcd/sink/login"
+	"cdcd/sink/target"
 )
 
 // tokenBroker is a cluster whose broker takes what check does, of one mechanism. It answers
@@ -107,6 +111,7 @@ func TestOAuthBearer(t *testing.T) {
 // TestMSKIAM logs in with a request that is signed for the broker, as AWS's library for Java
 // has it.
 func TestMSKIAM(t *testing.T) {
+	awstest.Start(t, http.NotFound)
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKID")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "s3cret")
 	t.Setenv("AWS_SESSION_TOKEN", "session")
@@ -135,16 +140,61 @@ func TestMSKIAM(t *testing.T) {
 	}))
 }
 
-func TestRegionOf(t *testing.T) {
-	for host, want := range map[string]string{
-		"b-1.shop.abc.c2.kafka.eu-west-1.amazonaws.com:9098":      "eu-west-1",
-		"boot-x.c1.kafka-serverless.us-east-1.amazonaws.com:9098": "us-east-1",
-		"b-1.shop.abc.c2.kafka.cn-north-1.amazonaws.com.cn:9098":  "cn-north-1",
-		"broker.example:9098": "",
-	} {
-		if got := regionOf(host); got != want {
-			t.Errorf("%s: %q", host, got)
+func TestMSKIAM_Role(t *testing.T) {
+	var requests atomic.Int32
+	awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case requests.Add(1) <= 3: // all attempts of the first login
+			http.Error(w, "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>", http.StatusBadRequest)
+		case r.FormValue("ExternalId") != "external", r.FormValue("RoleSessionName") != "name",
+			r.Header.Get("X-Amz-Security-Token") != "token", !strings.Contains(r.Header.Get("Authorization"), "/us-west-2/sts/"):
+			http.Error(w, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>", http.StatusForbidden)
+		default:
+			awstest.ServeCredentials(w, r)
 		}
+	})
+	t.Setenv("AWS_REGION", "eu-west-1")
+	c := tokenBroker(t, "AWS_MSK_IAM", func(first string) string {
+		if !strings.Contains(first, `"msk-by-source/`) {
+			t.Errorf("login = %s, want the role's credentials", first)
+		}
+		return "{}"
+	})
+	const options = `x required awsRoleArn="arn:aws:iam::1:role/msk" awsRoleSessionName="name" awsStsRegion="us-west-2"
+		awsRoleAccessKeyId="source" awsRoleSecretAccessKey="s3cret" awsRoleSessionToken="token"
+		awsMaxRetries="7" awsMaxBackOffTimeMs="500" awsDebugCreds=true awsAddDefaultProviders=false `
+	config := func(more string) Config {
+		return configured(t, c, map[string]string{"sasl.mechanism": "AWS_MSK_IAM", jaasConfig: options + more + ";"})
+	}
+	writes(t, config(`awsRoleExternalId="external"`))
+	if _, err := Open(t.Context(), config("")); !Unauthorized(err) || !strings.Contains(err.Error(), "AccessDenied") {
+		t.Errorf("Open without the external ID = %v, want AccessDenied", err)
+	}
+	// The SDK rejects FIPS together with the mock's endpoint.
+	if _, err := config("awsShouldUseFips=true").SASL.AWS.Credentials(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "FIPS") {
+		t.Errorf("awsShouldUseFips had no effect: %v", err)
+	}
+}
+
+func TestMSKIAM_MissingCredentialsAreRetryable(t *testing.T) {
+	awstest.Start(t, http.NotFound)
+	t.Setenv("AWS_REGION", "eu-west-1")
+	_, _, err := mskIAM(&login.AWS{}).Start(sasl.WithMetadata(t.Context(), &sasl.Metadata{Host: "127.0.0.1"}))
+	classified, ok := errors.AsType[target.Error](err)
+	if !ok || Unauthorized(err) {
+		t.Fatalf("error = %v, want a classified error that is not a refusal", err)
+	}
+	if _, retryable := classified.Retry(); !retryable {
+		t.Errorf("%v is not retryable", err)
+	}
+}
+
+func TestParseProperties_MSKOAuthHandler(t *testing.T) {
+	_, err := ParseProperties("kafka.", map[string]string{
+		"security.protocol": "SASL_SSL", "sasl.mechanism": "OAUTHBEARER", "sasl.login.callback.handler.class": mskOAuthHandler,
+	})
+	if err == nil || !strings.Contains(err.Error(), "set sasl.mechanism=AWS_MSK_IAM") || strings.Contains(err.Error(), tokenURL) {
+		t.Errorf("error = %v, want only the advice to use AWS_MSK_IAM", err)
 	}
 }
 
@@ -166,6 +216,16 @@ func TestParseProperties_RefusesLogins(t *testing.T) {
 	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "id.example/token")
 	f(`OAUTHBEARER needs client credentials; add the options clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
 	f("kafka.sasl.jaas.config: ssl.truststore.location: open /none", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, jaasConfig, `x required clientId="a" clientSecret="s3cret" ssl.truststore.location="/none";`)
-	f("awsRoleArn is not supported", "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, `x required awsRoleArn="arn:1";`)
+	for options, want := range map[string]string{
+		`awsRoleARN="r"`:                                 "unknown option awsRoleARN",
+		`awsRoleArn=""`:                                  "needs a role in awsRoleArn",
+		`awsRoleExternalId="s3cret"`:                     "needs a role in awsRoleArn",
+		`awsRoleArn="r" awsProfileName="p"`:              "set either",
+		`awsRoleArn="r" awsRoleSecretAccessKey="s3cret"`: "set both",
+		`awsAddDefaultProviders=false`:                   "needs awsProfileName or awsRoleArn",
+		`awsMskRegionProvider="c"`:                       "set AWS_REGION",
+	} {
+		f(want, "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, "x required "+options+";")
+	}
 	f("Java class com.example.Mine is not supported", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")
 }
