@@ -58,7 +58,7 @@ func LoadConfig(ctx context.Context, options ...func(*config.LoadOptions) error)
 }
 
 // newRetryer makes three attempts within about a second. Connectors retry longer outages.
-func newRetryer() aws.Retryer { //nolint:iface // the SDK requires this signature
+func newRetryer() aws.Retryer {
 	return retry.NewStandard(func(o *retry.StandardOptions) {
 		o.RateLimiter = ratelimit.None
 		o.Backoff = retry.NewExponentialJitterBackoff(400 * time.Millisecond)

@@ -30,7 +30,7 @@ type s3Store struct {
 	kmsKeyID   *string
 }
 
-func openBucket(ctx context.Context, c Config, loc location) (Store, error) {
+func openBucket(ctx context.Context, c Config, loc location) (Store, error) { //nolint:iface // Open must not return a typed nil
 	cfg, err := awsauth.LoadConfig(ctx, config.WithRegion(c.Region), config.WithDefaultRegion("us-east-1"))
 	if err != nil {
 		return nil, fmt.Errorf("cannot open %s: %w", loc.base, err)

@@ -135,7 +135,8 @@ func testListAndDelete(t *testing.T, s objectstore.Store) { //nolint:thelper // 
 	wantKeys(t, s, "a/b", "a/b/c", "a/bc")
 	wantKeys(t, s, "a/b/", "a/b/c")
 	wantKeys(t, s, "none/")
-	for o := range s.List(t.Context(), "") {
+	for o, err := range s.List(t.Context(), "") {
+		must(t, err)
 		if o.Size != 5 || time.Since(o.Modified).Abs() > time.Hour {
 			t.Errorf("first object = %+v", o)
 		}

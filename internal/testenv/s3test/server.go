@@ -26,6 +26,7 @@ type Server struct {
 	t                  testing.TB
 	program, dir, addr string
 	process            *machine.Process
+	paused             bool
 	buckets            atomic.Int32
 }
 
@@ -69,7 +70,7 @@ func (s *Server) Bucket(t testing.TB) objectstore.Config {
 func (s *Server) Kill() {
 	if s.process != nil {
 		s.process.Kill()
-		s.process = nil
+		s.process, s.paused = nil, false
 	}
 }
 
@@ -110,10 +111,21 @@ func (s *Server) waitForPort() bool {
 }
 
 // Pause suspends the running server. Connections are accepted but get no response.
-func (s *Server) Pause() { must(s.t, syscall.Kill(s.process.PID(), syscall.SIGSTOP)) }
+func (s *Server) Pause() {
+	if s.paused {
+		return
+	}
+	s.paused = true
+	must(s.t, syscall.Kill(s.process.PID(), syscall.SIGSTOP))
+	_, err := syscall.Wait4(s.process.PID(), nil, syscall.WUNTRACED, nil) // The signal is asynchronous.
+	must(s.t, err)
+}
 
 // Resume continues a paused server.
-func (s *Server) Resume() { must(s.t, syscall.Kill(s.process.PID(), syscall.SIGCONT)) }
+func (s *Server) Resume() {
+	s.paused = false
+	must(s.t, syscall.Kill(s.process.PID(), syscall.SIGCONT))
+}
 
 func must(t testing.TB, err error) {
 	t.Helper()
