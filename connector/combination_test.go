@@ -32,7 +32,13 @@ func (s combinationStore) PutTables(ctx context.Context, tables []*schema.Table)
 // runCombination follows [session.run], without the steps that need a server.
 func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	c := testSession(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
-	c.encoder, c.out = s.Encoder, legacySink{s.Sink}
+	c.encoder = s.Encoder
+	if err := c.large.BeginSession(ctx, &c.cfg, c.deps.Metrics.large); err != nil {
+		return err
+	}
+	if c.out, err = c.large.Wrap(legacySink{s.Sink}, true); err != nil {
+		return err
+	}
 	if c.revisions, err = c.openRevisions(s.State); err != nil {
 		return err
 	}

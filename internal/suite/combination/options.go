@@ -89,6 +89,8 @@ func independentOptions() []independentOption {
 		{percent: 30, template: "cdcd.context.headers=user,traceparent", headers: "user|traceparent", unless: "EnforceRecordSize|(headers|name)=(h,)?user"},
 		{percent: 50, template: "extended.headers.enabled=true", headers: `__debezium\.context`, unless: "EnforceRecordSize"},
 		{percent: 30, template: "exactly.once.support=disabled", headers: `cdcd\.(split|revision)`},
+		{percent: 10, template: "cdcd.large.values=chunk; cdcd.large.threshold.bytes=<1024|3000>"},
+		{percent: 0, template: "cdcd.large.values=store; cdcd.large.threshold.bytes=<1024|3000>; cdcd.large.store.url=file:///replaced"},
 		{percent: 10, template: "max.queue.size.in.bytes=<1|4096>"},
 		{percent: 0, template: "transforms=noop; transforms.noop.type=" + kafka + "DropHeaders; transforms.noop.headers=absent"},
 	}

@@ -159,7 +159,9 @@ func (c *checker) checkIndependence(base result) *violation {
 	} else {
 		off, v = c.runChecked(offConfig)
 	}
-	if v != nil || offConfig.chainMatches(c.option.unless) {
+	props := onConfig.properties()
+	conflict := props["cdcd.large.values"] == "chunk" && props["exactly.once.support"] == "disabled"
+	if v != nil || conflict && on.refused || offConfig.chainMatches(c.option.unless) {
 		return v
 	}
 	cmp := comparison{headers: compileOptional(c.option.headers), fields: compileOptional(c.option.fields), topics: compileOptional(c.option.topics), decoder: c.newDecoder(onConfig)}

@@ -77,6 +77,9 @@ func (r *runner) start(w *workload, properties map[string]string) (res result) {
 		res.refused = true
 		return res
 	}
+	if store := &res.Config.Large.Store; store.URL != "" {
+		store.URL = "file://" + r.t.TempDir()
+	}
 	res.State = event.State{Position: res.positionAt(0), Schema: res.history[len(res.history)-1].Version}
 	if res.Config.Snapshot.EverCopies() {
 		res.State.Snapshot = unfinishedSnapshot(0)

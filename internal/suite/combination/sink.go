@@ -5,6 +5,9 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"os"
+	"slices"
+	"strconv"
 	"strings"
 
 	"cdcd/event"
@@ -81,6 +84,7 @@ type Sink struct {
 	checkpoints []checkpoint
 	splits      map[splitPoint]bool
 	streaming   bool
+	parts       []byte // the start of an unfinished large value
 }
 
 // Append copies the records of a batch. For a malformed record that would crash a real sink, it
@@ -103,8 +107,28 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 			topic: r.Topic.Name, key: key, value: bytes.Clone(b.Value(i)), headers: headers, timestamp: r.Timestamp,
 			partition: partition, keyed: key != nil && !r.Pinned,
 		})
+		if err := s.restoreLargeValue(); err != nil {
+			return fmt.Errorf("%s: %w", panicPrefix, err)
+		}
 	}
 	return nil
+}
+
+// restoreLargeValue replaces the last record with the original if it is a reference or a last
+// part, and removes any other part.
+func (s *Sink) restoreLargeValue() (err error) {
+	r := &s.records[len(s.records)-1]
+	index, _ := strconv.Atoi(string(r.headerValue("cdcd.chunk.index")))
+	switch count := string(r.headerValue("cdcd.chunk.count")); {
+	case r.headerValue("cdcd.reference") != nil:
+		r.headers = r.headers[:len(r.headers)-2]
+		r.value, err = os.ReadFile(strings.TrimPrefix(string(r.value), "file://"))
+	case count == strconv.Itoa(index+1):
+		r.headers, r.value, s.parts = r.headers[:len(r.headers)-5], slices.Concat(s.parts, r.value), nil
+	case count != "":
+		s.parts, s.records = append(s.parts, r.value...), s.records[:len(s.records)-1]
+	}
+	return err
 }
 
 // Commit saves the connector state as a point that the test can restart from.
