@@ -190,3 +190,14 @@ func TestEndSession_RejectionIsRetriedOncePerLimit(t *testing.T) {
 		}
 	}
 }
+
+// A broker outage between two parts looks like an oversized transaction.
+func TestEndSession_TimeoutWithPartsIsRetried(t *testing.T) {
+	f := newFixture(t, config.LargeChunk)
+	for i := range maxTimeouts + 1 {
+		err := f.open(t, &growingSink{}).Append(t.Context(), newBatch("t", 1, 5000))
+		if err = f.EndSession(&f.cfg, errors.Join(err, kafka.ErrOversize), false); isRetryable(err) != (i < maxTimeouts) {
+			t.Errorf("timeout %d: got %v", i, err)
+		}
+	}
+}

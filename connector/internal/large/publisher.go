@@ -26,7 +26,7 @@ func storeError(cause error) error {
 }
 
 // maxTimeouts is how often a transaction with large values is retried after it has exceeded the
-// Kafka transaction timeout, while the store works.
+// Kafka transaction timeout.
 const maxTimeouts = 3
 
 // Metrics counts large values.
@@ -134,15 +134,19 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) e
 	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
 		return p.classifyRejection(err, e)
 	}
-	if w.store == nil || !w.replaced || !errors.Is(err, kafka.ErrOversize) {
+	if !w.replaced || !errors.Is(err, kafka.ErrOversize) {
 		return err
 	}
-	// A stalled store may have used up the transaction's time before an upload failed.
+	// An outage of the store or of Kafka may have used up the transaction's time. The next
+	// session starts only when both work.
 	if p.timeouts++; p.timeouts > maxTimeouts {
-		return fmt.Errorf("%w; the time includes the uploads of large values", err)
+		return fmt.Errorf("%w; the time includes that for large values", err)
 	}
-	p.probeFirst = true
-	return storeError(errors.New("the Kafka transaction timed out in a session with uploads"))
+	timeout := errors.New("the Kafka transaction timed out in a session with large values")
+	if p.probeFirst = w.store != nil; p.probeFirst {
+		return storeError(timeout)
+	}
+	return target.Retryable("sink", timeout)
 }
 
 // classifyRejection retries the broker's first rejection under a limit, because an operator may
