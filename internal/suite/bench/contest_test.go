@@ -103,6 +103,10 @@ func (r *rig) newContestant(t *testing.T, name string) contestant {
 		return cdcd{}
 	case atLeastOnce:
 		return cdcd{props: map[string]string{"exactly.once.support": "disabled"}}
+	case "cdcd-store":
+		return cdcd{props: map[string]string{"cdcd.large.values": "store", "cdcd.large.store.url": "file://" + t.TempDir()}}
+	case "cdcd-chunk":
+		return cdcd{props: map[string]string{"cdcd.large.values": "chunk"}}
 	case oneCore:
 		return cdcd{environment: []string{"GOMAXPROCS=1"}}
 	case before:
