@@ -18,6 +18,7 @@ func TestLarge_Validation(t *testing.T) {
 		"*threshold.bytes=2000":                                                "has no effect",
 		"*store.url=file:///values":                                            "only by cdcd store gc",
 		s3 + "*store.sse=aes256 topic.creation.default.cleanup.policy=compact": "",
+		s3 + "*store.access.key.id=id *store.secret.access.key=hunter2":        "",
 		s3 + "*store.sse.kms.key.id=k":                                         "cdcd.large.store.sse.kms.key.id: requires",
 		s3 + "*store.secret.access.key=hunter2":                                "cdcd.large.store.access.key.id: is required",
 	} {

@@ -2,7 +2,7 @@ package property
 
 // propertyPurposes returns a one-sentence description of each property that has an effect in
 // cdcd or Debezium.
-func propertyPurposes() map[string]string { //nolint:funlen // the body is one data table
+func propertyPurposes() map[string]string { //nolint:funlen,gosec // one data table, which describes secrets but contains none
 	texts := map[string]string{
 		"name":                                                      "Name of the connector, unique within the cluster.",
 		"connector.class":                                           "Debezium connector class, which selects MySQL or MariaDB.",

@@ -1,6 +1,7 @@
 package objectstore
 
 import (
+	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
@@ -13,10 +14,13 @@ type Config struct {
 	Endpoint string // the HTTP or HTTPS URL of a compatible store
 	Region   string
 	// If the keys are empty, the AWS SDK's default chain provides the credentials.
-	AccessKeyID, SecretAccessKey string
+	AccessKeyID, SecretAccessKey string `json:"-"`
 	Encryption                   string // AES256, aws:kms or aws:kms:dsse
 	KMSKeyID                     string
 }
+
+// Format prints only the URL, so that fmt cannot reveal the secret.
+func (c Config) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, c.URL) }
 
 // ConfigError reports an invalid field of a Config. It never contains the value.
 type ConfigError struct {

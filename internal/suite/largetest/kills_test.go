@@ -48,7 +48,7 @@ func testKills(t *testing.T, f *fixture) {
 		f.Start()
 		busy := 0
 		for _, i := range random.Perm(rounds * len(faults)) {
-			if f.awaitLargeValue(time.Duration(rounds*rounds)*time.Second) {
+			if f.awaitLargeValue(time.Duration(rounds*rounds) * time.Second) {
 				busy++
 			}
 			time.Sleep(time.Duration(random.IntN(30*rounds*rounds)) * time.Millisecond)
