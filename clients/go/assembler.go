@@ -119,15 +119,15 @@ func (a *Assembler) Expire(age time.Duration) []Transaction {
 	return overdue
 }
 
-// HeldOffsets returns the Kafka offset of the earliest buffered record in each partition. Do
-// not commit a larger offset, or the buffered records would be lost in a restart.
+// HeldOffsets returns the earliest [Record.ResumeOffset] of each partition's buffered records.
+// Do not commit a larger offset, or the buffered records would be lost in a restart.
 func (a *Assembler) HeldOffsets() map[TopicPartition]int64 {
 	offsets := map[TopicPartition]int64{}
 	for _, p := range a.pending {
 		for _, r := range p.records {
 			partition := TopicPartition{r.Topic, r.Partition}
-			if first, ok := offsets[partition]; !ok || r.Offset < first {
-				offsets[partition] = r.Offset
+			if first, ok := offsets[partition]; !ok || r.ResumeOffset() < first {
+				offsets[partition] = r.ResumeOffset()
 			}
 		}
 	}

@@ -77,6 +77,9 @@ func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
 }
 
 func (d Decoder) decodeRow(ctx context.Context, r Record, side string, data []byte) (Row, error) {
+	if side == "value" && (r.isReference() || r.isPart()) {
+		return nil, r.errorf("the value is a reference or a part: pass each record through a Resolver first")
+	}
 	if data == nil {
 		return nil, nil
 	}

@@ -15,6 +15,14 @@ var (
 	// ErrStreamMismatch means that a change's cdcd.stream header differs from that of the
 	// changes applied so far, so their revisions cannot be compared. See [Ledger.SwitchStream].
 	ErrStreamMismatch = errors.New("stream mismatch")
+	// ErrStore means that an object could not be read. Retrying the same record may help.
+	ErrStore = errors.New("object store")
+	// ErrMissingObject means that a reference points to an object that does not exist.
+	ErrMissingObject = errors.New("missing object")
+	// ErrIncompleteValue means that a chunked value lacks a part. The resolver skips its other parts.
+	ErrIncompleteValue = errors.New("incomplete value")
+	// ErrBufferFull means that other partitions occupy the resolver's memory. Retry after reading them.
+	ErrBufferFull = errors.New("buffer full")
 )
 
 func (r Record) errorf(format string, args ...any) error {

@@ -30,11 +30,13 @@ type runner struct {
 	db       *sql.DB
 	pgx      *pgxpool.Pool // nil unless the scenario's driver is pgx
 	tables   map[string]*cdcd.Table
+	resolver *cdcd.Resolver
+	objects  map[string]*string // the content of the mock S3 store
 }
 
 func newRunner(t *testing.T, s scenario, decoder cdcd.Decoder) *runner {
 	t.Helper()
-	r := &runner{scenario: s, decoder: decoder}
+	r := &runner{scenario: s, decoder: decoder, resolver: cdcd.NewResolver(1, nil)}
 	var err error
 	switch a := s.Server; s.Dialect {
 	case "mysql":
@@ -90,6 +92,8 @@ func (r *runner) run(ctx context.Context, s step) (any, error) {
 		return r.decode(ctx, s)
 	case "assemble":
 		return r.assemble(ctx, s)
+	case "resolver", "resolve", "forget", "expire", "offsets":
+		return r.runResolver(ctx, s)
 	case "consume":
 		return nil, r.consume(ctx, s)
 	}
@@ -169,10 +173,14 @@ func (r *runner) write(ctx context.Context, tx *sql.Tx, rec record) (bool, error
 	return applied, err
 }
 
-func (r *runner) batch(ctx context.Context, tx *sql.Tx, s step) (_ any, err error) {
-	changes := make([]cdcd.Change, len(s.Records))
-	for i, rec := range s.Records {
-		if changes[i], err = r.decoder.Change(ctx, rec.kafka()); err != nil {
+func (r *runner) batch(ctx context.Context, tx *sql.Tx, s step) (any, error) {
+	records, err := r.resolveAll(ctx, s.Records)
+	if err != nil {
+		return nil, err
+	}
+	changes := make([]cdcd.Change, len(records))
+	for i, rec := range records {
+		if changes[i], err = r.decoder.Change(ctx, rec); err != nil {
 			return nil, err
 		}
 	}
@@ -292,8 +300,12 @@ func describe(value any) any {
 func (r *runner) assemble(ctx context.Context, s step) (any, error) {
 	a := cdcd.NewAssembler(s.Limit, s.Only...)
 	var done []cdcd.Transaction
-	for _, rec := range s.Records {
-		ready, err := r.add(ctx, a, rec.kafka())
+	records, err := r.resolveAll(ctx, s.Records)
+	if err != nil {
+		return nil, err
+	}
+	for _, rec := range records {
+		ready, err := r.add(ctx, a, rec)
 		if err != nil {
 			return nil, err
 		}

@@ -44,6 +44,8 @@ type step struct {
 	SQL, Only                             []string
 	Rollback, Commit                      bool
 	Seconds, Limit                        int
+	Store                                 string
+	Objects                               map[string]*string
 	Revision                              int64
 	Record, First                         record
 	Records                               []record
@@ -72,7 +74,7 @@ func (r record) kafka() cdcd.Record {
 type blob []byte
 
 func (b *blob) UnmarshalText(text []byte) (err error) {
-	*b = append(blob{}, text...)
+	*b = append(blob{}, expandTestdata(string(text))...)
 	if encoded, ok := strings.CutPrefix(string(text), "base64:"); ok {
 		*b, err = base64.StdEncoding.DecodeString(encoded)
 	}
@@ -115,7 +117,10 @@ func newDecoder(registry string) cdcd.Decoder {
 }
 
 func TestScenarios(t *testing.T) {
-	kinds := map[string]error{"record": cdcd.ErrRecord, "registry": cdcd.ErrRegistry, "stream": cdcd.ErrStreamMismatch}
+	kinds := map[string]error{
+		"record": cdcd.ErrRecord, "registry": cdcd.ErrRegistry, "stream": cdcd.ErrStreamMismatch,
+		"store": cdcd.ErrStore, "missing": cdcd.ErrMissingObject, "incomplete": cdcd.ErrIncompleteValue, "full": cdcd.ErrBufferFull,
+	}
 	registry, folder := startRegistry(t), cmp.Or(os.Getenv("CDCD_SCENARIOS"), "../testdata/scenarios")
 	files, err := os.ReadDir(folder)
 	check(t, err)

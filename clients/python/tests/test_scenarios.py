@@ -1,6 +1,7 @@
 """Runs the scenarios that clients/testdata/README.md describes."""
 
 import base64
+import io
 import json
 import os
 import random
@@ -27,7 +28,15 @@ TESTDATA = Path(__file__).parents[2] / "testdata"
 FOLDER = Path(os.environ.get("CDCD_SCENARIOS", TESTDATA / "scenarios"))
 SCENARIOS = [scenario for file in sorted(FOLDER.iterdir()) for scenario in json.loads(file.read_bytes())]
 DIALECTS = {"sqlite": cdcd.SQLITE, "mysql": cdcd.MYSQL, "postgres": cdcd.POSTGRES}
-ERRORS = {"record": cdcd.RecordError, "registry": cdcd.RegistryError, "stream": cdcd.StreamMismatchError}
+ERRORS = {
+    "record": cdcd.RecordError,
+    "registry": cdcd.RegistryError,
+    "stream": cdcd.StreamMismatchError,
+    "store": cdcd.StoreError,
+    "missing": cdcd.MissingObjectError,
+    "incomplete": cdcd.IncompleteValueError,
+    "full": cdcd.BufferFullError,
+}
 
 
 class RegistryHandler(BaseHTTPRequestHandler):
@@ -46,9 +55,14 @@ def registry() -> Iterator[str]:
         server.shutdown()
 
 
+def expand_testdata(text: str) -> str:
+    return text.replace("$TESTDATA", str(TESTDATA))
+
+
 def to_bytes(text: str | None) -> bytes | None:
     if text is None:
         return None
+    text = expand_testdata(text)
     return base64.b64decode(text.removeprefix("base64:")) if text.startswith("base64:") else text.encode()
 
 
@@ -86,6 +100,8 @@ class Runner:
         url = scenario.get("registry", registry)
         self.decoder = cdcd.Decoder(cdcd.Registry(url, authorization="Bearer test") if url else None)
         self.tables = self.new_tables()
+        self.values = cdcd.Resolver(1)
+        self.objects: dict[str, str | None] = {}
 
     def new_tables(self) -> dict[str, cdcd.Table]:
         return {topic: self.new_table(t) for topic, t in self.scenario.get("tables", {}).items()}
@@ -138,7 +154,7 @@ class Runner:
             return self.write(cursor, step["record"])
 
     def batch(self, step: Any) -> list[bool] | None:
-        changes = (self.decoder.change(to_record(r)) for r in step["records"])
+        changes = map(self.decoder.change, self.resolve_all(step))
         with self.transaction(step) as cursor:
             applied = self.tables[step.get("topic", "t")].apply_all(cursor, changes)
         return applied if "want" in step else None
@@ -179,10 +195,39 @@ class Runner:
         with ThreadPoolExecutor() as pool:
             list(pool.map(consumer, step["consumers"]))
 
+    def open_object(self, bucket: str, key: str) -> io.BytesIO:
+        if f"{bucket}/{key}" not in self.objects:
+            raise FileNotFoundError(key)
+        if (content := self.objects[f"{bucket}/{key}"]) is None:
+            raise RuntimeError("unavailable")
+        return io.BytesIO(content.encode())
+
+    def resolver(self, step: Any) -> None:
+        store = cdcd.Store(expand_testdata(step["store"]), self.open_object) if "store" in step else None
+        self.values = cdcd.Resolver(step["limit"], store)
+
+    def resolve(self, step: Any) -> str | None:
+        self.objects = step.get("objects", {})
+        if (whole := self.values.resolve(to_record(step["record"]))) is None:
+            return None
+        return f"{whole} from {whole.resume_offset}: {'null' if whole.value is None else whole.value.decode()}"
+
+    def resolve_all(self, step: Any) -> list[cdcd.Record]:
+        return [whole for r in step["records"] if (whole := self.values.resolve(to_record(r)))]
+
+    def forget(self, step: Any) -> None:
+        self.values.forget(step["topic"], 0)
+
+    def expire(self, step: Any) -> list[str]:
+        return sorted(map(str, self.values.expire(timedelta(seconds=step["seconds"]))))
+
+    def offsets(self, _: Any) -> list[str]:
+        return sorted(f"{topic}[{part}]@{offset}" for (topic, part), offset in self.values.offsets().items())
+
     def assemble(self, step: Any) -> list[str]:
         assembler = cdcd.Assembler(step["limit"], step.get("only", ()))
         done = []
-        for record in map(to_record, step["records"]):
+        for record in self.resolve_all(step):
             read = self.decoder.boundary if record.topic.endswith("transaction") else self.decoder.change
             done += assembler.add(read(record))
         done += assembler.expire(timedelta(hours=1))

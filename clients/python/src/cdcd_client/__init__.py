@@ -4,9 +4,20 @@ from .assembler import Assembler, Transaction
 from .change import Boundary, Change, Op, Record, Row
 from .decoder import Decoder
 from .dialect import MYSQL, POSTGRES, SQLITE, Cursor, Dialect
-from .errors import CdcdError, RecordError, RegistryError, StreamMismatchError
+from .errors import (
+    BufferFullError,
+    CdcdError,
+    IncompleteValueError,
+    MissingObjectError,
+    RecordError,
+    RegistryError,
+    StoreError,
+    StreamMismatchError,
+)
 from .ledger import Ledger
 from .registry import Registry
+from .resolver import Resolver
+from .store import Store
 from .table import Table
 
 __all__ = [
@@ -15,18 +26,24 @@ __all__ = [
     "SQLITE",
     "Assembler",
     "Boundary",
+    "BufferFullError",
     "CdcdError",
     "Change",
     "Cursor",
     "Decoder",
     "Dialect",
+    "IncompleteValueError",
     "Ledger",
+    "MissingObjectError",
     "Op",
     "Record",
     "RecordError",
     "Registry",
     "RegistryError",
+    "Resolver",
     "Row",
+    "Store",
+    "StoreError",
     "StreamMismatchError",
     "Table",
     "Transaction",

@@ -59,7 +59,7 @@ class Assembler:
         offsets: dict[tuple[str, int], int] = {}
         for pending in self._pending.values():
             for r in pending.records:
-                offsets[r.topic, r.partition] = min(r.offset, offsets.get((r.topic, r.partition), r.offset))
+                offsets[r.topic, r.partition] = min(r.resume_offset, offsets.get((r.topic, r.partition), r.offset))
         return offsets
 
     def _add_change(self, change: Change) -> list[Transaction]:

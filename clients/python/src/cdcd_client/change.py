@@ -8,6 +8,13 @@ from typing import Any
 Row = dict[str, Any]
 """Values by column: None, bool, int, float, Decimal, str, bytes, and lists and dicts of them."""
 
+RESUME_HEADER = "cdcd.resume.offset"  # added by a Resolver, never by cdcd
+
+
+def parse_number(header: bytes | None) -> int:
+    """Return -1 unless the header is 1 to 18 digits."""
+    return int(header) if header and len(header) <= 18 and header.isdigit() else -1
+
 
 @dataclass(frozen=True, init=False, repr=False)
 class Record:
@@ -32,6 +39,15 @@ class Record:
         # Not generated, because the argument may be None and the attribute may not.
         vars(self).update(topic=topic, partition=partition, offset=offset, key=key, value=value)
         vars(self).update(headers=() if headers is None else headers)
+
+    @property
+    def resume_offset(self) -> int:
+        """The offset to seek to in order to receive this record again.
+
+        It is less than offset if a Resolver joined the record from parts, or found it between another value's parts.
+        """
+        resume = parse_number(dict(self.headers).get(RESUME_HEADER))
+        return self.offset if resume < 0 else min(resume, self.offset)
 
     def __repr__(self) -> str:
         return f"{self.topic}[{self.partition}]@{self.offset}"

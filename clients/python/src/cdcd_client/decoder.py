@@ -6,6 +6,7 @@ from typing import Any
 from .change import Boundary, Change, Op, Record, Row
 from .connect_json import read_json
 from .errors import RecordError
+from .large_headers import is_part, is_reference
 from .registry import Registry
 
 
@@ -53,10 +54,15 @@ class Decoder:
         return Boundary(record, transaction, end, counts)
 
     def _read(self, record: Record, side: str, data: bytes | None) -> Row | None:
+        headers = dict(record.headers)
+        if side == "value" and (is_reference(headers) or is_part(headers)):
+            raise RecordError(
+                f"{record}: the value is a reference or a part: pass each record through a Resolver first"
+            )
         if data is None:
             return None
         try:
-            value = self._parse(dict(record.headers), side, data)
+            value = self._parse(headers, side, data)
         except ValueError as error:
             raise RecordError(f"{record}: {side}: {error}") from None
         if value is not None and not isinstance(value, dict):

@@ -105,7 +105,7 @@ public final class Assembler {
     Map<Partition, Long> offsets = new HashMap<>();
     for (Pending transaction : pending.values()) {
       for (KafkaRecord r : transaction.records) {
-        offsets.merge(new Partition(r.topic(), r.partition()), r.offset(), Math::min);
+        offsets.merge(new Partition(r.topic(), r.partition()), r.resumeOffset(), Math::min);
       }
     }
     return offsets;

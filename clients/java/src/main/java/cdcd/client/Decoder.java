@@ -78,6 +78,10 @@ public final class Decoder {
   }
 
   private Map<String, Object> read(KafkaRecord record, String side, byte[] data) {
+    if (side.equals("value") && (LargeHeaders.isReference(record) || LargeHeaders.isPart(record))) {
+      throw new RecordException(
+          record, "the value is a reference or a part: pass each record through a Resolver first");
+    }
     try {
       Object value = data == null ? null : parse(record, side, data);
       if (value != null && row(value) == null) {

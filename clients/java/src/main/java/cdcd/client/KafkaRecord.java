@@ -23,6 +23,15 @@ public record KafkaRecord(
     return topic + "[" + partition + "]@" + offset;
   }
 
+  /**
+   * Returns the offset to seek to in order to receive this record again. It is less than the offset
+   * if a {@link Resolver} joined the record from parts, or found it between another value's parts.
+   */
+  public long resumeOffset() {
+    long resume = LargeHeaders.parseNumber(header(LargeHeaders.RESUME, ""));
+    return resume < 0 ? offset : Math.min(resume, offset);
+  }
+
   String header(String name, String fallback) {
     byte[] bytes = headers.get(name);
     return bytes == null ? fallback : new String(bytes, UTF_8);

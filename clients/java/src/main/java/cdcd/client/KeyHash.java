@@ -24,16 +24,16 @@ final class KeyHash {
       all.append(sized(name))
           .append(change.key().get(name) == null ? "-" : sized(text(change, name)));
     }
-    return sha256(all.toString());
+    return sha256(all.toString().getBytes(UTF_8));
   }
 
   static String ofPair(String first, String second) {
-    return sha256(first + '\0' + second);
+    return sha256((first + '\0' + second).getBytes(UTF_8));
   }
 
-  private static String sha256(String text) {
+  static String sha256(byte[] data) {
     try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(data);
       return HexFormat.of().formatHex(hash);
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError("every Java has SHA-256", e);

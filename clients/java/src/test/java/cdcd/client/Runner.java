@@ -31,6 +31,7 @@ final class Runner {
   private final Path file;
   private final Dialect dialect;
   private final Map<String, Table> tables = new HashMap<>();
+  private final ResolverSteps resolver = new ResolverSteps();
 
   Runner(JsonNode scenario, Decoder decoder, Path file) {
     this.scenario = scenario;
@@ -46,6 +47,11 @@ final class Runner {
       case "decode" -> decode(step);
       case "assemble" -> assemble(step);
       case "consume" -> consume(step);
+      case "resolver" -> resolver.create(step);
+      case "resolve" -> resolver.resolve(step);
+      case "forget" -> resolver.forget(step);
+      case "expire" -> resolver.expire(step);
+      case "offsets" -> resolver.offsets();
       default -> transaction(kind, step);
     };
   }
@@ -69,7 +75,7 @@ final class Runner {
     }
     return text.startsWith("base64:")
         ? Base64.getDecoder().decode(text.substring("base64:".length()))
-        : text.getBytes(UTF_8);
+        : ResolverSteps.expandTestdata(text).getBytes(UTF_8);
   }
 
   private static List<String> strings(JsonNode list) {
@@ -166,7 +172,7 @@ final class Runner {
   }
 
   private List<Boolean> batch(Connection db, Table table, JsonNode step) throws SQLException {
-    var changes = step.get("records").valueStream().map(r -> decoder.change(toRecord(r))).toList();
+    var changes = resolver.resolveAll(step).stream().map(decoder::change).toList();
     var applied = table.applyAll(db, changes);
     return step.has("want") ? applied : null;
   }
@@ -251,8 +257,7 @@ final class Runner {
   private List<String> assemble(JsonNode step) {
     var assembler = new Assembler(step.get("limit").asInt(), strings(step.path("only")));
     List<Transaction> done = new ArrayList<>();
-    for (JsonNode r : step.get("records")) {
-      KafkaRecord record = toRecord(r);
+    for (KafkaRecord record : resolver.resolveAll(step)) {
       done.addAll(
           record.topic().endsWith("transaction")
               ? assembler.add(decoder.boundary(record))

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the scenarios that clients/testdata/README.md describes. */
 class ScenariosTest {
-  private static final Path TESTDATA = Path.of(System.getProperty("basedir", "."), "../testdata");
+  static final Path TESTDATA = Path.of(System.getProperty("basedir", "."), "../testdata");
   private static final JsonMapper JSON = new JsonMapper();
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final Map<String, Class<? extends Exception>> ERRORS =
@@ -37,6 +37,10 @@ class ScenariosTest {
           "record", RecordException.class,
           "registry", RegistryException.class,
           "stream", StreamMismatchException.class,
+          "store", StoreException.class,
+          "missing", MissingObjectException.class,
+          "incomplete", IncompleteValueException.class,
+          "full", BufferFullException.class,
           "", IllegalStateException.class);
 
   private static HttpServer registry;
