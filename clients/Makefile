@@ -33,10 +33,11 @@ lint-python:
 	$(PYTHON) -m ruff format --quiet --diff clients/python
 	$(PYTHON) -m mypy --no-error-summary clients/python/src clients/python/tests clients/python/example
 
-example-go: ## build go/example/example
+example-go: ## build go/example/example and go/example/documents/documents
 	$(GO) -C go/example build -tags=$(TAGS) -buildvcs=false
+	$(GO) -C go/example/documents build -buildvcs=false
 
-example-java: ## compile the example and list its jars in java/target/classpath
+example-java: ## compile the examples and list their jars in java/target/classpath
 	$(MVN) test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath
 
 .PHONY: test test-go test-java test-python lint lint-go lint-java lint-python example-go example-java

@@ -66,6 +66,12 @@
       <version>2.0.17</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <version>2.41.18</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

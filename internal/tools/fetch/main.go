@@ -63,6 +63,10 @@ func run(ctx context.Context) error {
 		_, err := javatest.Fetch(ctx)
 		return "Kafka Connect, Debezium and Groovy", err
 	})
+	get("bakdata", func() (string, error) {
+		_, err := javatest.FetchBakdata(ctx)
+		return "the deserializer of large values", err
+	})
 	get("Python", func() (string, error) {
 		_, err := pythontest.Fetch(ctx, fetch.Announce)
 		return "with Confluent's deserializers", err
