@@ -22,9 +22,14 @@ const clients = "../../../clients"
 
 func TestMain(m *testing.M) { mysqltest.Main(m) }
 
-func TestConsumers_EndWithTheTablesContent(t *testing.T) {
-	// Go's test cache knows only of files that this process looks at.
+// trackClientFiles makes Go's test cache depend on the libraries, which only child processes read.
+func trackClientFiles(t *testing.T) {
+	t.Helper()
 	check(t, filepath.Walk(clients, func(_ string, _ fs.FileInfo, err error) error { return err }))
+}
+
+func TestConsumers_EndWithTheTablesContent(t *testing.T) {
+	trackClientFiles(t)
 	versions := []mysqltest.Version{mysqltest.MySQL97}
 	if daemontest.Everything() {
 		versions = append(versions, mysqltest.MariaDB1011)
@@ -48,7 +53,7 @@ func TestConsumers_EndWithTheTablesContent(t *testing.T) {
 				orders := s.query(t, "SELECT id, status FROM orders")
 				t.Run(language, func(t *testing.T) {
 					t.Parallel()
-					cmd := example(t, language)
+					cmd := example(t, language, "Shipping")
 					run(t, exec.Command("make", "-C", clients, "test-"+language), "CDCD_SCENARIOS="+folder)
 					checkExample(t, cmd, kafka, captures[0].topic(s, "orders"), orders)
 				})
@@ -103,10 +108,10 @@ func writeScenarios(t *testing.T, all []scenario) string {
 }
 
 // example builds a language's example. The test is skipped where the tools are missing.
-func example(t *testing.T, language string) *exec.Cmd {
+func example(t *testing.T, language, name string) *exec.Cmd {
 	t.Helper()
 	if language == "python" {
-		cmd := exec.Command(pythontest.Interpreter(t), clients+"/python/example/shipping.py")
+		cmd := exec.Command(pythontest.Interpreter(t), clients+"/python/example/"+strings.ToLower(name)+".py")
 		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+clients+"/python/src")
 		return cmd
 	}
@@ -117,12 +122,12 @@ func example(t *testing.T, language string) *exec.Cmd {
 	}
 	run(t, exec.Command("make", "-C", clients, "example-"+language))
 	if language == "go" {
-		return exec.Command(clients + "/go/example/example")
+		return exec.Command(clients + "/go/example/" + map[string]string{"Shipping": "example", "Documents": "documents/documents"}[name])
 	}
 	const target = clients + "/java/target/"
 	jars, err := os.ReadFile(target + "classpath")
 	check(t, err)
-	return exec.Command("java", "-XX:TieredStopAtLevel=1", "-cp", target+"classes:"+target+"test-classes:"+string(jars), "Shipping")
+	return exec.Command("java", "-XX:TieredStopAtLevel=1", "-cp", target+"classes:"+target+"test-classes:"+string(jars), name)
 }
 
 // checkExample has an example read a topic, and compares its read model and its own table.
