@@ -11,10 +11,23 @@ func (b *Batch) reserve(n int) error {
 	if n > maxData-len(b.Data) {
 		return errTooLarge
 	}
-	if n >= largebuf.Threshold { // the margin for a tombstone must not cause a copy of its delete
-		b.Data = largebuf.Grow(b.Data, n)
-	}
+	b.Data = largebuf.Grow(b.Data, n)
 	return nil
+}
+
+// reserveRecord allocates room for the current row's record, if the row is large.
+func (b *Batch) reserveRecord(state *formState) error {
+	s, size := &b.scratch, 0
+	if !s.isLargeRow() {
+		return nil
+	}
+	if p := state.form.key.program; p != nil {
+		size += p.Capacity(&state.key, &s.row)
+	}
+	if p := state.form.value.program; p != nil {
+		size += p.Capacity(&state.value, &s.row)
+	}
+	return b.reserve(size)
 }
 
 // reserveCopy allocates room for a copy of a large record with its transaction metadata.

@@ -263,6 +263,11 @@ func (w *writer) encodeRecord(kind recordKind) error {
 		}
 		return err
 	}
+	if w.scratch.largeEvent {
+		if err := w.reserveRecord(state); err != nil {
+			return err
+		}
+	}
 	err = w.appendRecord(state, w.row, nil, w.encoder.cfg.Counted)
 	if w.partial && err == nil && w.Images[shape.After] != nil {
 		w.markUnavailable(w.Images[shape.After])

@@ -127,11 +127,6 @@ func (b *Batch) appendOutput(p *shape.Program, shared *shape.EventCache) (length
 		return -1, 0, nil
 	}
 	r, start := &b.scratch.row, len(b.Data)
-	if b.scratch.largeEvent && b.scratch.isLargeRow() {
-		if err := b.reserve(p.Capacity(shared, r)); err != nil {
-			return -1, 0, err
-		}
-	}
 	r.Null = false
 	if b.Data, blockAt, err = p.Append(b.Data, shared, r); err != nil || r.Null {
 		b.Data, r.Gaps = b.Data[:start], r.Gaps[:0]
