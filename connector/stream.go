@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/snapshot"
 	"cdcd/source"
 )
 
@@ -76,7 +77,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
 		Source: src, Encoder: s.encoder, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
-		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table,
+		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
 	}
 	if s.cfg.Format.DeadLetterTopic != "" {
 		p.DeadLetters = &pipeline.DeadLetters{

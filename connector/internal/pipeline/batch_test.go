@@ -63,6 +63,20 @@ func TestBatch_SourceFails(t *testing.T) {
 	f(0, drainTimeout)
 }
 
+// A snapshot would read a keyless table again in every view if its last rows were discarded.
+func TestBatch_PlannedRestartWaitsForSlowSink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sink, restart := &pipelinetest.Recorder{Full: make(chan struct{})}, errors.New("the view has expired")
+		time.AfterFunc(10*drainTimeout, func() { close(sink.Full) })
+		items := []event.Item{&event.Rows{Table: &schema.Table{}}, event.Commit{}}
+		c := testConfig(&pipelinetest.Scripted{Items: items, Err: restart}, sink, pipelinetest.Numbered{Fail: 1}, 1<<20)
+		c.Restart = restart
+		if result, err := Run(t.Context(), c); !errors.Is(err, restart) || result.Ended || len(sink.Commits) != 1 {
+			t.Errorf("got %v with Ended %v and %d commits", err, result.Ended, len(sink.Commits))
+		}
+	})
+}
+
 // awaitedPlan is an encoder that does not get a plan for the table "late".
 type awaitedPlan struct {
 	pipelinetest.Numbered

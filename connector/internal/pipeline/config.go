@@ -32,6 +32,10 @@ type Config struct {
 
 	// The remaining fields are optional.
 
+	// Restart is the source's error for a planned restart. Run returns it only after delivering
+	// all complete transactions. Otherwise a slow sink might never commit them.
+	Restart error
+
 	Transactions  *format.Transactions // encodes transaction metadata records
 	Heartbeats    *Heartbeats
 	DeadLetters   *DeadLetters

@@ -45,7 +45,7 @@ type pipeline struct {
 // done. It returns the first error, which may be ctx's error.
 //
 // After io.EOF from the source, Run still delivers every item that was read. After any other
-// source error, Run tries for a short time to deliver the complete transactions.
+// source error except Config.Restart, it tries only briefly to deliver the complete transactions.
 func Run(ctx context.Context, c Config) (Result, error) {
 	return newPipeline(c).run(ctx)
 }
@@ -87,7 +87,11 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 			end = err
 			return nil
 		}
-		p.queue.awaitEmpty(ctx, drainTimeout)
+		if errors.Is(err, p.Restart) {
+			p.queue.awaitSize(ctx, 0)
+		} else {
+			p.queue.awaitEmpty(ctx, drainTimeout)
+		}
 		return err
 	})
 	for range p.Workers {

@@ -28,6 +28,7 @@ func TestLargeValues(t *testing.T) {
 	run("kills on MySQL", mysqltest.MySQL97, testKills)
 	if daemontest.Everything() {
 		run("split", mysqltest.MySQL97, testSplit)
+		run("view renewal", mysqltest.MariaDB118, testViewRenewal)
 		run("kills on MariaDB", mysqltest.MariaDB118, testKills)
 	}
 }
@@ -155,4 +156,29 @@ func testSplit(t *testing.T, f *fixture) {
 	if r.awaitRows(); len(splits) < 3 {
 		t.Errorf("the transaction has %d splits", len(splits))
 	}
+}
+
+// The uploads of a keyless table outlast the snapshot's view, which expires after a minute.
+func testViewRenewal(t *testing.T, f *fixture) {
+	t.Helper()
+	const rows = 160
+	slow := proxy.Start(t, strings.TrimPrefix(f.bucket.Endpoint, "http://"))
+	slow.Delay(250 * time.Millisecond)
+	r := f.addConnector("renewal", "store", map[string]string{
+		"snapshot.mode": "initial", "snapshot.max.threads": "1", "table.include.list": f.db + `\.keyless,` + f.db + `\.t`,
+		"cdcd.large.store.endpoint": "http://" + slow.Addr(), "cdcd.large.threshold.bytes": "5000", "max.queue.size.in.bytes": "2000000",
+		"snapshot.fetch.size": "1", // the second table needs queries of its own
+	})
+	f.server.Exec(t, fmt.Sprintf("CREATE TABLE %[1]s.keyless AS SELECT REPEAT('x', 100000) AS data FROM %[1]s.seq_1_to_%d", f.db, rows))
+	f.insert(1, 1, 1)
+	f.Start()
+	f.Until(2*time.Minute, "the view expires", func() bool { return f.Metric("cdcd_errors_total") > 0 })
+	f.Logs("reached its maximum age")
+	tail, count := f.kafka.Tail(r.connector+"."+f.db+".keyless"), 0
+	f.Until(10*time.Second, "the first view's rows are committed", func() bool {
+		records, _ := tail.Next(t.Context())
+		count += len(records)
+		return count == rows
+	})
+	r.awaitRows()
 }
