@@ -130,15 +130,21 @@ func (k *Kafka) Measure(ctx context.Context, b *format.Batch, i int) (target.Mea
 	if err != nil {
 		return target.Measurement{}, markRetryable(err)
 	}
-	limit := t.limit
-	m := target.Measurement{Limit: limit - headerSize - maxRecordFraming, Partitions: len(t.partitions), MayCompact: mayCompact(t.policy)}
-	if t.recompresses { // the size in the broker's codec is unknown
-		m.Limit -= maxCompressedLen(limit) - limit
-		m.TooLarge = r.Size() > m.Limit
-	} else {
-		m.TooLarge = k.wireSize(t, b, i, limit) > limit
+	// By default, brokers accept no request, and librdkafka decompresses no zstd batch, much above
+	// maxInflated.
+	limit, size := min(t.limit, maxInflated), singleBatchSize(r)
+	if t.codec != "" { // the broker's compression enlarges incompressible data
+		limit -= maxCompressedLen(limit) - limit
 	}
+	m := target.Measurement{Limit: limit - headerSize - maxRecordFraming, Partitions: len(t.partitions), MayCompact: mayCompact(t.policy)}
+	m.TooLarge = size > limit && (size > maxInflated || k.brokerRecompresses(t) || k.wireSize(t, b, i, limit) > limit)
 	return m, nil
+}
+
+// brokerRecompresses reports whether the broker converts t's batches to another codec. It then
+// checks their size again.
+func (k *Kafka) brokerRecompresses(t *topic) bool {
+	return t.codec != "" && t.codec != k.cfg.Compression.String()
 }
 
 func mayCompact(policy string) bool { return policy == "" || strings.Contains(policy, "compact") }

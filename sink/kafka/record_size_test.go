@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/target"
@@ -62,6 +63,37 @@ func TestMeasure_AgreesWithAppend(t *testing.T) {
 			if string(r.Key) != "k" || !bytes.Equal(r.Value, want[i]) {
 				t.Errorf("%s: record %d differs", codec, i)
 			}
+		}
+	}
+}
+
+// The sink sends incompressible data uncompressed, so the broker's codec enlarges it.
+func TestMeasure_LimitFitsInTopicCodec(t *testing.T) {
+	brokers, noise := kafkatest.Start(t, kafkatest.Config{}).Brokers(), make([]byte, defaultLimit)
+	_, _ = rand.Read(noise)
+	for _, codec := range []Compression{Gzip, Snappy, LZ4, Zstd} {
+		k, topic := open(t, brokers, func(c *Config) {
+			c.Compression, c.Topics.Configs = codec, map[string]string{"compression.type": codec.String()}
+		}), unique(t)
+		m, err := k.Measure(t.Context(), batchOf(topic, "k", string(noise[:defaultLimit-80])), 0)
+		if err != nil || !m.TooLarge {
+			t.Errorf("%s, just below the limit: got %+v, %v", codec, m, err)
+		}
+		if err := k.Append(t.Context(), batchOf(topic, "k", string(noise[:m.Limit-1]))); err != nil {
+			t.Fatal(err)
+		}
+		flush(t, k)
+	}
+}
+
+func TestMeasure_HugeRecordIsAlwaysTooLarge(t *testing.T) {
+	m := newGroupModel()
+	m.k.codec, _ = newCompressor(Zstd)
+	b, topic := batchOf(m.topics[0], "k", strings.Repeat("x", maxInflated)), m.k.topics["a"]
+	for _, limit := range []int{defaultLimit, 1<<31 - 1} {
+		topic.limit, topic.described = limit, time.Now()
+		if got, err := m.k.Measure(t.Context(), b, 0); err != nil || !got.TooLarge || got.Limit > maxInflated {
+			t.Errorf("limit %d: got %+v, %v", limit, got, err)
 		}
 	}
 }

@@ -22,12 +22,12 @@ const defaultLimit = 1<<20 + 12
 
 // topic holds a topic's partitions and size limit. Fields are guarded by Kafka.mu.
 type topic struct {
-	name         string
-	id           [16]byte  // the topic ID; zero if unknown
-	limit        int       // the topic's max.message.bytes
-	policy       string    // the topic's cleanup.policy; "" if unknown
-	recompresses bool      // the broker compresses batches with another codec, and checks their size again
-	described    time.Time // when the settings above were fetched
+	name      string
+	id        [16]byte  // the topic ID; zero if unknown
+	limit     int       // the topic's max.message.bytes
+	policy    string    // the topic's cleanup.policy; "" if unknown
+	codec     string    // the topic's compression.type; "" if it is producer or unknown
+	described time.Time // when the settings above were fetched
 	// uncompressedLimit bounds a batch before compression, or is 0. It is set if the broker
 	// recompresses batches, or has rejected one as too large.
 	uncompressedLimit int
@@ -293,8 +293,11 @@ func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) e
 	if n, err := strconv.Atoi(settings["max.message.bytes"]); err == nil && n > headerSize {
 		t.limit = n
 	}
-	if codec := settings["compression.type"]; codec != "" && codec != "producer" && codec != k.cfg.Compression.String() {
-		t.recompresses, t.uncompressedLimit = true, min(t.limit, k.cfg.BatchSize)
+	if codec := settings["compression.type"]; codec != "producer" {
+		t.codec = codec
+	}
+	if k.brokerRecompresses(t) {
+		t.uncompressedLimit = min(t.limit, k.cfg.BatchSize)
 	}
 	return nil
 }

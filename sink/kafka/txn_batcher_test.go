@@ -22,6 +22,7 @@ func TestGroup(t *testing.T) {
 		m := newGroupModel()
 		m.k.codec, _ = newCompressor(rapid.SampledFrom([]Compression{None, Snappy, LZ4}).Draw(t, "codec"))
 		m.k.batcher.limits.stream = rapid.SampledFrom([]int64{0, 1 << 20}).Draw(t, "stream")
+		m.k.batcher.limits.slowRecords = rapid.Bool().Draw(t, "slow")
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				topic, size := rapid.IntRange(0, 3).Draw(t, "topic"), rapid.IntRange(1, 90).Draw(t, "n")
