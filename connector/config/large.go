@@ -25,6 +25,9 @@ const (
 func (p *parser) parseLarge(c *Config) LargeConfig {
 	const mode, threshold, store = "cdcd.large.values", "cdcd.large.threshold.bytes", "cdcd.large.store."
 	l := LargeConfig{Mode: p.v.Choice(mode), Threshold: int(p.v.Int(threshold)), Store: p.parseStore(store)}
+	if p.v.Wrong(mode) { // invalid, or an unresolved reference
+		return LargeConfig{}
+	}
 	switch l.Mode {
 	case LargeStore:
 		if l.Store == (objectstore.Config{}) {
@@ -60,7 +63,12 @@ func (p *parser) parseStore(prefix string) objectstore.Config {
 		URL: read("URL"), Endpoint: read("Endpoint"), Region: read("Region"), AccessKeyID: read("AccessKeyID"),
 		SecretAccessKey: read("SecretAccessKey"), Encryption: p.v.Choice(prefix + names["Encryption"]), KMSKeyID: read("KMSKeyID"),
 	}
-	if e, ok := errors.AsType[*objectstore.ConfigError](c.Validate()); ok && c != (objectstore.Config{}) {
+	switch e, invalid := errors.AsType[*objectstore.ConfigError](c.Validate()); {
+	case !invalid, c == objectstore.Config{}:
+	case e.Field == "KMSKeyID" && p.v.Wrong(prefix+names["Encryption"]): // may be an unresolved reference
+	case c.URL == "":
+		p.fail(prefix+names["URL"], "is required with the other %s* properties", prefix)
+	default:
 		p.fail(prefix+names[e.Field], "%s", e.Reason)
 	}
 	return c
