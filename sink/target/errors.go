@@ -75,8 +75,8 @@ func Checksum(key, value []byte) uint32 {
 
 func (e *TooLargeError) Error() string {
 	if e.Index < 0 {
-		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes, or set cdcd.large.values to store or chunk. Unless the topic's compression.type is producer, the limit applies after the broker recompresses the record",
+		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes. Unless the topic's compression.type is producer, the limit applies after the broker recompresses the record",
 			e.Size, e.Topic)
 	}
-	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise the topic's limit, enable compression, or set cdcd.large.values to store or chunk", e.Size, e.Limit, e.Topic)
+	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise the topic's limit", e.Size, e.Limit, e.Topic)
 }

@@ -1,6 +1,7 @@
 package large
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,9 +19,9 @@ const probeContent = "cdcd permission check"
 
 func probeKey(connector string) string { return largevalue.Prefix(connector) + ".probe" }
 
-// probe checks that the store accepts a write.
-func probe(ctx context.Context, s objectstore.Store, connector string) error {
-	err := s.Put(ctx, probeKey(connector), strings.NewReader(probeContent))
+// probe checks that the store accepts an object of the given size.
+func probe(ctx context.Context, s objectstore.Store, connector string, size int) error {
+	err := s.Put(ctx, probeKey(connector), bytes.NewReader(make([]byte, size)))
 	if err == nil {
 		_ = s.Delete(ctx, probeKey(connector)) // a connector needs no permission to delete
 	}

@@ -3,14 +3,19 @@ package large
 import (
 	"context"
 	"errors"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/connector/config"
+	"cdcd/internal/objectstore"
+	"cdcd/internal/testenv/awstest"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
@@ -23,16 +28,17 @@ type growingSink struct {
 	target.Sink
 
 	compacted  bool
+	raised     int // added to limit
 	values     []string
 	partitions []int
 }
 
 func (s *growingSink) Measure(_ context.Context, b *format.Batch, i int) (target.Measurement, error) {
-	return target.Measurement{TooLarge: b.Records[i].Size() > limit, Limit: limit, Partitions: 3 + len(s.values), MayCompact: s.compacted}, nil
+	return target.Measurement{TooLarge: b.Records[i].Size() > limit+s.raised, Limit: limit + s.raised, Partitions: 3 + len(s.values), MayCompact: s.compacted}, nil
 }
 
-func (*growingSink) CheckSize(_ context.Context, b *format.Batch, i int) error {
-	if b.Records[i].Size() > limit {
+func (s *growingSink) CheckSize(_ context.Context, b *format.Batch, i int) error {
+	if b.Records[i].Size() > limit+s.raised {
 		return &target.TooLargeError{Index: i}
 	}
 	return nil
@@ -183,11 +189,55 @@ func TestEndSession_TimeoutCountsOnlyWithWorkingStore(t *testing.T) {
 
 func TestEndSession_RejectionIsRetriedOncePerLimit(t *testing.T) {
 	f := newFixture(t, config.LargeChunk)
-	for i, assumed := range []int{3000, 2000, 2000} {
-		f.open(t, &growingSink{})
-		if err := f.EndSession(&f.cfg, &target.TooLargeError{Topic: "t", Limit: assumed, Index: -1}, true); isRetryable(err) != (i < 2) {
+	// The second session sees a lowered limit, and then the original one again.
+	for i, raises := range [][]int{{1000}, {0, 1000}, {0}, {0}} {
+		sink := &growingSink{}
+		s := f.open(t, sink)
+		for _, sink.raised = range raises {
+			if err := s.Append(t.Context(), newBatch("t", 1, 5000)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := f.EndSession(&f.cfg, &target.TooLargeError{Topic: "t", Limit: limit + sink.raised, Index: -1}, true); isRetryable(err) != (i < 3) {
 			t.Errorf("rejection %d: got %v", i, err)
 		}
+	}
+}
+
+func TestEndSession_SuggestsOptionOnlyIfUnset(t *testing.T) {
+	for _, mode := range []string{"", config.LargeChunk} {
+		f := newFixture(t, mode)
+		for _, index := range []int{0, -1, -1} {
+			f.open(t, &growingSink{})
+			if err := f.EndSession(&f.cfg, &target.TooLargeError{Index: index}, false); strings.Contains(err.Error(), "store or chunk") != (mode == "") {
+				t.Errorf("mode %q: %v", mode, err)
+			}
+		}
+	}
+}
+
+// An almost full store accepts a small probe. Each session would then publish the earlier rows of
+// the source transaction again.
+func TestBeginSession_WaitsUntilValueFits(t *testing.T) {
+	var full atomic.Bool
+	endpoint := awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
+		if n, _ := io.Copy(io.Discard, r.Body); n >= 5000 && full.Load() {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		}
+	})
+	f := newFixture(t, config.LargeStore)
+	f.cfg.Large.Store = objectstore.Config{URL: "s3://bucket", Endpoint: endpoint, Region: "r", AccessKeyID: "id", SecretAccessKey: "key"}
+	full.Store(true)
+	err := f.open(t, &growingSink{}).Append(t.Context(), newBatch("t", 1, 5000))
+	for i := range 3 {
+		if err = f.EndSession(&f.cfg, err, false); !isRetryable(err) {
+			t.Fatalf("session %d: got %v, want a store error", i, err)
+		}
+		full.Store(i < 2)
+		err = f.BeginSession(t.Context(), &f.cfg, Metrics{})
+	}
+	if err := f.EndSession(&f.cfg, err, false); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -33,22 +33,32 @@ const maxTimeouts = 3
 type Metrics struct{ Values, Bytes, Parts, UploadSeconds prometheus.Counter }
 
 // Publisher handles the large values of a connector's successive sessions. Each session calls
-// BeginSession, Wrap and EndSession, which do nothing unless cdcd.large.values is set.
+// BeginSession, Wrap and EndSession, even if cdcd.large.values is not set.
 type Publisher struct {
 	writer *writer // nil between sessions
 
-	probeFirst bool           // the store may have caused the last session's error
-	timeouts   int            // transaction timeouts since the last progress or store failure
-	rejected   map[string]int // by topic, the assumed limit when the broker last rejected a record
+	probeSize int // if not 0, the store must accept this many bytes before the next session
+	timeouts  int // transaction timeouts since the last progress or store failure
+	topics    map[string]topicLimit
+}
+
+// topicLimit is the last known size limit of a topic.
+type topicLimit struct {
+	bytes    int
+	rejected bool // the broker has rejected a record since the limit last changed
 }
 
 // BeginSession opens the store. After a store failure it returns an error until the store accepts
-// a write, so that the connector waits without a Kafka transaction or a database snapshot.
-func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metrics) (err error) {
+// an object as large as the last one, so that the connector waits without a Kafka transaction or
+// a database snapshot.
+func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metrics) error {
 	if cfg.Large.Mode == "" {
 		return nil
 	}
-	p.writer = &writer{LargeConfig: cfg.Large, connector: cfg.Name, exempt: exemptTopics(cfg), metrics: m, limits: map[*format.Topic]int{}}
+	if p.topics == nil {
+		p.topics = map[string]topicLimit{}
+	}
+	p.writer = &writer{LargeConfig: cfg.Large, connector: cfg.Name, exempt: exemptTopics(cfg), metrics: m, limits: map[*format.Topic]int{}, topics: p.topics}
 	if cfg.Large.Mode != config.LargeStore {
 		return nil
 	}
@@ -56,10 +66,11 @@ func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metr
 	if err != nil {
 		return storeError(err)
 	}
-	if p.writer.store = store; p.probeFirst {
-		if err := probe(ctx, store, cfg.Name); err != nil {
+	if p.writer.store = store; p.probeSize > 0 {
+		if err := probe(ctx, store, cfg.Name, p.probeSize); err != nil {
 			return storeError(err)
 		}
+		p.probeSize = 0
 	}
 	return nil
 }
@@ -109,7 +120,7 @@ type (
 func (w *writer) Examine(ctx context.Context, n target.Needs) target.Report {
 	r := w.sink.Examine(ctx, n)
 	if w.store != nil {
-		if err := probe(ctx, w.store, w.connector); err != nil {
+		if err := probe(ctx, w.store, w.connector, 1); err != nil {
 			r.Found = append(r.Found, event.Finding{Fatal: true, Text: "the connector will wait at its first large value: " + err.Error()})
 		}
 	}
@@ -121,20 +132,26 @@ func (w *writer) Examine(ctx context.Context, n target.Needs) target.Report {
 // later position.
 func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) error {
 	w := p.writer
+	rejection, tooLarge := errors.AsType[*target.TooLargeError](err)
 	if p.writer = nil; w == nil {
+		if tooLarge {
+			return fmt.Errorf("%w. Other remedies are compression, and setting cdcd.large.values to store or chunk", err)
+		}
 		return err
 	}
 	if w.store != nil {
 		_ = w.store.Close()
 	}
-	cfg.Large.Seen = cfg.Large.Seen || w.replaced
-	if p.probeFirst = errors.Is(err, errStore); p.probeFirst || progressed {
+	cfg.Large.Seen = cfg.Large.Seen || w.lastSize > 0
+	if errors.Is(err, errStore) {
+		p.timeouts, p.probeSize = 0, max(p.probeSize, w.lastSize)
+	} else if progressed {
 		p.timeouts = 0
 	}
-	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
-		return p.classifyRejection(err, e)
+	if tooLarge {
+		return p.classifyRejection(err, rejection)
 	}
-	if !w.replaced || !errors.Is(err, kafka.ErrOversize) {
+	if w.lastSize == 0 || !errors.Is(err, kafka.ErrOversize) {
 		return err
 	}
 	// An outage of the store or of Kafka may have used up the transaction's time. The next
@@ -143,24 +160,23 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) e
 		return fmt.Errorf("%w; the time includes that for large values", err)
 	}
 	timeout := errors.New("the Kafka transaction timed out in a session with large values")
-	if p.probeFirst = w.store != nil; p.probeFirst {
+	if w.store != nil {
+		p.probeSize = w.lastSize
 		return storeError(timeout)
 	}
 	return target.Retryable("sink", timeout)
 }
 
 // classifyRejection retries the broker's first rejection under a limit, because an operator may
-// have lowered the limit. The result does not wrap e, so the record becomes no dead letter.
+// have lowered the limit. That error does not wrap e, so the record does not become a dead letter.
 func (p *Publisher) classifyRejection(err error, e *target.TooLargeError) error {
 	if e.Index >= 0 {
-		return fmt.Errorf("%w. That option moves only the value, and this record's key and headers are too large", err)
+		return fmt.Errorf("%w. cdcd.large.values cannot help, because the key and headers leave no space for a reference or a part", err)
 	}
-	if p.rejected[e.Topic] == e.Limit {
+	limit := p.topics[e.Topic]
+	if limit.rejected {
 		return fmt.Errorf("%w. If cdcd cannot read the broker's real limit, set cdcd.large.threshold.bytes below it", err)
 	}
-	if p.rejected == nil {
-		p.rejected = map[string]int{}
-	}
-	p.rejected[e.Topic] = e.Limit
+	p.topics[e.Topic] = topicLimit{bytes: limit.bytes, rejected: true}
 	return target.Retryable("sink", fmt.Errorf("topic %s rejected a record of %d bytes; reloading its size limit", e.Topic, e.Size))
 }

@@ -44,10 +44,11 @@ type writer struct {
 
 	// Only Append changes these fields.
 	limits   map[*format.Topic]int // the size up to which a topic's records need no inspection
+	topics   map[string]topicLimit // shared with the Publisher
 	view     format.Batch          // consecutive unchanged records of the caller's batch
 	one      format.Batch          // a reference or a part
 	headers  []byte
-	replaced bool // the session has had a large value
+	lastSize int // the size of the session's last large value, or 0
 }
 
 // Append passes b's records to the sink, and replaces the large ones.
@@ -92,6 +93,9 @@ func (w *writer) inspect(ctx context.Context, b *format.Batch, i int) (m target.
 	}
 	if w.store == nil && m.MayCompact {
 		return m, false, fmt.Errorf("topic %s is compacted, or the ACL DescribeConfigs is missing: %w; change the topic, or use store", r.Topic.Name, errCompacted)
+	}
+	if w.topics[r.Topic.Name].bytes != m.Limit {
+		w.topics[r.Topic.Name] = topicLimit{bytes: m.Limit}
 	}
 	threshold := cmp.Or(w.Threshold, math.MaxInt)
 	w.limits[r.Topic] = min(m.Limit, threshold)
@@ -143,7 +147,7 @@ func shiftIndex(err error, by int) error {
 }
 
 func (w *writer) replace(ctx context.Context, b *format.Batch, i int, m target.Measurement) (err error) {
-	w.replaced = true
+	w.lastSize = int(b.Records[i].ValueLen)
 	checksum := fmt.Sprintf("%x", sha256.Sum256(b.Value(i)))
 	if w.store != nil {
 		err = w.appendReference(ctx, b, i, checksum)
