@@ -23,9 +23,10 @@ type partitionState struct {
 	last       int64 // the offset of the latest record
 	commit     int64 // advances only while no value is unfinished
 	unfinished map[string]*unfinishedValue
-	// joinedID and joinedFrom are the id and the resume offset of the latest joined value.
-	joinedID   string
-	joinedFrom int64
+	blockedBy  error // the retryable error of the latest record
+	// The id, the resume offset and the offset of the latest joined value.
+	joinedID             string
+	joinedFrom, joinedAt int64
 }
 
 type unfinishedValue struct {
@@ -48,10 +49,14 @@ func NewResolver(limit int, store *Store) *Resolver {
 // Resolve returns the record with its whole value, or false for a part that completes no value.
 // A joined record has the offset of its last part.
 //
-// After [ErrStore] or [ErrBufferFull], pass the same record again. After any error, passing the
-// partition's next record skips the failed value.
+// After [ErrStore], [ErrMissingObject] or [ErrBufferFull], the partition's later records fail with
+// the same error until you pass the failed record again, or skip it with [Resolver.Forget]. After
+// other errors, passing the next record skips the failed value.
 func (v *Resolver) Resolve(ctx context.Context, r Record) (whole Record, ok bool, err error) {
-	p := v.advanceTo(r)
+	p, err := v.advanceTo(r)
+	if err != nil {
+		return Record{}, false, err
+	}
 	var value []byte
 	switch {
 	case r.isPart():
@@ -62,6 +67,9 @@ func (v *Resolver) Resolve(ctx context.Context, r Record) (whole Record, ok bool
 		whole, ok = r.resolved(r.Value, p.commit), true
 	default:
 		whole, ok = r, true
+	}
+	if errors.Is(err, ErrStore) || errors.Is(err, ErrMissingObject) || errors.Is(err, ErrBufferFull) {
+		p.blockedBy = err
 	}
 	if err != nil {
 		return Record{}, false, err
@@ -117,7 +125,7 @@ func (v *Resolver) Expire(age time.Duration) []error {
 
 // advanceTo returns the state of r's partition. After a backward seek, it discards the values
 // that will be delivered again from their start.
-func (v *Resolver) advanceTo(r Record) *partitionState {
+func (v *Resolver) advanceTo(r Record) (*partitionState, error) {
 	name := TopicPartition{r.Topic, r.Partition}
 	p := v.partitions[name]
 	if p == nil {
@@ -126,12 +134,14 @@ func (v *Resolver) advanceTo(r Record) *partitionState {
 	}
 	if r.Offset <= p.last {
 		v.removeFrom(p, r.Offset)
+	} else if p.blockedBy != nil {
+		return nil, fmt.Errorf("%v follows a failed record: seek to offset %d, or call Forget to skip it: %w", r, p.last, p.blockedBy)
 	}
-	p.last = r.Offset
+	p.last, p.blockedBy = r.Offset, nil
 	if len(p.unfinished) == 0 {
 		p.commit = r.Offset
 	}
-	return p
+	return p, nil
 }
 
 func (v *Resolver) fetch(ctx context.Context, p *partitionState, r Record) ([]byte, error) {
@@ -156,9 +166,12 @@ func (v *Resolver) addPart(p *partitionState, r Record) ([]byte, error) {
 	}
 	u := p.unfinished[h.id]
 	switch {
-	case u != nil && r.Offset <= u.last: // redelivered
+	case u != nil && (r.Offset <= u.last || 0 < h.index && h.index < u.next.index): // redelivered, or repeated by a mirror
 		return nil, nil
 	case u == nil && h.index > 0 && h.id == p.joinedID:
+		if r.Offset > p.joinedAt { // repeated by a mirror
+			return nil, nil
+		}
 		p.commit = min(p.commit, p.joinedFrom)
 		return nil, r.errorf("redelivery started inside a value: seek to offset %d", p.commit)
 	case u == nil || h.index == 0:
@@ -178,7 +191,7 @@ func (v *Resolver) addPart(p *partitionState, r Record) ([]byte, error) {
 	value := u.data
 	v.remove(p, h.id)
 	if value != nil {
-		p.joinedID, p.joinedFrom = h.id, p.commit
+		p.joinedID, p.joinedFrom, p.joinedAt = h.id, p.commit, r.Offset
 	}
 	return value, err
 }

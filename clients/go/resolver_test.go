@@ -3,7 +3,6 @@ package cdcd_test
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -58,10 +57,10 @@ func (r *runner) runResolver(ctx context.Context, s step) (_ any, err error) {
 func (r *runner) openObject(_ context.Context, bucket, key string) (io.ReadCloser, error) {
 	content, ok := r.objects[bucket+"/"+key]
 	if !ok {
-		return nil, fs.ErrNotExist
+		return nil, cdcd.ErrMissingObject
 	}
 	if content == nil {
-		return nil, errors.New("unavailable")
+		return nil, fmt.Errorf("unavailable credentials: %w", fs.ErrNotExist)
 	}
 	return io.NopCloser(strings.NewReader(*content)), nil
 }
@@ -107,7 +106,9 @@ func FuzzResolver(f *testing.F) {
 			}
 		}
 		resolver.Expire(0)
-		if _, _, err := resolver.Resolve(t.Context(), parse("a|0|2|3000|"+sum+"|")); !strings.Contains(fmt.Sprint(err), " 0 of 3000 bytes") {
+		probe := parse("a|0|2|3000|" + sum + "|")
+		probe.Partition = 1 // in partition 0, the backward seek would free the memory
+		if _, _, err := resolver.Resolve(t.Context(), probe); !strings.Contains(fmt.Sprint(err), " 0 of 3000 bytes") {
 			t.Fatalf("memory is still reserved: %v", err)
 		}
 	})

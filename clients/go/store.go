@@ -16,10 +16,10 @@ const maxKeyBytes = 1024
 var (
 	storeURL = regexp.MustCompile(`^(?:s3://([\w.-]+)|file://)(/.*)$`)
 	// keySegment matches the characters that cdcd uses in object names, but not dots alone.
-	keySegment = regexp.MustCompile(`^\.*[\w~-][\w.~-]*$`)
+	keySegment = regexp.MustCompile(`^\.*[\w~=-][\w.~=-]*$`)
 )
 
-// OpenObject opens an S3 object for reading. It returns [fs.ErrNotExist] for a missing object.
+// OpenObject opens an S3 object for reading. It returns [ErrMissingObject] for a missing object.
 type OpenObject func(ctx context.Context, bucket, key string) (io.ReadCloser, error)
 
 // Store reads the objects below one base address for a [Resolver].
@@ -50,7 +50,8 @@ func (s *Store) fetch(ctx context.Context, r Record, want digest) ([]byte, error
 	}
 	value, err := s.read(ctx, key, want.size)
 	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	// From an S3 client, fs.ErrNotExist can mean a missing credentials file.
+	case errors.Is(err, ErrMissingObject), s.bucket == "" && errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%w at %v: %s does not exist", ErrMissingObject, r, r.Value)
 	case err != nil:
 		return nil, fmt.Errorf("%w at %v: cannot read %s: %w", ErrStore, r, r.Value, err)

@@ -13,7 +13,7 @@ from typing import Any
 import boto3
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from cdcd_client import Decoder, Record, Registry, Resolver, Store
+from cdcd_client import Decoder, MissingObjectError, Record, Registry, Resolver, Store
 
 
 def main(brokers: str, group: str, topics: str, store_url: str, registry_url: str) -> None:
@@ -23,7 +23,7 @@ def main(brokers: str, group: str, topics: str, store_url: str, registry_url: st
         try:
             return s3.get_object(Bucket=bucket, Key=key)["Body"]
         except s3.exceptions.NoSuchKey:
-            raise FileNotFoundError(key) from None
+            raise MissingObjectError(key) from None
 
     resolver = Resolver(512 << 20, Store(store_url, open_object))
     decoder = Decoder(Registry(registry_url))

@@ -197,9 +197,9 @@ class Runner:
 
     def open_object(self, bucket: str, key: str) -> io.BytesIO:
         if f"{bucket}/{key}" not in self.objects:
-            raise FileNotFoundError(key)
+            raise cdcd.MissingObjectError(key)
         if (content := self.objects[f"{bucket}/{key}"]) is None:
-            raise RuntimeError("unavailable")
+            raise FileNotFoundError("unavailable credentials")
         return io.BytesIO(content.encode())
 
     def resolver(self, step: Any) -> None:

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log"
 	"os"
 	"strings"
@@ -56,7 +55,7 @@ func newResolver(ctx context.Context, storeURL string) (*cdcd.Resolver, error) {
 	store, err := cdcd.NewStore(storeURL, func(ctx context.Context, bucket, key string) (io.ReadCloser, error) {
 		object, err := client.GetObject(ctx, &s3.GetObjectInput{Bucket: &bucket, Key: &key})
 		if _, missing := errors.AsType[*types.NoSuchKey](err); missing {
-			return nil, fs.ErrNotExist
+			return nil, cdcd.ErrMissingObject
 		} else if err != nil {
 			return nil, err
 		}

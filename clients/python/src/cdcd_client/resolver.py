@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from .change import Record
-from .errors import BufferFullError, CdcdError, IncompleteValueError, RecordError
+from .errors import BufferFullError, CdcdError, IncompleteValueError, MissingObjectError, RecordError, StoreError
 from .large_headers import Part, is_part, is_reference, parse_part, parse_reference, resolved
 from .store import Store
 
@@ -51,9 +51,11 @@ class _PartitionState:
     last: int = 0  # the offset of the latest record
     commit: int = 0  # advances only while no value is unfinished
     unfinished: dict[bytes, _UnfinishedValue] = field(default_factory=dict)
-    # The id and the resume offset of the latest joined value.
+    blocked_by: CdcdError | None = None  # the retryable error of the latest record
+    # The id, the resume offset and the offset of the latest joined value.
     joined_id: bytes = b""
     joined_from: int = 0
+    joined_at: int = 0
 
 
 class Resolver:
@@ -74,18 +76,23 @@ class Resolver:
     def resolve(self, record: Record) -> Record | None:
         """Return the record with its whole value, or None for a part that completes no value.
 
-        A joined record has the offset of its last part. After StoreError or BufferFullError, pass the same
-        record again. After any error, passing the partition's next record skips the failed value.
+        A joined record has the offset of its last part. After StoreError, MissingObjectError or BufferFullError,
+        the partition's later records fail with the same error until you pass the failed record again, or skip it
+        with forget. After other errors, passing the next record skips the failed value.
         """
         state, headers = self._advance_to(record), dict(record.headers)
         whole: Record | None = record
-        if is_part(headers):
-            value = self._add_part(state, record)
-            whole = None if value is None else resolved(record, value, state.commit)
-        elif is_reference(headers):
-            whole = resolved(record, self._fetch(state, record), state.commit)
-        elif record.resume_offset != state.commit:
-            whole = resolved(record, record.value, state.commit)
+        try:
+            if is_part(headers):
+                value = self._add_part(state, record)
+                whole = None if value is None else resolved(record, value, state.commit)
+            elif is_reference(headers):
+                whole = resolved(record, self._fetch(state, record), state.commit)
+            elif record.resume_offset != state.commit:
+                whole = resolved(record, record.value, state.commit)
+        except (StoreError, MissingObjectError, BufferFullError) as error:
+            state.blocked_by = type(error)(str(error))  # a traceback would retain the fetched data
+            raise
         if not state.unfinished:
             state.commit = record.offset + 1
         return whole
@@ -120,7 +127,11 @@ class Resolver:
         state = self._partitions[record.topic, record.partition]
         if record.offset <= state.last:  # a backward seek delivers these values again from their start
             self._remove_from(state, record.offset)
-        state.last = record.offset
+        elif cause := state.blocked_by:
+            raise type(cause)(
+                f"{record} follows a failed record: seek to offset {state.last}, or call forget to skip it: {cause}"
+            )
+        state.last, state.blocked_by = record.offset, None
         if not state.unfinished:
             state.commit = record.offset
         return state
@@ -137,9 +148,11 @@ class Resolver:
     def _add_part(self, state: _PartitionState, record: Record) -> bytes | None:
         part = parse_part(record)
         value = state.unfinished.get(part.id)
-        if value and record.offset <= value.last:  # redelivered
-            return None
+        if value and (record.offset <= value.last or 0 < part.index < value.expected.index):
+            return None  # redelivered, or repeated by a mirror
         if not value and part.index > 0 and part.id == state.joined_id:
+            if record.offset > state.joined_at:  # repeated by a mirror
+                return None
             state.commit = min(state.commit, state.joined_from)
             raise RecordError(f"{record}: redelivery started inside a value: seek to offset {state.commit}")
         if not value or part.index == 0:
@@ -153,7 +166,7 @@ class Resolver:
             if part.is_last():
                 self._remove(state, part.id)
         if joined is not None:
-            state.joined_id, state.joined_from = part.id, state.commit
+            state.joined_id, state.joined_from, state.joined_at = part.id, state.commit, record.offset
         return joined
 
     def _start_value(self, state: _PartitionState, record: Record, part: Part) -> _UnfinishedValue:

@@ -13,7 +13,7 @@ from .large_headers import Digest
 
 _URL = re.compile(r"(?:s3://([\w.-]+)|file://)(/.*)", re.ASCII)
 # The characters that cdcd uses in object names, but not dots alone.
-_KEY_SEGMENT = re.compile(r"\.*[\w~-][\w.~-]*", re.ASCII)
+_KEY_SEGMENT = re.compile(r"\.*[\w~=-][\w.~=-]*", re.ASCII)
 _MAX_KEY_BYTES = 1024
 _READ_BYTES = 1 << 18
 
@@ -21,7 +21,7 @@ _READ_BYTES = 1 << 18
 class Store:
     """Reads the objects below a connector's cdcd.large.store.url for a Resolver.
 
-    An s3:// URL requires open_object(bucket, key), which raises FileNotFoundError for a missing object.
+    An s3:// URL requires open_object(bucket, key), which raises MissingObjectError for a missing object.
     A file:// URL ignores it.
     """
 
@@ -46,9 +46,10 @@ class Store:
             )
         try:
             value = self._read(key, want.size)
-        except FileNotFoundError as error:
-            raise MissingObjectError(f"{record}: {address} does not exist") from error
         except Exception as error:  # each S3 client has its own exceptions
+            # From an S3 client, FileNotFoundError can mean a missing credentials file.
+            if isinstance(error, MissingObjectError if self._bucket else FileNotFoundError):
+                raise MissingObjectError(f"{record}: {address} does not exist") from error
             raise StoreError(f"{record}: cannot read {address}: {error}") from error
         if not want.matches(value):
             raise RecordError(f"{record}: {address} does not match its size or checksum")

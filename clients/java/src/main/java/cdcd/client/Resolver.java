@@ -23,9 +23,23 @@ public final class Resolver {
     final Map<String, UnfinishedValue> unfinished = new HashMap<>();
     long last; // the offset of the latest record
     long commit; // advances only while no value is unfinished
-    // The id and the resume offset of the latest joined value.
+    RuntimeException blockedBy; // the retryable exception of the latest record
+    // The id, the resume offset and the offset of the latest joined value.
     String joinedId;
     long joinedFrom;
+    long joinedAt;
+
+    RuntimeException blockedException(KafkaRecord record) {
+      String message =
+          "follows a failed record: seek to offset %s, or call forget to skip it: %s"
+              .formatted(last, blockedBy.getMessage());
+      if (blockedBy instanceof StoreException) {
+        return new StoreException(record, message, blockedBy);
+      }
+      return blockedBy instanceof BufferFullException
+          ? new BufferFullException(record, message)
+          : new MissingObjectException(record, message);
+    }
   }
 
   private static final class UnfinishedValue {
@@ -39,6 +53,11 @@ public final class Resolver {
       expected = part;
       first = offset;
       last = offset;
+    }
+
+    /** A seek repeats a part at the same offset, and a mirror at a new one. */
+    boolean isDuplicate(KafkaRecord record, Part part) {
+      return record.offset() <= last || (0 < part.index() && part.index() < expected.index());
     }
 
     /** Returns the value that the part completes, or null. */
@@ -95,19 +114,25 @@ public final class Resolver {
    * Returns the record with its whole value, or nothing for a part that completes no value. A
    * joined record has the offset of its last part.
    *
-   * <p>After {@link StoreException} or {@link BufferFullException}, pass the same record again.
-   * After any exception, passing the partition's next record skips the failed value.
+   * <p>After {@link StoreException}, {@link MissingObjectException} or {@link BufferFullException},
+   * the partition's later records fail in the same way until you pass the failed record again, or
+   * skip it with {@link #forget}. After other exceptions, the next record skips the failed value.
    */
   public Optional<KafkaRecord> resolve(KafkaRecord record) {
     PartitionState state = advanceTo(record);
     KafkaRecord whole = record;
-    if (LargeHeaders.isPart(record)) {
-      byte[] value = addPart(state, record);
-      whole = value == null ? null : LargeHeaders.resolved(record, value, state.commit);
-    } else if (LargeHeaders.isReference(record)) {
-      whole = LargeHeaders.resolved(record, fetch(state, record), state.commit);
-    } else if (record.resumeOffset() != state.commit) {
-      whole = LargeHeaders.resolved(record, record.value(), state.commit);
+    try {
+      if (LargeHeaders.isPart(record)) {
+        byte[] value = addPart(state, record);
+        whole = value == null ? null : LargeHeaders.resolved(record, value, state.commit);
+      } else if (LargeHeaders.isReference(record)) {
+        whole = LargeHeaders.resolved(record, fetch(state, record), state.commit);
+      } else if (record.resumeOffset() != state.commit) {
+        whole = LargeHeaders.resolved(record, record.value(), state.commit);
+      }
+    } catch (StoreException | MissingObjectException | BufferFullException e) {
+      state.blockedBy = e;
+      throw e;
     }
     if (state.unfinished.isEmpty()) {
       state.commit = record.offset() + 1;
@@ -165,7 +190,10 @@ public final class Resolver {
     if (record.offset() <= state.last) {
       // A backward seek delivers these values again from their start.
       removeFrom(state, record.offset());
+    } else if (state.blockedBy != null) {
+      throw state.blockedException(record);
     }
+    state.blockedBy = null;
     state.last = record.offset();
     if (state.unfinished.isEmpty()) {
       state.commit = record.offset();
@@ -187,10 +215,13 @@ public final class Resolver {
   private byte[] addPart(PartitionState state, KafkaRecord record) {
     Part part = LargeHeaders.parsePart(record);
     UnfinishedValue value = state.unfinished.get(part.id());
-    if (value != null && record.offset() <= value.last) { // redelivered
+    if (value != null && value.isDuplicate(record, part)) {
       return null;
     }
     if (value == null && part.index() > 0 && part.id().equals(state.joinedId)) {
+      if (record.offset() > state.joinedAt) { // repeated by a mirror
+        return null;
+      }
       state.commit = Math.min(state.commit, state.joinedFrom);
       throw new RecordException(
           record, "redelivery started inside a value: seek to offset " + state.commit);
@@ -203,6 +234,7 @@ public final class Resolver {
       if (joined != null) {
         state.joinedId = part.id();
         state.joinedFrom = state.commit;
+        state.joinedAt = record.offset();
       }
       return joined;
     } catch (IncompleteValueException | RecordException e) {

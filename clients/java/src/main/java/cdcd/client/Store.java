@@ -24,7 +24,7 @@ public final class Store {
   private static final Pattern URL = Pattern.compile("(?:s3://([\\w.-]+)|file://)(/.*)");
   // The characters that cdcd uses in object names, but not dots alone.
   private static final Predicate<String> KEY_SEGMENT =
-      Pattern.compile("\\.*[\\w~-][\\w.~-]*").asMatchPredicate();
+      Pattern.compile("\\.*[\\w~=-][\\w.~=-]*").asMatchPredicate();
   private static final int MAX_KEY_BYTES = 1024;
   // A file channel allocates a native buffer of the size of each read.
   private static final int READ_BYTES = 1 << 18;
