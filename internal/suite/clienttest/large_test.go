@@ -176,6 +176,7 @@ func confineAWS(t *testing.T, b objectstore.Config) {
 	t.Helper()
 	for name, value := range map[string]string{
 		"EC2_METADATA_DISABLED": "true", "ENDPOINT_URL": b.Endpoint, "ENDPOINT_URL_S3": b.Endpoint,
+		"ENDPOINT_URL_STS": b.Endpoint, "ENDPOINT_URL_SSO": b.Endpoint, "ENDPOINT_URL_SSO_OIDC": b.Endpoint,
 		"REGION": b.Region, "DEFAULT_REGION": b.Region, "ACCESS_KEY_ID": b.AccessKeyID, "SECRET_ACCESS_KEY": b.SecretAccessKey,
 		"CONFIG_FILE": os.DevNull, "SHARED_CREDENTIALS_FILE": os.DevNull,
 	} {
@@ -199,10 +200,14 @@ func (l *largeTopics) checkExample(t *testing.T, example *exec.Cmd, group, store
 			want = append(want, topic+" sha256="+checksum)
 		}
 	}
-	checkChecksums(t, l.command(example, group, store, topics), want)
 	client, err := kgo.NewClient(kgo.SeedBrokers(l.kafka.Brokers()...))
 	check(t, err)
 	defer client.Close()
+	var earlier kadm.Offsets // an earlier consumer's commit, which has a leader epoch
+	earlier.AddOffset(topics[0], 0, 0, 0)
+	earlier.AddOffset(topics[0], 1, 0, 0)
+	check(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), group, earlier))
+	checkChecksums(t, l.command(example, group, store, topics), want)
 	records := l.kafka.Consume(t, topics...)
 	daemontest.Until(t, time.Minute, "all offsets are committed", nil, func() bool {
 		offsets, err := kadm.NewClient(client).FetchOffsets(t.Context(), group)

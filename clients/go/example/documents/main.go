@@ -36,7 +36,7 @@ func main() {
 		}
 	}
 	kafka, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.ConsumerGroup(os.Args[2]),
-		kgo.ConsumeTopics(strings.Split(os.Args[3], ",")...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.AutoCommitMarks(),
+		kgo.ConsumeTopics(strings.Split(os.Args[3], ",")...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.DisableAutoCommit(),
 		// BlockRebalanceOnPoll prevents forget from running while poll uses the resolver.
 		kgo.BlockRebalanceOnPoll(), kgo.OnPartitionsRevoked(forget), kgo.OnPartitionsLost(forget))
 	decoder := cdcd.Decoder{Registry: &cdcd.Registry{URL: os.Args[5]}}
@@ -90,8 +90,9 @@ func poll(ctx context.Context, kafka *kgo.Client, resolver *cdcd.Resolver, decod
 		body, _ := change.After["body"].(string)
 		fmt.Printf("%s sha256=%x\n", whole.Topic, sha256.Sum256([]byte(body)))
 	}
+	var processed []*kgo.Record // CommitRecords commits the offset after each record
 	for p, offset := range resolver.Offsets() {
-		kafka.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{p.Topic: {p.Partition: {Epoch: -1, Offset: offset}}})
+		processed = append(processed, &kgo.Record{Topic: p.Topic, Partition: p.Partition, Offset: offset - 1, LeaderEpoch: -1})
 	}
-	return kafka.CommitMarkedOffsets(ctx)
+	return kafka.CommitRecords(ctx, processed...)
 }
