@@ -18,21 +18,7 @@ func Start(t testing.TB, handler http.HandlerFunc) string {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
-			t.Setenv(name, "") // restores the value after the test
-			_ = os.Unsetenv(name)
-		}
-	}
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", server.URL)
-	t.Setenv("AWS_ENDPOINT_URL", server.URL)
-	// The SDK's credential chain ignores AWS_ENDPOINT_URL.
-	for _, service := range []string{"STS", "SSO", "SSO_OIDC", "SIGNIN"} {
-		t.Setenv("AWS_ENDPOINT_URL_"+service, server.URL)
-	}
-	SetFile(t, "AWS_CONFIG_FILE", "")
-	SetFile(t, "AWS_SHARED_CREDENTIALS_FILE", "")
+	isolate(server.URL, t.Setenv)
 	return server.URL
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"cdcd/internal/objectstore"
+	_ "cdcd/internal/testenv/awstest" // hides the developer's AWS settings from the server's clients
 	"cdcd/internal/testenv/machine"
 )
 
