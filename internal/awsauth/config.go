@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/smithy-go/logging"
+	"github.com/aws/smithy-go/middleware"
 )
 
 // fetchTimeout limits one search for credentials, including its retries.
@@ -30,9 +31,10 @@ func LoadConfig(ctx context.Context, options ...func(*config.LoadOptions) error)
 	client := awshttp.NewBuildableClient().WithTimeout(fetchTimeout).WithTransportOptions(func(t *http.Transport) {
 		t.Proxy, t.DisableKeepAlives = selectProxy, true
 	})
-	cfg, err := config.LoadDefaultConfig(ctx, append([]func(*config.LoadOptions) error{
+	cfg, err := loadWithOptionalProfile(ctx, append([]func(*config.LoadOptions) error{
 		config.WithHTTPClient(client),
 		config.WithLogger(logging.Nop{}),
+		config.WithAPIOptions([]func(*middleware.Stack) error{addMiddleware}),
 		config.WithRetryer(newRetryer),
 		config.WithDefaultsMode(aws.DefaultsModeLegacy), // The mode auto would query instance metadata.
 		// Provider needs the true expiry time.

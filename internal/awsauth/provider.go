@@ -48,10 +48,10 @@ func (p *Provider) Retrieve(ctx context.Context, o Options) (aws.Credentials, er
 	if now := time.Now(); now.Before(p.refreshAt) && now.Before(p.cached.Expires) {
 		return p.cached, nil
 	}
-	if c, err := fetchCredentials(ctx, o); err == nil {
+	if c, err := fetchCredentials(ctx, o); err == nil && c.HasKeys() {
 		p.cached = c
 	} else if !time.Now().Before(p.cached.Expires) {
-		return aws.Credentials{}, describeError(err)
+		return aws.Credentials{}, describeError(cmp.Or(err, errEmptyResponse))
 	}
 	p.refreshAt = time.Now().Add(max(time.Until(p.cached.Expires.Add(-refreshMargin)), refreshInterval))
 	return p.cached, nil

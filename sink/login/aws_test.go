@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -70,7 +71,7 @@ func TestAWS_Chain(t *testing.T) {
 		wantIdentity(t, &AWS{}, id)
 	}
 
-	awstest.SetFile(t, "AWS_WEB_IDENTITY_TOKEN_FILE", "jwt")
+	awstest.SetFile(t, "AWS_WEB_IDENTITY_TOKEN_FILE", "jwt\n")
 	t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::1:role/web")
 	wantIdentity(t, &AWS{}, "web-by-jwt")
 	wantIdentity(t, &AWS{Role: AWSRole{ARN: "arn:aws:iam::2:role/msk"}}, "msk-by-web-by-jwt")
@@ -111,5 +112,47 @@ func TestCredentials_PrintNoSecret(t *testing.T) {
 	c := Credentials{ID: "id", Secret: "s3cret", Session: "s3cret"}
 	if text := fmt.Sprintf("%v %+v %#v %s", c, &c, c, []Credentials{c}); strings.Contains(text, "s3cret") {
 		t.Error(text)
+	}
+}
+
+func TestAWS_UnusedProfile(t *testing.T) {
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", awstest.Start(t, awstest.ServeCredentials)+"/container")
+	t.Setenv("AWS_PROFILE", "p")
+	awstest.SetFile(t, "AWS_CONFIG_FILE", "[default]\naws_secret_access_key=s3cret\naws_access_key_id=default")
+	wantIdentity(t, &AWS{}, "container")
+	wantAWSError(t, &AWS{Profile: "p"}, "profile, p", false)
+
+	// An unreadable or invalid profile must not fall back to the container's role.
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull+"/config")
+	wantAWSError(t, &AWS{}, "not a directory", false)
+	awstest.SetFile(t, "AWS_CONFIG_FILE", "[profile p]\nrole_arn=r\nsource_profile=missing")
+	wantAWSError(t, &AWS{}, "missing", false)
+
+	awstest.SetFile(t, "AWS_WEB_IDENTITY_TOKEN_FILE", "jwt")
+	t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::1:role/web")
+	wantIdentity(t, &AWS{}, "web-by-jwt")
+	t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "")
+	t.Setenv("AWS_ACCESS_KEY_ID", "env")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "s3cret")
+	wantIdentity(t, &AWS{}, "env")
+}
+
+func TestAWS_ResponseWithoutCredentials(t *testing.T) {
+	for _, result := range []string{"", "<Credentials><AccessKeyId>id</AccessKeyId></Credentials>"} {
+		url := awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				_, _ = fmt.Fprint(w, "{}")
+			} else {
+				_, _ = fmt.Fprintf(w, "<Response><%[1]sResult>%s</%[1]sResult></Response>", r.FormValue("Action"), result)
+			}
+		})
+		t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", url)
+		wantAWSError(t, &AWS{}, "contains no credentials", false)
+		awstest.SetFile(t, "AWS_CONFIG_FILE", profiles)
+		awstest.SetFile(t, "AWS_WEB_IDENTITY_TOKEN_FILE", "jwt")
+		t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::1:role/web")
+		for _, a := range []*AWS{{}, {Profile: "role"}, {Profile: "keys", Role: AWSRole{ARN: "r"}}} {
+			wantAWSError(t, a, "contains no credentials", false)
+		}
 	}
 }

@@ -1,0 +1,46 @@
+package awsauth
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/sso"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/aws-sdk-go-v2/service/sts/types"
+	"github.com/aws/smithy-go/middleware"
+)
+
+var errEmptyResponse = errors.New("the response contains no credentials")
+
+func addMiddleware(s *middleware.Stack) error {
+	return s.Initialize.Add(middleware.InitializeMiddlewareFunc("cdcd", handleRequest), middleware.Before)
+}
+
+// handleRequest trims a web identity token, and rejects a response without credentials. The SDK
+// would panic on that response, in a goroutine of its own.
+func handleRequest(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+	if request, ok := in.Parameters.(*sts.AssumeRoleWithWebIdentityInput); ok {
+		request.WebIdentityToken = new(strings.TrimSpace(*request.WebIdentityToken))
+	}
+	out, metadata, err := next.HandleInitialize(ctx, in)
+	if err == nil && lacksCredentials(out.Result) {
+		err = errEmptyResponse
+	}
+	return out, metadata, err
+}
+
+func lacksCredentials(response any) bool {
+	var c *types.Credentials
+	switch r := response.(type) {
+	case *sts.AssumeRoleOutput:
+		c = r.Credentials
+	case *sts.AssumeRoleWithWebIdentityOutput:
+		c = r.Credentials
+	case *sso.GetRoleCredentialsOutput:
+		return r.RoleCredentials == nil
+	default:
+		return false
+	}
+	return c == nil || c.AccessKeyId == nil || c.SecretAccessKey == nil || c.SessionToken == nil || c.Expiration == nil
+}
