@@ -11,23 +11,57 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
+	"time"
 )
 
 // directory stores each object as a file. It never creates its root, because a missing root may
 // be an unmounted volume.
-type directory struct{ location }
+type directory struct {
+	location
+	calls        chan struct{} // a semaphore for the running calls, including abandoned ones
+	stallTimeout time.Duration
+}
+
+// maxCalls limits the threads that retries can leave blocked in one hung directory.
+const maxCalls = 64
+
+// callsByRoot holds each root's semaphore, because abandoned calls outlive their store.
+var callsByRoot sync.Map
+
+func newDirectory(loc location) *directory {
+	calls, _ := callsByRoot.LoadOrStore(loc.path, make(chan struct{}, maxCalls))
+	return &directory{loc, calls.(chan struct{}), 30 * time.Second}
+}
+
+var errHung = errors.New("the filesystem made no progress; check the mount")
+
+// contextError returns errHung after a stall, and ctx.Err() otherwise.
+func contextError(ctx context.Context) error {
+	err := ctx.Err()
+	if errors.Is(context.Cause(ctx), errHung) {
+		return errHung
+	}
+	return err
+}
 
 func (*directory) Close() error { return nil }
 
 // withRoot calls f with the root directory, which it opens each time to follow a remount.
 // A system call on a hung filesystem cannot be interrupted, so f is abandoned if ctx ends.
 func (d *directory) withRoot(ctx context.Context, op operation, f func(*os.Root) error) error {
-	if err := ctx.Err(); err != nil {
+	if err := contextError(ctx); err != nil {
 		return d.annotate(op, err)
+	}
+	select {
+	case d.calls <- struct{}{}:
+	case <-ctx.Done():
+		return d.annotate(op, contextError(ctx))
 	}
 	done := make(chan error, 1)
 	go func() {
+		defer func() { <-d.calls }()
 		root, err := os.OpenRoot(d.path)
 		if err == nil {
 			defer root.Close()
@@ -41,7 +75,7 @@ func (d *directory) withRoot(ctx context.Context, op operation, f func(*os.Root)
 	case err := <-done:
 		return d.annotate(op, withoutPath(err))
 	case <-ctx.Done():
-		return d.annotate(op, ctx.Err())
+		return d.annotate(op, contextError(ctx))
 	}
 }
 
@@ -49,6 +83,10 @@ func (d *directory) Put(ctx context.Context, key string, r io.Reader) error {
 	if err := validateKeys(key); err != nil {
 		return d.annotate(opPut, err)
 	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	timer := time.AfterFunc(d.stallTimeout, func() { cancel(errHung) })
+	defer timer.Stop()
 	// The pipe keeps an abandoned write from using r.
 	content, w := io.Pipe()
 	done := make(chan error, 1)
@@ -56,9 +94,23 @@ func (d *directory) Put(ctx context.Context, key string, r io.Reader) error {
 		defer content.Close()
 		done <- d.withRoot(ctx, opPut, func(root *os.Root) error { return writeFile(root, key, content) })
 	}()
-	_, err := io.Copy(w, r)
+	size, err := io.Copy(w, progressReader{r, timer, d.stallTimeout})
+	timer.Reset(d.stallTimeout + time.Duration(size>>20)*time.Second) // Sync may have to write the whole file.
 	w.CloseWithError(err)
 	return <-done
+}
+
+// progressReader runs a timer between two reads, while the bytes are being written.
+type progressReader struct {
+	r       io.Reader
+	timer   *time.Timer
+	timeout time.Duration
+}
+
+func (p progressReader) Read(b []byte) (int, error) {
+	p.timer.Stop()
+	defer p.timer.Reset(p.timeout)
+	return p.r.Read(b)
 }
 
 func writeFile(root *os.Root, key string, r io.Reader) error {
@@ -192,7 +244,10 @@ func (d *directory) Delete(ctx context.Context, keys ...string) error {
 		return d.annotate(opDelete, err)
 	}
 	for _, key := range keys {
-		if err := d.withRoot(ctx, opDelete, func(root *os.Root) error { return removeFile(root, key) }); err != nil {
+		ctx, cancel := context.WithTimeoutCause(ctx, d.stallTimeout, errHung)
+		err := d.withRoot(ctx, opDelete, func(root *os.Root) error { return removeFile(root, key) })
+		cancel()
+		if err != nil {
 			return err
 		}
 	}

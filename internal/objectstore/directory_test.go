@@ -6,10 +6,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"cdcd/internal/objectstore"
 )
@@ -97,4 +99,25 @@ func TestDirectory_CancelBlockedRead(t *testing.T) {
 	must(t, err)
 	_, err = io.ReadAll(r)
 	wantError(t, err, "context canceled")
+}
+
+// Opening a FIFO as the root blocks like a hung filesystem.
+func TestDirectory_HungFilesystem(t *testing.T) {
+	root := t.TempDir() + "/root"
+	must(t, syscall.Mkfifo(root, 0o600))
+	c, before := objectstore.Config{URL: "file://" + root}, runtime.NumGoroutine()
+	for range 2 * objectstore.MaxCalls {
+		s := open(t, c) // Each session of a connector opens the store again.
+		objectstore.SetStallTimeout(s, time.Millisecond)
+		wantError(t, s.Put(t.Context(), privateKey, strings.NewReader("x")), "no progress")
+		wantError(t, s.Delete(t.Context(), privateKey), "no progress")
+	}
+	if blocked := runtime.NumGoroutine() - before; blocked >= 2*objectstore.MaxCalls {
+		t.Errorf("%d goroutines are blocked", blocked)
+	}
+	fifo, err := os.OpenFile(root, os.O_RDWR, 0)
+	must(t, err)
+	defer fifo.Close()
+	must(t, errors.Join(os.Remove(root), os.Mkdir(root, 0o700)))
+	must(t, open(t, c).Put(t.Context(), "a", strings.NewReader("x")))
 }

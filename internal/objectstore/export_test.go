@@ -2,6 +2,13 @@ package objectstore
 
 import "time"
 
-const PartSize = partSize
+const PartSize, MaxCalls = partSize, maxCalls
 
-func SetStallTimeout(s Store, d time.Duration) { s.(*s3Store).http.stallTimeout = d }
+func SetStallTimeout(s Store, d time.Duration) {
+	switch s := s.(type) {
+	case *s3Store:
+		s.http.stallTimeout = d
+	case *directory:
+		s.stallTimeout = d
+	}
+}

@@ -31,7 +31,9 @@ type s3Store struct {
 }
 
 func openBucket(ctx context.Context, c Config, loc location) (Store, error) { //nolint:iface // Open must not return a typed nil
-	cfg, err := awsauth.LoadConfig(ctx, config.WithRegion(c.Region), config.WithDefaultRegion("us-east-1"))
+	// The placeholder keeps the SDK from building its chain, which may fail or look up a host.
+	cfg, err := awsauth.LoadConfig(ctx, config.WithRegion(c.Region), config.WithDefaultRegion("us-east-1"),
+		config.WithCredentialsProvider(aws.AnonymousCredentials{}))
 	if err != nil {
 		return nil, fmt.Errorf("cannot open %s: %w", loc.base, err)
 	}

@@ -29,6 +29,7 @@ func mockBucket(t *testing.T, handler http.HandlerFunc) objectstore.Config {
 // acceptUpload responds to every request of an upload.
 func acceptUpload(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
+	w.Header().Set("ETag", "1")
 	_, _ = io.WriteString(w, "<Result><UploadId>1</UploadId></Result>")
 }
 
@@ -104,6 +105,8 @@ func TestS3_Defaults(t *testing.T) {
 			awstest.ServeCredentials(w, r)
 		} else if r.URL.Path != "/bucket/p/a" || !strings.Contains(auth, "=container/") || !strings.Contains(auth, "/us-east-1/") {
 			t.Errorf("request for %s with %s", r.URL, auth)
+		} else {
+			acceptUpload(w, r)
 		}
 	})
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", endpoint+"/container")
@@ -170,6 +173,8 @@ func TestS3_Retries(t *testing.T) {
 	s := open(t, mockBucket(t, func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); attempts.Add(1) <= 4 || string(body) != "value" {
 			http.Error(w, "<Error><Code>SlowDown</Code></Error>", http.StatusServiceUnavailable)
+		} else {
+			acceptUpload(w, r)
 		}
 	}))
 	wantError(t, s.Put(t.Context(), privateKey, strings.NewReader("value")), "cannot write to s3://bucket: SlowDown (HTTP status 503)")
@@ -205,4 +210,16 @@ func TestS3_Paging(t *testing.T) {
 	wantKeys(t, s, "", "a", "c")
 	_, err := list(t.Context(), s, "broken")
 	wantError(t, err, "does not support paging")
+}
+
+// A web console or a proxy's default page may respond to every request with status 200.
+func TestS3_EndpointIsNotS3(t *testing.T) {
+	s := open(t, mockBucket(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html></html>") }))
+	wantError(t, s.Put(t.Context(), privateKey, stream(1)), "check the endpoint")
+}
+
+func TestS3_StaticKeysIgnoreTheChain(t *testing.T) {
+	c := mockBucket(t, acceptUpload)
+	awstest.SetFile(t, "AWS_WEB_IDENTITY_TOKEN_FILE", "a token without a role")
+	must(t, open(t, c).Put(t.Context(), "a", stream(1)))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/md5" //nolint:gosec // Content-MD5 only detects corruption
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 
@@ -38,10 +39,13 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader) error {
 		}
 		content = bytes.NewReader(part.Bytes())
 	}
-	_, err := s.client.PutObject(ctx, &s3.PutObjectInput{
+	out, err := s.client.PutObject(ctx, &s3.PutObjectInput{
 		Bucket: &s.bucket, Key: &key, Body: content, ContentMD5: contentMD5(*content),
 		ServerSideEncryption: s.encryption, SSEKMSKeyId: s.kmsKeyID,
 	})
+	if err == nil && out.ETag == nil { // The SDK accepts status 200 from any web server.
+		return errors.New("the response has no ETag, so the server is not an S3 store; check the endpoint")
+	}
 	return err
 }
 

@@ -49,7 +49,7 @@ func Open(ctx context.Context, c Config) (Store, error) {
 		return nil, err
 	}
 	if loc.bucket == "" {
-		return &directory{loc}, nil
+		return newDirectory(loc), nil
 	}
 	return openBucket(ctx, c, loc)
 }
