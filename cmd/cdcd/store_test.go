@@ -1,19 +1,46 @@
 package main
 
 import (
+	"crypto/tls"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
 	"cdcd/connector/property"
-	"cdcd/internal/testenv/kafkatest"
 	"cdcd/offsets"
 )
+
+// startSecureBroker starts an embedded broker that requires TLS and SCRAM. Topic a has one record.
+func startSecureBroker(t *testing.T) (address, certificate string) {
+	t.Helper()
+	server := httptest.NewTLSServer(http.NotFoundHandler()) // provides the certificate
+	server.Close()
+	c := kfake.MustCluster(kfake.SeedTopics(1, "a"), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-512", "u", "p"),
+		kfake.TLS(&tls.Config{Certificates: server.TLS.Certificates, MinVersion: tls.VersionTLS12}))
+	t.Cleanup(c.Close)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.SASL(scram.Auth{User: "u", Pass: "p"}.AsSha512Mechanism()),
+		kgo.DialTLSConfig(server.Client().Transport.(*http.Transport).TLSClientConfig))
+	if err == nil {
+		defer cl.Close()
+		err = cl.ProduceSync(t.Context(), &kgo.Record{Topic: "a"}).FirstErr()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c.ListenAddrs()[0], string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+}
 
 func TestStoreGC_FindsConnector(t *testing.T) {
 	check := func(err error) {
@@ -23,13 +50,17 @@ func TestStoreGC_FindsConnector(t *testing.T) {
 		}
 	}
 	path, cfg := configured(t) // only the connector's override names a working broker
-	node, broker, store := running(t, cfg), kafkatest.Fake(t), t.TempDir()
-	broker.CreateTopic(t, "a", 1, nil)
-	t.Setenv("GC_BROKERS", broker.Bootstrap())
+	node, store := running(t, cfg), t.TempDir()
+	broker, certificate := startSecureBroker(t)
+	t.Setenv("GC_BROKERS", broker)
+	t.Setenv("GC_JAAS", `x required username="u" password="p";`)
 	props := property.Map{
 		"connector.class": "MySql", "topic.prefix": "p", "database.hostname": "127.0.0.1", "database.server.id": "7", "database.user": "u",
 		"database.password": "${env:GC_UNSET}", "producer.override.bootstrap.servers": "${env:GC_BROKERS}",
 		"exactly.once.support": "disabled", "cdcd.large.store.url": "file://" + store,
+		"producer.override.security.protocol": "SASL_SSL", "producer.override.sasl.mechanism": "SCRAM-SHA-512",
+		"producer.override.sasl.jaas.config":    "${env:GC_JAAS}",
+		"producer.override.ssl.truststore.type": "PEM", "producer.override.ssl.truststore.certificates": certificate,
 	}
 	config, err := json.Marshal(props)
 	check(err)
@@ -47,7 +78,7 @@ func TestStoreGC_FindsConnector(t *testing.T) {
 		line := "store gc --connector " + name + flags
 		says(t, line, does(t, path, line+" --grace 9d"), "kept, recent:       1 object")
 		says(t, line, does(t, path, line+" --dry-run"), "would delete:       1 object, 2 B", "scanning topic 1 of 1, a\n")
-		says(t, line, does(t, path, line), "deleted:            1 object, 2 B")
+		says(t, line, does(t, path, line), "1 record in 1 topic", "deleted:            1 object, 2 B")
 		if _, err := os.Stat(object); err == nil {
 			t.Errorf("%s kept the object", line)
 		}

@@ -159,17 +159,27 @@ func TestScanner_CompactedTopic(t *testing.T) {
 	if os.Getenv("CDCD_TEST_ALL") == "" {
 		t.Skip("set CDCD_TEST_ALL=1")
 	}
-	c := kafkatest.Start(t, kafkatest.Config{Properties: map[string]string{"log.cleaner.enable": "true", "log.cleaner.backoff.ms": "100"}})
-	f := newScanFixture(t, c, 1)
-	c.Configure(t, f.topic, map[string]string{"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"})
-	for _, key := range []string{"a", "b", "b", "c", "b", "d"} { // each producer's last batch remains, even if empty
-		f.produce(f.newClient(kgo.ProducerBatchCompression(kgo.GzipCompression())), 0, 1000, key)
-		time.Sleep(100 * time.Millisecond)
+	for _, release := range []kafkatest.Release{kafkatest.Oldest, kafkatest.Newest} {
+		t.Run(string(release), func(t *testing.T) {
+			c := kafkatest.Start(t, kafkatest.Config{Release: release, Properties: map[string]string{"log.cleaner.enable": "true", "log.cleaner.backoff.ms": "100"}})
+			f := newScanFixture(t, c, 1)
+			c.Configure(t, f.topic, map[string]string{"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "0"})
+			for i, key := range []string{"a", "b", "b", "c", "b", "d", "aborted"} { // each producer's last batch remains, even if empty
+				cl := f.newClient(kgo.ProducerBatchCompression(kgo.GzipCompression()), kgo.TransactionalID(itoa(i)))
+				f.check(cl.BeginTransaction())
+				f.produce(cl, 0, 1000, key)
+				time.Sleep(100 * time.Millisecond) // the marker starts a new segment
+				f.check(cl.EndTransaction(t.Context(), key != "aborted"))
+			}
+			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+				keys, err := f.scan(nil)
+				if f.check(err); keys == "a c b d" {
+					return
+				}
+			}
+			f.expectKeys("a c b d", nil)
+		})
 	}
-	for deadline := time.Now().Add(time.Minute); len(c.Consume(t, f.topic)) > 4 && time.Now().Before(deadline); {
-		time.Sleep(100 * time.Millisecond)
-	}
-	f.expectKeys("a c b d", nil)
 }
 
 func TestScanner_MissingTopicIsNotCreated(t *testing.T) {
