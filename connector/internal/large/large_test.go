@@ -221,6 +221,7 @@ func TestEndSession_SuggestsOptionOnlyIfUnset(t *testing.T) {
 func TestBeginSession_WaitsUntilValueFits(t *testing.T) {
 	var full atomic.Bool
 	endpoint := awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", "1")
 		if n, _ := io.Copy(io.Discard, r.Body); n >= 5000 && full.Load() {
 			w.WriteHeader(http.StatusRequestEntityTooLarge)
 		}
