@@ -115,6 +115,7 @@ linters:
         - {pattern: '^time\.Sleep$', msg: wait in a select that also watches the context}
         - {pattern: '^context\.(Background|TODO)$', msg: use the context that is passed in}
         - {pattern: '^os\.Exit$', msg: 'return an error; main maps it to the exit code'}
+        - {pattern: '^cobra\.Command\.Set\w+Template$', msg: a template adds 9 MB of unused methods to the binary}
         - {pattern: '^zap\.(L|S|ReplaceGlobals)$', msg: use the zap logger that is passed in}
         - {pattern: '^prometheus\.(MustRegister|Register|DefaultRegisterer)$', msg: use the registry that is passed in}
     funlen:

@@ -54,12 +54,19 @@ func rootCommand() *cobra.Command {
 		Example: `  cdcd check shop.json
   cdcd run --config cdcd.yaml
   cdcd status`,
-		Version:       versionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
 	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), storeCommand(), versionCommand(), manCommand())
-	root.SetVersionTemplate("{{.Version}}")
+	// Cobra's own flag would need a template, which makes the linker keep every exported method.
+	version := root.Flags().BoolP("version", "v", false, "print the version")
+	root.RunE = func(cmd *cobra.Command, _ []string) error {
+		if !*version {
+			return cmd.Help()
+		}
+		_, err := io.WriteString(cmd.OutOrStdout(), versionLine())
+		return err
+	}
 	addUsageToArgErrors(root)
 	return root
 }
