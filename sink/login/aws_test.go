@@ -82,6 +82,18 @@ func TestAWS_Chain(t *testing.T) {
 	wantIdentity(t, &AWS{Profile: "keys"}, "keys")
 }
 
+func TestAWS_FileEncodings(t *testing.T) {
+	awstest.Start(t, awstest.ServeCredentials)
+	text := "[default]\r\naws_access_key_id=file\r\naws_secret_access_key=s3cret\r\n" + strings.Repeat("# comment\r\n", 10_000)
+	for _, variable := range []string{"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE"} {
+		for _, content := range []string{"\ufeff" + text, "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00"} {
+			awstest.SetFile(t, variable, content)
+			wantIdentity(t, &AWS{}, "file")
+		}
+		awstest.SetFile(t, variable, "")
+	}
+}
+
 func TestAWS_NoCredentials(t *testing.T) {
 	url := awstest.Start(t, awstest.ServeCredentials)
 	wantAWSError(t, &AWS{}, "instance metadata: access disabled", false)
