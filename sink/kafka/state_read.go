@@ -31,7 +31,7 @@ const (
 
 // errOpenTransaction means that another producer has an open transaction in the state topic. A
 // read_committed fetch stops there, so it could miss the latest position.
-var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; wait for it to time out or, if a broker was killed during the commit, run kafka-transactions --abort")
+var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; if it does not time out, stop the connector, run kafka-transactions find-hanging, and abort it in every listed partition, the state topic last")
 
 // partitionReader reads one partition from its leader.
 type partitionReader struct {
