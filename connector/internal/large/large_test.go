@@ -103,7 +103,7 @@ func isRetryable(err error) bool {
 }
 
 func TestAppend_PartsStayOnOnePartition(t *testing.T) {
-	for _, key := range []int32{-1, 0, 1000} {
+	for _, key := range []int32{-1, 0, 800} {
 		s, b := &growingSink{}, newBatch("t", key, 10*(limit-headerBytes))
 		if err := newFixture(t, config.LargeChunk).open(t, s).Append(t.Context(), b); err != nil || strings.Join(s.values, "") != string(b.Value(0)) {
 			t.Fatalf("key of %d bytes: the parts differ from the value: %v", key, err)
@@ -129,6 +129,15 @@ func TestAppend_LargeKeyIsRejected(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAppend_PartsAreNotMostlyKey(t *testing.T) {
+	f, s := newFixture(t, config.LargeChunk), &growingSink{}
+	f.cfg.Large.Threshold = 100
+	err := f.open(t, s).Append(t.Context(), newBatch("t", 800, 8000, limit/2, 8000))
+	if e, ok := errors.AsType[*target.TooLargeError](err); !ok || e.Index != 1 || len(s.values) != 10 {
+		t.Errorf("got %d parts and %v, want 10 parts and an error for record 1", len(s.values), err)
 	}
 }
 

@@ -171,7 +171,7 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) e
 // have lowered the limit. That error does not wrap e, so the record does not become a dead letter.
 func (p *Publisher) classifyRejection(err error, e *target.TooLargeError) error {
 	if e.Index >= 0 {
-		return fmt.Errorf("%w. cdcd.large.values cannot help, because the key and headers leave no space for a reference or a part", err)
+		return fmt.Errorf("%w. cdcd.large.values cannot help, because the limit leaves too little space beside the key and headers", err)
 	}
 	limit := p.topics[e.Topic]
 	if limit.rejected {

@@ -24,7 +24,7 @@ import (
 const (
 	// maxPart keeps a part within the default limits of consumers and mirrors.
 	maxPart = 1_000_000
-	// minPart bounds the number of parts if the key and the headers almost fill a record.
+	// minPart bounds the number of parts if the topic's limit is very low.
 	minPart = 512
 	// headerBytes bounds the headers that mark a reference or a part.
 	headerBytes = 256
@@ -102,14 +102,17 @@ func (w *writer) inspect(ctx context.Context, b *format.Batch, i int) (m target.
 	return m, (m.TooLarge || int(r.ValueLen) > threshold) && w.canReplace(r, m), nil
 }
 
+// repeatedBytes returns the size of r's key and headers, which each replacement contains.
+func repeatedBytes(r *format.Record) int { return int(max(r.KeyLen, 0)) + len(r.Headers) }
+
 // valueCapacity returns how many bytes of value fit into a replacement of r.
 func valueCapacity(r *format.Record, m target.Measurement) int {
-	return m.Limit - int(max(r.KeyLen, 0)) - len(r.Headers) - headerBytes
+	return m.Limit - repeatedBytes(r) - headerBytes
 }
 
 // canReplace reports whether r's key and headers leave enough space for a reference or a part.
 func (w *writer) canReplace(r *format.Record, m target.Measurement) bool {
-	need := minPart
+	need := max(minPart, repeatedBytes(r)) // smaller parts would multiply the volume
 	if w.store != nil {
 		need = len(w.store.URL(largevalue.Key(w.connector, r.Topic.Name, time.Time{}, ""))) + 2*sha256.Size
 	}
@@ -182,7 +185,7 @@ func (w *writer) appendParts(ctx context.Context, b *format.Batch, i int, checks
 		n, _ := r.Partition(m.Partitions) // the sink rejects an invalid partition
 		r.Pinned, r.PinnedTo = true, int32(n)
 	}
-	size := min(valueCapacity(&r, m), maxPart, cmp.Or(w.Threshold, maxPart))
+	size := min(valueCapacity(&r, m), maxPart, max(cmp.Or(w.Threshold, maxPart), repeatedBytes(&r)))
 	id, count := rand.Text(), (len(value)+size-1)/size
 	for n := range count {
 		err := w.appendOne(ctx, r, b.Key(i), value[n*size:min((n+1)*size, len(value))],
