@@ -24,7 +24,8 @@ By default the check opens no connection and does not resolve references such as
 ${file:/path}, so it works on any machine.
 
 With --connect it also checks the database server, the Kafka cluster in --config
-and the schema registry, without changing them. Each finding is ok, a warning or
+and the schema registry, without changing them. It writes and deletes a test
+object in the store of large values. Each finding is ok, a warning or
 an error, usually with the statement, command or setting that fixes it. To test
 only the database login, from a running node, use "cdcd connectors validate".
 
@@ -102,7 +103,7 @@ func checkCommand() *cobra.Command {
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the Kafka cluster")
-	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka and the schema registry")
+	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka, the schema registry and the object store")
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
 )
 
@@ -22,6 +23,9 @@ const (
 	LargeChunk = "chunk" // in parts
 )
 
+// maxFileName limits a segment of an object key in directories and in some S3 servers.
+const maxFileName = 255
+
 func (p *parser) parseLarge(c *Config) LargeConfig {
 	const mode, threshold, store = "cdcd.large.values", "cdcd.large.threshold.bytes", "cdcd.large.store."
 	l := LargeConfig{Mode: p.v.Choice(mode), Threshold: int(p.v.Int(threshold)), Store: p.parseStore(store)}
@@ -32,6 +36,9 @@ func (p *parser) parseLarge(c *Config) LargeConfig {
 	case LargeStore:
 		if l.Store == (objectstore.Config{}) {
 			p.fail(store+"url", "is required with %s=store", mode)
+		}
+		if len(largevalue.Prefix(c.Name)) > maxFileName+len("/") {
+			p.fail(mode, "store requires a connector name of at most %d bytes, in which each special or non-ASCII byte counts as three", maxFileName)
 		}
 		return l
 	case LargeChunk:

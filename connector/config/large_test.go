@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -20,6 +21,8 @@ func TestLarge_Validation(t *testing.T) {
 		"*store.url=file:///values":                                            "only by cdcd store gc",
 		s3 + "*store.sse=aes256 topic.creation.default.cleanup.policy=compact": "",
 		s3 + "*store.access.key.id=id *store.secret.access.key=hunter2":        "",
+		s3 + "*store.endpont=http://x":                                         "wrong store",
+		s3 + "name=" + strings.Repeat("é", 43):                                 "at most 255 bytes",
 		s3 + "*store.sse.kms.key.id=k":                                         "cdcd.large.store.sse.kms.key.id: requires",
 		s3 + "*store.secret.access.key=hunter2":                                "cdcd.large.store.access.key.id: is required",
 	} {
@@ -31,7 +34,7 @@ func TestLarge_Validation(t *testing.T) {
 			name, value, _ := strings.Cut(setting, "=")
 			props[name] = value
 		}
-		c, warnings, err := Parse("c", props)
+		c, warnings, err := Parse(cmp.Or(props["name"], "c"), props)
 		got := fmt.Sprint(warnings, err)
 		if want == "" && err != nil || !strings.Contains(got, want) || strings.Contains(fmt.Sprintf("%s %+v %#v", got, c, c), "hunter2") {
 			t.Errorf("%s: got %s, want %q and no secret", settings, got, want)

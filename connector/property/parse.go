@@ -250,8 +250,8 @@ func hidesColumns(name string) bool {
 	return name == "column.exclude.list" || name == "column.include.list" || strings.HasPrefix(name, "column.mask.") || strings.HasPrefix(name, "column.truncate.")
 }
 
-// checkUnknownNames warns about unknown properties. It rejects a likely misspelling of a mask
-// or filter property, because ignoring it would expose data. Options under an alias in
+// checkUnknownNames warns about unknown properties. It rejects a likely misspelling of a mask,
+// filter or store property, because ignoring it would expose data. Options under an alias in
 // converters or post.processors are not checked here.
 func (p *parser) checkUnknownNames() {
 	aliases := append(p.v.List("converters"), p.v.List("post.processors")...)
@@ -261,6 +261,10 @@ func (p *parser) checkUnknownNames() {
 		}
 		if looksLikeColumnMask(name) {
 			p.fail(name, "unknown property; ignoring it, as Debezium does, would publish values unmasked or untruncated")
+			continue
+		}
+		if strings.HasPrefix(strings.ToLower(name), "cdcd.large.") && p.v.Set("cdcd.large.store.url") {
+			p.fail(name, "unknown property, which could send values to the wrong store or omit their encryption%s", p.spellingHint(name))
 			continue
 		}
 		if suggestion := p.v.index.suggestName(name); isCaptureList(suggestion) && !p.v.Set(suggestion) {
