@@ -2,6 +2,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import cdcd.client.Change;
 import cdcd.client.Decoder;
+import cdcd.client.IncompleteValueException;
 import cdcd.client.KafkaRecord;
 import cdcd.client.Registry;
 import cdcd.client.Resolver;
@@ -73,11 +74,15 @@ public final class Documents implements ConsumerRebalanceListener {
     for (var r : consumer.poll(Duration.ofSeconds(1))) {
       Map<String, byte[]> headers = new HashMap<>();
       r.headers().forEach(h -> headers.put(h.key(), h.value()));
-      var whole =
-          resolver.resolve(
-              new KafkaRecord(r.topic(), r.partition(), r.offset(), r.key(), r.value(), headers));
-      if (whole.isPresent()) {
-        print(decoder.change(whole.get()));
+      var next = new KafkaRecord(r.topic(), r.partition(), r.offset(), r.key(), r.value(), headers);
+      try {
+        var whole = resolver.resolve(next);
+        if (whole.isPresent()) {
+          print(decoder.change(whole.get()));
+        }
+      } catch (IncompleteValueException e) {
+        // Other exceptions end the process, and a restart retries the record.
+        System.err.println(e.getMessage());
       }
     }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();

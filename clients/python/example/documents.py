@@ -13,7 +13,7 @@ from typing import Any
 import boto3
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from cdcd_client import Decoder, MissingObjectError, Record, Registry, Resolver, Store
+from cdcd_client import Decoder, IncompleteValueError, MissingObjectError, Record, Registry, Resolver, Store
 
 
 def main(brokers: str, group: str, topics: str, store_url: str, registry_url: str) -> None:
@@ -47,7 +47,12 @@ def main(brokers: str, group: str, topics: str, store_url: str, registry_url: st
                 continue
             if m.error():
                 raise KafkaException(m.error())
-            if whole := resolver.resolve(Record(m.topic(), m.partition(), m.offset(), m.key(), m.value(), m.headers())):
+            try:
+                whole = resolver.resolve(Record(m.topic(), m.partition(), m.offset(), m.key(), m.value(), m.headers()))
+            except IncompleteValueError as e:  # other errors end the process, and a restart retries the record
+                print(e, file=sys.stderr)
+                continue
+            if whole:
                 body = (decoder.change(whole).after or {}).get("body") or ""
                 print(f"{whole.topic} sha256={hashlib.sha256(body.encode()).hexdigest()}", flush=True)
                 consumer.commit(offsets=[TopicPartition(*p, offset) for p, offset in resolver.offsets().items()])

@@ -77,8 +77,10 @@ func poll(ctx context.Context, kafka *kgo.Client, resolver *cdcd.Resolver, decod
 			record.Headers[h.Key] = h.Value
 		}
 		whole, ok, err := resolver.Resolve(ctx, record)
-		if err != nil {
-			return err
+		if errors.Is(err, cdcd.ErrIncompleteValue) {
+			log.Print(err)
+		} else if err != nil {
+			return err // a restart retries the record
 		}
 		if !ok {
 			continue
