@@ -2,8 +2,8 @@ package property
 
 // propertyPurposes returns a one-sentence description of each property that has an effect in
 // cdcd or Debezium.
-func propertyPurposes() map[string]string { //nolint:funlen,gosec // one data table, which describes secrets but contains none
-	texts := map[string]string{
+func propertyPurposes() map[string]string { //nolint:funlen // the body is one data table
+	texts := map[string]string{ //nolint:gosec // descriptions of secrets are not secret
 		"name":                                                      "Name of the connector, unique within the cluster.",
 		"connector.class":                                           "Debezium connector class, which selects MySQL or MariaDB.",
 		"tasks.max":                                                 "Maximum number of tasks for the connector.",
