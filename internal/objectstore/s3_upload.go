@@ -39,6 +39,9 @@ func (s *s3Store) upload(ctx context.Context, key string, r io.Reader) error {
 		}
 		content = bytes.NewReader(part.Bytes())
 	}
+	// An idle connection references its last request, which would keep the content in memory.
+	content = new(*content)
+	defer content.Reset(nil)
 	out, err := s.client.PutObject(ctx, &s3.PutObjectInput{
 		Bucket: &s.bucket, Key: &key, Body: content, ContentMD5: contentMD5(*content),
 		ServerSideEncryption: s.encryption, SSEKMSKeyId: s.kmsKeyID,
