@@ -22,6 +22,15 @@ func (m *Meter) Add(src []byte, convert func(dst, src []byte) []byte) {
 	}
 }
 
+// AddUniform is a faster Add for a conversion whose output size depends only on the input size.
+func (m *Meter) AddUniform(src []byte, convert func(dst, src []byte) []byte) {
+	if windows := len(src) / windowSize; windows > 0 {
+		m.scratch = convert(m.scratch[:0], src[:windowSize])
+		m.size += windows * len(m.scratch)
+	}
+	m.Add(src[:len(src)%windowSize], convert)
+}
+
 // AddSize counts n bytes of output.
 func (m *Meter) AddSize(n int) { m.size += n }
 

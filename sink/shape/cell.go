@@ -25,6 +25,7 @@ type cellFallback struct {
 	name                             string
 	errInvalid                       error
 	proportional                     bool // see isProportional
+	uniform                          bool // the output size depends only on the value's length
 }
 
 // NewCell returns a Cell that encodes column c. Its arguments include:
@@ -34,6 +35,7 @@ type cellFallback struct {
 //     It must not replace a null with the schema's default.
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
 	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit, proportional: isProportional(c.Reading)}
+	r.uniform = c.Reading == StoredReading{Kind: Bytes}
 	if c.Given != nil {
 		r.serverDefault = write(nil, c.Given)
 	}

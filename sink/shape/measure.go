@@ -5,7 +5,7 @@ import (
 	"cdcd/internal/largebuf"
 )
 
-// Capacity estimates the buffer capacity that [Program.Append] needs for a large row. It takes
+// Capacity estimates the buffer capacity that [Program.Append] needs for a large row. It can take
 // as long as encoding the row. It omits the output of [Builder.Whole] steps, which may have side
 // effects, and large values that are truncated or otherwise rewritten.
 func (p *Program) Capacity(s *EventCache, r *Row) int {
@@ -27,11 +27,17 @@ func (p *Program) Capacity(s *EventCache, r *Row) int {
 func (c *Cell) measure(m *largebuf.Meter, v event.Value) {
 	const scalarSize = 64 // enough for a number or a time
 	m.AddSize(len(c.text) + scalarSize)
-	if c.fallback.proportional && c.accepts.Has(v.Kind) {
-		m.Add(v.Bytes, func(dst, window []byte) []byte {
-			v.Bytes = window
-			return c.encode(dst, &v)
-		})
+	if !c.fallback.proportional || !c.accepts.Has(v.Kind) {
+		return
+	}
+	encode := func(dst, window []byte) []byte {
+		v.Bytes = window
+		return c.encode(dst, &v)
+	}
+	if c.fallback.uniform {
+		m.AddUniform(v.Bytes, encode)
+	} else {
+		m.Add(v.Bytes, encode)
 	}
 }
 
