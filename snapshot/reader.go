@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/event"
+	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
@@ -120,8 +121,9 @@ func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	ctx, r.cancel = context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
 	r.age.opened = time.Now()
+	gate := largebuf.NewGate()
 	for _, s := range cfg.Sessions {
-		w := &worker{session: s, reader: r}
+		w := &worker{session: s, reader: r, permit: largebuf.Permit{Gate: gate}}
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
 			return w.run(ctx)

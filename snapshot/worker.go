@@ -41,6 +41,7 @@ func (c *Config) queryRows() int { return cmp.Or(c.Rows, maxQueryRows) }
 type worker struct {
 	session Session
 	reader  *Reader
+	permit  largebuf.Permit // held from the start of a large row until the Reader needs more rows
 
 	row       []event.Value // the decoding buffer for a row of the current table
 	scratch   []byte
@@ -205,7 +206,7 @@ func (w *worker) readPart(ctx context.Context, p *part) error {
 				return ErrChanged
 			}
 			return c.scanRows(ctx, func(row func([]byte) error) error {
-				return w.session.Stream(ctx, p.table.selectRange(c.after, p.to, c.limit), row)
+				return w.session.Stream(largebuf.WithPermit(ctx, &w.permit), p.table.selectRange(c.after, p.to, c.limit), row)
 			})
 		})
 		if err != nil {
@@ -257,7 +258,12 @@ func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 func (c *partScanner) scanRows(ctx context.Context, query func(row func([]byte) error) error) error {
 	c.rows, c.bytes, c.sent, c.batch = 0, 0, 0, nil
 	defer func() { c.reader.readAhead.adjustReserved(c.limit, c.sent) }()
-	err := query(func(packet []byte) error { return c.addRow(ctx, packet) })
+	err := query(func(packet []byte) error {
+		err := c.addRow(ctx, packet)
+		c.permit.Release()
+		return err
+	})
+	c.permit.Release() // the query may have failed inside a row
 	c.reader.cfg.Throttle.Settle(c.grant, c.unsettledUsage())
 	if err != nil {
 		return c.part.table.wrapSelectError(redactError(err))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/internal/largebuf"
 	"cdcd/internal/mysqlpacket"
 )
 
@@ -31,7 +32,7 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 		}
 		return f(packet)
 	}
-	err := s.streamResults(query, onRow, func(n int) { warnings, results = n, results+1 })
+	err := s.streamResults(ctx, query, onRow, func(n int) { warnings, results = n, results+1 })
 	if err == nil && results != 1 {
 		err = errBadResult
 	}
@@ -59,7 +60,7 @@ func (s *Server) StreamAll(ctx context.Context, statements string, row func([]by
 			return row(packet)
 		}
 	}
-	return wrapStreamError(ctx, s.streamResults(statements, onRow, end))
+	return wrapStreamError(ctx, s.streamResults(ctx, statements, onRow, end))
 }
 
 func wrapStreamError(ctx context.Context, err error) error {
@@ -75,7 +76,7 @@ func wrapStreamError(ctx context.Context, err error) error {
 }
 
 // streamResults runs statements and reads all their results.
-func (s *Server) streamResults(statements string, row func([]byte) error, end func(warnings int)) error {
+func (s *Server) streamResults(ctx context.Context, statements string, row func([]byte) error, end func(warnings int)) error {
 	if err := s.sendQuery(statements); err != nil {
 		return err
 	}
@@ -85,6 +86,7 @@ func (s *Server) streamResults(statements string, row func([]byte) error, end fu
 		// response, so its buffer is empty.
 		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
 	}
+	s.packets.BeforeLarge = func(length int) error { return largebuf.AwaitPermit(ctx, length) }
 	for {
 		status, err := s.readResult(row, end)
 		if err != nil || status&mysql.SERVER_MORE_RESULTS_EXISTS == 0 {

@@ -35,6 +35,10 @@ type Options struct {
 // Reader splits a connection's stream into messages, reusing one buffer. A failed read loses no
 // data, so Next may be called again.
 type Reader struct {
+	// BeforeLarge, if not nil, is called before memory is allocated for a packet that exceeds the
+	// buffer. It may block. Next returns its error.
+	BeforeLarge func(length int) error
+
 	in       io.Reader
 	opts     Options
 	sequence byte // expected sequence number of the next packet
@@ -78,8 +82,8 @@ func (p *Reader) Next() ([]byte, error) {
 		if p.large == nil && HeaderSize+length <= p.opts.MaxBuffer {
 			return p.readInPlace(length)
 		}
-		if p.opts.MaxMessage > 0 && len(p.parts)*MaxPayload+len(p.large) > p.opts.MaxMessage {
-			return nil, ErrTooLarge
+		if err := p.admitLarge(length); err != nil {
+			return nil, err
 		}
 		if p.large != nil {
 			p.parts = append(p.parts, p.large)
@@ -87,6 +91,17 @@ func (p *Reader) Next() ([]byte, error) {
 		p.start, p.sequence = p.start+HeaderSize, p.sequence+1
 		p.large, p.missing, p.last = largebuf.Grow(p.spare, length), length, length < MaxPayload
 	}
+}
+
+// admitLarge returns nil once a packet of the given length may be added to the large message.
+func (p *Reader) admitLarge(length int) error {
+	if p.opts.MaxMessage > 0 && len(p.parts)*MaxPayload+len(p.large) > p.opts.MaxMessage {
+		return ErrTooLarge
+	}
+	if p.BeforeLarge == nil {
+		return nil
+	}
+	return p.BeforeLarge(length)
 }
 
 // finishLarge returns the message whose last packet has been read. Its size is unknown until

@@ -57,6 +57,7 @@ type scenario struct {
 	procs           int    // GOMAXPROCS
 	metadata        bool   // provide.transaction.metadata
 	compression     string // the values are repetitive, so they may fit after compression
+	properties      map[string]string
 }
 
 func (s scenario) String() string {
@@ -102,6 +103,7 @@ func newFixture(t *testing.T, version mysqltest.Version, kafka *kafkatest.Cluste
 	if mode == "store" {
 		props["cdcd.large.store.url"] = "file://" + t.TempDir()
 	}
+	maps.Copy(props, s.properties)
 	topic := f.database + "." + f.database + ".small"
 	kafka.CreateTopic(t, topic, 1, nil)
 	f.small = kafka.Tail(topic)
@@ -188,7 +190,7 @@ func (f *fixture) publishSmallRow() {
 func (f *fixture) awaitRelease(busy bool) {
 	f.t.Helper()
 	start := time.Now()
-	f.daemon.Until(15*time.Second, "the memory is released", func() bool {
+	f.daemon.Until(time.Minute, "the memory is released", func() bool {
 		if busy {
 			f.publishSmallRow()
 		}

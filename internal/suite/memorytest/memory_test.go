@@ -29,6 +29,19 @@ func TestMemory_Short(t *testing.T) {
 	f.awaitRelease(false)
 }
 
+func TestMemory_ParallelSnapshot(t *testing.T) {
+	skipUnlessAll(t)
+	for _, version := range servers {
+		t.Run(string(version), func(t *testing.T) {
+			f := newFixture(t, version, kafkatest.Fake(t), "store", scenario{
+				column: "blob", format: "avro", megabytes: 50, rows: 12, properties: map[string]string{"snapshot.max.threads": "4"},
+			})
+			f.measureBacklog("initial", f.inserts())
+			f.measureSnapshot("blocking")
+		})
+	}
+}
+
 func TestMemory_Matrix(t *testing.T) {
 	skipUnlessAll(t)
 	scenarios := []scenario{
