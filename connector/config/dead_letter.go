@@ -1,14 +1,13 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"cdcd/internal/topicname"
 )
 
 const deadLetterProperty = "cdcd.dead.letter.topic"
-
-var validTopic = regexp.MustCompile(`\A[a-zA-Z0-9._-]{1,249}\z`)
 
 // parseDeadLetters reads the limit on dead letters and validates their topic. The encoder
 // detects a collision with a table's topic.
@@ -24,7 +23,7 @@ func (p *parser) parseDeadLetters(c *Config) {
 		if p.v.Set(limit) {
 			p.warn(limit, "has no effect without "+deadLetterProperty)
 		}
-	case !validTopic.MatchString(topic) || topic == "." || topic == "..":
+	case !topicname.Valid(topic):
 		p.fail(deadLetterProperty, "invalid topic name: Kafka allows 1 to 249 letters, digits, '.', '_' and '-'")
 	case strings.HasPrefix(topic, "__"):
 		p.fail(deadLetterProperty, "names that start with __ are reserved for state topics and other internal topics")

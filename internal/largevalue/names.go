@@ -21,6 +21,9 @@ const (
 	ChecksumHeader = "cdcd.chunk.sha256"
 )
 
+// ProbeName starts the names of the objects that test the store, directly below [Prefix].
+const ProbeName = ".probe"
+
 // Prefix returns the common prefix of a connector's object keys, which is one path segment and a
 // slash. It escapes with a tilde, because readers disagree on whether to decode a percent sign.
 func Prefix(connector string) string {

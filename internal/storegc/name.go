@@ -9,14 +9,11 @@ import (
 	"time"
 
 	"cdcd/internal/largevalue"
+	"cdcd/internal/topicname"
 	"cdcd/sink/kafka"
 )
 
-const (
-	checksumLength  = 2 * sha256.Size
-	maxTopicLength  = 249
-	topicCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-)
+const checksumLength = 2 * sha256.Size
 
 // topicDay identifies the objects of one topic and UTC day.
 type topicDay struct {
@@ -38,17 +35,13 @@ func (n objectName) key(connector string) string {
 func parseName(s string) (n objectName, ok bool) {
 	topic, s, _ := strings.Cut(s, "/")
 	date, checksum, _ := strings.Cut(s, "/")
-	if !isTopicName(topic) || len(checksum) != checksumLength || checksum != strings.ToLower(checksum) {
+	if !topicname.Valid(topic) || len(checksum) != checksumLength || checksum != strings.ToLower(checksum) {
 		return n, false
 	}
 	day, dateErr := time.Parse(time.DateOnly, date)
 	_, hexErr := hex.Decode(n.checksum[:], []byte(checksum))
 	n.topicDay = topicDay{topic, day}
 	return n, dateErr == nil && hexErr == nil
-}
-
-func isTopicName(s string) bool {
-	return s != "" && s != "." && s != ".." && len(s) <= maxTopicLength && strings.Trim(s, topicCharacters) == ""
 }
 
 // parseAddress parses the last three segments of an address. It ignores the base, because one

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
+	"cdcd/internal/topicname"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
@@ -46,7 +47,7 @@ func (o Options) Validate() error {
 		return errors.New("--timeout must be positive")
 	}
 	for _, topic := range slices.Concat(o.ExtraTopics, o.DeletedTopics) {
-		if !isTopicName(topic) {
+		if !topicname.Valid(topic) {
 			return fmt.Errorf("invalid topic name %q", topic)
 		}
 	}
@@ -128,7 +129,7 @@ func (c *collector) listObjects(ctx context.Context) error {
 		}
 		name, ok := parseName(key)
 		switch {
-		case !ok && strings.HasPrefix(key, ".probe"): // written by the connector's permission check
+		case !ok && strings.HasPrefix(key, largevalue.ProbeName):
 			continue
 		case !ok || !hasPrefix:
 			c.summary.Unrecognized.add(object.Size)

@@ -17,7 +17,7 @@ import (
 
 const probeContent = "cdcd permission check"
 
-func probeKey(connector string) string { return largevalue.Prefix(connector) + ".probe" }
+func probeKey(connector string) string { return largevalue.Prefix(connector) + largevalue.ProbeName }
 
 // probe checks that the store accepts an object of the given size.
 func probe(ctx context.Context, s objectstore.Store, connector string, size int) error {

@@ -1,0 +1,2 @@
+// Package topicname validates Kafka topic names.
+package topicname

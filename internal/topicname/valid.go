@@ -1,0 +1,13 @@
+package topicname
+
+import "strings"
+
+const (
+	maxLength  = 249
+	characters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+)
+
+// Valid reports whether Kafka accepts s as a topic name.
+func Valid(s string) bool {
+	return s != "" && s != "." && s != ".." && len(s) <= maxLength && strings.Trim(s, characters) == ""
+}
