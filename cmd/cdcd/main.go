@@ -64,8 +64,7 @@ func rootCommand() *cobra.Command {
 		if !*version {
 			return cmd.Help()
 		}
-		_, err := io.WriteString(cmd.OutOrStdout(), versionLine())
-		return err
+		return printVersion(cmd)
 	}
 	addUsageToArgErrors(root)
 	return root

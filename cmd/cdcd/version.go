@@ -15,11 +15,13 @@ func versionCommand() *cobra.Command {
 		Short:   "Print the version",
 		Example: "  cdcd version",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprint(cmd.OutOrStdout(), versionLine())
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return printVersion(cmd) },
 	}
+}
+
+func printVersion(cmd *cobra.Command) error {
+	_, err := fmt.Fprint(cmd.OutOrStdout(), versionLine())
+	return err
 }
 
 func versionLine() string {

@@ -49,7 +49,8 @@ func (p *parser) parseLarge(c *Config) LargeConfig {
 			p.fail(mode, "chunk cannot be used with compaction, which topic.creation.default.cleanup.policy enables; use store")
 		}
 	default:
-		if l.Mode = ""; p.v.Set(threshold) {
+		l.Mode = ""
+		if p.v.Set(threshold) {
 			p.warn(threshold, "has no effect unless "+mode+" is store or chunk")
 		}
 	}

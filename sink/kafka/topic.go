@@ -283,12 +283,7 @@ func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) e
 	case err != nil:
 		return err
 	}
-	settings := map[string]string{}
-	for _, c := range r.Configs {
-		if c.Value != nil {
-			settings[c.Name] = *c.Value
-		}
-	}
+	settings := configValues(r)
 	t.limit, t.policy, t.described = defaultLimit, settings["cleanup.policy"], time.Now()
 	if n, err := strconv.Atoi(settings["max.message.bytes"]); err == nil && n > headerSize {
 		t.limit = n

@@ -66,7 +66,8 @@ func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metr
 	if err != nil {
 		return storeError(err)
 	}
-	if p.writer.store = store; p.probeSize > 0 {
+	p.writer.store = store
+	if p.probeSize > 0 {
 		if err := probe(ctx, store, cfg.Name, p.probeSize); err != nil {
 			return storeError(err)
 		}
@@ -132,8 +133,9 @@ func (w *writer) Examine(ctx context.Context, n target.Needs) target.Report {
 // later position.
 func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) error {
 	w := p.writer
+	p.writer = nil
 	rejection, tooLarge := errors.AsType[*target.TooLargeError](err)
-	if p.writer = nil; w == nil {
+	if w == nil {
 		if tooLarge {
 			return fmt.Errorf("%w. Other remedies are compression, and setting cdcd.large.values to store or chunk", err)
 		}

@@ -67,7 +67,8 @@ func (w *writer) Append(ctx context.Context, b *format.Batch) error {
 		if err != nil {
 			return err
 		}
-		if limit = w.limits[topic]; !large {
+		limit = w.limits[topic]
+		if !large {
 			continue
 		}
 		if err := w.appendRange(ctx, b, from, i); err != nil {
