@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // Reached reports whether a binlog file and offset are at or after the given end position.

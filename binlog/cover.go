@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // ExecutedSet is the set of transactions that precede a position. It is safe for concurrent use.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 const (

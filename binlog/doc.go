@@ -18,7 +18,7 @@
 //   - reader*.go is the state machine that tracks transactions, positions and the
 //     schema. It dispatches all event types, and an unknown type stops the stream.
 //   - event_*.go decode one event type each.
-//   - internal/gtid implements the GTID sets of both flavors. cover.go determines
+//   - Package gtid implements the GTID sets of both flavors. cover.go determines
 //     which transactions precede a position.
 //   - tablemap.go, rows*.go and internal/column convert row images to event.Value. A plan
 //     is compiled once per table version and run per row by other goroutines.

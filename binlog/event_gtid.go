@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/binlog/internal/fields"
-	"cdcd/binlog/internal/gtid"
+	"cdcd/internal/gtid"
 )
 
 // gtidEvent is a decoded MySQL or MariaDB GTID event.

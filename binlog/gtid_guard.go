@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // ErrRepeated means that a MariaDB server sent a transaction that was already read, according

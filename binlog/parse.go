@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"strconv"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // ErrBadGTID means that a stored or configured GTID set cannot be parsed.

@@ -10,9 +10,9 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog/internal/fields"
-	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/internal/largebuf"
 	"cdcd/schema"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // onGTID handles the GTID event that starts a transaction or standalone statement. On MySQL,

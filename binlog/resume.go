@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // ErrBranchLost means that the rows of a prepared XA branch cannot be read again, because the

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // A binlog file and offset are valid only on the server that wrote them, but MariaDB servers

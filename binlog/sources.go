@@ -3,8 +3,8 @@ package binlog
 import (
 	"slices"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // Elsewhere returns the GTID set to resume from after a failover, if the connector filters

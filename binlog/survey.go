@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/schema"
 )
 

@@ -1,8 +1,8 @@
 package binlog
 
 import (
-	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // txnsPerAlloc is the number of event.Txn values allocated together. For small transactions,
