@@ -14,7 +14,7 @@
 //
 //   - stream_dump.go and stream_file.go implement the [Stream] of raw events.
 //     dump_request.go requests the dump, package mysqlpacket frames it in a reusable
-//     buffer, dump_batch.go verifies checksums, and dump_conn.go enforces timeouts.
+//     buffer, and dump_conn.go enforces timeouts.
 //   - reader*.go is the state machine that tracks transactions, positions and the
 //     schema. It dispatches all event types, and an unknown type stops the stream.
 //   - event_*.go decode one event type each.
@@ -22,8 +22,7 @@
 //     which transactions precede a position.
 //   - tablemap.go, rows*.go and internal/column convert row images to event.Value. A plan
 //     is compiled once per table version and run per row by other goroutines.
-//     rows_item.go pools the memory of rows events, and txn_allocator.go allocates
-//     transaction metadata.
+//     rows_item.go pools the memory of rows events.
 //   - tailer.go connects, and reconnects between transactions. [Tailer.Poll]
 //     distinguishes a backlog from an idle server.
 //   - survey.go lists the groups of a binlog without decoding rows, to find a position.
@@ -31,7 +30,7 @@
 //   - rows_query.go extracts the text and tags of the statement that produced rows.
 //   - xa_buffer.go and xa_spill.go buffer the rows of unresolved XA branches.
 //   - resume.go plans which dump to request and which groups to skip. resume_verify.go
-//     detects a binlog reset. resume_mysql.go and resume_mariadb.go verify that a file and
+//     detects a binlog reset. It and resume_mysql.go verify that a file and
 //     offset match the position's GTIDs. resume_fallback.go switches between resuming by
 //     offset and by GTIDs. gtid_guard.go prevents a group from being emitted twice.
 //
