@@ -59,6 +59,8 @@ type Report struct {
 	// Unresolved means that the connector failed because this node lacks a file or a variable
 	// that its configuration refers to. The leader then tries the other nodes.
 	Unresolved bool `json:"unresolved,omitempty"`
+	// FromArchive means that the connector reads the binlog archive instead of the server.
+	FromArchive bool `json:"fromArchive,omitempty"`
 
 	age time.Duration // the time since the leader received the report
 }
@@ -74,6 +76,28 @@ type SourceReport struct {
 	SecondsUntilPurge *float64 `json:"secondsUntilPurge,omitempty"`
 	NeverPurged       bool     `json:"neverPurged,omitempty"`
 	Warnings          []string `json:"warnings,omitempty"`
+	// Archive is nil unless the connector's binlog is archived.
+	Archive *ArchiveReport `json:"archive,omitempty"`
+}
+
+// ArchiveReport describes a connector's binlog archive and its archiver.
+type ArchiveReport struct {
+	State string `json:"state"` // starting, archiving, retrying, full or failed
+	Node  string `json:"node"`
+	Error string `json:"error,omitempty"`
+	// From and To are the ends of the newest range without a gap. Oldest and Newest are their times.
+	From   string    `json:"from,omitempty"`
+	To     string    `json:"to,omitempty"`
+	Oldest time.Time `json:"oldest,omitzero"`
+	Newest time.Time `json:"newest,omitzero"`
+	// File is a binlog file before which the server may purge. It is "" if that is not verified.
+	File       string  `json:"file,omitempty"`
+	Bytes      int64   `json:"bytes"`
+	Segments   int     `json:"segments"`
+	LagSeconds float64 `json:"lagSeconds"` // -1 if unknown
+	Gaps       int     `json:"gaps"`
+	// PositionLost means that neither the archive nor the server has a needed part of the binlog.
+	PositionLost bool `json:"positionLost,omitempty"`
 }
 
 // grant is this node's time-limited permission to run the connectors placed on it.

@@ -145,6 +145,8 @@ type ConnectorView struct {
 	// Source is the replication and binlog retention status of the connector's database server.
 	// It is nil until the server has been checked.
 	Source *SourceReport `json:"source,omitempty"`
+	// FromArchive means that the connector reads the binlog archive instead of the server.
+	FromArchive bool `json:"fromArchive,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
@@ -250,7 +252,7 @@ func buildConnectorView(s *offsets.State, name string, r Report) ConnectorView {
 		c.Phase = PhaseEnding
 		return c
 	}
-	c.Phase, c.Error, c.Load = r.Phase, r.Error, r.Load
+	c.Phase, c.Error, c.Load, c.FromArchive = r.Phase, r.Error, r.Load, r.FromArchive
 	c.LagSeconds, c.CommitLagSeconds = r.LagSeconds, r.CommitLagSeconds
 	if r.N > c.N {
 		c.N, c.Position = r.N, r.Position
