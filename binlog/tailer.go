@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/retry"
 	"cdcd/schema"
 )
@@ -32,6 +33,9 @@ type Config struct {
 	// connection, because several servers may share a server_id. If it is "", the check is
 	// skipped.
 	Instance string
+
+	// Archive is read if the server no longer has the position. It may be nil.
+	Archive *archive.Archive
 
 	Tables  Tables
 	Capture func(schema.ID) bool // reports whether a table's rows are captured

@@ -32,6 +32,8 @@ type Status struct {
 	Unlogged error
 	State    event.State // the last durably stored position and progress
 	Server   string      // the chosen server's host:port, if database.hostname is a list
+	// FromArchive is set while the connector reads the binlog archive instead of the server.
+	FromArchive bool
 	// Notifications holds the latest notifications, oldest first, if the "jmx" notification
 	// channel is enabled.
 	Notifications []Notification
