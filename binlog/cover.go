@@ -1,11 +1,11 @@
 package binlog
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/internal/gtid"
 )
 
@@ -96,8 +96,5 @@ func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
 // negative if the first is earlier. A longer file name sorts later: binlog.1000000 follows
 // binlog.999999.
 func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uint64) int {
-	if file == otherFile {
-		return cmp.Compare(offset, otherOffset)
-	}
-	return cmp.Or(cmp.Compare(len(file), len(otherFile)), cmp.Compare(file, otherFile))
+	return archive.ComparePlaces(file, offset, otherFile, otherOffset)
 }

@@ -33,6 +33,7 @@ type Archive struct {
 	cfg   Config
 	store objectstore.Store
 	keys  []key
+	cache cache
 }
 
 // Open returns an archive. It sends no request and creates nothing; see [Config.Prepare].

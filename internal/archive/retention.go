@@ -1,0 +1,137 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cdcd/event"
+)
+
+// staleUploadAge is the time without a write after which an unfinished upload is deleted.
+const staleUploadAge = time.Hour
+
+// Expire deletes, oldest first, the segments that are older than MaxAge, and others until reserve
+// more bytes fit into MaxBytes. It keeps the head and everything that a reader from a needed
+// position, or from one of its prepared XA branches, would read. It deletes nothing if needed is
+// empty or contains a zero position. The catalog is outdated if freed is not 0.
+func (a *Archive) Expire(ctx context.Context, c *Catalog, needed []event.Position, reserve int64, now time.Time) (freed int64, err error) {
+	if len(needed) == 0 || slices.ContainsFunc(needed, event.Position.IsZero) {
+		return 0, nil
+	}
+	for _, upload := range c.uploads {
+		if now.Sub(upload.Modified) > staleUploadAge {
+			if err := a.store.Delete(ctx, upload.Key); err != nil {
+				return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
+			}
+		}
+	}
+	total := c.Bytes()
+	due := func(o object) bool {
+		return a.cfg.MaxAge > 0 && now.Sub(o.modified) > a.cfg.MaxAge || a.cfg.MaxBytes > 0 && total-freed+reserve > a.cfg.MaxBytes
+	}
+	if !slices.ContainsFunc(c.objects, due) {
+		return 0, nil
+	}
+	var unneeded []object
+	if err := a.withCatalog(ctx, c, func(c *Catalog) (err error) {
+		unneeded, err = c.findUnneeded(ctx, needed)
+		return err
+	}); err != nil {
+		return 0, err
+	}
+	for _, o := range unneeded {
+		if !due(o) {
+			break
+		}
+		// One call with several keys deletes in any order, so an error would leave gaps.
+		if err := a.store.Delete(ctx, a.cfg.Prefix+o.name.String()); err != nil {
+			return freed, fmt.Errorf("%w: segment %s: %w", ErrUnavailable, o.name, err)
+		}
+		freed += o.size
+	}
+	return freed, nil
+}
+
+// keepSet holds the lowest index to keep in each chain.
+type keepSet map[ChainID]uint64
+
+func (k keepSet) has(name Name) bool {
+	first, ok := k[name.Chain]
+	return ok && name.Index >= first
+}
+
+func (k keepSet) add(name Name) {
+	if !k.has(name) {
+		k[name.Chain] = name.Index
+	}
+}
+
+// findUnneeded returns the segments that may be deleted, oldest first.
+func (c *Catalog) findUnneeded(ctx context.Context, needed []event.Position) ([]object, error) {
+	if c.head == nil {
+		return nil, nil
+	}
+	keep := keepSet{}
+	keep.add(c.head.last.Name)
+	keep.add(c.runs[len(c.runs)-1].last.Name) // the current chain, if a stale one is ahead
+	for _, pos := range needed {
+		pos, err := Needed(pos)
+		if err != nil {
+			return nil, err
+		}
+		p, err := parsePoint(pos)
+		if err != nil {
+			return nil, err
+		}
+		points, err := c.findScopes(ctx, p)
+		if len(points) == 0 {
+			return nil, err
+		}
+		for _, p := range points {
+			if err := c.keepAfter(ctx, p, keep); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return sortByAge(slices.DeleteFunc(slices.Clone(c.objects), func(o object) bool { return keep.has(o.name) })), nil
+}
+
+// sortByAge sorts segments that are in name order. A chain stays in order whatever its times are.
+func sortByAge(objects []object) []object {
+	for i := 1; i < len(objects); i++ {
+		if previous := objects[i-1]; previous.name.Chain == objects[i].name.Chain && previous.modified.After(objects[i].modified) {
+			objects[i].modified = previous.modified
+		}
+	}
+	slices.SortStableFunc(objects, func(a, b object) int { return a.modified.Compare(b.modified) })
+	return objects
+}
+
+// keepAfter adds the segments that may contain a transaction after p.
+func (c *Catalog) keepAfter(ctx context.Context, p point, keep keepSet) error {
+	// Everything after the newest run that p has entered is kept, even if it is unreadable.
+	entered := c.findNewest(func(r *run) bool { return p.covers(r.first.start) })
+	for _, o := range c.objects {
+		if entered == nil || o.name.compare(entered.last.Name) >= 0 {
+			keep.add(o.name)
+		}
+	}
+	if entered == nil {
+		return nil
+	}
+	for _, r := range c.runs {
+		switch {
+		case c.continues(r, p):
+			e, _, err := c.findStart(ctx, r, p)
+			if err != nil {
+				return err
+			}
+			keep.add(e.Name)
+		case !p.covers(r.last.end) && (!r.abandoned || r.timeline == entered.timeline):
+			keep.add(r.first.Name)
+		}
+	}
+	return nil
+}
