@@ -118,7 +118,14 @@ func (c Config) validate() error {
 
 // ConnectorWorker returns the settings that all connectors share.
 func (c Config) ConnectorWorker() config.Worker {
-	return config.Worker{Properties: c.Worker, References: property.References(c.Secrets)}
+	w := config.Worker{
+		Properties: c.Worker, References: property.References(c.Secrets),
+		Cluster: c.Cluster.Name, DataDir: c.Node.Data, HasPeers: len(c.Cluster.Peers) > 1,
+	}
+	if abs, err := filepath.Abs(w.DataDir); err == nil && w.DataDir != "" {
+		w.DataDir = abs
+	}
+	return w
 }
 
 // ClusterConfig returns this node's configuration for package cluster.

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/internal/java"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
@@ -46,8 +47,9 @@ type Config struct {
 	Delivery      Delivery
 	Oversize      Oversize
 	Large         LargeConfig
-	EventIDs      bool // add the headers cdcd.gtid and cdcd.seq
-	Revisions     bool // add the headers cdcd.revision and cdcd.stream
+	Archive       *archive.Config // nil unless cdcd.archive.enabled is true
+	EventIDs      bool            // add the headers cdcd.gtid and cdcd.seq
+	Revisions     bool            // add the headers cdcd.revision and cdcd.stream
 	// TransactionTopic is the name, without the topic prefix, of the topic for BEGIN and END
 	// events. If it is empty, transaction metadata is disabled.
 	TransactionTopic string

@@ -37,9 +37,7 @@ func (p *parser) parseLarge(c *Config) LargeConfig {
 		if l.Store == (objectstore.Config{}) {
 			p.fail(store+"url", "is required with %s=store", mode)
 		}
-		if len(largevalue.Prefix(c.Name)) > maxFileName+len("/") {
-			p.fail(mode, "store requires a connector name of at most %d bytes, in which each special or non-ASCII byte counts as three", maxFileName)
-		}
+		p.checkObjectPrefix(mode, c.Name)
 		return l
 	case LargeChunk:
 		if c.Delivery == Disabled {
@@ -80,4 +78,11 @@ func (p *parser) parseStore(prefix string) objectstore.Config {
 		p.fail(prefix+names[e.Field], "%s", e.Reason)
 	}
 	return c
+}
+
+// checkObjectPrefix rejects the named property if the connector's name is too long for object keys.
+func (p *parser) checkObjectPrefix(name, connector string) {
+	if len(largevalue.Prefix(connector)) > maxFileName+len("/") {
+		p.fail(name, "an object store requires a connector name of at most %d bytes, in which each special or non-ASCII byte counts as three", maxFileName)
+	}
 }

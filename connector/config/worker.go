@@ -17,6 +17,11 @@ type Worker struct {
 	// defaults for all connectors. Other properties are ignored.
 	Properties map[string]string
 	References property.References
+
+	// These fields determine the location and defaults of binlog archives.
+	Cluster  string // cluster.name
+	DataDir  string // node.data, as an absolute path
+	HasPeers bool   // the cluster has other nodes
 }
 
 // defaultConverters holds the default class of each converter. The default applies if the
@@ -62,6 +67,7 @@ func (w Worker) Inspect(name string, props map[string]string) ([]property.Warnin
 func (w Worker) parse(name string, props map[string]string, read func(map[string]string) (property.Values, []property.Warning, error)) (Config, []property.Warning, error) {
 	g := w.mergeDefaults(props)
 	p := parse(name, g, read)
+	p.config.Archive = p.parseArchive(w)
 	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.isInherited(warning.Name) })
 	// With cdcd.key.compatibility=0.2, warn about every way in which the record keys differ
 	// from Debezium's. Include the inherited converters, because the connector chose this mode

@@ -28,6 +28,11 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			cdcd.large.values cdcd.large.threshold.bytes cdcd.large.store.url cdcd.large.store.endpoint
 			cdcd.large.store.region cdcd.large.store.access.key.id cdcd.large.store.secret.access.key
 			cdcd.large.store.sse cdcd.large.store.sse.kms.key.id`},
+		{"Binlog Archive", "LOW", `
+			cdcd.archive.enabled cdcd.archive.keys cdcd.archive.retention.ms cdcd.archive.retention.bytes
+			cdcd.archive.segment.ms cdcd.archive.segment.bytes cdcd.archive.server.id cdcd.archive.store.url
+			cdcd.archive.store.endpoint cdcd.archive.store.region cdcd.archive.store.access.key.id
+			cdcd.archive.store.secret.access.key cdcd.archive.store.sse cdcd.archive.store.sse.kms.key.id`},
 		{"Topic Creation", "MEDIUM", `
 			topic.creation.enable topic.creation.default.replication.factor topic.creation.default.partitions`},
 		{"Topic Creation", "LOW", `

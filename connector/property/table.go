@@ -25,6 +25,7 @@ func Table() []Section {
 		{"Kafka Connect", connectRows()},
 		{"Delivery", deliveryRows()},
 		{"Large values", largeValueRows()},
+		{"Binlog archive", archiveRows()},
 		{"Streaming", streamingRows()},
 		{"Heartbeats", heartbeatRows()},
 		{"Errors", errorRows()},

@@ -30,16 +30,35 @@ func heartbeatRows() []Definition {
 }
 
 func largeValueRows() []Definition {
-	return []Definition{
+	return append([]Definition{
 		supported("cdcd.large.values", Choice, "fail").withChoices("fail", "store", "chunk").since(3).note("cdcd only: publishes a [value that exceeds its topic's limit](../guides/large-values.md) as a reference or in parts"),
 		supported("cdcd.large.threshold.bytes", Int, "").since(3).checked(atLeast(1024)).note("cdcd only: also treats values above this uncompressed size as large; at least 1024"),
-		supported("cdcd.large.store.url", Text, "").since(3).note("cdcd only: `s3://bucket/prefix` or `file:///directory`"),
-		supported("cdcd.large.store.endpoint", Text, "").since(3).note("cdcd only: the URL of an S3-compatible server"),
-		supported("cdcd.large.store.region", Text, "").since(3).note("cdcd only: overrides the region of the AWS environment"),
-		supported("cdcd.large.store.access.key.id", Text, "").since(3).note("cdcd only: overrides the AWS SDK's default credential chain"),
-		supported("cdcd.large.store.secret.access.key", Password, "").since(3).note("cdcd only: required with an access key ID"),
-		supported("cdcd.large.store.sse", Choice, "").withChoices("AES256", "aws:kms", "aws:kms:dsse").since(3).note("cdcd only: overrides the bucket's server-side encryption"),
-		supported("cdcd.large.store.sse.kms.key.id", Text, "").since(3).note("cdcd only: the key for `aws:kms` and `aws:kms:dsse`"),
+	}, objectStoreRows("cdcd.large.store.")...)
+}
+
+func archiveRows() []Definition {
+	return append([]Definition{
+		supported("cdcd.archive.enabled", Bool, "false").since(3).note("cdcd only: [archives the binlog](../guides/archive.md), so that a purge loses no changes"),
+		supported("cdcd.archive.keys", Password, "").since(3).note("cdcd only: keys of 32 bytes in base64; the first encrypts, and all decrypt. Required in a cluster, as is the store's URL"),
+		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(0, century)).note("cdcd only: the age at which a segment is deleted, unless the connector needs it"),
+		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).note("cdcd only: the size limit; -1 for none"),
+		supported("cdcd.archive.segment.ms", Millis, "10000").since(3).checked(between(50, 3_600_000)).note("cdcd only: how long a transaction may wait for its upload; 50 ms to an hour"),
+		supported("cdcd.archive.segment.bytes", Int, "8388608").since(3).checked(between(4<<10, 32<<20)).note("cdcd only: the compressed size of a full segment; 4 KiB to 32 MiB"),
+		supported("cdcd.archive.server.id", Long, "").since(3).checked(between(1, 1<<32-1)).note("cdcd only: must be unique among replicas; defaults to `database.server.id` XOR 0xCDCD0000"),
+	}, objectStoreRows("cdcd.archive.store.")...)
+}
+
+const century = 100 * 365 * 24 * 3_600_000 // in milliseconds
+
+func objectStoreRows(prefix string) []Definition {
+	return []Definition{
+		supported(prefix+"url", Text, "").since(3).note("cdcd only: `s3://bucket/prefix` or `file:///directory`"),
+		supported(prefix+"endpoint", Text, "").since(3).note("cdcd only: the URL of an S3-compatible server"),
+		supported(prefix+"region", Text, "").since(3).note("cdcd only: overrides the region of the AWS environment"),
+		supported(prefix+"access.key.id", Text, "").since(3).note("cdcd only: overrides the AWS SDK's default credential chain"),
+		supported(prefix+"secret.access.key", Password, "").since(3).note("cdcd only: required with an access key ID"),
+		supported(prefix+"sse", Choice, "").withChoices("AES256", "aws:kms", "aws:kms:dsse").since(3).note("cdcd only: overrides the bucket's server-side encryption"),
+		supported(prefix+"sse.kms.key.id", Text, "").since(3).note("cdcd only: the key for `aws:kms` and `aws:kms:dsse`"),
 	}
 }
 

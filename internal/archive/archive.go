@@ -42,11 +42,18 @@ func Open(ctx context.Context, cfg Config) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	store, err := objectstore.Open(ctx, cfg.Store)
+	store, err := cfg.openStore(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("open the binlog archive: %w", err)
 	}
 	return &Archive{cfg: cfg, store: store, keys: keys}, nil
+}
+
+func (c Config) openStore(ctx context.Context) (objectstore.Store, error) {
+	if c.LocalDir != "" {
+		return objectstore.Directory(c.LocalDir), nil
+	}
+	return objectstore.Open(ctx, c.Store)
 }
 
 // URL returns the address below which the segments are stored.

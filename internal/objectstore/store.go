@@ -54,6 +54,9 @@ func Open(ctx context.Context, c Config) (Store, error) {
 	return openBucket(ctx, c, loc)
 }
 
+// Directory returns the store in a directory whose path need not be valid in a URL.
+func Directory(path string) Store { return newDirectory(location{base: "file://" + path, path: path}) }
+
 // location is a parsed store URL.
 type location struct {
 	base   string // the URL without a trailing slash
