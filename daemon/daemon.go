@@ -89,7 +89,7 @@ func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus
 	c := cfg.ClusterConfig()
 	c.Logger, c.Registerer = d.log.Named("cluster"), registry
 	c.OnFatal = func(err error) { d.fatal <- err }
-	c.SourceReports = d.monitors.sourceReports
+	c.SourceReports, d.monitors.nodeID = d.monitors.sourceReports, c.NodeID
 	if d.node, err = cluster.Open(ctx, c); err != nil {
 		return err
 	}

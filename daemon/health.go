@@ -99,6 +99,8 @@ type ConnectorStatus struct {
 	// to Kafka. It is 0 if there is no such change.
 	CommitLagSeconds float64           `json:"commitLagSeconds"`
 	Snapshot         *SnapshotProgress `json:"snapshot,omitempty"`
+	// FromArchive means that the connector reads the binlog archive instead of the server.
+	FromArchive bool `json:"fromArchive,omitempty"`
 	// Incremental is the progress of the unfinished incremental snapshots.
 	Incremental *IncrementalProgress `json:"incrementalSnapshot,omitempty"`
 }
@@ -115,7 +117,7 @@ func (c ConnectorComponent) Status() any {
 	return ConnectorStatus{
 		Phase: s.Phase, Gen: c.Generation, Error: text(s.Err), Source: text(s.Source), Sink: text(s.Sink),
 		Server: s.Server, N: s.State.N, Position: s.State.Position.String(), LagSeconds: c.LagSeconds, CommitLagSeconds: c.CommitLagSeconds,
-		Snapshot: SnapshotProgressOf(s.Copy), Incremental: IncrementalProgressOf(s.State.Signals),
+		Snapshot: SnapshotProgressOf(s.Copy), Incremental: IncrementalProgressOf(s.State.Signals), FromArchive: s.FromArchive,
 	}
 }
 

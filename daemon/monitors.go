@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/archiver"
 	"cdcd/internal/monitor"
 	"cdcd/internal/status"
 	"cdcd/offsets"
@@ -25,9 +26,10 @@ import (
 
 // monitors runs a [monitor.Monitor], which checks the database server, for each connector
 // assigned to this node. The leader also monitors connectors that are assigned to no node, such
-// as paused ones. The zero value monitors nothing until run is called. Its methods may be
-// called concurrently.
+// as paused ones. The same node runs the connector's [archiver.Archiver]. The zero value monitors
+// nothing until run is called. Its methods may be called concurrently.
 type monitors struct {
+	nodeID  string
 	running atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
 }
 
@@ -35,7 +37,9 @@ type runningMonitor struct {
 	*monitor.Monitor
 	monitorTarget
 
-	stop context.CancelFunc
+	connector    *monitoredConnector
+	stop         context.CancelFunc
+	stopArchiver context.CancelFunc
 }
 
 // monitorTarget describes a monitored connector. If any field changes, the connector's database
@@ -44,6 +48,8 @@ type monitorTarget struct {
 	configVersion
 
 	placed      bool // the connector is assigned to this node
+	stopped     bool
+	hasFrontier bool // the archiver has listed the archive
 	hasPosition bool
 	server      string // the stored position's server
 }
@@ -74,8 +80,17 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 		for name, target := range monitorTargets(node) {
 			r, running := previous[name]
 			if !running {
+				r.connector, r.stopArchiver = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}}, func() {}
+			}
+			if !running || r.revision != target.revision || r.stopped != target.stopped {
+				r.setArchiving(ctx, !target.stopped && mayArchive(node, key, name), &wg, log)
+			}
+			if s := r.connector.archiveStatus(); s != nil {
+				target.hasFrontier = s.Listed
+			}
+			if !running {
 				ctx, stop := context.WithCancel(ctx)
-				started := monitor.New(&monitoredConnector{node: node, key: key, worker: worker, name: name}, log.With(zap.String("connector", name)))
+				started := monitor.New(r.connector, log.With(zap.String("connector", name)))
 				wg.Go(func() { started.Run(ctx) })
 				r.Monitor, r.stop = started, stop
 			} else if r.monitorTarget != target {
@@ -87,6 +102,7 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 		for name, r := range previous {
 			if _, wanted := current[name]; !wanted {
 				r.stop()
+				r.stopArchiver()
 			}
 		}
 		m.running.Store(&current)
@@ -99,14 +115,20 @@ func monitorTargets(node *cluster.Node) map[string]monitorTarget {
 	self, targets := node.Status(), map[string]monitorTarget{}
 	node.Read(func(s *offsets.State) {
 		for _, name := range s.Connectors() {
-			owner := s.Placement(name).Node
-			if s.Config(name) != nil && cmp.Or(owner, self.Leader) == self.Node {
+			if isMonitoredBy(self, s, name) {
 				pos := s.Offset(name).Position
-				targets[name] = monitorTarget{configVersion: configVersionOf(s, name), placed: owner != "", hasPosition: !pos.IsZero(), server: pos.Server}
+				targets[name] = monitorTarget{
+					configVersion: configVersionOf(s, name), placed: s.Placement(name).Node != "", stopped: s.Target(name) == offsets.Stopped,
+					hasPosition: !pos.IsZero(), server: pos.Server,
+				}
 			}
 		}
 	})
 	return targets
+}
+
+func isMonitoredBy(self cluster.Status, s *offsets.State, name string) bool {
+	return s.Config(name) != nil && cmp.Or(s.Placement(name).Node, self.Leader) == self.Node
 }
 
 // forEachStatus calls f with the latest monitoring result of each connector that has one.
@@ -128,6 +150,7 @@ func (m *monitors) Describe(chan<- *prometheus.Desc) {}
 // Collect implements [prometheus.Collector].
 func (m *monitors) Collect(to chan<- prometheus.Metric) {
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
+	m.forEachArchive(func(name string, s *archiver.Status) { s.Collect(name, to) })
 }
 
 // maxReportedWarnings limits the warnings per connector in a node's heartbeat to the leader. A
@@ -153,6 +176,10 @@ func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 		}
 		all[name] = r
 	})
+	m.forEachArchive(func(name string, s *archiver.Status) {
+		all[name] = cmp.Or(all[name], &cluster.SourceReport{Replication: "unknown"})
+		all[name].Archive = archiveReport(m.nodeID, s)
+	})
 	return all
 }
 
@@ -174,12 +201,37 @@ func (m *monitors) addComponents(parts map[string]api.Component) {
 	})
 }
 
-// monitoredConnector implements [monitor.Connector] with the cluster's state.
-type monitoredConnector struct {
+// storedConnector reads a connector's configuration from raft.
+type storedConnector struct {
 	node   *cluster.Node
 	key    property.Key
 	worker config.Worker
 	name   string
+}
+
+func (c storedConnector) sealedConfig() (sealed []byte, version configVersion) {
+	c.node.Read(func(s *offsets.State) { sealed, version = s.Config(c.name), configVersionOf(s, c.name) })
+	return sealed, version
+}
+
+func (c storedConnector) parse(sealed []byte) (config.Config, error) {
+	props, err := openConfig(c.key, c.name, sealed)
+	if err != nil {
+		return config.Config{}, err
+	}
+	cfg, _, err := c.worker.ParseConfig(c.name, props)
+	return cfg, err
+}
+
+func monitorConfig(cfg config.Config) *monitor.Config {
+	return &monitor.Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter, LiteralName: config.LiteralName}
+}
+
+// monitoredConnector implements [monitor.Connector] with the cluster's state.
+type monitoredConnector struct {
+	storedConnector
+
+	archiver atomic.Pointer[archiver.Archiver] // nil unless one runs
 
 	parsed  *monitor.Config
 	version configVersion // version of the configuration cached in c.parsed
@@ -188,23 +240,24 @@ type monitoredConnector struct {
 // Config returns the connector's monitoring configuration. The result is cached until the
 // configuration changes or refresh is true, because parsing may call a secret store.
 func (c *monitoredConnector) Config(refresh bool) (*monitor.Config, error) {
-	var sealed []byte
-	var version configVersion
-	c.node.Read(func(s *offsets.State) { sealed, version = s.Config(c.name), configVersionOf(s, c.name) })
+	sealed, version := c.sealedConfig()
 	if c.parsed != nil && version == c.version && !refresh {
 		return c.parsed, nil
 	}
-	props, err := openConfig(c.key, c.name, sealed)
+	cfg, err := c.parse(sealed)
 	if err != nil {
 		return nil, err
 	}
-	cfg, _, err := c.worker.ParseConfig(c.name, props)
-	if err != nil {
-		return nil, err
-	}
-	c.parsed = &monitor.Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter, LiteralName: config.LiteralName}
-	c.version = version
+	c.parsed, c.version = monitorConfig(cfg), version
 	return c.parsed, nil
+}
+
+// Frontier implements [monitor.Connector].
+func (c *monitoredConnector) Frontier() (pos event.Position, known bool) {
+	if a := c.archiver.Load(); a != nil {
+		return a.Frontier()
+	}
+	return c.Position(), true
 }
 
 // Position returns the binlog position stored in raft, which is about a second behind the

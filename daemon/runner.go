@@ -100,6 +100,9 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 	if err != nil {
 		return nil, err
 	}
+	if err := prepareArchive(cfg.Archive, r.log.With(zap.String("connector", j.Name))); err != nil {
+		return nil, err
+	}
 	reread := func() (config.Config, error) {
 		cfg, _, err := r.worker.ParseConfig(j.Name, props)
 		return cfg, err
@@ -117,7 +120,7 @@ func (r *runner) Reports() map[string]cluster.Report {
 	for _, run := range r.starter.listRuns() {
 		report := cluster.Report{
 			Generation: offsets.Generation(run.Generation), Revision: run.Revision, Phase: string(run.Phase),
-			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.measureLoad(run),
+			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.measureLoad(run), FromArchive: run.FromArchive,
 		}
 		// Do not report errSuspectQueued. The leader would move the connector to another node,
 		// and a connector that is suspected of crashing this node could crash that one too.

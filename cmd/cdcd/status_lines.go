@@ -27,6 +27,7 @@ func (s nodeStatus) renderLines(columns int) []string {
 	printStaleNotice(t, s.Cluster)
 	s.printTable(t)
 	s.printSources(t)
+	s.printArchives(t)
 	_ = t.Flush() // writing to a strings.Builder cannot fail
 	lines := []string{s.headline()}
 	for line := range strings.Lines(text.String()) {
@@ -38,6 +39,7 @@ func (s nodeStatus) renderLines(columns int) []string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
 		lines = append(lines, s.sourceWarnings(name)...)
+		lines = append(lines, s.archiveWarnings(name)...)
 		lines = append(lines, s.snapshotLines(name, columns)...)
 		lines = append(lines, s.incrementalSection(name)...)
 	}
@@ -126,10 +128,14 @@ func (s nodeStatus) sourceWarnings(name string) (lines []string) {
 	return lines
 }
 
-// describePhase returns the connector's phase, with a suffix during a snapshot.
+// describePhase returns the connector's phase, with a suffix during a snapshot or while it reads
+// the binlog archive.
 func (s nodeStatus) describePhase(name string, c cluster.ConnectorView) string {
 	if p := s.connectorStatus(name).Snapshot; p != nil && p.Running && c.Phase != "" {
 		return c.Phase + ", snapshot"
+	}
+	if c.FromArchive {
+		return c.Phase + ", from archive"
 	}
 	return c.Phase
 }

@@ -105,6 +105,12 @@ func (c *Catalog) Ranges() []Range {
 // Segments returns the number of segments, including unreadable ones.
 func (c *Catalog) Segments() int { return len(c.objects) }
 
+// Has reports whether a segment was listed.
+func (c *Catalog) Has(name Name) bool {
+	_, found := searchObjects(c.objects, name)
+	return found
+}
+
 // Bytes returns the size of all segments, including unreadable ones.
 func (c *Catalog) Bytes() (total int64) {
 	for _, o := range c.objects {

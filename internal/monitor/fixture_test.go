@@ -70,6 +70,8 @@ func (f *fixture) Config(refresh bool) (*Config, error) {
 
 func (f *fixture) Position() event.Position { return f.pos }
 
+func (f *fixture) Frontier() (event.Position, bool) { return f.pos, true }
+
 func (f *fixture) check() *Status {
 	f.monitor.updateStatus(f.t.Context())
 	return f.monitor.Status()

@@ -106,6 +106,9 @@ type Connector interface {
 	// Position returns the connector's stored binlog position, which is zero before its first
 	// start.
 	Position() event.Position
+	// Frontier returns the position after which the connector depends on the server's binlog: the
+	// end of what the binlog archive covers, or else Position. It returns false if that is unknown.
+	Frontier() (pos event.Position, known bool)
 }
 
 // Monitor periodically checks the replication and binlog retention of one connector's database
@@ -175,9 +178,9 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	if last := m.Status(); last != nil {
 		c.status.Purge = last.Purge
 	}
-	pos := m.connector.Position()
+	c.frontier, _ = m.connector.Frontier()
 	var err error
-	if panicked := panics.Catch(func() { err = m.inspectServer(ctx, c, pos) }); panicked != nil {
+	if panicked := panics.Catch(func() { err = m.inspectServer(ctx, c) }); panicked != nil {
 		m.log.Error("the check of the database server failed", zap.Error(panicked), zap.String("stack", panicked.Stack))
 		err = panicked
 	}
@@ -190,7 +193,7 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	case err != nil:
 		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
 	}
-	c.warnOfPurge(pos)
+	c.warnOfPurge(c.frontier)
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)
 }
@@ -237,7 +240,7 @@ func (m *Monitor) dialServer(ctx context.Context, cfg source.Config) (*source.Se
 }
 
 // inspectServer runs all checks of the server.
-func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Position) error {
+func (m *Monitor) inspectServer(ctx context.Context, c *checker) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
 	defer cancel()
 	server, err := m.connect(ctx)
@@ -265,11 +268,27 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Posit
 		c.addProblem("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
 			withFix("enable log_replica_updates (log_slave_updates) in the server's option file, and restart the server")
 	}
-	if pos.IsZero() {
-		c.status.Purge, c.status.RetentionChecked = nil, true
-		return err
+	return errors.Join(err, m.checkFrontier(ctx, c))
+}
+
+// checkFrontier checks the retention of the binlog after the connector's frontier. If that part is
+// purged, it checks again, because the frontier may have advanced before the purge.
+func (m *Monitor) checkFrontier(ctx context.Context, c *checker) error {
+	for i := range 3 {
+		pos, known := m.connector.Frontier()
+		if !known || pos.IsZero() {
+			c.status.Purge, c.status.RetentionChecked = nil, known
+			break
+		}
+		if i > 0 && pos.String() == c.frontier.String() {
+			break
+		}
+		c.frontier = pos
+		if err := c.checkRetention(ctx, pos, &m.history); err != nil || c.status.Purge == nil || c.status.Purge.file != "" {
+			return err
+		}
 	}
-	return errors.Join(err, c.checkRetention(ctx, pos, &m.history))
+	return nil
 }
 
 // logChanges logs problems that are new or resolved since the last check. If the check was
@@ -321,6 +340,7 @@ type checker struct {
 	variables map[string]string
 	tables    *tableList
 	status    *Status
+	frontier  event.Position
 }
 
 // readVariables reads the global server variables that the checks need in addition to

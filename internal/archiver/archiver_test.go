@@ -1,0 +1,271 @@
+package archiver
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/internal/testenv/mysqltest"
+)
+
+func forEachServer(t *testing.T, test func(*testing.T, *fixture)) {
+	t.Helper()
+	t.Parallel()
+	t.Run("mysql", func(t *testing.T) { test(t, newFixture(t, mysqltest.Start(t, mysqltest.MySQL80))) })
+	t.Run("mariadb", func(t *testing.T) {
+		skipUnlessAll(t)
+		test(t, startFixture(t))
+	})
+	t.Run("no_gtids", func(t *testing.T) {
+		skipUnlessAll(t)
+		test(t, newFixture(t, mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--gtid-mode=OFF"))))
+	})
+}
+
+func startFixture(t *testing.T) *fixture {
+	t.Helper()
+	return newFixture(t, mysqltest.Start(t, mysqltest.MariaDB1011))
+}
+
+func TestArchiver_CoversNeededPosition(t *testing.T) {
+	forEachServer(t, func(t *testing.T, f *fixture) {
+		first := f.end()
+		f.insert("a", "first-row")
+		f.insert("b", "added-table")
+		f.start()
+		f.await("the listing", func(s *Status) bool { return s.Listed })
+		f.insert("a", "second-row")
+		if s := f.await("a segment", func(s *Status) bool { return s.Segments > 0 }); s.File != "" {
+			t.Errorf("file %s is reported without a stored position", s.File)
+		}
+		f.store(first)
+		f.expectValues(first, "first-row", "second-row")
+		f.awaitEnd()
+
+		// This node learns of the new filter only when it contacts the leader.
+		wider, before := f.parse(map[string]string{"table.include.list": "shop.a,shop.b"}), f.segments()
+		f.locked(func() { f.onSync = func() { f.cfg, f.stored.Revision = wider, wider.Revision } })
+		f.insert("b", "third-row")
+		f.expectValues(first, "first-row", "added-table", "third-row")
+		chainOf := func(path string) string { return path[:strings.LastIndexByte(path, '-')] }
+		if next := f.segments()[len(before)]; chainOf(next) == chainOf(before[len(before)-1]) {
+			t.Errorf("segment %s was uploaded with the old filter", next)
+		}
+
+		f.purge()
+		f.awaitEnd()
+		f.stop()
+		f.insert("a", "fourth-row")
+		f.start()
+		f.awaitEnd()
+		f.expectValues(first, "first-row", "third-row", "fourth-row")
+		end := f.end()
+		if pos, _ := f.archiver.Frontier(); !reached(pos, end) {
+			t.Errorf("the frontier is %s, want %s", pos, end)
+		}
+
+		f.stop()
+		f.insert("a", "lost-row")
+		f.purge()
+		resumed := f.end()
+		f.insert("a", "fifth-row")
+		f.start()
+		s := f.await("the gap", func(s *Status) bool { return s.Gaps == 1 && s.PositionLost })
+		if pos, _ := f.archiver.Frontier(); s.File != "" || !reached(end, pos) {
+			t.Errorf("file %q or frontier %s is after the gap at %s", s.File, pos, end)
+		}
+		f.expectValues(f.store(resumed), "fifth-row")
+		if s := f.awaitEnd(); s.PositionLost || f.timelines() != 1 {
+			t.Errorf("got %d timelines and status %+v", f.timelines(), s)
+		}
+	})
+}
+
+func TestArchiver_ResetBeginsTimeline(t *testing.T) {
+	skipUnlessAll(t)
+	forEachServer(t, func(t *testing.T, f *fixture) {
+		f.server.Exec(t, "RESET MASTER")
+		f.insert("a", "old-row-1")
+		first := f.store(f.end())
+		f.insert("a", "old-row-2")
+		f.start()
+		f.awaitEnd()
+		f.stop()
+		time.Sleep(time.Second) // the resolution of a file's creation time
+		f.server.Exec(t, "RESET MASTER")
+		for _, v := range []string{"new-row-1", "new-row-2", "new-row-3"} { // the same offsets and GTIDs
+			f.insert("a", v)
+		}
+		f.start()
+		f.await("the gap", func(s *Status) bool { return s.Gaps == 1 })
+		if data := f.readAll(first); f.timelines() != 2 || bytes.Contains(data, []byte("new-row")) {
+			t.Errorf("the archive continues across the reset, with %d timelines", f.timelines())
+		}
+	})
+}
+
+func TestArchiver_Limits(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t)
+	f.settings.MaxBytes = 64 << 10
+	f.configure(nil)
+	f.store(f.end())
+	f.diskFull.Store(true)
+	f.insertRandom(30)
+	f.start()
+	f.await("a full disk", func(s *Status) bool { return s.State == Full && errors.Is(s.Err, errDiskFull) })
+	if len(f.segments()) > 0 {
+		t.Error("a segment was stored on a full disk")
+	}
+	f.diskFull.Store(false)
+	f.awaitEnd()
+	middle, oldest := f.end(), f.segments()[0]
+
+	isFull := func(s *Status) bool { return s.State == Full && errors.Is(s.Err, errFull) }
+	f.insertRandom(30)
+	if s := f.await("the limit", isFull); s.Bytes > f.settings.MaxBytes || f.segments()[0] != oldest {
+		t.Errorf("a needed segment was deleted, or the limit is exceeded: %+v", s)
+	}
+	f.store(middle)
+	if s := f.awaitEnd(); s.Gaps != 0 {
+		t.Errorf("got %d gaps", s.Gaps)
+	}
+
+	f.insertRandom(200)
+	f.await("a transaction above the limit", isFull)
+	after := f.store(f.end())
+	f.insert("a", "later-row")
+	f.expectValues(after, "later-row")
+	f.await("the deletion", func(s *Status) bool {
+		return s.State == Archiving && s.Bytes <= f.settings.MaxBytes && s.Segments == len(f.segments())
+	})
+}
+
+func TestArchiver_DeletesOnlyAsConfirmedOwner(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t)
+	first := f.store(f.end())
+	f.start()
+	for range 3 {
+		f.insert("a", "row")
+		f.awaitEnd()
+	}
+	f.stop()
+	end, before := f.end(), f.segments()
+	f.settings.MaxAge = time.Nanosecond
+	f.configure(nil)
+	a := f.archiver
+	if err := a.openArchive(t.Context(), f.cfg); err != nil {
+		t.Fatal(err)
+	}
+	expire := func(change func()) (deleted bool) {
+		f.stored.State, f.stored.Owned, f.onSync = event.State{Position: end}, true, change
+		_, _ = a.list(t.Context(), 0)
+		return !slices.Equal(f.segments(), before)
+	}
+	state := &f.stored.State
+	for name, change := range map[string]func(){
+		"another owner":    func() { f.stored.Owned = false },
+		"unknown position": func() { state.Position = event.Position{} },
+		"rewind":           func() { state.Position = first },
+		"snapshot":         func() { state.Snapshot = &event.Progress{Views: []event.View{{Low: first}}} },
+		"XA branch": func() {
+			state.Position.Prepared = []event.Branch{{GTID: end.GTIDs.String(), File: first.File, Offset: first.Offset, Before: first.GTIDs.String()}}
+		},
+	} {
+		if expire(change); bytes.Count(f.readAll(first), []byte("row")) < 3 {
+			t.Fatalf("%s: a needed segment was deleted", name)
+		}
+	}
+	if !expire(nil) || len(f.readAll(first)) > 0 {
+		t.Error("expired segments were kept")
+	}
+}
+
+func TestArchiver_RecoversAndFlushes(t *testing.T) {
+	t.Parallel()
+	f := startFixture(t)
+	first := f.store(f.end())
+	f.insert("a", "first-row")
+	f.start()
+	f.awaitEnd()
+
+	f.locked(func() { f.onSync = func() { panic("bug") } })
+	f.insert("a", "second-row")
+	f.await("the panic", func(s *Status) bool { return s.State == Failed })
+	f.locked(func() { f.onSync = nil })
+	f.awaitEnd()
+
+	if err := os.Rename(f.dir, f.dir+"-unmounted"); err != nil {
+		t.Fatal(err)
+	}
+	f.insert("a", "third-row")
+	f.await("the outage", func(s *Status) bool { return s.State == Retrying && errors.Is(s.Err, archive.ErrUnavailable) })
+	if err := os.Rename(f.dir+"-unmounted", f.dir); err != nil {
+		t.Fatal(err)
+	}
+	f.awaitEnd()
+	f.stop()
+
+	if err := os.Remove(f.segments()[1]); err != nil {
+		t.Fatal(err)
+	}
+	f.settings.SegmentAge = time.Hour
+	f.configure(nil)
+	f.insert("a", "fourth-row")
+	f.start()
+	f.await("the end", func(s *Status) bool { return s.State == Archiving && s.LagSeconds == 0 })
+	f.locked(func() { f.stored.Owned = false })
+	f.stop()
+	f.expectValues(first, "first-row", "second-row", "third-row", "fourth-row")
+}
+
+func TestArchiver_ServerList(t *testing.T) {
+	skipUnlessAll(t)
+	for _, v := range []mysqltest.Version{mysqltest.MySQL80, mysqltest.MariaDB1011} {
+		t.Run(string(v), func(t *testing.T) {
+			primary := mysqltest.Start(t, v, mysqltest.Own())
+			replica := mysqltest.Start(t, v, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
+			replica.Follow(t, primary)
+			f := newFixture(t, primary)
+			replica.CatchUp(t, primary)
+			f.configure(map[string]string{"database.hostname": replica.Addr() + "," + primary.Addr()})
+			f.cfg.Source.List.StallTimeout = 300 * time.Millisecond
+			f.server = replica
+			first := f.store(f.end())
+			primary.Exec(t, "INSERT INTO shop.a VALUES ('replicated-row')")
+			replica.CatchUp(t, primary)
+			f.start()
+			f.awaitEnd()
+
+			replica.Exec(t, "STOP REPLICA")
+			f.server = primary
+			f.insert("a", "unreplicated-row")
+			f.awaitEnd()
+			f.expectValues(first, "replicated-row", "unreplicated-row")
+
+			if err := primary.Kill(); err != nil {
+				t.Fatal(err)
+			}
+			f.server = replica
+			f.insert("a", "diverged-row")
+			f.awaitEnd()
+			f.expectValues(first, "replicated-row", "diverged-row")
+			if n := f.timelines(); n != 3 {
+				t.Errorf("got %d timelines, want 3", n)
+			}
+		})
+	}
+}
+
+func TestDiskSpace(t *testing.T) {
+	if free, total, err := diskSpace(t.TempDir()); err != nil || free == 0 || free > total {
+		t.Errorf("got %d of %d bytes, error %v", free, total, err)
+	}
+}

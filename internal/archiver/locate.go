@@ -1,0 +1,194 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/internal/gtid"
+	"cdcd/source"
+)
+
+var errReloading = errors.New("the server's binlog was reset and has no GTIDs yet; the archiver waits for gtid_purged or the first transaction")
+
+// location is a position from which a server can send its binlog.
+type location struct {
+	event.Position
+
+	server   *server
+	previous *archive.Header // the segment that it continues, or nil
+	lacking  string          // the earlier GTIDs that the server does not have
+}
+
+// key identifies the location across attempts.
+func (l *location) key() string { return l.Server + " " + l.server.info.Instance + " " + l.String() }
+
+// locate converts p to a position on s. It returns nil if s no longer has all that follows p.
+func (a *Archiver) locate(ctx context.Context, s *server, p point) (*location, error) {
+	l := &location{Position: p.Position, server: s, previous: p.segment}
+	l.Server, l.Prepared = s.info.ServerID, nil
+	byGTIDs := p.GTIDs != nil && s.oldest.GTIDs != nil
+	switch {
+	case p.Flavor != s.info.Flavor:
+		return nil, nil
+	case byGTIDs && p.Flavor == event.MySQL && s.executed == "" && p.GTIDs.String() != "":
+		// A chain that began now would appear to contain the transactions of the restored backup.
+		return nil, errReloading
+	}
+	found, err := a.verifyOffset(ctx, s, p)
+	if err == nil && !found && byGTIDs {
+		found, err = l.translate(a.cfg.Sources)
+	}
+	switch {
+	case errors.Is(err, binlog.ErrPurged): // the server reuses the GTIDs after a reset
+		return nil, nil
+	case err != nil || !found || a.refused[l.key()]:
+		return nil, err
+	}
+	return l, nil
+}
+
+// verifyOffset reports whether the file and offset of p belong to the current binlog of s. It
+// returns binlog.ErrPurged if the GTIDs of p are not valid either.
+func (a *Archiver) verifyOffset(ctx context.Context, s *server, p point) (valid bool, err error) {
+	if p.Server != s.info.ServerID || p.File == "" {
+		return false, nil
+	}
+	if p.Flavor == event.MySQL {
+		valid, err = binlog.VerifyOffset(ctx, s.conn.Query, p.Position)
+	} else {
+		valid, err = source.HasOffset(ctx, s.conn, s.info, p.Position)
+	}
+	listed := slices.Contains(s.files, p.File)
+	if valid = valid && listed; err != nil || !listed || p.segment == nil {
+		return valid, err
+	}
+	file, err := a.lastFile(ctx, p.segment)
+	switch {
+	case errors.Is(err, archive.ErrDamaged) || p.segment.Instance != s.info.Instance:
+		return false, nil
+	case err != nil:
+		return false, err
+	case len(file.Format) < 4 || !slices.Contains(s.files, file.Name):
+		return valid, nil // the segment ends with the rotation to p.File
+	}
+	created, err := binlog.FileCreated(ctx, s.dump, file.Name)
+	if err != nil || created.Unix() == int64(binary.LittleEndian.Uint32(file.Format)) {
+		return valid, err
+	}
+	// The binlog was reset. If the server logged its own GTIDs again, they are other transactions.
+	if p.GTIDs != nil && s.oldest.GTIDs != nil {
+		if reused, err := binlog.Subtract(p.Flavor, p.GTIDs.String(), s.oldest.GTIDs.String(), s.originated); reused != "" || err != nil {
+			return false, cmp.Or(err, binlog.ErrPurged)
+		}
+	}
+	return false, nil
+}
+
+// lastFile returns the last binlog file whose format description a segment contains. The
+// timestamp of that event distinguishes files of the same name.
+func (a *Archiver) lastFile(ctx context.Context, h *archive.Header) (archive.File, error) {
+	const (
+		typeOffset, rotateNameOffset      = 4, 27
+		typeRotate, typeFormatDescription = 4, 15
+	)
+	file, name := h.File, h.File.Name
+	if name == h.End.File && len(file.Format) > 0 {
+		return file, nil
+	}
+	segment, err := a.archive.OpenSegment(ctx, h.Name)
+	if err != nil {
+		return file, err
+	}
+	defer segment.Close()
+	for {
+		events, err := segment.Next()
+		if errors.Is(err, io.EOF) {
+			return file, nil
+		} else if err != nil {
+			return file, err
+		}
+		for _, e := range events {
+			switch {
+			case len(e.Data) < rotateNameOffset:
+			case e.Data[typeOffset] == typeRotate:
+				name = string(e.Data[rotateNameOffset:])
+			case e.Data[typeOffset] == typeFormatDescription:
+				file = archive.File{Name: name, Format: slices.Clone(e.Data)}
+			}
+		}
+	}
+}
+
+// translate reduces l to the GTIDs that its server has executed, so that the new chain describes
+// that server's history. It reports whether the server has every later transaction.
+func (l *location) translate(sources Sources) (found bool, err error) {
+	s := l.server
+	l.File, l.Offset = "", 0
+	var purged event.GTIDText
+	if sources.Published() != nil { // the rows of excluded sources are not needed
+		purged = s.info.Purged
+	}
+	if l.GTIDs, err = binlog.Elsewhere(l.Flavor, l.GTIDs, s.info.Position.GTIDs, purged, sources.Allows); err != nil {
+		return false, err
+	}
+	if l.lacking, err = binlog.Subtract(l.Flavor, l.GTIDs.String(), s.executed, nil); err != nil {
+		return false, err
+	}
+	own, err := binlog.Subtract(l.Flavor, l.lacking, "", s.originated)
+	sharesID := s.info.Galera || l.previous != nil && l.previous.Instance != s.info.Instance
+	if err != nil || own != "" && !sharesID { // the binlog was reset
+		return false, err
+	}
+	var common string
+	if l.Flavor == event.MariaDB {
+		common, err = commonMariaDB(l.GTIDs.String(), s.executed, s.oldest.GTIDs.String())
+	} else {
+		common, err = binlog.Subtract(l.Flavor, l.GTIDs.String(), l.lacking, nil)
+	}
+	l.GTIDs = event.GTIDText(common)
+	return reached(l.Position, s.oldest), err
+}
+
+// commonMariaDB moves each GTID of a position back to the last one from the same source in a
+// server's gtid_binlog_state, or else to the server's oldest position. A GTID for which neither
+// exists is left for the server to accept or reject.
+func commonMariaDB(position, state, oldest string) (string, error) {
+	set, err1 := gtid.ParseMariaDBSet(position)
+	first, err2 := gtid.ParseMariaDBSet(oldest)
+	last := map[string]uint64{}
+	for text := range strings.SplitSeq(state, ",") {
+		if g, ok := gtid.ParseMariaDB(text); ok {
+			last[g.Source()] = g.Seq
+		}
+	}
+	for i, g := range set {
+		if seq, ok := last[g.Source()]; ok {
+			set[i].Seq = min(g.Seq, seq)
+		} else if j := slices.IndexFunc(first, func(f gtid.MariaDB) bool { return f.Domain == g.Domain && f.Seq < g.Seq }); j >= 0 {
+			set[i] = first[j]
+		}
+	}
+	return set.String(), errors.Join(err1, err2)
+}
+
+// afterGap returns the oldest position at which a chain can start if s has lost the given one.
+func (s *server) afterGap(lost event.Position) (*location, error) {
+	l := &location{Position: s.oldest, server: s}
+	// The first binlog file of a restored MariaDB server does not list the restored GTIDs. A chain
+	// that began there would appear to contain them.
+	if l.Flavor == event.MariaDB && l.GTIDs.String() == "" && lost.GTIDs != nil {
+		if s.executed == "" {
+			return nil, errReloading
+		}
+		l.Position = s.info.Position
+	}
+	return l, nil
+}

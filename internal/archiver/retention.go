@@ -1,0 +1,165 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/retry"
+)
+
+var (
+	errFull     = errors.New("the binlog archive has reached cdcd.archive.retention.bytes, and no segment can be deleted; raise the limit, or let the connector catch up")
+	errDiskFull = errors.New("the binlog archive must leave 10% of its disk free; free space, or lower cdcd.archive.retention.ms")
+)
+
+const errSkipping restartError = "a transaction does not fit into the archive, and the connector has already published it"
+
+// listingDue reports whether it is time to apply retention and to look for missing segments.
+func (a *Archiver) listingDue() (due bool) {
+	interval := 10 * time.Minute
+	if age := a.cfg.Archive.MaxAge; age > 0 {
+		interval = min(max(age/10, time.Second), interval)
+	}
+	a.tracker.update(func(t *tracker) { due = time.Since(t.listed) >= interval })
+	return due
+}
+
+// list lists the archive, deletes expired segments, and updates the status. It also deletes
+// unneeded segments until reserve more bytes fit.
+func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
+	a.listing.Lock()
+	defer a.listing.Unlock()
+	catalog, err := a.readCatalog(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	state, err := a.confirm(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	if a.connector.Stored().Revision != a.cfg.Revision { // the limits may have been raised
+		return view{}, errReconfigured
+	}
+	needed, err := neededPositions(state)
+	if err != nil {
+		return view{}, err
+	}
+	v := view{nextNumber: catalog.NextNumber()}
+	if len(needed) > 0 {
+		freed, err := a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
+		a.reportExpiry(ctx, err)
+		if freed > 0 || err != nil {
+			if catalog, err = a.readCatalog(ctx); err != nil {
+				return v, err
+			}
+		}
+		v.needed, v.frontier.Position = needed[0], needed[0]
+		if last, ok, err := catalog.Reach(ctx, v.needed); err != nil {
+			return v, err
+		} else if ok {
+			v.frontier = endOf(&last)
+		}
+	}
+	if head, ok := catalog.Head(); ok {
+		ranges := catalog.Ranges()
+		v.head, v.latest = &head, &ranges[len(ranges)-1].Last
+	}
+	a.tracker.setListing(catalog, v)
+	return v, nil
+}
+
+func (a *Archiver) readCatalog(ctx context.Context) (*archive.Catalog, error) {
+	a.tracker.update(func(t *tracker) { t.unlisted = nil })
+	return a.archive.List(ctx)
+}
+
+// reportExpiry shows the result of a deletion. A failure does not stop the archiver.
+func (a *Archiver) reportExpiry(ctx context.Context, err error) {
+	if ctx.Err() != nil {
+		return
+	}
+	a.tracker.update(func(t *tracker) { t.expiryErr = err })
+	if err != nil && a.tracker.shouldLog("expire", "") {
+		a.log.Warn("cannot delete expired segments of the binlog archive", zap.Error(err))
+	}
+}
+
+// awaitRoom blocks until a segment fits. Ending the chain instead would upload the first segments
+// of a large transaction again and again.
+func (c *chain) awaitRoom(ctx context.Context, size int64) error {
+	backoff := retry.Backoff{Min: pollInterval, Max: 10 * time.Second}
+	var tried string // the needed position at the last deletion
+	for waits := 1; ; waits++ {
+		if needed := c.needed(); !c.fits(size) && (needed.String() != tried || waits%10 == 0) {
+			tried = needed.String()
+			if err := c.makeRoom(ctx, size); err != nil {
+				return err
+			}
+		}
+		err := errFull
+		if c.fits(size) {
+			if err = c.checkDisk(size); !errors.Is(err, errDiskFull) {
+				return err
+			}
+		}
+		c.tracker.fail(Full, err)
+		select {
+		case <-time.After(backoff.Delay(waits)):
+		case <-c.stopping:
+			return err
+		}
+	}
+}
+
+// fits reports whether a segment is within MaxBytes. The first segment after a skipped transaction
+// may exceed it, because the stored part of that transaction can be deleted only afterwards.
+func (c *chain) fits(size int64) (fits bool) {
+	limit := c.cfg.Archive.MaxBytes
+	c.tracker.update(func(t *tracker) {
+		if c.skipped && !t.uploaded && size <= limit/2 {
+			size = 0
+		}
+		fits = limit <= 0 || t.status.Bytes+size <= limit
+	})
+	return fits
+}
+
+// makeRoom deletes unneeded segments. It frees an extra tenth of the limit, so that the next
+// segments need no listing.
+func (c *chain) makeRoom(ctx context.Context, size int64) error {
+	v, err := c.list(ctx, size+c.cfg.Archive.MaxBytes/10)
+	if err != nil || c.fits(size) {
+		return err
+	}
+	var end event.Position
+	var deleted bool
+	c.tracker.update(func(t *tracker) { end, deleted = t.end, t.expiryErr == nil })
+	if deleted && c.connector.Stored().State.Snapshot == nil && reached(v.needed, end) && !reached(end, v.needed) {
+		c.skipToNeeded = true
+		return errSkipping
+	}
+	return nil
+}
+
+// checkDisk returns errDiskFull if a segment would leave too little space in a directory store.
+func (a *Archiver) checkDisk(size int64) error {
+	dir, ok := strings.CutPrefix(a.cfg.Archive.Store.URL, "file://")
+	if !ok {
+		return nil
+	}
+	free, total, err := a.diskSpace(dir)
+	if err != nil {
+		return fmt.Errorf("%w: read the free space of %s: %w", archive.ErrUnavailable, dir, err)
+	}
+	if total > 0 && free < total/10+uint64(size) { // some network file systems report no size
+		return fmt.Errorf("directory %s: %w", dir, errDiskFull)
+	}
+	return nil
+}
