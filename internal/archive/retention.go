@@ -129,7 +129,7 @@ func (c *Catalog) keepAfter(ctx context.Context, p point, keep keepSet) error {
 				return err
 			}
 			keep.add(e.Name)
-		case !p.covers(r.last.end) && (!r.abandoned || r.timeline == entered.timeline):
+		case !p.covers(r.last.end) && !entered.first.start.covers(r.last.end) && (!r.abandoned || r.timeline == entered.timeline):
 			keep.add(r.first.Name)
 		}
 	}
