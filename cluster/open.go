@@ -119,6 +119,7 @@ func (n *Node) newHandler() http.Handler {
 	handleCall(mux, n, "send", (*Node).serveSend)
 	handleCall(mux, n, "deliver", (*Node).serveDeliver)
 	handleCall(mux, n, "hear", (*Node).serveHear)
+	handleCall(mux, n, "probe", (*Node).serveProbe)
 	return mux
 }
 

@@ -109,6 +109,9 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	if _, err := incremental.NewBackfill(cfg, info, nil); err != nil {
 		r.Found = append(r.Found, event.Finding{Fatal: true, Text: err.Error()})
 	}
+	if a := cfg.Archive; a != nil && a.ServerID == info.ReplicaID {
+		r.Found = append(r.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("cdcd.archive.server.id %d is the server's own id: choose another", a.ServerID)})
+	}
 	// A missing RELOAD privilege is only a warning. Only a snapshot needs it, and the snapshot
 	// may already be complete.
 	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) {

@@ -32,10 +32,14 @@ func (s Settings) sinkTarget(cfg config.Config) target.Target {
 	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
 }
 
-// Examine checks a connector's database server, Kafka cluster and schema registries. It changes
-// nothing.
+// Examine checks a connector's database server, Kafka cluster, schema registries and object
+// stores. It changes nothing, except for temporary test objects.
 func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.CheckResult {
-	return connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
+	all := connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
+	if cfg.Archive != nil {
+		all = append(all, connector.CheckResult{Part: "archive", Report: s.examineArchive(ctx, cfg.Archive)})
+	}
+	return all
 }
 
 // LoadSettings reads cdcd.yaml and the connector files. It fails only if cdcd.yaml is invalid;

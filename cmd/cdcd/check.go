@@ -25,7 +25,8 @@ ${file:/path}, so it works on any machine.
 
 With --connect it also checks the database server, the Kafka cluster in --config
 and the schema registry, without changing them. It writes and deletes a test
-object in the store of large values. Each finding is ok, a warning or
+object in each object store, and asks the running nodes whether they share an
+archive directory. Each finding is ok, a warning or
 an error, usually with the statement, command or setting that fixes it. To test
 only the database login, from a running node, use "cdcd connectors validate".
 

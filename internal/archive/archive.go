@@ -14,6 +14,8 @@ type Config struct {
 	Prefix string // precedes each segment's name in the store, and ends with a slash
 	// LocalDir is the store's directory if that is the default one under node.data.
 	LocalDir string
+	// UnresolvedURL is the configured URL, whose references may resolve differently on each node.
+	UnresolvedURL string
 
 	Keys    []string `json:"-"` // the first encrypts, and all decrypt
 	KeyFile string   // a single node's generated key, which follows Keys; may be ""

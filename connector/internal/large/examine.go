@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"errors"
-	"io"
 	"strings"
 
 	"cdcd/connector/config"
@@ -14,8 +12,6 @@ import (
 	"cdcd/internal/objectstore"
 	"cdcd/sink/target"
 )
-
-const probeContent = "cdcd permission check"
 
 func probeKey(connector string) string { return largevalue.Prefix(connector) + largevalue.ProbeName }
 
@@ -32,9 +28,10 @@ func probe(ctx context.Context, s objectstore.Store, connector string, size int)
 func ExamineStore(ctx context.Context, cfg *config.Config) (r target.Report) {
 	key := probeKey(cfg.Name) + "-" + rand.Text()
 	s, err := objectstore.Open(ctx, cfg.Large.Store)
+	object := objectstore.Probe{Store: s, Key: key}
 	if err == nil {
 		defer func() { _ = s.Close() }()
-		err = s.Put(ctx, key, strings.NewReader(probeContent))
+		err = object.Write(ctx)
 	}
 	if err != nil {
 		return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
@@ -47,31 +44,9 @@ func ExamineStore(ctx context.Context, cfg *config.Config) (r target.Report) {
 			allowed = append(allowed, operation)
 		}
 	}
-	report("read", "consumers", readProbe(ctx, s, key))
-	report("list", "cdcd store gc", listProbe(ctx, s, key))
+	report("read", "consumers", object.Read(ctx))
+	report("list", "cdcd store gc", object.List(ctx))
 	report("delete", "cdcd store gc", s.Delete(ctx, key))
 	r.Facts = []string{"allowed in " + s.URL(largevalue.Prefix(cfg.Name)) + ": " + strings.Join(allowed, ", ")}
 	return r
-}
-
-func readProbe(ctx context.Context, s objectstore.Store, key string) error {
-	object, err := s.Get(ctx, key)
-	if err != nil {
-		return err
-	}
-	defer object.Close()
-	content, err := io.ReadAll(io.LimitReader(object, int64(len(probeContent)+1)))
-	if err == nil && string(content) != probeContent {
-		return errors.New("the store returned different content for the test object")
-	}
-	return err
-}
-
-func listProbe(ctx context.Context, s objectstore.Store, key string) error {
-	for object, err := range s.List(ctx, key) {
-		if err != nil || object.Key == key {
-			return err
-		}
-	}
-	return errors.New("the store does not list the test object")
 }
