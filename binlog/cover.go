@@ -63,6 +63,14 @@ func (c ExecutedSet) HasTxn(t *event.Txn) (bool, error) {
 	return c.Has(t.GTID)
 }
 
+// containsGTID is like Has for a parsed GTID. The position must have GTIDs of the same flavor.
+func (c ExecutedSet) containsGTID(id gtid.ID) bool {
+	if g, ok := id.(*gtid.MySQL); ok {
+		return c.mysql.Contains(g)
+	}
+	return c.maria.Contains(id.(gtid.MariaDB))
+}
+
 func (c ExecutedSet) hasFileOffset(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/archive"
 )
 
 // Errors that a Tailer does not retry. After ErrMoved, ErrLogin or ErrRefused, a new Tailer
@@ -47,7 +49,9 @@ func Retryable(err error) bool {
 	switch {
 	case errors.Is(err, ErrPurged), errors.Is(err, ErrServerID), errors.Is(err, ErrLogin), errors.Is(err, ErrDump), errors.Is(err, ErrMoved), errors.Is(err, ErrSpill):
 		return false
-	case errors.Is(err, mysql.ErrBadConn), errors.As(err, &netErr):
+	case errors.Is(err, ErrArchive), errors.Is(err, archive.ErrDamaged), errors.As(err, new(*archive.GapError)):
+		return false
+	case errors.Is(err, archive.ErrUnavailable), errors.Is(err, mysql.ErrBadConn), errors.As(err, &netErr):
 		return true
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, errConnectionLost):
 		return true

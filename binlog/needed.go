@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 // NeededFile is the oldest binlog file that a reader needs to resume at a position.
@@ -131,6 +133,78 @@ func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file
 		return set, err
 	}
 	return nil, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
+}
+
+// retention describes the part of its binlog that a server still has.
+type retention struct {
+	// first is the earliest position at which a dump can start. On MariaDB, the GTIDs of end have an
+	// entry for each domain and server, as [Subtract] expects.
+	first, end event.Position
+	executed   gtid.Set
+	latest     map[[2]uint32]uint64 // MariaDB's last sequence number of each domain and server
+}
+
+func inspectRetention(ctx context.Context, cfg Config) (r retention, err error) {
+	err = onNewConnection(ctx, cfg, func(query queryFunc) error {
+		files, err := listBinlogFiles(ctx, query)
+		if err != nil {
+			return err
+		}
+		if len(files) == 0 {
+			return fmt.Errorf("%w: it lists no files", ErrDump)
+		}
+		last := files[len(files)-1]
+		r.first = event.Position{Flavor: cfg.Flavor, Server: cfg.Server, File: files[0].name, Offset: uint64(len(magic))}
+		r.end = event.Position{File: last.name, Offset: last.size}
+		if cfg.Flavor == event.MariaDB {
+			return r.loadMariaDBGTIDs(ctx, query)
+		}
+		v := &offsetVerifier{query: query, at: event.Position{GTIDs: event.GTIDText("")}}
+		if err := v.loadGTIDs(ctx); err != nil {
+			return err
+		}
+		v.executed.Merge(v.committing)
+		r.first.GTIDs, r.end.GTIDs, r.executed = v.purged, v.executed, v.executed
+		return nil
+	})
+	if err != nil {
+		return r, fmt.Errorf("inspect the binlog of %s:%d: %w", cfg.Host, cfg.Port, classifyDumpError(err, resumePlan{}))
+	}
+	return r, nil
+}
+
+func (r *retention) loadMariaDBGTIDs(ctx context.Context, query queryFunc) error {
+	// A replica that was restored from a backup has the backup's GTIDs only in gtid_slave_pos.
+	rows, err := query(ctx, PlaceQuery(r.first)+", CONCAT(@@GLOBAL.gtid_slave_pos, ',', @@GLOBAL.gtid_binlog_state)")
+	if err != nil {
+		return err
+	}
+	if len(rows) != 1 || len(rows[0]) != 2 || !rows[0][0].Valid {
+		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, r.first.File)
+	}
+	r.first.GTIDs, r.end.GTIDs = event.GTIDText(rows[0][0].String), event.GTIDText(rows[0][1].String)
+	r.executed, r.latest = gtid.MariaDBSet{}, map[[2]uint32]uint64{}
+	for text := range strings.SplitSeq(rows[0][1].String, ",") {
+		if g, ok := gtid.ParseMariaDB(text); ok {
+			source := [2]uint32{g.Domain, g.Server}
+			r.executed, r.latest[source] = r.executed.Add(g), max(r.latest[source], g.Seq)
+		}
+	}
+	return nil
+}
+
+// hasExecuted reports whether the server has a transaction, which it may have purged.
+func (r *retention) hasExecuted(id gtid.ID) bool {
+	switch g := id.(type) {
+	case *gtid.MySQL:
+		return r.executed.(*gtid.MySQLSet).Contains(g)
+	case gtid.MariaDB:
+		if last, known := r.latest[[2]uint32{g.Domain, g.Server}]; known {
+			return g.Seq <= last
+		}
+		return r.executed.(gtid.MariaDBSet).Contains(g) // a backup names only a domain's last server
+	}
+	return false
 }
 
 // LastWrite estimates the file's modification time. The server uses that time to expire binlog

@@ -78,6 +78,7 @@ type readerConfig struct {
 type reader struct {
 	cfg       readerConfig
 	stream    Stream
+	replay    *chainReplay // nil unless the stream reads the archive
 	format    *formatDescription
 	header    header // header of the current event
 	allocator txnAllocator
@@ -141,6 +142,15 @@ type reader struct {
 // newReader returns a reader that resumes at the given position, which must be between
 // transactions. The stream must begin at the point that [planResume] chooses for that position.
 func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
+	r, err := newReaderAt(cfg, s, start)
+	if err != nil {
+		return nil, err
+	}
+	return r, r.prepareResume(start)
+}
+
+// newReaderAt returns a reader for a stream that begins exactly at start.
+func newReaderAt(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*tableBinding{}, prepared: start.Prepared, xa: cfg.xa,
 		tempTables: cfg.tempTables, lookups: map[schema.ID]TableLookup{}, rows: &rowsAllocator{},
@@ -166,7 +176,7 @@ func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error
 			r.startGTIDs = started
 		}
 	}
-	return r, r.prepareResume(start)
+	return r, nil
 }
 
 // prepareResume sets up the reader to skip transactions that were already read. The stream may
@@ -229,6 +239,9 @@ func (r *reader) stepEvent(ctx context.Context) (err error) {
 	h := &r.header
 	if err := h.parse(raw); err != nil {
 		return r.failAt(r.pos, err)
+	}
+	if r.replay != nil {
+		return r.stepArchived(ctx, raw[headerSize:])
 	}
 	start := r.advancePosition(h)
 	end := len(raw) - checksumSize
@@ -443,7 +456,7 @@ func (r *reader) catchingUp() bool {
 // transactions in a different order.
 func (r *reader) fillPosition(p *event.Position) {
 	p.Flavor, p.Server, p.File, p.Offset, p.GTIDs, p.Prepared = r.cfg.flavor, r.cfg.server, r.file, r.pos, r.gtids, r.prepared
-	if r.catchingUp() {
+	if r.catchingUp() || r.isForeign() {
 		p.File, p.Offset = "", 0
 	}
 }

@@ -118,6 +118,9 @@ func tableNumber(f *fields.Reader, postHeaderLen int) uint64 {
 // Source: MySQL log_event.cc, Rows_log_event::do_apply_event.
 const dummyTable = 0xffffff
 
+// noTable replaces dummyTable in the archive, because no real table can have this id.
+const noTable = 1<<48 - 1
+
 func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	f, postHeader := fields.Reader{Data: body}, r.format.postHeaderLen(h.Type)
 	number, flags := tableNumber(&f, postHeader), f.U16()
@@ -134,7 +137,7 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 		r.trimBindings()
 	}
 	if b == nil {
-		if number == dummyTable {
+		if number == dummyTable || number == noTable {
 			return nil
 		}
 		return ErrNotInTable

@@ -38,6 +38,9 @@ func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) er
 	if r.gtids != nil {
 		e.Before.GTIDs = r.gtids
 	}
+	if r.isForeign() {
+		e.Before.File, e.Before.Offset = "", 0
+	}
 	return e
 }
 

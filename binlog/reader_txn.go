@@ -26,7 +26,11 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	if r.inTxn || r.xa.current != nil {
 		return fmt.Errorf("a transaction begins before the end of the previous one, which began at %s:%d", r.txn.File, r.txn.Pos)
 	}
-	if err := r.chooseGroupAction(start, g.gtid); err != nil || r.action == actionSkip {
+	err := r.chooseGroupAction(start, g.gtid)
+	if err == nil && r.replay != nil {
+		err = r.checkArchivedGroup(g.gtid)
+	}
+	if err != nil || r.action == actionSkip {
 		return err
 	}
 	if r.action == actionYield {
@@ -38,6 +42,9 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	r.excludedSource = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.Source())
 	r.txn = r.allocator.newTxn()
 	r.txn.CommitMicros, r.txn.File, r.txn.Pos = g.commitMicros, r.file, start
+	if r.replay != nil {
+		r.txn.Foreign = r.replay.foreign
+	}
 	if g.gtid != nil {
 		r.txn.GTID = r.allocator.gtids.Text(g.gtid)
 	}

@@ -66,7 +66,7 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		s.group.Prepares, captured = e.XID, len(s.group.Tables) > 0
 	}
 	if captured {
-		e.GTID, e.File, e.Offset = b.txn.GTID, b.txn.File, b.txn.Pos
+		e.GTID, e.File, e.Offset = b.txn.GTID, b.txn.File, b.resumeOffset()
 		if r.cfg.flavor == event.MariaDB && r.gtids != nil {
 			e.Before = r.gtids.String()
 		}
@@ -75,6 +75,14 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 	r.prepared = append(withoutBranch(r.prepared, x), e)
 	r.yield(event.Commit{Position: r.endGroupWithPosition()})
 	return nil
+}
+
+// resumeOffset returns the value of event.Branch.Offset.
+func (b *branch) resumeOffset() uint64 {
+	if b.txn.Foreign != "" {
+		return 0
+	}
+	return b.txn.Pos
 }
 
 // withoutBranch returns a copy of the list without the XA branch whose XID is x.
@@ -93,7 +101,7 @@ func (r *reader) restoreBranch(x xid, b *branch) error {
 	r.prepared = slices.Clone(r.prepared)
 	for i := range r.prepared {
 		if e := &r.prepared[i]; e.XID == string(x) {
-			e.File, e.Offset = b.txn.File, b.txn.Pos
+			e.File, e.Offset = b.txn.File, b.resumeOffset()
 		}
 	}
 	r.resetGroup()

@@ -93,7 +93,7 @@ func planMySQL(start event.Position, missing []event.Branch) (resumePlan, error)
 // After a failover, it starts at the GTID position just before that branch. That position
 // precedes all the other branches too, in every replication domain.
 func planMaria(start event.Position, missing []event.Branch) (resumePlan, error) {
-	if start.File != "" && missing[0].Offset < 1<<32 {
+	if start.File != "" && missing[0].Offset < 1<<32 && !slices.ContainsFunc(missing, func(b event.Branch) bool { return b.Offset == 0 }) {
 		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(start)}, nil
 	}
 	end, err := gtid.ParseMariaDBSet(start.GTIDs.String())
@@ -104,13 +104,19 @@ func planMaria(start event.Position, missing []event.Branch) (resumePlan, error)
 	if err != nil {
 		return resumePlan{}, err
 	}
-	replay := &catchUp{missing: missing, reached: true, behind: map[uint32]gtid.MariaDB{}}
-	for _, g := range end {
-		if !slices.Contains(before, g) {
-			replay.behind[g.Domain] = g
+	replay := &catchUp{missing: missing, reached: true, behind: unreachedGTIDs(before, end)}
+	return resumePlan{request: event.Position{GTIDs: before}, catchUp: replay, mayRewind: true}, nil
+}
+
+// unreachedGTIDs returns catchUp.behind for a stream that begins at first.
+func unreachedGTIDs(first, read gtid.MariaDBSet) map[uint32]gtid.MariaDB {
+	behind := map[uint32]gtid.MariaDB{}
+	for _, g := range read {
+		if !slices.Contains(first, g) {
+			behind[g.Domain] = g
 		}
 	}
-	return resumePlan{request: event.Position{GTIDs: before}, catchUp: replay, mayRewind: true}, nil
+	return behind
 }
 
 func branchPosition(b event.Branch) event.Position {

@@ -35,7 +35,8 @@ type Config struct {
 	Instance string
 
 	// Archive is read if the server no longer has the position. It may be nil.
-	Archive *archive.Archive
+	Archive  *archive.Archive
+	Fallback ArchiveOptions
 
 	Tables  Tables
 	Capture func(schema.ID) bool // reports whether a table's rows are captured
@@ -100,6 +101,9 @@ func (c Config) withDefaults() Config {
 	if c.Health == nil {
 		c.Health = func(error) {}
 	}
+	if c.Fallback.Switched == nil {
+		c.Fallback.Switched = func(*archive.Origin, event.Position) {}
+	}
 	return c
 }
 
@@ -120,6 +124,8 @@ type Tailer struct {
 	// abandoned is set if the server lacked the requested file and offset, so the Tailer fell
 	// back to GTIDs.
 	abandoned   *abandonedOffset
+	detour      *detour // nil unless the server lacks the position
+	switching   bool    // the last stream ended without a fault
 	connectedAt time.Time
 	closed      bool
 	fromFiles   bool // opened by OpenFiles
@@ -136,12 +142,16 @@ type Tailer struct {
 func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	t := newTailer(cfg)
+	return t, t.connectOrFallBack(ctx)
+}
+
+func (t *Tailer) connectOrFallBack(ctx context.Context) error {
 	err := t.connect(ctx)
 	if errors.Is(err, errPositionMismatch) {
 		t.fallBackToGTIDs(nil)
 		err = t.connect(ctx)
 	}
-	return t, err
+	return err
 }
 
 // OpenFiles replays binlog files from disk, starting at cfg.Start.Offset in the first file.
@@ -264,7 +274,10 @@ func (t *Tailer) handleStreamError(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil && Retryable(err): // Do not reconnect with a canceled context. The next read returns the same error, and it is handled then.
 		return err
-	case t.prepareFallback(err):
+	case t.reader.replay != nil:
+		return t.leaveChain(err)
+	case t.prepareFallback(err), t.beginDetour(err):
+		t.switching = t.cfg.Archive != nil
 		return t.disconnect()
 	case errors.Is(err, errUnreadable):
 		return t.resetError(ctx, err)
@@ -305,13 +318,19 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 	if t.closed {
 		return errClosed
 	}
+	if t.switching {
+		err := t.openSource(ctx)
+		if t.switching = err != nil && ctx.Err() != nil; t.switching || !Retryable(err) {
+			return err
+		}
+	}
 	began, logged := time.Now(), time.Time{}
 	if retry.Sleep(ctx, t.cfg.Backoff-time.Since(t.connectedAt)) != nil {
 		return ctx.Err()
 	}
 	backoff := retry.Backoff{Min: t.cfg.Backoff}
 	return backoff.Do(ctx, func() (bool, error) {
-		err := t.connect(ctx)
+		err := t.openSource(ctx)
 		if err == nil {
 			t.cfg.Logger.Info("binlog connection restored", zap.Duration("after", time.Since(began)))
 			t.cfg.Health(nil)

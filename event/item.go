@@ -23,6 +23,9 @@ type Txn struct {
 	HasThread    bool
 	File         string // File and Pos are the start of the transaction in the binlog
 	Pos          uint64
+	// Foreign is the ID of the server that wrote File, if the transaction was read from the archive
+	// and File is not known to be part of the connected server's current binlog.
+	Foreign string
 }
 
 // ID returns an identifier that stays the same if the transaction is read again: the GTID, or

@@ -53,7 +53,7 @@ type Branch struct {
 	XID    string `json:"xid"`
 	GTID   string `json:"gtid,omitempty"`   // GTID of the transaction that ends in XA PREPARE
 	File   string `json:"file,omitempty"`   // binlog file that contains the branch's rows
-	Offset uint64 `json:"offset,omitempty"` // byte offset in File at which the branch starts
+	Offset uint64 `json:"offset,omitempty"` // byte offset in File at which the branch starts; 0 if File is in another binlog
 	Before string `json:"before,omitempty"` // MariaDB: the GTID position just before the branch
 }
 

@@ -18,6 +18,13 @@ var (
 	ErrAmbiguous = errors.New("the position occurs more than once in the binlog archive")
 )
 
+// IsAbsent reports whether an error of [Archive.Read] means that the changes were never archived or
+// have expired. Otherwise, repairing the store or the keys may recover them.
+func IsAbsent(err error) bool {
+	gap, ok := errors.AsType[*GapError](err)
+	return ok && gap.Err == nil || errors.Is(err, ErrNotArchived)
+}
+
 // continues reports whether r has the transactions that directly follow p.
 func (c *Catalog) continues(r *run, p point) bool {
 	if !p.covers(r.first.start) || p.covers(r.last.end) {

@@ -1,0 +1,359 @@
+package binlog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/internal/gtid"
+	"cdcd/retry"
+)
+
+var (
+	// ErrArchive means that only the archive has a part of the binlog, and that it is unreadable.
+	// It is not an [ErrPurged], because restoring a segment or a key recovers the changes.
+	ErrArchive = errors.New("cannot read the purged binlog from the archive")
+	// ErrArchiveAhead means that the connected server lacks the next archived transaction.
+	ErrArchiveAhead = errors.New("the binlog archive contains transactions that the server does not have")
+)
+
+// ArchiveOptions controls how a Tailer reads Config.Archive. Each field is optional.
+type ArchiveOptions struct {
+	// Wait limits the wait for a segment that may not be uploaded yet.
+	Wait time.Duration
+	// Required reports whether the server must have the transactions of a GTID source; see
+	// [Elsewhere].
+	Required func(source string) bool
+	// Stored is Config.Start before its file and offset were removed. They identify the position
+	// if a binlog reset has repeated its GTIDs.
+	Stored event.Position
+	// Switched is called from Next when reading continues in a chain of the archive, or on the
+	// server if chain is nil.
+	Switched func(chain *archive.Origin, at event.Position)
+}
+
+// detour is the state of a Tailer from the server's rejection of its position until the next dump.
+type detour struct {
+	server   retention
+	catalog  *archive.Catalog
+	timeline string // the archive's name for the server's binlog; "" if it is unknown
+	adapted  bool   // skipExcluded has changed the position
+
+	// The next fields apply to one position, and are reset when the Tailer advances.
+
+	rejection error     // the server's ErrPurged
+	failure   error     // the reason why the last chain yielded nothing
+	waitUntil time.Time // the end of the wait for an upload
+
+	from    event.Position // the position for which the open chain was chosen
+	lacking gtid.ID        // the next transaction, if the server lacked it
+	chain   archive.Header // the last segment that was read
+}
+
+// beginDetour reports whether the dump ended because the server lacks the position, so that the
+// archive is tried next.
+func (t *Tailer) beginDetour(err error) bool {
+	s, ok := t.reader.stream.(*dumpStream)
+	if !ok || t.cfg.Archive == nil || t.reader.inTxn {
+		return false
+	}
+	// With GTIDs, resetError handles a file that disappears during the dump.
+	if !errors.Is(s.err, ErrPurged) && (t.last.GTIDs != nil || !errors.Is(s.err, errUnreadable)) {
+		return false
+	}
+	if t.abandoned != nil {
+		t.cfg.Fallback.Stored = t.abandoned.at
+	}
+	t.detour, t.abandoned = &detour{rejection: err}, nil
+	return true
+}
+
+// openSource opens the dump or the chain that continues t.last.
+func (t *Tailer) openSource(ctx context.Context) error {
+	if t.detour != nil {
+		backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: 2 * time.Second}
+		if err := backoff.Do(ctx, func() (bool, error) { return t.chooseSource(ctx) }); err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		return nil
+	}
+	err := t.connect(ctx)
+	if t.cfg.Archive == nil || t.last.File == "" || !errors.Is(err, errPositionMismatch) {
+		return err
+	}
+	// After a purge, unlike a reset, the caller can still compare the offsets that it has seen.
+	if server, queryErr := inspectRetention(ctx, t.cfg); queryErr != nil || Reached(t.last.File, t.last.Offset, server.first) {
+		return cmp.Or(queryErr, err)
+	}
+	t.fallBackToGTIDs(nil)
+	return t.connect(ctx)
+}
+
+// chooseSource prefers the server to the archive. Only a dump proves that the server lacks a
+// position, so it reports an error of the archive only after one.
+func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
+	d := t.detour
+	if err := t.refreshServer(ctx); err != nil {
+		return false, err
+	}
+	t.xa.retainOnly(t.last.Prepared)
+	if d.from, err = neededFrom(t.last, t.xa); err != nil {
+		return false, err
+	}
+	d.from.Flavor, d.from.Server = t.cfg.Flavor, cmp.Or(d.from.Server, t.cfg.Server)
+	retained, err := archive.Covers(d.from, d.server.first)
+	switch {
+	case err != nil:
+		return false, err
+	case retained && d.rejection == nil:
+		return false, t.returnToServer(ctx)
+	case retained && d.from.GTIDs == nil:
+		return false, d.rejection // the file was not purged, so the binlog was reset
+	}
+	if err = d.failure; err == nil {
+		err = t.openChain(ctx)
+	}
+	switch {
+	case err == nil, ctx.Err() != nil, Retryable(err):
+		return false, err
+	case d.rejection == nil:
+		return false, t.returnToServer(ctx)
+	case !archive.IsAbsent(err):
+		return false, fmt.Errorf("%w: %w", ErrArchive, err)
+	case errors.Is(err, archive.ErrNotArchived) && d.awaitsUpload(t.cfg.Fallback.Wait):
+		return true, err
+	}
+	if changed, err := t.skipExcluded(t.cfg.Sources != nil); changed || err != nil {
+		d.rejection, d.failure = nil, nil
+		return changed, err
+	}
+	return false, fmt.Errorf("%w, and %w", err, d.rejection)
+}
+
+// refreshServer reads what the server retains. It fails if the server was reset, or still lacks the
+// next archived transaction.
+func (t *Tailer) refreshServer(ctx context.Context) error {
+	d := t.detour
+	server, err := inspectRetention(ctx, t.cfg)
+	if err != nil {
+		return err
+	}
+	if !Reached(server.end.File, server.end.Offset, d.server.end) {
+		return fmt.Errorf("%w (position %s)", errPositionMismatch, t.last)
+	}
+	if d.server = server; d.lacking == nil || server.hasExecuted(d.lacking) {
+		d.lacking = nil
+		return nil
+	}
+	last := d.chain
+	for _, r := range d.catalog.Ranges() {
+		if r.Last.Name.Chain == last.Name.Chain && r.Last.Name.Index > last.Name.Index {
+			last = r.Last
+		}
+	}
+	all, err := Subtract(t.cfg.Flavor, fmt.Sprint(last.End.GTIDs), server.end.GTIDs.String(), t.cfg.Fallback.Required)
+	return cmp.Or(err, fmt.Errorf("%w: %s, beginning with %s in segment %s", ErrArchiveAhead, all, d.lacking, d.chain.Name))
+}
+
+// awaitsUpload reports whether the archiver may still store what follows the position.
+func (d *detour) awaitsUpload(limit time.Duration) bool {
+	if d.waitUntil.IsZero() {
+		d.waitUntil = time.Now().Add(limit)
+	}
+	if head, ok := d.catalog.Head(); ok {
+		if atEnd, _ := archive.Covers(d.from, head.End); !atEnd { // the catalog has parsed both
+			return false
+		}
+	}
+	d.failure = nil
+	return time.Now().Before(d.waitUntil)
+}
+
+// skipExcluded applies [Elsewhere] to t.last, and reports whether that changed it.
+func (t *Tailer) skipExcluded(purgedToo bool) (bool, error) {
+	server := &t.detour.server
+	if t.cfg.Fallback.Required == nil || t.last.GTIDs == nil || server.end.GTIDs == nil {
+		return false, nil
+	}
+	purged := server.first.GTIDs
+	if !purgedToo {
+		purged = event.GTIDText("")
+	}
+	set, err := Elsewhere(t.cfg.Flavor, t.last.GTIDs, server.executed, purged, t.cfg.Fallback.Required)
+	if err != nil || set.String() == t.last.GTIDs.String() {
+		return false, err
+	}
+	t.cfg.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
+		zap.Stringer("read", t.last.GTIDs), zap.Stringer("from", set))
+	t.last.File, t.last.Offset, t.last.GTIDs, t.detour.adapted = "", 0, set, true
+	return true, nil
+}
+
+func (t *Tailer) returnToServer(ctx context.Context) error {
+	if _, err := t.skipExcluded(false); err != nil {
+		return err
+	}
+	if err := t.connectOrFallBack(ctx); err != nil {
+		return err
+	}
+	if t.detour.adapted { // the caller compares its position with the server's
+		t.reader.yield(event.Commit{Position: t.last})
+	}
+	t.detour = nil
+	t.cfg.Logger.Info("leaving the binlog archive; reading from the server", zap.Stringer("position", t.last))
+	t.cfg.Fallback.Switched(nil, t.last)
+	return nil
+}
+
+// openChain opens a reader of the chain that continues t.last.
+func (t *Tailer) openChain(ctx context.Context) error {
+	d := t.detour
+	if err := t.identifyTimeline(ctx); err != nil {
+		return err
+	}
+	cursor, err := t.cfg.Archive.Read(ctx, d.from)
+	if stored := t.cfg.Fallback.Stored; errors.Is(err, archive.ErrAmbiguous) && stored.GTIDs != nil && stored.GTIDs.String() == fmt.Sprint(d.from.GTIDs) {
+		ambiguous := err
+		if cursor, err = t.cfg.Archive.Read(ctx, stored); err == nil && cursor.Segment().Timeline != d.timeline {
+			err = errors.Join(ambiguous, cursor.Close())
+		}
+	}
+	if err != nil {
+		return err
+	}
+	d.chain = cursor.Segment()
+	rc := t.readerConfig()
+	rc.lastFile = &t.lastFile
+	r, err := newArchiveReader(rc, cursor, t.last)
+	if err == nil {
+		err = t.limitReplay(r.replay)
+	}
+	if err != nil {
+		return errors.Join(err, cursor.Close())
+	}
+	t.reader, t.connectedAt = r, time.Now()
+	t.cfg.Logger.Info("the server no longer has the position; reading from the binlog archive", zap.Stringer("position", t.last), zap.Stringer("segment", d.chain.Name))
+	t.cfg.Fallback.Switched(&d.chain.Origin, t.last)
+	return nil
+}
+
+// identifyTimeline lists the archive, and checks whether its head lies in the server's binlog. A
+// listing is reused until the Tailer has reached its head.
+func (t *Tailer) identifyTimeline(ctx context.Context) error {
+	d := t.detour
+	if d.catalog != nil {
+		head, ok := d.catalog.Head()
+		if passed, err := archive.Covers(d.from, head.End); err != nil || ok && !passed {
+			return err
+		}
+	}
+	catalog, err := t.cfg.Archive.List(ctx)
+	if err != nil {
+		return err
+	}
+	head, valid := catalog.Head()
+	valid = valid && head.End.File != "" && head.End.Server == t.cfg.Server
+	verify := VerifyOffset
+	if t.cfg.Flavor == event.MariaDB {
+		verify = verifyMariaDBOffset
+	}
+	// Without GTIDs, checkFileIdentity detects a reset that the archiver has not seen.
+	if valid && d.from.GTIDs != nil && head.End.GTIDs != nil {
+		err := onNewConnection(ctx, t.cfg, func(q queryFunc) (err error) {
+			valid, err = verify(ctx, q, head.End)
+			return err
+		})
+		if err != nil && !errors.Is(err, ErrPurged) {
+			return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
+		}
+	}
+	if d.catalog = catalog; valid {
+		d.timeline = head.Timeline
+	}
+	return nil
+}
+
+// limitReplay decides how far the chain is read, and whether its offsets apply to the server.
+func (t *Tailer) limitReplay(p *chainReplay) error {
+	d := t.detour
+	if d.chain.Timeline != d.timeline {
+		if p.byOffset {
+			return &archive.GapError{From: d.from, To: d.server.first}
+		}
+		p.foreign = d.chain.Start.Server
+		p.admit = func(id gtid.ID) bool {
+			if required := t.cfg.Fallback.Required; !d.server.hasExecuted(id) && (required == nil || required(id.Source())) {
+				d.lacking = id
+			}
+			return d.lacking == nil
+		}
+	}
+	p.rereading = len(t.xa.missingBranches(t.last.Prepared)) > 0
+	stops := []event.Position{d.server.first}
+	for _, r := range d.catalog.Ranges() { // a later chain with another filter may have added tables
+		if h := &r.First; h.Name.Chain.Number > d.chain.Name.Chain.Number && (h.Lists != d.chain.Lists || h.SignalTable != d.chain.SignalTable) {
+			stops = append(stops, h.Start)
+		}
+	}
+	at := t.last
+	at.Flavor, at.Server = d.from.Flavor, d.from.Server
+	stops = slices.DeleteFunc(stops, func(stop event.Position) bool {
+		passed, _ := archive.Covers(at, stop) // NewCover reports a malformed set
+		return passed || !p.byOffset && stop.GTIDs == nil
+	})
+	for _, stop := range stops[:min(len(stops), 2)] {
+		set, err := NewCover(stop)
+		if err != nil {
+			return err
+		}
+		p.stops = append(p.stops, set)
+	}
+	return nil
+}
+
+// leaveChain handles an error of the archive's reader. It returns nil if another source may
+// continue the stream.
+func (t *Tailer) leaveChain(err error) error {
+	r, d := t.reader, t.detour
+	stream := r.replay.stream
+	switch {
+	case stream.err == nil && !errors.Is(err, errLeaveChain):
+		return err
+	case r.inTxn && Retryable(err):
+		return fmt.Errorf("%w: %w", ErrInterrupted, err)
+	}
+	d.chain = stream.cursor.Segment()
+	if errors.Is(err, io.EOF) {
+		err = fmt.Errorf("the events up to segment %s do not continue position %s", d.chain.Name, t.last)
+	}
+	if r.inTxn {
+		return fmt.Errorf("%w: %w", ErrArchive, err)
+	}
+	t.last.Prepared = r.prepared
+	if r.replay.byOffset && r.txn == nil && Reached(r.file, r.pos, t.last) { // include rotations
+		t.last.File, t.last.Offset = r.file, r.pos
+	}
+	switch next, parseErr := neededFrom(t.last, t.xa); {
+	case parseErr != nil:
+		return parseErr
+	case next.String() != d.from.String():
+		d.rejection, d.waitUntil = nil, time.Time{}
+	case d.lacking == nil && !Retryable(err):
+		d.failure = err
+	}
+	if Retryable(err) {
+		t.cfg.Logger.Warn("cannot read the binlog archive, retrying", zap.Stringer("position", t.last), zap.Error(err))
+		t.cfg.Health(err)
+	} else {
+		t.switching = true
+	}
+	return t.disconnect()
+}
