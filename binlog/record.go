@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"cdcd/event"
@@ -21,7 +20,7 @@ import (
 // Record calls progress a few times per second at most, with the commit time of the last
 // transaction (zero before the first) and whether the server has sent its whole binlog. It never
 // reconnects, and returns the first error. The caller then flushes and closes w.
-func Record(ctx context.Context, cfg Config, w chainWriter, progress func(committed time.Time, idle bool)) error {
+func Record(ctx context.Context, cfg Config, w *archive.Writer, progress func(committed time.Time, idle bool)) error {
 	cfg.Start.Prepared, cfg.Archive = nil, nil
 	t, err := Open(ctx, cfg)
 	defer func() { _ = t.Close() }()
@@ -295,10 +294,11 @@ func (c *recorder) onFormat(e archive.Event) error {
 	c.resetGroup()
 	c.filter.setFormat(r.format)
 	c.rotating, r.verified = false, false
-	c.writer.SetFile(archive.File{Name: r.file, Format: slices.Clone(e.Data)})
 	if err := c.appendEvent(e); err != nil {
 		return err
 	}
+	// A segment that begins with this event is read from the last boundary, in the previous file.
+	c.writer.SetFile(archive.File{Name: r.file, Format: e.Data})
 	return c.markOffset()
 }
 
