@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -18,7 +19,7 @@ import (
 // streamTo streams until a transaction boundary or a server heartbeat reaches end, and leaves
 // the resulting state in s.at.
 func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) error {
-	for s.at.state.Split != nil || !end.IsZero() && !binlog.Reached(s.at.state.Position.File, s.at.state.Position.Offset, end) {
+	for s.at.state.Split != nil || !end.IsZero() && !hasReached(s.at.state.Position, end) {
 		err := s.streamChanges(ctx, info, &boundedSource{end: end, changes: newSnapshotChanges(s.at)})
 		switch {
 		case errors.Is(err, errEndReached):
@@ -28,6 +29,16 @@ func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end even
 		}
 	}
 	return nil
+}
+
+// hasReached reports whether the stream's position p is at or after end. Either may have only
+// GTIDs, for example in the archive of another server.
+func hasReached(p, end event.Position) bool {
+	if p.File != "" && end.File != "" || p.GTIDs == nil || end.GTIDs == nil {
+		return binlog.Reached(p.File, p.Offset, end)
+	}
+	reached, _ := archive.Covers(p, end) // the reader has parsed both sets
+	return reached
 }
 
 // errEndReached stops a stream at its end position. It wraps io.EOF, so the items already read
@@ -78,11 +89,12 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 		s.changes.recordDDL(i.Changes)
 	case event.Commit:
 		s.inTxn = false
-		s.reachedEnd = binlog.Reached(i.Position.File, i.Position.Offset, s.end)
+		s.reachedEnd = hasReached(i.Position, s.end)
 		i.Signals = s.changes.updateSignals(i.Signals)
 		item = i
 	case event.Heartbeat:
-		s.reachedEnd = !s.inTxn && binlog.Reached(i.File, i.Offset, s.end)
+		i.Position.File, i.Position.Offset = i.File, i.Offset
+		s.reachedEnd = !s.inTxn && hasReached(i.Position, s.end)
 	}
 	return item, err
 }

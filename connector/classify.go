@@ -52,7 +52,7 @@ func classifyError(err error) (class string, retryable bool) {
 		return "schema", true
 	case errors.Is(err, errPositionSet):
 		return "signal", true
-	case isInvalidSelect(err):
+	case isInvalidSelect(err), errors.Is(err, binlog.ErrArchive):
 		return "fatal", false
 	case errors.Is(err, snapshot.ErrChanged), errors.Is(err, snapshot.ErrOld), errors.Is(err, snapshot.ErrWindow):
 		return "snapshot", true

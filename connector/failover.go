@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/fallback"
 	"cdcd/event"
 	"cdcd/source"
 )
@@ -66,12 +67,14 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 			return pos, fmt.Errorf("inspect the server: %w", err)
 		}
 	}
-	if !hasOffset {
-		if pos, err = s.adaptGTIDSet(info, pos); err != nil {
+	s.untranslated = pos
+	required := pos
+	if !hasOffset || s.cfg.Archive != nil && pos.File == "" {
+		if pos, required.GTIDs, err = s.adaptGTIDSet(ctx, srv, info, pos); err != nil {
 			return pos, err
 		}
 	}
-	if err := source.CheckExecuted(ctx, srv, info, pos, s.mayLag(info, pos)); err != nil {
+	if err := source.CheckExecuted(ctx, srv, info, required, s.mayLag(info, pos)); err != nil {
 		return pos, err
 	}
 	s.foreignOffset = ""
@@ -87,9 +90,12 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 // GTID sources. The new server may have purged transactions from those sources. If
 // gtid.source.filter.dml.events is true (the default), their rows would not be published
 // anyway, so they are marked as read. If it is false, they stop the connector.
-func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (event.Position, error) {
+//
+// The second result is the set that the server must have. If the archive is read first, pos stays
+// unchanged, because the archive has those transactions and their DDL.
+func (s *session) adaptGTIDSet(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, event.GTIDSet, error) {
 	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
-		return pos, nil
+		return pos, pos.GTIDs, nil
 	}
 	purged := info.Purged
 	if s.cfg.Sources.Published() == nil {
@@ -97,14 +103,19 @@ func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (even
 	}
 	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, s.cfg.Sources.Allows)
 	if err != nil {
-		return pos, err
+		return pos, nil, err
+	}
+	if s.cfg.Archive != nil {
+		if needsArchive, err := fallback.IsPurged(ctx, srv, info, pos); needsArchive || err != nil {
+			return pos, set, err
+		}
 	}
 	if set.String() != pos.GTIDs.String() {
 		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set
-	return pos, nil
+	return pos, set, nil
 }
 
 // ErrOtherServer means that a stored position belongs to another server and cannot be

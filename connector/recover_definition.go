@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -136,7 +138,23 @@ func isDefinitionUnavailable(err error) bool {
 func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
 	flavor := c.cfg.Flavor.Dialect()
 	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}
-	found, err := c.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool { return schema.Touches(d, flavor, u.Table) })
+	passed := true // the scan has reached the rows
+	// An error in a row's value has only a file and offset, which may be those of another binlog in
+	// the archive. The scan then starts at the stored position.
+	if stored := c.Status().State.Position; c.cfg.Archive != nil && u.Before.GTIDs == nil && stored.GTIDs != nil && !strings.HasPrefix(u.Group, u.Before.File) {
+		stored.File, stored.Offset, passed = "", 0, false
+		if b.state.Position, err = archive.Needed(stored); err != nil {
+			return nil, err
+		}
+	}
+	watch := &ddlWatch{match: func(d schema.DDL) bool { return passed && schema.Touches(d, flavor, u.Table) }}
+	err = c.scanBinlog(ctx, b, end.Position, watch, func(schema.ID) bool { return false }, func(item event.Item) (_ bool, err error) {
+		if commit, ok := item.(event.Commit); ok && !passed {
+			passed, err = archive.Covers(commit.Position, event.Position{Flavor: c.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})
+		}
+		return watch.found != nil, err
+	})
+	found := watch.found
 	if found == nil || err != nil {
 		return nil, err
 	}

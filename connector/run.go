@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/failover"
+	"cdcd/connector/internal/fallback"
 	"cdcd/connector/internal/large"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
@@ -76,6 +77,8 @@ type Connector struct {
 	advisor    advisor
 	oversized  pipeline.Oversized
 	large      large.Publisher
+	archive    fallback.Archive
+	added      fallback.AddedTables
 
 	// servers is nil unless database.hostname is a list. cfg names only the session's server.
 	servers  *source.ServerList
@@ -87,6 +90,7 @@ type Connector struct {
 	// foreignOffset is the stored binlog file:offset if it belongs to another server, and ""
 	// otherwise. It is used in error messages.
 	foreignOffset string
+	untranslated  event.Position              // the last argument of translatePosition
 	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
 
 	throttle *throttle.Limiter // shared by all snapshots; its limits supersede those in cfg
@@ -136,6 +140,9 @@ func New(cfg config.Config, deps Deps) *Connector {
 		throttle: throttle.New(cfg.Snapshot.Limits),
 	}
 	c.servers, c.cfg.Servers = cfg.Servers, nil
+	if cfg.Archive != nil {
+		c.selector.Archive = &c.archive
+	}
 	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.updateStatus, advised: map[event.Finding]bool{}}
 	return c
 }
@@ -185,6 +192,7 @@ func (c *Connector) onPanic(err *panics.Error) {
 
 func (c *Connector) runSessions(ctx context.Context) error {
 	defer c.notifications.posts.Close(drainTimeout)
+	defer c.archive.Close()
 	defer c.registries.start(ctx, registryCheckInterval, c.deps.Logger)()
 	backoff := &retry.Backoff{Min: minBackoff, Max: maxBackoff}
 	err := backoff.Do(ctx, func() (bool, error) { return c.runSession(ctx, backoff) })
@@ -298,6 +306,9 @@ func (c *Connector) reloadCredentials() error {
 	}
 	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
 	c.servers = now.Servers
+	if c.cfg.Archive != nil && now.Archive != nil {
+		c.cfg.Archive = now.Archive
+	}
 	if own := c.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
 		c.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
 	}

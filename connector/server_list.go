@@ -38,12 +38,13 @@ func (s *session) runWatched(ctx context.Context) (err error) {
 			err = s.selector.Reject(err)
 		}
 	}()
-	return s.recoverDefinition(ctx, s.run(ctx))
+	err = s.recoverDefinition(ctx, s.run(ctx))
+	return s.archive.Explain(ctx, s.cfg.Source(), err)
 }
 
 // isUnresumable reports whether err means that this server's binlog cannot continue the stream.
 func isUnresumable(err error) bool {
-	causes := []error{binlog.ErrPurged, binlog.ErrDump, binlog.ErrBranchLost, source.ErrReset, source.ErrLagging, pipeline.ErrSplitMismatch}
+	causes := []error{binlog.ErrPurged, binlog.ErrArchive, binlog.ErrDump, binlog.ErrBranchLost, source.ErrReset, source.ErrLagging, pipeline.ErrSplitMismatch}
 	return !errors.Is(err, binlog.ErrRefused) && slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 

@@ -43,6 +43,7 @@ func (s *session) run(ctx context.Context) (err error) {
 	if err := s.reloadCredentials(); err != nil {
 		return err
 	}
+	s.archive.BeginSession(ctx, s.cfg.Archive)
 	if err := s.large.BeginSession(ctx, &s.cfg, s.deps.Metrics.large); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -40,7 +41,10 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err := s.checkSplitRollback(s.at.state); err != nil {
 		return err
 	}
-	tailer, err := binlog.Open(ctx, end.adjustConfig(s.withDDLWarnings(s.binlogConfig(s.at), info)))
+	cfg := end.adjustConfig(s.withDDLWarnings(s.binlogConfig(s.at), info))
+	cfg.Fallback.Switched = s.onSourceSwitch
+	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
+	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
 		return s.explainPurged(ctx, err)
 	}
@@ -72,6 +76,12 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	return err
 }
 
+// onSourceSwitch is called when the stream continues in a chain of the archive, or on the server.
+func (s *session) onSourceSwitch(chain *archive.Origin, at event.Position) {
+	s.updateStatus(func(st *Status) { st.FromArchive = chain != nil })
+	s.added.Switch(s.deps.Logger, s.cfg.Filter, s.at.tracker.Tables, chain, at)
+}
+
 // snapshotPipeline configures the pipeline for a snapshot's rows.
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
@@ -99,6 +109,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 		return p, err
 	}
 	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.skipFunc(), s.at.server
+	p.VerifySplits = s.cfg.Archive != nil
 	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.RecordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)
@@ -139,10 +150,14 @@ func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end 
 
 // binlogConfig returns the configuration for reading the binlog from b.
 func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
+	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated}
+	if c.cfg.Sources.IsSet() {
+		options.Required = c.cfg.Sources.Allows
+	}
 	return binlog.Config{
 		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(),
 		ServerID: c.cfg.ServerID, TLS: b.tls, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
-		Start: b.state.Position, Server: b.server, Instance: b.instance,
+		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: c.archive.Opened(), Fallback: options,
 		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
 		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
 		Parts:    c.cfg.SchemaChanges.Publish,

@@ -260,7 +260,15 @@ func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view,
 	if err := o.beginConsistent(ctx, srv, v, u.progress); err != nil {
 		return err
 	}
-	streamed, err := binlog.NewCover(u.from.state.Position)
+	at := u.from.state.Position
+	// A position in the archive may have excluded transactions that this server lacks.
+	if o.cfg.Archive != nil && o.cfg.Sources.IsSet() && at.File == "" && v.low.Position.GTIDs != nil {
+		var err error
+		if at.GTIDs, err = binlog.Elsewhere(o.cfg.Flavor, at.GTIDs, v.low.Position.GTIDs, event.GTIDText(""), o.cfg.Sources.Allows); err != nil {
+			return err
+		}
+	}
+	streamed, err := binlog.NewCover(at)
 	if err != nil {
 		return err
 	}
@@ -386,7 +394,7 @@ func markStreamed(streamed map[schema.ID]bool, ch schema.Change) {
 // isAfterView reports whether a transaction is known to have committed after the snapshot's
 // read view was opened.
 func (w *viewWatch) isAfterView(b event.Begin) bool {
-	return !w.blocking && b.Decided == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
+	return !w.blocking && b.Decided == "" && b.Txn.Foreign == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
 }
 
 // handleItem records the keys of the rows that a transaction changed, if the read view may or

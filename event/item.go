@@ -172,6 +172,9 @@ type Split struct {
 	Part   int    `json:"part"`   // number of the last committed part, starting at 1
 	Events int    `json:"events"` // number of rows events committed so far
 	Rows   int64  `json:"rows"`   // number of rows committed so far
+	// Checksum identifies how many of these rows each table has. It is 0 unless the binlog archive
+	// is on, whose copy of a transaction may have other tables than the server's.
+	Checksum uint32 `json:"checksum,omitempty"`
 	// Counts holds the number of committed change events per table, in order of first
 	// appearance. It is nil if events are not counted.
 	Counts []TableCount `json:"counts,omitempty"`

@@ -217,7 +217,9 @@ func (r *pooledReader) readAtSnapshotPosition(ctx context.Context, s *source.Ser
 		return result, err
 	}
 	view := result.high
-	result.visible = func(n txnKeys) (bool, error) { return binlog.Reached(view.File, view.Offset, n.end), nil }
+	result.visible = func(n txnKeys) (bool, error) {
+		return n.end.File != "" && binlog.Reached(view.File, view.Offset, n.end), nil // unknown without an offset
+	}
 	return result, s.Commit(ctx)
 }
 

@@ -31,6 +31,7 @@ const rejectionTTL = time.Minute
 type Selector struct {
 	// Problems lists what the last call of Choose found wrong with the servers that it inspected.
 	Problems []error
+	Archive  Archive // nil if the archive is off
 
 	current *server // nil until Choose has succeeded
 	// first is the server to try first: the current one, or the replacement that Watch found.
@@ -38,6 +39,9 @@ type Selector struct {
 	last     source.Endpoint // the server that stopped responding, to be tried last
 	rejected map[source.Endpoint]rejection
 	tables   atomic.Pointer[[]schema.ID] // the captured tables; nil until a session has started
+
+	archiveEnd     string // the last position at which the archive ended before a server's binlog
+	archiveEndSeen time.Time
 }
 
 type rejection struct {
@@ -148,7 +152,10 @@ func (s *Selector) checkCandidate(ctx context.Context, srv *source.Server, found
 	if found.isReplica() {
 		found.errant = own
 	}
-	return found.checkRetained(ctx, srv, state.Position, sources)
+	if err := found.checkRetained(ctx, srv, state.Position, sources); s.Archive == nil || !errors.Is(err, binlog.ErrPurged) {
+		return err
+	}
+	return s.checkBridged(ctx, srv, found, state.Position, sources)
 }
 
 // CheckTables verifies that the current server logs the captured tables, and requires that of

@@ -43,6 +43,8 @@ type Config struct {
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnTableChange func([]schema.Change)
+	// VerifySplits makes the pipeline store event.Split.Checksum.
+	VerifySplits bool
 	// OnRead is called with the binlog position read so far. The last argument is the sequence
 	// number of the latest commit point, as returned by Metrics.Accepted.
 	OnRead func(file string, offset, boundary uint64)

@@ -65,7 +65,7 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	}
 	state := c.commit.state
 	state.Revision, state.DeadLetters = p.revisions.last, p.letters.counts
-	p.numbering = newNumbering(state)
+	p.numbering = newNumbering(state, p.VerifySplits)
 	return p.commit(ctx, state, c.commit.more)
 }
 

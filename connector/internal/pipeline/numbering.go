@@ -10,13 +10,14 @@ import (
 // the last complete source transaction, and counts the rows delivered since then. After a
 // restart in the middle of a transaction, counting resumes from the stored state.
 type numbering struct {
-	base  event.State
-	split event.Split // progress within the current source transaction
+	base      event.State
+	split     event.Split // progress within the current source transaction
+	checksums bool        // split.Checksum is maintained
 }
 
 // newNumbering returns row counters that continue from the connector state s.
-func newNumbering(s event.State) numbering {
-	n := numbering{base: s}
+func newNumbering(s event.State, checksums bool) numbering {
+	n := numbering{base: s, checksums: checksums}
 	if s.Split != nil {
 		n.split = *s.Split
 	}
@@ -47,8 +48,7 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 			id = n.nextIdentity(ids)
 		}
 		if t.rows != nil {
-			n.split.Events++
-			n.split.Rows += int64(t.count)
+			n.countRows(t)
 			if first := r.next(t.rows, end-start); r.Stream != "" {
 				id.Stream, id.Revision, id.Copied = r.Stream, first, t.rows.Op == event.Read
 			}
@@ -63,6 +63,15 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 		c.dropIfLarge(&m.spare)
 	}
 	return nil
+}
+
+func (n *numbering) countRows(t *task) {
+	// A resumed transaction keeps its checksum, or its lack of one.
+	if n.split.Checksum != 0 || n.checksums && n.split.Rows == 0 {
+		n.split.Checksum += tableChecksum(t.rows.Table.ID, int64(t.count))
+	}
+	n.split.Events++
+	n.split.Rows += int64(t.count)
 }
 
 // resetIfNewTransaction resets the row counters if t starts a new source transaction.
@@ -110,6 +119,9 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	next.Counts = m.tableCounts()
 	state := n.base
 	state.Split = &next
+	if txn := c.tasks[len(c.tasks)-1].rows.Meta.Txn; txn != nil && txn.Foreign != "" { // see isForeignSplit
+		state.Position.Server, state.Position.File, state.Position.Offset = txn.Foreign, "", 0
+	}
 	if s.Offer(state) {
 		n.split.Part = next.Part
 	}

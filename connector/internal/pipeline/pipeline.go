@@ -28,6 +28,7 @@ type pipeline struct {
 	state      event.State // the state at the last transaction boundary
 	rows       int         // captured row events in the open transaction
 	published  int64       // rows of state.Split that remain to be skipped
+	skipped    uint32      // the checksum of the published rows that were skipped
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
 	lastTxn    *event.Txn  // the last transaction read
 
@@ -53,7 +54,7 @@ func Run(ctx context.Context, c Config) (Result, error) {
 func newPipeline(c Config) *pipeline {
 	p := &pipeline{
 		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
-		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State),
+		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State, c.VerifySplits),
 		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
 		letters:   newLetterRuns(&c),
 	}

@@ -1,10 +1,12 @@
 package pipeline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/schema"
 )
 
 // ErrSplitMismatch means that the connector stopped after publishing part of a source
@@ -30,13 +32,29 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		return false, fmt.Errorf("%s: %w", describeRows(r), err)
 	case n >= p.published && p.mayBeReordered(r):
 		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key on another server: %w", describeRows(r), ErrSplitMismatch)
-	case n <= p.published:
-		p.published -= n
-		return true, nil
 	}
-	_, err = discardRows(r, p.published)
-	p.published = 0
-	return false, err
+	skip := min(n, p.published)
+	p.published, p.skipped = p.published-skip, p.skipped+tableChecksum(r.Table.ID, skip)
+	if want := p.state.Split.Checksum; p.published == 0 && want != 0 && p.skipped != want {
+		return false, fmt.Errorf("transaction %s has rows of other tables than when its first part was published: %w", p.state.Split.Group, ErrSplitMismatch)
+	}
+	if skip < n {
+		_, err = discardRows(r, skip)
+	}
+	return skip == n, err
+}
+
+// tableChecksum returns what a table's rows add to event.Split.Checksum: their number times an odd
+// FNV-1a hash of its name. The sum does not depend on how rows are divided into events.
+func tableChecksum(id schema.ID, rows int64) uint32 {
+	const basis, prime = 2166136261, 16777619
+	h := uint32(basis)
+	for _, name := range [...]string{id.Database, ".", id.Name} {
+		for i := range len(name) {
+			h = (h ^ uint32(name[i])) * prime
+		}
+	}
+	return (h | 1) * uint32(rows)
 }
 
 // isForeignSplit reports whether the last published part of a split transaction was read from
@@ -48,7 +66,8 @@ func (p *pipeline) isForeignSplit() bool {
 // mayBeReordered reports whether this server may have logged r's rows in another order than the
 // previous one. A MySQL replica updates and deletes rows without a key in its own scan order.
 func (p *pipeline) mayBeReordered(r *event.Rows) bool {
-	return p.isForeignSplit() && p.state.Position.Flavor == event.MySQL && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete)
+	server := cmp.Or(r.Meta.Txn.Foreign, p.Server)
+	return server != "" && p.state.Position.Server != server && p.state.Position.Flavor == event.MySQL && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete)
 }
 
 // countRows returns the number of rows in r without consuming them.

@@ -1,0 +1,126 @@
+package fallback
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/source"
+)
+
+// Archive is a connector's archive. The zero value is an archive that is turned off.
+type Archive struct {
+	cfg    *archive.Config
+	opened *archive.Archive
+	err    error // the reason why opened is nil
+}
+
+// BeginSession opens the archive, unless it is open with the same settings or cfg is nil. An error
+// is reported only when the archive is needed.
+func (a *Archive) BeginSession(ctx context.Context, cfg *archive.Config) {
+	if cfg == nil || a.opened != nil && reflect.DeepEqual(a.cfg, cfg) {
+		return
+	}
+	a.Close()
+	a.cfg = cfg
+	if a.opened, a.err = archive.Open(ctx, *cfg); a.err != nil {
+		a.err = fmt.Errorf("%w: %s", archive.ErrUnavailable, a.err.Error())
+	}
+}
+
+// Close releases the store's connections.
+func (a *Archive) Close() {
+	if a.opened != nil {
+		_ = a.opened.Close() // nothing was written
+	}
+}
+
+// Opened returns the archive, or nil if it is off or cannot be opened.
+func (a *Archive) Opened() *archive.Archive { return a.opened }
+
+// UploadWait returns how long a purged transaction may take to appear in the archive.
+func (a *Archive) UploadWait() time.Duration {
+	const upload = 5 * time.Second
+	if a.cfg == nil {
+		return 0
+	}
+	return a.cfg.SegmentAge + upload
+}
+
+// Reach returns the position from which a server must continue after a reader from pos has drained
+// the archive. It also returns the error of [archive.Archive.Read] at that position.
+func (a *Archive) Reach(ctx context.Context, pos event.Position) (event.Position, error) {
+	if a.err != nil {
+		return pos, a.err
+	}
+	end, err := archive.Needed(pos)
+	if err != nil {
+		return pos, err
+	}
+	catalog, err := a.opened.List(ctx)
+	if err != nil {
+		return pos, err
+	}
+	last, ok, err := catalog.Reach(ctx, end)
+	if err != nil {
+		return pos, err
+	}
+	if ok {
+		end = last.End
+	}
+	cursor, err := a.opened.Read(ctx, end)
+	if err == nil { // the archive has grown
+		err = errors.Join(archive.ErrNotArchived, cursor.Close())
+	}
+	return end, err
+}
+
+// Explain replaces a session's error if the archive changes its meaning.
+func (a *Archive) Explain(ctx context.Context, login source.Config, err error) error {
+	if a.err != nil && errors.Is(err, binlog.ErrPurged) {
+		return fmt.Errorf("the server no longer has the position: %w", a.err)
+	}
+	if !errors.Is(err, binlog.ErrArchiveAhead) {
+		return err
+	}
+	switch lags, queryErr := isReplicating(ctx, login); {
+	case queryErr != nil:
+		return errors.Join(err, queryErr)
+	case lags:
+		return fmt.Errorf("%w: %w", source.ErrLagging, err)
+	}
+	return fmt.Errorf("%w. They were not published. To publish them, apply them to the server (see cdcd archive cat) and restart the connector; "+
+		"to continue without them, only restart it", err)
+}
+
+// isReplicating reports whether the server may still receive transactions from another server.
+func isReplicating(ctx context.Context, login source.Config) (bool, error) {
+	srv, err := source.Dial(ctx, login)
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = srv.Close() }()
+	info, err := srv.Inspect(ctx)
+	if err != nil {
+		return false, err
+	}
+	info.LogsReplicated = false // otherwise InspectReplication skips its query
+	err = source.InspectReplication(ctx, srv, &info)
+	return info.Replicates, err
+}
+
+// IsPurged reports whether the server has purged a transaction after the GTIDs of pos.
+func IsPurged(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (bool, error) {
+	pos = event.Position{Flavor: info.Flavor, GTIDs: pos.GTIDs}
+	if info.Flavor == event.MariaDB {
+		file, err := binlog.OldestNeeded(ctx, srv.Query, info.ServerID, pos)
+		return file.Name == "", err
+	}
+	retained, err := archive.Covers(pos, event.Position{Flavor: info.Flavor, GTIDs: info.Purged})
+	return !retained, err
+}
