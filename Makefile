@@ -112,7 +112,7 @@ BENCH ?=
 contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
 
 bench: fetch ## benchmark cdcd against Debezium and a baseline program, in an hour (BENCH=-scale=0.01 for a trial)
-	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Replicated|count=500')
+	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Archive|Replicated|count=500')
 
 bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes
 	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \

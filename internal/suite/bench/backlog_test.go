@@ -98,6 +98,22 @@ func insertThenUpdate(table string, rows int) string {
 		END IF;`, table, rows)
 }
 
+// createShape creates the empty table and the procedure of s, and starts a new binlog file.
+func (r *rig) createShape(t *testing.T, s shape) {
+	t.Helper()
+	r.exec(t, "DROP TABLE IF EXISTS "+s.table, "DROP PROCEDURE IF EXISTS change_"+s.table)
+	r.exec(t, "CREATE TABLE "+s.table+" LIKE orders", fmt.Sprintf(`CREATE PROCEDURE change_%s(txns INT) BEGIN
+		DECLARE i INT DEFAULT 0;
+		WHILE i < txns DO
+			%s
+			SET i = i + 1;
+		END WHILE;
+	END`, s.table, s.change), "FLUSH BINARY LOGS")
+}
+
+// call returns the statement that writes the backlog.
+func (s shape) call() string { return fmt.Sprintf("CALL change_%s(%d)", s.table, s.txns) }
+
 // variant is a benchmark that reads a backlog with the settings of job.
 type variant struct {
 	name string
@@ -112,13 +128,7 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 	if len(variants) == 0 {
 		return
 	}
-	c.exec(t, "CREATE TABLE "+s.table+" LIKE orders", fmt.Sprintf(`CREATE PROCEDURE change_%s(txns INT) BEGIN
-		DECLARE i INT DEFAULT 0;
-		WHILE i < txns DO
-			%s
-			SET i = i + 1;
-		END WHILE;
-	END`, s.table, s.change), "FLUSH BINARY LOGS")
+	c.createShape(t, s)
 	type turn struct {
 		by    string
 		round int
@@ -144,7 +154,7 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 			bounds: func() map[string]measures { return c.bounds(t, v.job, out, dumpCommand(from)) },
 		})
 	}
-	c.exec(t, fmt.Sprintf("CALL change_%s(%d)", s.table, s.txns))
+	c.exec(t, s.call())
 	c.run(group...)
 }
 

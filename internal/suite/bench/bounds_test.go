@@ -33,10 +33,14 @@ const (
 // rows from the server.
 func (r *rig) bounds(t *testing.T, j job, out *output, commands ...[]byte) map[string]measures {
 	t.Helper()
-	speed := func(took time.Duration) measures {
-		return measures{"ns/op": float64(took), "records/s": float64(out.records) / took.Seconds()}
+	return map[string]measures{
+		onlyRead:    throughput(out.records, r.read(t, j, out.records, commands)),
+		onlyProduce: throughput(out.records, r.produce(t, j, out)),
 	}
-	return map[string]measures{onlyRead: speed(r.read(t, j, out.records, commands)), onlyProduce: speed(r.produce(t, j, out))}
+}
+
+func throughput(records int, took time.Duration) measures {
+	return measures{"ns/op": float64(took), "records/s": float64(records) / took.Seconds()}
 }
 
 // dumpCommand requests the binlog from a position to its end.

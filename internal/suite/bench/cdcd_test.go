@@ -18,19 +18,24 @@ type cdcd struct {
 
 func (c cdcd) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
-	props := r.properties(j)
-	props["exactly.once.support"] = "required"
-	maps.Copy(props, c.props)
-	d := &daemon{t: t, Daemon: daemontest.New(t, daemontest.Config{
-		Binary: c.binary, Environment: c.environment, Kafka: strings.Join(r.brokerAddrs(j.network), ","),
-		Connectors: map[string]map[string]string{j.name: props},
-	})}
+	d := c.newDaemon(t, r, j)
 	if !j.snapshot {
 		d.start()
 		d.Ready()
 		d.stop()
 	}
 	return d
+}
+
+func (c cdcd) newDaemon(t *testing.T, r *rig, j job) *daemon {
+	t.Helper()
+	props := r.properties(j)
+	props["exactly.once.support"] = "required"
+	maps.Copy(props, c.props)
+	return &daemon{t: t, Daemon: daemontest.New(t, daemontest.Config{
+		Binary: c.binary, Environment: c.environment, Kafka: strings.Join(r.brokerAddrs(j.network), ","),
+		Connectors: map[string]map[string]string{j.name: props},
+	})}
 }
 
 type daemon struct {

@@ -25,7 +25,7 @@ var (
 )
 
 // smokeSelection omits the benchmarks that differ from another only in their parameters.
-const smokeSelection = "Backlog|Snapshot|Start|Idle|kafka=2ms|database=20?ms|rate=1000"
+const smokeSelection = "Backlog|Snapshot|Start|Idle|kafka=2ms|database=20?ms|rate=1000|Archive/shape=sparse1"
 
 // TestContest runs the benchmarks sequentially, so that each backlog is at the end of the binlog.
 func TestContest(t *testing.T) {
@@ -51,6 +51,7 @@ func TestContest(t *testing.T) {
 	if c.selected("Idle") {
 		c.runIdle(t)
 	}
+	c.runArchive(t)
 	c.runReplicated(t)
 	// These run last, because their tables and topics would slow down the other benchmarks.
 	c.runTables(t, 500, network{database: 2 * time.Millisecond}, usesLZ4)

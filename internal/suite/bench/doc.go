@@ -14,6 +14,8 @@
 //	Network/database=20ms           the same backlog with a round trip to the database
 //	Steady/rate=N                   1000, 200 or 20 transactions per second
 //	Start, Idle                     a restart, and a connector without changes
+//	Archive/shape=S/write           the archiver beside only-read, and the archive's size
+//	Archive/shape=S/drain           the archiver's memory, and a backlog from the archive and the server
 //	Replicated/backlog, /rate=200   three brokers with a round trip of 20 ms
 //	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
 //

@@ -67,6 +67,8 @@ var quantities = []quantity{
 	{"requests/s", "requests/s", 1},
 	{"log-B/record", "log bytes/record", 1},
 	{"MB", "MB", 1},
+	{"extra-MB", "extra MB", 1},
+	{"binlog-%", "% of the binlog", 1},
 }
 
 // printTables prints the medians and the ratios in Markdown.
