@@ -92,7 +92,7 @@ func (b *blockEncoder) addHead(e Event) (tail []byte) {
 	b.order = append(b.order, i)
 	g := &b.groups[i]
 	used := len(g.records)
-	g.records = slices.Grow(g.records, width)[:used+width]
+	g.records = growDoubling(g.records, width)[:used+width]
 	record := g.records[used:]
 
 	gap, padding, shared := e.Start-b.end, e.End-e.Start-uint64(len(e.Data)), byte(0)
@@ -110,6 +110,18 @@ func (b *blockEncoder) addHead(e Event) (tail []byte) {
 	b.start, b.end = e.Start, e.End
 	b.size += recordHead + len(e.Data)
 	return e.Data[headSize:]
+}
+
+func (b *blockEncoder) addTail(tail []byte) {
+	b.tails = append(growDoubling(b.tails, len(tail)), tail...)
+}
+
+// growDoubling is like slices.Grow with fewer steps, because the buffers restart after each Flush.
+func growDoubling(b []byte, n int) []byte {
+	if n <= cap(b)-len(b) {
+		return b
+	}
+	return append(make([]byte, 0, 2*len(b)+n), b...)
 }
 
 // findGroup returns the index of a group, which it adds if necessary.

@@ -10,8 +10,10 @@ import (
 	"cdcd/internal/largebuf"
 )
 
-// headerRoom is reserved before the blocks, because the header is known last.
-const headerRoom = 4 << 10
+const (
+	headerRoom = 4 << 10   // reserved before the blocks, because the header is known last
+	busySize   = 256 << 10 // a segment that exceeds it gets a buffer of the full size
+)
 
 // segmentBuilder assembles the stored form of one segment.
 type segmentBuilder struct {
@@ -33,19 +35,20 @@ func (s *segmentBuilder) begin(k key, name Name) (err error) {
 	return err
 }
 
-// addBlock encodes b with the given tails.
-func (s *segmentBuilder) addBlock(b *blockEncoder, tails []byte) error {
+// addBlock encodes b with the given tails. The segment will be cut at segmentSize.
+func (s *segmentBuilder) addBlock(b *blockEncoder, tails []byte, segmentSize int) error {
 	s.rawSize += b.size
-	if len(tails) > max(maxFrameSize, cap(s.buffer)) { // Repeated growth would multiply a huge event's memory.
+	// Repeated growth would slow down a backlog, and multiply the memory of a huge event.
+	switch full := segmentSize + maxFrameSize; {
+	case len(tails) > full:
 		s.buffer = largebuf.Grow(s.buffer, len(tails)+len(tails)>>10+headerRoom)
+	case s.size() > busySize && cap(s.buffer) < full:
+		s.buffer = append(make([]byte, 0, full), s.buffer...)
 	}
 	return b.encode(tails, s.addFrame)
 }
 
 func (s *segmentBuilder) addFrame(content []byte) {
-	if n := len(content) + frameOverhead; n > cap(s.buffer)-len(s.buffer) {
-		s.buffer = slices.Grow(s.buffer, n+min(2*len(s.buffer), 8<<20))
-	}
 	s.frames++
 	s.buffer = s.cipher.appendFrame(s.buffer, s.frames, content)
 }

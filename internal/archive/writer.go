@@ -115,7 +115,7 @@ func (w *Writer) appendEvent(e Event) error {
 	if large {
 		return w.endBlock(tail)
 	}
-	b.tails = append(b.tails, tail...)
+	b.addTail(tail)
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (w *Writer) beginBlock() error {
 func (w *Writer) endBlock(tails []byte) error {
 	err := w.segment.begin(w.archive.keys[0], w.header.Name)
 	if err == nil && w.block.size > 0 {
-		err = w.segment.addBlock(&w.block, tails)
+		err = w.segment.addBlock(&w.block, tails, w.segmentSize)
 	}
 	return annotateSegment(w.header.Name, err)
 }
@@ -211,7 +211,7 @@ func (w *Writer) cutSegment() error {
 	w.uploaded = uploaded
 	w.segment, w.spare = segmentBuilder{buffer: w.spare[:0]}, w.segment.buffer
 	w.beginSegment(Name{h.Name.Chain, h.Name.Index + 1}, h.Name.String(), h.End)
-	if cap(w.spare) > w.segmentSize+24<<20 { // A huge event's buffer is not reused, and only one exists at a time.
+	if cap(w.spare) > 2*(w.segmentSize+maxFrameSize) { // A huge event's buffer is not reused, and only one exists at a time.
 		w.spare = nil
 		return w.awaitUpload()
 	}
