@@ -92,6 +92,7 @@ type ArchiveReport struct {
 	Newest time.Time `json:"newest,omitzero"`
 	// File is a binlog file before which the server may purge. It is "" if that is not verified.
 	File       string  `json:"file,omitempty"`
+	Server     string  `json:"server,omitempty"` // the server of File, if the connector has a list
 	Bytes      int64   `json:"bytes"`
 	Segments   int     `json:"segments"`
 	LagSeconds float64 `json:"lagSeconds"` // -1 if unknown

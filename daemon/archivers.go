@@ -123,7 +123,7 @@ func (c *monitoredConnector) archiveStatus() *archiver.Status {
 
 func archiveReport(node string, s *archiver.Status) *cluster.ArchiveReport {
 	r := &cluster.ArchiveReport{
-		State: string(s.State), Node: node, File: s.File, Oldest: s.Oldest.UTC(), Newest: s.Newest.UTC(),
+		State: string(s.State), Node: node, File: s.File, Server: s.Server, Oldest: s.Oldest.UTC(), Newest: s.Newest.UTC(),
 		Bytes: s.Bytes, Segments: s.Segments, LagSeconds: s.LagSeconds, Gaps: s.Gaps, PositionLost: s.PositionLost,
 	}
 	if s.Err != nil {

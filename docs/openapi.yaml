@@ -133,7 +133,7 @@ paths:
         - {name: exclude, in: query, description: Ignore stalled replicas, schema: {type: string, enum: [replication]}}
       responses: {"200": {description: Ready}, "503": {description: Not ready}}
   /status:
-    get: {summary: Get the status of the node and all connectors, responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get: {summary: Get the status of the node and all connectors, description: "In cluster.connectors, source.archive is an Archive, and fromArchive is true while the connector reads it.", responses: {"200": {$ref: "#/components/responses/Done"}}}
 
 components:
   securitySchemes:
@@ -191,4 +191,21 @@ components:
               offset:
                 type: [object, "null"]
                 properties: {file: {type: string}, pos: {type: integer}, gtids: {type: string}, snapshot: {type: string}, time: {type: string, format: date-time, writeOnly: true, description: Rewinds to this time; excludes the other keys}}
+    Archive:
+      type: object
+      properties:
+        state: {enum: [starting, archiving, retrying, full, failed]}
+        node: {type: string}
+        error: {type: string}
+        from: {type: string, description: The position at which the newest range without a gap starts}
+        to: {type: string, description: The last stored position}
+        oldest: {type: string, format: date-time}
+        newest: {type: string, format: date-time}
+        file: {type: string, description: The server may purge the binlog files before this one; absent unless verified}
+        server: {type: string, description: "The server of that file, if database.hostname is a list"}
+        bytes: {type: integer}
+        segments: {type: integer}
+        lagSeconds: {type: number, description: "-1 if unknown"}
+        gaps: {type: integer}
+        positionLost: {type: boolean, description: Neither the archive nor the server has a needed part of the binlog}
     Error: {type: object, properties: {error_code: {type: integer}, message: {type: string}}}

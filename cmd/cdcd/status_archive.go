@@ -37,6 +37,9 @@ func (s nodeStatus) printArchives(t *tabwriter.Writer) {
 			printf("\nCONNECTOR\tARCHIVE\tNODE\tLAG\tSIZE\tGAPS\tOLDEST\tNEWEST\tMAY PURGE BEFORE\n")
 			first = false
 		}
+		if a.Server != "" {
+			name += " (" + event.Printable(a.Server) + ")"
+		}
 		printf("%s\t%s\t%s\t%s\t%s\t%d\t%s\t%s\t%s\n", name, a.State, a.Node, formatLag(a.LagSeconds), formatBytes(a.Bytes), a.Gaps,
 			formatTime(a.Oldest), formatTime(a.Newest), event.Printable(a.File))
 	}

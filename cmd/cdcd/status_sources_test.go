@@ -3,11 +3,32 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/cluster"
 )
+
+func TestStatus_Archive(t *testing.T) {
+	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	s := nodeStatus{Cluster: cluster.View{Connectors: map[string]cluster.ConnectorView{
+		"a": {Phase: "running", FromArchive: true, Source: &cluster.SourceReport{Archive: &cluster.ArchiveReport{
+			State: "archiving", Node: "n2", Server: "db:3306", LagSeconds: 3, Bytes: 500, Oldest: at, Newest: at.Add(time.Hour), File: "binlog.000007",
+		}}},
+		"b": {Source: &cluster.SourceReport{Archive: &cluster.ArchiveReport{State: "full", Error: "no room", PositionLost: true}}},
+	}}}
+	got := strings.Join(strings.Fields(strings.Join(s.renderLines(100), " ")), " ")
+	for _, want := range []string{
+		"running, from archive",
+		"a (db:3306) archiving n2 3s 500 B 0 2026-01-02T03:04:05Z 2026-01-02T04:04:05Z binlog.000007",
+		"archive of connector b: no room archive of connector b: neither the archive nor the server",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in %q", want, got)
+		}
+	}
+}
 
 func TestStatus_Sources(t *testing.T) {
 	connector := func(source *cluster.SourceReport) cluster.ConnectorView {

@@ -232,11 +232,7 @@ func (a *Archiver) openArchive(ctx context.Context, cfg *Config) (err error) {
 		return nil
 	}
 	a.closeArchive()
-	settings := cfg.Archive
-	if settings.MaxBytes > 0 { // the head is never deleted, so several segments must fit
-		settings.SegmentBytes = int(min(int64(settings.SegmentBytes), max(settings.MaxBytes/4, 1)))
-	}
-	a.archive, err = archive.Open(ctx, settings)
+	a.archive, err = archive.Open(ctx, cfg.Archive)
 	return err
 }
 

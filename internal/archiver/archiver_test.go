@@ -3,6 +3,7 @@ package archiver
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/gtid"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -39,11 +41,10 @@ func TestArchiver_CoversNeededPosition(t *testing.T) {
 		f.insert("a", "first-row")
 		f.insert("b", "added-table")
 		f.start()
-		f.await("the listing", func(s *Status) bool { return s.Listed })
-		f.insert("a", "second-row")
 		if s := f.await("a segment", func(s *Status) bool { return s.Segments > 0 }); s.File != "" {
 			t.Errorf("file %s is reported without a stored position", s.File)
 		}
+		f.insert("a", "second-row")
 		f.store(first)
 		f.expectValues(first, "first-row", "second-row")
 		f.awaitEnd()
@@ -58,7 +59,7 @@ func TestArchiver_CoversNeededPosition(t *testing.T) {
 			t.Errorf("segment %s was uploaded with the old filter", next)
 		}
 
-		f.purge()
+		f.server.Exec(t, "FLUSH BINARY LOGS")
 		f.awaitEnd()
 		f.stop()
 		f.insert("a", "fourth-row")
@@ -108,6 +109,38 @@ func TestArchiver_ResetBeginsTimeline(t *testing.T) {
 			t.Errorf("the archive continues across the reset, with %d timelines", f.timelines())
 		}
 	})
+}
+
+// The binlog of a restored MariaDB server lists the backup's GTIDs only if gtid_binlog_state is set.
+func TestArchiver_RestoredMariaDB(t *testing.T) {
+	skipUnlessAll(t)
+	for _, missed := range []int{0, 5} {
+		t.Run(fmt.Sprint("missed_", missed), func(t *testing.T) {
+			f := startFixture(t)
+			first := f.store(f.end())
+			f.insert("a", "old-row")
+			f.start()
+			f.awaitEnd()
+			f.stop()
+			for range missed {
+				f.insert("a", "missed-row")
+			}
+			backup, _ := gtid.ParseMariaDB(f.end().GTIDs.String())
+			f.server = newFixture(t, mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--server-id=2"))).server
+			f.server.Exec(t, "RESET MASTER")
+			if missed == 0 {
+				f.server.Exec(t, "SET GLOBAL gtid_binlog_state = '"+backup.String()+"'")
+			}
+			f.server.Exec(t, fmt.Sprint("SET server_id = 1, gtid_seq_no = ", backup.Seq+1), "INSERT INTO shop.a VALUES ('new-row')")
+			f.configure(nil)
+			f.start()
+			if missed == 0 {
+				f.expectValues(first, "old-row", "new-row")
+				return
+			}
+			f.await("the gap", func(s *Status) bool { return s.State == Archiving && s.Gaps == 1 && s.PositionLost })
+		})
+	}
 }
 
 func TestArchiver_Limits(t *testing.T) {

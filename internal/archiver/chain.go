@@ -54,7 +54,7 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 			zap.Stringer("server", s.endpoint), zap.String("gtids", start.lacking))
 	}
 	c.skipped, a.skipToNeeded = a.skipToNeeded, false
-	a.tracker.beginChain(start)
+	a.tracker.beginChain(start, a.cfg.Source.List != nil)
 	return c, c.checkCoverage(ctx, all, v)
 }
 

@@ -72,9 +72,9 @@ func (a *Archiver) verifyOffset(ctx context.Context, s *server, p point) (valid 
 	}
 	file, err := a.lastFile(ctx, p.segment)
 	switch {
-	case errors.Is(err, archive.ErrDamaged) || p.segment.Instance != s.info.Instance:
+	case p.segment.Instance != s.info.Instance:
 		return false, nil
-	case err != nil:
+	case err != nil && !errors.Is(err, archive.ErrDamaged):
 		return false, err
 	case len(file.Format) < 4 || !slices.Contains(s.files, file.Name):
 		return valid, nil // the segment ends with the rotation to p.File

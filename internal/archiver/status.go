@@ -33,7 +33,8 @@ type Status struct {
 	// File is a file of the server before which the connector needs nothing that is not archived.
 	// It is "" if that is not verified.
 	File           string
-	Listed         bool // Bytes, Segments and Gaps are known
+	Server         string // the server that File belongs to, if the connector has a list
+	Listed         bool   // Bytes, Segments and Gaps are known
 	Bytes          int64
 	Segments, Gaps int
 	LagSeconds     float64 // -1 if unknown
@@ -136,9 +137,12 @@ func (t *tracker) shouldLog(kind, text string) bool {
 	return true
 }
 
-func (t *tracker) beginChain(start *location) {
+func (t *tracker) beginChain(start *location, inList bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.status.Server = ""; inList {
+		t.status.Server = start.server.endpoint.String()
+	}
 	t.end, t.detached = start.Position, start.String() != t.status.To.String()
 }
 
@@ -215,11 +219,6 @@ func (t *tracker) setListing(catalog *archive.Catalog, v view) {
 	s := &t.status
 	s.Listed, s.Bytes, s.Segments, s.Gaps = true, catalog.Bytes(), catalog.Segments(), gaps
 	s.From, s.Oldest = oldest.Start, cmp.Or(oldest.Earliest, oldest.Written)
-	for _, r := range catalog.Ranges() {
-		if r.Last.Latest.After(s.Newest) {
-			s.Newest = r.Last.Latest
-		}
-	}
 	t.listed = time.Now()
 	for _, segment := range t.unlisted {
 		if !catalog.Has(segment.name) {
@@ -230,7 +229,7 @@ func (t *tracker) setListing(catalog *archive.Catalog, v view) {
 		}
 	}
 	if len(t.unlisted) == 0 && v.head != nil {
-		s.To = v.head.End
+		s.To, s.Newest = v.head.End, cmp.Or(v.head.Latest, s.Newest, v.head.Written)
 	}
 	if !t.covered {
 		t.frontier = v.frontier.Position
