@@ -151,7 +151,7 @@ func (f *rowsFilter) statementEnd(e archive.Event) archive.Event {
 	clear(f.scratch[:])
 	copy(f.scratch[:9], e.Data)
 	f.scratch[4] = byte(t)
-	e.Data = binary.LittleEndian.AppendUint64(f.scratch[:headerSize], dummyTable|endsStatement<<48)
+	e.Data = binary.LittleEndian.AppendUint64(f.scratch[:headerSize], noTable|endsStatement<<48)
 	if t == typeWriteRows {
 		e.Data = append(e.Data, 2, 0) // no extra data
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/internal/gtid"
 	"cdcd/schema"
 )
@@ -31,6 +32,7 @@ type Group struct {
 	// branch that it commits or, if RollsBack is set, rolls back.
 	Prepares, Resolves string
 	RollsBack          bool
+	Archived           bool // the group was read from the archive
 }
 
 // Survey calls visit for each group from the start of cfg.Start.File to the first group boundary
@@ -54,13 +56,53 @@ func Survey(ctx context.Context, cfg Config, query queryFunc, end event.Position
 	}
 	defer func() { _ = stream.Close() }()
 	s := &survey{capture: cfg.Capture, visit: visit}
-	s.reader, err = newReader(readerConfig{
-		flavor: cfg.Flavor, server: cfg.Server, sources: cfg.Sources, tables: s, capture: func(schema.ID) bool { return false }, survey: s,
-	}, stream, start)
+	s.reader, err = newReader(s.readerConfig(cfg), stream, start)
 	if err != nil {
 		return start, err
 	}
 	return s.run(ctx, end)
+}
+
+// SurveyFrom is like [Survey], but begins at cfg.Start and changes between cfg.Archive and the
+// server as a [Tailer] does. It does not retry. With an error, it returns the last position.
+func SurveyFrom(ctx context.Context, cfg Config, end event.Position, visit func(*Group) error) (event.Position, error) {
+	cfg.ServerID = 0
+	t, err := Open(ctx, cfg)
+	defer func() { _ = t.Close() }()
+	s := &survey{capture: cfg.Capture, visit: visit, tailer: t}
+	for err == nil {
+		r := t.reader
+		s.reader, r.cfg.survey, r.cfg.tables, r.cfg.capture = r, s, s, captureNothing
+		var last event.Position
+		if last, err = s.run(ctx, end); err == nil {
+			return last, nil
+		}
+		if Retryable(err) {
+			// A dump by GTIDs ends before the end's offset if it skips the last transactions.
+			if complete, _ := archive.Covers(t.last, end); complete {
+				return end, nil
+			}
+		} else if err = t.handleStreamError(ctx, err); err == nil {
+			err = t.openSource(ctx)
+		}
+	}
+	return t.last, err
+}
+
+// SurveyChain is like [Survey], but reads one chain of the archive. Files and offsets are those of
+// the chain's server. It returns io.EOF if the chain ends first.
+func SurveyChain(ctx context.Context, cursor *archive.Cursor, end event.Position, visit func(*Group) error) (_ event.Position, err error) {
+	s, start := &survey{visit: visit}, cursor.Segment().Start
+	if s.reader, err = newArchiveReader(s.readerConfig(Config{Flavor: start.Flavor, Server: start.Server}), cursor, start); err != nil {
+		return start, err
+	}
+	return s.run(ctx, end)
+}
+
+// OldestRetained returns the earliest position at which the server can start a dump.
+func OldestRetained(ctx context.Context, cfg Config) (event.Position, error) {
+	server, err := inspectRetention(ctx, cfg.withDefaults())
+	return server.first, err
 }
 
 // executedBefore returns the GTID set at the start of a file. It includes MySQL's gtid_purged,
@@ -84,6 +126,7 @@ func executedBefore(ctx context.Context, query queryFunc, flavor event.Flavor, f
 type survey struct {
 	Tables  // nil: without captured tables, the reader calls only Follow and Table
 	reader  *reader
+	tailer  *Tailer              // opens the readers of SurveyFrom; otherwise nil
 	capture func(schema.ID) bool // may be nil
 	visit   func(*Group) error
 	group   Group
@@ -91,10 +134,24 @@ type survey struct {
 	captured map[schema.ID]bool
 }
 
+func captureNothing(schema.ID) bool { return false }
+
+func (s *survey) readerConfig(cfg Config) readerConfig {
+	return readerConfig{flavor: cfg.Flavor, server: cfg.Server, sources: cfg.Sources, tables: s, capture: captureNothing, survey: s}
+}
+
+// advanceTailer sets the position at which the next source continues.
+func (s *survey) advanceTailer() {
+	if t := s.tailer; t != nil {
+		s.reader.fillPosition(&t.last)
+		t.abandoned = nil
+	}
+}
+
 func (s *survey) run(ctx context.Context, end event.Position) (last event.Position, err error) {
 	r, g := s.reader, &s.group
 	r.guard, s.captured = nil, map[schema.ID]bool{}
-	for err == nil && (r.txn != nil || !Reached(r.file, r.pos, end)) {
+	for err == nil && (r.txn != nil || r.isForeign() || !Reached(r.file, r.pos, end)) {
 		between := r.txn == nil
 		if between {
 			*g = Group{Tables: g.Tables[:0]}
@@ -127,6 +184,7 @@ func (s *survey) step(ctx context.Context) error {
 	err := r.stepEvent(ctx)
 	if errors.Is(err, ErrIncident) { // an incident stops only a connector that streams it
 		r.endGroup()
+		s.advanceTailer()
 		return nil
 	}
 	return err
@@ -145,7 +203,10 @@ func (s *survey) finishGroup() error {
 	if g.Txn == nil { // a single event, on a server that logs no GTID events
 		g.Txn = &event.Txn{File: g.Before.File, Pos: g.Before.Offset}
 	}
-	g.Before.File, g.Before.Offset = g.Txn.File, g.Txn.Pos
+	s.advanceTailer()
+	if g.Archived = r.replay != nil; g.Before.File != "" {
+		g.Before.File, g.Before.Offset = g.Txn.File, g.Txn.Pos
+	}
 	g.Committed, g.Precision = time.UnixMicro(r.micros), time.Second
 	if micros := cmp.Or(g.Txn.CommitMicros, r.lastGTID.anonymousMicros); micros != 0 {
 		g.Committed, g.Precision = time.UnixMicro(micros), time.Microsecond

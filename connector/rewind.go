@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,11 +41,36 @@ type ResetPlan struct {
 	Tables []*schema.Table // entries to append to the schema history before State is stored
 	// Summary names the server that was used and, for a time, the first transaction. It may be "".
 	Summary string
+	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
+	Archived bool
 }
 
 // Rewind plans a reset to the first transaction, in binlog order, that committed at or after a
-// time. It reads the server's whole binlog. A refusal wraps [ErrNoReset] or [source.ErrNoPlace].
+// time. It reads the server's whole binlog and, if that does not suffice, the whole archive. A
+// refusal wraps [ErrNoReset] or [source.ErrNoPlace].
 func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Level, history []*schema.Table, at time.Time) (ResetPlan, error) {
+	return s.planRewind(ctx, cfg, level, rewind.Request{Time: at, History: history})
+}
+
+// Prove adds the table definitions and prepared XA branches of its position to an archived plan
+// from [Offsets.Move]. If they cannot be proven, it only adds the reason to the summary, because
+// such a reset is also the way to skip a transaction that cdcd cannot interpret.
+func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Level, history []*schema.Table, plan ResetPlan) (ResetPlan, error) {
+	proven, err := s.planRewind(ctx, cfg, level, rewind.Request{Position: plan.State.Position, History: history})
+	if err == nil {
+		proven.State.Signals = plan.State.Signals
+		return proven, nil
+	}
+	if _, retryable := classifyError(err); ctx.Err() != nil || retryable && !errors.Is(err, ErrNoReset) {
+		return ResetPlan{}, err
+	}
+	reason := strings.NewReplacer(source.ErrNoPlace.Error()+": ", "", ErrNoReset.Error()+": ", "").Replace(err.Error())
+	plan.Summary += " Warning: the connector will use the current table definitions, and omit XA branches that were prepared before the position (" + reason + ")."
+	return plan, nil
+}
+
+// planRewind completes and runs a request that has a target and a history.
+func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offsets.Level, request rewind.Request) (ResetPlan, error) {
 	last, err := s.stateToRewind(cfg, level)
 	if err != nil {
 		return ResetPlan{}, err
@@ -70,11 +96,16 @@ func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Le
 	if state.Signals, err = probe.signalsAfterReset(ctx, last, level, true); err != nil {
 		return ResetPlan{}, err
 	}
-	request := rewind.Request{
-		Time: at, Server: probe.srv, Binlog: probe.srv.BinlogConfig(login, probe.info), Version: last.Schema, History: history,
-		NewTracker: func() *schema.Tracker { return newTracker(probe.info, probe.trackerOptions()...) },
+	tables, err := probe.listTablesToArchive(ctx)
+	if err != nil {
+		return ResetPlan{}, err
 	}
+	request.Server, request.Binlog, request.Archive, request.Version = probe.srv, probe.srv.BinlogConfig(login, probe.info), cfg.Archive, last.Schema
+	request.NewTracker = func() *schema.Tracker { return newTracker(probe.info, probe.trackerOptions()...) }
 	request.Binlog.Capture, request.Binlog.Sources = cfg.Filter.Table, cfg.Sources.Published()
+	if cfg.Sources.IsSet() {
+		request.Binlog.Fallback.Required = cfg.Sources.Allows
+	}
 	if len(read) > 0 {
 		request.Read = last.Position
 	}
@@ -86,7 +117,49 @@ func (s Offsets) Rewind(ctx context.Context, cfg config.Config, level offsets.Le
 		state.Signals.Handled = []event.Position{found.End}
 	}
 	state.Position, state.Schema = found.Position, found.Version
-	return ResetPlan{State: state, Tables: found.Tables, Summary: describeServer(login) + " " + summarizeRewind(found, last.Signals)}, nil
+	summary := cmp.Or(describeArchived(found, tables), describeServer(login)) + " " + summarizeRewind(found, last.Signals)
+	return ResetPlan{State: state, Tables: found.Tables, Summary: summary}, nil
+}
+
+// listTablesToArchive returns the captured tables, or nothing if the archive is off.
+func (s *session) listTablesToArchive(ctx context.Context) (tables []schema.ID, err error) {
+	if s.cfg.Archive == nil {
+		return nil, nil
+	}
+	rows, err := s.srv.Query(ctx, "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type <> 'VIEW' ORDER BY 1, 2")
+	for _, row := range rows {
+		if id := (schema.ID{Database: row[0].String, Name: row[1].String}); s.cfg.Filter.Table(id) && !s.cfg.Filter.Signals(id) {
+			tables = append(tables, id)
+		}
+	}
+	return tables, err
+}
+
+// describeArchived returns "" unless only the archive has the position. It names the tables that
+// the filter of a later segment excluded.
+func describeArchived(found rewind.Result, tables []schema.ID) string {
+	const text, maxNames = "The position was found in the binlog archive.", 20
+	var filters []*config.Filter
+	for _, o := range found.Origins {
+		filter, _ := config.ParseLists(o.Lists) // unreadable lists may have excluded any table
+		filters = append(filters, filter)
+	}
+	var names []string
+	for _, id := range tables {
+		if slices.ContainsFunc(filters, func(f *config.Filter) bool { return f == nil || !f.Table(id) }) {
+			names = append(names, id.String())
+		}
+	}
+	switch {
+	case len(filters) == 0:
+		return ""
+	case len(names) == 0:
+		return text
+	case len(names) > maxNames:
+		names = append(names[:maxNames], fmt.Sprintf("%d more tables", len(names)-maxNames))
+	}
+	return text + " Warning: part of the archive was written with table lists that exclude " + strings.Join(names, ", ") +
+		"; their changes in that part are not published. Take a snapshot of these tables if you need their rows."
 }
 
 func summarizeRewind(found rewind.Result, pending *event.Signals) string {
@@ -142,13 +215,19 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 		}
 		plan.Summary = describeServer(login)
 	}
-	if position, err = source.Locate(ctx, login, string(to)); err != nil {
+	tables, err := probe.listTablesToArchive(ctx)
+	if err != nil {
+		return ResetPlan{}, err
+	}
+	found, err := rewind.Locate(ctx, login, cfg.Archive, string(to))
+	if err != nil {
 		if _, notDate := time.Parse(time.DateOnly, string(to)); notDate == nil {
 			err = fmt.Errorf("%w (%s is a MariaDB GTID; for that date, use %[2]sT00:00:00Z)", err, to)
 		}
 		return ResetPlan{}, err
 	}
-	plan.State, err = s.Reset(to, position)
+	plan.Archived, plan.Summary = len(found.Origins) > 0, cmp.Or(describeArchived(found, tables), plan.Summary)
+	plan.State, err = s.Reset(to, found.Position)
 	if err != nil || last.Position.IsZero() {
 		return plan, err
 	}

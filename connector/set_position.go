@@ -10,9 +10,9 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/rewind"
 	"cdcd/event"
 	"cdcd/retry"
-	"cdcd/source"
 )
 
 // maxRememberedMoves is the number of set-binlog-position signal IDs that are stored, so that a
@@ -54,14 +54,16 @@ func (s *session) setPosition(ctx context.Context, last event.State, m *incremen
 	return errPositionSet
 }
 
-// resolvePosition resolves the signal's position on the server, retrying transient errors.
+// resolvePosition resolves the signal's position on the server or in the archive. It retries
+// transient errors.
 func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
 	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.servers != nil {
 		return pos, errors.New("a file and offset are ambiguous with a server list; specify gtid_set")
 	}
 	backoff := retry.Backoff{Min: minBackoff}
 	err = backoff.Do(ctx, func() (bool, error) {
-		pos, err = source.Locate(ctx, s.cfg.Source(), m.Target())
+		found, err := rewind.Locate(ctx, s.cfg.Source(), s.cfg.Archive, m.Target())
+		pos = found.Position
 		_, retryable := classifyError(err)
 		if err == nil || !retryable || ctx.Err() != nil {
 			return false, err

@@ -14,7 +14,15 @@ import (
 // [StoredConnector.Apply].
 func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
 	if !to.IsTime() {
-		return sc.planPosition(ctx, to)
+		plan, err := sc.planPosition(ctx, to)
+		if err != nil || !plan.Archived {
+			return plan, err
+		}
+		history, err := sc.History(ctx)
+		if err != nil {
+			return plan, err
+		}
+		return sc.offsets.Prove(ctx, sc.config, sc.level, history, plan)
 	}
 	at, err := to.Time()
 	if err != nil {

@@ -39,6 +39,8 @@ first. In a cluster, leave the daemons running and stop the connector with
   FILE:OFFSET  this binlog position
 
 TIME uses the table definitions of that time. GTIDS and FILE:OFFSET use the current ones.
+All three also reach the binlog archive. For a position that only the archive has, GTIDS and
+FILE:OFFSET use the definitions of that position if they can be proven.
 
 To import offsets from Debezium, use "cdcd connectors offsets --set" instead.`,
 		Example: "  cdcd offsets reset --connector shop --to last\n  cdcd offsets reset --connector shop --to 2026-12-24T10:00:00Z",
@@ -72,7 +74,7 @@ func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFla
 	}
 	to := connector.Target(f.to)
 	if to.IsTime() {
-		cmd.PrintErrln("Searching all binlog files on the server...")
+		cmd.PrintErrln("Searching the binlog...")
 	}
 	plan, err := stored.Plan(cmd.Context(), to)
 	if err != nil {
@@ -111,7 +113,7 @@ func resumeHint(stored *daemon.StoredConnector) string {
 func describeReset(s connector.Offsets, to connector.Target, state event.State) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nAfter the reset the next start %s.\n", describeStartDecision(s.After(state)))
-	fmt.Fprintln(&b, resetWarning(to))
+	fmt.Fprintln(&b, resetWarning(to, state.Schema != 0))
 	if s.Unread != nil {
 		fmt.Fprintln(&b, "Kafka could not be read. If another deployment has written to the state topic, the next start fails.\n"+
 			"In that case, repeat this command when Kafka is available.")
@@ -119,7 +121,7 @@ func describeReset(s connector.Offsets, to connector.Target, state event.State) 
 	return b.String()
 }
 
-func resetWarning(to connector.Target) string {
+func resetWarning(to connector.Target, provenDefinitions bool) string {
 	switch to {
 	case connector.ToLast:
 		return "Records after the new position are written again. Earlier records that Kafka has lost are not restored."
@@ -131,7 +133,7 @@ func resetWarning(to connector.Target) string {
 			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, see \"Delete stale rows\" in\n" +
 			"docs/guides/libraries.md before you start the connector."
 	}
-	if to.IsTime() {
+	if provenDefinitions {
 		return "Changes after the position are written even if they were published before. Unpublished changes before it are skipped."
 	}
 	return "Make sure that no table was altered since the new position, because all rows are decoded with the current table\n" +

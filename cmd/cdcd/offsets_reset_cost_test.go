@@ -10,7 +10,7 @@ import (
 
 func TestResetToNow_WarnsThatDeletesAreLost(t *testing.T) {
 	const section = "Delete stale rows"
-	if text := resetWarning(connector.ToNow); !strings.Contains(text, "no deletes") || !strings.Contains(text, section) {
+	if text := resetWarning(connector.ToNow, false); !strings.Contains(text, "no deletes") || !strings.Contains(text, section) {
 		t.Errorf("the message does not explain that deleted rows stay: %s", text)
 	}
 	page, err := os.ReadFile("../../docs/guides/libraries.md")

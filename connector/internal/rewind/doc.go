@@ -3,7 +3,8 @@
 //
 // Commit times do not increase in binlog order, so the search reads every retained file. The
 // same pass collects the DDL statements, the captured tables that have rows between them, and the
-// XA branches.
+// XA branches. If the server's files do not suffice, a second pass starts at the oldest position
+// of the binlog archive that has no gap after it.
 //
 // The schema history contains no positions. The proof therefore starts from definitions whose
 // position is known: those of the connector's state, or else the server's current ones.

@@ -8,15 +8,18 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
 // Request describes a connector and the time to rewind it to.
 type Request struct {
-	Time   time.Time
-	Server *source.Server
-	Binlog binlog.Config // the connection and the captured tables
+	Time     time.Time
+	Position event.Position  // replaces Time unless it is zero; the result of [Locate]
+	Archive  *archive.Config // nil if the archive is off
+	Server   *source.Server
+	Binlog   binlog.Config // the connection and the captured tables
 	// Read is the connector's position. It is zero if there is none that is valid on this server.
 	Read       event.Position
 	Version    schema.Version  // the table version at Read, or 0 if it is unknown
@@ -32,63 +35,96 @@ type Result struct {
 	Version     schema.Version  // the table version at Position
 	Tables      []*schema.Table // the entries to append to the history
 	End         event.Position  // the end of the binlog
+	// Origins describes the archived chains after Position. It is empty if the server has Position.
+	Origins []archive.Origin
 }
 
 // Plan finds the first transaction that committed at or after r.Time. If the connector cannot
 // start there, the error wraps [source.ErrNoPlace].
 func Plan(ctx context.Context, r Request) (Result, error) {
-	oldest, err := checkRetained(ctx, r)
+	p := &planner{Request: r}
+	if err := p.inspectServer(ctx); err != nil {
+		return Result{}, err
+	}
+	if !r.Position.IsZero() {
+		return p.searchArchive(ctx)
+	}
+	found, err := p.searchServer(ctx)
+	if r.Archive == nil || !errors.Is(err, source.ErrNoPlace) {
+		return found, err
+	}
+	found, archiveErr := p.searchArchive(ctx)
+	switch {
+	case errors.Is(archiveErr, errNothingOlder):
+		return found, err
+	case archiveErr != nil && !errors.Is(archiveErr, source.ErrNoPlace):
+		return found, fmt.Errorf("%w. The binlog archive cannot be used: %w", err, archiveErr)
+	}
+	return found, archiveErr
+}
+
+// planner holds the facts about the server that each search needs. They are read first, because
+// the connection is idle during a search and may time out.
+type planner struct {
+	Request
+	oldestFile     string
+	earliest       time.Time // every purged transaction committed before this time
+	current        history   // the definitions, read between loadStart and end
+	prepared       []string
+	loadStart, end event.Position
+}
+
+func (p *planner) inspectServer(ctx context.Context) error {
+	files, err := p.Server.Query(ctx, "SHOW BINARY LOGS")
+	if err != nil {
+		return fmt.Errorf("list the server's binlog files: %w", err)
+	}
+	if len(files) == 0 || len(files[0]) == 0 {
+		return errors.New("the server has no binlog file")
+	}
+	p.oldestFile = files[0][0].String
+	created, err := binlog.FileCreated(ctx, p.Binlog, p.oldestFile)
+	if err != nil {
+		return err
+	}
+	before, err := p.Server.Inspect(ctx)
+	if err != nil {
+		return err
+	}
+	// The definitions and branches are read before the end, so that the search covers concurrent changes.
+	if p.current, err = schema.Reload(ctx, p.Server, p.NewTracker(), nil); err != nil {
+		return fmt.Errorf("read table definitions: %w", err)
+	}
+	if p.prepared, err = listPrepared(ctx, p.Server, p.Read); err != nil {
+		return err
+	}
+	after, err := p.Server.Inspect(ctx)
+	p.earliest, p.loadStart, p.end = created.Add(time.Second), before.Position, after.Position
+	return err
+}
+
+func (p *planner) searchServer(ctx context.Context) (Result, error) {
+	if p.Time.Before(p.earliest) {
+		return Result{}, refusef("the oldest binlog file, %s, is complete only from %s; choose that time or a later one", p.oldestFile, formatTime(p.earliest))
+	}
+	s, err := newSearch(p.Request, p.prepared)
 	if err != nil {
 		return Result{}, err
 	}
-	before, err := r.Server.Inspect(ctx)
-	if err != nil {
-		return Result{}, err
-	}
-	// The definitions and branches are read first, so that the search covers concurrent changes.
-	current, err := schema.Reload(ctx, r.Server, r.NewTracker(), nil)
-	if err != nil {
-		return Result{}, fmt.Errorf("read table definitions: %w", err)
-	}
-	prepared, err := listPrepared(ctx, r.Server, r.Read)
-	if err != nil {
-		return Result{}, err
-	}
-	info, err := r.Server.Inspect(ctx)
-	if err != nil {
-		return Result{}, err
-	}
-	s, err := newSearch(r, prepared)
-	if err != nil {
-		return Result{}, err
-	}
-	r.Binlog.Start.File = oldest
-	if s.result.End, err = binlog.Survey(ctx, r.Binlog, r.Server.Query, info.Position, s.visit); err != nil {
+	cfg := p.Binlog
+	cfg.Start.File = p.oldestFile
+	if s.result.End, err = binlog.Survey(ctx, cfg, p.Server.Query, p.end, s.visit); err != nil {
 		return Result{}, fmt.Errorf("search the binlog: %w", err)
 	}
+	return p.prove(ctx, s)
+}
+
+func (p *planner) prove(ctx context.Context, s *search) (_ Result, err error) {
 	if err := s.finish(); err != nil {
 		return Result{}, err
 	}
-	s.result.Version, s.result.Tables, err = proveDefinitions(ctx, s, current, before.Position)
+	s.result.Version, s.result.Tables, err = proveDefinitions(ctx, s, p.current, p.loadStart)
 	return s.result, err
-}
-
-// checkRetained returns the oldest binlog file. It fails if a purged transaction may have
-// committed at or after r.Time.
-func checkRetained(ctx context.Context, r Request) (string, error) {
-	files, err := r.Server.Query(ctx, "SHOW BINARY LOGS")
-	if err != nil {
-		return "", fmt.Errorf("list the server's binlog files: %w", err)
-	}
-	if len(files) == 0 || len(files[0]) == 0 {
-		return "", errors.New("the server has no binlog file")
-	}
-	oldest := files[0][0].String
-	created, err := binlog.FileCreated(ctx, r.Binlog, oldest)
-	if earliest := created.Add(time.Second); err == nil && r.Time.Before(earliest) {
-		err = refusef("the oldest binlog file, %s, is complete only from %s; choose that time or a later one", oldest, formatTime(earliest))
-	}
-	return oldest, err
 }
 
 func refusef(format string, args ...any) error {

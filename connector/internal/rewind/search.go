@@ -1,6 +1,7 @@
 package rewind
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,12 +40,14 @@ const (
 // search collects the start position, DDL and XA branches in one pass over the binlog.
 type search struct {
 	Request
-	result Result
-	read   binlog.ExecutedSet
-	first  event.Position // the start of the binlog
-	newest time.Time
-	steps  []step
-	bytes  int // the approximate size of steps
+	result   Result
+	archived bool               // only the archive has result.Position
+	target   binlog.ExecutedSet // the transactions before Request.Position
+	read     binlog.ExecutedSet
+	first    event.Position // the start of the binlog
+	newest   time.Time
+	steps    []step
+	bytes    int // the approximate size of steps
 	// incomplete is set if steps lacks a statement that the connector has not read.
 	incomplete bool
 	// unseen holds the XIDs of branches that are known to have been prepared, but have not
@@ -56,12 +59,13 @@ type search struct {
 
 func newSearch(r Request, prepared []string) (*search, error) {
 	read, err := binlog.NewCover(r.Read)
-	s := &search{Request: r, read: read, unseen: map[string]bool{}, branches: map[string][]schema.ID{}}
+	target, targetErr := binlog.NewCover(r.Position)
+	s := &search{Request: r, read: read, target: target, unseen: map[string]bool{}, branches: map[string][]schema.ID{}}
 	s.addStep(schema.DDL{}, false)
 	for _, xid := range prepared {
 		s.unseen[xid] = true
 	}
-	return s, err
+	return s, errors.Join(err, targetErr)
 }
 
 func (s *search) isFound() bool { return s.result.Transaction != "" }
@@ -76,7 +80,13 @@ func (s *search) visit(g *binlog.Group) error {
 		s.first = g.Before
 		s.first.Offset = 0
 	}
-	if !s.isFound() && g.Prepares == "" && !g.RollsBack {
+	switch {
+	case s.isFound():
+	case !s.Position.IsZero():
+		if err := s.comparePosition(g); err != nil {
+			return err
+		}
+	case g.Prepares == "" && !g.RollsBack:
 		s.compareTime(g)
 	}
 	for _, d := range g.DDL {
@@ -125,11 +135,28 @@ func (s *search) compareTime(g *binlog.Group) {
 		s.newest = g.Committed
 	}
 	if !g.Committed.Before(s.Time.Truncate(g.Precision)) {
-		s.result = Result{Position: g.Before, Transaction: g.Txn.ID(), Committed: g.Committed}
-		s.addStep(schema.DDL{}, false)
-		for _, tables := range s.branches {
-			s.recordRows(tables)
-		}
+		s.selectGroup(g)
+	}
+}
+
+// comparePosition selects g if it is the first group after the requested position.
+func (s *search) comparePosition(g *binlog.Group) error {
+	if before, err := s.target.HasTxn(g.Txn); before || err != nil {
+		return err
+	}
+	if passed, err := s.target.PassedBy(g.Before); !passed {
+		return cmp.Or(err, refusef("the GTID set lacks %s, but contains later transactions", g.Txn.ID()))
+	}
+	s.newest = g.Committed
+	s.selectGroup(g)
+	return nil
+}
+
+func (s *search) selectGroup(g *binlog.Group) {
+	s.result, s.archived = Result{Position: g.Before, Transaction: g.Txn.ID(), Committed: g.Committed}, g.Archived
+	s.addStep(schema.DDL{}, false)
+	for _, tables := range s.branches {
+		s.recordRows(tables)
 	}
 }
 
@@ -152,6 +179,8 @@ func (s *search) trackBranch(g *binlog.Group) error {
 func (s *search) finish() error {
 	end := s.result.End
 	switch {
+	case !s.isFound() && !s.Position.IsZero():
+		return refusef("no transaction follows it")
 	case s.newest.IsZero():
 		return refusef("the binlog contains no transaction; to start at its end, reset to %s:%d", end.File, end.Offset)
 	case !s.isFound():
