@@ -42,6 +42,7 @@ func newArchiveReader(cfg readerConfig, cursor *archive.Cursor, start event.Posi
 		return nil, err
 	}
 	r.replay, r.guard, r.startGTIDs = p, nil, nil
+	r.file, r.pos = "", 0 // the first rotate event must not appear to end the file of start
 	from, err := neededFrom(start, r.xa)
 	if err != nil {
 		return nil, err

@@ -33,7 +33,8 @@ type live struct {
 	inbox func(*Connector) // called beside the connector; nil for nothing
 	limit time.Duration    // of a run; 0 for the default
 
-	reread func() (config.Config, error) // see Deps
+	reread  func() (config.Config, error) // see Deps
+	failure *error                        // receives the error of a run; if it is nil, an error fails the test
 }
 
 func newLive() *live { return &live{store: NewMemory(event.State{})} }
@@ -104,7 +105,9 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 		defer calling.Wait()
 		calling.Go(func() { l.inbox(c) })
 	}
-	if err := c.Run(ctx); err != nil {
+	if err := c.Run(ctx); l.failure != nil {
+		*l.failure = err
+	} else if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -62,3 +62,36 @@ func TestSplit_PositionNamesServerOfLastPart(t *testing.T) {
 		t.Errorf("a shorter transaction: %v", err)
 	}
 }
+
+// The archive's copy of a transaction may have other tables than the copy that was published.
+func TestSplit_OtherTablesInArchive(t *testing.T) {
+	run := func(state event.State, items []event.Item) (*divider, error) {
+		d := &divider{}
+		c := testConfig(&pipelinetest.Scripted{Items: items}, d, pipelinetest.Numbered{}, 1<<20)
+		c.Server, c.State, c.VerifySplits = "b", state, true
+		return d, runToEnd(t.Context(), c)
+	}
+	edited := func(edit func(*event.Rows)) []event.Item {
+		items := large(20)[3:]
+		for _, item := range items {
+			if rows, ok := item.(*event.Rows); ok {
+				edit(rows)
+				break
+			}
+		}
+		return items
+	}
+	d, _ := run(event.State{}, large(20)[3:])
+	if resumed, err := run(d.states[0], large(20)[3:]); errors.Is(err, ErrSplitMismatch) {
+		t.Errorf("the same tables: %v", err)
+	} else if _, err := run(resumed.states[0], large(20)[3:]); errors.Is(err, ErrSplitMismatch) {
+		t.Errorf("the second restart: %v", err)
+	}
+	other := edited(func(r *event.Rows) { r.Table = &schema.Table{ID: schema.ID{Name: "added"}, Columns: r.Table.Columns} })
+	if _, err := run(d.states[0], other); !errors.Is(err, ErrSplitMismatch) {
+		t.Errorf("another table: %v", err)
+	}
+	if d, _ = run(event.State{}, edited(func(r *event.Rows) { r.Meta.Txn.Foreign = "a" })); d.states[0].Position.Server != "a" {
+		t.Errorf("a part from another server's archive: %#v", d.states[0].Position)
+	}
+}
