@@ -33,8 +33,8 @@ type WriterConfig struct {
 	Stored func(h Header, size int64)                  // follows each upload
 }
 
-// Writer stores one chain. It fills a segment while it uploads the previous one. After an error,
-// it stores nothing more and returns that error. It is not safe for concurrent use.
+// Writer stores one chain. It compresses one block and uploads one segment in the background.
+// After an error, it stores nothing more and returns that error. It is not safe for concurrent use.
 type Writer struct {
 	archive     *Archive
 	cfg         WriterConfig
@@ -49,10 +49,13 @@ type Writer struct {
 	inTransaction    bool   // events follow the last boundary
 	due              time.Time
 	block            blockEncoder
-	segment          segmentBuilder
 
-	uploaded chan error // nil if no upload is running
-	spare    []byte     // the buffer of the last upload
+	encoding  task // owns the next two fields while it runs
+	fullBlock blockEncoder
+	segment   segmentBuilder
+
+	uploading task
+	spare     []byte // the buffer of the last upload
 }
 
 // NewWriter starts a chain. The context applies to all uploads.
@@ -122,21 +125,39 @@ func (w *Writer) appendEvent(e Event) error {
 // beginBlock ends the open block, and cuts the segment if it is full. Cutting before an event, and
 // not after one, keeps a boundary in the same segment as the event that precedes it.
 func (w *Writer) beginBlock() error {
-	if err := w.endBlock(w.block.tails); err != nil {
+	if err := w.encoding.wait(); err != nil {
 		return err
 	}
-	if w.segment.size() >= w.segmentSize || w.segment.rawSize >= min(maxRawSize, maxRawRatio*w.segmentSize) {
-		return w.cutSegment()
+	if size := w.block.size; size >= blockSize && !w.isFull(size) { // No cut depends on the result.
+		name := w.header.Name
+		w.block, w.fullBlock = w.fullBlock, w.block
+		w.encoding.start(w.ctx, func() error { return w.encodeBlock(name, &w.fullBlock, w.fullBlock.tails) })
+		return nil
 	}
-	return nil
+	if err := w.endBlock(w.block.tails); err != nil || !w.isFull(0) {
+		return err
+	}
+	return w.cutSegment()
+}
+
+// isFull reports whether the segment is full after n more bytes.
+func (w *Writer) isFull(n int) bool {
+	return w.segment.size()+n >= w.segmentSize || w.segment.rawSize+n >= min(maxRawSize, maxRawRatio*w.segmentSize)
 }
 
 func (w *Writer) endBlock(tails []byte) error {
-	err := w.segment.begin(w.archive.keys[0], w.header.Name)
-	if err == nil && w.block.size > 0 {
-		err = w.segment.addBlock(&w.block, tails, w.segmentSize)
+	if err := w.encoding.wait(); err != nil {
+		return err
 	}
-	return annotateSegment(w.header.Name, err)
+	return w.encodeBlock(w.header.Name, &w.block, tails)
+}
+
+func (w *Writer) encodeBlock(name Name, b *blockEncoder, tails []byte) error {
+	err := w.segment.begin(w.archive.keys[0], name)
+	if err == nil && b.size > 0 {
+		err = w.segment.addBlock(b, tails, w.segmentSize)
+	}
+	return annotateSegment(name, err)
 }
 
 // Mark records a transaction boundary after the appended events. It copies end, whose GTID set
@@ -172,21 +193,21 @@ func (w *Writer) Flush() error {
 		w.err = w.cutSegment()
 		w.releaseBuffers()
 	}
-	w.err = cmp.Or(w.err, w.awaitUpload())
+	w.err = cmp.Or(w.err, w.uploading.wait())
 	return w.err
 }
 
 // Close discards the buffered events, cancels a running upload and waits for it to end.
 func (w *Writer) Close() error {
 	w.cancel()
-	_ = w.awaitUpload() // Only Flush guarantees that events are stored.
+	_, _ = w.encoding.wait(), w.uploading.wait() // Only Flush guarantees that events are stored.
 	w.releaseBuffers()
 	w.err = cmp.Or(w.err, annotateSegment(w.header.Name, fs.ErrClosed))
 	return nil
 }
 
 func (w *Writer) releaseBuffers() {
-	w.block, w.segment, w.spare = blockEncoder{}, segmentBuilder{}, nil
+	w.block, w.fullBlock, w.segment, w.spare = blockEncoder{}, blockEncoder{}, segmentBuilder{}, nil
 }
 
 // cutSegment starts the upload of the open segment, once the previous one is stored.
@@ -203,30 +224,20 @@ func (w *Writer) cutSegment() error {
 	if err != nil {
 		return annotateSegment(h.Name, err)
 	}
-	if err := w.awaitUpload(); err != nil {
+	if err := w.uploading.wait(); err != nil {
 		return err
 	}
-	uploaded := make(chan error, 1)
-	go func() { uploaded <- w.upload(h, object) }()
-	w.uploaded = uploaded
+	w.uploading.start(w.ctx, func() error { return w.upload(h, object) })
 	w.segment, w.spare = segmentBuilder{buffer: w.spare[:0]}, w.segment.buffer
 	w.beginSegment(Name{h.Name.Chain, h.Name.Index + 1}, h.Name.String(), h.End)
 	if cap(w.spare) > 2*(w.segmentSize+maxFrameSize) { // A huge event's buffer is not reused, and only one exists at a time.
 		w.spare = nil
-		return w.awaitUpload()
+		return w.uploading.wait()
 	}
 	return nil
 }
 
-func (w *Writer) awaitUpload() (err error) {
-	if w.uploaded != nil {
-		err, w.uploaded = <-w.uploaded, nil
-	}
-	return err
-}
-
-func (w *Writer) upload(h Header, object []byte) (err error) {
-	defer panics.Recover(w.ctx, &err)
+func (w *Writer) upload(h Header, object []byte) error {
 	size := int64(len(object))
 	if w.cfg.Admit != nil {
 		if err := w.cfg.Admit(w.ctx, size); err != nil {
@@ -240,4 +251,26 @@ func (w *Writer) upload(h Header, object []byte) (err error) {
 		w.cfg.Stored(h, size)
 	}
 	return nil
+}
+
+// task runs one function at a time in the background.
+type task struct{ done chan error }
+
+func (t *task) start(ctx context.Context, f func() error) {
+	done := make(chan error, 1)
+	t.done = done
+	go func() {
+		var err error
+		defer func() { done <- err }()
+		defer panics.Recover(ctx, &err)
+		err = f()
+	}()
+}
+
+// wait returns the result of the running function, if there is one.
+func (t *task) wait() (err error) {
+	if t.done != nil {
+		err, t.done = <-t.done, nil
+	}
+	return err
 }
