@@ -63,7 +63,7 @@ type blockEncoder struct {
 	lastGroup  [256]byte // by event type; only a hint
 	order      []byte    // each event's group
 	tails      []byte
-	size       int    // of records and tails
+	size       int    // the total size of records and tails
 	start, end uint64 // the previous event's offsets
 
 	zstd           *zstd.Encoder

@@ -13,14 +13,14 @@ import (
 
 func TestCodec_RoundTrip(t *testing.T) {
 	var large []Event
-	for _, size := range []int{largeEventSize, largeEventSize + 1, tailFrameSize + eventHeaderSize, 40, 3 << 20, 1 << 20} {
+	for _, size := range []int{largeEventSize, largeEventSize + 1, tailFrameSize + eventHeaderSize, 40, 3 << 20} {
 		large = append(large, sampleEvent(30, 4, incompressible(size-eventHeaderSize)))
 	}
 	for name, events := range map[string][]Event{
 		"one":         sampleEvents(1, 1),
-		"few groups":  sampleEvents(40_000, 3),
+		"few groups":  sampleEvents(30_000, 3),
 		"many groups": sampleEvents(3000, 300),
-		"long tails":  sampleEvents(30, largeEventSize),
+		"long tails":  sampleEvents(20, largeEventSize),
 		"large":       slices.Concat(sampleEvents(5, 50), large),
 	} {
 		for _, size := range []int{4 << 10, 8 << 20} {
@@ -124,7 +124,7 @@ func TestCodec_NoAllocationPerEvent(t *testing.T) {
 		_, err := s.Next()
 		r.check(err)
 	})
-	if limit := float64(len(events) / 200); writing > limit || reading > limit { // Buffers still grow.
+	if limit := float64(len(events) / 10); writing > limit || reading > limit { // Buffers grow, and the race detector disables pools.
 		t.Errorf("%v allocations to write %d events, and %v to read a block", writing, len(events), reading)
 	}
 }

@@ -20,7 +20,7 @@ type segmentBuilder struct {
 	cipher  *frameCipher
 	buffer  []byte // headerRoom, and then the frames
 	frames  uint64
-	rawSize int // of the blocks before compression
+	rawSize int // the size of the blocks before compression
 }
 
 // size returns the stored size of the blocks.

@@ -23,7 +23,7 @@ const (
 	frameOverhead = lengthSize + tagSize
 
 	maxHeaderSize = 64 << 20 // a header contains two GTID sets
-	maxFrameSize  = 2 << 20  // of any other frame
+	maxFrameSize  = 2 << 20  // the limit for any other frame
 )
 
 // frameCipher encrypts or decrypts the frames of one segment.
@@ -71,7 +71,7 @@ type frameReader struct {
 	source io.Reader
 	cipher *frameCipher
 	keyID  keyID
-	number uint64 // of the next frame
+	number uint64 // the next frame to read
 }
 
 func newFrameReader(source io.Reader, keys []key, name Name) (*frameReader, error) {

@@ -44,7 +44,7 @@ type Writer struct {
 	file        File
 	err         error
 
-	header           Header // of the open segment
+	header           Header // describes the open segment
 	earliest, latest int64  // its commit times
 	inTransaction    bool   // events follow the last boundary
 	due              time.Time

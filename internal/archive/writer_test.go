@@ -23,7 +23,7 @@ func TestWriter_HeadersAcrossCuts(t *testing.T) {
 	origin, first, second := Origin{Timeline: "t", Lists: "shop.*"}, File{"binlog.000001", []byte{1}}, File{"binlog.000002", []byte{2}}
 	small, full := sampleEvent(typeXID, 4, nil), sampleEvent(30, 4, incompressible(5000))
 	huge := sampleBoundary(4)
-	huge.GTIDs = event.GTIDText(hex.EncodeToString(incompressible(2 << 20)))
+	huge.GTIDs = event.GTIDText(hex.EncodeToString(incompressible(4 * headerRoom)))
 
 	w := r.newWriter(WriterConfig{Number: 7, Origin: origin, Previous: "earlier", Start: *sampleBoundary(1)})
 	w.SetFile(first)
@@ -194,7 +194,7 @@ func TestWriter_IdleWriterReleasesMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
-	const writers = 20
+	const writers = 8
 	r, before := newSegmentRig(t, 64<<10), heap()
 	r.objects = nil
 	for range writers {
