@@ -49,7 +49,7 @@ func isUnreadable(err error) bool {
 		errors.Is(err, ErrDamaged) || errors.Is(err, ErrUnknownKey) || errors.Is(err, ErrVersion))
 }
 
-// cache holds what an Archive has learned from the store. The zero value is empty.
+// cache holds headers, errors and the results of listings. The zero value is empty.
 type cache struct {
 	mu      sync.Mutex
 	headers map[Name]entry

@@ -49,7 +49,7 @@ func newCatalog(objects []object, runs []*run) *Catalog {
 // assignScopes numbers the timelines and histories.
 func assignScopes(runs []*run) {
 	scopes := map[string]scope{}
-	latest := map[[2]string]*run{} // of each server, in the current history
+	latest := map[[2]string]*run{} // each server's last run in the current history
 	history := 1
 	for _, r := range runs {
 		server := [2]string{r.first.Start.Server, r.first.Instance}

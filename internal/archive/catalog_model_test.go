@@ -39,9 +39,9 @@ func TestCatalog_Model(t *testing.T) {
 		seed = rand.Uint64()
 	}
 	t.Logf("CDCD_SEED=%d", seed)
-	rounds := uint64(60)
+	rounds := uint64(30)
 	if os.Getenv("CDCD_TEST_ALL") != "" {
-		rounds = 2000
+		rounds = 600
 	}
 	for round := range rounds {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {

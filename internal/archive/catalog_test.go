@@ -273,12 +273,15 @@ func TestList_StoreFailureIsNotDamage(t *testing.T) {
 }
 
 func TestList_PagesOnS3(t *testing.T) {
-	s, db := newScenario(t), newModelServer("mysql", 1).commit(2020)
+	s, db := newScenario(t), newModelServer("mysql", 1).commit(20)
 	s.store = mustGet(objectstore.Open(t.Context(), s3test.Start(t).Bucket(t)))
 	defer s.Close()
-	s.begin(db, 0, nil).until(2020)
-	s.wantExtent(db.at[0], db.at[2020], 0)
-	s.wantAll(db.at[1995], db.names(1995, 2020))
+	mustSucceed(runParallel(t.Context(), 995, 8, func(ctx context.Context, i int) error { // these precede the chain
+		return s.store.Put(ctx, fmt.Sprint("0-", i), bytes.NewReader(nil))
+	}))
+	s.begin(db, 0, nil).until(20)
+	s.wantExtent(db.at[0], db.at[20], 0)
+	s.wantAll(db.at[5], db.names(5, 20))
 }
 
 func TestRead_FewRequests(t *testing.T) {
@@ -332,6 +335,30 @@ func TestCursor_CancelLosesNothing(t *testing.T) {
 	})
 }
 
+func TestCursor_ClosedConnectionIsNotTheEnd(t *testing.T) {
+	forModes(t, "mysql", func(s *scenario, db *modelServer) {
+		chain, pos := s.begin(db, 0, nil).until(6), db.at[0]
+		s.memory.beforeGet = func(_ context.Context, key string) error { return map[string]error{chain.stored[1]: io.EOF}[key] }
+		if _, err := s.consume(mustGet(s.Read(t.Context(), pos)), &pos); !errors.Is(err, ErrUnavailable) || errors.Is(err, io.EOF) {
+			s.t.Errorf("got %v, want only ErrUnavailable", err)
+		}
+	})
+}
+
+func TestCatalog_LocateOffsetOfTwoServers(t *testing.T) {
+	forModes(t, "mysql", func(s *scenario, db *modelServer) {
+		other := db.replica(40)
+		other.at[4] = withoutFile(other.at[4])
+		s.begin(other, 4, s.begin(db, 0, nil).until(8)).until(20)
+		for txn, want := range map[int]string{1: db.timeline, 5: "", 7: "", 15: other.timeline} {
+			_, got, err := s.list().Locate(t.Context(), Limit{Position: event.Position{File: db.at[txn].File, Offset: db.at[txn].Offset}})
+			if got != want || errors.Is(err, ErrAmbiguous) != (want == "") {
+				s.t.Errorf("transaction %d: got timeline %q and %v, want %q", txn, got, err, want)
+			}
+		}
+	})
+}
+
 func TestCatalog_Before(t *testing.T) {
 	forModes(t, "mysql", func(s *scenario, db *modelServer) {
 		s.begin(db, 10, s.begin(db, 0, nil).until(10)).until(20)
@@ -352,7 +379,7 @@ func TestVerify_ReportsEveryProblem(t *testing.T) {
 		for i, fault := range []string{"missing", "header", "body", "truncated"} {
 			s.spoil(fault, chain.stored[1+2*i])
 		}
-		c, unreadable, err := s.Verify(t.Context())
+		c, unreadable, err := s.Verify(t.Context(), func(int64, int64) {})
 		if err != nil || len(unreadable) != 4 || len(c.Gaps()) != 5 {
 			s.t.Errorf("got %v, %v and %v", unreadable, c.Gaps(), err)
 		}

@@ -73,8 +73,14 @@ func (c *Cursor) Next(ctx context.Context) ([]Event, error) {
 	if c.err, c.pending = c.pending.err, nil; c.err == nil {
 		c.header = c.chain.entry.Header
 	}
+	if errors.Is(c.err, ErrUnavailable) && errors.Is(c.err, io.EOF) { // a closed connection is not the chain's end
+		c.err = fmt.Errorf("%w: connection closed after segment %s", ErrUnavailable, c.header.Name)
+	}
 	return events, c.err
 }
+
+// End returns the position for the next Read. It is valid after Next has returned io.EOF.
+func (c *Cursor) End() event.Position { return c.chain.reached.Position }
 
 // Close ends the downloads and waits for them.
 func (c *Cursor) Close() error {
@@ -115,7 +121,7 @@ type chainReader struct {
 	prefetch *future[*Segment]
 
 	events []Event // decoded and not yet returned
-	index  uint64  // of events[0] in the segment
+	index  uint64  // the number of events[0] in the segment
 	skip   uint64  // the number of events in the segment that precede the start
 	ending uint64  // the index of the last segment that is known to end a transaction
 
@@ -270,6 +276,10 @@ func (r *chainReader) findEnding(ctx context.Context) error {
 	if <-r.prefetch.done; r.prefetch.err == nil && r.prefetch.value.Header().Complete > 0 {
 		r.ending = name.Index
 		return nil
+	}
+	if err := r.prefetch.err; errors.Is(err, ErrDamaged) { // the header alone may be intact
+		r.catalog.archive.cache.recordFailure(name, err)
+		return err
 	}
 	for ; ; name = name.successor() {
 		// A cached header would hide that the segment was deleted.

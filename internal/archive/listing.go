@@ -160,8 +160,8 @@ func (a *Archive) markUnknownKey(ctx context.Context, objects []object) bool {
 		return false
 	}
 	for i := range objects {
-		objects[i].err = objects[0].err
-		a.cache.recordFailure(objects[i].name, objects[0].err)
+		objects[i].err = annotateSegment(objects[i].name, errors.Unwrap(objects[0].err))
+		a.cache.recordFailure(objects[i].name, objects[i].err)
 	}
 	return true
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"cdcd/event"
 )
@@ -30,7 +29,7 @@ func (c *Catalog) continues(r *run, p point) bool {
 	if !p.covers(r.first.start) || p.covers(r.last.end) {
 		return false
 	}
-	// A reader that has moved to the new server must not return for what only the old one had.
+	// A reader that has moved to the new server must not read the old one's extra transactions.
 	return !r.abandoned || r.last.end.covers(p) && (p.history != c.head.history || !p.covers(c.head.last.end))
 }
 
@@ -118,10 +117,15 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 	if err != nil || p.compareOffset(e.start) < 0 || p.compareOffset(e.end) > 0 || !p.covers(e.start) || !e.end.covers(p) {
 		return false, err
 	}
+	return c.archive.hasOffset(ctx, e, p)
+}
+
+// hasOffset reports whether p's offset is an event boundary in one of the segment's files.
+func (a *Archive) hasOffset(ctx context.Context, e entry, p point) (found bool, err error) {
 	const fileStart = 4
-	found := p.Offset == fileStart || p.compareOffset(e.end) == 0
+	found = p.Offset == fileStart && e.Start.File != "" || p.compareOffset(e.end) == 0
 	if !found {
-		err = c.archive.scanSegment(ctx, e.Name, func(v Event) { found = found || v.End == p.Offset })
+		err = a.scanSegment(ctx, e.Name, func(v Event) { found = found || v.Start == p.Offset || v.End == p.Offset })
 	}
 	return found, err
 }
@@ -260,29 +264,4 @@ func (c *Catalog) follow(p point) *run {
 		return c.head
 	}
 	return last
-}
-
-// Before returns a position shortly before the first transaction that was committed at or after t.
-// It returns false if the archive has no earlier transaction.
-func (c *Catalog) Before(ctx context.Context, t time.Time) (pos event.Position, ok bool, err error) {
-	err = c.archive.withCatalog(ctx, c, func(c *Catalog) error {
-		r := c.findNewest(func(r *run) bool {
-			earliest, _ := r.first.timeRange()
-			return earliest.Before(t)
-		})
-		if r == nil {
-			return nil
-		}
-		// An upload is later than the commits before it, so it can only move the result back.
-		e, err := c.search(ctx, r, func(e entry) bool {
-			_, latest := e.timeRange()
-			return !latest.Before(t)
-		})
-		if e.Name == r.first.Name {
-			e = r.first
-		}
-		pos, ok = e.Start, err == nil
-		return err
-	})
-	return pos, ok, err
 }

@@ -4,21 +4,29 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"sync"
 )
 
 // concurrentSegments limits the downloads, and so the memory, of Verify.
 const concurrentSegments = 4
 
 // Verify authenticates and decodes every segment. It returns an error for each unreadable one, and
-// a catalog whose gaps take them into account.
-func (a *Archive) Verify(ctx context.Context) (c *Catalog, unreadable []error, err error) {
+// a catalog whose gaps take them into account. Calls of progress do not overlap.
+func (a *Archive) Verify(ctx context.Context, progress func(done, total int64)) (c *Catalog, unreadable []error, err error) {
 	objects, _, err := a.listObjects(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+	var mu sync.Mutex
+	var done int64
 	if err := runParallel(ctx, len(objects), concurrentSegments, func(ctx context.Context, i int) error {
 		o := &objects[i]
-		if o.err = a.verifySegment(ctx, o.name); isUnreadable(o.err) {
+		o.err = a.verifySegment(ctx, o.name)
+		mu.Lock()
+		defer mu.Unlock()
+		done++
+		progress(done, int64(len(objects)))
+		if isUnreadable(o.err) {
 			return nil
 		}
 		return o.err

@@ -66,7 +66,7 @@ func (s *Server) localProcess() (*process, error) {
 
 func (p programs) printBinlog(ctx context.Context, dir, file string) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	cmd := p.newCommand(ctx, p.printer, "--no-defaults", "--base64-output=DECODE-ROWS", "-vv", file)
+	cmd := p.newCommand(ctx, p.printer, "--no-defaults", "--verify-binlog-checksum", "--base64-output=DECODE-ROWS", "-vv", file)
 	out := &commandOutput{cmd: cmd, cancel: cancel}
 	cmd.Dir, cmd.Stderr = dir, &out.stderr
 	var err error

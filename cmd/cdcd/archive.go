@@ -1,0 +1,53 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"cdcd/connector/config"
+	"cdcd/daemon"
+	"cdcd/internal/archive"
+)
+
+const archiveFileHelp = `
+
+With --file, the command needs no running node, Kafka or database.`
+
+func archiveCommand() *cobra.Command {
+	cmd := newCommandGroup("archive", "Inspect a connector's binlog archive", "  cdcd archive ls --connector shop")
+	cmd.AddCommand(archiveListCommand(), archiveVerifyCommand(), archiveCatCommand())
+	return cmd
+}
+
+// archiveFlags selects a connector's archive.
+type archiveFlags struct {
+	offsetsFlags
+	file string
+}
+
+func (f *archiveFlags) register(cmd *cobra.Command) {
+	f.offsetsFlags.register(cmd)
+	cmd.Flags().StringVar(&f.file, "file", "", "read the connector from this file instead of the running cluster")
+}
+
+// withArchive opens the archive, passes it to the callback, and closes it.
+func withArchive(cmd *cobra.Command, f archiveFlags, do func(*archive.Archive, config.Config) error) error {
+	ctx := cmd.Context()
+	cfg, _, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
+	if err == nil && cfg.Archive == nil {
+		err = fmt.Errorf("connector %s does not set cdcd.archive.enabled=true; for an archive that it used earlier, pass that configuration with --file", cfg.Name)
+	}
+	var a *archive.Archive
+	if err == nil {
+		a, err = archive.Open(ctx, *cfg.Archive)
+	}
+	if err == nil {
+		defer a.Close()
+		err = do(a, cfg)
+	}
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("interrupted: %s", err.Error()) // a wrapped cancellation would count as success
+	}
+	return err
+}

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"cdcd/binlog"
+	"cdcd/connector"
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/archive"
+)
+
+const archiveCatHelp = `Write archived transactions as one binlog file for mysqlbinlog or mariadb-binlog.
+To view them, pipe the output to "mysqlbinlog -v -". The command fails at a gap.
+The values of --from and --to are:
+
+  TIME         before the first transaction that committed at or after this RFC 3339 time
+  GTIDS        after this GTID set
+  FILE:OFFSET  before the first transaction that starts at or after this position
+
+The output is not encrypted and includes masked and excluded columns. It has
+rows only for captured tables, so it does not replace a backup. Its offsets
+differ from the server's.`
+
+type archiveCatFlags struct {
+	archiveFlags
+	from, to, resultFile string
+}
+
+func archiveCatCommand() *cobra.Command {
+	var f archiveCatFlags
+	cmd := &cobra.Command{
+		Use:   "cat --connector NAME",
+		Short: "Export the archive as a binlog file",
+		Long:  archiveCatHelp + archiveFileHelp,
+		Example: `  cdcd archive cat --connector shop --result-file shop.binlog
+  cdcd archive cat --connector shop --from 2026-12-24T10:00:00Z --to 2026-12-24T10:05:00Z --result-file shop.binlog`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runArchiveCat(cmd, f) },
+	}
+	f.register(cmd)
+	cmd.Flags().StringVar(&f.from, "from", "", "start at a time, a GTID set or file:offset instead of the archive's start")
+	cmd.Flags().StringVar(&f.to, "to", "", "stop at a time, a GTID set or file:offset instead of the archive's end")
+	cmd.Flags().StringVar(&f.resultFile, "result-file", "", "create this file, with mode 0600, instead of writing to standard output")
+	return cmd
+}
+
+func runArchiveCat(cmd *cobra.Command, f archiveCatFlags) error {
+	if f.resultFile == "" && screenOf(cmd.OutOrStdout()) != nil {
+		return errors.New("cannot write a binlog to a terminal; use a pipe or --result-file")
+	}
+	return withArchive(cmd, f.archiveFlags, func(a *archive.Archive, cfg config.Config) error {
+		from, err := parseArchiveLimit(cfg.Flavor, f.from)
+		if err != nil {
+			return fmt.Errorf("--from %s: %w", f.from, err)
+		}
+		to, err := parseArchiveLimit(cfg.Flavor, f.to)
+		if err != nil {
+			return fmt.Errorf("--to %s: %w", f.to, err)
+		}
+		export := func(w io.Writer) error { return binlog.ExportArchive(cmd.Context(), a, w, from, to) }
+		if f.resultFile == "" {
+			return export(cmd.OutOrStdout())
+		}
+		return createPrivateFile(f.resultFile, export)
+	})
+}
+
+func parseArchiveLimit(flavor event.Flavor, text string) (limit archive.Limit, err error) {
+	if target := connector.Target(text); target.IsTime() {
+		limit.Time, err = target.Time()
+	} else if text != "" {
+		limit.Position, err = binlog.ParsePosition(flavor, text)
+	}
+	if errors.Is(err, binlog.ErrBadGTID) {
+		err = fmt.Errorf("%w; want a time such as 2026-12-24T10:00:00Z, a GTID set or file:offset", err)
+	}
+	return limit, err
+}
+
+// createPrivateFile never replaces a file, and removes the new one after an error.
+func createPrivateFile(path string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fmt.Errorf("--result-file: %w", err)
+	}
+	if err := errors.Join(write(f), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}
