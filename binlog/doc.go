@@ -90,4 +90,12 @@
 // opened at the last position with that ID in Config.Undone skips those rows and ends
 // the group with event.Commit. A group truncated by a server crash is reported without
 // an ID, because the server has discarded it and may reuse its GTID.
+//
+// # The archive
+//
+// If a dump fails because the server lacks the position, a [Tailer] reads [Config.Archive], one
+// chain at a time, and returns to the server at the first transaction that the server retains.
+// Events keep their original file and offset. Positions keep them only if the chain is verified to
+// be part of the connected server's current binlog. Otherwise positions have only GTIDs, and each
+// transaction must be one that the server has executed.
 package binlog

@@ -34,7 +34,7 @@ type archiveRig struct {
 	conn   *source.Server
 	cfg    config.Config
 	dir    string
-	next   archive.WriterConfig // of the next chain
+	next   archive.WriterConfig // describes the next chain
 }
 
 func newArchiveRig(t *testing.T, server *mysqltest.Server, changes ...string) *archiveRig {

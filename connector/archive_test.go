@@ -286,6 +286,7 @@ func (g *archiveRig) testAddedTable() {
 	g.configure(append(options, "table.include.list", `.\.t`)...)
 	g.next.Start, g.next.Previous = added, ""
 	g.moveToArchive()
+	g.query("INSERT INTO d.u VALUES (1)") // closes the backfill's window before the next heartbeat
 	g.expect(want...)
 	g.expectLog("has no rows of tables", "tables", "[e.t]")
 	g.expectLog("published only from this position", "position", added.String())
@@ -310,11 +311,16 @@ func (g *archiveRig) testResumedSnapshot() {
 	g.wrote(g.t, `{"id":1,"v":7}`, `{"id":2,"v":7}`, `{"id":3,"v":7}`)
 }
 
+// serverList names the server twice.
+func (g *archiveRig) serverList() string {
+	return fmt.Sprintf("%s,localhost:%d", g.server.Addr(), g.server.Port)
+}
+
 func (g *archiveRig) testServerList() {
 	g.insert(1)
 	g.moveToArchive()
 	g.insert(2)
-	list := []string{"database.hostname", fmt.Sprintf("%s,localhost:%d", g.server.Addr(), g.server.Port), "snapshot.mode", "when_needed"}
+	list := []string{"database.hostname", g.serverList(), "snapshot.mode", "when_needed"}
 	g.configure(list...)
 	g.cfg.Archive.Keys = []string{"short"}
 	g.run(g.t, g.cfg, 1, logSessionEnded, nil)
@@ -442,6 +448,7 @@ func (g *archiveRig) testExcludedSource() {
 	g.query("INSERT INTO d.t VALUES (2)")
 	g.moveToArchive()
 	g.query("INSERT INTO d.t VALUES (3)")
+	g.configure("gtid.source.excludes", replacedUUID, "database.hostname", g.serverList())
 	g.run(g.t, g.cfg, 3, logSessionEnded, nil)
 	g.wrote(g.t, `{"n":1}`, `{"n":2}`, `{"n":3}`)
 }
