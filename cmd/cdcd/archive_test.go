@@ -175,7 +175,7 @@ func testArchiveCommands(t *testing.T, server *mysqltest.Server) {
 	f.record(at[4], archive.Origin{})
 
 	offset := func(i int) string { return fmt.Sprint(at[i].File, ":", at[i].Offset) }
-	minute := func(i time.Duration) string { return base.Add(i * time.Minute).Format(time.RFC3339) }
+	minute := func(i int) string { return base.Add(time.Duration(i) * time.Minute).Format(time.RFC3339) }
 	f.wantRows("", "1 2 3 4 5 6 7 8 9")
 	f.wantRows("--from "+offset(3)+" --to "+offset(7), "4 5 6 7")
 	f.wantRows("--from "+offset(8)+" --to "+offset(9), "9")

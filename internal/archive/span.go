@@ -60,7 +60,8 @@ func (c *Catalog) mergeRuns() {
 		}
 		before = s.last
 	}
-	if gap := c.describeGap(before, nil); gap.Err != nil {
+	gap := c.describeGap(before, nil)
+	if gap.Err != nil {
 		c.gaps = append(c.gaps, gap)
 	}
 }
