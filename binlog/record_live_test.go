@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"os"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -30,7 +31,7 @@ func openRecordArchive(t testing.TB, segmentBytes int) *archive.Archive {
 
 // liveRecording is a running call of Record.
 type liveRecording struct {
-	end  atomic.Pointer[event.Position] // of the last stored segment
+	end  atomic.Pointer[event.Position] // the End of the last stored segment
 	idle atomic.Bool
 	done chan struct{}
 	err  error
@@ -66,7 +67,11 @@ func (r *liveRecording) awaitEnd(t *testing.T, l *live) {
 
 func TestRecord_Live(t *testing.T) {
 	t.Parallel()
-	for _, v := range mysqltest.Versions() {
+	versions := lanes
+	if os.Getenv("CDCD_TEST_ALL") != "" {
+		versions = mysqltest.Versions()
+	}
+	for _, v := range versions {
 		t.Run(fmt.Sprint(v), func(t *testing.T) {
 			t.Parallel()
 			l := onServer(t, mysqltest.Start(t, v))

@@ -61,6 +61,9 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 		proven.State.Signals = plan.State.Signals
 		return proven, nil
 	}
+	if errors.Is(err, binlog.ErrArchive) {
+		return ResetPlan{}, fmt.Errorf("%w: %w", source.ErrNoPlace, err)
+	}
 	if _, retryable := classifyError(err); ctx.Err() != nil || retryable && !errors.Is(err, ErrNoReset) {
 		return ResetPlan{}, err
 	}

@@ -119,7 +119,10 @@ func resolveOffset(ctx context.Context, a *archive.Archive, catalog *archive.Cat
 		if r.Last.Timeline == timeline || !current && r.Last.End.GTIDs == nil {
 			continue
 		}
-		p, err := findBoundary(ctx, a, r, at)
+		p, err := findBoundary(ctx, a, r, at, at.Offset)
+		if err == nil && p.IsZero() && r.First.Start.File == "" { // the chain's first transaction may begin there
+			p, err = findBoundary(ctx, a, r, at, at.Offset+1)
+		}
 		switch {
 		case err != nil:
 			return at, err
@@ -139,8 +142,9 @@ func resolveOffset(ctx context.Context, a *archive.Archive, catalog *archive.Cat
 	return found, nil
 }
 
-// findBoundary returns the position between transactions at a file and offset in r, or zero.
-func findBoundary(ctx context.Context, a *archive.Archive, r archive.Range, at event.Position) (none event.Position, err error) {
+// findBoundary returns the position between transactions at a file and offset in r, or zero. It
+// reads the transactions that begin before limit.
+func findBoundary(ctx context.Context, a *archive.Archive, r archive.Range, at event.Position, limit uint64) (none event.Position, err error) {
 	compare := func(file string, offset uint64) int { return binlog.ComparePlaces(at.File, at.Offset, file, offset) }
 	start, end := r.First.Start, r.Last.End
 	switch {
@@ -158,7 +162,7 @@ func findBoundary(ctx context.Context, a *archive.Archive, r archive.Range, at e
 	// A dump by GTIDs skips transactions, so its offsets count only from its first one.
 	anchored := cursor.Segment().Start.File != ""
 	var before event.Position
-	after, err := binlog.SurveyChain(ctx, cursor, at, func(g *binlog.Group) error {
+	after, err := binlog.SurveyChain(ctx, cursor, event.Position{File: at.File, Offset: limit}, func(g *binlog.Group) error {
 		// Debezium's offsets point just after a GTID event.
 		if anchored = true; compare(g.Txn.File, g.Txn.Pos) == 0 || compare(g.Txn.File, g.Body) == 0 {
 			before = g.Before

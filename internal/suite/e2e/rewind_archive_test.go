@@ -92,7 +92,10 @@ func TestRewind_Archive(t *testing.T) {
 			r.resets(gtids, "The first transaction is", "table lists that exclude r.late;")
 			r.Start()
 			r.expect(first[1:])
+			r.halt()
 		}
+		r.resets("now") // discards the position of the stored definitions
+		r.resets(file+":"+offset, "will use the current table definitions", "r.t before ALTER TABLE")
 	})
 }
 
@@ -129,17 +132,8 @@ func TestRewind_ArchiveAcrossFailover(t *testing.T) {
 		r.commitAt(12, "XA START 'x'", "INSERT INTO r.t VALUES (2, 2)", "XA END 'x'", "XA PREPARE 'x'")
 		r.commitAt(20, "XA COMMIT 'x'")
 		first := r.drain()
-		r.rotateAndArchive()
-		r.halt()
-		replica.CatchUp(t, r.server)
-		if err := r.server.Kill(); err != nil {
-			t.Fatal(err)
-		}
-		replica.Exec(t, "STOP REPLICA", "RESET REPLICA ALL", "FLUSH LOCAL BINARY LOGS", "FLUSH LOCAL BINARY LOGS")
-		r.props["database.port"], r.server = fmt.Sprint(replica.Port), replica
-		r.Connector("it", r.props)
-		r.Start()
-		r.streams("it")
+		r.detach(replica)
+		r.promote(replica)
 		file, offset := r.binlogEnd()
 		r.server.Exec(t, "INSERT INTO r.t VALUES (3, 3)", "ALTER TABLE r.t DROP b")
 		first = append(first, r.drain()...)
@@ -155,6 +149,54 @@ func TestRewind_ArchiveAcrossFailover(t *testing.T) {
 		r.patchOffset(file, offset, "The first transaction is")
 		r.resume()
 		r.expect(first[2:])
+	})
+}
+
+// detach stops replication, and gives the replica other file names than its source.
+func (r *rewindRig) detach(replica *mysqltest.Server) {
+	replica.CatchUp(r.t, r.server)
+	replica.Exec(r.t, "STOP REPLICA", "RESET REPLICA ALL", "FLUSH LOCAL BINARY LOGS", "FLUSH LOCAL BINARY LOGS")
+}
+
+// promote archives the old server's whole binlog, and restarts the connector on the replica.
+func (r *rewindRig) promote(replica *mysqltest.Server) {
+	r.rotateAndArchive()
+	r.halt()
+	if err := r.server.Kill(); err != nil {
+		r.t.Fatal(err)
+	}
+	r.props["database.port"], r.server = fmt.Sprint(replica.Port), replica
+	r.Connector("it", r.props)
+	r.Start()
+	r.Until(30*time.Second, "the node resumes the connector", func() bool {
+		code, _ := r.Do(http.MethodPut, "/connectors/it/resume")
+		return code == http.StatusAccepted
+	})
+	r.streams("it")
+}
+
+// The archive has a transaction that the new server never received.
+func TestRewind_ArchiveAheadOfServer(t *testing.T) {
+	t.Parallel()
+	forEachLongRewindRig(t, func(r *rewindRig) {
+		replica := r.startReplica()
+		r.startArchiving()
+		r.commitAt(10, "INSERT INTO r.t VALUES (1, 1)")
+		r.drain()
+		r.detach(replica)
+		r.Do(http.MethodPut, "/connectors/it/pause")
+		r.Do(http.MethodGet, "/connectors/it/offsets") // waits for the pause
+		r.commitAt(20, "INSERT INTO r.t VALUES (2, 2)")
+		r.promote(replica)
+		r.commitAt(30, "INSERT INTO r.t VALUES (3, 3)")
+		r.commitAt(40, "INSERT INTO r.t VALUES (4, 4)")
+		first := r.drain()
+		r.rotateAndArchive()
+		r.purge()
+		r.patchTime(10, "complete only from", "transactions that the server does not have")
+		r.patchTime(40, "found in the binlog archive")
+		r.resume()
+		r.expect(first[1:])
 	})
 }
 
@@ -174,6 +216,7 @@ func TestRewind_DamagedArchive(t *testing.T) {
 		t := r.t
 		r.startArchiving()
 		r.rotateAndArchive()
+		file, offset := r.binlogEnd()
 		intact := len(r.listSegments())
 		r.commitAt(10, "INSERT INTO r.t VALUES (1, 1)")
 		r.rotateAndArchive()
@@ -191,6 +234,7 @@ func TestRewind_DamagedArchive(t *testing.T) {
 			}
 		}
 		r.patchTime(5, "complete only from", ".seg")
+		r.patchOffset(file, offset, "400 Bad Request")
 		r.patchTime(30, "found in the binlog archive")
 		r.resume()
 		r.expect(first[2:])
