@@ -63,7 +63,7 @@ type Connector interface {
 // Stored is a connector's state in raft.
 type Stored struct {
 	State    event.State
-	Revision uint64 // of the configuration
+	Revision uint64 // the configuration's revision
 	Owned    bool   // this node is to run the archiver
 }
 

@@ -16,17 +16,17 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-func forEachServer(t *testing.T, test func(*testing.T, *fixture)) {
+func forEachServer(t *testing.T, test func(*fixture)) {
 	t.Helper()
 	t.Parallel()
-	t.Run("mysql", func(t *testing.T) { test(t, newFixture(t, mysqltest.Start(t, mysqltest.MySQL80))) })
+	t.Run("mysql", func(t *testing.T) { test(newFixture(t, mysqltest.Start(t, mysqltest.MySQL80))) })
 	t.Run("mariadb", func(t *testing.T) {
 		skipUnlessAll(t)
-		test(t, startFixture(t))
+		test(startFixture(t))
 	})
 	t.Run("no_gtids", func(t *testing.T) {
 		skipUnlessAll(t)
-		test(t, newFixture(t, mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--gtid-mode=OFF"))))
+		test(newFixture(t, mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--gtid-mode=OFF"))))
 	})
 }
 
@@ -36,7 +36,8 @@ func startFixture(t *testing.T) *fixture {
 }
 
 func TestArchiver_CoversNeededPosition(t *testing.T) {
-	forEachServer(t, func(t *testing.T, f *fixture) {
+	forEachServer(t, func(f *fixture) {
+		t := f.t
 		first := f.end()
 		f.insert("a", "first-row")
 		f.insert("b", "added-table")
@@ -90,7 +91,8 @@ func TestArchiver_CoversNeededPosition(t *testing.T) {
 
 func TestArchiver_ResetBeginsTimeline(t *testing.T) {
 	skipUnlessAll(t)
-	forEachServer(t, func(t *testing.T, f *fixture) {
+	forEachServer(t, func(f *fixture) {
+		t := f.t
 		f.server.Exec(t, "RESET MASTER")
 		f.insert("a", "old-row-1")
 		first := f.store(f.end())

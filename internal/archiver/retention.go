@@ -92,7 +92,7 @@ func (a *Archiver) reportExpiry(ctx context.Context, err error) {
 }
 
 // awaitRoom blocks until a segment fits. Ending the chain instead would upload the first segments
-// of a large transaction again and again.
+// of a large transaction repeatedly.
 func (c *chain) awaitRoom(ctx context.Context, size int64) error {
 	backoff := retry.Backoff{Min: pollInterval, Max: 10 * time.Second}
 	var tried string // the needed position at the last deletion

@@ -2,7 +2,6 @@ package clustertest
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,11 +48,11 @@ func TestArchiver_StatusWithoutKafka(t *testing.T) {
 		n.Start()
 	}
 	archiveAndPurge(r.Nodes[0])
-	placed := r.View().Connectors["shop"].Node
-	owner := r.Nodes[slices.IndexFunc(r.Nodes, func(n *Node) bool { return n.ID == placed })]
+	owner := r.nodeByID(r.View().Connectors["shop"].Node)
 	owner.Kill()
 	archiveAndPurge(r.Others(owner)[0])
 	owner.Start()
+	r.awaitStatus(`shop +archiving`)
 	r.pause()
 	archiveAndPurge(owner)
 
