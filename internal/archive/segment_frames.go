@@ -158,7 +158,7 @@ func (r *frameReader) fill(b []byte) (n int, err error) {
 		read, err = r.source.Read(b[n:])
 		n += read
 	}
-	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped EOF is a failure
+	if err == nil || err == io.EOF { // A wrapped EOF is a failure.
 		return n, nil
 	}
 	return n, fmt.Errorf("%w: %w", ErrUnavailable, err)
