@@ -17,7 +17,8 @@ import (
 // inferredTables accepts every statement, and derives each definition from its table map.
 type inferredTables struct{ *schema.Tracker }
 
-func (inferredTables) Follow(schema.DDL) ([]schema.Change, error)        { return []schema.Change{{}}, nil }
+func (inferredTables) Follow(schema.DDL) ([]schema.Change, error) { return []schema.Change{{}}, nil }
+
 func (inferredTables) Resolve(m *schema.TableMap) (*schema.Table, error) { return tableLike(m), nil }
 
 // printItems returns all fields of a reader's items except heartbeats, and its error.
