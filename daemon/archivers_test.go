@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -48,4 +51,20 @@ func TestArchivers_GrownClusterRefusesDefaults(t *testing.T) {
 			t.Errorf("%d nodes: got %v, want %v", i+1, err, want)
 		}
 	}
+}
+
+func TestRunner_ConnectorStartsWithoutArchiveDirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "archive"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d, _, logs := startNode(t, singleYAML(t, dir), map[string]property.Map{
+		"shop": shopWith(property.Map{"database.port": silentPort(t), "connect.timeout.ms": "50", "cdcd.archive.enabled": "true"}),
+	})
+	await(t, "the archiver reports the error", func() bool {
+		r := d.monitors.sourceReports()["shop"]
+		return r != nil && r.Archive != nil && strings.Contains(r.Archive.Error, "create the archive directory")
+	})
+	await(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
 }

@@ -100,9 +100,8 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 	if err != nil {
 		return nil, err
 	}
-	if err := prepareArchive(cfg.Archive, r.log.With(zap.String("connector", j.Name))); err != nil {
-		return nil, err
-	}
+	// The archiver reports a failure. The connector needs the archive only after a purge.
+	_ = prepareArchive(cfg.Archive, r.log.With(zap.String("connector", j.Name)))
 	reread := func() (config.Config, error) {
 		cfg, _, err := r.worker.ParseConfig(j.Name, props)
 		return cfg, err
