@@ -134,16 +134,12 @@ func (x *exporter) beginChain(h archive.Header) (err error) {
 		return err
 	}
 	x.chains++
-	x.at, x.timeline, x.inGroup, x.catchUp.behind = h.Start, h.Timeline, false, map[uint32]gtid.MariaDB{}
+	x.at, x.timeline, x.inGroup = h.Start, h.Timeline, false
 	if h.Start.GTIDs != nil {
 		x.at.GTIDs, err = gtid.ParseSet(h.Start.Flavor, h.Start.GTIDs.String())
 	}
 	before, _ := x.at.GTIDs.(gtid.MariaDBSet)
-	for _, g := range x.repeats.maria {
-		if !slices.Contains(before, g) {
-			x.catchUp.behind[g.Domain] = g
-		}
-	}
+	x.catchUp.behind = unreachedGTIDs(before, x.repeats.maria)
 	return err
 }
 
@@ -152,7 +148,7 @@ func (x *exporter) copyEvent(raw []byte, offset uint64) (err error) {
 	if err := h.parse(raw); err != nil {
 		return err
 	}
-	body, role := raw[headerSize:], roleNone
+	body, role := raw[headerSize:], eventRole(h.Type, raw[headerSize:])
 	switch h.Type { //nolint:exhaustive // every other type is a part of a group
 	case typeRotate:
 		f := fields.Reader{Data: body}
@@ -168,12 +164,6 @@ func (x *exporter) copyEvent(raw []byte, offset uint64) (err error) {
 		if err = x.group.parse(&h, body); err == nil {
 			err = x.beginGroup(&h, offset)
 		}
-	case typeQuery, typeMariaQueryCompressed, typeExecuteLoadQuery:
-		role = queryRole(h.Type, body)
-	case typeXID, typeXAPrepare:
-		role = roleEnd
-	case typeIncident:
-		role = roleStatement
 	}
 	if err == nil && !x.inGroup { // MySQL 5.6 logs no anonymous GTID events
 		x.group = gtidEvent{}
@@ -191,7 +181,7 @@ func (x *exporter) copyEvent(raw []byte, offset uint64) (err error) {
 func (x *exporter) beginGroup(h *header, offset uint64) error {
 	g := &x.group
 	x.at.Offset, x.inGroup = offset, true
-	x.inTxn = g.preparesXA || h.Type == typeMariaGTID && !g.standalone && !g.resolvesXA && !g.noOpAlter
+	x.inTxn = g.beginsTxn(h.Type)
 	repeated, err := x.isRepeated()
 	if err != nil {
 		return err

@@ -192,11 +192,11 @@ func (c *recorder) recordEvent(ctx context.Context, raw []byte, last bool) (err 
 
 // recordGroupEvent records an event that may also occur in a compressed transaction.
 func (c *recorder) recordGroupEvent(e archive.Event) error {
-	t, role := c.reader.header.Type, roleNone
+	t := c.reader.header.Type
 	if rowsEvents[t].op != 0 {
 		return c.filter.onRows(e)
 	}
-	switch t { //nolint:exhaustive // every other type is kept and is no boundary
+	switch t { //nolint:exhaustive // every other type is kept
 	case typeTableMap:
 		return c.filter.onTableMap(e)
 	case typeMariaPartialRows:
@@ -204,13 +204,8 @@ func (c *recorder) recordGroupEvent(e archive.Event) error {
 	case typeRowsQuery, typeMariaAnnotateRows:
 		c.filter.holdQuery(e)
 		return nil
-	case typeQuery, typeMariaQueryCompressed, typeExecuteLoadQuery:
-		role = queryRole(t, e.Data[headerSize:])
-	case typeXID, typeXAPrepare:
-		role = roleEnd
-	case typeIncident:
-		role = roleStatement
 	}
+	role := eventRole(t, e.Data[headerSize:])
 	if role == roleStatement { // DDL inside a transaction reports the last rows query too
 		if err := c.filter.releaseQuery(e.Start); err != nil {
 			return err
@@ -257,7 +252,7 @@ func (c *recorder) onGTID(e archive.Event, before uint64) (err error) {
 		return err
 	}
 	r.pendingGTID, r.micros = g.gtid, cmp.Or(g.commitMicros, g.anonymousMicros)
-	c.inGroup, c.inTxn = true, g.preparesXA || maria && !g.standalone && !g.resolvesXA && !g.noOpAlter
+	c.inGroup, c.inTxn = true, g.beginsTxn(r.header.Type)
 	return c.appendEvent(e)
 }
 
@@ -329,20 +324,13 @@ func (c *recorder) onHeartbeat(ctx context.Context) error {
 // probeOffset reports whether a dump could resume at the offset of a heartbeat. Until a dump by
 // GTIDs sends a transaction, excluded ones may follow any offset, so only the server can confirm
 // that. After an error, a later heartbeat repeats the check.
-func (c *recorder) probeOffset(ctx context.Context, beat event.Heartbeat) (valid bool) {
+func (c *recorder) probeOffset(ctx context.Context, beat event.Heartbeat) bool {
 	cfg, at := &c.tailer.cfg, c.tailer.last
 	if time.Since(c.probedAt) < cfg.Heartbeat/2 {
 		return false
 	}
 	at.File, at.Offset = beat.File, beat.Offset
-	verify := VerifyOffset
-	if cfg.Flavor == event.MariaDB {
-		verify = verifyMariaDBOffset
-	}
-	err := onNewConnection(ctx, *cfg, func(q queryFunc) (err error) {
-		valid, err = verify(ctx, q, at)
-		return err
-	})
+	valid, err := probePosition(ctx, *cfg, at)
 	c.probedAt = time.Now()
 	return valid && err == nil
 }
@@ -398,6 +386,24 @@ const (
 	roleEnd                 // ends the group
 	roleStatement           // ends the group unless a transaction has begun
 )
+
+// beginsTxn reports whether the GTID event, which has type t, also acts as BEGIN or XA START.
+func (g *gtidEvent) beginsTxn(t eventType) bool {
+	return g.preparesXA || t == typeMariaGTID && !g.standalone && !g.resolvesXA && !g.noOpAlter
+}
+
+// eventRole classifies an event that follows a group's GTID event.
+func eventRole(t eventType, body []byte) groupRole {
+	switch t { //nolint:exhaustive // no other type is a boundary
+	case typeQuery, typeMariaQueryCompressed, typeExecuteLoadQuery:
+		return queryRole(t, body)
+	case typeXID, typeXAPrepare:
+		return roleEnd
+	case typeIncident:
+		return roleStatement
+	}
+	return roleNone
+}
 
 // queryRole classifies a query event as [reader.onQuery] does.
 func queryRole(t eventType, body []byte) groupRole {

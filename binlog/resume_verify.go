@@ -39,18 +39,28 @@ func (r resumePlan) verifyPosition(ctx context.Context, c *client.Conn, flavor e
 	if r.verify.IsZero() {
 		return nil
 	}
-	verify := VerifyOffset
-	if flavor == event.MariaDB {
-		verify = verifyMariaDBOffset
-	}
-	valid, err := verify(ctx, queryOn(c), r.verify)
+	valid, err := verifyFlavorOffset(ctx, queryOn(c), flavor, r.verify)
 	if err == nil && !valid {
 		return errPositionMismatch
 	}
 	return err
 }
 
-func verifyMariaDBOffset(ctx context.Context, query queryFunc, p event.Position) (bool, error) {
+// probePosition reports whether a dump could resume at the file and offset of p. It opens its own
+// connection.
+func probePosition(ctx context.Context, cfg Config, p event.Position) (valid bool, err error) {
+	err = onNewConnection(ctx, cfg, func(q queryFunc) (err error) {
+		valid, err = verifyFlavorOffset(ctx, q, cfg.Flavor, p)
+		return err
+	})
+	return valid, err
+}
+
+// verifyFlavorOffset is [VerifyOffset] for MySQL and MariaDB.
+func verifyFlavorOffset(ctx context.Context, query queryFunc, flavor event.Flavor, p event.Position) (bool, error) {
+	if flavor != event.MariaDB {
+		return VerifyOffset(ctx, query, p)
+	}
 	rows, err := query(ctx, PlaceQuery(p))
 	if err != nil || len(rows) != 1 || len(rows[0]) != 1 {
 		return false, err

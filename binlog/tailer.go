@@ -336,7 +336,8 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 			t.cfg.Health(nil)
 			return false, nil
 		}
-		if ctx.Err() != nil || !Retryable(err) {
+		// Only the caller can reload the store's credentials, or choose a server that has the position.
+		if ctx.Err() != nil || !Retryable(err) || errors.Is(err, archive.ErrUnavailable) {
 			return false, err
 		}
 		t.cfg.Health(err)

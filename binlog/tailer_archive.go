@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -122,6 +121,8 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 		err = t.openChain(ctx)
 	}
 	switch {
+	case errors.Is(err, archive.ErrUnavailable) && errors.Is(err, io.EOF): // io.EOF would mean that the stream is complete
+		return false, fmt.Errorf("%w: it closed the connection", archive.ErrUnavailable)
 	case err == nil, ctx.Err() != nil, Retryable(err):
 		return false, err
 	case d.rejection == nil:
@@ -261,16 +262,9 @@ func (t *Tailer) identifyTimeline(ctx context.Context) error {
 	}
 	head, valid := catalog.Head()
 	valid = valid && head.End.File != "" && head.End.Server == t.cfg.Server
-	verify := VerifyOffset
-	if t.cfg.Flavor == event.MariaDB {
-		verify = verifyMariaDBOffset
-	}
 	// Without GTIDs, checkFileIdentity detects a reset that the archiver has not seen.
 	if valid && d.from.GTIDs != nil && head.End.GTIDs != nil {
-		err := onNewConnection(ctx, t.cfg, func(q queryFunc) (err error) {
-			valid, err = verify(ctx, q, head.End)
-			return err
-		})
+		valid, err = probePosition(ctx, t.cfg, head.End)
 		if err != nil && !errors.Is(err, ErrPurged) {
 			return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
 		}
@@ -297,19 +291,9 @@ func (t *Tailer) limitReplay(p *chainReplay) error {
 		}
 	}
 	p.rereading = len(t.xa.missingBranches(t.last.Prepared)) > 0
-	stops := []event.Position{d.server.first}
-	for _, r := range d.catalog.Ranges() { // a later chain with another filter may have added tables
-		if h := &r.First; h.Name.Chain.Number > d.chain.Name.Chain.Number && (h.Lists != d.chain.Lists || h.SignalTable != d.chain.SignalTable) {
-			stops = append(stops, h.Start)
-		}
-	}
 	at := t.last
 	at.Flavor, at.Server = d.from.Flavor, d.from.Server
-	stops = slices.DeleteFunc(stops, func(stop event.Position) bool {
-		passed, _ := archive.Covers(at, stop) // NewCover reports a malformed set
-		return passed || !p.byOffset && stop.GTIDs == nil
-	})
-	for _, stop := range stops[:min(len(stops), 2)] {
+	for _, stop := range d.findStops(at, p.byOffset) {
 		set, err := NewCover(stop)
 		if err != nil {
 			return err
@@ -317,6 +301,27 @@ func (t *Tailer) limitReplay(p *chainReplay) error {
 		p.stops = append(p.stops, set)
 	}
 	return nil
+}
+
+// findStops returns the positions after at from which another source is preferred to the open chain.
+// A later chain with another filter may have added tables. One of another timeline may have other
+// transactions under the same GTIDs or sequence numbers, which the server cannot reveal.
+func (d *detour) findStops(at event.Position, byOffset bool) (stops []event.Position) {
+	isAhead := func(stop event.Position) bool {
+		passed, _ := archive.Covers(at, stop) // NewCover reports a malformed set
+		return !passed && (byOffset || stop.GTIDs != nil)
+	}
+	if isAhead(d.server.first) {
+		stops = append(stops, d.server.first)
+	}
+	seen := map[archive.Origin]bool{d.chain.Origin: true}
+	for _, r := range d.catalog.Ranges() {
+		h := &r.First
+		if h.Name.Chain.Number > d.chain.Name.Chain.Number && !seen[h.Origin] && (!byOffset || h.Timeline == d.chain.Timeline) && isAhead(h.Start) {
+			stops, seen[h.Origin] = append(stops, h.Start), true
+		}
+	}
+	return stops
 }
 
 // leaveChain handles an error of the archive's reader. It returns nil if another source may

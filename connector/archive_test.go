@@ -30,6 +30,10 @@ func TestArchive(t *testing.T) {
 		{"prepared branches", "gom", (*archiveRig).testPreparedBranches},
 		{"damage", "go", (*archiveRig).testDamage},
 		{"unavailable", "g", (*archiveRig).testUnavailable},
+		{"store fails between transactions", "gom", (*archiveRig).testStoreFailsBetweenTransactions},
+		{"store fails in a transaction", "o", (*archiveRig).testStoreFailsInTransaction},
+		{"rotated key", "g", (*archiveRig).testRotatedKey},
+		{"split transaction", "gom", (*archiveRig).testSplitTransaction},
 		{"gap", "go", (*archiveRig).testGap},
 		{"added table", "gom", (*archiveRig).testAddedTable},
 		{"resumed snapshot", "go", (*archiveRig).testResumedSnapshot},
@@ -38,6 +42,8 @@ func TestArchive(t *testing.T) {
 		{"signals after a reload", "gm", (*archiveRig).testSignalsAfterReload},
 		{"definition", "gom", (*archiveRig).testDefinition},
 		{"archive ahead", "gm", (*archiveRig).testArchiveAhead},
+		{"reused GTIDs", "gm", (*archiveRig).testReusedGTIDs},
+		{"diverged domain", "m", (*archiveRig).testDivergedDomain},
 		{"excluded source", "g", (*archiveRig).testExcludedSource},
 		{"reset without GTIDs", "o", (*archiveRig).testResetWithoutGTIDs},
 	}
@@ -232,10 +238,10 @@ func (g *archiveRig) testUnavailable() {
 	g.cfg.Archive = &good
 	g.insert(2)
 	g.moveToArchive()
-	for message, bad := range map[string]*archive.Config{logSessionEnded: &badKey, "cannot reconnect to the binlog, retrying": &badStore} {
+	for _, bad := range []*archive.Config{&badKey, &badStore} {
 		g.cfg.Archive = bad
-		g.run(g.t, g.cfg, 3, message, nil)
-		g.expectLog(message, "error", archive.ErrUnavailable.Error())
+		g.run(g.t, g.cfg, 3, logSessionEnded, nil)
+		g.expectLog(logSessionEnded, "error", archive.ErrUnavailable.Error())
 	}
 	g.cfg.Archive = &otherKey
 	g.expectFailure(archive.ErrUnknownKey)

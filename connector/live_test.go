@@ -35,6 +35,8 @@ type live struct {
 
 	reread  func() (config.Config, error) // see Deps
 	failure *error                        // receives the error of a run; if it is nil, an error fails the test
+	onLog   func(message string)          // may be nil
+	wrap    func(Sink) Sink               // may be nil
 }
 
 func newLive() *live { return &live{store: NewMemory(event.State{})} }
@@ -78,6 +80,9 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 	core, logs := observer.New(zap.InfoLevel)
 	l.logs = logs
 	log := zap.New(zapcore.RegisterHooks(core, func(e zapcore.Entry) error {
+		if l.onLog != nil {
+			l.onLog(e.Message)
+		}
 		if e.Message == until {
 			stop()
 		}
@@ -98,7 +103,11 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 	}
 	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		l.out.Truncate(l.committed()) // as a transaction of Kafka that is aborted
-		return stdout.New(&l.out, stdout.Options{OnCommit: committed(h)}), nil
+		out := stdout.New(&l.out, stdout.Options{OnCommit: committed(h)})
+		if l.wrap != nil {
+			return l.wrap(out), nil
+		}
+		return out, nil
 	}})
 	if l.inbox != nil {
 		var calling sync.WaitGroup

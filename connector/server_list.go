@@ -39,7 +39,7 @@ func (s *session) runWatched(ctx context.Context) (err error) {
 		}
 	}()
 	err = s.recoverDefinition(ctx, s.run(ctx))
-	return s.archive.Explain(ctx, s.cfg.Source(), err)
+	return s.archive.Explain(ctx, s.cfg.Source(), s.deps.Reread, err)
 }
 
 // isUnresumable reports whether err means that this server's binlog cannot continue the stream.

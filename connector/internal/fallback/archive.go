@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/source"
@@ -18,12 +21,14 @@ type Archive struct {
 	cfg    *archive.Config
 	opened *archive.Archive
 	err    error // the reason why opened is nil
+	// failed is set after a store failure. Only a new store reads an AWS credentials file again.
+	failed atomic.Bool
 }
 
-// BeginSession opens the archive, unless it is open with the same settings or cfg is nil. An error
+// BeginSession opens the archive, unless it works with the same settings or cfg is nil. An error
 // is reported only when the archive is needed.
 func (a *Archive) BeginSession(ctx context.Context, cfg *archive.Config) {
-	if cfg == nil || a.opened != nil && reflect.DeepEqual(a.cfg, cfg) {
+	if cfg == nil || !a.failed.Swap(false) && a.opened != nil && reflect.DeepEqual(a.cfg, cfg) {
 		return
 	}
 	a.Close()
@@ -54,7 +59,8 @@ func (a *Archive) UploadWait() time.Duration {
 
 // Reach returns the position from which a server must continue after a reader from pos has drained
 // the archive. It also returns the error of [archive.Archive.Read] at that position.
-func (a *Archive) Reach(ctx context.Context, pos event.Position) (event.Position, error) {
+func (a *Archive) Reach(ctx context.Context, pos event.Position) (_ event.Position, err error) {
+	defer func() { a.recordFailure(err) }()
 	if a.err != nil {
 		return pos, a.err
 	}
@@ -80,8 +86,23 @@ func (a *Archive) Reach(ctx context.Context, pos event.Position) (event.Position
 	return end, err
 }
 
-// Explain replaces a session's error if the archive changes its meaning.
-func (a *Archive) Explain(ctx context.Context, login source.Config, err error) error {
+// recordFailure ignores an interrupted transaction. A damaged segment may have caused that, and only
+// the open archive avoids that segment in the next session.
+func (a *Archive) recordFailure(err error) {
+	if errors.Is(err, archive.ErrUnavailable) && !errors.Is(err, binlog.ErrInterrupted) {
+		a.failed.Store(true)
+	}
+}
+
+// Explain replaces a session's error if the archive changes its meaning. reread resolves the
+// configuration again, and may be nil.
+func (a *Archive) Explain(ctx context.Context, login source.Config, reread func() (config.Config, error), err error) error {
+	a.recordFailure(err)
+	if errors.Is(err, archive.ErrUnknownKey) && reread != nil { // the archiver reloads the keys independently
+		if now, rereadErr := reread(); rereadErr == nil && now.Archive != nil && !slices.Equal(now.Archive.Keys, a.cfg.Keys) {
+			return fmt.Errorf("%w until the changed cdcd.archive.keys is loaded: %s", archive.ErrUnavailable, err.Error())
+		}
+	}
 	if a.err != nil && errors.Is(err, binlog.ErrPurged) {
 		return fmt.Errorf("the server no longer has the position: %w", a.err)
 	}

@@ -111,7 +111,8 @@ func (n *numbering) nextIdentity(ids bool) format.Identity {
 // Snapshot rows are excluded, because they belong to no source transaction.
 func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	s, ok := out.(target.Transactional)
-	if last := &c.tasks[len(c.tasks)-1]; !ok || last.rows == nil || last.rows.Op == event.Read || last.unanchored {
+	last := &c.tasks[len(c.tasks)-1]
+	if !ok || last.rows == nil || last.rows.Op == event.Read || last.unanchored {
 		return
 	}
 	next := n.split
@@ -119,7 +120,7 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	next.Counts = m.tableCounts()
 	state := n.base
 	state.Split = &next
-	if txn := c.tasks[len(c.tasks)-1].rows.Meta.Txn; txn != nil && txn.Foreign != "" { // see isForeignSplit
+	if txn := last.rows.Meta.Txn; txn != nil && txn.Foreign != "" { // see isForeignSplit
 		state.Position.Server, state.Position.File, state.Position.Offset = txn.Foreign, "", 0
 	}
 	if s.Offer(state) {
