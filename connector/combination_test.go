@@ -10,13 +10,17 @@ import (
 	"io"
 	"testing"
 
+	"cdcd/binlog"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/suite/combination"
 	"cdcd/schema"
 )
 
 // See package combination for the properties and the environment variables.
-func TestCombination(t *testing.T) { combination.Run(t, runCombination) }
+func TestCombination(t *testing.T) {
+	t.Run("memory", func(t *testing.T) { combination.Run(t, runCombination) })
+	t.Run("archive", func(t *testing.T) { combination.RunArchive(t, runCombination) })
+}
 
 // combinationStore is the part of a store that a pipeline uses.
 type combinationStore struct {
@@ -70,7 +74,19 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	if !c.cfg.Snapshot.Streams() {
 		return nil
 	}
-	p, err := c.streamPipeline(ctx, s.Binlog())
+	changes := s.Binlog()
+	if s.HasServer() {
+		c.archive.BeginSession(ctx, c.cfg.Archive)
+		defer c.archive.Close()
+		b.tables, b.server = s.Tracker, b.state.Position.Server
+		tailer, err := binlog.Open(ctx, c.binlogConfig(b))
+		if err != nil {
+			return err
+		}
+		defer tailer.Close()
+		changes = s.Follow(ctx, tailer)
+	}
+	p, err := c.streamPipeline(ctx, changes)
 	if err != nil {
 		return err
 	}

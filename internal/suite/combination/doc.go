@@ -11,6 +11,9 @@
 //   - After a restart from any committed position, the connector writes exactly the records
 //     after that position. Duplicates occur only if the sink keeps uncommitted records.
 //
+// [RunArchive] also runs one case in 25 on a real MySQL server. The connector must write the same
+// records from the binlog archive as from the server, including after a restart.
+//
 // options.go lists the property templates from which configurations are generated. The pipeline
 // is not exported, so the test itself is TestCombination in package connector:
 //

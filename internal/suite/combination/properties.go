@@ -16,6 +16,7 @@ const (
 	decodable    = "records decode"
 	independence = "independent option"
 	restartable  = "restart"
+	archived     = "same records from the archive"
 )
 
 // violation describes an invariant that a test case broke.

@@ -81,6 +81,9 @@ func (r *runner) start(w *workload, properties map[string]string) (res result) {
 		store.URL = "file://" + r.t.TempDir()
 	}
 	res.State = event.State{Position: res.positionAt(0), Schema: res.history[len(res.history)-1].Version}
+	if w.logged != nil {
+		res.State.Position = w.logged.start
+	}
 	if res.Config.Snapshot.EverCopies() {
 		res.State.Snapshot = unfinishedSnapshot(0)
 	}

@@ -32,6 +32,7 @@ type Source struct {
 	next, end int
 	load      func(i int) []event.Item // returns the items of step i; a nil item simulates idle time
 	ready     []event.Item
+	err       error // load sets it to end the source
 }
 
 // Next implements connector.Source.
@@ -53,7 +54,9 @@ func (s *Source) Poll(ctx context.Context, _ time.Time) (item event.Item, more b
 		if s.next == s.end {
 			return nil, false, io.EOF
 		}
-		s.ready = s.load(s.next)
+		if s.ready = s.load(s.next); s.err != nil {
+			return nil, false, s.err
+		}
 	}
 	item, s.ready = s.ready[0], s.ready[1:]
 	return item, item != nil, nil

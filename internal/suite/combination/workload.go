@@ -19,6 +19,7 @@ type workload struct {
 	snapshot []rowsEvent
 	binlog   []transaction
 	gtids    bool
+	logged   *binlogRange // nil unless the workload ran on a real server
 }
 
 // transaction is a DDL statement, a list of changes, or a chunk of an incremental snapshot.
@@ -30,6 +31,7 @@ type transaction struct {
 
 type rowsEvent struct {
 	table   schema.ID
+	columns []column
 	op      event.Op
 	rows    []change
 	partial bool // columns are missing, as with binlog_row_image=MINIMAL
@@ -138,7 +140,7 @@ func (d *generator) drawDDL(t *table) string {
 }
 
 func (d *generator) drawRowsEvent(t *table, op event.Op, minimal bool) rowsEvent {
-	e := rowsEvent{table: t.id, op: op, partial: minimal && t.key != nil && op != event.Create, tagged: d.chance(40), split: d.chance(40)}
+	e := rowsEvent{table: t.id, columns: slices.Clone(t.columns), op: op, partial: minimal && t.key != nil && op != event.Create, tagged: d.chance(40), split: d.chance(40)}
 	for range pick(d, []int{1, 1, 2, 3}) {
 		var c change
 		if op == event.Update || op == event.Delete {
