@@ -66,6 +66,9 @@ func Open(ctx context.Context, db *sql.DB, name string) (*Bank, error) {
 	return b, nil
 }
 
+// MoveTo selects another server, which must have the same data. Do not call it during Run.
+func (b *Bank) MoveTo(db *sql.DB) { b.sql = db }
+
 // Fill inserts the accounts and counters. These are the first captured changes.
 func (b *Bank) Fill(ctx context.Context) error {
 	var s strings.Builder

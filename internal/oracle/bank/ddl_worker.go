@@ -91,7 +91,8 @@ func (s *ddlWorker) alterStatement(columns []string) string {
 	}
 	one := more[s.rng.IntN(len(more))]
 	if s.rng.IntN(2) == 0 {
-		return table + "DROP COLUMN " + one
+		// Without a rebuild, MariaDB counts dropped columns toward the row size limit.
+		return table + "DROP COLUMN " + one + " /*M!, FORCE */"
 	}
 	return table + "RENAME COLUMN " + one + " TO " + name(one[:1])
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"path/filepath"
+	"slices"
 
 	"cdcd/internal/testenv/mysqltest"
 
@@ -19,6 +21,9 @@ type Config struct {
 	// exactly-once delivery. If it is "", positions and Kafka transactions are not checked.
 	StateTopic string
 	Server     *mysqltest.Server
+	// Purged lists the binlog files that precede the server's own, oldest first, as paths from
+	// [mysqltest.Server.SaveBinlog]. They may come from an earlier server of the same flavor.
+	Purged []string
 	// Tables must list exactly the captured tables, because the cdcd.seq header numbers a
 	// transaction's changes across all captured tables.
 	Tables []Table
@@ -86,7 +91,7 @@ func (c Config) readServer(ctx context.Context) (*history, error) {
 			return nil, fmt.Errorf("read table %s: %w", tables[i].Name, err)
 		}
 	}
-	if h.source, err = readBinlogs(ctx, c.Server, tables, m); err != nil {
+	if h.source, err = readBinlogs(ctx, c.Server, tables, m, c.Purged...); err != nil {
 		return nil, err
 	}
 	h.log.source = h.source
@@ -109,18 +114,18 @@ func (c Config) applyBounds(s *source) error {
 	return nil
 }
 
-func readBinlogs(ctx context.Context, server *mysqltest.Server, tables []Table, m *image) (*source, error) {
+func readBinlogs(ctx context.Context, server *mysqltest.Server, tables []Table, m *image, purged ...string) (*source, error) {
 	files, err := server.Binlogs()
 	if err != nil {
 		return nil, err
 	}
 	p := newParser(tables, server.Flavor == mysqltest.MySQL, m)
-	for _, file := range files {
+	for _, file := range slices.Concat(purged, files) {
 		r, err := server.Binlog(ctx, file)
 		if err != nil {
 			return nil, err
 		}
-		err = p.read(file, r)
+		err = p.read(filepath.Base(file), r)
 		_ = r.Close()
 		if err != nil {
 			return nil, err

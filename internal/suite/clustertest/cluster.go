@@ -22,7 +22,7 @@ type Config struct {
 	Nodes  int    // defaults to 3
 	Timing string // cluster.timing, "" for the default
 	Kafka  *kafkatest.Cluster
-	MySQL  *mysqltest.Server
+	MySQL  *mysqltest.Server // nil if the test registers connectors with their own addresses
 	// KafkaRoundTrip is added to the round trip between each node and Kafka. Heal keeps it.
 	KafkaRoundTrip time.Duration
 	// Connectors maps connector names to properties. database.hostname and database.port are
@@ -75,7 +75,7 @@ func New(t testing.TB, c Config) *Cluster {
 // setUp creates a node's Kafka and MySQL proxies and its daemon.
 func (n *Node) setUp(c Config, listen string) {
 	n.t.Helper()
-	n.Kafka, n.MySQL = proxy.StartKafka(n.t, c.Kafka.Brokers()...), proxy.Start(n.t, c.MySQL.Addr())
+	n.Kafka = proxy.StartKafka(n.t, c.Kafka.Brokers()...)
 	n.kafkaRoundTrip = c.KafkaRoundTrip
 	n.delayKafka(0)
 	peers := map[string]string{n.ID: listen}
@@ -86,7 +86,11 @@ func (n *Node) setUp(c Config, listen string) {
 	if c.Timing != "" {
 		section["timing"] = c.Timing
 	}
-	host, port, _ := net.SplitHostPort(n.MySQL.Addr())
+	var host, port string
+	if c.MySQL != nil {
+		n.MySQL = proxy.Start(n.t, c.MySQL.Addr())
+		host, port, _ = net.SplitHostPort(n.MySQL.Addr())
+	}
 	n.Daemon = daemontest.New(n.t, daemontest.Config{
 		Binary: c.Binary, Kafka: strings.Join(n.Kafka.Brokers(), ","), Connectors: withMySQLFromEnv(c.Connectors),
 		Node: n.ID, Listen: listen, Peers: peers, Cluster: section, CountKills: true,

@@ -15,5 +15,7 @@
 //   - TestPauses suspends the owner during a transaction, and resumes it after another node has
 //     taken over.
 //   - TestFailover (make failover) measures the duration of a failover.
+//   - TestArchiveOutage stops Kafka while the servers purge their archived binlog files.
+//     TestArchiveOutage_Large writes CDCD_OUTAGE_MB megabytes of binlog during the outage.
 //   - TestMutants verifies that injected bugs are detected.
 package clustertest

@@ -14,7 +14,7 @@ type Node struct {
 	*daemontest.Daemon
 	ID    string
 	Kafka *proxy.Kafka // proxy in front of the brokers
-	MySQL *proxy.Proxy // proxy in front of the database server
+	MySQL *proxy.Proxy // proxy in front of the database server; nil without Config.MySQL
 
 	t       testing.TB
 	in, out map[string]*proxy.Proxy // proxies from and to the other nodes
@@ -79,7 +79,9 @@ func (n *Node) Heal() {
 	n.forEachPeerProxy((*proxy.Proxy).Heal, (*proxy.Proxy).Heal)
 	n.Kafka.Heal()
 	n.delayKafka(0)
-	n.MySQL.Heal()
+	if n.MySQL != nil {
+		n.MySQL.Heal()
+	}
 }
 
 func (n *Node) forEachPeerProxy(in, out func(*proxy.Proxy)) {

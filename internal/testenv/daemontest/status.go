@@ -43,6 +43,17 @@ type Placement struct {
 	Target, Node, Phase, Error, Position string
 	Generation, Session, N               uint64
 	LagSeconds                           float64
+	FromArchive                          bool
+	Source                               struct{ Archive Archive }
+}
+
+// Archive is the status of a connector's binlog archive.
+type Archive struct {
+	State, Node, Error string
+	File               string // every earlier binlog file is archived
+	To                 string
+	Bytes              int64
+	Segments           int
 }
 
 // Status requests /status. ok is false if the daemon does not respond within a second.

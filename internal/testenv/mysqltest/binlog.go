@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"testing"
 
 	"cdcd/internal/testenv/fetch"
 )
@@ -34,7 +35,7 @@ func (s *Server) Binlogs() ([]string, error) {
 
 // Binlog returns the output of the server's mysqlbinlog for one file, with decoded row events
 // and column types. Read returns an error if mysqlbinlog fails. The server need not be running.
-// Events that it writes during the call may be truncated.
+// Events that it writes during the call may be truncated. name may be a path from SaveBinlog.
 func (s *Server) Binlog(ctx context.Context, name string) (io.ReadCloser, error) {
 	p, err := s.localProcess()
 	if err != nil {
@@ -54,6 +55,26 @@ func (s *Server) ReadBinlog(name string) ([]byte, error) {
 		return nil, err
 	}
 	return os.ReadFile(filepath.Join(p.dataDir(), name))
+}
+
+// SaveBinlog creates a hard link to a binlog file and returns its path. The link survives a
+// purge or a reset of the binlog, and is removed when the test ends.
+func (s *Server) SaveBinlog(t testing.TB, name string) string {
+	t.Helper()
+	p, err := s.localProcess()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := os.MkdirTemp(p.dir.Path, "saved") //nolint:usetesting // a link cannot cross file systems
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	path := filepath.Join(dir, name)
+	if err := os.Link(filepath.Join(p.dataDir(), name), path); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 func (s *Server) localProcess() (*process, error) {

@@ -197,11 +197,15 @@ func (s *Server) removeTestData(ctx context.Context, db *sql.DB) error {
 	for _, row := range accounts {
 		statements = append(statements, fmt.Sprintf("DROP USER %s@%s", quoteIdentifier(row[0].String), quoteIdentifier(row[1].String)))
 	}
-	reset := "RESET MASTER"
+	return execAll(ctx, db, append(statements, "FLUSH PRIVILEGES", s.resetStatement())...)
+}
+
+// resetStatement returns the statement that deletes the binlog and its GTIDs.
+func (s *Server) resetStatement() string {
 	if strings.HasPrefix(s.Version, "9.") {
-		reset = "RESET BINARY LOGS AND GTIDS"
+		return "RESET BINARY LOGS AND GTIDS"
 	}
-	return execAll(ctx, db, append(statements, "FLUSH PRIVILEGES", reset)...)
+	return "RESET MASTER"
 }
 
 // readSettings returns the server's global variables, plugins, accounts and replication sources
