@@ -43,8 +43,13 @@ func ExportArchive(ctx context.Context, a *archive.Archive, w io.Writer, from, t
 	head, _ := c.Head()
 	atHead, _ := archive.Covers(x.at, head.End) // Read has parsed both
 	if errors.Is(err, errExportDone) || errors.Is(err, archive.ErrNotArchived) && atHead && x.chains > 0 && to.Position.IsZero() {
-		if err = x.out.writeFormat(); !x.started && from.Time.IsZero() {
+		switch {
+		case !x.started && from.Time.IsZero():
 			err = fmt.Errorf("the exported range does not contain %s; use a time or a GTID set", from.Position)
+		case x.out.size == 0 && (!from.Time.IsZero() || !to.Time.IsZero()):
+			err = errors.New("no archived transaction committed in that time range; see cdcd archive ls")
+		default:
+			err = x.out.writeFormat()
 		}
 	}
 	return cmp.Or(err, x.out.w.Flush())
@@ -175,7 +180,7 @@ func (x *exporter) copyEvent(raw []byte, offset uint64) (err error) {
 	if err != nil || !x.selected {
 		return err
 	}
-	return x.out.writeEvent(raw)
+	return x.out.addEvent(raw)
 }
 
 func (x *exporter) beginGroup(h *header, offset uint64) error {
@@ -223,11 +228,15 @@ type binlogWriter struct {
 	w       *bufio.Writer
 	size    uint64
 	format  []byte // the format description that must precede the next event, or nil
+	rows    []byte // the last rows event, if it does not end its statement
 	scratch [headerSize]byte
 }
 
 func (b *binlogWriter) setFormat(raw []byte) error {
 	if _, err := parseFormat(raw[headerSize:]); err != nil {
+		return err
+	}
+	if err := b.writeRows(); err != nil {
 		return err
 	}
 	const algorithmCRC32 = 1
@@ -248,6 +257,33 @@ func (b *binlogWriter) writeFormat() error {
 	format := b.format
 	b.format = nil
 	return b.writeEvent(format)
+}
+
+// addEvent writes an event of a group. It merges the result of [rowsFilter.statementEnd] into a
+// preceding rows event, because mysqlbinlog reports it as a row of an unknown table.
+func (b *binlogWriter) addEvent(raw []byte) error {
+	const flags = headerSize + 6 // after the table id
+	isRows := rowsEvents[raw[4]].op != 0 && len(raw) >= flags+2
+	if isRows && len(b.rows) > 0 && binary.LittleEndian.Uint64(raw[headerSize:]) == noTable|endsStatement<<48 {
+		b.rows[flags] |= endsStatement
+		return b.writeRows()
+	}
+	if err := b.writeRows(); err != nil {
+		return err
+	}
+	if isRows && raw[flags]&endsStatement == 0 {
+		b.rows = append(b.rows, raw...)
+		return nil
+	}
+	return b.writeEvent(raw)
+}
+
+func (b *binlogWriter) writeRows() error {
+	rows := b.rows
+	if b.rows = rows[:0]; len(rows) == 0 {
+		return nil
+	}
+	return b.writeEvent(rows)
 }
 
 func (b *binlogWriter) writeEvent(raw []byte) error {

@@ -127,7 +127,7 @@ func (f *archiveFixture) wantRows(flags, want string) {
 	text, err := io.ReadAll(printed)
 	f.check(err)
 	var ids []string
-	for _, m := range regexp.MustCompile(`### SET\n### +@1=(\d+)|(?i:warning|error)\b.*`).FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile(`### SET\n### +@1=(\d+)|(?i:warning|error|unknown table)\b.*`).FindAllStringSubmatch(string(text), -1) {
 		ids = append(ids, cmp.Or(m[1], m[0]))
 	}
 	if got := strings.Join(ids, " "); got != want {
@@ -180,7 +180,8 @@ func testArchiveCommands(t *testing.T, server *mysqltest.Server) {
 	f.wantRows("--from "+offset(3)+" --to "+offset(7), "4 5 6 7")
 	f.wantRows("--from "+offset(8)+" --to "+offset(9), "9")
 	f.wantRows("--from "+minute(2)+" --to "+minute(8), "2 3 4 5 6 7")
-	f.wantRows("--from "+minute(20), "")
+	f.wantError("cat --from "+minute(20), "no archived transaction")
+	f.wantError("cat --to "+minute(-60), "no archived transaction")
 	if start.GTIDs != nil {
 		f.wantRows(fmt.Sprint("--from ", at[1].GTIDs, " --to ", at[6].GTIDs), "2 3 4 5 6")
 		f.wantError(fmt.Sprint("cat --to ", at[9].GTIDs, "0"), "it ends at")
