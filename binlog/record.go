@@ -388,8 +388,8 @@ const (
 )
 
 // beginsTxn reports whether the GTID event, which has type t, also acts as BEGIN or XA START.
-func (g *gtidEvent) beginsTxn(t eventType) bool {
-	return g.preparesXA || t == typeMariaGTID && !g.standalone && !g.resolvesXA && !g.noOpAlter
+func (e *gtidEvent) beginsTxn(t eventType) bool {
+	return e.preparesXA || t == typeMariaGTID && !e.standalone && !e.resolvesXA && !e.noOpAlter
 }
 
 // eventRole classifies an event that follows a group's GTID event.

@@ -230,6 +230,7 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	first := d.chain.Name == archive.Name{}
 	d.chain = cursor.Segment()
 	rc := t.readerConfig()
 	rc.lastFile = &t.lastFile
@@ -241,7 +242,9 @@ func (t *Tailer) openChain(ctx context.Context) error {
 		return errors.Join(err, cursor.Close())
 	}
 	t.reader, t.connectedAt = r, time.Now()
-	t.cfg.Logger.Info("the server no longer has the position; reading from the binlog archive", zap.Stringer("position", t.last), zap.Stringer("segment", d.chain.Name))
+	if first {
+		t.cfg.Logger.Info("the server no longer has the position; reading from the binlog archive", zap.Stringer("position", t.last), zap.Stringer("segment", d.chain.Name))
+	}
 	t.cfg.Fallback.Switched(&d.chain.Origin, t.last)
 	return nil
 }

@@ -80,6 +80,7 @@ func (g *archiveRig) testStoreFailsInTransaction() {
 	ctx, stop := context.WithTimeout(g.t.Context(), g.limit)
 	defer stop()
 	tailer, err := binlog.Open(ctx, cfg)
+	g.check(err)
 	defer tailer.Close()
 	for item := event.Item(nil); err == nil; item, err = tailer.Next(ctx) {
 		if _, begins := item.(event.Begin); begins {

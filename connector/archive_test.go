@@ -112,6 +112,9 @@ func (g *archiveRig) testSameRecords() {
 		}
 	}
 	g.expectLog(logLeavesArchive, "position", "")
+	if n := g.logs.FilterMessage(logEntersArchive).Len(); n != 1 {
+		g.t.Errorf("one drain of two chains was logged %d times", n)
+	}
 }
 
 func (g *archiveRig) testPurgesContinue() {
