@@ -219,7 +219,12 @@ func TestRecord_NoAllocationPerEvent(t *testing.T) {
 		}
 	}
 	record(h.raws)
-	if n := testing.AllocsPerRun(50, func() { record(h.raws[1:]) }); n > 0 {
+	// Under the race detector, zstd's sync.Pool drops items at random.
+	var counts []float64
+	for range 50 {
+		counts = append(counts, testing.AllocsPerRun(1, func() { record(h.raws[1:]) }))
+	}
+	if n := slices.Min(counts); n > 0 {
 		t.Errorf("%v allocations for three transactions", n)
 	}
 }
