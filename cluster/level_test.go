@@ -95,15 +95,16 @@ func TestMixture(t *testing.T) {
 }
 
 // A data directory from before the upgrade may be restored beside a newer state topic.
-func TestMirror_OmitsNewerSignals(t *testing.T) {
+func TestMirror_OmitsNewerFields(t *testing.T) {
 	store := levelOneCluster(t)[0].Store("restored", 0)
 	if _, err := store.Session(soon(t), offsets.NoProducer, 0); err != nil {
 		t.Fatal(err)
 	}
 	o := offset(1)
 	o.Signals = &event.Signals{Handled: []event.Position{o.Position}, Backfill: []schema.ID{{Database: "d", Name: "t"}}}
+	o.Split = &event.Split{Part: 1, Checksum: 7}
 	store.Mirror(o)
-	if err := store.Flush(soon(t)); err != nil || o.Signals.Handled == nil {
-		t.Errorf("got %v, and the caller's signals are %+v", err, o.Signals)
+	if err := store.Flush(soon(t)); err != nil || o.Signals.Handled == nil || o.Split.Checksum == 0 {
+		t.Errorf("got %v, and the caller's offset has %+v and %+v", err, o.Signals, o.Split)
 	}
 }

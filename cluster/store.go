@@ -68,6 +68,10 @@ func (s *Store) Mirror(o offsets.Offset) {
 	}
 	if level < offsets.Level3 {
 		o.Keys, o.DeadLetters = "", nil
+		if o.Split != nil {
+			o.Split = new(*o.Split)
+			o.Split.Checksum = 0
+		}
 		if o.Signals != nil {
 			o.Signals = new(*o.Signals)
 			o.Signals.Handled, o.Signals.Backfill = nil, nil

@@ -279,6 +279,10 @@ func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
 	if sc.level < offsets.Level3 {
 		s.Keys, s.DeadLetters = "", nil
+		if s.Split != nil {
+			s.Split = new(*s.Split)
+			s.Split.Checksum = 0
+		}
 	}
 	return sc.store.Reset(ctx, s)
 }

@@ -20,6 +20,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/event"
 	"cdcd/offsets"
 )
 
@@ -187,4 +188,19 @@ func TestUnfinalized_NewSecretKeepsUnchangedFile(t *testing.T) {
 			t.Errorf("%v: waiting %v, %v", config, waiting, err)
 		}
 	}
+}
+
+func TestUnfinalized_ResetOmitsSplitChecksum(t *testing.T) {
+	t.Parallel()
+	node := newRESTNode(t, levelOneDirectory(t), nil).worker.node
+	sc := StoredConnector{store: node.Store("restored", 0), level: offsets.Level1}
+	at := event.Position{Flavor: event.MySQL, File: "binlog.000001", Offset: 4}
+	if err := sc.Reset(t.Context(), event.State{N: 1, Position: at, Split: &event.Split{Part: 1, Checksum: 7}}); err != nil {
+		t.Fatal(err)
+	}
+	node.Read(func(s *offsets.State) {
+		if split := s.Offset("restored").Split; split.Checksum != 0 {
+			t.Errorf("stored %+v", split)
+		}
+	})
 }

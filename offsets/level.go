@@ -21,8 +21,8 @@ const (
 	// the fields PutConnector.File and Offset.Revision.
 	Level2 Level = 2
 	// Level3 (release 0.3) adds the fields Offset.Keys, Offset.DeadLetters, Signals.Backfill,
-	// Signals.Handled and View.Window, and the schema history's lists entry. It also allows
-	// connector properties that older releases ignore.
+	// Signals.Handled, Split.Checksum and View.Window, and the schema history's lists entry. It also
+	// allows connector properties that older releases ignore.
 	Level3 Level = 3
 	Newest       = Level3
 )
@@ -70,7 +70,7 @@ func Needs(c Command) Level {
 // o.
 func offsetLevel(o Offset) Level {
 	switch {
-	case o.Keys != "", len(o.DeadLetters) > 0:
+	case o.Keys != "", len(o.DeadLetters) > 0, o.Split != nil && o.Split.Checksum != 0:
 		return Level3
 	case o.Signals != nil && len(o.Signals.Backfill)+len(o.Signals.Handled) > 0:
 		return Level3

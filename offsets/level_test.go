@@ -60,6 +60,14 @@ func TestNeeds_DeadLetters(t *testing.T) {
 	}
 }
 
+func TestNeeds_SplitChecksum(t *testing.T) {
+	for checksum, want := range map[uint32]Level{0: Level1, 7: Level3} {
+		if got := Needs(Reset{Offset: Offset{Split: &event.Split{Checksum: checksum}}}); got != want {
+			t.Errorf("checksum %d needs level %d, want %d", checksum, got, want)
+		}
+	}
+}
+
 // TestNeeds_Revision: release 0.1 takes an offset with a revision for damage.
 func TestNeeds_Revision(t *testing.T) {
 	for revision, want := range map[int64]Level{0: Level1, 1: Level2} {
