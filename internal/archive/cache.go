@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
+
+	"cdcd/internal/gtid"
 )
 
 const maxCacheBytes = 16 << 20
@@ -15,15 +17,32 @@ const maxCacheBytes = 16 << 20
 type entry struct {
 	Header
 	start, end point
+	skipped    *gtid.MySQLSet
 }
 
 func parseEntry(h Header) (entry, error) {
 	start, err1 := parsePoint(h.Start)
 	end, err2 := parsePoint(h.End)
-	if err := errors.Join(err1, err2); err != nil {
+	skipped, err3 := gtid.ParseMySQLSet(h.Skipped)
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return entry{}, annotateSegment(h.Name, damageError(err.Error()))
 	}
-	return entry{h, start, end}, nil
+	return entry{h, start, end, skipped}, nil
+}
+
+// required returns the position that earlier segments must reach, so that no gap precedes e.
+func (e entry) required() point {
+	p := e.start
+	if e.Skipped != "" && p.mysql != nil {
+		p.mysql = p.mysql.Without(e.skipped)
+		p.GTIDs = p.mysql
+	}
+	return p
+}
+
+// skipsFrom reports whether only skipped GTIDs lie between p and e.
+func (e entry) skipsFrom(p point) bool {
+	return e.Skipped != "" && !p.covers(e.start) && p.covers(e.required())
 }
 
 // hasBoundary reports whether reading can start in the segment: at Start, or else at End.

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"iter"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -81,6 +82,8 @@ func (s *countingStore) Delete(_ context.Context, keys ...string) error {
 	s.deleted = append(s.deleted, keys...)
 	return nil
 }
+
+func testsAll() bool { return os.Getenv("CDCD_TEST_ALL") != "" }
 
 func mustGet[T any](v T, err error) T {
 	mustSucceed(err)
@@ -219,7 +222,7 @@ func (c *modelChain) cut(counts ...int) *modelChain {
 				c.w.Mark(&end, time.Unix(int64(1+txn), 0).UnixMicro())
 			}
 		}
-		mustSucceed(c.w.Flush())
+		mustSucceed(errors.Join(c.w.cutSegment(), c.w.uploading.wait())) // Flush would release the encoder, which is slow to create
 	}
 	return c
 }
@@ -330,5 +333,5 @@ func (s *scenario) wantExtent(from, to event.Position, gaps int) {
 
 // expire applies retention at a time when every segment is too old.
 func (s *scenario) expire(needed ...event.Position) int64 {
-	return mustGet(s.Expire(s.t.Context(), s.list(), needed, 0, time.Now().Add(2*time.Hour)))
+	return mustGet(s.Expire(s.t.Context(), s.list(), needed, 0, time.Now().Add(2*time.Hour))).Freed
 }

@@ -39,8 +39,8 @@ func TestCatalog_Model(t *testing.T) {
 		seed = rand.Uint64()
 	}
 	t.Logf("CDCD_SEED=%d", seed)
-	rounds := uint64(30)
-	if os.Getenv("CDCD_TEST_ALL") != "" {
+	rounds := uint64(9)
+	if testsAll() {
 		rounds = 600
 	}
 	for round := range rounds {

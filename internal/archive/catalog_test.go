@@ -62,17 +62,23 @@ func TestRead_FirstPartOfTransactionExpired(t *testing.T) {
 		s.spoil("missing", c.stored[0])
 		s.wantExtent(db.at[2], db.at[4], 0)
 		s.wantAll(db.at[2], db.names(2, 4))
-		if err := s.wantRead(db.at[1], nil); !errors.Is(err, ErrNotArchived) || !strings.Contains(err.Error(), c.stored[0]) {
+		if err := s.wantRead(db.at[1], nil); !errors.Is(err, ErrNotArchived) || IsAbsent(err) || !strings.Contains(err.Error(), c.stored[0]) {
 			s.t.Errorf("got %v, want the name of the first segment", err)
 		}
 	})
 }
 
 func TestRead_UnreadableSegment(t *testing.T) {
-	for _, fault := range []string{"missing", "header", "body", "truncated"} {
+	for i, fault := range []string{"missing", "header", "body", "truncated"} {
 		for index := range 5 {
+			modes := strings.Fields(allModes)[(i+index)%3]
+			if testsAll() {
+				modes = allModes
+			} else if index%2 == 1 {
+				continue
+			}
 			t.Run(fmt.Sprint(fault, index), func(t *testing.T) {
-				forModes(t, allModes, func(s *scenario, db *modelServer) {
+				forModes(t, modes, func(s *scenario, db *modelServer) {
 					stale := s.begin(db, 0, nil).until(10)
 					c := s.begin(db, 10, stale).until(20)
 					s.begin(db, 20, c).until(30)
@@ -273,6 +279,9 @@ func TestList_StoreFailureIsNotDamage(t *testing.T) {
 }
 
 func TestList_PagesOnS3(t *testing.T) {
+	if !testsAll() {
+		t.Skip("set CDCD_TEST_ALL=1; internal/objectstore tests paging too")
+	}
 	s, db := newScenario(t), newModelServer("mysql", 1).commit(20)
 	s.store = mustGet(objectstore.Open(t.Context(), s3test.Start(t).Bucket(t)))
 	defer s.Close()
@@ -359,12 +368,12 @@ func TestCatalog_LocateOffsetOfTwoServers(t *testing.T) {
 	})
 }
 
-func TestCatalog_Before(t *testing.T) {
+func TestCatalog_FindBefore(t *testing.T) {
 	forModes(t, "mysql", func(s *scenario, db *modelServer) {
 		s.begin(db, 10, s.begin(db, 0, nil).until(10)).until(20)
 		for txn, want := range map[int64]int{0: -1, 1: 0, 5: 4, 10: 8, 14: 14, 99: 18} {
-			got, ok, err := s.list().Before(t.Context(), time.Unix(1+txn, 0))
-			if err != nil || ok != (want >= 0) || ok && got.String() != db.at[want].String() {
+			got, err := s.list().findBefore(t.Context(), time.Unix(1+txn, 0))
+			if ok := !got.IsZero(); err != nil || ok != (want >= 0) || ok && got.String() != db.at[want].String() {
 				s.t.Errorf("transaction %d: got %s, %t, %v", txn, got, ok, err)
 			}
 		}
@@ -384,4 +393,29 @@ func TestVerify_ReportsEveryProblem(t *testing.T) {
 			s.t.Errorf("got %v, %v and %v", unreadable, c.Gaps(), err)
 		}
 	})
+}
+
+// Each server has a transaction of an excluded source that the other lacks.
+func TestCatalog_FailoverWithExcludedSources(t *testing.T) {
+	local := func(id byte) gtid.ID { return &gtid.MySQL{SID: gtid.SID{UUID: [16]byte{id}}, GNO: 1} }
+	for _, missed := range []int{0, 1} {
+		s, db := newScenario(t), newModelServer("mysql", 1).apply(local(8)).commit(20)
+		other := db.replica(0).apply(local(9)).apply(db.ids[1:]...)
+		c := s.begin(other, 8+missed, s.begin(db, 4, s.begin(db, 2, nil).until(4)).until(8))
+		c.w.header.Skipped = local(9).String()
+		s.begin(other, 12, c.until(12)).until(16)
+		s.expire(db.at[2])
+		from, end := db.at[2], other.at[16]
+		if missed > 0 {
+			from, end = other.at[9], db.at[8]
+		}
+		s.wantExtent(from, other.at[16], missed)
+		if last, _, err := s.list().Reach(t.Context(), db.at[3]); last.End.String() != end.String() {
+			t.Errorf("Reach returned %s and %v, want %s", last.End, err, end)
+		}
+		// A connector skips the GTIDs itself, if its configuration still excludes them.
+		if err := s.wantRead(db.at[3], db.names(3, 8)); !IsAbsent(err) {
+			t.Errorf("got %v, want an absent range", err)
+		}
+	}
 }

@@ -79,8 +79,17 @@ func (c *Cursor) Next(ctx context.Context) ([]Event, error) {
 	return events, c.err
 }
 
-// End returns the position for the next Read. It is valid after Next has returned io.EOF.
-func (c *Cursor) End() event.Position { return c.chain.reached.Position }
+// End returns the position for the next Read, including any [Header.Skipped] that follows. It is
+// valid after Next has returned io.EOF.
+func (c *Cursor) End() event.Position {
+	p := c.chain.reached
+	for _, r := range c.chain.catalog.runs {
+		if r.first.skipsFrom(p) {
+			p = p.advance(r.first.start)
+		}
+	}
+	return p.Position
+}
 
 // Close ends the downloads and waits for them.
 func (c *Cursor) Close() error {

@@ -72,6 +72,9 @@ type Header struct {
 	Start event.Position `json:"start"`
 	End   event.Position `json:"end"`
 	File  File           `json:"file"` // the file in which the first event lies
+	// Skipped lists the GTIDs of Start that were purged before they were archived, and that
+	// gtid.source.* excludes. They are not a gap. Only a chain's first segment sets it.
+	Skipped string `json:"skipped,omitempty"`
 	// Continues is set if the first event is inside a transaction.
 	Continues bool `json:"continues,omitempty"`
 	// Events is the number of events, of which Complete precede End.

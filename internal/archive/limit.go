@@ -69,19 +69,9 @@ func (c *Catalog) locateTime(ctx context.Context, t time.Time) (event.Position, 
 	return p.Position, err
 }
 
-// Before returns a position shortly before the first transaction that was committed at or after t.
-// It returns false if the archive has no earlier transaction. It assumes that commit times increase
-// from segment to segment.
-func (c *Catalog) Before(ctx context.Context, t time.Time) (event.Position, bool, error) {
-	var p point
-	err := c.archive.withCatalog(ctx, c, func(c *Catalog) (err error) {
-		p, err = c.findBefore(ctx, t)
-		return err
-	})
-	return p.Position, err == nil && !p.IsZero(), err
-}
-
-// findBefore ignores upload times, because the node's clock may differ from the server's.
+// findBefore returns a position shortly before the first transaction that was committed at or after
+// t, or zero if the archive has no earlier one. It assumes that commit times increase from segment
+// to segment. It ignores upload times, because the node's clock may differ from the server's.
 func (c *Catalog) findBefore(ctx context.Context, t time.Time) (_ point, err error) {
 	for _, r := range slices.Backward(c.runs) {
 		first := r.first

@@ -76,8 +76,11 @@ func (a *Archive) List(ctx context.Context) (*Catalog, error) {
 }
 
 // listObjects returns the segments in order, and the unfinished uploads. It ignores other files.
-func (a *Archive) listObjects(ctx context.Context) (objects []object, uploads []objectstore.Object, _ error) {
-	for o, err := range a.store.List(ctx, a.cfg.Prefix) {
+func (a *Archive) listObjects(ctx context.Context) (objects []object, uploads []objectstore.Object, err error) {
+	w := startWatchdog(ctx, listingStall)
+	defer w.stop(&err)
+	for o, err := range a.store.List(w.ctx, a.cfg.Prefix) {
+		w.timer.Reset(w.timeout)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}

@@ -17,11 +17,20 @@ var (
 	ErrAmbiguous = errors.New("the position occurs more than once in the binlog archive")
 )
 
-// IsAbsent reports whether an error of [Archive.Read] means that the changes were never archived or
-// have expired. Otherwise, repairing the store or the keys may recover them.
+// IsAbsent reports whether an error of [Archive.Read] means that the changes appear never to have
+// been archived. Otherwise, repairing the store or the keys may recover them.
 func IsAbsent(err error) bool {
 	gap, ok := errors.AsType[*GapError](err)
-	return ok && gap.Err == nil || errors.Is(err, ErrNotArchived)
+	_, deleted := errors.AsType[deletedError](err)
+	return ok && gap.Err == nil || errors.Is(err, ErrNotArchived) && !deleted
+}
+
+// deletedError names the segment before the archive's start. Retention keeps what a connector
+// needs, so a backup may have it.
+type deletedError string
+
+func (e deletedError) Error() string {
+	return "segment " + string(e) + ", which has expired or is missing"
 }
 
 // continues reports whether r has the transactions that directly follow p.
@@ -223,8 +232,8 @@ func (c *Catalog) chooseRun(p point) (*run, error) {
 		return nil, fmt.Errorf("%w %s: it ends at %s", ErrNotArchived, p.Position, gap.From)
 	case after == nil:
 		return nil, fmt.Errorf("%w %s: it is empty", ErrNotArchived, p.Position)
-	case gap.Segment != "":
-		return nil, fmt.Errorf("%w %s: it starts at %s, after segment %s, which has expired or is missing", ErrNotArchived, p.Position, gap.To, gap.Segment)
+	case gap.Segment != "" && !after.first.skipsFrom(p):
+		return nil, fmt.Errorf("%w %s: it starts at %s, after %w", ErrNotArchived, p.Position, gap.To, deletedError(gap.Segment))
 	}
 	return nil, fmt.Errorf("%w %s: it starts at %s", ErrNotArchived, p.Position, gap.To)
 }
@@ -255,7 +264,7 @@ func (c *Catalog) follow(p point) *run {
 	for count := -1; count != len(read); {
 		count = len(read)
 		for _, r := range c.runs {
-			if !read[r] && c.continues(r, p) {
+			if !read[r] && (c.continues(r, p) || r.first.skipsFrom(p)) {
 				p, last, read[r] = p.advance(r.last.end), r, true
 			}
 		}

@@ -9,49 +9,60 @@ import (
 	"cdcd/event"
 )
 
-// staleUploadAge is the time without a write after which an unfinished upload is deleted.
-const staleUploadAge = time.Hour
+const (
+	// staleUploadAge is the time without a write after which an unfinished upload is deleted.
+	staleUploadAge = time.Hour
+	// maxExpired limits the deletions by age in one call of Expire. A long backlog would delay
+	// archiving, and outlast the caller's knowledge of the needed positions.
+	maxExpired = 200
+)
+
+// Expiry is the result of [Archive.Expire].
+type Expiry struct {
+	Freed int64 // the deleted bytes; the catalog is outdated unless this is 0
+	More  bool  // another call would delete more
+}
 
 // Expire deletes, oldest first, the segments that are older than MaxAge, and others until reserve
 // more bytes fit into MaxBytes. It keeps the head and everything that a reader from a needed
 // position, or from one of its prepared XA branches, would read. It deletes nothing if needed is
-// empty or contains a zero position. The catalog is outdated if freed is not 0.
-func (a *Archive) Expire(ctx context.Context, c *Catalog, needed []event.Position, reserve int64, now time.Time) (freed int64, err error) {
+// empty or contains a zero position.
+func (a *Archive) Expire(ctx context.Context, c *Catalog, needed []event.Position, reserve int64, now time.Time) (result Expiry, _ error) {
 	if len(needed) == 0 || slices.ContainsFunc(needed, event.Position.IsZero) {
-		return 0, nil
+		return result, nil
 	}
 	for _, upload := range c.uploads {
 		if now.Sub(upload.Modified) > staleUploadAge {
 			if err := a.store.Delete(ctx, upload.Key); err != nil {
-				return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
+				return result, fmt.Errorf("%w: %w", ErrUnavailable, err)
 			}
 		}
 	}
 	total := c.Bytes()
-	due := func(o object) bool {
-		return a.cfg.MaxAge > 0 && now.Sub(o.modified) > a.cfg.MaxAge || a.cfg.MaxBytes > 0 && total-freed+reserve > a.cfg.MaxBytes
-	}
+	tooLarge := func() bool { return a.cfg.MaxBytes > 0 && total-result.Freed+reserve > a.cfg.MaxBytes }
+	due := func(o object) bool { return a.cfg.MaxAge > 0 && now.Sub(o.modified) > a.cfg.MaxAge || tooLarge() }
 	if !slices.ContainsFunc(c.objects, due) {
-		return 0, nil
+		return result, nil
 	}
 	var unneeded []object
 	if err := a.withCatalog(ctx, c, func(c *Catalog) (err error) {
 		unneeded, err = c.findUnneeded(ctx, needed)
 		return err
 	}); err != nil {
-		return 0, err
+		return result, err
 	}
-	for _, o := range unneeded {
-		if !due(o) {
+	for i, o := range unneeded {
+		if !due(o) || i >= maxExpired && !tooLarge() {
+			result.More = due(o)
 			break
 		}
 		// One call with several keys deletes in any order, so an error would leave gaps.
 		if err := a.store.Delete(ctx, a.cfg.Prefix+o.name.String()); err != nil {
-			return freed, fmt.Errorf("%w: segment %s: %w", ErrUnavailable, o.name, err)
+			return result, fmt.Errorf("%w: segment %s: %w", ErrUnavailable, o.name, err)
 		}
-		freed += o.size
+		result.Freed += o.size
 	}
-	return freed, nil
+	return result, nil
 }
 
 // keepSet holds the lowest index to keep in each chain.

@@ -43,7 +43,7 @@ func TestExpire_AgeAndSize(t *testing.T) {
 		s.wantExtent(db.at[6], db.at[20], 0)
 		for _, step := range [][2]int64{{0, 6}, {1, 8}, {1 << 40, 14}} {
 			s.cfg.MaxBytes = s.list().Bytes()
-			freed := mustGet(s.Expire(t.Context(), s.list(), db.at[14:15], step[0], now))
+			freed := mustGet(s.Expire(t.Context(), s.list(), db.at[14:15], step[0], now)).Freed
 			s.wantExtent(db.at[step[1]], db.at[20], 0)
 			if want := s.cfg.MaxBytes - s.list().Bytes(); freed != want {
 				s.t.Errorf("freed %d bytes, want %d", freed, want)
@@ -64,4 +64,15 @@ func TestExpire_ForeignFilesAndUploads(t *testing.T) {
 			s.t.Errorf("deleted %v", s.memory.deleted)
 		}
 	})
+}
+
+func TestExpire_BacklogInSteps(t *testing.T) {
+	s, db := newScenario(t), newModelServer("files", 1).commit(2*maxExpired+10)
+	s.begin(db, 0, nil).until(len(db.ids))
+	for _, left := range []int{5, 1} {
+		result := mustGet(s.Expire(t.Context(), s.list(), db.at[len(db.ids):], 0, time.Now()))
+		if n := s.list().Segments(); n != left || result.More != (left > 1) {
+			t.Errorf("got %+v and %d segments, want %d", result, n, left)
+		}
+	}
 }

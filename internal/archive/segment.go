@@ -58,15 +58,17 @@ func (a *Archive) OpenSegment(ctx context.Context, name Name) (*Segment, error) 
 	return &s, nil
 }
 
-func (a *Archive) download(ctx context.Context, name Name, s *Segment, withBody bool) error {
-	object, err := a.store.Get(ctx, a.cfg.Prefix+name.String())
+func (a *Archive) download(ctx context.Context, name Name, s *Segment, withBody bool) (err error) {
+	w := startWatchdog(ctx, downloadStall)
+	defer w.stop(&err)
+	object, err := a.store.Get(w.ctx, a.cfg.Prefix+name.String())
 	if errors.Is(err, fs.ErrNotExist) {
 		return err
 	} else if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	defer object.Close()
-	r, err := newFrameReader(object, a.keys, name)
+	r, err := newFrameReader(io.TeeReader(object, w), a.keys, name)
 	if err != nil {
 		return err
 	}

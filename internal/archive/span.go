@@ -73,7 +73,7 @@ func extractSpan(runs []*run) (s Span, rest []*run) {
 	for count := -1; count != len(runs); {
 		count = len(runs)
 		for i, r := range slices.Backward(runs) {
-			if r == s.last || r.last.end.covers(s.first.first.start) {
+			if r == s.last || r.last.end.covers(s.first.first.required()) {
 				s.add(r)
 				runs = slices.Delete(runs, i, i+1)
 			}
@@ -87,8 +87,10 @@ func extractSpan(runs []*run) (s Span, rest []*run) {
 }
 
 func (s *Span) add(r *run) {
-	start := s.first.first.start
-	if start.covers(r.first.start) && (r.first.Name.compare(s.first.first.Name) < 0 || !r.first.start.covers(start)) {
+	// Neither start covers the other if a new server lacks some of the old one's GTIDs.
+	first := s.first.first
+	notAfter, lacksSome := first.start.covers(r.first.start), !r.first.start.covers(first.required())
+	if notAfter && lacksSome || (notAfter || lacksSome) && r.first.Name.compare(first.Name) < 0 {
 		s.first = r
 	}
 	s.Segments += r.describe().Segments
@@ -107,8 +109,7 @@ func (h Header) timeRange() (earliest, latest time.Time) {
 
 func (c *Catalog) isListed(segment string) bool {
 	name, ok := parseName(segment)
-	_, found := searchObjects(c.objects, name)
-	return ok && found
+	return ok && c.Has(name)
 }
 
 // describeGap explains why one run does not continue the other. Either may be nil.

@@ -28,6 +28,7 @@ type WriterConfig struct {
 	Origin   Origin
 	Previous string         // the segment that the chain continues, if any
 	Start    event.Position // the boundary before the first event
+	Skipped  string         // see Header
 
 	Admit  func(ctx context.Context, size int64) error // precedes each upload; an error ends the Writer
 	Stored func(h Header, size int64)                  // follows each upload
@@ -65,6 +66,7 @@ func (a *Archive) NewWriter(ctx context.Context, cfg WriterConfig) *Writer {
 	w := &Writer{archive: a, cfg: cfg, segmentSize: cmp.Or(a.cfg.SegmentBytes, defaultSegmentSize), file: File{Name: cfg.Start.File}}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	w.beginSegment(Name{Chain: ChainID{cfg.Number, binary.LittleEndian.Uint64(random[:])}}, cfg.Previous, storedPosition(cfg.Start))
+	w.header.Skipped = cfg.Skipped
 	return w
 }
 

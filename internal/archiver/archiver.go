@@ -46,7 +46,8 @@ type Sources interface {
 // revision, only the values of ${...} references can differ.
 func (c *Config) continues(old *Config) bool {
 	return c != nil && c.Revision == old.Revision && c.Origin == old.Origin &&
-		c.Source.Address() == old.Source.Address() && slices.Equal(c.Archive.Keys, old.Archive.Keys)
+		c.Source.Address() == old.Source.Address() && slices.Equal(c.Archive.Keys, old.Archive.Keys) &&
+		c.Archive.Store.URL == old.Archive.Store.URL && c.Archive.Store.Endpoint == old.Archive.Store.Endpoint
 }
 
 // Connector provides a connector's state in raft. Its methods are called concurrently.
@@ -83,6 +84,7 @@ type Archiver struct {
 	log       *zap.Logger
 	tracker   tracker
 	diskSpace func(dir string) (free, total uint64, err error)
+	diskCalls map[string]chan diskUsage // the unfinished call of diskSpace for each directory
 
 	// These fields change only between chains.
 	cfg     *Config
@@ -99,7 +101,7 @@ type Archiver struct {
 
 // New returns an archiver that has not started.
 func New(c Connector, log *zap.Logger) *Archiver {
-	a := &Archiver{connector: c, log: log, diskSpace: diskSpace, refused: map[string]bool{}}
+	a := &Archiver{connector: c, log: log, diskSpace: diskSpace, diskCalls: map[string]chan diskUsage{}, refused: map[string]bool{}}
 	a.tracker = tracker{log: log, status: Status{State: Starting}, logged: map[string]loggedText{}}
 	return a
 }
@@ -108,51 +110,42 @@ func New(c Connector, log *zap.Logger) *Archiver {
 // It retries after every error.
 func (a *Archiver) Run(ctx context.Context) {
 	defer a.closeArchive()
-	for failures := 0; ctx.Err() == nil; failures++ {
+	failures := failureCounts{}
+	for ctx.Err() == nil {
 		revision := a.connector.Stored().Revision
-		var err error
-		if panicked := panics.Catch(func() { err = a.attempt(ctx) }); panicked != nil {
-			a.logPanic(panicked)
-			err = panicked
-		}
+		err := a.catchPanic(ctx, a.attempt)
 		if ctx.Err() != nil {
 			return
 		}
 		healthy, uploaded := a.tracker.endAttempt()
-		if healthy || errors.Is(err, errReconfigured) {
-			failures = 0
-		}
-		state, maxDelay := classify(err, uploaded)
+		state, delay := failures.add(err, healthy, uploaded)
 		if reason, ok := errors.AsType[restartError](err); ok {
 			a.log.Info("the binlog archiver restarts", zap.String("reason", string(reason)))
 		} else if err != nil {
 			a.tracker.fail(state, err)
 		}
-		backoff := retry.Backoff{Min: pollInterval, Max: maxDelay}
-		for until := time.Now().Add(backoff.Delay(failures + 1)); time.Now().Before(until) && retry.Sleep(ctx, pollInterval) == nil; {
-			if a.connector.Stored().Revision != revision {
-				failures = 0
-				break
-			}
+		if sleepUnless(ctx, delay, func() bool { return a.connector.Stored().Revision != revision }) {
+			clear(failures)
 		}
 	}
 }
 
-// classify returns the state after an attempt, and the limit of the backoff. The limit is high if
-// frequent attempts could lock the account, or fill the store with the same unfinished transaction.
-func classify(err error, uploaded bool) (State, time.Duration) {
-	state, maxDelay := Failed, time.Minute
-	transient := []error{
-		archive.ErrUnavailable, binlog.ErrMoved, binlog.ErrRefused, binlog.ErrServerID, binlog.ErrPurged,
-		source.ErrRefused, source.ErrTimeout, context.DeadlineExceeded, errUnconfirmed, errReloading, errNotOwner,
+// sleepUnless waits for d, and reports whether changed ended the wait early.
+func sleepUnless(ctx context.Context, d time.Duration, changed func() bool) bool {
+	for until := time.Now().Add(d); time.Now().Before(until) && retry.Sleep(ctx, pollInterval) == nil; {
+		if changed() {
+			return true
+		}
 	}
-	if err != nil && (binlog.Retryable(err) || slices.ContainsFunc(transient, func(e error) bool { return errors.Is(err, e) })) {
-		state, maxDelay = Retrying, 10*time.Second
+	return false
+}
+
+func (a *Archiver) catchPanic(ctx context.Context, f func(context.Context) error) (err error) {
+	if panicked := panics.Catch(func() { err = f(ctx) }); panicked != nil {
+		a.logPanic(panicked)
+		return panicked
 	}
-	if uploaded || err == nil || errors.Is(err, source.ErrAccess) || errors.Is(err, binlog.ErrLogin) {
-		maxDelay = 10 * time.Minute
-	}
-	return state, maxDelay
+	return err
 }
 
 func (a *Archiver) logPanic(p *panics.Error) {
@@ -164,15 +157,10 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	if _, err := a.confirm(ctx); err != nil {
 		return err
 	}
-	cfg, err := a.connector.Config(true)
-	a.tracker.update(func(t *tracker) { t.disabled = cfg == nil && err == nil })
-	if cfg == nil {
+	if enabled, err := a.configure(ctx); !enabled || err != nil {
 		return err
 	}
-	if err := a.openArchive(ctx, cfg); err != nil {
-		return err
-	}
-	servers, dialErr := dialServers(ctx, cfg)
+	servers, dialErr := dialServers(ctx, a.cfg)
 	defer servers.close()
 	if dialErr != nil && !a.listingDue() {
 		return dialErr
@@ -195,7 +183,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 		a.refused[c.start.key()] = true
 	}
 	if errors.Is(err, binlog.ErrServerID) {
-		err = fmt.Errorf("the archiver's dump with cdcd.archive.server.id=%d ended: %w", cfg.Archive.ServerID, err)
+		err = fmt.Errorf("the archiver's dump with cdcd.archive.server.id=%d ended: %w", a.cfg.Archive.ServerID, err)
 	}
 	return err
 }
@@ -223,17 +211,23 @@ func (a *Archiver) confirm(ctx context.Context) (event.State, error) {
 	return stored.State, nil
 }
 
-// openArchive keeps an open archive with the same settings, because it caches headers.
-func (a *Archiver) openArchive(ctx context.Context, cfg *Config) (err error) {
+// configure reads the configuration and opens the archive. It keeps an open archive with the same
+// settings, because that caches headers.
+func (a *Archiver) configure(ctx context.Context) (enabled bool, _ error) {
+	cfg, err := a.connector.Config(true)
+	a.tracker.update(func(t *tracker) { t.disabled = cfg == nil && err == nil })
+	if cfg == nil {
+		return false, err
+	}
 	old := a.cfg
 	a.cfg = cfg
 	// A key file may have been restored since it was read.
 	if a.archive != nil && cfg.Archive.KeyFile == "" && reflect.DeepEqual(old.Archive, cfg.Archive) {
-		return nil
+		return true, nil
 	}
 	a.closeArchive()
 	a.archive, err = archive.Open(ctx, cfg.Archive)
-	return err
+	return true, err
 }
 
 func (a *Archiver) closeArchive() {

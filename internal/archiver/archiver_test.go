@@ -196,7 +196,7 @@ func TestArchiver_DeletesOnlyAsConfirmedOwner(t *testing.T) {
 	f.settings.MaxAge = time.Nanosecond
 	f.configure(nil)
 	a := f.archiver
-	if err := a.openArchive(t.Context(), f.cfg); err != nil {
+	if _, err := a.configure(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	expire := func(change func()) (deleted bool) {

@@ -3,7 +3,9 @@ package archiver
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -24,6 +26,7 @@ type chain struct {
 
 	start    *location
 	writer   archive.WriterConfig
+	last     *archive.Name   // the segment that the next upload continues, if any
 	skipped  bool            // it starts after a transaction that did not fit
 	view     view            // the last listing whose coverage was checked
 	stopping <-chan struct{} // closed when the dump ends
@@ -41,10 +44,10 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 		return nil, err
 	}
 	s := start.server
-	c := &chain{Archiver: a, start: start, writer: archive.WriterConfig{Number: v.nextNumber, Origin: a.cfg.Origin, Start: start.Position}}
+	c := &chain{Archiver: a, start: start, writer: archive.WriterConfig{Number: v.nextNumber, Origin: a.cfg.Origin, Start: start.Position, Skipped: start.skipped}}
 	c.writer.Origin.Timeline, c.writer.Origin.Instance = rand.Text(), s.info.Instance
 	if start.previous != nil {
-		c.writer.Previous = start.previous.Name.String()
+		c.writer.Previous, c.last = start.previous.Name.String(), &start.previous.Name
 	}
 	if err := c.relateToHead(ctx, v.head); err != nil {
 		return nil, err
@@ -55,6 +58,7 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 	}
 	c.skipped, a.skipToNeeded = a.skipToNeeded, false
 	a.tracker.beginChain(start, a.cfg.Source.List != nil)
+	v.intact = start.Position
 	return c, c.checkCoverage(ctx, all, v)
 }
 
@@ -113,12 +117,18 @@ func (c *chain) run(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { stop(nil) })()
 		c.stopping = dumpCtx.Done()
 		wg.Go(func() {
-			defer abort()
 			defer panics.Recover(dumpCtx, nil)
 			stop(c.watch(dumpCtx))
+		})
+		wg.Go(func() { // watch cannot do this, because it may be waiting for an upload's listing
+			defer abort()
+			<-dumpCtx.Done()
 			_ = retry.Sleep(uploadCtx, flushTimeout)
 		})
-		c.writer.Admit, c.writer.Stored = c.admit, c.tracker.addSegment
+		c.writer.Admit, c.writer.Stored = c.admit, func(h archive.Header, size int64) {
+			c.last = &h.Name
+			c.tracker.addSegment(h, size)
+		}
 		w := c.archive.NewWriter(uploadCtx, c.writer)
 		defer w.Close()
 		stop(c.record(dumpCtx, w))
@@ -149,6 +159,9 @@ func (c *chain) admit(ctx context.Context, size int64) error {
 	if err := c.awaitRoom(ctx, size); err != nil {
 		return err
 	}
+	if err := c.checkPredecessor(ctx); err != nil {
+		return err
+	}
 	if err := c.sync(ctx); err != nil {
 		return err
 	}
@@ -157,4 +170,19 @@ func (c *chain) admit(ctx context.Context, size int64) error {
 		return errReconfigured
 	}
 	return err
+}
+
+// checkPredecessor detects a lost mount or an emptied store before the next listing, so that the
+// status approves no further purge.
+func (c *chain) checkPredecessor(ctx context.Context) error {
+	if c.last == nil {
+		return nil
+	}
+	switch _, err := c.archive.ReadHeader(ctx, *c.last); {
+	case errors.Is(err, archive.ErrUnavailable):
+		return err
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%w: segment %s has disappeared; check the mount or the bucket", archive.ErrUnavailable, c.last)
+	}
+	return nil // a listing or a reader reports damage
 }

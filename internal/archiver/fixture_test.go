@@ -46,6 +46,7 @@ type fixture struct {
 	archiver *Archiver
 	stop     func()
 	diskFull atomic.Bool
+	onDisk   func() // called before the free space is read; may be nil
 
 	mu     sync.Mutex
 	cfg    *Config
@@ -126,6 +127,9 @@ func (f *fixture) store(pos event.Position) event.Position {
 func (f *fixture) start() {
 	a := New(f, zaptest.NewLogger(f.t, zaptest.Level(zap.InfoLevel)))
 	a.diskSpace = func(string) (free, total uint64, err error) {
+		if f.onDisk != nil {
+			f.onDisk()
+		}
 		if f.diskFull.Load() {
 			return 1 << 30, 10 << 30, nil
 		}

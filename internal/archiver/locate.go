@@ -25,6 +25,7 @@ type location struct {
 	server   *server
 	previous *archive.Header // the segment that it continues, or nil
 	lacking  string          // the earlier GTIDs that the server does not have
+	skipped  string          // see archive.Header
 }
 
 // key identifies the location across attempts.
@@ -132,11 +133,15 @@ func (a *Archiver) lastFile(ctx context.Context, h *archive.Header) (archive.Fil
 func (l *location) translate(sources Sources) (found bool, err error) {
 	s := l.server
 	l.File, l.Offset = "", 0
+	read := l.GTIDs.String()
 	var purged event.GTIDText
 	if sources.Published() != nil { // the rows of excluded sources are not needed
 		purged = s.info.Purged
 	}
 	if l.GTIDs, err = binlog.Elsewhere(l.Flavor, l.GTIDs, s.info.Position.GTIDs, purged, sources.Allows); err != nil {
+		return false, err
+	}
+	if l.skipped, err = binlog.Subtract(l.Flavor, l.GTIDs.String(), read, nil); err != nil {
 		return false, err
 	}
 	if l.lacking, err = binlog.Subtract(l.Flavor, l.GTIDs.String(), s.executed, nil); err != nil {

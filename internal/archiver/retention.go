@@ -3,8 +3,6 @@ package archiver
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -21,9 +19,11 @@ var (
 
 const errSkipping restartError = "a transaction does not fit into the archive, and the connector has already published it"
 
+const maxListingInterval = 10 * time.Minute
+
 // listingDue reports whether it is time to apply retention and to look for missing segments.
 func (a *Archiver) listingDue() (due bool) {
-	interval := 10 * time.Minute
+	interval := maxListingInterval
 	if age := a.cfg.Archive.MaxAge; age > 0 {
 		interval = min(max(age/10, time.Second), interval)
 	}
@@ -36,6 +36,9 @@ func (a *Archiver) listingDue() (due bool) {
 func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
 	a.listing.Lock()
 	defer a.listing.Unlock()
+	var id archive.ChainID
+	var end event.Position
+	a.tracker.update(func(t *tracker) { id, end = t.chain, t.end }) // the listing may miss later uploads
 	catalog, err := a.readCatalog(ctx)
 	if err != nil {
 		return view{}, err
@@ -52,26 +55,29 @@ func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
 		return view{}, err
 	}
 	v := view{nextNumber: catalog.NextNumber()}
+	var expiry archive.Expiry
 	if len(needed) > 0 {
-		freed, err := a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
+		expiry, err = a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
 		a.reportExpiry(ctx, err)
-		if freed > 0 || err != nil {
+		if expiry.Freed > 0 || err != nil {
 			if catalog, err = a.readCatalog(ctx); err != nil {
 				return v, err
 			}
 		}
-		v.needed, v.frontier.Position = needed[0], needed[0]
-		if last, ok, err := catalog.Reach(ctx, v.needed); err != nil {
+		v.needed = needed[0]
+		if v.frontier, err = findFrontier(ctx, catalog, v.needed); err != nil {
 			return v, err
-		} else if ok {
-			v.frontier = endOf(&last)
 		}
 	}
+	ranges := catalog.Ranges()
+	v.intact = findIntact(ranges, id, end)
 	if head, ok := catalog.Head(); ok {
-		ranges := catalog.Ranges()
 		v.head, v.latest = &head, &ranges[len(ranges)-1].Last
 	}
 	a.tracker.setListing(catalog, v)
+	if expiry.More {
+		a.tracker.requestListing()
+	}
 	return v, nil
 }
 
@@ -105,7 +111,7 @@ func (c *chain) awaitRoom(ctx context.Context, size int64) error {
 		}
 		err := errFull
 		if c.fits(size) {
-			if err = c.checkDisk(size); !errors.Is(err, errDiskFull) {
+			if err = c.checkDisk(ctx, size); !errors.Is(err, errDiskFull) {
 				return err
 			}
 		}
@@ -144,22 +150,6 @@ func (c *chain) makeRoom(ctx context.Context, size int64) error {
 	if deleted && c.connector.Stored().State.Snapshot == nil && reached(v.needed, end) && !reached(end, v.needed) {
 		c.skipToNeeded = true
 		return errSkipping
-	}
-	return nil
-}
-
-// checkDisk returns errDiskFull if a segment would leave too little space in a directory store.
-func (a *Archiver) checkDisk(size int64) error {
-	dir, ok := strings.CutPrefix(a.cfg.Archive.Store.URL, "file://")
-	if !ok {
-		return nil
-	}
-	free, total, err := a.diskSpace(dir)
-	if err != nil {
-		return fmt.Errorf("%w: read the free space of %s: %w", archive.ErrUnavailable, dir, err)
-	}
-	if total > 0 && free < total/10+uint64(size) { // some network file systems report no size
-		return fmt.Errorf("directory %s: %w", dir, errDiskFull)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package archiver
 
 import (
+	"context"
+
 	"cdcd/event"
 	"cdcd/internal/archive"
 )
@@ -20,7 +22,28 @@ type view struct {
 	frontier   point           // the needed position itself if the archive does not contain it
 	head       *archive.Header // nil if the archive is empty
 	latest     *archive.Header // the end of the newest chain, which is behind the head while it rereads
+	intact     event.Position  // no stored segment of the current chain is missing after it
 	nextNumber uint64
+}
+
+// findIntact returns the start of the consecutive segments that lead to a chain's stored end. If the
+// last of them is missing, it returns that end.
+func findIntact(ranges []archive.Range, chain archive.ChainID, end event.Position) event.Position {
+	for _, r := range ranges {
+		if r.Last.Name.Chain == chain && reached(r.Last.End, end) {
+			return r.First.Start
+		}
+	}
+	return end
+}
+
+// findFrontier returns the end of what the archive covers after needed, or else needed itself.
+func findFrontier(ctx context.Context, catalog *archive.Catalog, needed event.Position) (point, error) {
+	last, ok, err := catalog.Reach(ctx, needed)
+	if !ok {
+		return point{Position: needed}, err
+	}
+	return endOf(&last), err
 }
 
 // candidates returns the points at which the next chain should start, best first. If the server

@@ -40,6 +40,8 @@ type Status struct {
 	LagSeconds     float64 // -1 if unknown
 	// PositionLost means that neither the archive nor the server has a needed part of the binlog.
 	PositionLost bool
+	// Stable means that the archiver has stored a transaction, or has read all that the server has.
+	Stable bool
 }
 
 // Status returns the current status, or nil if there is nothing to archive.
@@ -51,6 +53,9 @@ func (a *Archiver) Status() *Status {
 		return nil
 	}
 	s := t.status
+	if s.PositionLost {
+		s.Err = cmp.Or(s.Err, t.repairable)
+	}
 	s.Err = cmp.Or(s.Err, t.expiryErr)
 	if t.covered {
 		s.File = t.end.File
@@ -84,22 +89,24 @@ func (a *Archiver) Frontier() (pos event.Position, known bool) {
 type tracker struct {
 	log *zap.Logger
 
-	mu        sync.Mutex // guards the remaining fields
-	status    Status
-	disabled  bool
-	expiryErr error
-	frontier  event.Position
-	listed    time.Time
-	unlisted  []storedSegment // stored since the last listing began
-	logged    map[string]loggedText
-	readUpTo  time.Time // the archiver has read the transactions that were committed before then
-	idle      bool
+	mu         sync.Mutex // guards the remaining fields
+	status     Status
+	disabled   bool
+	expiryErr  error
+	repairable error // the last gap that a restored key or segment would close
+	frontier   event.Position
+	listed     time.Time
+	unlisted   []storedSegment // stored since the last listing began
+	logged     map[string]loggedText
+	readUpTo   time.Time // the archiver has read the transactions that were committed before then
+	idle       bool
 
 	// These fields describe the current chain.
-	end      event.Position // its stored end
-	covered  bool           // the needed position leads to it without a gap
-	detached bool           // it may not continue the head, so its first segment may change the gaps
-	healthy  bool           // it has stored a transaction, or all that the server has
+	chain    archive.ChainID // zero until its first upload
+	end      event.Position  // its stored end
+	covered  bool            // the needed position leads to it without a gap
+	detached bool            // it may not continue the head, so its first segment may change the gaps
+	healthy  bool            // it has stored a transaction, or all that the server has
 	uploaded bool
 }
 
@@ -119,6 +126,8 @@ func (t *tracker) update(f func(*tracker)) {
 	defer t.mu.Unlock()
 	f(t)
 }
+
+func (t *tracker) requestListing() { t.update(func(t *tracker) { t.listed = time.Time{} }) }
 
 func (t *tracker) isCovered() bool {
 	t.mu.Lock()
@@ -143,7 +152,7 @@ func (t *tracker) beginChain(start *location, inList bool) {
 	if t.status.Server = ""; inList {
 		t.status.Server = start.server.endpoint.String()
 	}
-	t.end, t.detached = start.Position, start.String() != t.status.To.String()
+	t.chain, t.end, t.detached = archive.ChainID{}, start.Position, start.String() != t.status.To.String()
 }
 
 func (t *tracker) endAttempt() (healthy, uploaded bool) {
@@ -175,6 +184,7 @@ func (t *tracker) clearFailure() {
 func (t *tracker) addProgress(committed time.Time, idle, flushed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.status.Stable = t.status.Stable || idle
 	if idle && flushed && t.status.State != Full {
 		t.healthy = true
 		t.clearFailure()
@@ -198,7 +208,8 @@ func (t *tracker) addSegment(h archive.Header, size int64) {
 		s.From = h.Start
 	}
 	s.To, s.Oldest, s.Newest = h.End, cmp.Or(s.Oldest, h.Earliest), cmp.Or(h.Latest, s.Newest)
-	t.end, t.uploaded, t.healthy = h.End, true, t.healthy || !h.Latest.IsZero()
+	t.chain, t.end, t.uploaded, t.healthy = h.Name.Chain, h.End, true, t.healthy || !h.Latest.IsZero()
+	s.Stable = s.Stable || t.healthy
 	if t.covered {
 		t.frontier = h.End
 	}
@@ -219,7 +230,12 @@ func (t *tracker) setListing(catalog *archive.Catalog, v view) {
 	s := &t.status
 	s.Listed, s.Bytes, s.Segments, s.Gaps = true, catalog.Bytes(), catalog.Segments(), gaps
 	s.From, s.Oldest = oldest.Start, cmp.Or(oldest.Earliest, oldest.Written)
-	t.listed = time.Now()
+	t.listed, t.repairable = time.Now(), nil
+	for _, gap := range catalog.Gaps() {
+		if gap.Err != nil {
+			t.repairable = gap
+		}
+	}
 	for _, segment := range t.unlisted {
 		if !catalog.Has(segment.name) {
 			s.Bytes, s.Segments = s.Bytes+segment.size, s.Segments+1

@@ -66,8 +66,8 @@ func (c *chain) followNeeded() (changed bool) {
 	return true
 }
 
-// checkCoverage determines whether the needed position leads to this chain without a gap. It
-// returns errUncovered if a server can still fill the gap. If all is nil, it connects as required.
+// checkCoverage determines whether the needed position leads to this chain's stored end. It
+// returns errUncovered if a server can still fill a gap. If all is nil, it connects as required.
 func (c *chain) checkCoverage(ctx context.Context, all servers, v view) (err error) {
 	c.view = v
 	if v.needed.IsZero() {
@@ -75,6 +75,7 @@ func (c *chain) checkCoverage(ctx context.Context, all servers, v view) (err err
 	}
 	covered := c.isReachedBy(v)
 	if !covered {
+		c.tracker.update(func(t *tracker) { t.covered = false })
 		if all == nil {
 			if all, err = dialServers(ctx, c.cfg); err != nil {
 				return err
@@ -85,24 +86,27 @@ func (c *chain) checkCoverage(ctx context.Context, all servers, v view) (err err
 		if err != nil {
 			return err
 		}
-		if covered = l != nil; covered && !reached(l.Position, c.start.Position) && !reached(v.frontier.Position, c.start.Position) {
+		if covered = l != nil; covered && !reached(l.Position, v.intact) && !reached(v.frontier.Position, v.intact) {
 			return errUncovered
 		}
 	}
 	c.tracker.setCoverage(v.frontier.Position, covered)
 	if !covered && c.tracker.shouldLog("lost", v.frontier.String()) {
-		c.log.Error("neither the archive nor the server has a part of the binlog that the connector needs", zap.Stringer("after", v.frontier.Position))
+		var cause error
+		c.tracker.update(func(t *tracker) { cause = t.repairable })
+		c.log.Error("neither the archive nor the server has a part of the binlog that the connector needs", zap.Stringer("after", v.frontier.Position), zap.Error(cause))
 	}
 	return nil
 }
 
-// isReachedBy reports whether a listing alone shows that the needed position leads to this chain.
+// isReachedBy reports whether a listing alone shows that the needed position leads to v.intact.
 func (c *chain) isReachedBy(v view) bool {
 	if last := v.frontier.segment; last != nil {
-		return last.Name.Chain.Number == c.writer.Number || c.start.previous != nil && last.Name == c.start.previous.Name
+		return last.Name.Chain.Number == c.writer.Number && reached(last.End, v.intact) ||
+			c.start.previous != nil && last.Name == c.start.previous.Name && reached(c.start.Position, v.intact)
 	}
 	// The connector is usually ahead of the last upload.
-	return c.tracker.isCovered() && v.head != nil && reached(v.needed, v.head.End)
+	return c.tracker.isCovered() && v.head != nil && reached(v.needed, v.head.End) && reached(v.needed, v.intact)
 }
 
 // stallDetector compares the archiver's server with the others of its list.
