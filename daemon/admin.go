@@ -80,7 +80,8 @@ func reportedSince(c cluster.ConnectorView, moment time.Time) bool {
 	return c.ReportAge <= time.Since(moment).Seconds()
 }
 
-// Restart restarts a connector. It does nothing if the connector is paused or stopped.
+// Restart restarts a connector. If the connector is paused or stopped, only a running archiver
+// restarts.
 func (a Admin) Restart(ctx context.Context, name string) error {
 	v, err := a.cluster.LeaderView(ctx)
 	if err != nil {
@@ -90,13 +91,13 @@ func (a Admin) Restart(ctx context.Context, name string) error {
 	switch {
 	case !known:
 		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
-	case c.Target != offsets.Running.String():
+	case c.Target != offsets.Running.String() && (c.Source == nil || c.Source.Archive == nil || v.Level < offsets.Level2):
 		return nil
 	}
 	return a.applyRestart(ctx, name, v)
 }
 
-// applyRestart restarts a connector whose target state is Running. If the cluster's feature
+// applyRestart restarts a connector and its archiver. If the cluster's feature
 // level is below Level2, some nodes may not know the Restart command, so it pauses and resumes
 // the connector instead.
 func (a Admin) applyRestart(ctx context.Context, name string, v cluster.View) error {

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/cluster"
+	"cdcd/connector"
 	"cdcd/connector/property"
 	"cdcd/internal/archiver"
 	"cdcd/offsets"
@@ -28,19 +30,67 @@ func mayArchive(node *cluster.Node, key property.Key, name string) bool {
 	return err == nil && value != "" && !strings.EqualFold(value, "false")
 }
 
-// setArchiving starts or stops the connector's archiver. A running archiver follows changes of the
-// configuration by itself.
-func (r *runningMonitor) setArchiving(ctx context.Context, wanted bool, wg *sync.WaitGroup, log *zap.Logger) {
-	switch c := r.connector; {
-	case !wanted:
-		r.stopArchiver()
+// archiverMode is the activity of a connector's archiver. The last three modes only list the
+// archive, for the time until data loss.
+type archiverMode int
+
+const (
+	archiverOff archiverMode = iota
+	archiverRunning
+	archiverStopped // the connector is stopped
+	archiverQueued  // see errArchiverQueued
+	archiverCrashed // see errArchiverCrashLoop
+)
+
+type startedArchiver struct {
+	*archiver.Archiver
+
+	mode archiverMode
+	stop context.CancelFunc
+}
+
+// chooseArchiverModes returns the mode of each monitored connector that may have an archive.
+func chooseArchiverModes(monitored map[string]runningMonitor, guard *archiverGuard) map[string]archiverMode {
+	modes := map[string]archiverMode{}
+	var wanted []connector.Job
+	for name, r := range monitored {
+		if r.mayArchive && r.stopped {
+			modes[name] = archiverStopped
+		} else if r.mayArchive {
+			wanted = append(wanted, connector.Job{Name: name, Revision: r.revision})
+		}
+	}
+	guard.admit(wanted, func(name string) *archiver.Status { return monitored[name].connector.archiveStatus() }, time.Now())
+	for _, j := range wanted {
+		modes[j.Name] = guard.mode(j.Name)
+	}
+	return modes
+}
+
+// setArchiverMode replaces the connector's archiver if its mode changes. An archiver follows changes
+// of the configuration by itself.
+func (c *monitoredConnector) setArchiverMode(ctx context.Context, mode archiverMode, wg *sync.WaitGroup, log *zap.Logger) {
+	if old := c.archiver.Load(); old != nil {
+		if old.mode == mode {
+			return
+		}
+		old.stop()
+	}
+	if mode == archiverOff {
 		c.archiver.Store(nil)
-	case c.archiver.Load() == nil:
-		log = log.With(zap.String("connector", c.name))
-		a := archiver.New(&archivedConnector{storedConnector: c.storedConnector, log: log}, log)
-		c.archiver.Store(a)
-		ctx, r.stopArchiver = context.WithCancel(ctx)
+		return
+	}
+	log = log.With(zap.String("connector", c.name))
+	if mode == archiverCrashed {
+		log.Error("not starting an archiver that may crash the process", zap.Error(errArchiverCrashLoop))
+	}
+	a := &startedArchiver{Archiver: archiver.New(&archivedConnector{storedConnector: c.storedConnector, log: log}, log), mode: mode}
+	ctx, a.stop = context.WithCancel(ctx)
+	c.archiver.Store(a)
+	if mode == archiverRunning {
 		wg.Go(func() { a.Run(ctx) })
+	} else {
+		wg.Go(func() { a.Observe(ctx) })
 	}
 }
 
@@ -115,10 +165,25 @@ func (m *monitors) forEachArchive(f func(name string, s *archiver.Status)) {
 
 // archiveStatus returns nil if the connector's binlog is not archived.
 func (c *monitoredConnector) archiveStatus() *archiver.Status {
-	if a := c.archiver.Load(); a != nil {
-		return a.Status()
+	a := c.archiver.Load()
+	if a == nil || a.mode == archiverStopped {
+		return nil
 	}
-	return nil
+	s := a.Status()
+	if s != nil && a.mode == archiverQueued {
+		s.Err = errArchiverQueued
+	} else if s != nil && a.mode == archiverCrashed {
+		s.State, s.Err = archiver.Failed, errArchiverCrashLoop
+	}
+	return s
+}
+
+func (c *monitoredConnector) isArchiveListed() bool {
+	var s *archiver.Status
+	if a := c.archiver.Load(); a != nil {
+		s = a.Status()
+	}
+	return s != nil && s.Listed
 }
 
 func archiveReport(node string, s *archiver.Status) *cluster.ArchiveReport {

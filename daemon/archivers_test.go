@@ -14,6 +14,8 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/offsets"
 )
 
@@ -25,12 +27,7 @@ func TestArchivers_Selection(t *testing.T) {
 		"off":  shopWith(property.Map{"database.port": port}),
 		"once": shopWith(property.Map{"database.port": port, "cdcd.archive.enabled": "true", "snapshot.mode": "initial_only"}),
 	})
-	report := func(name string) *cluster.ArchiveReport {
-		if r := d.monitors.sourceReports()[name]; r != nil {
-			return r.Archive
-		}
-		return nil
-	}
+	report := d.archiveReportOf
 	await(t, "only one connector has an archiver", func() bool { return report("on") != nil && report("off") == nil && report("once") == nil })
 	await(t, "the key is generated", func() bool { return logs.FilterMessageSnippet("back it up").Len() == 1 })
 }
@@ -67,4 +64,94 @@ func TestRunner_ConnectorStartsWithoutArchiveDirectory(t *testing.T) {
 		return r != nil && r.Archive != nil && strings.Contains(r.Archive.Error, "create the archive directory")
 	})
 	await(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
+}
+
+func (d *Daemon) archiveReportOf(name string) *cluster.ArchiveReport {
+	if r := d.monitors.sourceReports()[name]; r != nil {
+		return r.Archive
+	}
+	return nil
+}
+
+func startArchivingNode(t *testing.T, data string) (*Daemon, property.Map) {
+	t.Helper()
+	props := shopWith(property.Map{"database.port": silentPort(t), "cdcd.archive.enabled": "true"})
+	d, _, _ := startNode(t, singleYAML(t, data), map[string]property.Map{"shop": props})
+	return d, props
+}
+
+func (d *Daemon) awaitArchiver(t *testing.T, state, message string) {
+	t.Helper()
+	await(t, "the archiver is "+state, func() bool {
+		r := d.archiveReportOf("shop")
+		return r != nil && r.State == state && strings.Contains(r.Error, message)
+	})
+}
+
+func TestArchivers_CrashLoopEndsUntilRestart(t *testing.T) {
+	t.Parallel()
+	data := t.TempDir()
+	d, props := startArchivingNode(t, data)
+	var notes map[string]startNote
+	await(t, "the start is recorded", func() bool {
+		notes, _ = readStartNotes(data, archiverStartsFile)
+		return notes["shop"].Attempts == 1
+	})
+	if err := d.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	file := openStartFile(data, archiverStartsFile, zap.NewNop())
+	if len(file.saved) > 0 {
+		t.Errorf("a graceful stop left %v", file.saved)
+	}
+	file.save(map[string]startNote{"shop": {notes["shop"].Revision, maxStartAttempts}})
+	d, _, _ = startNode(t, singleYAML(t, data), map[string]property.Map{"shop": props})
+	d.awaitArchiver(t, "failed", "exited uncleanly")
+	if err := (Admin{d.node}).SetTarget(t.Context(), "shop", offsets.Paused); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the leader reports the paused connector's archiver", func() bool {
+		c := d.node.View(t.Context()).Connectors["shop"]
+		return c.Node == "" && c.Source != nil && c.Source.Archive != nil
+	})
+	if err := (Admin{d.node}).Restart(t.Context(), "shop"); err != nil {
+		t.Fatal(err)
+	}
+	d.awaitArchiver(t, "starting", "")
+}
+
+func TestArchivers_FrontierOfStoppedConnector(t *testing.T) {
+	t.Parallel()
+	d, props := startArchivingNode(t, t.TempDir())
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	at := func(offset uint64) event.Position {
+		return event.Position{Flavor: event.MySQL, Server: "a", File: "binlog.000001", Offset: offset}
+	}
+	cfg, _, err := d.worker.ParseConfig("shop", props)
+	check(err)
+	check(prepareArchive(cfg.Archive, zap.NewNop()))
+	a, err := archive.Open(t.Context(), *cfg.Archive)
+	check(err)
+	w := a.NewWriter(t.Context(), archive.WriterConfig{Number: 1, Start: at(100)})
+	w.Mark(new(at(900)), 1)
+	check(errors.Join(w.Flush(), w.Close(), a.Close()))
+	check(d.node.Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Stopped}))
+	check(Admin{d.node}.awaitUnplaced(t.Context(), "shop"))
+	for _, step := range [][2]uint64{{200, 900}, {50, 50}} {
+		sc := StoredConnector{store: connectWorker{node: d.node}.offsetStore("shop"), level: offsets.Newest}
+		check(sc.Reset(t.Context(), event.State{N: 1, Position: at(step[0])}))
+		await(t, fmt.Sprint("the frontier is ", step[1]), func() bool {
+			running := d.monitors.running.Load()
+			if running == nil || !(*running)["shop"].stopped {
+				return false
+			}
+			pos, known := (*running)["shop"].connector.Frontier()
+			return known && pos.Offset == step[1] && d.archiveReportOf("shop") == nil
+		})
+	}
 }

@@ -213,7 +213,7 @@ func TestStarter_WritesTheNoteBeforeTheStart(t *testing.T) {
 			t.Errorf("file %q: notes at the start %v, %v", before, notes, err)
 		}
 		s.close()
-		if notes, err := readStartNotes(dir); err != nil || len(notes) != 0 {
+		if notes, err := readStartNotes(dir, startsFile); err != nil || len(notes) != 0 {
 			t.Errorf("file %q: notes after a graceful stop %v, %v", before, notes, err)
 		}
 	}

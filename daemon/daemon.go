@@ -120,8 +120,9 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
+	guard := openArchiverGuard(d.dataDir, d.runner.starter.hasUntestedSuspect, d.log)
 	// The monitors start after Sync, because they need an up-to-date raft state.
-	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, d.log) })
+	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, guard, d.log) })
 	if err := d.checkReferences(ctx, s); err != nil {
 		return err
 	}

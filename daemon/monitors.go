@@ -37,9 +37,10 @@ type runningMonitor struct {
 	*monitor.Monitor
 	monitorTarget
 
-	connector    *monitoredConnector
-	stop         context.CancelFunc
-	stopArchiver context.CancelFunc
+	connector   *monitoredConnector
+	stop        context.CancelFunc
+	mayArchive  bool
+	hasFrontier bool // the archiver has listed the archive
 }
 
 // monitorTarget describes a monitored connector. If any field changes, the connector's database
@@ -49,7 +50,6 @@ type monitorTarget struct {
 
 	placed      bool // the connector is assigned to this node
 	stopped     bool
-	hasFrontier bool // the archiver has listed the archive
 	hasPosition bool
 	server      string // the stored position's server
 }
@@ -71,7 +71,8 @@ func configVersionOf(s *offsets.State, name string) configVersion {
 const monitorsInterval = 500 * time.Millisecond
 
 // run starts and stops monitors until ctx ends, and waits for them.
-func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key, worker config.Worker, log *zap.Logger) {
+func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key, worker config.Worker, guard *archiverGuard, log *zap.Logger) {
+	defer guard.close()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	var previous map[string]runningMonitor
@@ -80,29 +81,33 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 		for name, target := range monitorTargets(node) {
 			r, running := previous[name]
 			if !running {
-				r.connector, r.stopArchiver = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}}, func() {}
+				r.connector = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}}
 			}
-			if !running || r.revision != target.revision || r.stopped != target.stopped {
-				r.setArchiving(ctx, !target.stopped && mayArchive(node, key, name), &wg, log)
+			if !running || r.revision != target.revision {
+				r.mayArchive = mayArchive(node, key, name)
 			}
-			if s := r.connector.archiveStatus(); s != nil {
-				target.hasFrontier = s.Listed
-			}
-			if !running {
+			r.monitorTarget = target
+			current[name] = r
+		}
+		node.Read(guard.clearSuspects)
+		modes := chooseArchiverModes(current, guard)
+		for name, r := range current {
+			r.connector.setArchiverMode(ctx, modes[name], &wg, log)
+			r.hasFrontier = r.connector.isArchiveListed()
+			if was, running := previous[name]; !running {
 				ctx, stop := context.WithCancel(ctx)
 				started := monitor.New(r.connector, log.With(zap.String("connector", name)))
 				wg.Go(func() { started.Run(ctx) })
 				r.Monitor, r.stop = started, stop
-			} else if r.monitorTarget != target {
+			} else if r.monitorTarget != was.monitorTarget || r.hasFrontier != was.hasFrontier {
 				r.CheckNow()
 			}
-			r.monitorTarget = target
 			current[name] = r
 		}
 		for name, r := range previous {
 			if _, wanted := current[name]; !wanted {
 				r.stop()
-				r.stopArchiver()
+				r.connector.setArchiverMode(ctx, archiverOff, &wg, log)
 			}
 		}
 		m.running.Store(&current)
@@ -231,7 +236,7 @@ func monitorConfig(cfg config.Config) *monitor.Config {
 type monitoredConnector struct {
 	storedConnector
 
-	archiver atomic.Pointer[archiver.Archiver] // nil unless one runs
+	archiver atomic.Pointer[startedArchiver] // nil if the archive is off
 
 	parsed  *monitor.Config
 	version configVersion // version of the configuration cached in c.parsed

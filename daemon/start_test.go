@@ -132,7 +132,7 @@ func TestStart_EditedFile(t *testing.T) {
 	delaySubmission := zap.Hooks(func(e zapcore.Entry) error {
 		if strings.Contains(e.Message, "file replaces the configuration") {
 			await(t, "a connector starts", func() bool {
-				started, _ = readStartNotes(data)
+				started, _ = readStartNotes(data, startsFile)
 				return len(started) > 0
 			})
 		}

@@ -2,19 +2,13 @@ package daemon
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
-	"cdcd/cluster"
 	"cdcd/connector"
 )
 
@@ -33,8 +27,7 @@ const (
 // start in starts.json, so that a crash can be attributed to the connector.
 type starter struct {
 	manager *connector.Manager
-	dir     string
-	log     *zap.Logger
+	file    *startFile // owned by the run goroutine
 	// revision returns a connector's configuration revision. It returns 0 if the connector
 	// should not run anywhere in the cluster.
 	revision func(name string) uint64
@@ -42,9 +35,6 @@ type starter struct {
 	changed chan struct{}
 	stop    context.CancelFunc
 	running sync.WaitGroup
-	saved   map[string]startNote // contents of starts.json; owned by the run goroutine
-	// saveErr is the result of the last write of starts.json. It is owned by the run goroutine.
-	saveErr error
 
 	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
@@ -55,38 +45,18 @@ type starter struct {
 // openStarter loads the start attempts that the previous process recorded in starts.json, and
 // starts the goroutine that starts connectors.
 func openStarter(ctx context.Context, m *connector.Manager, dir string, revision func(string) uint64, log *zap.Logger) *starter {
-	notes, err := readStartNotes(dir)
-	if err != nil {
-		log.Warn("cannot read the record of connector starts; starting all connectors at once", zap.String("file", startsFile), zap.Error(err))
-	}
-	for name, note := range notes {
+	file := openStartFile(dir, startsFile, log)
+	for name, note := range file.saved {
 		if note.Attempts >= maxStartAttempts {
 			log.Error("not starting a connector that may crash the process", zap.String("connector", name), zap.Error(errCrashLoop))
 		} else {
 			log.Warn("an earlier process exited uncleanly while a connector was starting", zap.String("connector", name), zap.Int("attempts", note.Attempts))
 		}
 	}
-	s := &starter{manager: m, dir: dir, log: log, revision: revision, changed: make(chan struct{}, 1), saved: notes, guard: newCrashGuard(maps.Clone(notes))}
+	s := &starter{manager: m, file: file, revision: revision, changed: make(chan struct{}, 1), guard: newCrashGuard(maps.Clone(file.saved))}
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	s.running.Go(func() { s.run(ctx) })
 	return s
-}
-
-// readStartNotes reads the start attempts of each connector from starts.json. The map is never
-// nil, even on error.
-func readStartNotes(dir string) (map[string]startNote, error) {
-	var notes map[string]startNote
-	text, err := os.ReadFile(filepath.Join(dir, startsFile))
-	if err == nil {
-		err = json.Unmarshal(text, &notes)
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	if err != nil || notes == nil {
-		return map[string]startNote{}, err
-	}
-	return notes, nil
 }
 
 // assign sets the connectors that this node should run. Removed connectors are stopped
@@ -157,7 +127,7 @@ func (s *starter) run(ctx context.Context) {
 func (s *starter) isIdle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.saved) == 0 && s.guard.isSettled() && len(s.guard.withheldJobs()) == 0
+	return len(s.file.saved) == 0 && s.guard.isSettled() && len(s.guard.withheldJobs()) == 0
 }
 
 func (s *starter) step(now time.Time) {
@@ -170,7 +140,7 @@ func (s *starter) step(now time.Time) {
 	notes := s.guard.notesToSave(starting, now)
 	s.mu.Unlock()
 
-	s.saveNotes(notes)
+	s.file.save(notes)
 	if len(starting) == 0 {
 		return
 	}
@@ -180,22 +150,18 @@ func (s *starter) step(now time.Time) {
 	s.manager.Assign(s.guard.admittedJobs(), s.granted)
 }
 
-// saveNotes writes the counts of start attempts to starts.json if they have changed. If the
-// write fails, connectors start without crash loop protection, and the next call retries.
-func (s *starter) saveNotes(notes map[string]startNote) {
-	if maps.Equal(notes, s.saved) {
-		return
+// hasUntestedSuspect reports whether a connector that may have crashed the process has neither
+// become stable nor used up its attempts.
+func (s *starter) hasUntestedSuspect() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, note := range s.guard.suspects {
+		a, started := s.guard.attempts[name]
+		if note.Attempts < maxStartAttempts && (!started || !a.blockedFor(yieldAfter, time.Now())) {
+			return true
+		}
 	}
-	text, err := json.Marshal(notes)
-	if err == nil {
-		err = cluster.WriteFile(s.dir, startsFile, append(text, '\n'))
-	}
-	if err == nil {
-		s.saved = notes
-	} else if s.saveErr == nil {
-		s.log.Warn("cannot write the record of connector starts; a crash loop may not be detected", zap.String("file", startsFile), zap.Error(err))
-	}
-	s.saveErr = err
+	return false
 }
 
 // listRuns returns the status of the connectors on this node, including those that are assigned
@@ -238,5 +204,5 @@ func (s *starter) close() {
 	s.guard.observeRuns(nil, time.Now())
 	notes := s.guard.notesToSave(nil, time.Now())
 	s.mu.Unlock()
-	s.saveNotes(notes)
+	s.file.save(notes)
 }

@@ -231,7 +231,8 @@ func (d *Daemon) Kill() {
 	}
 	d.process.Kill()
 	if !d.countKills {
-		_ = os.Remove(filepath.Join(d.Dir, "data", "starts.json")) // the file may not exist
+		_ = os.Remove(filepath.Join(d.Dir, "data", "starts.json")) // the files may not exist
+		_ = os.Remove(filepath.Join(d.Dir, "data", "archiver-starts.json"))
 	}
 }
 
