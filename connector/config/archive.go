@@ -38,6 +38,10 @@ func (p *parser) parseArchive(w Worker) *archive.Config {
 	if n := v.Int(maxBytes); n != -1 && n < 4*int64(a.SegmentBytes) {
 		p.fail(maxBytes, "must be -1, or at least four times cdcd.archive.segment.bytes")
 	}
+	if a.MaxAge == 0 {
+		p.fail("cdcd.archive.retention.ms", "must be positive, or -1")
+	}
+	a.MaxAge = max(a.MaxAge, 0)
 	p.checkObjectPrefix(enabled, c.Name)
 	switch {
 	case w.HasPeers:

@@ -35,6 +35,8 @@ func TestArchive_ClusterValidation(t *testing.T) {
 		valid + "key=KEY":                  "wrong store, key or retention",
 		valid + "server.id=1":              "must differ",
 		valid + "retention.bytes=0":        "must be -1, or at least",
+		valid + "retention.ms=-1":          "[] <nil>",
+		valid + "retention.ms=0":           "must be positive",
 		valid + "enabled=false":            "has no effect",
 	} {
 		c, warnings, err := w.ParseConfig("c", archiveProps(settings))

@@ -40,7 +40,7 @@ func archiveRows() []Definition {
 	return append([]Definition{
 		supported("cdcd.archive.enabled", Bool, "false").since(3).note("cdcd only: [archives the binlog](../guides/archive.md), so that a purge loses no changes"),
 		supported("cdcd.archive.keys", Password, "").since(3).note("cdcd only: keys of 32 bytes in base64; the first encrypts, and all decrypt. Required in a cluster, as is the store's URL"),
-		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(1, century)).note("cdcd only: the age at which a segment is deleted, unless the connector needs it"),
+		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(-1, century)).note("cdcd only: the age at which a segment is deleted, unless the connector needs it; -1 for never"),
 		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).note("cdcd only: the size limit; -1 for none"),
 		supported("cdcd.archive.segment.ms", Millis, "10000").since(3).checked(between(50, 3_600_000)).note("cdcd only: how long a transaction may wait for its upload; 50 ms to an hour"),
 		supported("cdcd.archive.segment.bytes", Int, "8388608").since(3).checked(between(4<<10, 32<<20)).note("cdcd only: the compressed size of a full segment; 4 KiB to 32 MiB"),
