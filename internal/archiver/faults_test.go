@@ -150,26 +150,26 @@ func TestArchiver_ExcludedSourceIsNoGap(t *testing.T) {
 // Two archivers with one server id end each other's dumps. They must back off, and lose nothing.
 func TestArchiver_ServerIDConflict(t *testing.T) {
 	skipUnlessAll(t)
-	forEachServer(t, func(f *fixture) {
-		first := f.store(f.end())
-		rival := &fixture{t: f.t, server: f.server, settings: f.settings, stored: Stored{Owned: true, State: event.State{Position: first}}}
-		rival.settings.Store.URL = "file://" + f.t.TempDir()
-		rival.configure(nil)
-		f.start()
-		rival.start()
-		f.await("the conflict", func(s *Status) bool { return s.State == Retrying && errors.Is(s.Err, binlog.ErrServerID) })
-		for until := time.Now().Add(6 * time.Second); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
-			f.insert("a", "row")
-		}
-		rival.stop()
-		f.archiveRows("last-row")
-		f.expectValues(first, "row", "last-row")
-		if catalog, err := f.open().List(f.t.Context()); err != nil {
-			f.t.Error(err)
-		} else if n := len(catalog.Ranges()); n > 8 {
-			f.t.Errorf("got %d chains", n)
-		}
-	})
+	t.Parallel()
+	f := startFixture(t) // MySQL distinguishes replicas by their random UUIDs
+	first := f.store(f.end())
+	rival := &fixture{t: t, server: f.server, settings: f.settings, stored: Stored{Owned: true, State: event.State{Position: first}}}
+	rival.settings.Store.URL = "file://" + t.TempDir()
+	rival.configure(nil)
+	f.start()
+	rival.start()
+	f.await("the conflict", func(s *Status) bool { return s.State == Retrying && errors.Is(s.Err, binlog.ErrServerID) })
+	for until := time.Now().Add(6 * time.Second); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
+		f.insert("a", "row")
+	}
+	rival.stop()
+	f.archiveRows("last-row")
+	f.expectValues(first, "row", "last-row")
+	if catalog, err := f.open().List(t.Context()); err != nil {
+		t.Error(err)
+	} else if n := len(catalog.Ranges()); n > 8 {
+		t.Errorf("got %d chains", n)
+	}
 }
 
 func TestArchiver_SegmentRate(t *testing.T) {
