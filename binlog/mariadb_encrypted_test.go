@@ -82,3 +82,20 @@ func TestOpenFiles_Encrypted(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 }
+
+// A dump that starts inside a file repeats the file's START_ENCRYPTION event with log_pos 0.
+func TestReader_MariaDBEncryptedResume(t *testing.T) {
+	const offset = 5000
+	h := mariaHistory(withChecksums).noPositions(func(h *history) { h.add(typeMariaStartEncryption, flagIgnorable, make([]byte, 17)) })
+	h.pos = offset
+	cfg := h.heartbeat().recordConfig()
+	cfg.Start.Offset = offset
+	item, err := tailerOn(t, cfg, dumpedEvents(cfg.Start, h.raws)).Next(t.Context())
+	if beat, _ := item.(event.Heartbeat); beat.Position.Offset != offset {
+		t.Errorf("got %+v and %v, want a heartbeat at %d", item, err, offset)
+	}
+	c := newRecorder(tailerOn(t, cfg, dumpedEvents(cfg.Start, h.raws)), &memoryChain{}, nil)
+	if err := c.run(t.Context()); c.tailer.last.Offset != offset {
+		t.Errorf("the recording ends at %d with %v, want %d", c.tailer.last.Offset, err, offset)
+	}
+}

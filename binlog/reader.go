@@ -275,7 +275,11 @@ func (r *reader) advancePosition(h *header) uint64 {
 	}
 	if h.LogPos == 0 {
 		start := r.pos
-		r.pos += uint64(h.Size)
+		// A dump that starts inside a file repeats START_ENCRYPTION from the file's beginning.
+		// Source: MariaDB sql/sql_repl.cc, send_format_descriptor_event.
+		if h.Type != typeMariaStartEncryption {
+			r.pos += uint64(h.Size)
+		}
 		return start
 	}
 	end := extendOffset(r.pos, h.LogPos)
