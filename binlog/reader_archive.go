@@ -24,9 +24,11 @@ type chainReplay struct {
 	skipTo   event.Position
 	byOffset bool
 	read     *gtid.MySQLSet // the transactions to skip on MySQL
+	resumed  bool           // a transaction after the start position has begun
 
 	// The Tailer sets the remaining fields.
 
+	stored    event.Position     // see Tailer.lastOffsetOn
 	foreign   string             // see event.Txn.Foreign
 	stops     []ExecutedSet      // positions from which another source is preferred
 	rereading bool               // the chain is read only for prepared XA branches
@@ -91,7 +93,11 @@ func (r *reader) stepArchived(ctx context.Context, body []byte) error {
 		if p.skipTo.File = ""; r.finishedChain(e.Start) {
 			return errLeaveChain
 		}
-		if h.Type == typeIncident && r.cfg.flavor == event.MariaDB && !r.catchingUp() {
+		if h.Type == typeIncident && r.cfg.flavor == event.MariaDB {
+			if !p.resumed && (r.catchingUp() || precedes(r.file, e.Start, p.stored)) {
+				r.pos = e.End
+				return nil
+			}
 			r.action = actionYield // it has no GTID, and is not part of the skipped transaction
 		}
 	}
@@ -100,6 +106,11 @@ func (r *reader) stepArchived(ctx context.Context, body []byte) error {
 		return r.handleEventError(ctx, err, e.Start, body)
 	}
 	return nil
+}
+
+// precedes reports whether p has a file and offset, and the given ones are before them.
+func precedes(file string, offset uint64, p event.Position) bool {
+	return p.File != "" && ComparePlaces(file, offset, p.File, p.Offset) < 0
 }
 
 // noteSkipped records that a skipped event may have created a temporary table since the server's
@@ -129,6 +140,7 @@ func (r *reader) checkArchivedGroup(id gtid.ID) error {
 	if g, ok := id.(*gtid.MySQL); ok && r.action == actionYield && p.read != nil && p.read.Contains(g) {
 		r.action = actionSkip
 	}
+	p.resumed = p.resumed || r.action == actionYield
 	switch {
 	case r.action != actionYield:
 		r.noteSkipped()

@@ -214,6 +214,8 @@ func (c *recorder) recordGroupEvent(e archive.Event) error {
 	switch err := c.appendEvent(e); {
 	case err != nil:
 		return err
+	case t == typeIncident && !c.inGroup: // in a dump by GTIDs, skipped transactions may follow
+		return c.markOffset()
 	case role == roleBegin:
 		c.inGroup, c.inTxn = true, true
 	case role == roleEnd, role == roleStatement && !c.inTxn:

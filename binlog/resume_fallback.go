@@ -1,13 +1,18 @@
 package binlog
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 
 	"github.com/go-mysql-org/go-mysql/client"
 	"go.uber.org/zap"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
+	"cdcd/internal/archive"
 )
 
 // A position has two forms: a file and offset, and a GTID set. If the server cannot start a
@@ -84,4 +89,164 @@ func (r resumePlan) describeRequest() string {
 		return r.request.String()
 	}
 	return fmt.Sprintf("%s:%d (not found) and then %s", r.abandoned.at.File, r.abandoned.at.Offset, r.request)
+}
+
+// checkIncident makes r fail if the archive contains an incident between t.last and the next
+// transaction. MariaDB logs an incident without a GTID, so a dump or chain that is chosen by GTIDs
+// may begin after it. An unavailable store does not prevent reading from the server.
+func (t *Tailer) checkIncident(ctx context.Context, r *reader) error {
+	if t.cfg.Archive == nil || t.cfg.Flavor != event.MariaDB || t.last.GTIDs == nil || t.cfg.ServerID == 0 { // 0 in a survey
+		return nil
+	}
+	switch err := t.findIncident(ctx, r); {
+	case err == nil:
+	case errors.Is(err, ErrIncident):
+		r.failure = err
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case r.replay != nil && errors.Is(err, archive.ErrUnavailable):
+		return err
+	default:
+		t.cfg.Logger.Warn("cannot check the binlog archive for an incident event", zap.Stringer("position", t.last), zap.Error(err))
+	}
+	return nil
+}
+
+func (t *Tailer) findIncident(ctx context.Context, r *reader) error {
+	at := event.Position{Flavor: t.cfg.Flavor, GTIDs: t.last.GTIDs}
+	read, err := NewCover(at)
+	if err != nil {
+		return err
+	}
+	var catalog *archive.Catalog
+	if r.replay != nil {
+		catalog = t.detour.catalog
+	} else {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, t.cfg.ReadTimeout)
+		defer cancel()
+		if catalog, err = t.cfg.Archive.List(ctx); err != nil {
+			return err
+		}
+	}
+	foreign := map[string]bool{} // timelines whose events contradict the position's offset
+	for _, segments := range slices.Backward(catalog.Ranges()) {
+		started, _ := archive.Covers(at, segments.First.Start) // the catalog has parsed its positions
+		if reaches, _ := archive.Covers(segments.Last.End, at); !started || !reaches {
+			continue
+		}
+		s := incidentScan{archive: t.cfg.Archive, read: read}
+		if !foreign[segments.First.Timeline] {
+			s.stored = t.lastOffsetOn(segments.First.Start.Server)
+		}
+		if err := s.scanRange(ctx, segments, at); err != nil {
+			return err
+		}
+		foreign[segments.First.Timeline] = s.stored.File == ""
+	}
+	return nil
+}
+
+// lastOffsetOn returns t.last with the file and offset that it had on a server, or zero.
+func (t *Tailer) lastOffsetOn(server string) event.Position {
+	var abandoned event.Position
+	if t.abandoned != nil {
+		abandoned = t.abandoned.at
+	}
+	for _, p := range []event.Position{t.last, abandoned, t.cfg.Fallback.Stored} {
+		if p.File != "" && p.Server == server && fmt.Sprint(p.GTIDs) == fmt.Sprint(t.last.GTIDs) {
+			return p
+		}
+	}
+	return event.Position{}
+}
+
+// incidentScan reads the events between a position's last transaction and the next one.
+type incidentScan struct {
+	archive *archive.Archive
+	read    ExecutedSet
+	stored  event.Position // incidents before its file and offset are ignored
+
+	file     string
+	incident event.Position // the last incident, unless a transaction in read follows it
+	done     bool
+}
+
+// scanRange returns an [ErrIncident] if an incident follows at, which must lie in r.
+func (s *incidentScan) scanRange(ctx context.Context, r archive.Range, at event.Position) error {
+	name := r.First.Name
+	for high := r.Last.Name.Index; name.Index < high; {
+		middle := archive.Name{Chain: name.Chain, Index: name.Index + (high-name.Index)/2}
+		h, err := s.archive.ReadHeader(ctx, middle)
+		if err != nil {
+			return err
+		}
+		switch reaches, err := archive.Covers(h.End, at); {
+		case err != nil:
+			return err
+		case reaches:
+			high = middle.Index
+		default:
+			name.Index = middle.Index + 1
+		}
+	}
+	for ; !s.done && name.Index <= r.Last.Name.Index; name.Index++ {
+		if err := s.scanSegment(ctx, name); err != nil {
+			return err
+		}
+	}
+	if i := s.incident; i.File != "" && !precedes(i.File, i.Offset, s.stored) {
+		return fmt.Errorf("archived binlog %s:%d: %w", i.File, i.Offset, ErrIncident)
+	}
+	return nil
+}
+
+func (s *incidentScan) scanSegment(ctx context.Context, name archive.Name) error {
+	segment, err := s.archive.OpenSegment(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer segment.Close()
+	if s.file == "" {
+		s.file = segment.Header().File.Name
+	}
+	for {
+		events, err := segment.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, e := range events {
+			if err := s.scanEvent(e); err != nil || s.done {
+				return err
+			}
+		}
+	}
+}
+
+func (s *incidentScan) scanEvent(e archive.Event) error {
+	var h header
+	if err := h.parse(e.Data); err != nil {
+		return err
+	}
+	switch body := e.Data[headerSize:]; h.Type { //nolint:exhaustive // no other type locates an incident
+	case typeRotate:
+		f := fields.Reader{Data: body}
+		f.Skip(8)
+		s.file = parseCString(f.Rest())
+	case typeIncident:
+		s.incident = event.Position{File: s.file, Offset: e.Start}
+	case typeMariaGTID:
+		var g gtidEvent
+		if err := g.parse(&h, body); err != nil {
+			return err
+		}
+		if s.done = !s.read.containsGTID(g.gtid); !s.done {
+			s.incident = event.Position{}
+		} else if precedes(s.file, e.Start, s.stored) {
+			s.stored = event.Position{} // its offset is from another server with the same server_id
+		}
+	}
+	return nil
 }

@@ -204,6 +204,9 @@ func (t *Tailer) connect(ctx context.Context) error {
 	rc := t.readerConfig()
 	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile
 	r, err := newReader(rc, s, t.last)
+	if err == nil && plan.request.File == "" {
+		err = t.checkIncident(ctx, r)
+	}
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}

@@ -236,7 +236,11 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	rc.lastFile = &t.lastFile
 	r, err := newArchiveReader(rc, cursor, t.last)
 	if err == nil {
+		r.replay.stored = t.lastOffsetOn(d.chain.Start.Server)
 		err = t.limitReplay(r.replay)
+	}
+	if err == nil {
+		err = t.checkIncident(ctx, r)
 	}
 	if err != nil {
 		return errors.Join(err, cursor.Close())
