@@ -60,6 +60,12 @@ func (e entry) withScope(s scope) entry {
 	return e
 }
 
+// withRun returns e with the scope and timeline that the catalog assigned to its run.
+func (e entry) withRun(r *run) entry {
+	e.Timeline = r.last.Timeline
+	return e.withScope(r.scope)
+}
+
 func (e entry) estimateSize() int { return 1024 + len(e.Lists) + 6*len(e.End.String()) }
 
 // isUnreadable reports whether err is a property of one segment, which a retry does not change.
@@ -70,11 +76,12 @@ func isUnreadable(err error) bool {
 
 // cache holds headers, errors and the results of listings. The zero value is empty.
 type cache struct {
-	mu      sync.Mutex
-	headers map[Name]entry
-	bytes   int
-	damaged map[Name]object // without size and time until the next listing
-	gaps    []string        // the gaps of the last catalog
+	mu       sync.Mutex
+	headers  map[Name]entry
+	bytes    int
+	damaged  map[Name]object  // without size and time until the next listing
+	gaps     []string         // the gaps of the last catalog
+	overlaps map[[2]Name]bool // the results of compareFiles
 	// catalog belongs to the last cursor that ended, and serves a Read from its end.
 	catalog *Catalog
 	end     point
@@ -187,4 +194,20 @@ func (c *cache) takeCatalog(from point) *Catalog {
 		return nil
 	}
 	return catalog
+}
+
+func (c *cache) findOverlap(pair [2]Name) (same, known bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	same, known = c.overlaps[pair]
+	return same, known
+}
+
+func (c *cache) addOverlap(pair [2]Name, same bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.overlaps == nil || len(c.overlaps) >= maxOverlaps {
+		c.overlaps = map[[2]Name]bool{}
+	}
+	c.overlaps[pair] = same
 }

@@ -192,7 +192,7 @@ func (r *chainReader) openNext(ctx context.Context, name Name) error {
 		a.cache.recordFailure(name, err)
 		return err
 	}
-	r.entry, r.index = e.withScope(r.run.scope), 0
+	r.entry, r.index = e.withRun(r.run), 0
 	if e.Complete == 0 { // a boundary can advance without an event
 		r.reached = r.reached.advance(r.entry.end)
 	}

@@ -60,6 +60,9 @@ func (a *Archive) List(ctx context.Context) (*Catalog, error) {
 			}
 		}
 		runs, err := a.readRuns(ctx, objects)
+		if err == nil {
+			err = a.joinTimelines(ctx, runs)
+		}
 		if err != nil {
 			return nil, err
 		}

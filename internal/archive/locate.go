@@ -184,7 +184,7 @@ func (c *Catalog) search(ctx context.Context, r *run, match func(entry) bool) (e
 		if err != nil {
 			return entry{}, err
 		}
-		if e = e.withScope(r.scope); match(e) {
+		if e = e.withRun(r); match(e) {
 			found = e
 		} else {
 			low = i + 1
@@ -205,7 +205,7 @@ func (c *Catalog) findStart(ctx context.Context, r *run, p point) (e entry, skip
 			break
 		}
 	}
-	return e.withScope(r.scope), e.Complete > 0, err
+	return e.withRun(r), e.Complete > 0, err
 }
 
 // chooseRun returns the newest run that continues p, or the reason why none does.

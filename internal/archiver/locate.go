@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 
@@ -96,36 +95,9 @@ func (a *Archiver) verifyOffset(ctx context.Context, s *server, p point) (valid 
 // lastFile returns the last binlog file whose format description a segment contains. The
 // timestamp of that event distinguishes files of the same name.
 func (a *Archiver) lastFile(ctx context.Context, h *archive.Header) (archive.File, error) {
-	const (
-		typeOffset, rotateNameOffset      = 4, 27
-		typeRotate, typeFormatDescription = 4, 15
-	)
-	file, name := h.File, h.File.Name
-	if name == h.End.File && len(file.Format) > 0 {
-		return file, nil
-	}
-	segment, err := a.archive.OpenSegment(ctx, h.Name)
-	if err != nil {
-		return file, err
-	}
-	defer segment.Close()
-	for {
-		events, err := segment.Next()
-		if errors.Is(err, io.EOF) {
-			return file, nil
-		} else if err != nil {
-			return file, err
-		}
-		for _, e := range events {
-			switch {
-			case len(e.Data) < rotateNameOffset:
-			case e.Data[typeOffset] == typeRotate:
-				name = string(e.Data[rotateNameOffset:])
-			case e.Data[typeOffset] == typeFormatDescription:
-				file = archive.File{Name: name, Format: slices.Clone(e.Data)}
-			}
-		}
-	}
+	file := h.File
+	err := a.archive.ScanFiles(ctx, *h, func(f archive.File) { file = archive.File{Name: f.Name, Format: slices.Clone(f.Format)} })
+	return file, err
 }
 
 // translate reduces l to the GTIDs that its server has executed, so that the new chain describes

@@ -1,0 +1,118 @@
+package archive
+
+import (
+	"context"
+	"encoding/binary"
+)
+
+// maxOverlaps limits the cached results of compareFiles.
+const maxOverlaps = 1024
+
+// joinTimelines renames each timeline that the next one provably continues. An archiver that
+// cannot read the head, for example without its key, begins a timeline although no reset occurred.
+func (a *Archive) joinTimelines(ctx context.Context, runs []*run) error {
+	var head, previous *run // the runs that reach furthest in the current and the previous timeline
+	for _, r := range runs {
+		if head == nil || head.first.Timeline != r.first.Timeline {
+			head, previous = r, head
+		} else if r.last.end.covers(head.last.end) {
+			head = r
+		}
+		if previous == nil {
+			continue
+		}
+		same, err := a.hasSameBinlog(ctx, previous.last, r)
+		if err != nil && !isUnreadable(err) {
+			return err
+		}
+		if same {
+			renameTimeline(runs, previous.first.Timeline, r.first.Timeline)
+			previous = nil
+		}
+	}
+	return nil
+}
+
+func renameTimeline(runs []*run, from, to string) {
+	for _, r := range runs {
+		if r.first.Timeline == from {
+			r.first.Timeline, r.last.Timeline = to, to
+		}
+	}
+}
+
+// hasSameBinlog reports whether r contains the end of an earlier segment, in the same binlog file.
+func (a *Archive) hasSameBinlog(ctx context.Context, earlier entry, r *run) (bool, error) {
+	p := earlier.end
+	if earlier.Instance != r.first.Instance || !p.sharesFiles(r.last.end) || p.compareOffset(r.first.start) < 0 || p.compareOffset(r.last.end) > 0 {
+		return false, nil
+	}
+	e, err := (&Catalog{archive: a}).search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
+	if err != nil || !p.covers(e.start) || !e.end.covers(p) {
+		return false, err
+	}
+	pair := [2]Name{earlier.Name, e.Name}
+	same, known := a.cache.findOverlap(pair)
+	if !known {
+		if same, err = a.compareFiles(ctx, earlier, e); err != nil {
+			return false, err
+		}
+		a.cache.addOverlap(pair, same)
+	}
+	return same, nil
+}
+
+// compareFiles reports whether two segments share a binlog file, and agree on its creation time and
+// on the event boundary at which the earlier one ends.
+func (a *Archive) compareFiles(ctx context.Context, earlier, later entry) (bool, error) {
+	before, err := a.readCreationTimes(ctx, earlier.Header)
+	if err != nil {
+		return false, err
+	}
+	after, err := a.readCreationTimes(ctx, later.Header)
+	if err != nil {
+		return false, err
+	}
+	for name, created := range before {
+		if other, shared := after[name]; !shared {
+			delete(before, name)
+		} else if other != created {
+			return false, nil
+		}
+	}
+	if len(before) == 0 {
+		return false, nil
+	}
+	return a.hasOffset(ctx, later, earlier.end)
+}
+
+// readCreationTimes returns the timestamp of the format description of each file in a segment.
+func (a *Archive) readCreationTimes(ctx context.Context, h Header) (map[string]uint32, error) {
+	times := map[string]uint32{}
+	err := a.ScanFiles(ctx, h, func(f File) { times[f.Name] = binary.LittleEndian.Uint32(f.Format) })
+	return times, err
+}
+
+// ScanFiles calls visit, in order, with each binlog file whose format description a segment
+// contains. The format is valid only during the call.
+func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) error {
+	const (
+		typeOffset, rotateNameOffset      = 4, 27
+		typeRotate, typeFormatDescription = 4, 15
+	)
+	name := h.File.Name
+	if len(h.File.Format) >= eventHeaderSize {
+		if visit(h.File); name == h.End.File {
+			return nil
+		}
+	}
+	return a.scanSegment(ctx, h.Name, func(e Event) {
+		switch {
+		case len(e.Data) < rotateNameOffset:
+		case e.Data[typeOffset] == typeRotate:
+			name = string(e.Data[rotateNameOffset:])
+		case e.Data[typeOffset] == typeFormatDescription:
+			visit(File{name, e.Data})
+		}
+	})
+}
