@@ -265,6 +265,14 @@ func (c *monitoredConnector) Frontier() (pos event.Position, known bool) {
 	return c.Position(), true
 }
 
+// ArchiveError implements [monitor.Connector].
+func (c *monitoredConnector) ArchiveError() error {
+	if a := c.archiver.Load(); a != nil {
+		return a.ReadError()
+	}
+	return nil
+}
+
 // Position returns the binlog position stored in raft, which is about a second behind the
 // position committed to Kafka.
 func (c *monitoredConnector) Position() (pos event.Position) {

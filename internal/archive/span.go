@@ -100,6 +100,22 @@ func (s *Span) add(r *run) {
 	}
 }
 
+// Times returns the span's range for display. No transaction before the span was committed after
+// oldest, and newest does not precede it.
+func (s Span) Times() (oldest, newest time.Time) {
+	oldest = s.Earliest
+	if s.First.Continues { // Earliest belongs to a transaction that is not in the span
+		oldest = s.First.Written
+	}
+	switch {
+	case !s.Latest.Before(oldest):
+		return oldest, s.Latest
+	case s.First.Name == s.Last.Name:
+		return oldest, oldest
+	}
+	return s.Latest, s.Latest // the first upload was later than the last commit
+}
+
 func (h Header) timeRange() (earliest, latest time.Time) {
 	if h.Latest.IsZero() {
 		return h.Written, h.Written

@@ -2,6 +2,7 @@ package archiver
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/internal/archive"
 )
+
+const otherKey = "BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBA="
 
 // restartWithKeys starts an archiver that has only the given keys.
 func (f *fixture) restartWithKeys(keys ...string) {
@@ -21,10 +24,13 @@ func (f *fixture) restartWithKeys(keys ...string) {
 // archiveWithoutKey archives the server's binlog with another key, and then restores the first.
 func (f *fixture) archiveWithoutKey() {
 	f.t.Helper()
-	old, other, end := f.settings.Keys[0], strings.Repeat("B", 42)+"A=", f.end()
-	f.restartWithKeys(other)
+	old, end := f.settings.Keys[0], f.end()
+	f.restartWithKeys(otherKey)
 	f.await("the new chain", func(s *Status) bool { return reached(s.To, end) })
-	f.restartWithKeys(other, old)
+	if err := f.archiver.ReadError(); !errors.Is(err, archive.ErrUnknownKey) {
+		f.t.Errorf("the read error is %v", err)
+	}
+	f.restartWithKeys(otherKey, old)
 }
 
 func TestArchiver_RestoredKeyLeavesNoGap(t *testing.T) {
@@ -61,7 +67,7 @@ func TestArchiver_ResetWithoutKeyIsGap(t *testing.T) {
 		f.server.Exec(f.t, "RESET MASTER")
 		f.insert("a", "new-row") // the same offsets and GTID
 		f.archiveWithoutKey()
-		if s := f.await("a listing", func(s *Status) bool { return s.Listed }); s.Gaps != 1 {
+		if s := f.await("a listing", func(s *Status) bool { return s.Listed }); s.Gaps != 1 || f.archiver.ReadError() != nil {
 			f.t.Errorf("got %+v", s)
 		}
 	})

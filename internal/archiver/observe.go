@@ -40,6 +40,7 @@ func (a *Archiver) readFrontier(ctx context.Context) error {
 	if err == nil {
 		head, _ := catalog.Head()
 		a.tracker.setListing(catalog, view{frontier: frontier, head: &head})
+		a.tracker.update(func(t *tracker) { t.status.Err = nil })
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package archiver
 
 import (
 	"cmp"
+	"errors"
 	"sync"
 	"time"
 
@@ -66,6 +67,9 @@ func (a *Archiver) Status() *Status {
 	case !t.idle || lag > 3*heartbeat:
 		s.LagSeconds = max(lag.Seconds(), 0)
 	}
+	if s.Newest.Before(s.Oldest) { // the range has no transaction yet
+		s.Newest = s.Oldest
+	}
 	return &s
 }
 
@@ -83,6 +87,20 @@ func (a *Archiver) Frontier() (pos event.Position, known bool) {
 		return stored, known
 	}
 	return pos, known
+}
+
+// ReadError returns the reason why all or part of the archive cannot be read, or nil.
+func (a *Archiver) ReadError() error {
+	t := &a.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.disabled:
+		return nil
+	case !t.status.Listed || errors.Is(t.status.Err, archive.ErrUnavailable):
+		return t.status.Err
+	}
+	return t.repairable
 }
 
 // tracker maintains the status between listings.
@@ -208,6 +226,9 @@ func (t *tracker) addSegment(h archive.Header, size int64) {
 		s.From = h.Start
 	}
 	s.To, s.Oldest, s.Newest = h.End, cmp.Or(s.Oldest, h.Earliest), cmp.Or(h.Latest, s.Newest)
+	if !h.Earliest.IsZero() && h.Latest.Before(s.Oldest) { // Oldest was the time of an upload
+		s.Oldest = h.Earliest
+	}
 	t.chain, t.end, t.uploaded, t.healthy = h.Name.Chain, h.End, true, t.healthy || !h.Latest.IsZero()
 	s.Stable = s.Stable || t.healthy
 	if t.covered {
@@ -229,7 +250,10 @@ func (t *tracker) setListing(catalog *archive.Catalog, v view) {
 	defer t.mu.Unlock()
 	s := &t.status
 	s.Listed, s.Bytes, s.Segments, s.Gaps = true, catalog.Bytes(), catalog.Segments(), gaps
-	s.From, s.Oldest = oldest.Start, cmp.Or(oldest.Earliest, oldest.Written)
+	s.From, s.Oldest = oldest.Start, time.Time{}
+	if spans := catalog.Spans(); len(spans) > 0 {
+		s.Oldest, _ = spans[len(spans)-1].Times()
+	}
 	t.listed, t.repairable = time.Now(), nil
 	for _, gap := range catalog.Gaps() {
 		if gap.Err != nil {

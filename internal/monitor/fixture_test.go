@@ -29,7 +29,8 @@ type fixture struct {
 	monitor *Monitor
 	logs    *observer.ObservedLogs
 
-	refreshes int
+	refreshes  int
+	archiveErr error
 }
 
 // newFixture monitors a server with the account that docs/guides/database.md describes.
@@ -69,6 +70,8 @@ func (f *fixture) Config(refresh bool) (*Config, error) {
 }
 
 func (f *fixture) Position() event.Position { return f.pos }
+
+func (f *fixture) ArchiveError() error { return f.archiveErr }
 
 func (f *fixture) Frontier() (event.Position, bool) { return f.pos, true }
 

@@ -109,6 +109,8 @@ type Connector interface {
 	// Frontier returns the position after which the connector depends on the server's binlog: the
 	// end of what the binlog archive covers, or else Position. It returns false if that is unknown.
 	Frontier() (pos event.Position, known bool)
+	// ArchiveError returns the reason why the archive may cover more than Frontier reports, or nil.
+	ArchiveError() error
 }
 
 // Monitor periodically checks the replication and binlog retention of one connector's database
@@ -193,7 +195,7 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	case err != nil:
 		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
 	}
-	c.warnOfPurge(c.frontier)
+	c.warnOfPurge(c.frontier, m.connector.ArchiveError())
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)
 }

@@ -1,9 +1,12 @@
 package monitor
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -23,5 +26,17 @@ func TestMonitor_RejectedLogin(t *testing.T) {
 	f.expect()
 	if f.refreshes != 1 || f.logs.Len() != 2 {
 		t.Errorf("%d refreshes, log %v", f.refreshes, f.logs.All())
+	}
+}
+
+func TestMonitor_UnreadableArchiveKeepsPosition(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, mysqltest.Start(t, mysqltest.MariaDB1011), nil)
+	f.pos = event.Position{Flavor: event.MariaDB, File: "binlog.000000", Offset: 4}
+	for _, f.archiveErr = range []error{errors.New("unknown archive key"), nil} {
+		text := f.expect("the server no longer has the binlog after").Problems[0].String()
+		if unreadable := f.archiveErr != nil; strings.Contains(text, "snapshot") == unreadable || strings.Contains(text, "archive key") != unreadable {
+			t.Errorf("archive error %v: got %s", f.archiveErr, text)
+		}
 	}
 }

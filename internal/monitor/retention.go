@@ -152,13 +152,16 @@ func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 // warnOfPurge warns if a binlog file that the connector needs has been purged, or has less than
 // half of its retention period left. If the server is unreachable, it uses the deadline from
 // the last successful check.
-func (c *checker) warnOfPurge(pos event.Position) {
+func (c *checker) warnOfPurge(pos event.Position, archiveErr error) {
 	p := c.status.Purge
 	if p == nil || p.Never {
 		return
 	}
 	const fix = "resume the connector, or raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora)"
 	switch left := time.Until(p.Deadline); {
+	case p.file == "" && archiveErr != nil:
+		c.addProblem("unreadable archive", "the server no longer has the binlog after %s, and the archive cannot be read: %v", pos, archiveErr).
+			withFix("keep the connector's position, and restore the archive's store, key or segment")
 	case p.file == "":
 		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
 			withFix("point database.hostname to a server that still has the binlog, or take a new snapshot (create a new connector, or clear the position with cdcd offsets reset --to now)")

@@ -1,0 +1,52 @@
+package archiver
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/internal/archive"
+)
+
+func TestStatus_OldestIsNotAfterNewest(t *testing.T) {
+	f := &fixture{t: t}
+	f.settings.Store.URL, f.settings.Keys = "file://"+t.TempDir(), []string{otherKey}
+	a, store := New(f, zap.NewNop()), f.open()
+	check := func(when string) {
+		if s := a.Status(); s.Oldest.IsZero() || s.Oldest.After(s.Newest) {
+			t.Errorf("%s: the range is %v to %v", when, s.Oldest, s.Newest)
+		}
+	}
+	a.tracker.status.Newest = time.Unix(1, 0) // from before a gap
+	pos := event.Position{Flavor: event.MySQL, Server: "a", File: "binlog.000001", Offset: 4}
+	w := store.NewWriter(t.Context(), archive.WriterConfig{Start: pos, Stored: a.tracker.addSegment})
+	defer w.Close()
+	for _, committed := range []int64{0, 5e6} { // a rotation, then a transaction that precedes its upload
+		pos.Offset += 100
+		w.Mark(&pos, committed)
+		flushErr := w.Flush()
+		if committed != 0 {
+			check("after an upload")
+		}
+		catalog, err := store.List(t.Context())
+		if err := errors.Join(flushErr, err); err != nil {
+			t.Fatal(err)
+		}
+		head, _ := catalog.Head()
+		a.tracker.setListing(catalog, view{head: &head})
+		check("after a listing")
+	}
+}
+
+func TestReadError_StoreIsUnavailable(t *testing.T) {
+	a := New(nil, zap.NewNop())
+	a.tracker.fail(Retrying, archive.ErrUnavailable)
+	for _, a.tracker.status.Listed = range []bool{false, true} {
+		if err := a.ReadError(); !errors.Is(err, archive.ErrUnavailable) {
+			t.Errorf("listed %v: got %v", a.tracker.status.Listed, err)
+		}
+	}
+}
