@@ -97,6 +97,8 @@ type ArchiveReport struct {
 	Segments   int     `json:"segments"`
 	LagSeconds float64 `json:"lagSeconds"` // -1 if unknown
 	Gaps       int     `json:"gaps"`
+	// Unlisted means that Bytes, Segments and Gaps are unknown.
+	Unlisted bool `json:"unlisted,omitempty"`
 	// PositionLost means that neither the archive nor the server has a needed part of the binlog.
 	PositionLost bool `json:"positionLost,omitempty"`
 }

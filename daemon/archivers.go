@@ -189,7 +189,7 @@ func (c *monitoredConnector) isArchiveListed() bool {
 func archiveReport(node string, s *archiver.Status) *cluster.ArchiveReport {
 	r := &cluster.ArchiveReport{
 		State: string(s.State), Node: node, File: s.File, Server: s.Server, Oldest: s.Oldest.UTC(), Newest: s.Newest.UTC(),
-		Bytes: s.Bytes, Segments: s.Segments, LagSeconds: s.LagSeconds, Gaps: s.Gaps, PositionLost: s.PositionLost,
+		Bytes: s.Bytes, Segments: s.Segments, LagSeconds: s.LagSeconds, Gaps: s.Gaps, Unlisted: !s.Listed, PositionLost: s.PositionLost,
 	}
 	if s.Err != nil {
 		r.Error = s.Err.Error()

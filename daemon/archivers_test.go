@@ -61,7 +61,7 @@ func TestRunner_ConnectorStartsWithoutArchiveDirectory(t *testing.T) {
 	})
 	await(t, "the archiver reports the error", func() bool {
 		r := d.monitors.sourceReports()["shop"]
-		return r != nil && r.Archive != nil && strings.Contains(r.Archive.Error, "create the archive directory")
+		return r != nil && r.Archive != nil && r.Archive.Unlisted && strings.Contains(r.Archive.Error, "create the archive directory")
 	})
 	await(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
 }

@@ -8,8 +8,10 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
+	"cdcd/event"
 	"cdcd/sink/kafka"
 )
 
@@ -43,14 +45,9 @@ func FindConnector(ctx context.Context, path, name, file string) (config.Config,
 // because a scheduled command could then keep the daemon from starting.
 func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (configfile.Connector, error) {
 	found := configfile.Connector{Name: name}
-	sc := &StoredConnector{config: config.Config{Name: name}}
-	if err := sc.dial(ctx, cfg); err != nil {
-		return found, err
-	}
-	defer sc.Close()
-	stored, err := sc.loadFromRaft(ctx)
+	stored, err := fetchStored(ctx, cfg, name)
 	if err != nil {
-		return found, fmt.Errorf("load connector %s from the cluster: %w; start the daemon, or use --file", name, err)
+		return found, err
 	}
 	if stored.Config == nil {
 		return found, fmt.Errorf("--connector: unknown connector %q; for a deleted connector, use --file", name)
@@ -60,6 +57,30 @@ func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (config
 		return found, cmp.Or(keyErr, err)
 	}
 	return found, nil
+}
+
+// FetchPosition returns a connector's stored position from the running cluster, or zero if it has
+// none. The path argument is the location of cdcd.yaml.
+func FetchPosition(ctx context.Context, path, name string) (event.Position, error) {
+	cfg, err := LoadConfig(path)
+	if err != nil {
+		return event.Position{}, err
+	}
+	stored, err := fetchStored(ctx, cfg, name)
+	return stored.Offset.Position, err
+}
+
+func fetchStored(ctx context.Context, cfg Config, name string) (cluster.Stored, error) {
+	sc := &StoredConnector{config: config.Config{Name: name}}
+	if err := sc.dial(ctx, cfg); err != nil {
+		return cluster.Stored{}, err
+	}
+	defer sc.Close()
+	stored, err := sc.loadFromRaft(ctx)
+	if err != nil {
+		return stored, fmt.Errorf("load connector %s from the cluster: %w; start the daemon, or use --file", name, err)
+	}
+	return stored, nil
 }
 
 func readNamedConnector(file, name string) (configfile.Connector, error) {

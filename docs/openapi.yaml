@@ -207,5 +207,6 @@ components:
         segments: {type: integer}
         lagSeconds: {type: number, description: "-1 if unknown"}
         gaps: {type: integer}
+        unlisted: {type: boolean, description: "The archive has not been listed, so bytes, segments and gaps are unknown"}
         positionLost: {type: boolean, description: Neither the archive nor the server has a needed part of the binlog}
     Error: {type: object, properties: {error_code: {type: integer}, message: {type: string}}}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -63,7 +64,9 @@ func runArchiveCat(cmd *cobra.Command, f archiveCatFlags) error {
 		if err != nil {
 			return fmt.Errorf("--to %s: %w", f.to, err)
 		}
-		export := func(w io.Writer) error { return binlog.ExportArchive(cmd.Context(), a, w, from, to) }
+		export := func(w io.Writer) error {
+			return annotateDates(binlog.ExportArchive(cmd.Context(), a, w, from, to), f.from, f.to)
+		}
 		if f.resultFile == "" {
 			return export(cmd.OutOrStdout())
 		}
@@ -72,7 +75,11 @@ func runArchiveCat(cmd *cobra.Command, f archiveCatFlags) error {
 }
 
 func parseArchiveLimit(flavor event.Flavor, text string) (limit archive.Limit, err error) {
-	if target := connector.Target(text); target.IsTime() {
+	target := connector.Target(text)
+	if isDate(text) && (flavor != event.MariaDB || target.IsTime()) {
+		return limit, fmt.Errorf("a date needs a time and a time zone, such as %sT00:00:00Z", text)
+	}
+	if target.IsTime() {
 		limit.Time, err = target.Time()
 	} else if text != "" {
 		limit.Position, err = binlog.ParsePosition(flavor, text)
@@ -81,6 +88,21 @@ func parseArchiveLimit(flavor event.Flavor, text string) (limit archive.Limit, e
 		err = fmt.Errorf("%w; want a time such as 2026-12-24T10:00:00Z, a GTID set or file:offset", err)
 	}
 	return limit, err
+}
+
+func isDate(text string) bool {
+	_, err := time.Parse(time.DateOnly, text)
+	return err == nil
+}
+
+// annotateDates adds a hint to an error if a limit is both a date and a valid MariaDB GTID.
+func annotateDates(err error, limits ...string) error {
+	for _, text := range limits {
+		if err != nil && isDate(text) {
+			return fmt.Errorf("%w; %s was parsed as a GTID, so write a date as %[2]sT00:00:00Z", err, text)
+		}
+	}
+	return err
 }
 
 // createPrivateFile never replaces a file, and removes the new one after an error.

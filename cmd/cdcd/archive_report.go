@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/connector/config"
+	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/archive"
 )
@@ -30,25 +32,26 @@ func archiveVerifyCommand() *cobra.Command {
 		Short: "Check every archived segment",
 		Long: `Download, authenticate and decode every segment of a connector's archive. The
 exit status is 1 if a segment is unreadable, or if the archive has a gap or is
-empty. Segments that were deleted from either end of the archive leave no gap,
-so check the printed range too.` + archiveFileHelp,
+empty. Without --file, it is also 1 if the connector's stored position precedes
+the archive. Segments that were deleted from either end of the archive leave no
+gap, so check the printed range too.` + archiveFileHelp,
 		Example: "  cdcd archive verify --connector shop\n  cdcd archive verify --connector shop --file shop.json --json",
 	}, verifyArchive)
 }
 
-func archiveReportCommand(cmd *cobra.Command, report func(cmd *cobra.Command, a *archive.Archive, asJSON bool) error) *cobra.Command {
+func archiveReportCommand(cmd *cobra.Command, report func(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSON bool) error) *cobra.Command {
 	var f archiveFlags
 	var asJSON bool
 	f.register(cmd)
 	jsonFlags(cmd, &asJSON, "print JSON")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withArchive(cmd, f, func(a *archive.Archive, _ config.Config) error { return report(cmd, a, asJSON) })
+		return withArchive(cmd, f, func(a *archive.Archive, _ config.Config) error { return report(cmd, f, a, asJSON) })
 	}
 	return cmd
 }
 
-func listArchive(cmd *cobra.Command, a *archive.Archive, asJSON bool) error {
+func listArchive(cmd *cobra.Command, _ archiveFlags, a *archive.Archive, asJSON bool) error {
 	c, err := a.List(cmd.Context())
 	if err != nil {
 		return err
@@ -56,7 +59,7 @@ func listArchive(cmd *cobra.Command, a *archive.Archive, asJSON bool) error {
 	return newArchiveListing(a, c).print(cmd.OutOrStdout(), asJSON)
 }
 
-func verifyArchive(cmd *cobra.Command, a *archive.Archive, asJSON bool) error {
+func verifyArchive(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSON bool) error {
 	progress := stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
 	c, unreadable, err := a.Verify(cmd.Context(), func(done, total int64) { progress.report("verifying segments", done, total) })
 	progress.erase()
@@ -74,10 +77,36 @@ func verifyArchive(cmd *cobra.Command, a *archive.Archive, asJSON bool) error {
 		return fmt.Errorf("the archive has %s and %s", plural(len(l.Unreadable), "unreadable segment"), plural(len(l.Gaps), "gap"))
 	case len(l.Ranges) == 0:
 		return fmt.Errorf("the archive at %s is empty", l.Location)
-	case asJSON:
+	case f.file == "":
+		if err := verifyStoredPosition(cmd.Context(), f, c); err != nil {
+			return err
+		}
+	}
+	if asJSON {
 		return nil
 	}
 	return printText(cmd.OutOrStdout(), "\nNo problems found.\n")
+}
+
+// verifyStoredPosition fails if the connector needs changes from before the archive. It reads the
+// position after the listing, because retention may delete the segments of an older position.
+func verifyStoredPosition(ctx context.Context, f archiveFlags, c *archive.Catalog) error {
+	stored, err := daemon.FetchPosition(ctx, f.config, f.connector)
+	if err != nil || stored.IsZero() {
+		return err
+	}
+	needed, err := archive.Needed(stored)
+	if err != nil {
+		return err
+	}
+	first, _ := c.Oldest()
+	if covers, err := archive.Covers(needed, first.Start); covers || err != nil {
+		return err
+	}
+	if _, reachable, err := c.Reach(ctx, needed); reachable || err != nil {
+		return err
+	}
+	return fmt.Errorf("the connector needs the binlog after %s, but the archive starts at %s; do not purge the server's binlog, and check the store for missing segments", needed, first.Start)
 }
 
 // archiveListing is the output of cdcd archive ls and verify.
@@ -110,7 +139,8 @@ type archiveGap struct {
 func newArchiveListing(a *archive.Archive, c *archive.Catalog) archiveListing {
 	l := archiveListing{Location: a.URL(), Segments: c.Segments(), Bytes: c.Bytes(), Ranges: []archiveRange{}, Gaps: []archiveGap{}}
 	for _, s := range c.Spans() {
-		l.Ranges = append(l.Ranges, archiveRange{s.First.Start, s.Last.End, s.Earliest, s.Latest, s.Segments, s.Bytes, s.KeyIDs})
+		oldest, newest := s.Times()
+		l.Ranges = append(l.Ranges, archiveRange{s.First.Start, s.Last.End, oldest, newest, s.Segments, s.Bytes, s.KeyIDs})
 	}
 	for _, g := range c.Gaps() {
 		l.Gaps = append(l.Gaps, archiveGap{g.From, g.To, g.Segment, g.Error()})
@@ -125,8 +155,9 @@ func (l archiveListing) print(w io.Writer, asJSON bool) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "archive: %s\n%s, %s, %s\n", l.Location, plural(l.Segments, "segment"), formatBytes(l.Bytes), plural(len(l.Gaps), "gap"))
 	for i, r := range l.Ranges {
+		oldest, newest := formatArchiveTimes(r.Oldest, r.Newest)
 		fmt.Fprintf(&b, "\nrange %d: %s, %s\n  from: %s  %s\n  to:   %s  %s\n  keys: %s\n", i+1, plural(r.Segments, "segment"), formatBytes(r.Bytes),
-			r.Oldest.Format(time.RFC3339), r.From, r.Newest.Format(time.RFC3339), r.To, strings.Join(r.KeyIDs, ", "))
+			oldest, r.From, newest, r.To, strings.Join(r.KeyIDs, ", "))
 	}
 	for _, g := range l.Gaps {
 		fmt.Fprintf(&b, "\n%s\n", g.Error)

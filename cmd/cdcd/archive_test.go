@@ -23,6 +23,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/redact"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -225,8 +226,42 @@ func TestArchiveCommands_Errors(t *testing.T) {
 	f.wantError("verify", "is empty")
 	f.wantError("cat", "is empty")
 	f.wantError("cat --from yesterday", "--from yesterday", "want a time")
+	f.wantError("cat --from 2026-12-28", "2026-12-28T00:00:00Z")
+	newArchiveFixture(t, "MariaDb").wantError("cat --to 2026-12-28", "as a GTID", "2026-12-28T00:00:00Z")
 	f.wantError("cat --to 2026-12-24T10:00:00", "time zone")
 	f.wantError("cat --result-file "+f.file, "exists")
 	err := run(t.Context(), []string{"archive", "cat", "--connector", "shop", "--config", f.config}, &paper{columns: 80, height: 24}, io.Discard)
 	says(t, "cat", fmt.Sprint(err), "terminal")
+}
+
+func TestArchiveVerify_StoredPosition(t *testing.T) {
+	f := newArchiveFixture(t, "MySql")
+	at := func(offset uint64, prepared ...event.Branch) event.Position {
+		return event.Position{Flavor: event.MySQL, Server: "a", File: "binlog.000001", Offset: offset, Prepared: prepared}
+	}
+	w := f.archive.NewWriter(t.Context(), archive.WriterConfig{Number: 1, Start: at(100)})
+	w.Mark(new(at(900)), 1_500_000)
+	f.check(errors.Join(w.Flush(), w.Close()))
+	cfg, err := daemon.LoadConfig(f.config)
+	f.check(err)
+	var file map[string]json.RawMessage
+	data, err := os.ReadFile(f.file)
+	f.check(errors.Join(err, json.Unmarshal(data, &file)))
+	node := running(t, cfg.ClusterConfig())
+	f.check(node.Apply(t.Context(), offsets.PutConnector{Connector: "shop", Config: []byte(file["config"])}))
+	const verify = "archive verify --connector shop"
+	says(t, verify, does(t, f.config, verify), "from: 1970-01-01T00:00:02Z")
+	store := node.Store("shop", 0)
+	for _, c := range []struct {
+		stored event.Position
+		fails  bool
+	}{{at(50), true}, {at(100), false}, {at(2000), false}, {at(500, event.Branch{File: "binlog.000001", Offset: 50}), true}} {
+		_, err := store.Session(t.Context(), offsets.NoProducer, 0)
+		f.check(errors.Join(err, store.Reset(t.Context(), event.State{N: 1, Position: c.stored})))
+		if _, err := commands(t, f.config, verify); c.fails {
+			says(t, verify, fmt.Sprint(err), "binlog.000001:50", "binlog.000001:100")
+		} else {
+			f.check(err)
+		}
+	}
 }

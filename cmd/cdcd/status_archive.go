@@ -3,6 +3,7 @@ package main
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"text/tabwriter"
 	"time"
 
@@ -22,12 +23,6 @@ func (s nodeStatus) archiveReport(name string) *cluster.ArchiveReport {
 // printArchives prints a table of the binlog archives, if there are any.
 func (s nodeStatus) printArchives(t *tabwriter.Writer) {
 	printf, first := printfTo(t), true
-	formatTime := func(at time.Time) string {
-		if at.IsZero() {
-			return ""
-		}
-		return at.UTC().Format(time.RFC3339)
-	}
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
 		a := s.archiveReport(name)
 		if a == nil {
@@ -40,9 +35,23 @@ func (s nodeStatus) printArchives(t *tabwriter.Writer) {
 		if a.Server != "" {
 			name += " (" + event.Printable(a.Server) + ")"
 		}
-		printf("%s\t%s\t%s\t%s\t%s\t%d\t%s\t%s\t%s\n", name, a.State, a.Node, formatLag(a.LagSeconds), formatBytes(a.Bytes), a.Gaps,
-			formatTime(a.Oldest), formatTime(a.Newest), event.Printable(a.File))
+		size, gaps := formatBytes(a.Bytes), strconv.Itoa(a.Gaps)
+		if a.Unlisted {
+			size, gaps = "unknown", "unknown"
+		}
+		oldest, newest := formatArchiveTimes(a.Oldest, a.Newest)
+		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, a.State, a.Node, formatLag(a.LagSeconds), size, gaps, oldest, newest, event.Printable(a.File))
 	}
+}
+
+// formatArchiveTimes formats a range in whole seconds. It starts at the next second, which cdcd
+// offsets reset accepts: the archive may lack earlier transactions of the same one.
+func formatArchiveTimes(oldest, newest time.Time) (from, to string) {
+	if oldest.IsZero() {
+		return "", ""
+	}
+	from = oldest.Add(time.Second).UTC().Format(time.RFC3339)
+	return from, max(from, newest.UTC().Format(time.RFC3339))
 }
 
 func (s nodeStatus) archiveWarnings(name string) (lines []string) {
@@ -51,7 +60,11 @@ func (s nodeStatus) archiveWarnings(name string) (lines []string) {
 		lines = append(lines, event.Printable(prefix+a.Error))
 	}
 	if a != nil && a.PositionLost {
-		lines = append(lines, event.Printable(prefix+"neither the archive nor the server has a part of the binlog that the connector needs; cdcd archive ls shows the gaps"))
+		fix := "cdcd archive ls shows the gaps"
+		if a.Error != "" {
+			fix = "fix the archive's error before you reset the offsets, because that part may only be unreadable"
+		}
+		lines = append(lines, event.Printable(prefix+"neither the archive nor the server has a part of the binlog that the connector needs; "+fix))
 	}
 	return lines
 }

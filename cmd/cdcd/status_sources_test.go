@@ -17,11 +17,16 @@ func TestStatus_Archive(t *testing.T) {
 			State: "archiving", Node: "n2", Server: "db:3306", LagSeconds: 3, Bytes: 500, Oldest: at, Newest: at.Add(time.Hour), File: "binlog.000007",
 		}}},
 		"b": {Source: &cluster.SourceReport{Archive: &cluster.ArchiveReport{State: "full", Error: "no room", PositionLost: true}}},
+		"c": {Source: &cluster.SourceReport{Archive: &cluster.ArchiveReport{State: "retrying", Unlisted: true}}},
+		"d": {Source: &cluster.SourceReport{Archive: &cluster.ArchiveReport{State: "archiving", Oldest: at, Newest: at}}},
 	}}}
 	got := strings.Join(strings.Fields(strings.Join(s.renderLines(100), " ")), " ")
 	for _, want := range []string{
 		"running, from archive",
-		"a (db:3306) archiving n2 3s 500 B 0 2026-01-02T03:04:05Z 2026-01-02T04:04:05Z binlog.000007",
+		"c retrying 0s unknown unknown",
+		"2026-01-02T03:04:06Z 2026-01-02T03:04:06Z",
+		"fix the archive's error before you reset the offsets",
+		"a (db:3306) archiving n2 3s 500 B 0 2026-01-02T03:04:06Z 2026-01-02T04:04:05Z binlog.000007",
 		"archive of connector b: no room archive of connector b: neither the archive nor the server",
 	} {
 		if !strings.Contains(got, want) {
