@@ -102,7 +102,7 @@ func (s *Span) add(r *run) {
 
 // Times returns the span's range for display. No transaction before the span was committed after
 // oldest, and newest does not precede it.
-func (s Span) Times() (oldest, newest time.Time) {
+func (s *Span) Times() (oldest, newest time.Time) {
 	oldest = s.Earliest
 	if s.First.Continues { // Earliest belongs to a transaction that is not in the span
 		oldest = s.First.Written

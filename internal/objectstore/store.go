@@ -55,6 +55,8 @@ func Open(ctx context.Context, c Config) (Store, error) {
 }
 
 // Directory returns the store in a directory whose path need not be valid in a URL.
+//
+//nolint:iface // the implementation is unexported, as for Open
 func Directory(path string) Store { return newDirectory(location{base: "file://" + path, path: path}) }
 
 // location is a parsed store URL.
