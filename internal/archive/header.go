@@ -51,6 +51,11 @@ type Origin struct {
 	SignalTable string `json:"signal_table,omitempty"`
 }
 
+// SameFilter reports whether two chains have the same table lists and signal table.
+func (o Origin) SameFilter(other Origin) bool {
+	return o.Lists == other.Lists && o.SignalTable == other.SignalTable
+}
+
 // File describes a binlog file of the server.
 type File struct {
 	Name   string `json:"name"`

@@ -25,8 +25,8 @@ func IsAbsent(err error) bool {
 	return ok && gap.Err == nil || errors.Is(err, ErrNotArchived) && !deleted
 }
 
-// deletedError names the segment before the archive's start. Retention keeps what a connector
-// needs, so a backup may have it.
+// deletedError names the segment before the archive's start. Retention keeps the segments that a
+// connector needs, so this one may have been deleted by mistake.
 type deletedError string
 
 func (e deletedError) Error() string {

@@ -37,7 +37,7 @@ func findIntact(ranges []archive.Range, chain archive.ChainID, end event.Positio
 	return end
 }
 
-// findFrontier returns the end of what the archive covers after needed, or else needed itself.
+// findFrontier returns the end of the archived range that contains needed, or else needed itself.
 func findFrontier(ctx context.Context, catalog *archive.Catalog, needed event.Position) (point, error) {
 	last, ok, err := catalog.Reach(ctx, needed)
 	if !ok {
@@ -60,8 +60,8 @@ func (v view) candidates(filter archive.Origin) []point {
 		return []point{endOf(v.head)}
 	}
 	var points []point
-	if !hasFilter(v.head, filter) && !reached(v.needed, v.head.End) {
-		if hasFilter(v.latest, filter) {
+	if !v.head.SameFilter(filter) && !reached(v.needed, v.head.End) {
+		if v.latest.SameFilter(filter) {
 			points = append(points, endOf(v.latest))
 		}
 		points = append(points, needed)
@@ -70,10 +70,6 @@ func (v view) candidates(filter archive.Origin) []point {
 		points = append(points, v.frontier)
 	}
 	return append(points, endOf(v.head))
-}
-
-func hasFilter(h *archive.Header, filter archive.Origin) bool {
-	return h.Lists == filter.Lists && h.SignalTable == filter.SignalTable
 }
 
 // reached reports whether every transaction before target is known to precede p too.

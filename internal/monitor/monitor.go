@@ -107,7 +107,7 @@ type Connector interface {
 	// start.
 	Position() event.Position
 	// Frontier returns the position after which the connector depends on the server's binlog: the
-	// end of what the binlog archive covers, or else Position. It returns false if that is unknown.
+	// end of the archived range, or else Position. It returns false if that is unknown.
 	Frontier() (pos event.Position, known bool)
 	// ArchiveError returns the reason why the archive may cover more than Frontier reports, or nil.
 	ArchiveError() error

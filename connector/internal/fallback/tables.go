@@ -50,7 +50,7 @@ func (a *AddedTables) Switch(log *zap.Logger, filter *config.Filter, tables func
 // parseFilter returns the filter of a chain, or nil if the chain has every captured table. Lists
 // that cannot be parsed match no table.
 func parseFilter(filter *config.Filter, chain *archive.Origin) func(schema.ID) bool {
-	if own := filter.Origin(); chain == nil || chain.Lists == own.Lists && chain.SignalTable == own.SignalTable {
+	if chain == nil || chain.SameFilter(filter.Origin()) {
 		return nil
 	}
 	signals := chain.SignalTable

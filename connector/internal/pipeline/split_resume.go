@@ -44,7 +44,7 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 	return skip == n, err
 }
 
-// tableChecksum returns what a table's rows add to event.Split.Checksum: their number times an odd
+// tableChecksum returns a table's term in event.Split.Checksum: its row count times an odd
 // FNV-1a hash of its name. The sum does not depend on how rows are divided into events.
 func tableChecksum(id schema.ID, rows int64) uint32 {
 	const basis, prime = 2166136261, 16777619
