@@ -21,6 +21,7 @@ type leadership struct {
 	term        int        // a local count of leadership changes, not the raft term
 	established bool
 	lastTick    time.Time // when this process was last known to be running
+	resumed     time.Time // when the last pause of this process was detected
 }
 
 // nextTerm records that this node gained or lost leadership, and marks it as not ready to lead.
@@ -33,14 +34,18 @@ func (l *leadership) nextTerm() int {
 	return l.term
 }
 
-// markEstablished marks the leader as ready, unless leadership has changed again since nextTerm
-// returned the given term.
-func (l *leadership) markEstablished(term int) {
+// markEstablished marks the leader as ready after a verification that began at start, unless
+// leadership has changed again since the given term. If the process was paused in the meantime,
+// the verification is stale: the leader is not ready, and the caller must verify again.
+func (l *leadership) markEstablished(term int, start time.Time) (stale bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.term == term { // ignore a late call from an earlier period of leadership
-		l.established = true
+	if l.term != term { // ignore a late call from an earlier period of leadership
+		return false
 	}
+	stale = l.resumed.After(start)
+	l.established = !stale
+	return stale
 }
 
 func (l *leadership) isCurrent(term int) bool {
@@ -55,29 +60,26 @@ func (l *leadership) isEstablished() bool {
 	return l.established
 }
 
-// restartTerm marks this leader as not ready until it has verified its leadership again. It
-// increments and returns l.term, a local counter. If this node is not a ready leader,
-// restartTerm does nothing and returns false.
-func (l *leadership) restartTerm() (term int, ok bool) {
+// tick records that the process is running. A gap of more than limit since the previous tick is
+// a pause. If a ready leader was paused, tick marks it as not ready and returns the length of the
+// pause and the term in which to verify its leadership. Otherwise it returns zeros.
+//
+// Both changes are made under one lock, because a recent tick makes a ready leader active.
+func (l *leadership) tick(now time.Time, limit time.Duration) (pause time.Duration, term int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	previous := l.lastTick
+	l.lastTick = now
+	if previous.IsZero() || now.Sub(previous) <= limit {
+		return 0, 0
+	}
+	l.resumed = now
 	if !l.established {
-		return l.term, false
+		return 0, 0
 	}
 	l.term++
 	l.established = false
-	return l.term, true
-}
-
-// tick records that the process is running and returns the time since the previous tick.
-func (l *leadership) tick(now time.Time) (gap time.Duration) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.lastTick.IsZero() {
-		gap = now.Sub(l.lastTick)
-	}
-	l.lastTick = now
-	return gap
+	return now.Sub(previous), l.term
 }
 
 // isActiveSince reports whether this node is ready to act as the leader and its process was
@@ -100,12 +102,9 @@ func (n *Node) isActiveLeader() bool {
 // this node knowing yet.
 func (n *Node) watchPauses(ctx context.Context) {
 	for {
-		gap := n.lead.tick(time.Now())
-		if gap > n.cfg.Timing.Heartbeat {
-			if term, ok := n.lead.restartTerm(); ok {
-				n.logger.Warn("this process was paused; verifying that it is still the leader", zap.Duration("for", gap))
-				n.tasks.Go(func() { n.establishLeadership(ctx, term) })
-			}
+		if pause, term := n.lead.tick(time.Now(), n.cfg.Timing.Heartbeat); pause > 0 {
+			n.logger.Warn("this process was paused; verifying that it is still the leader", zap.Duration("for", pause))
+			n.tasks.Go(func() { n.establishLeadership(ctx, term) })
 		}
 		if retry.Sleep(ctx, untilTick(n.cfg.Timing.Beat/2)) != nil {
 			return
@@ -146,13 +145,8 @@ func (n *Node) watchLeadership(ctx context.Context, notify <-chan bool) {
 // fails, it transfers leadership. If the transfer also fails, it fails the node, which would
 // otherwise stay leader without making progress.
 func (n *Node) establishLeadership(ctx context.Context, term int) {
-	err := runEstablishStep(ctx, n.barrier)
+	err := n.verifyLeadership(ctx, term)
 	if err == nil {
-		err = runEstablishStep(ctx, n.setInitialLevel)
-	}
-	if err == nil {
-		n.liveness.startTerm(time.Now())
-		n.lead.markEstablished(term)
 		n.leaderChanged.notify() // wakes callers that tried before the leader was ready
 		return
 	}
@@ -163,6 +157,24 @@ func (n *Node) establishLeadership(ctx context.Context, term int) {
 	err = n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
 	if err != nil && n.lead.isCurrent(term) && n.raft.State() == raft.Leader {
 		n.fail(fmt.Errorf("the leader could neither become ready nor transfer leadership: %w", err))
+	}
+}
+
+// verifyLeadership commits a barrier and marks the leader as ready. It repeats the barrier if the
+// process was paused in between.
+func (n *Node) verifyLeadership(ctx context.Context, term int) error {
+	for {
+		start := time.Now()
+		if err := runEstablishStep(ctx, n.barrier); err != nil {
+			return err
+		}
+		if err := runEstablishStep(ctx, n.setInitialLevel); err != nil {
+			return err
+		}
+		n.liveness.startTerm(time.Now())
+		if stale := n.lead.markEstablished(term, start); !stale {
+			return nil
+		}
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"cdcd/offsets"
 )
 
-// TestLeadership_StoodStill: a leader that wakes may have been followed. It gives
-// no grant before it has found out, and then counts everybody's silence anew.
+// TestLeadership_StoodStill: a paused leader may have been replaced. Its first grant after the
+// pause must follow a new verification, which restarts the liveness timers.
 func TestLeadership_StoodStill(t *testing.T) {
 	nodes := started(t, three(t))
 	leader, others := split(t, nodes)
@@ -21,14 +21,63 @@ func TestLeadership_StoodStill(t *testing.T) {
 	woke := time.Now() // under the lock, because watchPauses may react as soon as it is released
 	leader.lead.lastTick = woke.Add(-time.Hour)
 	leader.lead.mu.Unlock()
-	if _, err := leader.serveBeat(soon(t), beat); !errors.Is(err, ErrNotLeader) {
-		t.Errorf("just awake: %v", err)
-	}
-	eventually(t, "it leads again", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
+	eventually(t, "it leads again", func() bool {
+		_, err := leader.serveBeat(soon(t), beat)
+		if err != nil && !errors.Is(err, ErrNotLeader) {
+			t.Fatalf("after the pause: %v", err)
+		}
+		return err == nil
+	})
 	leader.liveness.mu.Lock()
 	defer leader.liveness.mu.Unlock()
 	if began := leader.liveness.leaderSince; began.Before(woke) || time.Until(began) > 0 {
 		t.Errorf("its term began %s after it woke", began.Sub(woke))
+	}
+}
+
+func TestLeadership_PauseOfReadyLeader(t *testing.T) {
+	var l leadership
+	now := time.Now()
+	l.tick(now, time.Second)
+	l.markEstablished(l.nextTerm(), now)
+	active := func() bool { return l.isActiveSince(now.Add(-time.Second)) }
+
+	now = now.Add(time.Second)
+	if pause, _ := l.tick(now, time.Second); pause != 0 || !active() {
+		t.Fatalf("after a gap within the limit: pause %s, active %t", pause, active())
+	}
+	now = now.Add(time.Minute)
+	if active() {
+		t.Error("active before the pause is detected")
+	}
+	pause, term := l.tick(now, time.Second)
+	if pause != time.Minute || active() {
+		t.Errorf("after the pause is detected: pause %s, active %t", pause, active())
+	}
+	if stale := l.markEstablished(term, now); stale || !active() {
+		t.Errorf("after the verification: stale %t, active %t", stale, active())
+	}
+}
+
+func TestLeadership_PauseDuringVerification(t *testing.T) {
+	var l leadership
+	start := time.Now()
+	l.tick(start, time.Second)
+	term := l.nextTerm()
+
+	resumed := start.Add(time.Minute)
+	if pause, _ := l.tick(resumed, time.Second); pause != 0 {
+		t.Error("tick requests a second, concurrent verification")
+	}
+	if stale := l.markEstablished(term, start); !stale || l.isEstablished() {
+		t.Errorf("verified before the pause: stale %t, ready %t", stale, l.isEstablished())
+	}
+	if stale := l.markEstablished(term, resumed); stale || !l.isEstablished() {
+		t.Errorf("verified after the pause: stale %t, ready %t", stale, l.isEstablished())
+	}
+	l.nextTerm()
+	if stale := l.markEstablished(term, start); stale || l.isEstablished() {
+		t.Errorf("verified in an earlier term: stale %t, ready %t", stale, l.isEstablished())
 	}
 }
 
