@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -146,6 +147,10 @@ func (n *Node) watchLeadership(ctx context.Context, notify <-chan bool) {
 // otherwise stay leader without making progress.
 func (n *Node) establishLeadership(ctx context.Context, term int) {
 	err := n.verifyLeadership(ctx, term)
+	// Raft rejects a barrier during a leadership transfer, which either ends the term or times out.
+	for errors.Is(err, ErrNotLeader) && retry.Sleep(ctx, n.cfg.Timing.Beat) == nil && n.lead.isCurrent(term) {
+		err = n.verifyLeadership(ctx, term)
+	}
 	if err == nil {
 		n.leaderChanged.notify() // wakes callers that tried before the leader was ready
 		return

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -121,5 +122,33 @@ func TestRemove_OnlyByALeaderThatIsReady(t *testing.T) {
 	n.lead.nextTerm()
 	if _, err := n.serveRemove(soon(t), member{Node: "n9"}); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("remove: %v", err)
+	}
+}
+
+// Raft rejects both a barrier and another transfer while a transfer is in progress.
+func TestLeadership_VerificationDuringTransfer(t *testing.T) {
+	cfgs := three(t)
+	for i := range cfgs {
+		cfgs[i].Timing = single(t).Timing // a long lease, so that the leader does not change
+		cfgs[i].Timing.Call = time.Second
+	}
+	leader, others := split(t, started(t, cfgs))
+	eventually(t, "it is ready", leader.isActiveLeader)
+	// The target hangs when it receives the transfer, which is then in progress until it times out.
+	var received atomic.Bool
+	others[0].raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
+		if o.Data == raft.Candidate {
+			received.Store(true)
+			<-t.Context().Done()
+		}
+		return false
+	}))
+	leader.raft.LeadershipTransferToServer(raft.ServerID(others[0].cfg.NodeID), raft.ServerAddress(others[0].cfg.Listen))
+	eventually(t, "the transfer is in progress", received.Load)
+
+	term := leader.lead.nextTerm() // as after a pause
+	leader.establishLeadership(soon(t), term)
+	if err := leader.fatalError(); err != nil || !leader.lead.isEstablished() && leader.lead.isCurrent(term) {
+		t.Errorf("ready %t, fatal error %v", leader.lead.isEstablished(), err)
 	}
 }
