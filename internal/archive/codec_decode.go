@@ -33,7 +33,10 @@ func (d *blockDecoder) decodeBlock() (events []Event, err error) {
 			return nil, err
 		}
 	}
-	if d.columns, err = d.zstd.DecodeAll(d.takeFrame(), d.columns[:0]); err != nil {
+	// DecodeAll copies its whole output for each zstd frame that does not fit, so reserve an estimate.
+	frame := d.takeFrame()
+	d.columns = slices.Grow(d.columns[:0], min(32*len(frame), blockSize+blockSize/8))
+	if d.columns, err = d.zstd.DecodeAll(frame, d.columns); err != nil {
 		return nil, damageError("cannot decompress a block")
 	}
 	order, ok := d.decodeGroups(d.columns)

@@ -148,3 +148,19 @@ func BenchmarkCodec_EmptyTransactions(b *testing.B) {
 		}
 	})
 }
+
+// Short statements of a few sizes produce more than a thousand zstd frames in one block.
+func TestCodec_ManyColumnsAreNotCopiedRepeatedly(t *testing.T) {
+	r, events, text := newSegmentRig(t, 0), make([]Event, 4000), incompressible(1<<20)
+	for i := range events {
+		events[i] = sampleEvent(typeQuery, 4, text[i*250:][:220+i%7])
+	}
+	r.write(events)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	r.expect(events)
+	runtime.ReadMemStats(&after)
+	if n := after.TotalAlloc - before.TotalAlloc; n > 64<<20 {
+		t.Errorf("allocated %d MiB to read 1 MiB", n>>20)
+	}
+}
