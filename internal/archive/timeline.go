@@ -83,7 +83,15 @@ func (a *Archive) compareFiles(ctx context.Context, earlier, later entry) (bool,
 	if len(before) == 0 {
 		return false, nil
 	}
-	return a.hasOffset(ctx, later, earlier.end)
+	// A restored server may repeat the offset in a later file, so the file must match too.
+	p := earlier.end
+	found := p.compareOffset(later.start) == 0 || p.compareOffset(later.end) == 0
+	if !found {
+		err = a.scanWithFiles(ctx, later.Header, func(file string, e Event) {
+			found = found || file == p.File && (e.Start == p.Offset || e.End == p.Offset)
+		})
+	}
+	return found, err
 }
 
 // readCreationTimes returns the timestamp of the format description of each file in a segment.
@@ -93,26 +101,34 @@ func (a *Archive) readCreationTimes(ctx context.Context, h Header) (map[string]u
 	return times, err
 }
 
-// ScanFiles calls visit, in order, with each binlog file whose format description a segment
-// contains. The format is valid only during the call.
+// ScanFiles calls visit, in order, with each binlog file whose name and format description a
+// segment contains. The format is valid only during the call.
 func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) error {
-	const (
-		typeOffset, rotateNameOffset      = 4, 27
-		typeRotate, typeFormatDescription = 4, 15
-	)
-	name := h.File.Name
 	if len(h.File.Format) >= eventHeaderSize {
-		if visit(h.File); name == h.End.File {
+		if visit(h.File); h.File.Name == h.End.File {
 			return nil
 		}
 	}
+	return a.scanWithFiles(ctx, h, func(file string, e Event) {
+		if file != "" && e.Data[eventTypeOffset] == typeFormat {
+			visit(File{file, e.Data})
+		}
+	})
+}
+
+// scanWithFiles calls visit with each event of a segment and the name of its binlog file. The name
+// is "" if the segment was cut between that file's rotate event and its format description.
+func (a *Archive) scanWithFiles(ctx context.Context, h Header, visit func(file string, e Event)) error {
+	const typeRotate, rotateNameOffset = 4, 27
+	file, first := h.File.Name, true
 	return a.scanSegment(ctx, h.Name, func(e Event) {
-		switch {
-		case len(e.Data) < rotateNameOffset:
-		case e.Data[typeOffset] == typeRotate:
-			name = string(e.Data[rotateNameOffset:])
-		case e.Data[typeOffset] == typeFormatDescription:
-			visit(File{name, e.Data})
+		if first && e.Data[eventTypeOffset] == typeFormat && len(h.File.Format) > 0 {
+			file = "" // h.File is the previous file
+		}
+		first = false
+		visit(file, e)
+		if e.Data[eventTypeOffset] == typeRotate && len(e.Data) >= rotateNameOffset {
+			file = string(e.Data[rotateNameOffset:])
 		}
 	})
 }
