@@ -18,8 +18,13 @@ import (
 
 func openRecordArchive(t testing.TB, segmentBytes int) *archive.Archive {
 	t.Helper()
+	return openArchiveIn(t, t.TempDir(), segmentBytes)
+}
+
+func openArchiveIn(t testing.TB, dir string, segmentBytes int) *archive.Archive {
+	t.Helper()
 	a, err := archive.Open(t.Context(), archive.Config{
-		Store: objectstore.Config{URL: "file://" + t.TempDir()}, Prefix: "a/", Keys: []string{base64.StdEncoding.EncodeToString(make([]byte, 32))},
+		Store: objectstore.Config{URL: "file://" + dir}, Prefix: "a/", Keys: []string{base64.StdEncoding.EncodeToString(make([]byte, 32))},
 		SegmentAge: 50 * time.Millisecond, SegmentBytes: segmentBytes,
 	})
 	if err != nil {

@@ -1,16 +1,15 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/go-mysql-org/go-mysql/client"
 	"go.uber.org/zap"
 
-	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/internal/archive"
 )
@@ -130,6 +129,7 @@ func (t *Tailer) findIncident(ctx context.Context, r *reader) error {
 		}
 	}
 	foreign := map[string]bool{} // timelines whose events contradict the position's offset
+	var unread error             // an unreadable range must not hide an incident in another
 	for _, segments := range slices.Backward(catalog.Ranges()) {
 		started, _ := archive.Covers(at, segments.First.Start) // the catalog has parsed its positions
 		if reaches, _ := archive.Covers(segments.Last.End, at); !started || !reaches {
@@ -139,12 +139,14 @@ func (t *Tailer) findIncident(ctx context.Context, r *reader) error {
 		if !foreign[segments.First.Timeline] {
 			s.stored = t.lastOffsetOn(segments.First.Start.Server)
 		}
-		if err := s.scanRange(ctx, segments, at); err != nil {
+		err := s.scanRange(ctx, segments, at)
+		if errors.Is(err, ErrIncident) || errors.Is(err, archive.ErrUnavailable) {
 			return err
 		}
+		unread = cmp.Or(unread, err)
 		foreign[segments.First.Timeline] = s.stored.File == ""
 	}
-	return nil
+	return unread
 }
 
 // lastOffsetOn returns t.last with the file and offset that it had on a server, or zero.
@@ -167,7 +169,6 @@ type incidentScan struct {
 	read    ExecutedSet
 	stored  event.Position // incidents before its file and offset are ignored
 
-	file     string
 	incident event.Position // the last incident, unless a transaction in read follows it
 	done     bool
 }
@@ -195,48 +196,36 @@ func (s *incidentScan) scanRange(ctx context.Context, r archive.Range, at event.
 			return err
 		}
 	}
-	if i := s.incident; i.File != "" && !precedes(i.File, i.Offset, s.stored) {
+	if i := s.incident; i.Offset != 0 && (i.File == "" || !precedes(i.File, i.Offset, s.stored)) {
 		return fmt.Errorf("archived binlog %s:%d: %w", i.File, i.Offset, ErrIncident)
 	}
 	return nil
 }
 
 func (s *incidentScan) scanSegment(ctx context.Context, name archive.Name) error {
-	segment, err := s.archive.OpenSegment(ctx, name)
+	h, err := s.archive.ReadHeader(ctx, name)
 	if err != nil {
 		return err
 	}
-	defer segment.Close()
-	if s.file == "" {
-		s.file = segment.Header().File.Name
-	}
-	for {
-		events, err := segment.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
+	readErr := s.archive.ScanEvents(ctx, h, func(file string, e archive.Event) {
+		if err == nil && !s.done {
+			err = s.scanEvent(file, e)
 		}
-		for _, e := range events {
-			if err := s.scanEvent(e); err != nil || s.done {
-				return err
-			}
-		}
+	})
+	if s.done { // the rest of the segment does not affect the result
+		return nil
 	}
+	return cmp.Or(err, readErr)
 }
 
-func (s *incidentScan) scanEvent(e archive.Event) error {
+func (s *incidentScan) scanEvent(file string, e archive.Event) error {
 	var h header
 	if err := h.parse(e.Data); err != nil {
 		return err
 	}
 	switch body := e.Data[headerSize:]; h.Type { //nolint:exhaustive // no other type locates an incident
-	case typeRotate:
-		f := fields.Reader{Data: body}
-		f.Skip(8)
-		s.file = parseCString(f.Rest())
 	case typeIncident:
-		s.incident = event.Position{File: s.file, Offset: e.Start}
+		s.incident = event.Position{File: file, Offset: e.Start}
 	case typeMariaGTID:
 		var g gtidEvent
 		if err := g.parse(&h, body); err != nil {
@@ -244,7 +233,7 @@ func (s *incidentScan) scanEvent(e archive.Event) error {
 		}
 		if s.done = !s.read.containsGTID(g.gtid); !s.done {
 			s.incident = event.Position{}
-		} else if precedes(s.file, e.Start, s.stored) {
+		} else if precedes(file, e.Start, s.stored) {
 			s.stored = event.Position{} // its offset is from another server with the same server_id
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -71,6 +73,55 @@ func TestTailer_ArchivedIncident(t *testing.T) {
 			}
 		}
 	}
+}
+
+// cutAfterRotate ends a segment at each rotate event.
+type cutAfterRotate struct{ *archive.Writer }
+
+func (w cutAfterRotate) Append(e archive.Event) error {
+	if err := w.Writer.Append(e); err != nil || eventType(e.Data[4]) != typeRotate {
+		return err
+	}
+	return w.Flush()
+}
+
+func TestTailer_IncidentAfterRotation(t *testing.T) {
+	t.Parallel()
+	h := mariaHistory().rotate("binlog.000002").format().mariaGTID(0, 1, 0).xid()
+	at := event.Position{Flavor: h.flavor, Server: "srv", File: h.file, Offset: h.pos, GTIDs: event.GTIDText("0-7-1")}
+	h.add(typeIncident, 0, le(3, 1))
+
+	dir, cfg := t.TempDir(), h.recordConfig()
+	cfg.Archive, cfg.ServerID = openArchiveIn(t, dir, 4096), 1
+	var last archive.Name
+	for number := range uint64(2) {
+		w := cfg.Archive.NewWriter(t.Context(), archive.WriterConfig{
+			Number: number + 1, Start: cfg.Start, Stored: func(h archive.Header, _ int64) { last = h.Name },
+		})
+		if err := errors.Join(recordEvents(t, cfg, h.raws, cutAfterRotate{w}), w.Flush(), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cfg.Start = at
+	expectIncident := func(when string) {
+		dump := tailerOn(t, cfg, &fakeStream{err: io.EOF})
+		dump.cfg.Fallback.Stored = at
+		err := dump.findIncident(t.Context(), dump.reader)
+		if !errors.Is(err, ErrIncident) || !strings.Contains(err.Error(), fmt.Sprint(at.File, ":", at.Offset)) {
+			t.Errorf("%s: got %v, want an incident at %s", when, err, at)
+		}
+	}
+	expectIncident("intact")
+
+	path := filepath.Join(dir, "a", last.String())
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Truncate(path, int64(len(data)-1)); err != nil {
+		t.Fatal(err)
+	}
+	expectIncident("the newer chain is damaged")
 }
 
 // A dump by GTIDs also sends the incidents between the transactions that it skips.

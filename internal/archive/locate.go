@@ -129,12 +129,14 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 	return c.archive.hasOffset(ctx, e, p)
 }
 
-// hasOffset reports whether p's offset is an event boundary in one of the segment's files.
+// hasOffset reports whether p is an event boundary of the segment. A restored server may repeat
+// an offset in a later file, so the file must match too.
 func (a *Archive) hasOffset(ctx context.Context, e entry, p point) (found bool, err error) {
-	const fileStart = 4
-	found = p.Offset == fileStart && e.Start.File != "" || p.compareOffset(e.end) == 0
+	found = p.compareOffset(e.start) == 0 || p.compareOffset(e.end) == 0
 	if !found {
-		err = a.scanSegment(ctx, e.Name, func(v Event) { found = found || v.Start == p.Offset || v.End == p.Offset })
+		err = a.ScanEvents(ctx, e.Header, func(file string, v Event) {
+			found = found || file == p.File && (v.Start == p.Offset || v.End == p.Offset)
+		})
 	}
 	return found, err
 }

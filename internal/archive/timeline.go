@@ -83,15 +83,7 @@ func (a *Archive) compareFiles(ctx context.Context, earlier, later entry) (bool,
 	if len(before) == 0 {
 		return false, nil
 	}
-	// A restored server may repeat the offset in a later file, so the file must match too.
-	p := earlier.end
-	found := p.compareOffset(later.start) == 0 || p.compareOffset(later.end) == 0
-	if !found {
-		err = a.scanWithFiles(ctx, later.Header, func(file string, e Event) {
-			found = found || file == p.File && (e.Start == p.Offset || e.End == p.Offset)
-		})
-	}
-	return found, err
+	return a.hasOffset(ctx, later, earlier.end)
 }
 
 // readCreationTimes returns the timestamp of the format description of each file in a segment.
@@ -109,26 +101,37 @@ func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) err
 			return nil
 		}
 	}
-	return a.scanWithFiles(ctx, h, func(file string, e Event) {
+	return a.ScanEvents(ctx, h, func(file string, e Event) {
 		if file != "" && e.Data[eventTypeOffset] == typeFormat {
 			visit(File{file, e.Data})
 		}
 	})
 }
 
-// scanWithFiles calls visit with each event of a segment and the name of its binlog file. The name
-// is "" if the segment was cut between that file's rotate event and its format description.
-func (a *Archive) scanWithFiles(ctx context.Context, h Header, visit func(file string, e Event)) error {
+// ScanEvents calls visit with each event of a segment and the name of its binlog file. A segment
+// may begin between a rotate event and its format description. The previous segment then has the
+// name, which is "" if that segment is deleted or unreadable.
+func (a *Archive) ScanEvents(ctx context.Context, h Header, visit func(file string, e Event)) error {
 	const typeRotate, rotateNameOffset = 4, 27
 	file, first := h.File.Name, true
-	return a.scanSegment(ctx, h.Name, func(e Event) {
-		if first && e.Data[eventTypeOffset] == typeFormat && len(h.File.Format) > 0 {
-			file = "" // h.File is the previous file
-		}
-		first = false
-		visit(file, e)
+	trackRotation := func(e Event) {
 		if e.Data[eventTypeOffset] == typeRotate && len(e.Data) >= rotateNameOffset {
 			file = string(e.Data[rotateNameOffset:])
 		}
+	}
+	var previousErr error
+	err := a.scanSegment(ctx, h.Name, func(e Event) {
+		if first && e.Data[eventTypeOffset] == typeFormat && h.Name.Index > 0 {
+			if previousErr = a.scanSegment(ctx, Name{h.Name.Chain, h.Name.Index - 1}, trackRotation); previousErr != nil {
+				file = ""
+			}
+		}
+		first = false
+		visit(file, e)
+		trackRotation(e)
 	})
+	if err == nil && !isUnreadable(previousErr) {
+		return previousErr
+	}
+	return err
 }
