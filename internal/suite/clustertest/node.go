@@ -37,6 +37,11 @@ func (n *Node) Stop() time.Duration {
 	n.t.Helper()
 	killTimer := time.AfterFunc(stopTimeout, n.Kill)
 	defer killTimer.Stop()
+	// A process that was just started has no signal handler yet. One that serves HTTP does.
+	daemontest.Until(n.t, 2*stopTimeout, "serving HTTP", nil, func() bool {
+		code, _ := n.Get("/healthz")
+		return code != 0 || !n.Running()
+	})
 	code, took := n.Daemon.Stop()
 	if code != 0 {
 		n.t.Errorf("%s: exit code %d, %s after SIGTERM", n.ID, code, took)
