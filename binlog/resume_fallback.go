@@ -203,11 +203,8 @@ func (s *incidentScan) scanRange(ctx context.Context, r archive.Range, at event.
 }
 
 func (s *incidentScan) scanSegment(ctx context.Context, name archive.Name) error {
-	h, err := s.archive.ReadHeader(ctx, name)
-	if err != nil {
-		return err
-	}
-	readErr := s.archive.ScanEvents(ctx, h, func(file string, e archive.Event) {
+	var err error
+	readErr := s.archive.ScanEvents(ctx, name, func(file string, e archive.Event) {
 		if err == nil && !s.done {
 			err = s.scanEvent(file, e)
 		}

@@ -85,7 +85,7 @@ func (c *Catalog) findBefore(ctx context.Context, t time.Time) (_ point, err err
 		}
 		// A segment without a commit matches, which can only move the result back.
 		rest := &run{scope: r.scope, first: first, last: r.last}
-		e, err := c.search(ctx, rest, func(e entry) bool { return e.Latest.IsZero() || !e.Latest.Before(t) })
+		e, err := c.archive.search(ctx, rest, func(e entry) bool { return e.Latest.IsZero() || !e.Latest.Before(t) })
 		if e.Name == r.first.Name {
 			e = r.first
 		}
@@ -100,7 +100,7 @@ func (c *Catalog) locateOffset(ctx context.Context, p point) (found entry, _ err
 		if p.compareOffset(r.first.start) < 0 || p.compareOffset(r.last.end) > 0 {
 			continue
 		}
-		e, err := c.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
+		e, err := c.archive.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
 		if e.Name == r.first.Name {
 			e = r.first
 		}

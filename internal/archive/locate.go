@@ -122,11 +122,18 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 	if p.equals(r.last.end) && p.compareOffset(r.last.end) >= 0 || p.equals(r.first.start) && p.compareOffset(r.first.start) <= 0 {
 		return true, nil
 	}
-	e, err := c.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
-	if err != nil || p.compareOffset(e.start) < 0 || p.compareOffset(e.end) > 0 || !p.covers(e.start) || !e.end.covers(p) {
+	e, consistent, err := c.archive.searchOffset(ctx, r, p)
+	if !consistent || p.compareOffset(e.start) < 0 || p.compareOffset(e.end) > 0 {
 		return false, err
 	}
 	return c.archive.hasOffset(ctx, e, p)
+}
+
+// searchOffset returns r's first segment that reaches p's file and offset, or its last. It reports
+// whether p's transactions also place it in that segment.
+func (a *Archive) searchOffset(ctx context.Context, r *run, p point) (e entry, consistent bool, err error) {
+	e, err = a.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
+	return e, err == nil && p.covers(e.start) && e.end.covers(p), err
 }
 
 // hasOffset reports whether p is an event boundary of the segment. A restored server may repeat
@@ -134,15 +141,15 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 func (a *Archive) hasOffset(ctx context.Context, e entry, p point) (found bool, err error) {
 	found = p.compareOffset(e.start) == 0 || p.compareOffset(e.end) == 0
 	if !found {
-		err = a.ScanEvents(ctx, e.Header, func(file string, v Event) {
+		err = a.ScanEvents(ctx, e.Name, func(file string, v Event) {
 			found = found || file == p.File && (v.Start == p.Offset || v.End == p.Offset)
 		})
 	}
 	return found, err
 }
 
-// scanSegment calls visit with each event of a segment.
-func (a *Archive) scanSegment(ctx context.Context, name Name, visit func(Event)) (err error) {
+// scanSegment calls visit with each event of a segment, and the segment's header.
+func (a *Archive) scanSegment(ctx context.Context, name Name, visit func(*Header, Event)) (err error) {
 	defer func() { a.cache.recordFailure(name, err) }()
 	s, err := a.OpenSegment(ctx, name)
 	if err != nil {
@@ -157,7 +164,7 @@ func (a *Archive) scanSegment(ctx context.Context, name Name, visit func(Event))
 			return err
 		}
 		for _, e := range events {
-			visit(e)
+			visit(&s.header, e)
 		}
 	}
 }
@@ -177,12 +184,12 @@ func (c *Catalog) resolve(ctx context.Context, p point) (point, error) {
 }
 
 // search returns r's first segment that matches, or its last. All segments after a match must match.
-func (c *Catalog) search(ctx context.Context, r *run, match func(entry) bool) (entry, error) {
+func (a *Archive) search(ctx context.Context, r *run, match func(entry) bool) (entry, error) {
 	found := r.last
 	low := r.first.Name.Index
 	// The first segment is tested first, because it is cached and follows a change of chain.
 	for i := low; low < found.Name.Index; i = low + (found.Name.Index-low)/2 {
-		e, err := c.archive.loadEntry(ctx, Name{found.Name.Chain, i})
+		e, err := a.loadEntry(ctx, Name{found.Name.Chain, i})
 		if err != nil {
 			return entry{}, err
 		}
@@ -198,7 +205,7 @@ func (c *Catalog) search(ctx context.Context, r *run, match func(entry) bool) (e
 // findStart returns the segment in which reading from p begins. If skip is set, it begins at that
 // segment's End. The run must continue p.
 func (c *Catalog) findStart(ctx context.Context, r *run, p point) (e entry, skip bool, err error) {
-	e, err = c.search(ctx, r, func(e entry) bool { return !p.covers(e.end) })
+	e, err = c.archive.search(ctx, r, func(e entry) bool { return !p.covers(e.end) })
 	if err != nil || !e.Continues {
 		return e, false, err
 	}

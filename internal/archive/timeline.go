@@ -47,8 +47,8 @@ func (a *Archive) hasSameBinlog(ctx context.Context, earlier entry, r *run) (boo
 	if earlier.Instance != r.first.Instance || !p.sharesFiles(r.last.end) || p.compareOffset(r.first.start) < 0 || p.compareOffset(r.last.end) > 0 {
 		return false, nil
 	}
-	e, err := (&Catalog{archive: a}).search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
-	if err != nil || !p.covers(e.start) || !e.end.covers(p) {
+	e, consistent, err := a.searchOffset(ctx, r, p)
+	if !consistent {
 		return false, err
 	}
 	pair := [2]Name{earlier.Name, e.Name}
@@ -101,7 +101,7 @@ func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) err
 			return nil
 		}
 	}
-	return a.ScanEvents(ctx, h, func(file string, e Event) {
+	return a.ScanEvents(ctx, h.Name, func(file string, e Event) {
 		if file != "" && e.Data[eventTypeOffset] == typeFormat {
 			visit(File{file, e.Data})
 		}
@@ -111,24 +111,27 @@ func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) err
 // ScanEvents calls visit with each event of a segment and the name of its binlog file. A segment
 // may begin between a rotate event and its format description. The previous segment then has the
 // name, which is "" if that segment is deleted or unreadable.
-func (a *Archive) ScanEvents(ctx context.Context, h Header, visit func(file string, e Event)) error {
+func (a *Archive) ScanEvents(ctx context.Context, name Name, visit func(file string, e Event)) error {
 	const typeRotate, rotateNameOffset = 4, 27
-	file, first := h.File.Name, true
-	trackRotation := func(e Event) {
+	file, first := "", true
+	trackRotation := func(_ *Header, e Event) {
 		if e.Data[eventTypeOffset] == typeRotate && len(e.Data) >= rotateNameOffset {
 			file = string(e.Data[rotateNameOffset:])
 		}
 	}
 	var previousErr error
-	err := a.scanSegment(ctx, h.Name, func(e Event) {
-		if first && e.Data[eventTypeOffset] == typeFormat && h.Name.Index > 0 {
-			if previousErr = a.scanSegment(ctx, Name{h.Name.Chain, h.Name.Index - 1}, trackRotation); previousErr != nil {
+	err := a.scanSegment(ctx, name, func(h *Header, e Event) {
+		if first {
+			file = h.File.Name
+		}
+		if first && e.Data[eventTypeOffset] == typeFormat && name.Index > 0 {
+			if previousErr = a.scanSegment(ctx, Name{name.Chain, name.Index - 1}, trackRotation); previousErr != nil {
 				file = ""
 			}
 		}
 		first = false
 		visit(file, e)
-		trackRotation(e)
+		trackRotation(h, e)
 	})
 	if err == nil && !isUnreadable(previousErr) {
 		return previousErr

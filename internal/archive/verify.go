@@ -44,7 +44,7 @@ func (a *Archive) Verify(ctx context.Context, progress func(done, total int64)) 
 }
 
 func (a *Archive) verifySegment(ctx context.Context, name Name) error {
-	if err := a.scanSegment(ctx, name, func(Event) {}); err != nil || name.Index == 0 {
+	if err := a.scanSegment(ctx, name, func(*Header, Event) {}); err != nil || name.Index == 0 {
 		return err
 	}
 	previous, err := a.loadEntry(ctx, Name{name.Chain, name.Index - 1})
