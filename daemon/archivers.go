@@ -67,8 +67,8 @@ func chooseArchiverModes(monitored map[string]runningMonitor, guard *archiverGua
 	return modes
 }
 
-// setArchiverMode replaces the connector's archiver if its mode changes. An archiver follows changes
-// of the configuration by itself.
+// setArchiverMode replaces the connector's archiver if its mode changes. A running archiver reloads
+// its configuration.
 func (c *monitoredConnector) setArchiverMode(ctx context.Context, mode archiverMode, wg *sync.WaitGroup, log *zap.Logger) {
 	if old := c.archiver.Load(); old != nil {
 		if old.mode == mode {

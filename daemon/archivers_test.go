@@ -60,8 +60,8 @@ func TestRunner_ConnectorStartsWithoutArchiveDirectory(t *testing.T) {
 		"shop": shopWith(property.Map{"database.port": silentPort(t), "connect.timeout.ms": "50", "cdcd.archive.enabled": "true"}),
 	})
 	await(t, "the archiver reports the error", func() bool {
-		r := d.monitors.sourceReports()["shop"]
-		return r != nil && r.Archive != nil && r.Archive.Unlisted && strings.Contains(r.Archive.Error, "create the archive directory")
+		r := d.archiveReportOf("shop")
+		return r != nil && r.Unlisted && strings.Contains(r.Error, "create the archive directory")
 	})
 	await(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
 }
