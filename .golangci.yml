@@ -107,7 +107,7 @@ linters:
         # Those that must handle every case return an error in their default.
         - '^cdcd/schema\.(Type|DefaultKind)$'
         - '^cdcd/(event|sink/shape)\.Kind$'
-        - '^cdcd/sink/transform/internal/expression\.class$'
+        - '^cdcd/sink/internal/expression\.class$'
     forbidigo:
       analyze-types: true
       forbid:

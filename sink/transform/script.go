@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"cdcd/internal/java"
+	"cdcd/sink/internal/expression"
 	"cdcd/sink/shape"
-	"cdcd/sink/transform/internal/expression"
 )
 
 // scriptLanguages maps the names of JSR 223 script engines to their languages.
