@@ -76,7 +76,14 @@ type Rows struct {
 	// for [Rows.Shown]. It is nil for other tables.
 	Period *Period
 	Reader RowReader
+	// Output restricts snapshot rows to the contract with this topic, or is [ChangeTopicOnly]. If
+	// it is empty, the rows go to the table's change topic and to all its contracts.
+	Output string
 }
+
+// ChangeTopicOnly is the [Rows.Output] of rows that no contract receives. It is not a valid topic
+// name.
+const ChangeTopicOnly = "(change topic)"
 
 // Recycler is a [RowReader] whose memory, including its [Rows], can be reused for another
 // event.

@@ -40,6 +40,7 @@ type Record struct {
 	Pinned    bool
 	sharesKey bool      // true for a tombstone that reuses the previous record's key bytes
 	Rejection Rejection // set only for a dead letter
+	Contract  bool      // true for a record of a contract, or its dead letter
 	PinnedTo  int32
 
 	// late describes how [Batch.Take] adds transaction metadata to the record. It is nil if

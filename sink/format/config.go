@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -92,6 +93,11 @@ type Config struct {
 	// DeadLetterTopic receives a report in place of each change that is rejected because of its
 	// values (cdcd.dead.letter.topic). If it is empty, such a change is an error.
 	DeadLetterTopic string
+	// Contracts define the published topics (cdcd.contracts).
+	Contracts []*contract.Contract
+	// HasChangeTopic reports whether a table has a change topic, which a table that only contracts
+	// name has not. A nil function matches every table.
+	HasChangeTopic func(id schema.ID) bool
 	// Clock returns the envelope timestamp in nanoseconds since the epoch. If it is nil, the
 	// system clock is used.
 	Clock func() int64
