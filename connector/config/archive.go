@@ -89,7 +89,7 @@ func (p *parser) checkClusterArchive(a *archive.Config, dataDir string) {
 
 // Origin returns the filter as archive segments record it.
 func (f *Filter) Origin() archive.Origin {
-	o := archive.Origin{Lists: f.listsText}
+	o := archive.Origin{Lists: f.listsText + f.contracts.encode()}
 	if f.signals != (schema.ID{}) {
 		o.SignalTable = f.signals.String()
 	}

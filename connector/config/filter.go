@@ -16,7 +16,9 @@ import (
 // safe for concurrent use. The zero Filter captures everything except the system databases.
 type Filter struct {
 	databases, tables, columns lists
-	signals                    schema.ID // the signal table, which is always captured; zero if unset
+	signals                    schema.ID      // the signal table, which is always captured; zero if unset
+	contracts                  contractTables // captured regardless of the lists
+	withoutContracts           *Filter        // nil if the connector has no contracts
 	// oldLists is the filter that Debezium 1.x properties such as table.whitelist would produce
 	// if they were not ignored. It is used only for warnings, and is nil if none is set.
 	oldLists *Filter
@@ -70,7 +72,7 @@ func newFilter(v property.Values) *Filter {
 // properties.
 func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 	for _, id := range tables {
-		if f.oldLists != nil && f.Table(id) && !f.oldLists.Table(id) {
+		if f.oldLists != nil && f.HasChangeTopic(id) && !f.oldLists.Table(id) {
 			names = append(names, id.String())
 		}
 	}
@@ -80,11 +82,16 @@ func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 
 // Database reports whether tables in a database may be captured.
 func (f *Filter) Database(name string) bool {
+	return f.listsDatabase(name) || f.contracts.hasDatabase(name)
+}
+
+func (f *Filter) listsDatabase(name string) bool {
 	return !IsSystemDatabase(name) && f.databases.Allows(name)
 }
 
 // CapturedDatabases returns a function that reports whether a database may contain captured
-// tables. It uses the database lists and the database names in table.include.list.
+// tables. It uses the database lists, and the database names in table.include.list and in
+// the contracts.
 func (f *Filter) CapturedDatabases() func(database string) bool {
 	named := map[string]bool{}
 	for _, entry := range f.tables.include.Idle(nil) { // all entries of table.include.list
@@ -98,18 +105,19 @@ func (f *Filter) CapturedDatabases() func(database string) bool {
 		named[strings.ToLower(database)] = true
 	}
 	return func(database string) bool {
-		return f.Database(database) && (len(named) == 0 || named[strings.ToLower(database)])
+		return f.Database(database) && (len(named) == 0 || named[strings.ToLower(database)]) || f.contracts.hasDatabase(database)
 	}
 }
 
-// Table reports whether a table is captured. The signal table is always captured.
+// Table reports whether a table is captured, which means that its rows are read. The signal table
+// and the tables of contracts are always captured.
 // Source: RelationalTableFilters.
 func (f *Filter) Table(id schema.ID) bool {
 	f.mu.RLock()
 	captured, ok := f.cache[id]
 	f.mu.RUnlock()
 	if !ok {
-		captured = f.Signals(id) || f.Database(id.Database) && f.tables.Allows(id.String())
+		captured = f.Signals(id) || f.HasContract(id) || f.listsDatabase(id.Database) && f.tables.Allows(id.String())
 		f.cacheResult(id, captured)
 	}
 	return captured
@@ -117,7 +125,7 @@ func (f *Filter) Table(id schema.ID) bool {
 
 // Signals reports whether id is the signal table.
 func (f *Filter) Signals(id schema.ID) bool {
-	return f.signals != schema.ID{} && strings.EqualFold(f.signals.Database, id.Database) && strings.EqualFold(f.signals.Name, id.Name)
+	return f.signals != schema.ID{} && equalFold(f.signals, id)
 }
 
 // HasIncludeList reports whether database.include.list or table.include.list is set.
@@ -148,7 +156,7 @@ func (f *Filter) Idle(tables []schema.ID) []string {
 func (f *Filter) unmatchedEntries(tables []schema.ID) (entries []string, signals bool) {
 	var names []string
 	for _, id := range tables {
-		if f.Database(id.Database) {
+		if f.listsDatabase(id.Database) {
 			names = append(names, id.String())
 		}
 	}
@@ -156,7 +164,7 @@ func (f *Filter) unmatchedEntries(tables []schema.ID) (entries []string, signals
 }
 
 // Missing returns the tables that the configuration names but that are not in the given list.
-// It checks signal.data.collection and table.include.list, and skips entries that are patterns.
+// It checks signal.data.collection, table.include.list and the contracts, and skips patterns.
 func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 	entries, signals := f.unmatchedEntries(tables)
 	if signals {
@@ -167,7 +175,7 @@ func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 			ids = append(ids, id)
 		}
 	}
-	return ids
+	return appendNew(ids, f.MissingContractTables(tables))
 }
 
 // LiteralName returns the table that a regular expression names, and reports whether the
