@@ -67,10 +67,10 @@ func (s *Store) Mirror(o offsets.Offset) {
 		o.Revision = 0
 	}
 	if level < offsets.Level3 {
-		o.Keys, o.DeadLetters = "", nil
+		o.Keys, o.DeadLetters, o.ContractRevision = "", nil, 0
 		if o.Split != nil {
 			o.Split = new(*o.Split)
-			o.Split.Checksum = 0
+			o.Split.Checksum, o.Split.ContractRows = 0, nil
 		}
 		if o.Signals != nil {
 			o.Signals = new(*o.Signals)

@@ -278,10 +278,10 @@ func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 // storage format level is below Level3, it omits the fields that older nodes do not support.
 func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
 	if sc.level < offsets.Level3 {
-		s.Keys, s.DeadLetters = "", nil
+		s.Keys, s.DeadLetters, s.ContractRevision = "", nil, 0
 		if s.Split != nil {
 			s.Split = new(*s.Split)
-			s.Split.Checksum = 0
+			s.Split.Checksum, s.Split.ContractRows = 0, nil
 		}
 	}
 	return sc.store.Reset(ctx, s)

@@ -143,6 +143,9 @@ type State struct {
 	// Revision is the current value of the counter for the optional cdcd.revision record
 	// header. It is 0 if the counter is not in use, as in cdcd 0.1.
 	Revision int64 `json:"revision,omitempty"`
+	// ContractRevision is the same counter for the records of contracts. It is 0 if the connector
+	// never had a contract.
+	ContractRevision int64 `json:"contract_revision,omitempty"`
 	// Keys records whether the connector encodes record keys like cdcd 0.2 or like Debezium. It
 	// is empty in a State from cdcd 0.1 or 0.2, and stays empty until the upgrade is finalized.
 	// Code that stores a State must preserve this field.
@@ -171,13 +174,25 @@ type Split struct {
 	Group  string `json:"group"`  // Txn.ID of the transaction
 	Part   int    `json:"part"`   // number of the last committed part, starting at 1
 	Events int    `json:"events"` // number of rows events committed so far
-	Rows   int64  `json:"rows"`   // number of rows committed so far
-	// Checksum identifies how many of these rows each table has. It is 0 unless the binlog archive
-	// is on, whose copy of a transaction may have other tables than the server's.
+	Rows   int64  `json:"rows"`   // number of rows committed so far, without ContractRows
+	// Checksum identifies how many of these rows each table has. It is 0 unless the connector has
+	// contracts or a binlog archive, whose copy of a transaction may have other tables.
 	Checksum uint32 `json:"checksum,omitempty"`
 	// Counts holds the number of committed change events per table, in order of first
 	// appearance. It is nil if events are not counted.
-	Counts []TableCount `json:"counts,omitempty"`
+	Counts []TableCount `json:"counts,omitzero"`
+	// ContractRows holds the number of committed rows that went to no change topic. The
+	// counts stay valid if contracts are added or removed.
+	ContractRows []TableCount `json:"contract_rows,omitempty"`
+}
+
+// TotalRows returns the number of committed rows of all tables.
+func (s *Split) TotalRows() int64 {
+	rows := s.Rows
+	for i := range s.ContractRows {
+		rows += s.ContractRows[i].Events
+	}
+	return rows
 }
 
 // TableCount is the number of change events for one table in a transaction. A row counts as one
@@ -185,4 +200,6 @@ type Split struct {
 type TableCount struct {
 	Table  schema.ID `json:"table"`
 	Events int64     `json:"events"`
+	// Contract is the topic of the contract to which the count is restricted, if any.
+	Contract string `json:"contract,omitempty"`
 }

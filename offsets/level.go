@@ -72,6 +72,8 @@ func offsetLevel(o Offset) Level {
 	switch {
 	case o.Keys != "", len(o.DeadLetters) > 0, o.Split != nil && o.Split.Checksum != 0:
 		return Level3
+	case o.ContractRevision != 0, o.Split != nil && len(o.Split.ContractRows) > 0:
+		return Level3
 	case o.Signals != nil && len(o.Signals.Backfill)+len(o.Signals.Handled) > 0:
 		return Level3
 	case o.Snapshot != nil && slices.ContainsFunc(o.Snapshot.Views, func(v event.View) bool { return v.Window != "" }):

@@ -60,6 +60,14 @@ func TestNeeds_DeadLetters(t *testing.T) {
 	}
 }
 
+func TestNeeds_ContractCounters(t *testing.T) {
+	for _, o := range []Offset{{ContractRevision: 1}, {Split: &event.Split{ContractRows: []event.TableCount{{Events: 1}}}}} {
+		if got := Needs(Reset{Offset: o}); got != Level3 {
+			t.Errorf("%+v needs level %d, want 3", o, got)
+		}
+	}
+}
+
 func TestNeeds_SplitChecksum(t *testing.T) {
 	for checksum, want := range map[uint32]Level{0: Level1, 7: Level3} {
 		if got := Needs(Reset{Offset: Offset{Split: &event.Split{Checksum: checksum}}}); got != want {

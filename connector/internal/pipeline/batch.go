@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/sink/format"
 )
 
 // maxLinger is how long the reader waits for more items before it flushes a batch.
@@ -40,9 +39,10 @@ func (b *batch) isFull(queueBytes int64) bool {
 }
 
 // addRows adds a row event to the batch. Pass first=true for a transaction's first row event.
-func (b *batch) addRows(r *event.Rows, plan format.Plan, first bool) {
+func (b *batch) addRows(r *event.Rows, plan tablePlan, first bool) {
 	e := b.addEntry(r.Size)
-	e.rows, e.plan, e.first = r, plan, first
+	e.rows, e.plan, e.first = r, plan.Plan, first
+	e.contractOnly = plan.contractOnly || isForOneContract(r)
 	if r.Meta.Snapshot == event.LastOfTable {
 		e.planCost = planCost(len(r.Table.Columns))
 	}

@@ -26,8 +26,7 @@ type Config struct {
 
 	Version     func() schema.Version                        // returns the latest schema history version
 	StoreTables func(context.Context, []*schema.Table) error // adds definitions to the schema history
-	// Capture reports whether a table is captured. It is needed only for TRUNCATE, because
-	// Source already filters row events.
+	// Capture reports whether a table is captured. Source already filters row events.
 	Capture func(schema.ID) bool
 
 	// The remaining fields are optional.
@@ -39,6 +38,7 @@ type Config struct {
 	Transactions  *format.Transactions // encodes transaction metadata records
 	Heartbeats    *Heartbeats
 	DeadLetters   *DeadLetters
+	Contracts     *Contracts
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/format"
 )
 
 // DeadLetters configures the limits and the reporting of the dead letters that the encoder
@@ -29,7 +30,7 @@ const letterLogInterval = time.Minute
 
 // letterRuns counts each table's dead letters since its last published row. The counts are
 // committed with the position. A restarted connector therefore stops at the same row, instead of
-// skipping another run of rows.
+// skipping another run of rows. A table's change topic and each of its contracts have separate runs.
 type letterRuns struct {
 	*DeadLetters
 
@@ -55,16 +56,18 @@ func (l *letterRuns) checkChunk(c *chunk) error {
 	next := 0
 	for i := range c.tasks {
 		t := &c.tasks[i]
-		for inRun := len(l.counts) > 0 && t.rows != nil && t.rows.Op != event.Truncate; next < t.end; next++ {
+		var ended *format.Topic // the topic of the previous record, if that ended a run
+		for ; next < t.end; next++ {
 			switch r := &c.batch.Records[next]; {
 			case r.Rejection != 0:
-				if err := l.extendRun(t.rows.Table.ID); err != nil {
-					return fmt.Errorf("%s: %w; fix the cause, or raise the limit: %s", describeRows(t.rows), err, letterReason(c, next))
+				letter := parseLetter(c, next)
+				if err := l.extendRun(t.rows.Table.ID, letter.Contract); err != nil {
+					return fmt.Errorf("%s: %w; fix the cause, or raise the limit: %s", describeRows(t.rows), err, letter.Reason)
 				}
-				inRun, letters = true, append(letters, next)
-			case inRun && r.ValueLen >= 0:
-				l.endRun(t.rows.Table.ID)
-				inRun = false
+				ended, letters = nil, append(letters, next)
+			case len(l.counts) > 0 && r.Topic != ended && r.ValueLen >= 0 && t.rows != nil && t.rows.Op != event.Truncate:
+				l.endRun(t.rows.Table.ID, r)
+				ended = r.Topic
 			}
 		}
 	}
@@ -72,16 +75,16 @@ func (l *letterRuns) checkChunk(c *chunk) error {
 	return nil
 }
 
-func (l *letterRuns) indexOf(table schema.ID) int {
-	return slices.IndexFunc(l.counts, func(c event.TableCount) bool { return c.Table == table })
+func indexOfCount(counts []event.TableCount, table schema.ID, contract string) int {
+	return slices.IndexFunc(counts, func(c event.TableCount) bool { return c.Table == table && c.Contract == contract })
 }
 
 // extendRun counts a dead letter. The limit also applies to the number of tables in a run, which
 // bounds the state and detects a fault that affects many small tables.
-func (l *letterRuns) extendRun(table schema.ID) error {
-	counts, i := slices.Clone(l.counts), l.indexOf(table)
+func (l *letterRuns) extendRun(table schema.ID, contract string) error {
+	counts, i := slices.Clone(l.counts), indexOfCount(l.counts, table, contract)
 	if i < 0 {
-		i, counts = len(counts), append(counts, event.TableCount{Table: table})
+		i, counts = len(counts), append(counts, event.TableCount{Table: table, Contract: contract})
 	}
 	counts[i].Events++
 	switch {
@@ -94,8 +97,12 @@ func (l *letterRuns) extendRun(table schema.ID) error {
 	return nil
 }
 
-func (l *letterRuns) endRun(table schema.ID) {
-	if i := l.indexOf(table); i >= 0 {
+func (l *letterRuns) endRun(table schema.ID, published *format.Record) {
+	contract := ""
+	if published.Contract {
+		contract = published.Topic.Name
+	}
+	if i := indexOfCount(l.counts, table, contract); i >= 0 {
 		l.counts = slices.Concat(l.counts[:i], l.counts[i+1:])
 	}
 }
@@ -108,14 +115,17 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 		l.logged = time.Now()
 		first := letters[0]
 		l.Logger.Warn("row skipped and reported in the dead letter topic", zap.String("topic", c.batch.Records[first].Topic.Name),
-			zap.String("at", describeRows(c.rowsOfRecord(first))), zap.String("reason", letterReason(c, first)))
+			zap.String("at", describeRows(c.rowsOfRecord(first))), zap.String("reason", parseLetter(c, first).Reason))
 	}
 }
 
-func letterReason(c *chunk, record int) string {
-	var letter struct {
-		Reason string `json:"reason"`
-	}
+// letterFields holds the fields of a dead letter that the pipeline reads.
+type letterFields struct {
+	Reason   string `json:"reason"`
+	Contract string `json:"contract"` // the published topic; "" for a change topic
+}
+
+func parseLetter(c *chunk, record int) (letter letterFields) {
 	_ = json.Unmarshal(c.batch.Value(record), &letter) // the encoder wrote valid JSON
-	return letter.Reason
+	return letter
 }

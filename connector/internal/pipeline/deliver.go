@@ -46,6 +46,11 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	if err := p.letters.checkChunk(c); err != nil {
 		return err
 	}
+	if p.reservesRevisions() {
+		if err := p.reserveRevisions(ctx, c); err != nil {
+			return err
+		}
+	}
 	if err := p.numberChunk(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
 		return err
 	}
@@ -58,15 +63,20 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 		return annotateRejected(c, err)
 	}
 	if c.commit == nil {
-		p.base.Revision, p.base.DeadLetters = p.revisions.last, p.letters.counts
+		p.copyCounters(&p.base)
 		p.base.Position.Server = cmp.Or(p.Server, p.base.Position.Server)
 		p.offerSplit(p.Sink, c, p.txnMetadata)
 		return nil
 	}
 	state := c.commit.state
-	state.Revision, state.DeadLetters = p.revisions.last, p.letters.counts
-	p.numbering = newNumbering(state, p.VerifySplits)
+	p.copyCounters(&state)
+	p.numbering, p.committed = newNumbering(state, p.VerifySplits), state
 	return p.commit(ctx, state, c.commit.more)
+}
+
+// copyCounters sets the fields of s that depend on the delivered records.
+func (p *pipeline) copyCounters(s *event.State) {
+	s.Revision, s.ContractRevision, s.DeadLetters = p.revisions.last, p.revisions.contracts.last, p.letters.counts
 }
 
 // commit commits a connector state to the sink. If more is true, another commit follows

@@ -57,7 +57,7 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 			err = fmt.Errorf("%s: %w", describeRows(t.rows), err)
 		}
 	} else {
-		t.dropped = b.Dropped
+		t.dropped, t.contractRecords = b.Dropped, countContractRecords(b.Records[records:])
 	}
 	t.end, t.plan = len(b.Records), nil
 	return err

@@ -86,7 +86,7 @@ func (p *pipeline) addSchemaChanges(d event.DDL) {
 	if p.SchemaChanges == nil || d.Meta.Txn == nil {
 		return
 	}
-	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && p.published > 0 {
+	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && (p.published > 0 || len(p.publishedByTable) > 0) {
 		return
 	}
 	records := p.SchemaChanges(&d)

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"slices"
+
 	"cdcd/event"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -20,6 +22,7 @@ func newNumbering(s event.State, checksums bool) numbering {
 	n := numbering{base: s, checksums: checksums}
 	if s.Split != nil {
 		n.split = *s.Split
+		n.split.ContractRows = slices.Clone(s.Split.ContractRows)
 	}
 	return n
 }
@@ -47,15 +50,17 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 		if t.inTransaction() {
 			id = n.nextIdentity(ids)
 		}
+		changesEnd := end - t.contractRecords
+		if t.contractRecords > 0 {
+			identify(out, changesEnd, end, n.contractIdentity(t, id, r))
+		}
 		if t.rows != nil {
 			n.countRows(t)
-			if first := r.next(t.rows, end-start); r.Stream != "" {
+			if first := r.next(t.rows, changesEnd-start); r.Stream != "" {
 				id.Stream, id.Revision, id.Copied = r.Stream, first, t.rows.Op == event.Read
 			}
 		}
-		if id != (format.Identity{}) {
-			out.Identify(start, end, id)
-		}
+		identify(out, start, changesEnd, id)
 		from, t.end = t.end, end
 	}
 	if m != nil {
@@ -65,7 +70,31 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 	return nil
 }
 
+func identify(b *format.Batch, from, to int, id format.Identity) {
+	if id != (format.Identity{}) {
+		b.Identify(from, to, id)
+	}
+}
+
+// contractIdentity adapts id to the contract records of t. Their row number also counts the
+// tables that have no change topic.
+func (n *numbering) contractIdentity(t *task, id format.Identity, r *revisions) format.Identity {
+	if id.GTID != "" {
+		id.Seq = n.split.TotalRows()
+	}
+	if r.Counted {
+		if first := r.contracts.next(t.rows, int64(t.contractRecords)); r.Stream != "" {
+			id.Stream, id.Revision = r.Stream, first
+		}
+	}
+	return id
+}
+
 func (n *numbering) countRows(t *task) {
+	if t.contractOnly {
+		n.countContractRows(t)
+		return
+	}
 	// A resumed transaction keeps its checksum, or its lack of one.
 	if n.split.Checksum != 0 || n.checksums && n.split.Rows == 0 {
 		n.split.Checksum += tableChecksum(t.rows.Table.ID, int64(t.count))
@@ -74,13 +103,24 @@ func (n *numbering) countRows(t *task) {
 	n.split.Rows += int64(t.count)
 }
 
+func (n *numbering) countContractRows(t *task) {
+	if !t.inTransaction() {
+		return
+	}
+	i := indexOfCount(n.split.ContractRows, t.rows.Table.ID, t.rows.Output)
+	if i < 0 {
+		i, n.split.ContractRows = len(n.split.ContractRows), append(n.split.ContractRows, event.TableCount{Table: t.rows.Table.ID, Contract: t.rows.Output})
+	}
+	n.split.ContractRows[i].Events += int64(t.count)
+}
+
 // resetIfNewTransaction resets the row counters if t starts a new source transaction.
 func (n *numbering) resetIfNewTransaction(t *task) {
 	switch {
 	case t.rows != nil && t.first && t.inTransaction():
-		n.split = event.Split{Group: txnIDOf(t.rows)}
+		n.split = event.Split{Group: txnIDOf(t.rows), ContractRows: n.split.ContractRows[:0]}
 	case t.metadata != nil && t.inTransaction() && t.metadata.txnID() != n.split.Group:
-		n.split = event.Split{Group: t.metadata.txnID()}
+		n.split = event.Split{Group: t.metadata.txnID(), ContractRows: n.split.ContractRows[:0]}
 	}
 }
 
@@ -117,7 +157,7 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	}
 	next := n.split
 	next.Part++
-	next.Counts = m.tableCounts()
+	next.Counts, next.ContractRows = m.tableCounts(), slices.Clone(next.ContractRows)
 	state := n.base
 	state.Split = &next
 	if txn := last.rows.Meta.Txn; txn != nil && txn.Foreign != "" { // see isForeignSplit

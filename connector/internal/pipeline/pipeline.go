@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -12,7 +13,6 @@ import (
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/schema"
-	"cdcd/sink/format"
 )
 
 // pipeline moves items from a source to a sink. One goroutine reads, workers encode, and one
@@ -22,7 +22,7 @@ type pipeline struct {
 	queue *queue
 
 	// Only the readLoop goroutine uses these fields.
-	plans      map[*schema.Table]format.Plan
+	plans      map[*schema.Table]tablePlan
 	batch      batch
 	batchStart time.Time   // the arrival time of the batch's first item
 	state      event.State // the state at the last transaction boundary
@@ -32,11 +32,16 @@ type pipeline struct {
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
 	lastTxn    *event.Txn  // the last transaction read
 
+	// publishedByTable holds the rows of state.Split.ContractRows that remain to be skipped.
+	publishedByTable []event.TableCount
+	afterChange      bool // the last row event was not from a snapshot; see separateSnapshotRows
+
 	lastBeat time.Time     // the time of the last heartbeat, or zero
 	beatDue  chan struct{} // triggers Heartbeats.Action
 
 	// Only the orderLoop goroutine uses these fields.
 	numbering
+	committed   event.State // the last state that was committed to the sink
 	revisions   revisions
 	letters     letterRuns
 	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
@@ -52,13 +57,16 @@ func Run(ctx context.Context, c Config) (Result, error) {
 }
 
 func newPipeline(c Config) *pipeline {
-	p := &pipeline{
-		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
-		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State, c.VerifySplits),
-		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
-		letters:   newLetterRuns(&c),
+	if c.isUncapturedBranchSplit() {
+		c.State.Split = nil
 	}
-	p.published = p.split.Rows
+	p := &pipeline{
+		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]tablePlan{},
+		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State, c.VerifySplits),
+		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision, contracts: contractClock{last: c.State.ContractRevision}},
+		letters:   newLetterRuns(&c), committed: c.State,
+	}
+	p.published, p.publishedByTable = p.split.Rows, slices.Clone(p.split.ContractRows)
 	if c.Transactions != nil {
 		p.txnMetadata = &txnMetadata{printer: c.Transactions}
 	}
@@ -112,7 +120,7 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	}
 	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
-	p.state.Revision, p.state.DeadLetters = p.revisions.last, p.letters.counts
+	p.copyCounters(&p.state)
 	return Result{State: p.state, LastTxn: p.lastTxn, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }
 

@@ -144,9 +144,9 @@ func TestPipeline_IdleServerRotates(t *testing.T) {
 // changed, under the old name, too.
 func TestPipeline_ForgetsPlans(t *testing.T) {
 	id := func(name string) schema.ID { return schema.ID{Database: "d", Name: name} }
-	p := &pipeline{plans: map[*schema.Table]format.Plan{}}
+	p := &pipeline{plans: map[*schema.Table]tablePlan{}}
 	for _, name := range []string{"altered", "renamed", "dropped", "other"} {
-		p.plans[&schema.Table{ID: id(name)}] = nil
+		p.plans[&schema.Table{ID: id(name)}] = tablePlan{}
 	}
 	p.evictPlans([]schema.Change{
 		{Kind: schema.Altered, ID: id("altered")}, {Kind: schema.Renamed, ID: id("new"), Previous: id("renamed")}, {Kind: schema.Dropped, ID: id("dropped")},
@@ -233,7 +233,7 @@ func TestPipeline_ReleasesPlansOfSnapshottedTables(t *testing.T) {
 	if _, err := p.run(t.Context()); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	if p.plans[finished] != nil || p.plans[unfinished] == nil {
+	if p.plans[finished].Plan != nil || p.plans[unfinished].Plan == nil {
 		t.Errorf("got plans %v, want only that of the unfinished table", p.plans)
 	}
 }

@@ -23,12 +23,16 @@ type task struct {
 	// because batching dropped the preceding commit point (see boundary). The sink must not
 	// commit in the middle of such a transaction.
 	unanchored bool
+	// contractOnly is set if the rows go to no change topic.
+	contractOnly bool
 
 	end   int // index in chunk.batch after the task's last record
 	count int // the number of rows, set by encoding
 	// dropped is the number of changes at the end of the row event that transforms filtered
 	// out. Transaction metadata still counts them.
 	dropped int
+	// contractRecords is the number of records at the end of the task that belong to contracts.
+	contractRecords int
 }
 
 // chunk is a sequence of tasks that one worker encodes. If a chunk contains commit points (see

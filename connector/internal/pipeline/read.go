@@ -47,7 +47,7 @@ func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
 			return false, err
 		}
 		if p.batch.bytes >= largebuf.Threshold {
-			if err := p.flushLarge(ctx); err != nil {
+			if err := p.flushAndWait(ctx, maxLargeBacklog); err != nil {
 				return false, err
 			}
 			deadline = p.beginBatch()
@@ -56,16 +56,16 @@ func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// maxLargeBacklog is the queue size up to which reading continues after a large event.
+// maxLargeBacklog is the queue size up to which reading continues after a large event. The
+// queue's own limit applies only after the next event is already in memory.
 const maxLargeBacklog = 4 << 20
 
-// flushLarge flushes a batch that ends with a large event, and waits until the queue is almost
-// empty. The queue's own limit applies only after the next event is already in memory.
-func (p *pipeline) flushLarge(ctx context.Context) error {
+// flushAndWait flushes the batch, and waits until at most backlog bytes are undelivered.
+func (p *pipeline) flushAndWait(ctx context.Context, backlog int64) error {
 	if err := p.flush(ctx, true); err != nil {
 		return err
 	}
-	if !p.queue.awaitSize(ctx, maxLargeBacklog) {
+	if !p.queue.awaitSize(ctx, backlog) {
 		return context.Cause(ctx)
 	}
 	return nil
@@ -140,6 +140,9 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	if len(d.Changes) == 0 {
 		return nil
 	}
+	if err := p.checkContracts(ctx, &d); err != nil {
+		return err
+	}
 	if err := p.flush(ctx, true); err != nil {
 		return err
 	}
@@ -164,7 +167,7 @@ func (p *pipeline) evictPlans(changes []schema.Change) {
 	for _, ch := range changes {
 		gone[ch.ID], gone[ch.Previous] = true, true
 	}
-	maps.DeleteFunc(p.plans, func(t *schema.Table, _ format.Plan) bool { return gone[t.ID] })
+	maps.DeleteFunc(p.plans, func(t *schema.Table, _ tablePlan) bool { return gone[t.ID] })
 }
 
 func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) error {
@@ -188,9 +191,14 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	if r.Meta.Snapshot == event.LastOfTable { // the plans of 10,000 tables would need 200 MB
 		delete(p.plans, r.Table)
 	}
+	if p.reservesRevisions() {
+		if err := p.separateSnapshotRows(ctx, r); err != nil {
+			return err
+		}
+	}
 	p.rows++
 	resumed := p.state.Split != nil
-	if resumed {
+	if resumed && (r.Op != event.Read || p.rows == 1) { // a backfill may add rows to a transaction
 		if done, err := p.skipPublished(r); done || err != nil {
 			return err
 		}
@@ -199,21 +207,28 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	return nil
 }
 
+// tablePlan is the row encoder of a table version.
+type tablePlan struct {
+	format.Plan
+	contractOnly bool // the table has no change topic
+}
+
 // planFor returns the cached row encoder for a table definition, compiling it on first use.
-func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (format.Plan, error) {
+func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (tablePlan, error) {
 	if plan, ok := p.plans[t]; ok {
 		return plan, nil
 	}
 	return p.compilePlan(ctx, t)
 }
 
-func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan format.Plan, err error) {
+func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan tablePlan, err error) {
 	defer panics.RecoverAt(ctx, &err, func() string { return fmt.Sprintf("table %s, after %s", t.ID, p.state.Position) })
 	// Flush first, because Encoder.Plan blocks while the schema registry is unavailable.
 	if err := p.flush(ctx, true); err != nil {
-		return nil, err
+		return plan, err
 	}
-	plan, err = p.Encoder.Plan(t)
+	plan.contractOnly = !p.Contracts.hasChangeTopic(t.ID)
+	plan.Plan, err = p.Encoder.Plan(t)
 	if err == nil {
 		p.plans[t] = plan
 	}
@@ -231,15 +246,14 @@ func (p *pipeline) beginTransaction(b *event.Begin) {
 }
 
 func (p *pipeline) endTransaction(c *event.Commit) error {
-	if p.published > 0 && p.rows > 0 {
-		return fmt.Errorf("transaction %s has fewer rows than were published: %w", p.state.Split.Group, ErrSplitMismatch)
+	if p.state.Split != nil {
+		if err := p.endSplit(); err != nil {
+			return err
+		}
 	}
 	if p.txn != nil {
 		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
 		p.txn = nil
-	}
-	if p.rows > 0 {
-		p.state.Split = nil // any partly published transaction is now complete
 	}
 	p.rows = 0
 	p.state.Snapshot = c.Snapshot

@@ -20,6 +20,8 @@ type revisions struct {
 	Revisions
 	atomic bool // records and position are committed atomically
 	last   int64
+
+	contracts contractClock
 }
 
 // next returns the first revision for the records of a row event. Change records get

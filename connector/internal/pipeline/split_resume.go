@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -21,7 +22,8 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 	if got, want := txnIDOf(r), p.state.Split.Group; got != want {
 		return false, fmt.Errorf("got transaction %s, expected %s: %w", got, want, ErrSplitMismatch)
 	}
-	if p.published == 0 {
+	published := p.publishedCounter(r)
+	if published == nil {
 		return false, nil
 	}
 	n, err := countRows(r)
@@ -30,11 +32,14 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		return true, nil // the earlier session skipped the event too, and counted no rows
 	case err != nil:
 		return false, fmt.Errorf("%s: %w", describeRows(r), err)
-	case n >= p.published && p.mayBeReordered(r):
+	case n >= *published && p.mayBeReordered(r):
 		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key on another server: %w", describeRows(r), ErrSplitMismatch)
 	}
-	skip := min(n, p.published)
-	p.published, p.skipped = p.published-skip, p.skipped+tableChecksum(r.Table.ID, skip)
+	skip := min(n, *published)
+	*published -= skip
+	if published == &p.published {
+		p.skipped += tableChecksum(r.Table.ID, skip)
+	}
 	if want := p.state.Split.Checksum; p.published == 0 && want != 0 && p.skipped != want {
 		return false, fmt.Errorf("transaction %s has rows of other tables than when its first part was published: %w", p.state.Split.Group, ErrSplitMismatch)
 	}
@@ -42,6 +47,44 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		_, err = discardRows(r, skip)
 	}
 	return skip == n, err
+}
+
+// publishedCounter returns the count of rows to skip that applies to r, or nil if none remain.
+func (p *pipeline) publishedCounter(r *event.Rows) *int64 {
+	if i := indexOfCount(p.publishedByTable, r.Table.ID, r.Output); i >= 0 && p.publishedByTable[i].Events > 0 {
+		return &p.publishedByTable[i].Events
+	}
+	if p.published > 0 && p.Contracts.hasChangeTopic(r.Table.ID) && !isForOneContract(r) {
+		return &p.published
+	}
+	return nil
+}
+
+// endSplit clears the stored split if the transaction that ends is the partly published one. That
+// transaction has no captured rows if their contracts were removed.
+func (p *pipeline) endSplit() error {
+	split := p.state.Split
+	if p.rows == 0 && (split.Rows > 0 || p.lastTxn == nil || p.lastTxn.ID() != split.Group) {
+		return nil
+	}
+	missing := p.published > 0
+	for _, rows := range p.publishedByTable {
+		missing = missing || rows.Events > 0 && rows.Contract == "" && p.Capture(rows.Table)
+	}
+	if missing {
+		return fmt.Errorf("transaction %s has fewer rows than were published: %w", split.Group, ErrSplitMismatch)
+	}
+	p.state.Split = nil
+	return nil
+}
+
+// isUncapturedBranchSplit reports whether the stored split may be that of an XA branch, and counts
+// only rows of removed contracts. The source yields nothing for a branch without captured rows, so
+// endSplit would not recognize it.
+func (c *Config) isUncapturedBranchSplit() bool {
+	s := c.State.Split
+	return s != nil && len(c.State.Position.Prepared) > 0 && s.Rows == 0 && s.Counts == nil && len(s.ContractRows) > 0 &&
+		!slices.ContainsFunc(s.ContractRows, func(rows event.TableCount) bool { return c.Capture(rows.Table) })
 }
 
 // tableChecksum returns a table's term in event.Split.Checksum: its row count times an odd

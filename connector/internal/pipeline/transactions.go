@@ -75,16 +75,27 @@ func (m *txnMetadata) appendTask(t *task, src *format.Batch, from int, split eve
 		m.current = nil
 		return m.printer.End(&m.spare, counts, n.ms)
 	case nil:
-		if err := m.spare.Take(src, from, t.end, t.rows.Table.ID, m.current); err != nil {
+		if err := m.appendRows(t, src, from); err != nil {
 			return fmt.Errorf("%s: %w", describeRows(t.rows), err)
-		}
-		if m.current != nil && t.dropped > 0 {
-			m.current.Add(t.rows.Table.ID, t.dropped)
 		}
 		return nil
 	default:
 		return m.spare.Take(src, from, t.end, schema.ID{}, nil)
 	}
+}
+
+// appendRows appends the records of a row event, and counts those of its change topic.
+func (m *txnMetadata) appendRows(t *task, src *format.Batch, from int) error {
+	changesEnd := t.end - t.contractRecords
+	if !t.contractOnly {
+		if err := m.spare.Take(src, from, changesEnd, t.rows.Table.ID, m.current); err != nil {
+			return err
+		}
+		if m.current != nil && t.dropped > 0 {
+			m.current.Add(t.rows.Table.ID, t.dropped)
+		}
+	}
+	return m.spare.Take(src, changesEnd, t.end, schema.ID{}, nil)
 }
 
 // tableCounts returns a copy of the open transaction's event counts.

@@ -7,10 +7,10 @@ import (
 	"cdcd/schema"
 )
 
-// addTruncates queues a record for each captured table that a statement truncated.
+// addTruncates queues a record for each truncated table that has a change topic.
 func (p *pipeline) addTruncates(ctx context.Context, d event.DDL) error {
 	for _, ch := range d.Changes {
-		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) {
+		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) || !p.Contracts.hasChangeTopic(ch.ID) {
 			continue
 		}
 		if err := p.acceptRows(ctx, &event.Rows{Table: ch.Table, Op: event.Truncate, Meta: statementMeta(d.Meta)}); err != nil {
