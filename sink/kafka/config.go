@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/segmentio/kafka-go/sasl"
@@ -62,6 +64,9 @@ type TopicDefaults struct {
 	Configs     map[string]string // topic settings such as cleanup.policy
 	// Groups replace the settings above for some data topics. The first match applies.
 	Groups []TopicGroup
+	// Streams lists the topics of stream contracts. The sink refuses to write to them, or to
+	// create them, with compaction.
+	Streams []string
 }
 
 // TopicGroup holds the complete settings for creating some of the topics. Its fields have the
@@ -85,6 +90,24 @@ func (d TopicDefaults) findGroup(topic string) (TopicGroup, error) {
 	}
 	return TopicGroup{Name: defaultGroup, Partitions: d.Partitions, Replication: d.Replication, Configs: d.Configs}, nil
 }
+
+// creationGroup returns the group with which to create a data topic.
+func (d TopicDefaults) creationGroup(topic string) (TopicGroup, error) {
+	g, err := d.findGroup(topic)
+	if err != nil {
+		return g, err
+	}
+	if d.compactsStream(topic, g.Configs["cleanup.policy"]) {
+		return g, fmt.Errorf("%w; put the topic in another group, or change topic.creation.%s.cleanup.policy", errCompactedStream, g.Name)
+	}
+	return g, nil
+}
+
+func (d TopicDefaults) compactsStream(topic, policy string) bool {
+	return strings.Contains(policy, "compact") && slices.Contains(d.Streams, topic)
+}
+
+var errCompactedStream = errors.New("a stream contract requires cleanup.policy=delete, because compaction would keep only the last event of each key")
 
 const defaultGroup = "default"
 

@@ -289,6 +289,11 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 // checkGroupCompaction reports the topics that a group must not compact. names is sorted.
 func (c *checker) checkGroupCompaction(g TopicGroup, names []string) {
 	policy := g.Configs["cleanup.policy"]
+	for _, name := range names {
+		if c.cfg.Topics.compactsStream(name, cmp.Or(policy, c.brokerConfig["log.cleanup.policy"])) {
+			c.addFatal("", "topic %s would be created with compaction, but %v; put the topic in a topic.creation group with that policy", name, errCompactedStream)
+		}
+	}
 	if !strings.Contains(policy, "compact") {
 		return
 	}
@@ -355,7 +360,10 @@ func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg
 		c.addFatal(c.fix.alterTopic(d.Name, "cleanup.policy=delete"),
 			"topic %s has cleanup.policy=%s and rejects records without a key, but table %s has no key; set message.key.columns, or change the topic's cleanup.policy", d.Name, values["cleanup.policy"], d.Keyless)
 	}
-	if !c.needs.Tombstones {
+	if slices.Contains(c.cfg.Topics.Streams, d.Name) {
+		c.addFatal(c.fix.alterTopic(d.Name, "cleanup.policy=delete"), "topic %s is compacted, but %v", d.Name, errCompactedStream)
+	}
+	if !c.needs.Tombstones && !d.Contract {
 		c.addWarning("tombstones.on.delete=true", "topic %s has cleanup.policy=%s and tombstones.on.delete is off: compaction will never remove deleted rows", d.Name, values["cleanup.policy"])
 	}
 }

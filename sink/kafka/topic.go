@@ -179,7 +179,7 @@ func (k *Kafka) createDataTopic(ctx context.Context, controller int32, name stri
 	if !k.cfg.Topics.AutoCreate {
 		return ErrNoTopic
 	}
-	group, err := k.cfg.Topics.findGroup(name)
+	group, err := k.cfg.Topics.creationGroup(name)
 	if err != nil {
 		return err
 	}
@@ -273,7 +273,7 @@ func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.Des
 }
 
 // applyLimits sets the topic's size limits from r. It assumes Kafka's defaults if the principal
-// may not describe the topic.
+// may not describe the topic. It rejects the topic of a stream contract if it is compacted.
 func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) error {
 	err := codeError(r.ErrorCode)
 	switch {
@@ -285,6 +285,9 @@ func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) e
 	}
 	settings := configValues(r)
 	t.limit, t.policy, t.described = defaultLimit, settings["cleanup.policy"], time.Now()
+	if k.cfg.Topics.compactsStream(t.name, t.policy) {
+		return fmt.Errorf("%w; change the topic's cleanup.policy", errCompactedStream)
+	}
 	if n, err := strconv.Atoi(settings["max.message.bytes"]); err == nil && n > headerSize {
 		t.limit = n
 	}

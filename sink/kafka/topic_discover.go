@@ -97,7 +97,7 @@ func (k *Kafka) bulkCreate(ctx context.Context, controller int32, names []string
 	}
 	topics := make([]kmsg.CreateTopicsRequestTopic, len(names))
 	for i, name := range names {
-		group, err := k.cfg.Topics.findGroup(name)
+		group, err := k.cfg.Topics.creationGroup(name)
 		if err != nil {
 			return nil
 		}

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -44,5 +45,27 @@ func TestTopicGroups_InvalidSetting(t *testing.T) {
 	k := open(t, c.ListenAddrs(), func(c *Config) { c.Topics = cfg.Topics })
 	if err := k.Append(t.Context(), batchOf(topic, "a", "b")); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestStream_CompactionRefused(t *testing.T) {
+	brokers, topic := fakeCluster(t).ListenAddrs(), unique(t)
+	cfg, compacted := txnConfig(t, brokers), groupWithSetting("cleanup.policy", "compact,delete")
+	cfg.Topics = compacted
+	cfg.Topics.Streams = []string{topic.Name}
+	write := func(topics TopicDefaults) error {
+		return open(t, brokers, func(c *Config) { c.Topics = topics }).Append(t.Context(), batchOf(topic, "a", "b"))
+	}
+	for _, want := range []string{"would be created with compaction", "is compacted"} {
+		if err := write(cfg.Topics); !errors.Is(err, errCompactedStream) {
+			t.Errorf("the topic %s: got %v", want, err)
+		}
+		found := Examine(t.Context(), cfg, target.Needs{Topics: []target.Destination{{Name: topic.Name, Contract: true}}}).Found
+		if len(found) != 1 || !found[0].Fatal || !strings.Contains(found[0].Text, want) {
+			t.Errorf("got %v, want %s", found, want)
+		}
+		if err := write(compacted); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -53,6 +53,19 @@ func (c *Client) equivalentTexts(text string) []string {
 
 // postSchema sends the definition of the schema s, and returns the id in the response.
 func (c *Client) postSchema(ctx context.Context, s Schema, text, path string) (int64, error) {
+	var result struct {
+		ID      *int64
+		RuleSet ruleSet
+	}
+	err := c.post(ctx, s, text, path, &result)
+	if err == nil {
+		err = c.checkRules(s, result.RuleSet)
+	}
+	return c.requireID(s, result.ID, err)
+}
+
+// post sends the definition of the schema s, and decodes the response into result.
+func (c *Client) post(ctx context.Context, s Schema, text, path string, result any) error {
 	var body bytes.Buffer
 	e := json.NewEncoder(&body)
 	e.SetEscapeHTML(false)
@@ -61,20 +74,12 @@ func (c *Client) postSchema(ctx context.Context, s Schema, text, path string) (i
 		Schema string `json:"schema"`
 	}{c.cfg.Type, text}
 	if err := e.Encode(payload); err != nil {
-		return 0, err
+		return err
 	}
-	var result struct {
-		ID      *int64
-		RuleSet ruleSet
-	}
-	err := c.retryRequest(ctx, s, request{
+	return c.retryRequest(ctx, s, request{
 		method: http.MethodPost, path: path, body: body.Bytes(),
 		header: http.Header{"Content-Type": {mediaType}, "Accept": {mediaType + ", application/json"}},
-	}, &result)
-	if err == nil {
-		err = c.checkRules(s, result.RuleSet)
-	}
-	return c.requireID(s, result.ID, err)
+	}, result)
 }
 
 // requireID returns *id, or an error if the request failed or the response had no ID.

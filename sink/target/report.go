@@ -24,4 +24,6 @@ type Destination struct {
 	Name    string
 	Keyless string // name of a table whose records in this topic have no key, or ""
 	Chunked bool   // large values are written in parts
+	// Contract is true for a published topic, to which Needs.Tombstones does not apply.
+	Contract bool
 }
