@@ -89,18 +89,22 @@ func isSequence(tokens []token, i int) bool {
 	return i > 0 && tokens[i].is("SEQUENCE") && tokens[i-1].isAny("CREATE", "REPLACE", "DROP")
 }
 
-// applyTokens converts a DDL statement to syntax that the TiDB parser accepts, parses it, and
-// applies it to the table definitions.
-func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change, error) {
+// newApplier converts a DDL statement to syntax that the TiDB parser accepts, and parses it.
+func (t *Tracker) newApplier(d DDL, k statementKind, tokens []token) (*applier, ast.StmtNode, error) {
 	r, err := rewriteStatement(k, tokens, d.SQLMode, t.flavor)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDDL, err)
+		return nil, nil, fmt.Errorf("%w: %w", ErrDDL, err)
 	}
 	node, err := t.parse(r.text)
+	return &applier{tracker: t, ddl: d, src: r, tables: map[ID]*Table{}}, node, err
+}
+
+// applyTokens applies a DDL statement to the table definitions.
+func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change, error) {
+	f, node, err := t.newApplier(d, k, tokens)
 	if err != nil {
 		return nil, err
 	}
-	f := &applier{tracker: t, ddl: d, src: r, tables: map[ID]*Table{}}
 	if err := f.applyStatement(node); err != nil {
 		return nil, err
 	}

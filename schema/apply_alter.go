@@ -309,7 +309,7 @@ func (a *alteration) apply() error {
 		return err
 	}
 	a.f.appendRowEndToKeys(a.after)
-	if name, ok := a.findDuplicate(); ok {
+	if name, ok := a.after.findDuplicateColumn(); ok {
 		return fmt.Errorf("duplicate column %s", name)
 	}
 	return a.after.finishIndexes()
@@ -418,10 +418,10 @@ func mapKeyPart(slots []columnSlot, name string) (string, bool) {
 	return "", false
 }
 
-// findDuplicate returns a column name that occurs twice, if there is one.
-func (a *alteration) findDuplicate() (string, bool) {
+// findDuplicateColumn returns a column name that occurs twice, if there is one.
+func (t *Table) findDuplicateColumn() (string, bool) {
 	seen := map[string]bool{}
-	for _, c := range a.after.Columns {
+	for _, c := range t.Columns {
 		name := strings.ToLower(c.Name)
 		if seen[name] {
 			return c.Name, true

@@ -86,6 +86,17 @@ func (c *Column) typeSQL() string {
 	return c.TypeText + fractionSQL(c.Scale)
 }
 
+// TypeWithoutLabels returns the column's type for messages, which must not contain SQL literals.
+func (c *Column) TypeWithoutLabels() string {
+	switch {
+	case c.Members != nil:
+		return c.TypeText
+	case c.Unsigned:
+		return c.typeSQL() + " UNSIGNED"
+	}
+	return c.typeSQL()
+}
+
 // fractionSQL formats a fractional-second precision as "(n)", or "" if it is unset.
 func fractionSQL(digits int) string {
 	if digits < 0 {

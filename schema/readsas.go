@@ -79,3 +79,48 @@ func (c *Column) stringStorageType() storageType {
 	}
 	return storageType{Type: c.Type, length: c.Length}
 }
+
+// ConvertsUnchanged reports whether ALTER TABLE keeps every value, other than NULL, if it redefines
+// c as next.
+func (c *Column) ConvertsUnchanged(next *Column) bool {
+	a, b := c.storageType(), next.storageType()
+	isInteger := func(t Type) bool { return t >= TypeTinyInt && t <= TypeBigInt }
+	switch {
+	case next.Unsigned && !c.Unsigned, c.Charset != next.Charset && next.Charset != "utf8mb4":
+		return false
+	case isInteger(a.Type) && isInteger(b.Type):
+		return b.Type > a.Type || b.Type == a.Type && c.Unsigned == next.Unsigned
+	case c.Type == TypeEnum && next.stringCapacity() > 0:
+		return !slices.ContainsFunc(c.Members, func(label string) bool { return int64(len(label)) > next.stringCapacity() })
+	case c.stringCapacity() > 0 && next.stringCapacity() > 0 && next.Type != TypeChar && next.Type != TypeBinary: // these types pad
+		return c.Type.isBinary() == next.Type.isBinary() && next.stringCapacity() >= c.stringCapacity()
+	case a.Type != b.Type, a.Type == TypeText && c.Type != next.Type:
+		return false
+	case a.Type == TypeSet: // the order of the labels is part of a value
+		return slices.Equal(c.Members, slices.DeleteFunc(slices.Clone(next.Members), func(label string) bool { return !slices.Contains(c.Members, label) }))
+	case a.Type == TypeEnum:
+		return !slices.ContainsFunc(c.Members, func(label string) bool { return !slices.Contains(next.Members, label) })
+	case a.Type == TypeDecimal:
+		return b.scale >= a.scale && b.length-b.scale >= a.length-a.scale
+	case a.Type == TypeBinary, a.Type == TypeFloat, a.Type == TypeDouble:
+		return a == b
+	}
+	return b.length >= a.length && b.scale >= a.scale
+}
+
+// stringCapacity returns the maximum length of a character or binary string, and 0 for other types.
+func (c *Column) stringCapacity() int64 {
+	switch c.Type {
+	case TypeChar, TypeVarchar, TypeBinary, TypeVarbinary:
+		return int64(max(c.Length, 1))
+	case TypeTinyText, TypeTinyBlob:
+		return 1<<8 - 1
+	case TypeText, TypeBlob:
+		return 1<<16 - 1
+	case TypeMediumText, TypeMediumBlob:
+		return 1<<24 - 1
+	case TypeLongText, TypeLongBlob:
+		return 1<<32 - 1
+	}
+	return 0
+}

@@ -219,7 +219,7 @@ func (t *Tracker) restoreSupplied(supplied []*Table) {
 // normalizeID converts id to lower case if the server stores names that way.
 func (t *Tracker) normalizeID(id ID) ID {
 	if t.lowerCase {
-		return ID{Database: strings.ToLower(id.Database), Name: strings.ToLower(id.Name)}
+		return lowerID(id)
 	}
 	return id
 }

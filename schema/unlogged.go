@@ -112,6 +112,8 @@ func (r *rewriter) noteUnlogged(tokens []token) {
 	}
 }
 
+var cascadingActions = []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON UPDATE CASCADE", "ON UPDATE SET NULL"}
+
 // CascadingKeys returns the foreign keys in the output of SHOW CREATE TABLE that change the
 // table's rows when a parent row changes. Each has the form "name (ON DELETE CASCADE)".
 // SET DEFAULT is ignored, because InnoDB treats it as RESTRICT.
@@ -132,7 +134,7 @@ func CascadingKeys(createTable string) (keys []string) {
 			continue
 		}
 		var actions []string
-		for _, action := range []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON UPDATE CASCADE", "ON UPDATE SET NULL"} {
+		for _, action := range cascadingActions {
 			if indexKeywords(key, strings.Fields(action)...) >= 0 {
 				actions = append(actions, action)
 			}

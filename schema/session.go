@@ -1,0 +1,267 @@
+package schema
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Session applies statements that no server has validated, such as those of a migration, to a
+// [Tracker]. Unlike [Tracker.Apply], it rejects unknown names and run-on statements, and keeps the
+// state of a client connection. Its errors contain no SQL literals.
+type Session struct {
+	tracker    *Tracker
+	database   string
+	databases  map[string]bool   // databases that exist, although the tracker may have no entry for them
+	variables  map[string]string // known values, by lower-case name; a user variable starts with @
+	temporary  map[ID]bool
+	views      map[ID]bool
+	procedures map[ID]procedure // by lower-case name
+}
+
+// Outcome describes the effects of a statement in a [Session].
+type Outcome struct {
+	Changes []Change
+	// RenamedColumns maps the lower-case old name of a column to its new name, or to "" if the
+	// column was dropped.
+	RenamedColumns map[string]string
+	Copied         ID   // the source of CREATE TABLE ... LIKE or ... SELECT
+	Unknown        []ID // the affected tables whose definitions cannot be determined
+	Unlogged       []UnloggedChange
+	Cascades       bool // the statement declares a foreign key that changes the table's rows
+	Written        []ID // the tables whose rows DML may change
+	BinlogOff      bool // sql_log_bin is 0
+	// Hidden names a construct, such as EXECUTE, that may run DDL which the statement does not show.
+	Hidden string
+}
+
+// NewSession returns a session that modifies t. The default database may be "".
+func NewSession(t *Tracker, database string) *Session {
+	return &Session{
+		tracker: t, database: database, databases: map[string]bool{t.normalizeID(ID{Database: database}).Database: true},
+		variables: t.defaultVariables(), temporary: map[ID]bool{}, views: map[ID]bool{}, procedures: map[ID]procedure{},
+	}
+}
+
+// Run applies one statement. After an error, the tracker is unchanged.
+func (s *Session) Run(statement string) (out Outcome, err error) {
+	d, k, tokens := s.scan(statement)
+	if len(tokens) == 0 {
+		return out, nil
+	}
+	out.BinlogOff = s.isOff(logBinVariable) || disablesBinlog(d)
+	if out.Hidden = s.findHiddenDDL(tokens); out.Hidden != "" {
+		return out, nil
+	}
+	if object, rest := cutObjectType(tokens); object.isAny("PROCEDURE", "FUNCTION", "TRIGGER", "EVENT", "PACKAGE") && !tokens[0].is("DROP") {
+		return out, s.defineProgram(tokens[0], object, rest)
+	}
+	if err := checkSingleStatement(tokens); err != nil {
+		return out, err
+	}
+	switch {
+	case k == changesRows:
+		out.Written, err = s.checkDML(d, tokens)
+	case k == noTableChange, k == unknownKind:
+		err = s.runOther(k, tokens)
+	default:
+		if err = s.runDDL(d, k, tokens, &out); err != nil {
+			err = fmt.Errorf("%s %s: %w", k, strings.TrimPrefix(subjectName(tokens, d.Database), "."), err)
+		}
+	}
+	return out, err
+}
+
+// Load applies one statement of a schema dump. It skips rows, and allows references to tables that
+// are defined later.
+func (s *Session) Load(statement string) error {
+	_, first := leadingTokens(DDL{Statement: statement}, s.tracker.flavor)
+	switch {
+	case classify(first) == changesRows:
+		return nil
+	case startsWith(first, "USE") && len(first) > 1:
+		s.databases[s.tracker.normalizeID(ID{Database: first[1].text}).Database] = true
+	case classify(first) == createTable:
+		s.databases[s.tracker.normalizeID(subjectOf(first, s.database)).Database] = true
+	}
+	s.variables[foreignKeysVariable], s.variables[timestampsVariable] = "0", "1"
+	out, err := s.Run(statement)
+	if out.Hidden == sourceCommand {
+		return errors.New("SOURCE is not supported in a schema dump; concatenate the files")
+	}
+	return err
+}
+
+// scan returns a statement with its session context, its kind and all of its tokens.
+func (s *Session) scan(statement string) (DDL, statementKind, []token) {
+	d := DDL{Database: s.database, SQLMode: s.sqlMode(), ImplicitTimestamps: s.isOff(timestampsVariable)}
+	d.Statement = s.tracker.disableNewerComments(statement, d.SQLMode)
+	head, first := leadingTokens(d, s.tracker.flavor)
+	return d, classify(first), head.allTokens()
+}
+
+// runOther runs a statement that changes no permanent table.
+func (s *Session) runOther(k statementKind, tokens []token) error {
+	object, rest := cutObjectType(tokens)
+	switch {
+	case tokens[0].is("SET"):
+		return s.setVariables(tokens[1:])
+	case tokens[0].is("USE"):
+		if len(tokens) != 2 {
+			return errors.New("USE needs one database name")
+		}
+		s.database = tokens[1].text
+		return s.checkDatabase(s.database)
+	case isTemporary(tokens):
+		e := temporaryEffects(tokens, s.database)
+		for _, id := range e.Tables {
+			s.temporary[s.tracker.normalizeID(id)] = e.Makes
+		}
+	case object.is("VIEW"):
+		s.views[s.tracker.normalizeID(tableID(rest, s.database))] = !tokens[0].is("DROP")
+	case tokens[0].isAny("PREPARE", "DEALLOCATE", "EXPLAIN", "DESCRIBE", "DESC", "TABLE", "VALUES", "("), startsWith(tokens, "DROP", "PREPARE"):
+	case k == unknownKind, tokens[0].isAny("CREATE", "ALTER", "DROP") && object.kind == tokenEnd,
+		tokens[0].is("CHANGE") && !startsWith(tokens[1:], "MASTER") && !startsWith(tokens[1:], "REPLICATION"):
+		return fmt.Errorf("unknown statement that begins with %q", firstWords(tokens))
+	}
+	return nil
+}
+
+// cutObjectType returns the object type of a CREATE, ALTER or DROP statement, and the tokens from
+// the object's name on. Unlike classifyObject, it returns no type after an unknown word.
+func cutObjectType(tokens []token) (object token, rest []token) {
+	if !tokens[0].isAny("CREATE", "ALTER", "DROP") {
+		return token{}, nil
+	}
+	for i := 1; i < len(tokens); i++ {
+		t := tokens[i]
+		switch _, isTable := objects[strings.ToUpper(t.text)]; {
+		case t.kind != tokenWord, tokens[i-1].isAny("=", "@", "."):
+		case isTable, t.isAny(nonTableObjects...):
+			return t, afterExists(tokens[i+1:])
+		case !t.isAny("OR", "REPLACE", "TEMPORARY", "ONLINE", "OFFLINE", "IGNORE", "UNIQUE", "FULLTEXT", "SPATIAL", "VECTOR",
+			"ALGORITHM", "DEFINER", "SQL", "SECURITY", "INVOKER", "AGGREGATE", "UNDO", "JSON", "RELATIONAL", "DUALITY"):
+			return token{}, nil
+		}
+	}
+	return token{}, nil
+}
+
+var errRunOn = errors.New("another statement begins inside this one; add the missing delimiter")
+
+// checkSingleStatement detects a missing delimiter or parenthesis. The parser cannot, because it
+// sees only parts of some statements.
+func checkSingleStatement(tokens []token) error {
+	start := 1
+	switch {
+	case tokens[0].isAny("GRANT", "REVOKE"): // privileges have the names of statements
+		start = max(1, slices.IndexFunc(tokens, func(t token) bool { return t.isAny("TO", "FROM") }))
+	case tokens[0].is("SHOW"):
+		start = 2
+	}
+	wrapsDML, depth := tokens[0].isAny("WITH", "EXPLAIN", "ANALYZE", "DESCRIBE", "DESC", "LOAD"), 0
+	for i, t := range tokens {
+		depth += depthDelta(t)
+		if i >= start && !tokens[i-1].isAny(".", "@", "ON") && (t.is(";") || startsDDL(tokens[i:]) || !wrapsDML && startsDML(tokens[i:])) {
+			return errRunOn
+		}
+	}
+	if depth != 0 {
+		return errors.New("unbalanced parentheses")
+	}
+	return nil
+}
+
+// startsDDL reports whether tokens begin a statement, not a clause, that changes permanent tables.
+func startsDDL(tokens []token) bool {
+	switch object, rest := cutObjectType(tokens); {
+	case object.isAny("INDEX", "KEY"):
+		return tokens[0].is("CREATE") || len(rest) > 1 && rest[1].is("ON")
+	case object.isAny("TABLE", "TABLES", "DATABASE", "SCHEMA"):
+		return len(rest) > 0 && rest[0].isName() && !isTemporary(tokens)
+	case tokens[0].is("TRUNCATE"):
+		n := 1 + nameLen(tokens[1:])
+		return startsWith(tokens[1:], "TABLE") || n > 1 && typeNames[strings.ToUpper(tokens[1].text)] == TypeUnknown && (n == len(tokens) || tokens[n].is(";"))
+	}
+	return tokens[0].is("RENAME") && classifyRename(tokens[1:]) == renameTable
+}
+
+func startsDML(tokens []token) bool {
+	return startsWith(tokens, "INSERT", "INTO") || startsWith(tokens, "REPLACE", "INTO") || startsWith(tokens, "DELETE", "FROM") ||
+		tokens[0].is("UPDATE") && startsWith(tokens[1+nameLen(tokens[1:]):], "SET")
+}
+
+// procedure is the body of a stored procedure, and the database in which it resolves names.
+type procedure struct {
+	database string
+	body     []token
+}
+
+func lowerID(id ID) ID {
+	return ID{Database: strings.ToLower(id.Database), Name: strings.ToLower(id.Name)}
+}
+
+// defineProgram handles CREATE or ALTER of a stored program. The tokens start at its name.
+func (s *Session) defineProgram(verb, object token, tokens []token) error {
+	if verb.is("CREATE") && object.isAny("PROCEDURE", "PACKAGE") {
+		id := tableID(tokens, s.database)
+		s.procedures[lowerID(id)] = procedure{id.Database, tokens}
+		if indexKeywords(tokens, "BEGIN") < 0 {
+			return nil
+		}
+		for i := range slices.Backward(tokens) { // DDL is valid up to the last END
+			if tokens[i].is("END") {
+				tokens = tokens[i:]
+				break
+			}
+		}
+	}
+	for i := range tokens {
+		if startsDDL(tokens[i:]) {
+			return errRunOn
+		}
+	}
+	if on := indexKeywords(tokens, "ON"); object.is("TRIGGER") && on >= 0 {
+		return s.checkTable(tableID(tokens[on+1:], s.database))
+	}
+	return nil
+}
+
+const sourceCommand = "SOURCE"
+
+// findHiddenDDL returns the value of Outcome.Hidden.
+func (s *Session) findHiddenDDL(tokens []token) string {
+	switch object, _ := cutObjectType(tokens); {
+	case tokens[0].is(sourceCommand), startsWith(tokens, `\`, "."):
+		return sourceCommand
+	case tokens[0].isAny("EXECUTE", "BINLOG"):
+		return strings.ToUpper(tokens[0].text)
+	case tokens[0].is("CALL") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}):
+		return "CALL " + tableID(tokens[1:], s.database).String()
+	case object.is("EVENT") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}):
+		return "the event"
+	case startsWith(tokens, "BEGIN", "NOT", "ATOMIC"), tokens[0].isAny("IF", "CASE", "WHILE", "REPEAT", "LOOP", "FOR"):
+		return "the compound statement"
+	}
+	return ""
+}
+
+// mayRunDDL reports whether p, or a procedure that it calls, is unknown or contains DDL or dynamic SQL.
+func (s *Session) mayRunDDL(p procedure, visited map[ID]bool) bool {
+	for i, t := range p.body {
+		if t.is("EXECUTE") || startsDDL(p.body[i:]) {
+			return true
+		}
+		if !t.is("CALL") {
+			continue
+		}
+		if id := lowerID(tableID(p.body[i+1:], p.database)); !visited[id] {
+			visited[id] = true
+			if callee, known := s.procedures[id]; !known || s.mayRunDDL(callee, visited) {
+				return true
+			}
+		}
+	}
+	return false
+}
