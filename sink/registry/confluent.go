@@ -114,11 +114,7 @@ func (c *Client) existingID(ctx context.Context, s Schema, path string, id int64
 }
 
 func (c *Client) checkForm(s Schema, registered string, id int64) error {
-	same := c.cfg.Same
-	if same == nil {
-		same = sameForm
-	}
-	if same(s.Text, registered) {
+	if c.cfg.SameForm(s.Text, registered) {
 		return nil
 	}
 	return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf("the fields or types of schema %d differ from those of the records, and cdcd cannot convert records to another schema", id)}

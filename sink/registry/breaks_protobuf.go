@@ -1,0 +1,67 @@
+package registry
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+type protobufField struct{ name, kind string }
+
+var protobufLine = regexp.MustCompile(`^( *)(?:message (\S+) \{|(?:optional |repeated )?(\S+) (\S+) = \d+)`)
+
+// parseProtobuf returns the package of a schema, and the fields of each message by its nested name.
+// It relies on the converter's indentation and consecutive field numbers.
+func parseProtobuf(text string) (pkg string, messages map[string][]protobufField) {
+	messages = map[string][]protobufField{}
+	var path []string
+	for line := range strings.Lines(text) {
+		switch m := protobufLine.FindStringSubmatch(line); {
+		case strings.HasPrefix(line, "package "):
+			pkg = line
+		case m == nil:
+		case m[2] != "":
+			path = append(path[:min(len(path), len(m[1])/2)], m[2])
+			messages[strings.Join(path, ".")] = nil
+		default:
+			name := strings.Join(path, ".")
+			messages[name] = append(messages[name], protobufField{name: m[4], kind: m[3]})
+		}
+	}
+	return pkg, messages
+}
+
+// scalarGroups maps interchangeable scalar types to the same number.
+var scalarGroups = map[string]int{"int32": 1, "int64": 1, "bool": 1, "string": 2, "bytes": 2, "float": 3, "double": 4}
+
+// protobufBreaks is [Breaks] for Protobuf, which matches fields by number.
+// Source: io.confluent.kafka.schemaregistry.protobuf.diff.
+func protobufBreaks(written, next string) (all []Incompatibility) {
+	oldPackage, oldMessages := parseProtobuf(written)
+	newPackage, newMessages := parseProtobuf(next)
+	if oldPackage != newPackage {
+		return []Incompatibility{{Rule: "PACKAGE_CHANGED", Why: "the package was renamed"}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(oldMessages)) {
+		old := oldMessages[name]
+		fields, exists := newMessages[name]
+		if !exists {
+			all = append(all, Incompatibility{Rule: "MESSAGE_REMOVED", Why: "the message " + name + " was removed"})
+		}
+		for i, f := range fields[:min(len(fields), len(old))] {
+			rule := "FIELD_SCALAR_KIND_CHANGED"
+			switch a, b := scalarGroups[old[i].kind], scalarGroups[f.kind]; {
+			case old[i].kind == f.kind, a == b && a != 0:
+				continue
+			case a == b:
+				rule = "FIELD_NAMED_TYPE_CHANGED"
+			case a == 0 || b == 0:
+				rule = "FIELD_KIND_CHANGED"
+			}
+			all = append(all, Incompatibility{Field: f.name, Rule: rule, Why: fmt.Sprintf("field number %d changed from %s to %s", i+1, old[i].kind, f.kind)})
+		}
+	}
+	return all
+}
