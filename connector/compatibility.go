@@ -3,19 +3,14 @@ package connector
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"hash/fnv"
 	"reflect"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/layout"
 	"cdcd/schema"
-	"cdcd/sink/format"
-	"cdcd/sink/printer/json"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
@@ -25,85 +20,24 @@ import (
 // produces a schema that a schema registry would reject. It assumes the default compatibility
 // rules and does not contact a registry.
 type compatChecker struct {
-	log         *zap.Logger
-	capture     func(schema.ID) bool
-	transforms  transform.Chain
-	transformed *format.Encoder             // the encoder with transforms, which can add columns to a key
-	tables      map[schema.ID]*schema.Table // the last known definitions, including dropped tables
-	// encoder applies no transforms. It uses the two probes below as its converters, so that
-	// they receive the structure of a table's record key and value.
-	encoder    *format.Encoder
-	key, value converterProbe
-}
-
-// converterProbe inspects the output of the key converter or the value converter.
-type converterProbe struct {
-	probePrinter
-	ids      fakeSchemaIDs
-	write    shape.Printer // the configured converter, with fake schema IDs
-	registry *registry.Config
+	log        *zap.Logger
+	capture    func(schema.ID) bool
+	transforms transform.Chain
+	tables     map[schema.ID]*schema.Table // the last known definitions, including dropped tables
+	records    *layout.Describer
 }
 
 // newCompatChecker returns a checker that compares later DDL with the given table definitions.
 func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.Table, log *zap.Logger) (*compatChecker, error) {
-	f := &compatChecker{log: log, capture: cfg.Filter.Table, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
+	f := &compatChecker{log: log, capture: cfg.Filter.HasChangeTopic, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
 	for _, t := range tables {
 		if f.capture(t.ID) {
 			f.tables[t.ID] = t
 		}
 	}
-	if err := errors.Join(f.key.init(ctx, cfg.Format.KeyPrinter), f.value.init(ctx, cfg.Format.ValuePrinter)); err != nil {
-		return nil, err
-	}
-	plain := cfg.Format
-	plain.DeadLetterTopic = "" // targetNeeds reports a collision with a table's topic
-	plain.KeyPrinter, plain.ValuePrinter = &f.key.probePrinter, &f.value.probePrinter
 	var err error
-	if f.transformed, err = format.NewEncoder(plain); err != nil {
-		return nil, err
-	}
-	plain.Transforms = nil
-	f.encoder, err = format.NewEncoder(plain)
+	f.records, err = layout.New(ctx, cfg.Format)
 	return f, err
-}
-
-func (s *converterProbe) init(ctx context.Context, p shape.Printer) (err error) {
-	s.ids.known = map[string]int64{}
-	s.write, err = config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
-		s.registry = &c
-		return &s.ids, nil
-	})
-	return err
-}
-
-// fakeSchemaIDs assigns schema IDs as an empty registry would.
-type fakeSchemaIDs struct {
-	known map[string]int64 // maps a schema's text to its ID
-	last  registry.Schema
-}
-
-// ID implements [config.SchemaIDs].
-func (n *fakeSchemaIDs) ID(_ context.Context, s registry.Schema) (int64, error) {
-	n.last = s
-	if n.known[s.Text] == 0 {
-		n.known[s.Text] = int64(len(n.known) + 1)
-	}
-	return n.known[s.Text], nil
-}
-
-// probePrinter is a [shape.Printer] that serializes nothing. It saves the arguments of Compile,
-// which reveal the topic and structure of a table's records.
-type probePrinter struct {
-	json.Converter
-
-	topic string
-	nodes []*shape.Node
-}
-
-// Compile implements [shape.Printer].
-func (n *probePrinter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	n.topic, n.nodes = topic, nodes
-	return make([]*shape.Program, len(nodes)), nil
 }
 
 // checkChanges warns if a DDL statement changes the record keys of a captured table or makes
@@ -140,76 +74,28 @@ type recordLayout struct {
 // this layout depends on row values, or if the table cannot be encoded. An encoding error is
 // ignored here, because it occurs again when the table's next row is encoded.
 func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
-	f.key.nodes, f.value.nodes = nil, nil
-	if _, err := f.encoder.Plan(t); err != nil || len(f.value.nodes) == 0 {
+	templates, err := f.records.Encoder.Templates(t)
+	if err != nil {
 		return out, false
 	}
-	r := transform.Record{Topic: f.value.topic, Value: f.value.nodes[0]}
-	if len(f.key.nodes) > 0 {
-		r.Key = f.key.nodes[0]
-	}
+	r := templates[0].Record
+	r.Headers = slices.Clone(r.Headers)
 	if keep, err := f.transforms.Apply(&transform.Context{}, &r); !keep || err != nil {
 		return out, false
 	}
-	var err error
 	out.topic = r.Topic
 	if r.Key != nil {
-		out.key, out.keyColumns = r.Key.Schema, columnsOf(r.Key)
-		if out.sample, out.keys, err = f.key.encodeSample(r.Topic, out.key); err != nil {
+		out.key, out.keyColumns = r.Key.Schema, layout.Columns(r.Key)
+		if out.sample, out.keys, err = f.records.Key.Sample(r.Topic, out.key); err != nil {
 			return out, false
 		}
 	}
-	if r.Value != nil && f.value.registry != nil {
-		if _, out.values, err = f.value.encodeSample(r.Topic, r.Value.Schema); err != nil {
+	if r.Value != nil && f.records.Value.Registry != nil {
+		if _, out.values, err = f.records.Value.Sample(r.Topic, r.Value.Schema); err != nil {
 			return out, false
 		}
 	}
 	return out, true
-}
-
-// encodeSample serializes a sample value and returns it with its registry schema, if any.
-func (s *converterProbe) encodeSample(topic string, of *shape.Schema) ([]byte, registry.Schema, error) {
-	s.ids.last = registry.Schema{}
-	write, err := s.write.Writer(topic, of)
-	if err != nil {
-		return nil, registry.Schema{}, err
-	}
-	v := sampleValue(of)
-	return write(nil, &v), s.ids.last, nil
-}
-
-// sampleValue returns a dummy value of schema s, for checking whether two schemas serialize
-// identically. Numbers are derived from the logical type, so that a change from milliseconds to
-// microseconds, for example, changes the result.
-func sampleValue(s *shape.Schema) shape.Value {
-	n := int64(1)
-	if s.Name != "" {
-		meaning := fnv.New32a()
-		_, _ = fmt.Fprint(meaning, s.Name, s.Scale())
-		n = int64(meaning.Sum32() % 100)
-	}
-	switch s.Kind {
-	case shape.Struct:
-		v := shape.Value{Kind: shape.Struct}
-		for _, f := range s.Fields {
-			v.Items = append(v.Items, sampleValue(f.Schema))
-		}
-		return v
-	case shape.Array:
-		return shape.List(sampleValue(s.Items))
-	case shape.Map:
-		return shape.Value{Kind: shape.Map, Items: []shape.Value{sampleValue(s.Keys), sampleValue(s.Items)}}
-	case shape.Float32, shape.Float64:
-		return shape.Real(s.Kind, float64(n))
-	case shape.Boolean:
-		return shape.Flag(true)
-	case shape.String: // a string serializes the same for every logical type
-		return shape.Text("1")
-	case shape.Bytes:
-		return shape.Raw([]byte{byte(n)})
-	case shape.Int8, shape.Int16, shape.Int32, shape.Int64, shape.Pending:
-	}
-	return shape.Integer(s.Kind, n)
 }
 
 func (f *compatChecker) compareTables(before, now *schema.Table) {
@@ -218,26 +104,13 @@ func (f *compatChecker) compareTables(before, now *schema.Table) {
 	if !okOld || !okNext {
 		return
 	}
-	f.warnIncompatible(now, f.key.registry, old.keys, next.keys)
-	f.warnIncompatible(now, f.value.registry, old.values, next.values)
+	f.warnIncompatible(now, f.records.Key.Registry, old.keys, next.keys)
+	f.warnIncompatible(now, f.records.Value.Registry, old.values, next.values)
 	if bytes.Equal(old.sample, next.sample) {
 		return
 	}
 	f.log.Warn("DDL changed the record keys of a table; rows may move to other partitions, and a compacted topic retains the old keys",
-		zap.Stringer("table", now.ID), zap.Strings("columns", differingFields(old.key, next.key)), zap.String("fix", keyChangeFix(old.key, next.key, now)))
-}
-
-// keyChangeFix returns advice for a table whose record keys changed: how to restore the old
-// keys or, if that is impossible, how to consume each row's changes in order.
-func keyChangeFix(old, next *shape.Schema, t *schema.Table) string {
-	former := fieldNames(old)
-	dropped := slices.ContainsFunc(former, func(name string) bool {
-		return !slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return c.Name == name })
-	})
-	if len(former) == 0 || dropped || slices.Equal(former, fieldNames(next)) {
-		return "if the order of a row's changes matters, let consumers finish the existing records before they read new ones"
-	}
-	return fmt.Sprintf("to keep the old keys, add %s:%s to message.key.columns, if these columns are still unique", t.ID, strings.Join(former, ","))
+		zap.Stringer("table", now.ID), zap.Strings("columns", differingFields(old.key, next.key)), zap.String("fix", layout.KeyChangeFix(old.key, next.key, now)))
 }
 
 // warnIncompatible logs the schema changes that a registry rejects at its default compatibility
@@ -270,16 +143,6 @@ func differingFields(a, b *shape.Schema) (names []string) {
 				names = append(names, f.Name)
 			}
 		}
-	}
-	return names
-}
-
-func fieldNames(s *shape.Schema) (names []string) {
-	if s == nil {
-		return nil
-	}
-	for _, f := range s.Fields {
-		names = append(names, f.Name)
 	}
 	return names
 }

@@ -186,11 +186,11 @@ func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed b
 		r, _ := f.describeRecords(t)
 		return r.topic, r.key != nil
 	}
-	topic, err := f.encoder.Topic(t)
+	topic, err := f.records.Encoder.Topic(t)
 	if err != nil { // reported later, when a row of the table is encoded
 		return "", false
 	}
-	return topic, f.encoder.Keyed(t)
+	return topic, f.records.Encoder.Keyed(t)
 }
 
 // targetNeeds returns the topics and features that a connector with these tables requires of

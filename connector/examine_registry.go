@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
+	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
@@ -22,7 +23,7 @@ func examineRegistries(ctx context.Context, cfg config.Config) (all []CheckResul
 				checked = append(checked, c.URLs[0])
 				all = append(all, CheckResult{"schema registry", examineRegistry(ctx, c)})
 			}
-			return &fakeSchemaIDs{known: map[string]int64{}}, nil
+			return &layout.SchemaIDs{}, nil
 		})
 		if err != nil {
 			all = append(all, CheckResult{"schema registry", fatalReport(err)})

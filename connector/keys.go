@@ -12,7 +12,6 @@ import (
 	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/sink/format"
-	"cdcd/sink/shape"
 )
 
 // maxListedColumns limits the number of column names in a warning about record keys.
@@ -62,7 +61,7 @@ func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 		r, _ := f.describeRecords(t)
 		added = r.keyColumns
 	}
-	return f.transformed.KeyHazards(t, added)
+	return f.records.Encoder.KeyHazards(t, added)
 }
 
 // warnKeys logs the record key warnings that apply to a table's new definition but not to its
@@ -85,16 +84,4 @@ func appendColumnNames(names []string, t *schema.Table, columns []int) []string 
 		names = append(names, fmt.Sprintf("%s.%s (%s)", t.ID, t.Columns[i].Name, t.Columns[i].TypeText))
 	}
 	return names
-}
-
-// columnsOf returns the indexes of the table columns that are copied unchanged into n, which is
-// a record key or one of its fields.
-func columnsOf(n *shape.Node) (columns []int) {
-	if c, ok := n.Source.(*shape.Column); ok {
-		return []int{c.Index}
-	}
-	for _, part := range n.Parts {
-		columns = append(columns, columnsOf(part)...)
-	}
-	return columns
 }

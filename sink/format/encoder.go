@@ -73,19 +73,29 @@ func NewEncoder(cfg Config) (*Encoder, error) {
 // Plan compiles t. The plan is immutable and may be used by several goroutines, each with its
 // own Batch. An error names the table and the column that cannot be encoded.
 func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
-	columns, err := enc.compileColumns(t)
-	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+	p, inputs, err := enc.newPlan(t)
+	if err == nil {
+		err = enc.initFormSets(p.forms[:], inputs, t.ID.String())
 	}
-	topic, err := enc.Topic(t)
 	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", t.ID, err)
-	}
-	p := &plan{encoder: enc, table: t, topic: topic}
-	if err := p.compile(columns); err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
 	return p, nil
+}
+
+// newPlan returns the plan of a change topic without its forms, and the inputs of these forms.
+func (enc *Encoder) newPlan(t *schema.Table) (*plan, []formInput, error) {
+	columns, err := enc.compileColumns(t)
+	if err != nil {
+		return nil, nil, err
+	}
+	topic, err := enc.Topic(t)
+	if err != nil {
+		return nil, nil, err
+	}
+	p := &plan{encoder: enc, table: t, topic: topic}
+	inputs, err := p.buildInputs(columns)
+	return p, inputs, err
 }
 
 func (enc *Encoder) compileColumns(t *schema.Table) ([]column, error) {

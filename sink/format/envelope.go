@@ -10,18 +10,17 @@ import (
 	"cdcd/sink/shape"
 )
 
-// compile builds the key and value templates for each kind of record that the table produces,
-// and stores them in p.forms.
+// buildInputs returns the key and value templates for each kind of record that the table produces.
 // Source: TableSchemaBuilder, Envelope.
-func (p *plan) compile(columns []column) error {
+func (p *plan) buildInputs(columns []column) ([]formInput, error) {
 	name := shape.AdjustSchemaName(string(p.encoder.cfg.SchemaNames), p.topic)
 	changes, err := p.buildEnvelopes(name, columns)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	streamed, snapshot, err := p.buildKeys(name, columns)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	after := changes[createRecord].Parts[afterIndex]
 	p.after = after.Parts
@@ -40,7 +39,7 @@ func (p *plan) compile(columns []column) error {
 	if p.encoder.deadLetters != nil {
 		p.initKeptTombstones(inputs)
 	}
-	return p.encoder.initFormSets(p.forms[:], inputs, p.table.ID.String())
+	return inputs, nil
 }
 
 // canPreEscapeJSON reports whether the table's JSON columns can be escaped as they are decoded.

@@ -1,6 +1,11 @@
 package format
 
 import (
+	"slices"
+	"sync"
+
+	"cdcd/event"
+	"cdcd/schema"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -69,4 +74,57 @@ func otherKey(key *shape.Node) *shape.Node {
 		other.Parts = append(other.Parts, part)
 	}
 	return other
+}
+
+// Template describes one kind of record of a change topic, before the transforms.
+type Template struct {
+	transform.Record
+
+	Op      event.Op
+	Skipped bool // the table produces no such record with this configuration
+	// Compile runs the transforms with the given row values, and compiles the result with the
+	// converters, as a [Plan] does.
+	Compile func(answers []shape.Value) error
+}
+
+// Templates returns the templates of a table's change topic, in a fixed order that starts with the
+// insert. It does not call the converters.
+func (enc *Encoder) Templates(t *schema.Table) ([]Template, error) {
+	p, inputs, err := enc.newPlan(t)
+	if err != nil {
+		return nil, err
+	}
+	compileAll := sync.OnceValue(func() error { return enc.initFormSets(p.forms[:], inputs, "") })
+	var templates []Template
+	add := func(kind recordKind, in formInput) {
+		in.tags = nil
+		templates = append(templates, Template{in.Record, kind.operation(), p.skips(kind), func(answers []shape.Value) error {
+			if !enc.rewritesRecords() {
+				return compileAll()
+			}
+			_, err := (&formTree{encoder: enc, chain: enc.cfg.Transforms, input: in}).newNode(answers)
+			return err
+		}})
+	}
+	for kind, in := range inputs {
+		if add(recordKind(kind), in); in.tags != nil {
+			in.Headers = slices.Concat(in.Headers, in.tags)
+			add(recordKind(kind), in)
+		}
+	}
+	return templates, nil
+}
+
+// operation returns the row change that produces this kind of record.
+func (kind recordKind) operation() event.Op {
+	return [tableKinds]event.Op{
+		createRecord: event.Create, updateRecord: event.Update, deleteRecord: event.Delete, readRecord: event.Read, truncateRecord: event.Truncate,
+		tombstoneRecord: event.Delete, oldKeyDelete: event.Update, oldKeyTombstone: event.Update, newKeyCreate: event.Update,
+	}[kind]
+}
+
+// skips reports whether the plan never writes a kind of record.
+func (p *plan) skips(kind recordKind) bool {
+	return slices.Contains(p.encoder.cfg.Skip, kind.operation()) || kind >= oldKeyDelete && len(p.keyColumns) == 0 ||
+		(kind == tombstoneRecord || kind == oldKeyTombstone) && !p.encoder.cfg.Tombstones
 }

@@ -71,11 +71,7 @@ func (t *script) shouldEvaluate(r *Record) (applies, keep bool, err error) {
 // evaluate returns the result of the expression for r. A constant expression is evaluated once.
 // Otherwise [Context.Ask] arranges for it to be evaluated for each row.
 func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
-	headers := make(map[string]*shape.Node, len(r.Headers))
-	for _, h := range r.Headers {
-		headers[h.Name] = h.Value
-	}
-	plan := t.expression.Plan(&expression.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: headers})
+	plan := t.expression.Plan(scriptInput(r))
 	if v, constant, err := plan.Constant(); constant {
 		return v, t.annotateError(err)
 	}
@@ -83,6 +79,14 @@ func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
 		v, err := plan.Evaluate(row)
 		return v, t.annotateError(err)
 	})
+}
+
+func scriptInput(r *Record) *expression.Record {
+	headers := make(map[string]*shape.Node, len(r.Headers))
+	for _, h := range r.Headers {
+		headers[h.Name] = h.Value
+	}
+	return &expression.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: headers}
 }
 
 func (t *script) annotateError(err error) error {

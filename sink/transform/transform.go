@@ -75,6 +75,8 @@ type Context struct {
 	log        *zap.Logger // the step's logger
 	legacyKeys bool        // the step must produce the keys and partitions of release 0.2
 	unwrapped  bool        // the record is a tombstone that ExtractNewRecordState kept in place of its delete
+
+	observe func(s *Step, input *Record, applies bool) // set by [Chain.Explore]
 }
 
 // errNeedsRowValue interrupts a chain until the caller supplies a row value.
@@ -161,7 +163,11 @@ func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
 	if err := s.prepareNulls(c, r); err != nil {
 		return false, err
 	}
-	if skip := s.Predicate != nil && s.Predicate(r) == s.Negate; skip || r.predicateErr != nil {
+	skip := s.Predicate != nil && s.Predicate(r) == s.Negate
+	if c.observe != nil {
+		c.observe(s, r, !skip)
+	}
+	if skip || r.predicateErr != nil {
 		return true, r.predicateErr
 	}
 	c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys

@@ -54,6 +54,8 @@ type planner struct {
 	// unsupported is the first ErrUnsupported or errLimit that occurred while precomputing
 	// constants.
 	unsupported error
+	// observe, if set, receives each operation whose operands are constant.
+	observe func(operands []planned, err error)
 }
 
 func newPlanner(e *Expression, r *Record) *planner {
@@ -115,6 +117,9 @@ func (p *planner) planOperation(n *operation) planned {
 		return planned{evaluate: evaluate}
 	}
 	v, err := evaluate(p.frame)
+	if p.observe != nil {
+		p.observe(operands, err)
+	}
 	if unread, ok := errors.AsType[*unreadFieldError](err); ok {
 		return p.planRead(unread.node)
 	}
