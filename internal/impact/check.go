@@ -1,0 +1,99 @@
+package impact
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"cdcd/connector/config"
+	"cdcd/internal/migration"
+	"cdcd/internal/panics"
+	"cdcd/schema"
+	"cdcd/sink/registry"
+)
+
+// Options configures [Check].
+type Options struct {
+	Database      string // the default database
+	Compatibility registry.Level
+}
+
+// Check applies statements to tracker. It returns the problems that precede the migration, and then
+// the findings of each statement. An error means that the check could not run.
+func Check(ctx context.Context, connectors []config.Config, tracker *schema.Tracker, statements []migration.Statement, o Options) (_ []Finding, err error) {
+	defer panics.RecoverAbort(&err) // a regular expression may time out
+	c := checker{session: schema.NewSession(tracker, o.Database)}
+	initial := c.history.start(tracker.Tables())
+	for _, cfg := range connectors {
+		conn, err := newConnector(ctx, cfg, tracker, initial, o.Compatibility)
+		if err != nil {
+			return nil, fmt.Errorf("connector %s: %w", cfg.Name, err)
+		}
+		c.connectors = append(c.connectors, conn)
+	}
+	var existing, caused []Finding
+	for _, s := range statements {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		caused = append(caused, finish(c.checkStatement(s), s)...)
+	}
+	for _, conn := range c.connectors {
+		existing = append(existing, conn.existingFindings()...)
+	}
+	return append(finish(existing, migration.Statement{}), caused...), nil
+}
+
+// LoadDump applies the statements of a schema dump to tracker.
+func LoadDump(tracker *schema.Tracker, statements []migration.Statement, database string) error {
+	session := schema.NewSession(tracker, database)
+	for _, s := range statements {
+		if err := session.Load(s.SQL); err != nil {
+			return fmt.Errorf("%s:%d:%d: %w", s.File, s.Line, s.Column, err)
+		}
+	}
+	return nil
+}
+
+type checker struct {
+	session    *schema.Session
+	history    history
+	connectors []*connector
+}
+
+func (c *checker) checkStatement(s migration.Statement) (found []Finding) {
+	for _, code := range s.Accepted {
+		if _, known := codes[code]; !known {
+			found = append(found, Finding{Code: unknownCode, Message: fmt.Sprintf("cdcd:accept names the unknown code %q", code)})
+		}
+	}
+	out, err := c.session.Run(s.SQL)
+	switch {
+	case err != nil:
+		return append(found, Finding{Code: invalidStatement, Message: err.Error()})
+	case out.Hidden != "":
+		return append(found, Finding{Code: hiddenDDL, Message: out.Hidden + " may run DDL that cannot be checked"})
+	}
+	changes := c.history.apply(out)
+	for _, conn := range c.connectors {
+		found = append(found, conn.checkStatement(out, changes)...)
+	}
+	return found
+}
+
+// finish adds the position and the defaults to findings, applies cdcd:accept and removes duplicates.
+func finish(found []Finding, s migration.Statement) (finished []Finding) {
+	seen := map[Finding]bool{}
+	for _, f := range found {
+		f.File, f.Line, f.Column = s.File, s.Line, s.Column
+		f.Severity, f.Fix = cmp.Or(f.Severity, codes[f.Code].severity), cmp.Or(f.Fix, codes[f.Code].fix)
+		if slices.Contains(s.Accepted, f.Code) {
+			f.Severity, f.Accepted = Note, true
+		}
+		if !seen[f] {
+			seen[f], finished = true, append(finished, f)
+		}
+	}
+	return finished
+}

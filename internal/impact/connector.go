@@ -1,0 +1,94 @@
+package impact
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"cdcd/connector/config"
+	"cdcd/connector/layout"
+	"cdcd/schema"
+	"cdcd/sink/registry"
+)
+
+// connector holds what one connector publishes after the statements so far.
+type connector struct {
+	cfg       config.Config
+	tracker   *schema.Tracker
+	describer *layout.Describer
+	registry  registryModel
+	// tables holds the last description under each name, even after the table is dropped, because a
+	// new table with that name continues its topic.
+	tables   map[schema.ID]*description
+	existing []Finding
+}
+
+func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracker, tables []*version, level registry.Level) (*connector, error) {
+	describer, err := layout.New(ctx, cfg.Format)
+	if err != nil {
+		return nil, err
+	}
+	c := &connector{
+		cfg: cfg, tracker: tracker, describer: describer, tables: map[schema.ID]*description{},
+		registry: registryModel{level: level, subjects: map[registry.Schema]*subject{}},
+	}
+	for _, v := range tables {
+		if cfg.Filter.HasChangeTopic(v.ID) {
+			d := c.describe(v)
+			c.tables[v.ID], c.existing = d, append(c.existing, d.failures...)
+			c.checkRegistries(d, true)
+		}
+	}
+	c.existing = append(c.existing, c.findUnmatchedFields()...)
+	return c, nil
+}
+
+// existingFindings returns the problems that precede the migration. Call it after the last statement.
+func (c *connector) existingFindings() (found []Finding) {
+	for _, f := range c.existing {
+		f.Severity = Warning
+		f.Connector, f.Existing = c.cfg.Name, true
+		found = append(found, f)
+	}
+	return found
+}
+
+func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) []Finding {
+	found := slices.Concat(c.checkChangeTopics(changes), c.checkRows(out, changes))
+	for i := range found {
+		found[i].Connector = c.cfg.Name
+	}
+	return found
+}
+
+// topicsOf returns the change topics of a table.
+func (c *connector) topicsOf(id schema.ID) []string {
+	if d := c.tables[id]; d != nil {
+		return d.topics
+	}
+	if c.cfg.Filter.HasChangeTopic(id) {
+		topic, _ := c.describer.Encoder.Topic(&schema.Table{ID: id}) // an invalid name is omitted
+		return []string{topic}
+	}
+	return nil
+}
+
+// forTopics returns a copy of each finding for each topic of a table.
+func forTopics(id schema.ID, topics []string, findings ...Finding) (found []Finding) {
+	for _, f := range findings {
+		for _, topic := range topics {
+			f.Table, f.Topic = id.String(), topic
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// limitToWarnings downgrades the errors among findings.
+func limitToWarnings(found []Finding) {
+	for i, f := range found {
+		if cmp.Or(f.Severity, codes[f.Code].severity) == Error {
+			found[i].Severity = Warning
+		}
+	}
+}

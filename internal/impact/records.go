@@ -1,0 +1,217 @@
+package impact
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"cdcd/connector/layout"
+	"cdcd/sink/registry"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// compareRecords compares each record of a table with the record of the same kind and topic before.
+func (c *connector) compareRecords(old, next *description) (found []Finding) {
+	for _, topic := range old.topics {
+		diff := recordDiff{converters: c.describer, old: old, next: next, seen: map[[2]*shape.Schema]bool{}}
+		for kind := range next.Kinds {
+			before, after := old.recordsOf(kind, topic), next.recordsOf(kind, topic)
+			for i := range min(len(before), len(after)) {
+				diff.compareRecord(before[i], after[i])
+			}
+		}
+		if diff.changed && len(diff.found) == 0 {
+			diff.found = []Finding{{Code: schemaChanged, Message: fmt.Sprintf("table %s: the schema changes in a name, default, comment, parameter or the order of fields", next.ID)}}
+		}
+		for _, f := range forTopics(next.ID, []string{topic}, diff.found...) {
+			f.SchemaChanged = diff.changed
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+func (d *description) recordsOf(kind int, topic string) []transform.Branch {
+	return slices.DeleteFunc(slices.Clone(d.Kinds[kind].Branches), func(b transform.Branch) bool { return topicName(b) != topic })
+}
+
+// recordDiff collects the differences between the records of one topic.
+type recordDiff struct {
+	converters *layout.Describer
+	old, next  *description
+	seen       map[[2]*shape.Schema]bool // the pairs of keys or values already compared
+	found      []Finding
+	changed    bool // see Finding.SchemaChanged
+}
+
+func (d *recordDiff) compareRecord(a, b transform.Branch) {
+	if x, y, differ := d.findDifference(a.Key, b.Key); differ {
+		d.noteChange(d.converters.Key, d.old.KeySchemas, d.next.KeySchemas)
+		if !bytes.Equal(d.sampleKey(a.Topic, x), d.sampleKey(b.Topic, y)) {
+			d.found = append(d.found, Finding{
+				Code: keyChanged, Before: describeKey(x), After: describeKey(y), Fix: layout.KeyChangeFix(x, y, d.next.Table),
+				Message: fmt.Sprintf("the serialized keys of table %s change; rows may move to other partitions, and a compacted topic retains the old keys", d.next.ID),
+			})
+		}
+	}
+	if x, y, differ := d.findDifference(a.Value, b.Value); differ {
+		d.noteChange(d.converters.Value, d.old.ValueSchemas, d.next.ValueSchemas)
+		d.compareField("field ", "", x, y)
+	}
+	for _, h := range a.Headers {
+		if !strings.HasPrefix(h.Name, "__debezium.") {
+			d.compareField("header ", h.Name, schemaOf(a.Header(h.Name)), schemaOf(b.Header(h.Name)))
+		}
+	}
+}
+
+// findDifference returns the schemas of two nodes, and true the first time that they differ.
+func (d *recordDiff) findDifference(a, b *shape.Node) (x, y *shape.Schema, differ bool) {
+	pair := [2]*shape.Schema{schemaOf(a), schemaOf(b)}
+	differ, d.seen[pair] = !d.seen[pair] && !reflect.DeepEqual(pair[0], pair[1]), true
+	return pair[0], pair[1], differ
+}
+
+func (d *recordDiff) noteChange(c layout.Converter, old, next []registry.Schema) {
+	d.changed = d.changed || c.Registry == nil || !slices.Equal(old, next)
+}
+
+func (d *recordDiff) sampleKey(topic string, s *shape.Schema) (sample []byte) {
+	if s != nil {
+		sample, _, _ = d.converters.Key.Sample(topic, s) // an error is among the table's failures
+	}
+	return sample
+}
+
+func schemaOf(n *shape.Node) *shape.Schema {
+	if n == nil {
+		return nil
+	}
+	return n.Schema
+}
+
+func (d *recordDiff) report(code, part, path, change string, a, b *shape.Schema) {
+	// Without the image's name, a change to both images is reported once.
+	name := part + strings.TrimPrefix(strings.TrimPrefix(path, "before."), "after.")
+	if path == "" {
+		name = "the value"
+	}
+	d.found = append(d.found, Finding{Code: code, Message: fmt.Sprintf("table %s: %s %s", d.next.ID, name, change), Before: describeType(a), After: describeType(b)})
+}
+
+// compareField compares two schemas, either of which may be nil.
+func (d *recordDiff) compareField(part, path string, a, b *shape.Schema) {
+	report := func(code, change string) { d.report(code, part, path, change, a, b) }
+	switch {
+	case a == b:
+		return
+	case a == nil:
+		report(fieldAdded, "is now published")
+		return
+	case b == nil:
+		report(fieldRemoved, "is removed")
+		return
+	case a.Kind == shape.Struct && b.Kind == shape.Struct:
+		d.compareStructs(part, path, a, b)
+	case timeUnit(a) != "" && timeUnit(b) != "" && timeUnit(a) != timeUnit(b):
+		report(unitChanged, "changes from "+timeUnit(a)+" to "+timeUnit(b))
+	case a.Name == b.Name && (a.Kind < b.Kind && b.Kind <= shape.Int64 || a.Kind == shape.Float32 && b.Kind == shape.Float64):
+		report(typeWidened, "gets a wider type")
+	case a.Kind != b.Kind || a.Name != b.Name:
+		report(typeChanged, "changes its type")
+	case a.Scale() != b.Scale():
+		report(scaleChanged, "changes its scale, so the same bytes mean another number")
+	case !slices.Equal(sortedLabels(a), sortedLabels(b)):
+		report(labelsChanged, "changes its labels")
+	}
+	if !a.Optional && b.Optional {
+		report(fieldOptional, "may now be null")
+	} else if a.Optional && !b.Optional {
+		report(fieldRequired, "is now required")
+	}
+}
+
+func (d *recordDiff) compareStructs(part, path string, a, b *shape.Schema) {
+	within := func(name string) string { return strings.TrimPrefix(path+"."+name, ".") }
+	r, matched := d.converters.Value.Registry, map[string]bool{}
+	checkNumbers := part == "field " && r != nil && r.Type == "PROTOBUF"
+	for i, f := range a.Fields {
+		name := f.Name
+		if b.Field(name) == nil {
+			if to := renameField(name, d.old, d.next); b.Field(to) != nil {
+				d.report(fieldRenamed, part, within(name), "is renamed to "+to, f.Schema, b.Field(to))
+				name = to
+			}
+		}
+		next := b.Field(name)
+		matched[name] = true
+		d.compareField(part, within(name), f.Schema, next)
+		if checkNumbers && next != nil && (i >= len(b.Fields) || b.Fields[i].Name != name) {
+			d.report(fieldRenumbered, part, within(name), "is the first to get another Protobuf field number, so generated code misreads it", f.Schema, next)
+			checkNumbers = false
+		}
+	}
+	for _, f := range b.Fields {
+		if !matched[f.Name] {
+			d.compareField(part, within(f.Name), nil, f.Schema)
+		}
+	}
+}
+
+// timeUnit returns the unit of a numeric date or time, or "".
+func timeUnit(s *shape.Schema) string {
+	switch s.Name[strings.LastIndexByte(s.Name, '.')+1:] {
+	case "Date":
+		return "days"
+	case "Time", "Timestamp":
+		return "milliseconds"
+	case "MicroTime", "MicroTimestamp":
+		return "microseconds"
+	case "NanoTime", "NanoTimestamp":
+		return "nanoseconds"
+	}
+	return ""
+}
+
+// sortedLabels returns the escaped labels of an ENUM or SET.
+func sortedLabels(s *shape.Schema) []string {
+	for _, p := range s.Params {
+		if p.Key == "allowed" {
+			return slices.Sorted(strings.SplitSeq(strings.ReplaceAll(p.Value, `\,`, `\;`), ","))
+		}
+	}
+	return nil
+}
+
+// describeType omits labels and defaults, which are SQL literals.
+func describeType(s *shape.Schema) string {
+	if s == nil {
+		return "absent"
+	}
+	text := s.String()
+	if s.Name == shape.DecimalName {
+		text += fmt.Sprintf(" with scale %d", s.Scale())
+	}
+	if n := len(sortedLabels(s)); n > 0 {
+		text += fmt.Sprintf(" with %d labels", n)
+	}
+	if s.Optional {
+		return "optional " + text
+	}
+	return text
+}
+
+func describeKey(s *shape.Schema) string {
+	if s == nil {
+		return "no key"
+	}
+	var fields []string
+	for _, f := range s.Fields {
+		fields = append(fields, f.Name+" "+describeType(f.Schema))
+	}
+	return cmp.Or(strings.Join(fields, ", "), describeType(s))
+}
