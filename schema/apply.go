@@ -249,7 +249,7 @@ func (f *applier) dropEntry(id ID) {
 	case before != nil && before.Sequence:
 		f.changes = append(f.changes, Change{Kind: SequenceChanged, ID: id, Table: &Table{ID: id, Dropped: true}})
 	default:
-		f.changes = append(f.changes, Change{Kind: Dropped, ID: id})
+		f.changes = append(f.changes, Change{Kind: Dropped, ID: id, Absent: before == nil && f.tracker.unknown[id] == ""})
 	}
 }
 

@@ -30,6 +30,8 @@ type Change struct {
 	Previous ID     // the old name; set only for Renamed
 	Table    *Table // the definition after the change; nil for Dropped
 	Version  Version
+	// Absent means that a Dropped table did not exist, as DROP TABLE IF EXISTS allows.
+	Absent bool
 }
 
 // Stored returns the entries to add to the schema history so that [Tracker.Restore] can

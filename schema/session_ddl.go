@@ -46,8 +46,6 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 	if err := errors.Join(a.checkDefinitions(), a.checkReferences(tokens)); err != nil {
 		return err
 	}
-	// DROP TABLE IF EXISTS reports a missing table as dropped.
-	f.changes = slices.DeleteFunc(f.changes, func(c Change) bool { return k == dropTable && !s.tracker.tableExists(c.ID) })
 	out.Changes = f.commit()
 	for _, id := range out.Unknown {
 		s.tracker.unknown[id] = "the definition cannot be derived without a server"
