@@ -23,15 +23,16 @@ type Session struct {
 // Outcome describes the effects of a statement in a [Session].
 type Outcome struct {
 	Changes []Change
-	// RenamedColumns maps the lower-case old name of a column to its new name, or to "" if the
-	// column was dropped.
-	RenamedColumns map[string]string
-	Copied         ID   // the source of CREATE TABLE ... LIKE or ... SELECT
-	Unknown        []ID // the affected tables whose definitions cannot be determined
-	Unlogged       []UnloggedChange
-	Cascades       bool // the statement declares a foreign key that changes the table's rows
-	Written        []ID // the tables whose rows DML may change
-	BinlogOff      bool // sql_log_bin is 0
+	// RenamedColumns maps the lower-case old name of a renamed or redefined column to its new name,
+	// and that of a dropped column to "".
+	RenamedColumns  map[string]string
+	Copied          ID   // the source of CREATE TABLE ... LIKE or ... SELECT
+	Unknown         []ID // the affected tables whose definitions cannot be determined
+	Unlogged        []UnloggedChange
+	Cascades        bool // the statement declares a foreign key that changes the table's rows
+	Written         []ID // the tables whose rows DML may change
+	BinlogOff       bool // sql_log_bin is 0
+	StatementFormat bool // binlog_format is not ROW
 	// Hidden names a construct, such as EXECUTE, that may run DDL which the statement does not show.
 	Hidden string
 }
@@ -51,7 +52,8 @@ func (s *Session) Run(statement string) (out Outcome, err error) {
 		return out, nil
 	}
 	out.BinlogOff = s.isOff(logBinVariable) || disablesBinlog(d)
-	if out.Hidden = s.findHiddenDDL(tokens); out.Hidden != "" {
+	out.StatementFormat = !equalFold(s.variables[formatVariable], "ROW")
+	if out.Hidden = s.findHiddenDDL(tokens, &out); out.Hidden != "" {
 		return out, nil
 	}
 	if object, rest := cutObjectType(tokens); object.isAny("PROCEDURE", "FUNCTION", "TRIGGER", "EVENT", "PACKAGE") && !tokens[0].is("DROP") {
@@ -62,7 +64,7 @@ func (s *Session) Run(statement string) (out Outcome, err error) {
 	}
 	switch {
 	case k == changesRows:
-		out.Written, err = s.checkDML(d, tokens)
+		err = s.checkDML(d, tokens, &out)
 	case k == noTableChange, k == unknownKind:
 		err = s.runOther(k, tokens)
 	default:
@@ -95,6 +97,9 @@ func (s *Session) Load(statement string) error {
 
 // scan returns a statement with its session context, its kind and all of its tokens.
 func (s *Session) scan(statement string) (DDL, statementKind, []token) {
+	if strings.HasPrefix(statement, `\.`) {
+		statement = sourceCommand
+	}
 	d := DDL{Database: s.database, SQLMode: s.sqlMode(), ImplicitTimestamps: s.isOff(timestampsVariable)}
 	d.Statement = s.tracker.disableNewerComments(statement, d.SQLMode)
 	head, first := leadingTokens(d, s.tracker.flavor)
@@ -231,15 +236,15 @@ func (s *Session) defineProgram(verb, object token, tokens []token) error {
 const sourceCommand = "SOURCE"
 
 // findHiddenDDL returns the value of Outcome.Hidden.
-func (s *Session) findHiddenDDL(tokens []token) string {
+func (s *Session) findHiddenDDL(tokens []token, out *Outcome) string {
 	switch object, _ := cutObjectType(tokens); {
-	case tokens[0].is(sourceCommand), startsWith(tokens, `\`, "."):
+	case tokens[0].is(sourceCommand):
 		return sourceCommand
 	case tokens[0].isAny("EXECUTE", "BINLOG"):
 		return strings.ToUpper(tokens[0].text)
-	case tokens[0].is("CALL") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}):
+	case tokens[0].is("CALL") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}, out):
 		return "CALL " + tableID(tokens[1:], s.database).String()
-	case object.is("EVENT") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}):
+	case object.is("EVENT") && s.mayRunDDL(procedure{s.database, tokens}, map[ID]bool{}, &Outcome{}):
 		return "the event"
 	case startsWith(tokens, "BEGIN", "NOT", "ATOMIC"), tokens[0].isAny("IF", "CASE", "WHILE", "REPEAT", "LOOP", "FOR"):
 		return "the compound statement"
@@ -248,17 +253,21 @@ func (s *Session) findHiddenDDL(tokens []token) string {
 }
 
 // mayRunDDL reports whether p, or a procedure that it calls, is unknown or contains DDL or dynamic SQL.
-func (s *Session) mayRunDDL(p procedure, visited map[ID]bool) bool {
+// It adds the tables that they write to out.
+func (s *Session) mayRunDDL(p procedure, visited map[ID]bool, out *Outcome) bool {
 	for i, t := range p.body {
 		if t.is("EXECUTE") || startsDDL(p.body[i:]) {
 			return true
+		}
+		if startsDML(p.body[i:]) {
+			out.Written = append(out.Written, s.permanentTables(rowEffects(p.body[i:], p.database).Tables)...)
 		}
 		if !t.is("CALL") {
 			continue
 		}
 		if id := lowerID(tableID(p.body[i+1:], p.database)); !visited[id] {
 			visited[id] = true
-			if callee, known := s.procedures[id]; !known || s.mayRunDDL(callee, visited) {
+			if callee, known := s.procedures[id]; !known || s.mayRunDDL(callee, visited, out) {
 				return true
 			}
 		}

@@ -36,6 +36,9 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 		return err
 	}
 	out.Unlogged = slices.DeleteFunc(s.tracker.UnloggedChanges(d), func(c UnloggedChange) bool { return s.temporary[c.Table] })
+	if k == alterTable && (tokens[1].is("IGNORE") || tokens[2].is("IGNORE")) { // it deletes the rows that violate a unique key
+		out.Unlogged = append(out.Unlogged, s.tracker.removedRows("ALTER IGNORE TABLE", subjectOf(tokens, d.Database))...)
+	}
 	a := strictApplier{f, s, out}
 	if err := a.checkNames(node); err != nil {
 		return err
@@ -204,6 +207,8 @@ func (a strictApplier) checkAlter(n *ast.AlterTableStmt) error {
 	target, renamed := id, map[string]string{}
 	for _, spec := range n.Specs {
 		switch spec.Tp {
+		case ast.AlterTableModifyColumn:
+			renamed[lowerName(spec.NewColumns[0].Name)] = spec.NewColumns[0].Name.Name.O
 		case ast.AlterTableChangeColumn:
 			renamed[lowerName(spec.OldColumnName)] = spec.NewColumns[0].Name.Name.O
 		case ast.AlterTableRenameColumn:

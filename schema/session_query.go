@@ -28,25 +28,23 @@ func (s *Session) parseQuery(d DDL, tokens []token) (ast.StmtNode, error) {
 	return node, nil
 }
 
-// checkDML checks the syntax of a statement, and the tables and columns that it writes. It returns
-// the permanent tables among them.
-func (s *Session) checkDML(d DDL, tokens []token) (written []ID, err error) {
+// checkDML checks the syntax of a statement, and the tables and columns that it writes. It adds
+// the tables to out.
+func (s *Session) checkDML(d DDL, tokens []token, out *Outcome) error {
 	node, err := s.parseQuery(d, tokens)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tables := rowEffects(tokens, d.Database).Tables
-	for _, id := range tables {
-		if id = s.tracker.normalizeID(id); id.IsDatabase() || s.temporary[id] || equalFold(id.Name, "JSON_TABLE") {
-			continue
-		}
+	written := s.permanentTables(tables)
+	out.Written = append(out.Written, written...)
+	for _, id := range written {
 		if err := s.checkTable(id); err != nil {
-			return nil, err
+			return err
 		}
-		written = append(written, id)
 	}
 	if len(tables) != 1 || len(written) != 1 || s.tracker.Table(written[0]) == nil {
-		return written, nil
+		return nil
 	}
 	var columns []*ast.ColumnName
 	switch n := node.(type) {
@@ -59,10 +57,20 @@ func (s *Session) checkDML(d DDL, tokens []token) (written []ID, err error) {
 	}
 	for _, c := range columns {
 		if s.tracker.Table(written[0]).Column(c.Name.O) < 0 {
-			return nil, fmt.Errorf("table %s: unknown column %s", written[0], c.Name.O)
+			return fmt.Errorf("table %s: unknown column %s", written[0], c.Name.O)
 		}
 	}
-	return written, nil
+	return nil
+}
+
+// permanentTables returns the normalized names of the permanent tables among table references.
+func (s *Session) permanentTables(references []ID) (tables []ID) {
+	for _, id := range references {
+		if id = s.tracker.normalizeID(id); !id.IsDatabase() && !s.temporary[id] && !equalFold(id.Name, "JSON_TABLE") {
+			tables = append(tables, id)
+		}
+	}
+	return tables
 }
 
 // createFromQuery applies CREATE TABLE ... SELECT as the plain CREATE TABLE that the server logs.

@@ -12,12 +12,13 @@ import (
 const (
 	modeVariable        = "sql_mode"
 	logBinVariable      = "sql_log_bin"
+	formatVariable      = "binlog_format"
 	foreignKeysVariable = "foreign_key_checks"
 	timestampsVariable  = "explicit_defaults_for_timestamp"
 )
 
 func (t *Tracker) defaultVariables() map[string]string {
-	v := map[string]string{modeVariable: "", logBinVariable: "1", foreignKeysVariable: "1", timestampsVariable: "1"}
+	v := map[string]string{modeVariable: "", logBinVariable: "1", formatVariable: "ROW", foreignKeysVariable: "1", timestampsVariable: "1"}
 	if t.serverOlderThan(8, 0, 2) || t.flavor == FlavorMariaDB && t.serverOlderThan(10, 10, 0) {
 		v[timestampsVariable] = "0"
 	}

@@ -19,7 +19,7 @@ type description struct {
 	fields   map[transform.FieldUse]bool // merged from all kinds of records
 	failures []Finding
 	isNew    bool // the migration creates the topics, so they have no consumers yet
-	// working is the last description of the table without new failures, or nil. Later versions are
+	// working is the last description of the table whose inserts produce records, or nil. Later versions are
 	// compared with it.
 	working *description
 }
@@ -49,6 +49,9 @@ func (c *connector) describe(v *version) *description {
 		}
 	}
 	if len(d.failures) > 0 {
+		if err == nil && len(d.Kinds[0].Branches) == 0 {
+			d.working = nil
+		}
 		d.topics = slices.Concat(d.topics, c.topicsOf(v.ID), []string{""})[:max(1, len(d.topics))]
 		d.failures = forTopics(v.ID, d.topics[:1], d.failures...)
 	}
@@ -79,4 +82,15 @@ func (d *description) field(i int) shape.Field {
 		}
 	}
 	return shape.Field{}
+}
+
+// publishes reports whether the value of an insert contains column i after the transforms.
+func (d *description) publishes(i int) bool {
+	var hasField func(s *shape.Schema) bool
+	hasField = func(s *shape.Schema) bool { // a converted column is recognized only by its name
+		return s != nil && slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return d.namesColumn(f.Name, i) || hasField(f.Schema) })
+	}
+	return !d.transformsHide(i) && slices.ContainsFunc(d.Kinds[0].Branches, func(b transform.Branch) bool {
+		return slices.Contains(layout.Columns(b.Value), i) || hasField(schemaOf(b.Value))
+	})
 }

@@ -74,6 +74,7 @@ const (
 	valuesUnlogged       = "values-unlogged"
 	sourceSwitched       = "source-switched"
 	cascadingKey         = "cascading-key"
+	statementFormat      = "statement-format"
 	binlogDisabled       = "binlog-disabled"
 )
 
@@ -125,5 +126,6 @@ var codes = map[string]struct {
 	valuesUnlogged:       {Warning, "if consumers need the new values, " + fixSnapshot},
 	sourceSwitched:       {Warning, "fill the column before it becomes the field's source, or " + fixSnapshot},
 	cascadingKey:         {Warning, "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF"},
+	statementFormat:      {Error, "run the statement with binlog_format=ROW"},
 	binlogDisabled:       {Error, "run the statement with sql_log_bin=1"},
 }

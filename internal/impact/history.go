@@ -14,6 +14,8 @@ type version struct {
 	identity int   // differs between a table and its copy
 	family   int   // shared by a table and its copies
 	columns  []int // the identity of each column; a copy inherits them
+	// definitions counts the redefinitions of each column, which may change an untracked expression.
+	definitions []int
 }
 
 // successor returns the index in next of the column that continues column i, or -1. Columns of
@@ -56,6 +58,7 @@ func (h *history) newIdentity() int {
 // derive returns the version of t, which inherits its identities from source unless that is nil.
 func (h *history) derive(t *schema.Table, source *version, renamed map[string]string) *version {
 	v := &version{Table: t, identity: h.newIdentity(), family: h.newIdentity(), columns: make([]int, len(t.Columns))}
+	v.definitions = make([]int, len(t.Columns))
 	for i := range v.columns {
 		v.columns[i] = h.newIdentity()
 	}
@@ -69,7 +72,9 @@ func (h *history) derive(t *schema.Table, source *version, renamed map[string]st
 			name = c.Name
 		}
 		if j := t.Column(name); j >= 0 {
-			v.columns[j] = source.columns[i]
+			if v.columns[j], v.definitions[j] = source.columns[i], source.definitions[i]; changed {
+				v.definitions[j]++
+			}
 		}
 	}
 	return v

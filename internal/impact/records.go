@@ -88,7 +88,7 @@ func (d *recordDiff) sampleKey(topic string, s *shape.Schema) (sample []byte) {
 }
 
 func schemaOf(n *shape.Node) *shape.Schema {
-	if n == nil {
+	if n == nil || n.IsNull() {
 		return nil
 	}
 	return n.Schema

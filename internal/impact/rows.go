@@ -11,7 +11,7 @@ import (
 // change without records.
 func (c *connector) checkRows(out schema.Outcome, changes []*tableChange) (found []Finding) {
 	report := func(id schema.ID, code, problem string) {
-		f := Finding{Code: code, Message: fmt.Sprintf("table %s: %s", id, problem)}
+		f := Finding{Code: code, Message: fmt.Sprintf("table %s: %s", id, problem), Stops: code == statementFormat}
 		found = append(found, forTopics(id, slices.Concat(c.topicsOf(id), c.contractTopics(id)), f)...)
 	}
 	for _, id := range out.Unknown {
@@ -20,6 +20,8 @@ func (c *connector) checkRows(out schema.Outcome, changes []*tableChange) (found
 	for _, id := range out.Written {
 		if out.BinlogOff {
 			report(id, binlogDisabled, "rows change while sql_log_bin is 0, so no records are written")
+		} else if out.StatementFormat {
+			report(id, statementFormat, "rows change while binlog_format is not ROW")
 		}
 	}
 	for _, ch := range changes {
@@ -54,16 +56,15 @@ func (c *connector) publishesTruncate(id schema.ID) bool {
 }
 
 // compareValues reports the fields of a change topic whose values change in existing rows.
-func (c *connector) compareValues(old, next *description) (found []Finding) {
+func compareValues(old, next *description) (found []Finding) {
 	for j, column := range next.Columns {
-		if f := next.field(j); next.isNew || f.Schema == nil || c.cfg.Format.Transforms.HidesField(f.Name) {
-			continue
-		}
 		i := old.Column(column.Name)
 		if i < 0 {
 			i = next.successor(j, old.version)
 		}
-		found = append(found, compareSources(column.Name, old.version, i, next.version, j)...)
+		if changed := compareSources(column.Name, old.version, i, next.version, j); changed != nil && !next.isNew && next.publishes(j) {
+			found = append(found, changed...)
+		}
 	}
 	return forTopics(next.ID, next.topics, found...)
 }
@@ -82,6 +83,8 @@ func compareSources(field string, old *version, i int, next *version, j int) []F
 		}
 	case old.successor(i, next) != j:
 		code, problem = sourceSwitched, "gets the values of another column"
+	case next.Columns[j].Generated && (!old.Columns[i].Generated || old.definitions[i] != next.definitions[j]):
+		problem = "may be recomputed"
 	default:
 		problem = describeConversion(&old.Columns[i], &next.Columns[j])
 	}
@@ -106,8 +109,6 @@ func describeConversion(a, b *schema.Column) string {
 	switch {
 	case a.Type == schema.TypeDatetime && b.Type == schema.TypeTimestamp, a.Type == schema.TypeTimestamp && b.Type == schema.TypeDatetime:
 		return "shifts by the session's time zone offset"
-	case !a.Generated && b.Generated:
-		return "is recomputed"
 	case !a.ConvertsUnchanged(b):
 		return "may be rounded, truncated or converted"
 	case a.Nullable && !b.Nullable:

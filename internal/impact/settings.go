@@ -86,6 +86,10 @@ func (c *connector) compareSettings(old, next *description) []Finding {
 	return forTopics(next.ID, topics, append(found, compareFieldUses(old, next)...)...)
 }
 
+func (c *connector) findExposures(old, next *description) []Finding {
+	return slices.DeleteFunc(c.compareSettings(old, next), func(f Finding) bool { return f.Code != columnExposed })
+}
+
 // findReplacement returns the successor of column i. If there is none, it returns a new column with
 // the same type, or -1. A table that is created and swapped in does not reveal its renames.
 func findReplacement(old *description, i int, next *description) int {

@@ -1,6 +1,7 @@
 package impact
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -63,21 +64,22 @@ func (c *connector) checkTable(ch *tableChange, d *description, displaced bool) 
 	}
 	d.isNew = old.isNew
 	found := slices.DeleteFunc(slices.Clone(d.failures), old.hasFailure)
-	if old.working == nil || d.working == nil || slices.ContainsFunc(d.failures, func(f Finding) bool { return !old.working.hasFailure(f) }) {
-		if old.working != nil {
-			d.working = old.working
-		}
-		return found
+	if old.working == nil || d.working == nil {
+		d.working = cmp.Or(d.working, old.working)
+		return append(found, c.checkRegistries(d, false)...)
 	}
 	old = old.working
-	records := c.compareRecords(old, d)
+	settings, records := c.compareSettings(old, d), c.compareRecords(old, d)
+	if len(found) > 0 { // the failure already names the field
+		settings = slices.DeleteFunc(settings, func(f Finding) bool { return f.Code == transformField })
+	}
 	if d.isNew {
 		limitToWarnings(records)
 	}
-	if source != nil && ch.isRename() && source.working != nil && source.family != old.family {
-		found = append(found, c.compareSettings(source.working, d)...)
+	if source != nil && ch.isRename() && source.working != nil {
+		settings = append(settings, c.findExposures(source.working, d)...)
 	}
-	return slices.Concat(found, c.checkRegistries(d, false), c.compareSettings(old, d), records, c.compareValues(old, d))
+	return slices.Concat(found, c.checkRegistries(d, false), settings, records, compareValues(old, d))
 }
 
 func (d *description) hasFailure(f Finding) bool {
@@ -93,9 +95,11 @@ func (c *connector) checkNewTable(ch *tableChange, source, d *description, displ
 	}
 	found := forTopics(d.ID, d.topics, f)
 	if source != nil && source.working != nil && len(d.failures) == 0 {
-		found = append(found, slices.DeleteFunc(c.compareSettings(source.working, d), func(f Finding) bool {
-			return f.Code != columnExposed && (displaced || !ch.isRename())
-		})...)
+		compare := c.findExposures
+		if ch.isRename() && !displaced {
+			compare = c.compareSettings
+		}
+		found = append(found, compare(source.working, d)...)
 	}
 	if displaced {
 		limitToWarnings(found)
