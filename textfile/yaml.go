@@ -3,10 +3,45 @@ package textfile
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 )
+
+// YAMLDocuments yields each YAML document and the number of lines before it. It is needed
+// because the YAML library drops all documents that follow an empty one.
+func YAMLDocuments(text string) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		var part strings.Builder
+		first, line, empty := 0, 0, true
+		end := func() bool {
+			more := empty || yield(part.String(), first)
+			part.Reset()
+			first, empty = line, true
+			return more
+		}
+		for l := range strings.Lines(strings.ReplaceAll(text, "\r\n", "\n")) {
+			mark, more := strings.TrimRight(l, " \t\n"), true
+			switch {
+			case mark == "...":
+				more, l = end(), "\n"
+			case mark == "---" || strings.HasPrefix(l, "--- "):
+				more, l = end(), "   "+l[3:]
+			case empty && strings.HasPrefix(l, "%"): // skip a directive such as %YAML
+				l = "\n"
+			}
+			if !more {
+				return
+			}
+			content := strings.TrimSpace(l)
+			empty = empty && (content == "" || content[0] == '#')
+			part.WriteString(l)
+			line++
+		}
+		end()
+	}
+}
 
 // PlainYAML returns a YAML error without its source excerpt, which may contain a password. It
 // reports non-breaking spaces and tab indentation explicitly, because they look like spaces.

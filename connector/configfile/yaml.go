@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -16,7 +15,7 @@ import (
 // spelling, because Kafka Connect treats a value such as a numeric password as a string.
 func parseYAML(text []byte) (documents []any, err error) {
 	var parser textfile.YAMLParser
-	for part, skippedLines := range splitDocuments(string(text)) {
+	for part, skippedLines := range textfile.YAMLDocuments(string(text)) {
 		parsed, err := parser.Parse(part, skippedLines)
 		if errors.Is(err, textfile.ErrLimit) {
 			return nil, err
@@ -36,40 +35,6 @@ func parseYAML(text []byte) (documents []any, err error) {
 		}
 	}
 	return documents, nil
-}
-
-// splitDocuments yields each YAML document and the number of lines before it. It is needed
-// because the YAML library drops all documents that follow an empty one.
-func splitDocuments(text string) iter.Seq2[string, int] {
-	return func(yield func(string, int) bool) {
-		var part strings.Builder
-		first, line, empty := 0, 0, true
-		end := func() bool {
-			more := empty || yield(part.String(), first)
-			part.Reset()
-			first, empty = line, true
-			return more
-		}
-		for l := range strings.Lines(strings.ReplaceAll(text, "\r\n", "\n")) {
-			mark, more := strings.TrimRight(l, " \t\n"), true
-			switch {
-			case mark == "...":
-				more, l = end(), "\n"
-			case mark == "---" || strings.HasPrefix(l, "--- "):
-				more, l = end(), "   "+l[3:]
-			case empty && strings.HasPrefix(l, "%"): // skip a directive such as %YAML
-				l = "\n"
-			}
-			if !more {
-				return
-			}
-			content := strings.TrimSpace(l)
-			empty = empty && (content == "" || content[0] == '#')
-			part.WriteString(l)
-			line++
-		}
-		end()
-	}
 }
 
 // anchors maps the anchor names of a YAML document to their values.

@@ -1,6 +1,11 @@
 package contract
 
-import "cdcd/schema"
+import (
+	"slices"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
 
 // Contract defines one published topic. It is immutable.
 type Contract struct {
@@ -13,6 +18,8 @@ type Contract struct {
 	Stream   bool
 	Backfill bool // the existing rows are published when a source is added
 	Sources  []*Source
+
+	node *node
 }
 
 // Source describes what one table publishes.
@@ -22,6 +29,31 @@ type Source struct {
 	Name   string
 	Tables []schema.ID // the alternative names of the table
 	Fields []Field
+	Where  *Condition // nil if every row is published
+	Events []Event    // the first match names the event
+
+	node *node
+}
+
+// Matches reports whether id is one of the source's table names. Letter case matters, because a
+// server may have two tables whose names differ only in case.
+func (s *Source) Matches(id schema.ID) bool { return slices.Contains(s.Tables, id) }
+
+// Reads reports whether any condition of the source reads the field.
+func (s *Source) Reads(field string) bool {
+	return s.Where.Reads(field) || slices.ContainsFunc(s.Events, func(e Event) bool { return e.When.Reads(field) })
+}
+
+// fieldIndex returns the index of the named field, or -1.
+func (s *Source) fieldIndex(name string) int {
+	return slices.IndexFunc(s.Fields, func(f Field) bool { return f.Name == name })
+}
+
+// Event is a rule that names the type of a record.
+type Event struct {
+	Type string
+	On   event.Op   // Create, Update or Delete
+	When *Condition // nil if the rule always matches
 }
 
 // Field is a public name and type for a column.
@@ -35,28 +67,3 @@ type Field struct {
 	NullIfInvalid bool // a value outside the type, such as a zero date, is null instead of an error
 	Hidden        bool // only conditions read the field
 }
-
-// Type is the type of a field.
-type Type struct {
-	Kind             Kind
-	Precision, Scale int // set only for Decimal
-}
-
-// Kind is the name of a type, without its parameters.
-type Kind string
-
-// The kinds of types.
-const (
-	Boolean   Kind = "boolean"
-	Int32     Kind = "int32"
-	Int64     Kind = "int64"
-	Float32   Kind = "float32"
-	Float64   Kind = "float64"
-	Decimal   Kind = "decimal"
-	String    Kind = "string"
-	Bytes     Kind = "bytes"
-	JSON      Kind = "json"
-	Date      Kind = "date"      // days since 1970-01-01
-	Time      Kind = "time"      // microseconds
-	Timestamp Kind = "timestamp" // microseconds since the Unix epoch
-)

@@ -75,10 +75,13 @@ type Plan struct {
 }
 
 // Plan compiles the expression for records with the topic and structure of r.
-func (e *Expression) Plan(r *Record) *Plan {
+func (e *Expression) Plan(r *Record) *Plan { return newPlanner(e, r).compile() }
+
+func (p *planner) compile() *Plan {
+	e := p.expression
 	return &Plan{
 		expression: e,
-		evaluate:   newPlanner(e, r).plan(e.root).evaluate,
+		evaluate:   p.plan(e.root).evaluate,
 		frames:     sync.Pool{New: func() any { return newFrame(e) }},
 	}
 }

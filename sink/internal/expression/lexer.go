@@ -59,20 +59,36 @@ type lexer struct {
 }
 
 // syntaxError reports source text that is invalid, unsupported or beyond a limit.
-type syntaxError struct{ message string }
+type syntaxError struct {
+	message string
+	reason  string // message without the position
+	offset  int
+}
 
 func (e *syntaxError) Error() string { return e.message }
 
+// recoverSyntaxError stores a panicking *syntaxError in err. It must be deferred directly.
+func recoverSyntaxError(err *error) {
+	switch r := recover().(type) {
+	case nil:
+	case *syntaxError:
+		*err = r
+	default:
+		panic(r)
+	}
+}
+
 func (l *lexer) failAt(position int, format string, args ...any) {
-	panic(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d, %.20q: %s",
-		position+1, l.source[position:], fmt.Sprintf(format, args...))})
+	reason := fmt.Sprintf(format, args...)
+	panic(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d, %.20q: %s", position+1, l.source[position:], reason), reason, position})
 }
 
 func (l *lexer) fail(format string, args ...any) { l.failAt(l.start, format, args...) }
 
 func (l *lexer) checkLimit(count, limit int, unit string) {
 	if count > limit {
-		panic(&syntaxError{fmt.Sprintf("at character %d: the expression exceeds the limit of %d %s", l.start+1, limit, unit)})
+		reason := fmt.Sprintf("the expression exceeds the limit of %d %s", limit, unit)
+		panic(&syntaxError{fmt.Sprintf("at character %d: %s", l.start+1, reason), reason, l.start})
 	}
 }
 

@@ -3,6 +3,7 @@ package expression
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"cdcd/internal/java"
 )
@@ -12,6 +13,7 @@ import (
 type parser struct {
 	lexer
 	patterns *java.PatternBudget
+	row      *RowScope // nil unless the source is a [Condition]
 
 	depth, arithmeticOperators int
 
@@ -21,15 +23,7 @@ type parser struct {
 }
 
 func (e *Expression) parse(patterns *java.PatternBudget) (err error) {
-	defer func() {
-		switch r := recover().(type) {
-		case nil:
-		case *syntaxError:
-			err = r
-		default:
-			panic(r)
-		}
-	}()
+	defer recoverSyntaxError(&err)
 	p := &parser{lexer: lexer{source: e.source, language: e.language}, patterns: patterns, scope: map[string]*variable{}}
 	p.next()
 	if p.kind == tokenEnd {
@@ -62,6 +56,11 @@ func (p *parser) parseNested(parse func() node) node {
 // the previous token.
 func (p *parser) newOperation(start int, apply function, operands ...node) *operation {
 	return &operation{apply: apply, operands: operands, start: start, end: p.previous}
+}
+
+func (n *operation) named(operator string) *operation {
+	n.operator = operator
+	return n
 }
 
 func (p *parser) parseExpression() node { return p.parseNested(p.parseConditional) }
@@ -142,7 +141,14 @@ func (p *parser) parseBinary(lowest int) node {
 		if precedence < lowest || precedence > highest {
 			return n
 		}
+		operator := p.token
 		n, highest = p.parseOperator(n, start, precedence), precedence
+		if o, ok := n.(*operation); ok {
+			o.operator = operator.text
+			if len(o.operands) == 1 { // the right side is a type or a pattern
+				o.operator += " " + strings.TrimSpace(p.source[operator.end:p.previous])
+			}
+		}
 	}
 }
 
@@ -238,7 +244,7 @@ func (p *parser) parseUnary() node {
 	case p.accept("!"):
 		truth := truthOf(p.language)
 		not := func(_ *frame, args []value) (value, error) { return booleanValue(!truth(&args[0])), nil }
-		return p.newOperation(start, not, p.parseNested(p.parseUnary))
+		return p.newOperation(start, not, p.parseNested(p.parseUnary)).named("!")
 	case !p.accept("-"):
 		return p.parsePostfix(p.parsePrimary(), start)
 	case !groovy:
@@ -250,7 +256,7 @@ func (p *parser) parseUnary() node {
 		}
 		p.lexer = before // backtrack: -1.abs() means -(1.abs())
 	}
-	n := p.newOperation(start, groovyNegate, p.parseNested(p.parseUnary))
+	n := p.newOperation(start, groovyNegate, p.parseNested(p.parseUnary)).named("negate")
 	n.staticType = staticTypeOf(n.operands[0])
 	return n
 }
@@ -266,7 +272,7 @@ func (p *parser) parsePrimary() node {
 		return p.parseParentheses()
 	case p.is("["):
 		items := p.parseList("[", "]")
-		return p.newOperation(start, makeList, items...)
+		return p.newOperation(start, makeList, items...).named("list")
 	case p.kind != tokenName:
 		p.fail("expected a value")
 	}
@@ -278,6 +284,8 @@ func (p *parser) parsePrimary() node {
 		n = &literal{}
 	case p.is("undefined") && p.language != Groovy:
 		n = &literal{value{class: classUndefined}}
+	case p.row != nil:
+		return p.parseField()
 	default:
 		n = p.resolveName(p.text)
 	}
@@ -286,13 +294,16 @@ func (p *parser) parsePrimary() node {
 }
 
 func (p *parser) resolveName(name string) node {
+	if p.row != nil {
+		p.fail("$name is not supported in a condition; use single quotes for a literal $")
+	}
 	if v := p.scope[name]; v != nil {
 		return v
 	}
 	if !slices.Contains(bindingNames, name) {
 		p.fail("unknown name or unsupported keyword; the variables are value, key, topic, header, valueSchema and keySchema")
 	}
-	return &binding{name}
+	return &binding{name: name}
 }
 
 // typeName matches parentheses that Groovy can read as a cast.

@@ -46,7 +46,8 @@ func (*unreadFieldError) Unwrap() error { return errNeedsRow }
 // whose operands are constant.
 type planner struct {
 	expression *Expression
-	record     *Record // nil during Parse, when no record is known yet
+	record     *Record        // nil during Parse, when no record is known yet
+	rows       [2]*shape.Node // the rows of a [Condition], indexed by shape.Image
 	// frame is the memory for evaluating constants. It is never reset, because precomputed
 	// lists point into it.
 	frame     *frame
@@ -67,6 +68,9 @@ func (p *planner) plan(n node) planned {
 	case *literal:
 		return planConstant(n.value)
 	case *binding:
+		if row := p.rows[n.image]; row != nil {
+			return p.planRead(row.Open()[n.field])
+		}
 		return p.planBinding(n.name)
 	case *variable:
 		if v := p.constants[n]; v != nil {

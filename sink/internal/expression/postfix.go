@@ -21,7 +21,7 @@ func (p *parser) parsePostfix(n node, start int) node {
 			link.safe, link.shortCircuits = safe, behindSafe
 		// In Groovy, null?.f(x).g() skips only f. It still evaluates x and calls g.
 		case safe:
-			link.apply = keepingNull(link.apply)
+			link.apply, link.operator = keepingNull(link.apply), "?"+link.operator
 		}
 		n, behindSafe = link, behindSafe || safe
 	}
@@ -38,7 +38,7 @@ func (p *parser) parseSubscript(receiver node, start int) *operation {
 	if name, ok := index.(*literal); ok {
 		p.checkProperty(receiver, string(name.value.bytes), position)
 	}
-	return p.newOperation(start, groovySubscript, receiver, index)
+	return p.newOperation(start, groovySubscript, receiver, index).named("[]")
 }
 
 // parseMember reads the property or the method call after a dot.
@@ -59,12 +59,12 @@ func (p *parser) parseMember(receiver node, start int) *operation {
 	switch {
 	case p.is("(") && !p.startsLine:
 		operands := append([]node{receiver}, p.parseList("(", ")")...)
-		return p.newOperation(start, p.resolveMethod(name, operands, position), operands...)
+		return p.newOperation(start, p.resolveMethod(name, operands, position), operands...).named("." + name + "()")
 	case p.language != Groovy:
 		return p.newOperation(start, jsProperty, receiver, &literal{stringValue([]byte(name))})
 	}
 	p.checkProperty(receiver, name, position)
-	return p.newOperation(start, groovyProperty, receiver, &literal{stringValue([]byte(name))})
+	return p.newOperation(start, groovyProperty, receiver, &literal{stringValue([]byte(name))}).named(".")
 }
 
 // checkProperty rejects a name that Groovy resolves by reflection instead of as a field.

@@ -1,5 +1,7 @@
 package expression
 
+import "cdcd/sink/shape"
+
 // node is a node of the syntax tree. A statement is a node, too: it has a value in Groovy.
 //
 //sumtype:decl
@@ -11,8 +13,13 @@ type function func(f *frame, args []value) (value, error)
 
 type (
 	literal struct{ value value }
-	// binding is a variable that Debezium defines, such as value or topic.
-	binding struct{ name string }
+	// binding is a variable that Debezium defines, such as value or topic, or a field that a
+	// [Condition] reads.
+	binding struct {
+		name  string
+		image shape.Image // set only in a Condition
+		field int         // the index of the field; set only in a Condition
+	}
 	// variable is a local variable. All its uses share one node.
 	variable struct {
 		slot       int
@@ -29,7 +36,8 @@ type (
 	operation struct {
 		apply      function
 		operands   []node
-		start, end int // byte offsets in the source text
+		operator   string // identifies apply in a [Condition], such as "==" or ".trim()"
+		start, end int    // byte offsets in the source text
 		// opaque marks an operation that always returns a Groovy GString (classGString) or a
 		// Matcher (classMatcher). It is zero otherwise. The parser checks this field because
 		// Debezium rejects both types as the result of an expression.
