@@ -73,6 +73,9 @@ func narrowestType(c *schema.Column) Type {
 		precision, scale := decimal.Declared(c)
 		return Type{Decimal, precision, scale}
 	case schema.TypeFloat:
+		if c.Length > 24 && c.Scale < 0 { // the server stores FLOAT(25) as DOUBLE
+			return Type{Kind: Float64}
+		}
 		return Type{Kind: Float32}
 	case schema.TypeDouble, schema.TypeReal:
 		return Type{Kind: Float64}
