@@ -55,3 +55,16 @@ func storedFloat(c *schema.Column, text string) (event.Value, bool) {
 	exact := c.Scale >= 0 || digits < floatDigits
 	return event.Value{Kind: event.Float32, Num: uint64(math.Float32bits(float32(f)))}, err == nil && exact
 }
+
+// vectorColumn maps VECTOR to an array of floats.
+// Source: io.debezium.data.vector.FloatVector.
+func vectorColumn() column {
+	s := shape.Logical(shape.Array, "io.debezium.data.FloatVector")
+	s.Items = shape.Plain(shape.Float32)
+	return column{
+		schema:   *s,
+		accepts:  shape.KindsOf(event.Vector),
+		streamed: shape.VectorReading{},
+		zero:     shape.List(),
+	}
+}
