@@ -64,7 +64,24 @@ func (r *rowsReader) Again() event.RowReader {
 }
 
 // EscapeJSON implements [event.Escaper].
-func (r *rowsReader) EscapeJSON() { r.cursor.Escapes = true }
+func (r *rowsReader) EscapeJSON() {
+	// The result of a partial update is never escaped, and exact images must be comparable.
+	r.cursor.Escapes = !r.cursor.Exact || !r.header.partial
+}
+
+// UseExactValues implements [event.ExactReader].
+func (r *rowsReader) UseExactValues() { r.cursor.Exact = true }
+
+// Fork implements [event.ExactReader].
+func (r *rowsReader) Fork(spare event.RowReader) event.RowReader {
+	fork, ok := spare.(*rowsReader)
+	if !ok {
+		fork = new(rowsReader)
+	}
+	*fork = *r
+	fork.block, fork.cursor.Workspace = nil, nil
+	return fork
+}
 
 // atEnd reports whether all images were read. With binlog_row_image=MINIMAL, an INSERT of only
 // default values has an empty image, which counts as one row, as it does on a replica.

@@ -101,6 +101,16 @@ type Escaper interface {
 	EscapeJSON()
 }
 
+// ExactReader is a [RowReader] whose values reproduce Debezium's by default, but that can also
+// return the stored values.
+type ExactReader interface {
+	// UseExactValues selects JSON in the format of a SELECT result. It must precede EscapeJSON.
+	UseExactValues()
+	// Fork returns a second reader of the remaining rows. Unlike the result of Again, it is valid
+	// only until the rows are recycled. It may reuse spare, which is nil or an earlier result.
+	Fork(spare RowReader) RowReader
+}
+
 // Escaped is a flag in [Value.Num]. It marks a JSON value whose Bytes can be embedded directly
 // in a JSON string: quotes and backslashes are escaped, and the text is valid UTF-8 without
 // four-byte characters.

@@ -128,23 +128,26 @@ func decodeJSON(c *Decoder, r *Cursor, v *event.Value) error {
 }
 
 // formatDocument converts binary JSON to text in the scratch buffer and stores it in v. An
-// empty value, which old servers write for a missing one, stays empty.
+// empty value, which old servers write for a missing one, stays empty unless c.Exact is set.
 func (c *Cursor) formatDocument(b []byte, v *event.Value) error {
 	*v = event.Value{Kind: event.JSON}
 	if len(b) == 0 {
-		return nil
+		if !c.Exact {
+			return nil
+		}
+		b = []byte{jsonLiteral, 0} // SELECT returns a JSON null
 	}
 	if len(b) >= largebuf.Threshold {
 		c.reserveDocument(b)
 	}
 	start, escaped, err := len(c.scratch), false, error(nil)
 	if c.Escapes {
-		c.scratch, escaped, err = appendEscapedJSON(c.scratch, b)
+		c.scratch, escaped, err = c.appendEscapedJSON(c.scratch, b)
 	}
 	if escaped {
 		v.Num = event.Escaped
 	} else {
-		c.scratch, err = appendJSON(c.scratch, b)
+		c.scratch, err = c.appendJSON(c.scratch, b)
 	}
 	v.Bytes = c.scratchFrom(start)
 	return err
@@ -165,7 +168,7 @@ func (c *Cursor) PrintJSON(before, after *event.Value, differs bool) error {
 		*after = event.Value{Kind: event.Absent}
 	default:
 		start := len(c.scratch)
-		c.scratch, err = appendPatchedJSON(c.scratch, before.Bytes, after.Bytes)
+		c.scratch, err = c.appendPatchedJSON(c.scratch, before.Bytes, after.Bytes)
 		after.Bytes = c.scratchFrom(start)
 	}
 	if err != nil {

@@ -16,6 +16,7 @@ var ErrRowShort = errors.New("the row image is too short for the columns in its 
 type Cursor struct {
 	Data       []byte // the unread bytes of the images
 	Escapes    bool   // pre-escape JSON values for embedding in a JSON string
+	Exact      bool   // print JSON as SELECT does, not as Debezium does
 	*Workspace        // borrowed from a pool while rows are read
 }
 

@@ -33,17 +33,17 @@ var errJSON = errors.New("the binary JSON is malformed")
 
 // appendJSON appends the text of a binary JSON document as Debezium formats it for binlog rows:
 // no white space, keys in stored order, and numbers without exponents. The running time and the
-// output size are linear in len(b), even for corrupt input.
-func appendJSON(dst, b []byte) ([]byte, error) {
-	j := jsonPrinter{mark: plainMark}
+// output size are linear in len(b), even for corrupt input. c.Exact selects the server's format.
+func (c *Cursor) appendJSON(dst, b []byte) ([]byte, error) {
+	j := jsonPrinter{mark: plainMark, exact: c.Exact}
 	return j.printDocument(dst, b)
 }
 
 // appendEscapedJSON is like appendJSON, but escapes the text for embedding in a JSON string
 // ([event.Escaped]). If the document contains invalid UTF-8 or a four-byte character, it
 // appends nothing and returns false.
-func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
-	j := jsonPrinter{mark: escapedMark}
+func (c *Cursor) appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
+	j := jsonPrinter{mark: escapedMark, exact: c.Exact}
 	out, err := j.printDocument(dst, b)
 	if j.needsEncoder {
 		return out[:len(dst)], false, err
@@ -65,6 +65,7 @@ type jsonPrinter struct {
 	dst   []byte
 	depth int
 	mark  quoteMark
+	exact bool // see Cursor.Exact
 	// needsEncoder is set if a string contains invalid UTF-8 or a four-byte character. Escaping
 	// the document must then be left to the Kafka record encoder.
 	needsEncoder bool
@@ -171,14 +172,12 @@ func (j *jsonPrinter) printMembers(c *jsonContainer) error {
 		dst = append(dst, separator)
 	}
 	for i := range c.n {
-		if c.object {
+		if dst = j.appendPunctuation(dst, separator); c.object {
 			start, n := c.keyAt(i)
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
-			dst = append(j.appendQuoted(append(dst, separator), b, start, start+n), ':')
-		} else {
-			dst = append(dst, separator)
+			dst = j.appendPunctuation(j.appendQuoted(dst, b, start, start+n), ':')
 		}
 		separator = ','
 		t, at := c.valueAt(i)

@@ -22,14 +22,14 @@ var (
 )
 
 // appendPatchedJSON applies a sequence of diffs to doc and appends the result as text, in the
-// same format as [appendJSON]. Source: MySQL sql-common/json_diff.cc,
+// same format as [Cursor.appendJSON]. Source: MySQL sql-common/json_diff.cc,
 // Json_diff_vector::read_binary and apply_json_diffs.
-func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
+func (c *Cursor) appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 	root, err := newJSONNode(doc)
 	if err != nil {
 		return dst, err
 	}
-	j := jsonPrinter{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
+	j := jsonPrinter{dst: dst, mark: plainMark, exact: c.Exact, unclaimed: len(doc) + len(diffs)}
 	for f := (&fields.Reader{Data: diffs}); len(f.Data) > 0; {
 		d, err := readJSONDiff(f)
 		if err != nil {

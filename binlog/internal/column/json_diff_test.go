@@ -36,7 +36,7 @@ func TestJSONDiff_Applies(t *testing.T) {
 	f := func(want string, diffs ...[]byte) {
 		t.Helper()
 		doc := jsonObject()
-		got, err := appendPatchedJSON([]byte("kept"), doc, slices.Concat(diffs...))
+		got, err := new(Cursor).appendPatchedJSON([]byte("kept"), doc, slices.Concat(diffs...))
 		if err != nil || string(got) != "kept"+want {
 			t.Errorf("%q: %s, want %s (%v)", diffs, got, want, err)
 		}
@@ -62,7 +62,7 @@ func TestJSONDiff_Applies(t *testing.T) {
 func TestJSONDiff_Refused(t *testing.T) {
 	f := func(want error, diffs ...[]byte) {
 		t.Helper()
-		if _, err := appendPatchedJSON(nil, jsonObject(), slices.Concat(diffs...)); !errors.Is(err, want) {
+		if _, err := new(Cursor).appendPatchedJSON(nil, jsonObject(), slices.Concat(diffs...)); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", diffs, err, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestJSONDiff_Refused(t *testing.T) {
 	f(errJSON, jsonDiffBytes(jsonDiffReplace, "$.a", []byte{}))
 	f(errJSON, jsonDiffBytes(jsonDiffReplace, "$.a", []byte{jsonInt16, 1}))
 	f(errJSONPath, jsonDiffBytes(jsonDiffRemove, "a", nil))
-	if _, err := appendPatchedJSON(nil, nil, nil); !errors.Is(err, errJSON) {
+	if _, err := new(Cursor).appendPatchedJSON(nil, nil, nil); !errors.Is(err, errJSON) {
 		t.Errorf("no document: %v", err)
 	}
 }
@@ -135,14 +135,14 @@ func FuzzJSONDiff(f *testing.F) {
 	f.Add(jsonObject(), slices.Concat(jsonDiffBytes(jsonDiffInsert, `$."c d"`, jsonObject()), jsonDiffBytes(jsonDiffRemove, `$."c d".b[0]`, nil)))
 	f.Add(jsonArray(jsonArray(), jsonArray([]byte{jsonString, 1, 'x'})), jsonDiffBytes(jsonDiffInsert, "$[1][0]", jsonDoubleValue(1e21)))
 	f.Fuzz(func(t *testing.T, doc, diffs []byte) {
-		got, err := appendPatchedJSON(nil, doc, diffs)
+		got, err := new(Cursor).appendPatchedJSON(nil, doc, diffs)
 		if limit := 6*(len(doc)+len(diffs)) + 2048*(1+(len(doc)+len(diffs))/8); len(got) > limit {
 			t.Errorf("%d bytes of text from %d and %d", len(got), len(doc), len(diffs))
 		}
 		if err != nil || len(diffs) > 0 {
 			return
 		}
-		if whole, err := appendJSON(nil, doc); err != nil || !bytes.Equal(whole, got) {
+		if whole, err := new(Cursor).appendJSON(nil, doc); err != nil || !bytes.Equal(whole, got) {
 			t.Errorf("%s without a difference, %s (%v)", got, whole, err)
 		}
 	})

@@ -56,7 +56,11 @@ func (j *jsonPrinter) printDouble(f float64) error {
 	case math.IsNaN(f) || math.IsInf(f, 0):
 		return errJSON
 	case abs != 0 && (abs < 1e-3 || abs >= 1e7):
-		j.dst = strconv.AppendFloat(j.dst, f, 'f', fractionDigits(f), 64)
+		if j.exact {
+			j.dst = appendExactDouble(j.dst, f)
+		} else {
+			j.dst = strconv.AppendFloat(j.dst, f, 'f', fractionDigits(f), 64)
+		}
 	case f == math.Trunc(f):
 		j.dst = strconv.AppendFloat(j.dst, f, 'f', 1, 64)
 	default:

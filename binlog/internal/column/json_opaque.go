@@ -26,6 +26,10 @@ func (j *jsonPrinter) printOpaque(b []byte) error {
 	case schema.WireDate, schema.WireTime, schema.WireTime2, schema.WireDatetime, schema.WireDatetime2, schema.WireTimestamp, schema.WireTimestamp2:
 		return j.printTemporal(b[0], p)
 	default:
+		if j.exact {
+			j.printExactBytes(b[0], p)
+			return nil
+		}
 		j.dst = j.mark.append(j.dst)
 		j.dst = base64.StdEncoding.AppendEncode(j.dst, p)
 		j.dst = j.mark.append(j.dst)
@@ -70,10 +74,13 @@ func (j *jsonPrinter) printTemporal(t byte, p []byte) error {
 	raw := int64(binary.LittleEndian.Uint64(p))
 	n, micros := raw>>24, int(raw%(1<<24))
 	j.dst = j.mark.append(j.dst)
-	if t == schema.WireTime || t == schema.WireTime2 {
+	switch {
+	case j.exact:
+		j.printExactTemporal(t, raw)
+	case t == schema.WireTime || t == schema.WireTime2:
 		hour := int(int32(n>>12) % (1 << 10))
 		j.printTime(max(hour, -hour), int(int32(n>>6)%(1<<6)), int(int32(n)%(1<<6)), micros)
-	} else {
+	default:
 		j.printDate(n)
 		if t != schema.WireDate {
 			j.dst = append(j.dst, ' ')

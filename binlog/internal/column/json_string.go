@@ -81,7 +81,7 @@ func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 	start, all := 0, byte(0)
 	for i, c := range s {
 		if all |= c; c < ' ' || c == '"' || c == '\\' {
-			dst, start = appendEscape(append(dst, s[start:i]...), c, j.mark == escapedMark), i+1
+			dst, start = j.appendEscape(append(dst, s[start:i]...), c), i+1
 		}
 	}
 	if all >= utf8.RuneSelf {
@@ -90,9 +90,10 @@ func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 	return j.mark.append(append(dst, s[start:]...))
 }
 
-// appendEscape appends the JSON escape sequence for c. With twice=true, the sequence is escaped
+// appendEscape appends the JSON escape sequence for c. With escapedMark, the sequence is escaped
 // again, for a document that is embedded in a JSON string.
-func appendEscape(dst []byte, c byte, twice bool) []byte {
+func (j *jsonPrinter) appendEscape(dst []byte, c byte) []byte {
+	twice := j.mark == escapedMark
 	if dst = append(dst, '\\'); twice {
 		dst = append(dst, '\\')
 	}
@@ -105,7 +106,10 @@ func appendEscape(dst []byte, c byte, twice bool) []byte {
 	case '\b', '\t', '\n', '\f', '\r':
 		return append(dst, "btn fr"[c-'\b'])
 	default:
-		const hex = "0123456789ABCDEF"
+		hex := "0123456789ABCDEF"
+		if j.exact {
+			hex = "0123456789abcdef"
+		}
 		return append(dst, 'u', '0', '0', hex[c>>4], hex[c&15])
 	}
 }

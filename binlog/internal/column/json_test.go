@@ -37,7 +37,7 @@ func jsonDoubleValue(f float64) []byte {
 func TestJSON_Text(t *testing.T) {
 	f := func(doc []byte, want string) {
 		t.Helper()
-		got, err := appendJSON(nil, doc)
+		got, err := new(Cursor).appendJSON(nil, doc)
 		if err != nil || string(got) != want {
 			t.Errorf("%x: %s, want %s (%v)", doc, got, want, err)
 		}
@@ -63,8 +63,8 @@ func TestJSON_Text(t *testing.T) {
 // checkEscaped compares the two forms of a document.
 func checkEscaped(t *testing.T, doc []byte) {
 	t.Helper()
-	plain, plainErr := appendJSON(nil, doc)
-	got, escaped, err := appendEscapedJSON(make([]byte, 0, 1000), doc)
+	plain, plainErr := new(Cursor).appendJSON(nil, doc)
+	got, escaped, err := new(Cursor).appendEscapedJSON(make([]byte, 0, 1000), doc)
 	if (err == nil) != (plainErr == nil) {
 		t.Fatalf("%x: %v, and escaped %v", doc, plainErr, err)
 	}
@@ -95,7 +95,7 @@ func TestAppendFraction(t *testing.T) {
 func TestJSON_Doubles(t *testing.T) {
 	f := func(n float64, want string) {
 		t.Helper()
-		got, err := appendJSON(nil, jsonDoubleValue(n))
+		got, err := new(Cursor).appendJSON(nil, jsonDoubleValue(n))
 		if err != nil || string(got) != want {
 			t.Errorf("%g: %s, want %s (%v)", n, got, want, err)
 		}
@@ -111,11 +111,11 @@ func TestJSON_Doubles(t *testing.T) {
 	f(0.0001, "0.000100000000000000004792173602385929598312941379845142364501953125")
 	f(1e21, "1000000000000000000000")
 	f(-1e-7, "-0.0000000999999999999999954748111825886258685613938723690807819366455078125")
-	got, err := appendJSON(nil, jsonDoubleValue(math.SmallestNonzeroFloat64))
+	got, err := new(Cursor).appendJSON(nil, jsonDoubleValue(math.SmallestNonzeroFloat64))
 	if err != nil || len(got) != 1076 || !strings.HasSuffix(string(got), "625") {
 		t.Errorf("smallest double: %d characters (%v)", len(got), err)
 	}
-	if _, err := appendJSON(nil, jsonDoubleValue(math.NaN())); err == nil {
+	if _, err := new(Cursor).appendJSON(nil, jsonDoubleValue(math.NaN())); err == nil {
 		t.Error("NaN was printed")
 	}
 }
@@ -125,7 +125,7 @@ func TestJSON_Doubles(t *testing.T) {
 func TestJSON_Malformed(t *testing.T) {
 	f := func(what string, doc []byte) {
 		t.Helper()
-		if out, err := appendJSON(nil, doc); !errors.Is(err, errJSON) {
+		if out, err := new(Cursor).appendJSON(nil, doc); !errors.Is(err, errJSON) {
 			t.Errorf("%s: printed %d bytes, error %v", what, len(out), err)
 		}
 	}
@@ -142,7 +142,7 @@ func TestJSON_Malformed(t *testing.T) {
 		deep = jsonArray(deep)
 	}
 	f("too deep", deep)
-	if _, err := appendJSON(nil, deep[7:]); err == nil {
+	if _, err := new(Cursor).appendJSON(nil, deep[7:]); err == nil {
 		t.Error("a cut document was printed")
 	}
 }
@@ -152,7 +152,7 @@ func TestJSON_DeepestAllowed(t *testing.T) {
 	for range maxJSONDepth - 1 {
 		deep = jsonArray(deep)
 	}
-	if out, err := appendJSON(nil, deep); err != nil || len(out) != 2*maxJSONDepth {
+	if out, err := new(Cursor).appendJSON(nil, deep); err != nil || len(out) != 2*maxJSONDepth {
 		t.Errorf("%d bytes, %v", len(out), err)
 	}
 }
@@ -167,7 +167,7 @@ func FuzzJSON(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		checkEscaped(t, doc)
-		out, err := appendJSON(nil, doc)
+		out, err := new(Cursor).appendJSON(nil, doc)
 		if len(doc) > 0 {
 			m := jsonMeter{printer: jsonPrinter{mark: plainMark, unclaimed: len(doc)}}
 			if measured := m.addValue(doc[0], doc[1:]); err == nil && (measured != nil || m.Capacity()-new(largebuf.Meter).Capacity() < len(out)) {

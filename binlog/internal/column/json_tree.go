@@ -99,11 +99,11 @@ func (j *jsonPrinter) printNode(n *jsonNode) error {
 	for i := range n.members {
 		m := &n.members[i]
 		if i > 0 {
-			j.dst = append(j.dst, ',')
+			j.dst = j.appendPunctuation(j.dst, ',')
 		}
 		if n.isObject() {
 			j.dst = j.appendQuotedSlow(j.dst, m.key)
-			j.dst = append(j.dst, ':')
+			j.dst = j.appendPunctuation(j.dst, ':')
 		}
 		if err := j.printNode(&m.value); err != nil {
 			return err

@@ -31,7 +31,7 @@ func (c *Cursor) reserveText(from *charset, b []byte) {
 // reserveDocument is like reserveText for a binary JSON document. It ignores a malformed
 // document, which the printer reports.
 func (c *Cursor) reserveDocument(b []byte) {
-	m := jsonMeter{printer: jsonPrinter{mark: plainMark, unclaimed: len(b)}}
+	m := jsonMeter{printer: jsonPrinter{mark: plainMark, exact: c.Exact, unclaimed: len(b)}}
 	if c.Escapes {
 		m.printer.mark = escapedMark
 	}
@@ -76,6 +76,9 @@ func (m *jsonMeter) addContainer(t byte, b []byte) error {
 		return errJSON
 	}
 	m.AddSize(len("[]") + c.n*len(","))
+	if j.exact {
+		m.AddSize(2 * c.n) // a space after each comma and colon
+	}
 	for i := range c.n {
 		if err := m.addMember(&c, i); err != nil {
 			return err
