@@ -96,8 +96,9 @@ type scratch struct {
 	event         shape.Event
 	clock         clock
 	row           shape.Row
-	room          shape.Arena // memory for the values of the current row
-	largeEvent    bool        // the current event may contain a large row
+	room          shape.Arena     // memory for the values of the current row
+	largeEvent    bool            // the current event may contain a large row
+	fork          event.RowReader // reads an event a second time, for contracts
 
 	// feedRoom is the arena for encoding records that belong to no table, such as a
 	// transaction's BEGIN and END. They cannot use scratch.room, which may still hold their
@@ -105,8 +106,8 @@ type scratch struct {
 	feedRoom shape.Arena
 	feedMeta event.Meta // empty binlog metadata, for records that belong to no table
 
-	states     [feedRecord + 1][]formState // cached per-event output, indexed by recordKind
-	statesUsed [feedRecord + 1]int32       // how many of scratch.states[kind] the current event uses
+	states     [allKinds][]formState // cached per-event output, indexed by recordKind
+	statesUsed [allKinds]int32       // how many of scratch.states[kind] the current event uses
 
 	// lastList is the most recently encoded header list, and lastHeaders is its encoding.
 	// Records of the same event share these bytes.

@@ -47,6 +47,7 @@ type deadLetter struct {
 	Name       string                        `json:"name"`
 	Database   string                        `json:"db"`
 	Table      string                        `json:"table"`
+	Contract   string                        `json:"contract,omitempty"`
 	Op         string                        `json:"op"`
 	Key        map[string]stdjson.RawMessage `json:"key"`
 	KeyOmitted []string                      `json:"key_omitted,omitempty"`
@@ -82,10 +83,13 @@ func (w *writer) checkSize(m batchMark) error {
 	return err
 }
 
-// fingerprint returns a checksum of the current table and row images, and their size.
+// fingerprint returns a checksum of the current table, contract and row images, and their size.
 func (w *writer) fingerprint() uint64 {
 	var sum, size uint32
 	fixed := append(append(w.scratch.header[:0], w.table.ID.Database...), w.table.ID.Name...)
+	if w.contract != nil {
+		fixed = append(fixed, w.contract.Topic...)
+	}
 	for _, image := range [...]shape.Image{shape.Before, shape.After} {
 		fixed = append(fixed, byte(image))
 		for _, v := range w.Images[image] {
@@ -204,6 +208,9 @@ func (w *writer) writeDeadLetter(reason error, counted bool) error {
 		Position: letterPosition{File: meta.File, Pos: meta.Pos, Row: w.Number, Snapshot: meta.Snapshot},
 		Cause:    cause.String(), Reason: reason.Error(),
 	}
+	if w.contract != nil {
+		letter.Contract = w.contract.Topic
+	}
 	if meta.Txn != nil {
 		letter.Position.GTID = meta.Txn.GTID
 	}
@@ -220,7 +227,7 @@ func (w *writer) writeDeadLetter(reason error, counted bool) error {
 	}
 	w.Records = append(w.Records, Record{
 		Topic: w.encoder.deadLetters, Start: int32(start), KeyLen: int32(len(key)), ValueLen: int32(len(value)),
-		Hash: keyHash([]byte(id.String())), Row: int32(w.row), Rejection: cause,
+		Hash: keyHash([]byte(id.String())), Row: int32(w.row), Rejection: cause, Contract: w.contract != nil,
 		late: w.addLate(&form{headers: &headerList{}}, 0, 0, counted),
 	})
 	return nil

@@ -14,6 +14,9 @@
 // than in the stream: year 0, the fraction of a TIMESTAMP, labels with a comma, and DATETIME
 // before the Gregorian reform. The affected columns have two encoders to reproduce this.
 //
+// A table's contracts use the same forms, but the conversions of package exact. contract_check.go
+// binds their fields to columns, contract.go compiles them, and contract_write.go writes the records.
+//
 // The envelope's timestamp is read once per event, not once per row.
 //
 // A value that does not match its column's type is never skipped. It causes an error that names

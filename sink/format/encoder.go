@@ -66,21 +66,39 @@ func NewEncoder(cfg Config) (*Encoder, error) {
 	if err := enc.compileCommonHeaders(); err != nil {
 		return nil, err
 	}
+	if err := enc.checkContractConverters(); err != nil {
+		return nil, err
+	}
 	enc.source, enc.block, enc.times = enc.sourceBlock(), transactionBlock(), processingTimeNodes()
 	return enc, nil
 }
 
 // Plan compiles t. The plan is immutable and may be used by several goroutines, each with its
 // own Batch. An error names the table and the column that cannot be encoded.
+//
+// The plan writes the change topic's records of an event first, and then those of the contracts.
 func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
-	p, inputs, err := enc.newPlan(t)
-	if err == nil {
-		err = enc.initFormSets(p.forms[:], inputs, t.ID.String())
+	var p Plan
+	contracts, err := enc.bindContracts(t)
+	switch {
+	case err != nil:
+	case len(contracts) == 0 && enc.hasChangeTopic(t.ID):
+		p, err = enc.planChangeTopic(t)
+	default:
+		p, err = enc.planContracts(t, contracts)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
 	return p, nil
+}
+
+func (enc *Encoder) planChangeTopic(t *schema.Table) (*plan, error) {
+	p, inputs, err := enc.newPlan(t)
+	if err != nil {
+		return nil, err
+	}
+	return p, enc.initFormSets(p.forms[:], inputs, t.ID.String())
 }
 
 // newPlan returns the plan of a change topic without its forms, and the inputs of these forms.

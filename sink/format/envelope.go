@@ -49,17 +49,20 @@ func (p *plan) canPreEscapeJSON(row *shape.Node) bool {
 	if _, ok := p.encoder.value.(json.Converter); !ok || p.encoder.cfg.SkipUnchanged {
 		return false
 	}
-	isDocument := func(c *shape.Column) bool { return p.table.Columns[c.Index].Type == schema.TypeJSON }
 	found := false
 	for _, part := range row.Parts {
-		if c := part.Source.(*shape.Column); isDocument(c) {
+		if c := part.Source.(*shape.Column); p.isDocument(c) {
 			if stored, ok := c.Reading.(shape.StoredReading); !ok || !stored.Document {
 				return false
 			}
 			found = true
 		}
 	}
-	return found && !slices.ContainsFunc(p.keyColumns, isDocument)
+	return found && !slices.ContainsFunc(p.keyColumns, p.isDocument)
+}
+
+func (p *plan) isDocument(c *shape.Column) bool {
+	return p.table.Columns[c.Index].Type == schema.TypeJSON
 }
 
 // buildEnvelopes returns the envelopes of the table's changes, indexed by [recordKind].

@@ -75,6 +75,9 @@ func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table strin
 		keys, values = append(keys, inputs[i].Key), append(values, inputs[i].Value)
 	}
 	c := enc.newCompiler(inputs[0].Topic)
+	if err := c.checkTopic(); err != nil {
+		return err
+	}
 	if err := c.keys.compile(keys...); err != nil { // register the key schema first, as Kafka Connect does
 		return fmt.Errorf("key.converter: %w", err)
 	}
@@ -98,6 +101,7 @@ type compiler struct {
 	keys, values outputCache
 	headers      map[transform.Header]*header
 	lists        []*headerList
+	forContract  bool
 }
 
 func (enc *Encoder) newCompiler(topic string) *compiler {
@@ -108,12 +112,24 @@ func (enc *Encoder) newCompiler(topic string) *compiler {
 	}
 }
 
+// checkTopic returns an error if the topic is reserved for other records. It must precede the
+// registration of a schema.
+func (c *compiler) checkTopic() error {
+	switch enc := c.encoder; {
+	case enc.deadLetters != nil && c.topic == enc.deadLetters.Name:
+		return fmt.Errorf("topic %s is also the dead letter topic; change cdcd.dead.letter.topic", c.topic)
+	case !c.forContract && enc.isContractTopic(c.topic):
+		return fmt.Errorf("topic %s is also the topic of a contract; rename the contract's topic, or route these records to another one", c.topic)
+	}
+	return nil
+}
+
 // compileForm compiles the template of a transformed record. For an update, images holds the
 // original before and after structs; otherwise it is nil.
 func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *form, err error) {
 	enc := c.encoder
-	if enc.deadLetters != nil && r.Topic == enc.deadLetters.Name {
-		return nil, fmt.Errorf("topic %s is also the dead letter topic; change cdcd.dead.letter.topic", r.Topic)
+	if err := c.checkTopic(); err != nil {
+		return nil, err
 	}
 	r.Key, r.Value = writableBy(enc.key, r.Key), writableBy(enc.value, r.Value)
 	if err := enc.checkLate(r); err != nil {
@@ -123,7 +139,7 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	if err := c.keys.compile(r.Key); err != nil {
 		return nil, fmt.Errorf("key.converter: topic %s: %w", r.Topic, err)
 	}
-	if e, ok := enc.value.(shape.Enveloper); ok {
+	if e, ok := c.values.printer.(shape.Enveloper); ok {
 		err = f.applyEnvelope(e, r)
 	}
 	if err == nil {

@@ -26,6 +26,9 @@ const (
 	tableKinds // the number of record kinds above
 
 	feedRecord = tableKinds
+	// contractKinds is added to the kind of a contract's record, so that it has its own cache.
+	contractKinds = feedRecord + 1
+	allKinds      = contractKinds + tombstoneRecord + 1
 )
 
 // formInputs returns the table's record templates, indexed by [recordKind]. changes[k] is the

@@ -53,4 +53,5 @@ func (s *scratch) isLargeRow() bool {
 // records are delivered.
 func (s *scratch) endLargeEvent() {
 	s.largeEvent, s.before, s.after, s.row, s.room = false, nil, nil, shape.Row{}, shape.Arena{}
+	s.fork = nil
 }

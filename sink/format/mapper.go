@@ -24,8 +24,9 @@ type Mapper struct {
 // Action is the change that a [Mapper] applies, such as masking, hashing or truncation.
 // Printing an Action does not reveal a hash's salt.
 type Action struct {
-	masks bool // true if the action hides the original value
-	apply func(enc *Encoder, c *schema.Column, col *column)
+	masks     bool // true if the action hides the original value
+	truncates bool
+	apply     func(enc *Encoder, c *schema.Column, col *column)
 }
 
 // applyMapper applies the first mapper that matches a column, as Debezium does. It returns an
@@ -72,7 +73,7 @@ func isText(t schema.Type) bool {
 // the column type. A column whose declared length is at most n is unchanged.
 // Source: TruncateColumn.
 func Truncate(n int) Action {
-	return Action{apply: func(_ *Encoder, c *schema.Column, col *column) {
+	return Action{truncates: true, apply: func(_ *Encoder, c *schema.Column, col *column) {
 		if length := typeLength(c); length >= 0 && length <= n {
 			return
 		}

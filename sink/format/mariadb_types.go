@@ -2,7 +2,6 @@ package format
 
 import (
 	"bytes"
-	"encoding/hex"
 	"net/netip"
 
 	"cdcd/event"
@@ -40,14 +39,7 @@ func appendUUID(dst []byte, v *event.Value) ([]byte, bool) {
 	}
 	var b [16]byte
 	copy(b[16-len(v.Bytes):], v.Bytes)
-	for i, end := range [...]int{4, 6, 8, 10, 16} {
-		if i > 0 {
-			dst = append(dst, '-')
-		}
-		start := [...]int{0, 4, 6, 8, 10}[i]
-		dst = hex.AppendEncode(dst, b[start:end])
-	}
-	return dst, true
+	return shape.AppendUUID(dst, &b), true
 }
 
 // inetColumn maps MariaDB's INET4 and INET6 to strings. Debezium fails on a table with such a

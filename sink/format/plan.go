@@ -73,6 +73,8 @@ type writer struct {
 	op      event.Op
 	row     int
 	partial bool // true if the row images may omit columns
+
+	contract *contractPlan // the current contract; nil for the change topic
 }
 
 // beginEvent initializes w for a rows event. It sets the fields one by one, because assigning a

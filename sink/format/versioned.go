@@ -15,20 +15,26 @@ func (w *writer) writeVersioned(r *event.Rows) error {
 		if err != nil || !ok {
 			return err
 		}
-		if w.op, err = r.Shown(before, after); err != nil {
+		if w.op, err = visibleChange(r, before, after); err != nil {
 			return err
 		}
 		if w.op == 0 || slices.Contains(w.encoder.cfg.Skip, w.op) {
 			continue
-		}
-		if w.op == event.Delete && r.Op == event.Update {
-			fillOmittedValues(before, after)
 		}
 		w.setChange(before, after)
 		if err := w.writeChange(before, after); err != nil {
 			return err
 		}
 	}
+}
+
+// visibleChange is like [event.Rows.Shown], but also completes the before image of a delete.
+func visibleChange(r *event.Rows, before, after []event.Value) (event.Op, error) {
+	op, err := r.Shown(before, after)
+	if op == event.Delete && r.Op == event.Update {
+		fillOmittedValues(before, after)
+	}
+	return op, err
 }
 
 // fillOmittedValues copies the columns that the before image omits from the after image. This

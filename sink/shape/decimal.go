@@ -3,6 +3,7 @@ package shape
 import (
 	"encoding/binary"
 	"math/big"
+	"slices"
 	"strconv"
 
 	"cdcd/event"
@@ -12,7 +13,11 @@ import (
 
 // DecimalReading reads a DECIMAL with the given precision and scale. Kafka Connect represents
 // it as Bytes that hold the unscaled number in two's complement.
-type DecimalReading struct{ Precision, Scale int }
+type DecimalReading struct {
+	Precision, Scale int
+	// Shift is the number of zeros to append to the fraction. The result has the scale Scale+Shift.
+	Shift int
+}
 
 // DecimalName is the name of Kafka Connect's decimal schema, and DecimalScale is the name of
 // its scale parameter.
@@ -37,6 +42,7 @@ func (l DecimalReading) AppendUnscaled(dst []byte, v *event.Value) ([]byte, bool
 // Unscaled returns the unscaled number in its shortest two's complement form. The result is a
 // slice of b.
 func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
+	var n []byte
 	switch v.Kind {
 	case event.BigDecimal:
 		var layout decimal.Layout
@@ -44,15 +50,46 @@ func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
 			return nil, false
 		}
 		layout.TwosComplement(b, v.Bytes)
-		return trimSignExtension(b[:]), true
-	case event.Decimal:
+		n = b[:]
+	case event.Decimal, event.Int:
 		binary.BigEndian.PutUint64(b[:8], v.Num)
-		return trimSignExtension(b[:8]), true
+		n = b[:8]
 	default: // a BIGINT UNSIGNED needs a leading zero to stay positive
 		b[0] = 0
 		binary.BigEndian.PutUint64(b[1:9], v.Num)
-		return trimSignExtension(b[:9]), true
+		n = b[:9]
 	}
+	if n = trimSignExtension(n); l.Shift > 0 {
+		n = l.shiftBytes(n, b)
+	}
+	return n, true
+}
+
+// shiftBytes multiplies the two's complement number n by 10^Shift. Both n and the result are
+// slices of b.
+func (l DecimalReading) shiftBytes(n []byte, b *[40]byte) []byte {
+	sign := byte(int8(n[0]) >> 7)
+	out := b[:min(len(n)+l.Shift/2+1, len(b))] // two digits need less than a byte
+	for i := range len(out) - copy(out[len(out)-len(n):], n) {
+		out[i] = sign
+	}
+	const step = 16 // a byte times 10^16 fits in 64 bits
+	for left := l.Shift; left > 0; left -= step {
+		factor, carry := decimal.Powers[min(left, step)], uint64(0)
+		for i, x := range slices.Backward(out) {
+			carry += uint64(x) * factor
+			out[i], carry = byte(carry), carry>>8
+		}
+	}
+	return trimSignExtension(out)
+}
+
+// appendShift multiplies the digits of a number by 10^Shift.
+func (l DecimalReading) appendShift(digits []byte) []byte {
+	for i := 0; i < l.Shift && digits[0] != '0'; i++ {
+		digits = append(digits, '0')
+	}
+	return digits
 }
 
 // trimSignExtension removes leading bytes that only repeat the sign.
@@ -63,7 +100,7 @@ func trimSignExtension(b []byte) []byte {
 	return b
 }
 
-// AppendPlain appends the number with exactly Scale digits after the decimal point.
+// AppendPlain appends the number with exactly Scale+Shift digits after the decimal point.
 // Source: BigDecimal.toPlainString.
 func (l DecimalReading) AppendPlain(dst []byte, v *event.Value) ([]byte, bool) {
 	var buf [80]byte
@@ -71,7 +108,7 @@ func (l DecimalReading) AppendPlain(dst []byte, v *event.Value) ([]byte, bool) {
 	if !ok {
 		return dst, false
 	}
-	return java.AppendPlainDecimal(dst, digits, negative, l.Scale), true
+	return java.AppendPlainDecimal(dst, l.appendShift(digits), negative, l.Scale+l.Shift), true
 }
 
 // AppendNumber appends the number as BigDecimal.toString does.
@@ -81,7 +118,7 @@ func (l DecimalReading) AppendNumber(dst []byte, v *event.Value) ([]byte, bool) 
 	if !ok {
 		return dst, false
 	}
-	return java.AppendDecimalDigits(dst, digits, negative, l.Scale), true
+	return java.AppendDecimalDigits(dst, l.appendShift(digits), negative, l.Scale+l.Shift), true
 }
 
 // Float returns the nearest float64.
@@ -105,7 +142,7 @@ func (l DecimalReading) appendDigits(dst []byte, v *event.Value) (digits []byte,
 		}
 		digits, negative = layout.AppendDigits(dst, v.Bytes)
 		return digits, negative, true
-	case event.Decimal:
+	case event.Decimal, event.Int:
 		n, negative := v.Num, v.Int64() < 0
 		if negative {
 			n = -n

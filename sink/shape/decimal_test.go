@@ -34,7 +34,7 @@ func forms(t *testing.T, l DecimalReading, v event.Value) (precise, plain, numbe
 func TestDecimal(t *testing.T) {
 	f := func(unscaled int64, precision, scale int, precise, plain, number, double string) {
 		t.Helper()
-		l := DecimalReading{precision, scale}
+		l := DecimalReading{Precision: precision, Scale: scale}
 		packed := event.Value{Kind: event.BigDecimal, Bytes: l.Pack(big.NewInt(unscaled))}
 		for _, v := range []event.Value{{Kind: event.Decimal, Num: uint64(unscaled)}, packed} {
 			a, b, c, d := forms(t, l, v)
@@ -56,7 +56,7 @@ func TestDecimal(t *testing.T) {
 }
 
 func TestDecimal_WrongLengthIsNoValue(t *testing.T) {
-	l := DecimalReading{20, 2}
+	l := DecimalReading{Precision: 20, Scale: 2}
 	v := event.Value{Kind: event.BigDecimal, Bytes: []byte{0x80, 1}}
 	if a, b, c, d := forms(t, l, v); a+b+c+d != "" {
 		t.Errorf("got %q %q %q %q", a, b, c, d)
@@ -104,5 +104,25 @@ func comparePacked(t *testing.T, l DecimalReading, n *big.Int) {
 	}
 	if plain != want && plain != "-"+want {
 		t.Fatalf("%s of %+v: got %s, want %s", n, l, plain, want)
+	}
+}
+
+func TestDecimal_Shift(t *testing.T) {
+	for _, text := range []string{"0", "1", "-1", "127", "-128", "255", "-9223372036854775808", strings.Repeat("9", 40)} {
+		n, _ := new(big.Int).SetString(text, 10)
+		for shift := 0; len(text)+shift <= 65; shift++ {
+			l := DecimalReading{Precision: len(text), Shift: shift}
+			v := event.Value{Kind: event.BigDecimal, Bytes: l.Pack(n)}
+			if n.IsInt64() {
+				v = event.Value{Kind: event.Int, Num: uint64(n.Int64())}
+			}
+			unscaled, _ := l.AppendUnscaled(nil, &v)
+			plain, _ := l.AppendPlain(nil, &v)
+			want := new(big.Rat).SetInt(n)
+			got, _ := new(big.Rat).SetString(string(java.AppendDecimal(nil, unscaled, shift)))
+			if got.Cmp(want) != 0 || string(plain) != want.FloatString(shift) {
+				t.Errorf("%s with shift %d: got %s and %s", text, shift, got, plain)
+			}
+		}
 	}
 }

@@ -35,8 +35,8 @@ type stepKind uint8
 const (
 	stepText      stepKind = iota
 	stepCells              // writes columns of a row image
-	stepBefore             // writes the before image and remembers each column's offset
-	stepAfter              // writes the after image, reusing the bytes of unchanged columns
+	stepFirst              // writes an update's first image and remembers each column's offset
+	stepSecond             // writes its second image, reusing the bytes of unchanged columns
 	stepRowNumber          // writes the row number
 	stepWholeRow           // calls step.whole
 	stepOpen               // starts a length-prefixed section
@@ -80,10 +80,10 @@ func (p *Program) Append(dst []byte, s *EventCache, r *Row) (out []byte, late in
 		case stepText:
 		case stepCells:
 			dst, err = appendCells(dst, t.cells, r.Images[t.image], nil)
-		case stepBefore:
-			dst, err = r.appendBefore(dst, t.cells)
-		case stepAfter:
-			dst, err = r.appendAfter(dst, t.cells)
+		case stepFirst:
+			dst, err = r.appendFirst(dst, t.cells, t.image)
+		case stepSecond:
+			dst, err = r.appendSecond(dst, t.cells, t.image)
 		case stepRowNumber:
 			dst = t.number(dst, r.Number)
 		case stepWholeRow:

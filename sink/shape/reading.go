@@ -20,7 +20,7 @@ type Arena struct {
 	bytes  []byte
 	items  []Value
 	opened []int // start offsets of the open length-prefixed sections
-	starts []int // output offset of each column of an update's before image
+	starts []int // output offset of each column of an update's first image
 	cached []cachedValue
 }
 

@@ -82,11 +82,11 @@ func decimalSource(n *shape.Node) shape.Source {
 
 func appendDigits(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) }
 
-// timeNode formats a time in milliseconds as an ISO 8601 string.
-func timeNode(ms *shape.Node) *shape.Node {
+// timeNode formats a time as a string.
+func timeNode(time *shape.Node, format func(dst []byte, time int64) []byte) *shape.Node {
 	return &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
-		v, err := ms.Value(r)
-		return r.Room.Number(v.Int64(), appendTime), err
+		v, err := time.Value(r)
+		return r.Room.Number(v.Int64(), format), err
 	})}
 }
 

@@ -29,6 +29,9 @@ func (c Converter) Envelop(topic string, value *shape.Node, header func(name str
 		return nil, nil
 	}
 	e := &composer{Converter: c, value: value, header: header}
+	if c.Contract {
+		return e.envelopContract(topic)
+	}
 	switch found := e.findMetadata(); {
 	case !found && e.err != nil && value.Source != nil:
 		return &shape.Envelope{Value: e.errorNode()}, nil
@@ -126,7 +129,7 @@ func (e *composer) addCoreAttributes() {
 	e.addAttribute("source", shape.Joined(stringNode("/debezium/"+e.Connector+"/"), e.sourceField("name")))
 	e.addAttribute("specversion", stringNode("1.0"))
 	e.addAttribute("type", kind)
-	e.addAttribute("time", timeNode(e.sourceField("ts_ms")))
+	e.addAttribute("time", timeNode(e.sourceField("ts_ms"), appendTime))
 }
 
 // addExtensions adds op, and the fields of source and transaction, as extension attributes.

@@ -25,6 +25,10 @@ type Converter struct {
 	Extensions bool   // extension.attributes.enable
 	Trace      bool   // opentelemetry.tracing.attributes.enable
 	Headers    Headers
+
+	// Contract means that the values are records of a contract instead of change events. Connector,
+	// Name, Adjust, Extensions and Headers then have no effect.
+	Contract bool
 }
 
 // Headers selects the metadata that is read from record headers instead of being derived from

@@ -37,7 +37,7 @@ func (c Converter) columnEncoder(f field, r shape.Reading) shape.Encoder {
 				return nil
 			}
 			dst, start := f.beginDelimited(dst)
-			return shape.Sized(appendDecimal(dst, unscaled, r.Scale), start)
+			return shape.Sized(appendDecimal(dst, unscaled, r.Scale+r.Shift), start)
 		}
 	case shape.LabelReading:
 		return c.enumEncoder(f, r)
