@@ -87,7 +87,7 @@ func (s *Session) Load(statement string) error {
 	case classify(first) == createTable:
 		s.databases[s.tracker.normalizeID(subjectOf(first, s.database)).Database] = true
 	}
-	s.variables[foreignKeysVariable], s.variables[timestampsVariable] = "0", "1"
+	s.variables[foreignKeysVariable] = "0"
 	out, err := s.Run(statement)
 	if out.Hidden == sourceCommand {
 		return errors.New("SOURCE is not supported in a schema dump; concatenate the files")
