@@ -236,6 +236,32 @@ func TestCheck_RowsWithoutRecords(t *testing.T) {
 	})
 }
 
+func TestCheck_Contracts(t *testing.T) {
+	contract := func(table, field string) string {
+		return "table.exclude.list=.*\ncdcd.contracts={topic: t.v1, table: " + table + ", key: [id], fields: [{name: id, type: int64}, {optional: true, " + field + "}]}\n"
+	}
+	email, either := contract("d.t", "name: email, type: string"), contract("[d.u, d.t]", "name: e, type: string, from: [mail, email, null]")
+	runScenarios(t, []scenario{
+		{email, "ALTER TABLE t DROP n, MODIFY id BIGINT, MODIFY email TEXT FIRST, ADD c INT DEFAULT 1", ""},
+		{email, renameEmail + "; ALTER TABLE t DROP n; ALTER TABLE t CHANGE mail email TEXT;" + renameEmail, "1:contract-column-missing! 4:contract-column-missing!"},
+		{email, "ALTER TABLE t DROP PRIMARY KEY # contract-key-not-unique", "1:contract-key-not-unique/note!"},
+		{email, "CREATE TABLE new LIKE t;" + swap, "2:table-replaced"},
+		{email, "CREATE TABLE new LIKE t; RENAME TABLE t TO old; RENAME TABLE new TO t", "2:contract-table-missing!"},
+		{email + "skipped.operations=none", "TRUNCATE t", "1:rows-unlogged"},
+		{either, renameEmail + "; RENAME TABLE t TO u", ""},
+		{either, "ALTER TABLE t ADD mail TEXT; ALTER TABLE t DROP email; ALTER TABLE t DROP mail", "1:source-switched 3:source-switched"},
+		{either + mask, "ALTER TABLE t DROP n", "0:contract-mask-escaped!"},
+		{contract("d.t", "name: at, type: timestamp"), "ALTER TABLE t MODIFY at TIMESTAMP(6)", "1:values-unlogged"},
+		{contract("d.t", "name: c, type: string"), "ALTER TABLE t ADD c TEXT", "0:contract-column-missing/warning!"},
+		{contract("d.u", "name: c, type: string"), "DROP TABLE IF EXISTS u", "0:table-absent"},
+		{contract("d.u", "name: c, type: string"), "CREATE TABLE u LIKE t", "1:contract-column-missing!"},
+	})
+	found := check(t, tables, email, "ALTER TABLE t MODIFY email BLOB")
+	if len(found) != 1 || found[0].Topic != "t.v1" || found[0].Before != "email VARCHAR(50)" || found[0].After != "email BLOB" {
+		t.Errorf("got %+v", found)
+	}
+}
+
 func BenchmarkCheck(b *testing.B) {
 	var dump, script strings.Builder
 	for i := range 3000 {

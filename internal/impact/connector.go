@@ -8,10 +8,11 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/layout"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/registry"
 )
 
-// connector holds what one connector publishes after the statements so far.
+// connector holds the topics of one connector after the statements so far.
 type connector struct {
 	cfg       config.Config
 	tracker   *schema.Tracker
@@ -20,7 +21,11 @@ type connector struct {
 	// tables holds the last description under each name, even after the table is dropped, because a
 	// new table with that name continues its topic.
 	tables   map[schema.ID]*description
-	existing []Finding
+	existing []Finding // the problems of change topics before the migration
+
+	bindings          map[*contract.Source]binding // the last version that fitted each source
+	violations        map[contract.Violation]bool  // reported and not yet resolved
+	initialViolations []contract.Violation
 }
 
 func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracker, tables []*version, level registry.Level) (*connector, error) {
@@ -31,6 +36,7 @@ func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracke
 	c := &connector{
 		cfg: cfg, tracker: tracker, describer: describer, tables: map[schema.ID]*description{},
 		registry: registryModel{level: level, subjects: map[registry.Schema]*subject{}},
+		bindings: map[*contract.Source]binding{}, violations: map[contract.Violation]bool{},
 	}
 	for _, v := range tables {
 		if cfg.Filter.HasChangeTopic(v.ID) {
@@ -40,13 +46,14 @@ func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracke
 		}
 	}
 	c.existing = append(c.existing, c.findUnmatchedFields()...)
+	c.startContracts(tables)
 	return c, nil
 }
 
 // existingFindings returns the problems that precede the migration. Call it after the last statement.
 func (c *connector) existingFindings() (found []Finding) {
-	for _, f := range c.existing {
-		f.Severity = Warning
+	limitToWarnings(c.existing) // the table may never receive such a row
+	for _, f := range slices.Concat(c.existingViolations(), c.existing) {
 		f.Connector, f.Existing = c.cfg.Name, true
 		found = append(found, f)
 	}
@@ -54,7 +61,7 @@ func (c *connector) existingFindings() (found []Finding) {
 }
 
 func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) []Finding {
-	found := slices.Concat(c.checkChangeTopics(changes), c.checkRows(out, changes))
+	found := slices.Concat(c.checkContracts(out, changes), c.checkChangeTopics(changes), c.checkRows(out, changes))
 	for i := range found {
 		found[i].Connector = c.cfg.Name
 	}

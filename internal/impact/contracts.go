@@ -1,18 +1,153 @@
 package impact
 
 import (
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 
 	"cdcd/schema"
 	"cdcd/sink/contract"
+	"cdcd/sink/format"
 )
 
-// contractTopics returns the topics of the contracts that read a table.
-func (c *connector) contractTopics(id schema.ID) (topics []string) {
-	for _, ct := range c.cfg.Format.Contracts {
-		if slices.ContainsFunc(ct.Sources, func(s *contract.Source) bool { return slices.Contains(s.Tables, id) }) {
-			topics = append(topics, ct.Topic)
+// binding holds the column of each field of a contract's source.
+type binding struct {
+	*version
+
+	indexes []int
+}
+
+// startContracts checks the contracts before the migration.
+func (c *connector) startContracts(tables []*version) {
+	var created []schema.Change // a change topic may collide with a contract that names another table
+	for _, v := range tables {
+		created = append(created, schema.Change{Kind: schema.Created, ID: v.ID, Table: v.Table})
+		c.rebind(v)
+	}
+	c.initialViolations = slices.Concat(c.findViolations(nil), c.findViolations(created))
+	for _, v := range c.initialViolations {
+		c.violations[v] = true
+	}
+}
+
+// findViolations returns the verdict of the connector's own check.
+func (c *connector) findViolations(changes []schema.Change) []contract.Violation {
+	return splitViolations(c.describer.Encoder.CheckContracts(changes, c.tracker.Table))
+}
+
+func splitViolations(err error) (violations []contract.Violation) {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, err := range joined.Unwrap() {
+			violations = append(violations, splitViolations(err)...)
+		}
+	} else if v, ok := errors.AsType[*contract.Violation](err); ok {
+		violations = append(violations, *v)
+	} else if err != nil {
+		violations = append(violations, contract.Violation{Code: encodingFails, Message: err.Error()})
+	}
+	return violations
+}
+
+func violationFinding(v contract.Violation) Finding {
+	f := Finding{Severity: Error, Code: v.Code, Topic: v.Topic, Message: v.Message, Fix: v.Fix, Stops: true}
+	if v.Field != "" {
+		f.Message = "field " + v.Field + ": " + f.Message
+	}
+	return f
+}
+
+// checkContracts reports the violations that a statement causes, and the values that it changes.
+func (c *connector) checkContracts(out schema.Outcome, changes []*tableChange) (found []Finding) {
+	if len(out.Changes) == 0 {
+		return nil
+	}
+	if len(c.violations) > 0 && slices.ContainsFunc(changes, func(ch *tableChange) bool { return c.cfg.Filter.HasContract(ch.id) }) {
+		remaining := c.findViolations(nil)
+		maps.DeleteFunc(c.violations, func(v contract.Violation, _ bool) bool {
+			return v.Code != format.CodeTopicCollision && !slices.Contains(remaining, v)
+		})
+	}
+	for _, v := range c.findViolations(out.Changes) {
+		if !c.violations[v] {
+			c.violations[v], found = true, append(found, c.describeViolation(v, changes))
 		}
 	}
+	for _, ch := range changes {
+		if ch.after != nil {
+			found = append(found, c.rebind(ch.after)...)
+		}
+	}
+	return found
+}
+
+// describeViolation returns a finding with the table, and the field's column before and after.
+func (c *connector) describeViolation(v contract.Violation, changes []*tableChange) Finding {
+	f := violationFinding(v)
+	for _, ch := range changes {
+		c.visitSources(ch.id, func(ct *contract.Contract, s *contract.Source) {
+			i := slices.IndexFunc(s.Fields, func(field contract.Field) bool { return field.Name == v.Field })
+			if ct.Topic != v.Topic || i < 0 && v.Field != "" {
+				return
+			}
+			f.Table = ch.id.String()
+			if old, bound := c.bindings[s]; bound && i >= 0 && ch.after != nil {
+				indexes, _ := ct.Bind(s, ch.after.Table) // the error is the violation
+				f.Before, f.After = old.describeColumn(old.indexes[i]), ch.after.describeColumn(indexes[i])
+			}
+		})
+	}
+	return f
+}
+
+// rebind binds the contracts of a table to a new version, and reports the values that change.
+func (c *connector) rebind(v *version) (found []Finding) {
+	c.visitSources(v.ID, func(ct *contract.Contract, s *contract.Source) {
+		indexes, err := ct.Bind(s, v.Table)
+		if err != nil {
+			return // reported as a violation
+		}
+		old := c.bindings[s]
+		for i, index := range old.indexes {
+			found = append(found, forTopics(v.ID, []string{ct.Topic}, compareSources(s.Fields[i].Name, old.version, index, v, indexes[i])...)...)
+		}
+		c.bindings[s] = binding{v, indexes}
+	})
+	return found
+}
+
+// existingViolations returns the problems of contracts that precede the migration. A violation is
+// only a warning if the migration resolves it.
+func (c *connector) existingViolations() (found []Finding) {
+	for _, v := range c.initialViolations {
+		f := violationFinding(v)
+		if !c.violations[v] {
+			f.Severity, f.Fix = Warning, "deploy the contract after the migration"
+		}
+		found = append(found, f)
+	}
+	for _, ct := range c.cfg.Format.Contracts {
+		for _, s := range ct.Sources {
+			if _, bound := c.bindings[s]; !bound && !slices.ContainsFunc(s.Tables, func(id schema.ID) bool { return c.tracker.Table(id) != nil }) {
+				found = append(found, forTopics(s.Tables[0], []string{ct.Topic}, Finding{Code: tableAbsent, Message: fmt.Sprintf("table %s does not exist, so its fields were not checked", s.Tables[0])})...)
+			}
+		}
+	}
+	return found
+}
+
+// visitSources calls visit for each source of a contract that reads a table.
+func (c *connector) visitSources(id schema.ID, visit func(*contract.Contract, *contract.Source)) {
+	for _, ct := range c.cfg.Format.Contracts {
+		for _, s := range ct.Sources {
+			if s.Matches(id) {
+				visit(ct, s)
+			}
+		}
+	}
+}
+
+func (c *connector) contractTopics(id schema.ID) (topics []string) {
+	c.visitSources(id, func(ct *contract.Contract, _ *contract.Source) { topics = append(topics, ct.Topic) })
 	return topics
 }

@@ -1,5 +1,10 @@
 package impact
 
+import (
+	"cdcd/sink/contract"
+	"cdcd/sink/format"
+)
+
 // Severity ranks a finding. Only an Error fails the check.
 type Severity string
 
@@ -128,4 +133,16 @@ var codes = map[string]struct {
 	cascadingKey:         {Warning, "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF"},
 	statementFormat:      {Error, "run the statement with binlog_format=ROW"},
 	binlogDisabled:       {Error, "run the statement with sql_log_bin=1"},
+
+	contract.CodeColumnMissing:  {severity: Error},
+	contract.CodeColumnType:     {severity: Error},
+	contract.CodeColumnNullable: {severity: Error},
+	contract.CodeKeyNotUnique:   {severity: Error},
+	contract.CodeTableCase:      {severity: Error},
+	format.CodeTableMissing:     {severity: Error},
+	format.CodeTableAmbiguous:   {severity: Error},
+	format.CodeColumnExcluded:   {severity: Error},
+	format.CodeColumnMasked:     {severity: Error},
+	format.CodeMaskEscaped:      {severity: Error},
+	format.CodeTopicCollision:   {severity: Error},
 }
