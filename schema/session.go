@@ -62,10 +62,10 @@ func (s *Session) Run(statement string) (out Outcome, err error) {
 	if err := checkSingleStatement(tokens); err != nil {
 		return out, err
 	}
-	switch {
-	case k == changesRows:
+	switch k { //nolint:exhaustive // all other kinds are DDL
+	case changesRows:
 		err = s.checkDML(d, tokens, &out)
-	case k == noTableChange, k == unknownKind:
+	case noTableChange, unknownKind:
 		err = s.runOther(k, tokens)
 	default:
 		if err = s.runDDL(d, k, tokens, &out); err != nil {

@@ -49,7 +49,7 @@ func (l Level) Breaks(schemaType, old, next string) (all []Incompatibility) {
 }
 
 // SameForm reports whether a local and a registered schema serialize values identically.
-func (c *Config) SameForm(local, registered string) bool {
+func (c Config) SameForm(local, registered string) bool {
 	if c.Same != nil {
 		return c.Same(local, registered)
 	}
