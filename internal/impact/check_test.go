@@ -248,6 +248,7 @@ func TestCheck_Contracts(t *testing.T) {
 		{email, "CREATE TABLE new LIKE t;" + swap, "2:table-replaced"},
 		{email, "CREATE TABLE new LIKE t; RENAME TABLE t TO old; RENAME TABLE new TO t", "2:contract-table-missing!"},
 		{email + "skipped.operations=none", "TRUNCATE t", "1:rows-unlogged"},
+		{strings.Replace(email, "t.v1", "p.d.u", 1) + "table.exclude.list=d.t", "CREATE TABLE u (id INT); ALTER TABLE u ADD INDEX (id)", "1:contract-topic-collision!"},
 		{either, renameEmail + "; RENAME TABLE t TO u", ""},
 		{either, "ALTER TABLE t ADD mail TEXT; ALTER TABLE t DROP email; ALTER TABLE t DROP mail", "1:source-switched 3:source-switched"},
 		{either + mask, "ALTER TABLE t DROP n", "0:contract-mask-escaped!"},

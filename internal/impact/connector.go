@@ -9,6 +9,7 @@ import (
 	"cdcd/connector/layout"
 	"cdcd/schema"
 	"cdcd/sink/contract"
+	"cdcd/sink/format"
 	"cdcd/sink/registry"
 )
 
@@ -61,7 +62,11 @@ func (c *connector) existingFindings() (found []Finding) {
 }
 
 func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) []Finding {
-	found := slices.Concat(c.checkContracts(out, changes), c.checkChangeTopics(changes), c.checkRows(out, changes))
+	contracts := c.checkContracts(out, changes)
+	topics := slices.DeleteFunc(c.checkChangeTopics(changes), func(f Finding) bool { // both checks detect a collision
+		return slices.ContainsFunc(contracts, func(v Finding) bool { return v.Code == format.CodeTopicCollision && v.Topic == f.Topic })
+	})
+	found := slices.Concat(contracts, topics, c.checkRows(out, changes))
 	for i := range found {
 		found[i].Connector = c.cfg.Name
 	}
