@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/schema"
@@ -94,13 +95,15 @@ func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
 	cfg, log := &w.c.cfg, w.c.deps.Logger
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
-		hasRecord := ch.Operation == "TRUNCATE TABLE" && !slices.Contains(cfg.Format.Skip, event.Truncate)
-		return hasRecord || !publishesRows(cfg.Filter, ch.Table)
+		hasRecord := ch.Operation == "TRUNCATE TABLE" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table)
+		// A contract follows its table to another name, or stops the connector.
+		followed := ch.Operation == "RENAME TABLE" && !cfg.Filter.HasChangeTopic(ch.Table)
+		return hasRecord || followed || !publishesRows(cfg.Filter, ch.Table)
 	})
 	for i, ch := range changes {
 		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
 		if i < maxLoggedNames {
-			consequence, fix := explainUnlogged(ch)
+			consequence, fix := explainUnlogged(ch, cfg.Filter.HasContract(ch.Table))
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
 				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
 		}
@@ -111,7 +114,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 	}
 }
 
-func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
+func explainUnlogged(ch schema.UnloggedChange, hasContract bool) (consequence, fix string) {
 	const stale, missing = "consumers keep the removed rows", "consumers do not receive the added rows"
 	switch {
 	case ch.Removes && ch.Adds:
@@ -120,7 +123,7 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 		return missing, "snapshot the table with an execute-snapshot signal"
 	case ch.Operation == "RENAME TABLE":
 		return "consumers keep the rows that were published under the old table name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
-	case ch.Operation == "TRUNCATE TABLE":
+	case ch.Operation == "TRUNCATE TABLE" && !hasContract:
 		return stale, "delete the stale rows in the consumers; set skipped.operations=none to publish future truncations"
 	}
 	return stale, "delete the stale rows in the consumers; next time, DELETE the rows first"
@@ -132,7 +135,7 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.c.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
+		if ch.Kind != schema.Renamed || !gainsTopic(cfg.Filter, ch) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
 			continue
 		}
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
@@ -142,4 +145,9 @@ func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
 			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
 	}
+}
+
+// gainsTopic reports whether a renamed table had no change topic, or no contract, and now has one.
+func gainsTopic(f *config.Filter, ch schema.Change) bool {
+	return f.HasChangeTopic(ch.ID) && !f.HasChangeTopic(ch.Previous) || f.HasContract(ch.ID) && !f.HasContract(ch.Previous)
 }

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/contractcheck"
 	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/large"
 	"cdcd/event"
@@ -37,7 +38,16 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 	if cfg.Large.Mode == config.LargeStore {
 		all = append(all, CheckResult{"object store", large.ExamineStore(ctx, &cfg)})
 	}
-	return append(all, examineRegistries(ctx, cfg)...)
+	registries := examineRegistries(ctx, cfg)
+	if len(cfg.Format.Contracts) > 0 && len(registries) > 0 && !slices.ContainsFunc(registries, CheckResult.isFatal) {
+		last := &registries[len(registries)-1]
+		last.Found = append(last.Found, contractcheck.ExamineSchemas(ctx, cfg.Format, tables)...)
+	}
+	return append(all, registries...)
+}
+
+func (r CheckResult) isFatal() bool {
+	return slices.ContainsFunc(r.Found, func(f event.Finding) bool { return f.Fatal })
 }
 
 func fatalReport(err error) target.Report {
@@ -68,7 +78,7 @@ func examineServers(ctx context.Context, cfg config.Config) (all []CheckResult, 
 func examineCandidates(ctx context.Context, x *failover.Examiner, results []CheckResult) {
 	usable := false
 	for i, e := range x.Config.Servers.Endpoints {
-		if slices.ContainsFunc(results[i].Found, func(f event.Finding) bool { return f.Fatal }) {
+		if results[i].isFatal() {
 			continue
 		}
 		if err := x.Examine(ctx, e); err != nil {
@@ -136,6 +146,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 		}
 		examineReplication(ctx, srv, info, &cfg, &r)
 	}
+	contractcheck.ExamineTables(&cfg, info.RowImage, tracker, &r)
 	r.Found = append(r.Found, examineKeys(ctx, cfg, tables)...)
 	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
 	r.Found = append(r.Found, examineCascades(ctx, srv, cfg, info, tables)...)
@@ -217,7 +228,7 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 		}
 	}
 	for _, t := range tables {
-		if !cfg.Filter.Table(t.ID) {
+		if !cfg.Filter.HasChangeTopic(t.ID) {
 			continue
 		}
 		topic, keyed := f.destinationTopic(t)
@@ -229,6 +240,13 @@ func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 		} else {
 			add(topic, t.ID.String())
 		}
+	}
+	for _, c := range cfg.Format.Contracts {
+		if _, known := at[c.Topic]; known {
+			return n, fmt.Errorf("contract %s: the topic is also a change topic; rename the contract's topic", c.Topic)
+		}
+		add(c.Topic, "")
+		n.Topics[at[c.Topic]].Contract = true
 	}
 	if cfg.SchemaChanges.Publish {
 		add(cfg.Format.TopicPrefix, "")

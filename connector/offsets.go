@@ -61,9 +61,9 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 	case ToKafka:
 		return event.State{Keys: s.keysAfterReset()}, s.checkKafkaPosition()
 	case ToNow:
-		return event.State{N: n, Revision: s.Raft.State.Revision, Keys: s.keysAfterReset()}, nil
+		return event.State{N: n, Revision: s.Raft.State.Revision, ContractRevision: s.Raft.State.ContractRevision, Keys: s.keysAfterReset()}, nil
 	}
-	return event.State{N: n, Position: position, Revision: s.Raft.State.Revision, Keys: s.keysAfterReset()}, nil
+	return event.State{N: n, Position: position, Revision: s.Raft.State.Revision, ContractRevision: s.Raft.State.ContractRevision, Keys: s.keysAfterReset()}, nil
 }
 
 // kafkaState returns the state stored in Kafka, or the zero State.

@@ -50,7 +50,7 @@ func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 		c.deps.Logger.Warn("read a missing table definition from the server and verified it against the binlog",
 			zap.Stringer("table", u.Table), zap.Stringer("position", u.Before), zap.String("transaction", u.Group), zap.Error(err))
 		c.warnNotSnapshotted(u)
-	case errors.Is(err, schema.ErrUnknownTable) && c.cfg.UnknownTables.Skips() && !c.unrecoverable[u.Table]:
+	case errors.Is(err, schema.ErrUnknownTable) && c.cfg.UnknownTables.Skips() && !c.unrecoverable[u.Table] && !c.cfg.Filter.HasContract(u.Table):
 		c.unrecoverable[u.Table] = true
 	case source.IsDenied(rejection):
 		return fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)

@@ -37,7 +37,7 @@ func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	return r, nil
 }
 
-// raiseRevision raises the counter for the revision header above all published values, and to
+// raiseRevision raises the counters for the revision header above all published values, and to
 // at least the server's time in microseconds. Using the time keeps revisions increasing even if
 // the connector has lost its state.
 func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *event.State) error {
@@ -56,6 +56,9 @@ func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *
 		return fmt.Errorf("query the server time: %w", err)
 	}
 	state.Revision = max(state.Revision+1, now)
+	if len(s.cfg.Format.Contracts) > 0 {
+		state.ContractRevision = max(state.ContractRevision+1, now)
+	}
 	return nil
 }
 

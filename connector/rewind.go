@@ -93,6 +93,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	// The connection is idle during the search and may time out, so all queries come first.
 	state, _ := s.Reset("", event.Position{})
 	state.Revision, probe.revisions.Counted = max(state.Revision, s.kafkaState().Revision), level >= offsets.Level2 || state.Revision != 0
+	state.ContractRevision = max(state.ContractRevision, s.kafkaState().ContractRevision)
 	if err := probe.raiseRevision(ctx, probe.srv, &state); err != nil {
 		return ResetPlan{}, err
 	}

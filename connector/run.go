@@ -248,7 +248,7 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 func madeProgress(before, after event.State) bool {
 	rows := func(s event.State) (split, snapshot int64) {
 		if s.Split != nil {
-			split = s.Split.Rows
+			split = s.Split.TotalRows()
 		}
 		if s.Snapshot != nil {
 			snapshot = s.Snapshot.Rows

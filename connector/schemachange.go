@@ -20,13 +20,19 @@ type schemaChanges struct {
 	cfg     config.SchemaChangeConfig
 	filter  *config.Filter
 	flavor  schema.Flavor
+	// tracked, if not nil, selects the tables whose definitions would be known without contracts.
+	tracked func(schema.ID) bool
 }
 
 func newSchemaChanges(cfg config.Config, enc *format.Encoder, t *schema.Tracker) *schemaChanges {
 	if !cfg.SchemaChanges.Publish {
 		return nil
 	}
-	return &schemaChanges{printer: enc.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
+	s := &schemaChanges{printer: enc.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter.WithoutContracts(), flavor: cfg.Flavor.Dialect()}
+	if len(cfg.Format.Contracts) > 0 {
+		s.tracked = trackedTables(s.cfg, s.filter)
+	}
+	return s
 }
 
 // encoderFor returns the function that encodes the schema change records of a DDL statement, or
@@ -108,7 +114,11 @@ func (s *schemaChanges) isCaptured(p ddlPart) bool {
 // changedParts splits a DDL statement into one schema change for each affected table or
 // database. It omits the changes that Debezium's DDL parser does not report.
 func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
-	tables := resultingTables(d.Changes)
+	changes := d.Changes
+	if s.tracked != nil {
+		changes = slices.DeleteFunc(slices.Clone(changes), func(c schema.Change) bool { return !s.tracked(c.ID) })
+	}
+	tables := resultingTables(changes)
 	for _, p := range d.Parts {
 		switch p.Kind {
 		case schema.PartDatabase:
@@ -118,7 +128,7 @@ func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
 		case schema.PartRename:
 			out = append(out, newPart(p.Text, "ALTER", p.ID, tables[p.ID]))
 		case schema.PartCreate, schema.PartAlter, schema.PartIndex:
-			if c := findChange(d.Changes, p); c != nil {
+			if c := findChange(changes, p); c != nil {
 				kind := map[bool]string{true: "CREATE", false: "ALTER"}[p.Kind == schema.PartCreate]
 				made := newPart(p.Text, kind, c.ID, c.Table)
 				made.index = p.Kind == schema.PartIndex

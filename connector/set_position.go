@@ -37,7 +37,7 @@ func (s *session) setPosition(ctx context.Context, last event.State, m *incremen
 	if ctx.Err() != nil {
 		return err
 	}
-	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision, Keys: last.Keys}
+	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision, ContractRevision: last.ContractRevision, Keys: last.Keys}
 	if err != nil {
 		s.deps.Logger.Error("ignoring a signal with an unusable binlog position", zap.String("id", m.ID), zap.Error(err))
 		next = last

@@ -16,6 +16,7 @@ type skipPolicy struct {
 	unknown       config.FailureMode // applies to rows of a table without a definition
 	unrecoverable map[schema.ID]bool // tables whose definition could not be recovered from the server
 	damaged       config.FailureMode // applies to rows that cannot be decoded
+	filter        *config.Filter
 	logger        *zap.Logger
 	metrics       *Metrics
 }
@@ -23,7 +24,7 @@ type skipPolicy struct {
 // shouldSkip reports whether to skip rows that failed with err, and logs and counts them if so.
 // An unknown table is skipped only after recovering its definition has failed. As in Debezium,
 // rows that do not match their table's definition are never skipped: the definition is stale,
-// so later rows would fail too.
+// so later rows would fail too. Neither are the rows of a contract's table.
 func (t *skipPolicy) shouldSkip(r *event.Rows, err error) bool {
 	var mode config.FailureMode
 	var reason string
@@ -33,7 +34,7 @@ func (t *skipPolicy) shouldSkip(r *event.Rows, err error) bool {
 	case errors.Is(err, event.ErrDamaged):
 		mode, reason = t.damaged, "damaged"
 	}
-	if !mode.Skips() {
+	if !mode.Skips() || t.filter.HasContract(r.Table.ID) {
 		return false
 	}
 	level := zap.WarnLevel
@@ -52,7 +53,7 @@ func (t *skipPolicy) shouldSkip(r *event.Rows, err error) bool {
 func (c *Connector) skipFunc() func(*event.Rows, error) bool {
 	t := skipPolicy{
 		unknown: c.cfg.UnknownTables, unrecoverable: c.unrecoverable, damaged: c.cfg.DamagedRows,
-		logger: c.deps.Logger, metrics: c.deps.Metrics,
+		filter: c.cfg.Filter, logger: c.deps.Logger, metrics: c.deps.Metrics,
 	}
 	if !t.unknown.Skips() && !t.damaged.Skips() {
 		return nil

@@ -28,7 +28,7 @@ func TestSkipPolicy(t *testing.T) {
 	refused := map[schema.ID]bool{}
 	f := func(unknown, damaged config.FailureMode, cause error, level, reason string) {
 		t.Helper()
-		tol := skipPolicy{unknown: unknown, unrecoverable: refused, damaged: damaged, logger: zap.New(core), metrics: metrics}
+		tol := skipPolicy{filter: &config.Filter{}, unknown: unknown, unrecoverable: refused, damaged: damaged, logger: zap.New(core), metrics: metrics}
 		got := tol.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
 		entries := logs.TakeAll()
 		if got != (level != "") || len(entries) > 1 || got != (len(entries) == 1) {

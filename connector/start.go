@@ -155,15 +155,10 @@ func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
 // which a server may have thousands. It returns nil unless
 // schema.history.internal.store.only.captured.* is set.
 func (s *session) trackerOptions() []schema.Option {
-	filter := s.cfg.Filter
-	database := filter.Database
-	switch {
-	case s.cfg.SchemaChanges.OnlyTables:
-		database = filter.CapturedDatabases()
-	case !s.cfg.SchemaChanges.OnlyDatabases:
-		return nil
+	if tracked := trackedTables(s.cfg.SchemaChanges, s.cfg.Filter); tracked != nil {
+		return []schema.Option{schema.WithFilter(tracked)}
 	}
-	return []schema.Option{schema.WithFilter(func(id schema.ID) bool { return database(id.Database) || filter.Signals(id) })}
+	return nil
 }
 
 // resume returns the start point for the connector's stored state. If the stored position comes
@@ -249,7 +244,7 @@ func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, err
 		b, fresh, err := s.initialStartPoint(ctx, history, requested)
 		if err == nil {
 			b.initial, b.abortsSnapshot, b.state.Signals, b.state.Revision = true, t.abortsSnapshot, t.state.Signals, t.state.Revision
-			b.state.Keys = t.state.Keys
+			b.state.Keys, b.state.ContractRevision = t.state.Keys, t.state.ContractRevision
 			b.previousLists = s.committedLists(t, history)
 			b.setByOperator = !requested.IsZero() && t.state.Schema == 0
 			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {
@@ -393,6 +388,10 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
+	// Once the position is stored, a later ALTER TABLE can no longer fix a contract's table.
+	if err := s.contractTables(b.tracker).CheckAll(b.state.Position); err != nil {
+		return err
+	}
 	lists, err := s.initializeLists(b)
 	if err != nil {
 		return err

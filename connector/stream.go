@@ -89,6 +89,9 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
 		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
 	}
+	if len(s.cfg.Format.Contracts) > 0 {
+		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.storeState}
+	}
 	if s.cfg.Format.DeadLetterTopic != "" {
 		p.DeadLetters = &pipeline.DeadLetters{
 			MaxConsecutive: s.cfg.MaxDeadLetters, Oversized: &s.oversized, Logger: s.deps.Logger, Count: s.deps.Metrics.countDeadLetter,
@@ -109,7 +112,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 		return p, err
 	}
 	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.skipFunc(), s.at.server
-	p.VerifySplits = s.cfg.Archive != nil
+	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
 	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.RecordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/contractcheck"
 	"cdcd/schema"
 	"cdcd/sink/target"
 	"cdcd/source"
@@ -95,4 +96,25 @@ func rebuildHistory(ctx context.Context, store History, out target.Sink, newest 
 		return nil
 	}
 	return store.PutTables(ctx, lost)
+}
+
+// trackedTables returns a function that reports whether the schema history contains a table's
+// definitions, or nil if it contains all tables.
+func trackedTables(cfg config.SchemaChangeConfig, filter *config.Filter) func(schema.ID) bool {
+	database := filter.Database
+	switch {
+	case cfg.OnlyTables:
+		database = filter.CapturedDatabases()
+	case !cfg.OnlyDatabases:
+		return nil
+	}
+	return func(id schema.ID) bool { return database(id.Database) || filter.Signals(id) }
+}
+
+// contractTables returns the checker of the session's contracts.
+func (s *session) contractTables(tracker *schema.Tracker) contractcheck.Tables {
+	return contractcheck.Tables{
+		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker,
+		SetCommand: func(table, group string) string { return schemaSetCommand(s.cfg.Name, table, group) },
+	}
 }

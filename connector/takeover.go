@@ -72,6 +72,7 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 	// revision in raft.
 	if c.Last != nil {
 		t.state.Revision = max(t.state.Revision, c.Last.State.Revision)
+		t.state.ContractRevision = max(t.state.ContractRevision, c.Last.State.ContractRevision)
 	}
 	session, err := t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, lastKafkaSession(c))
 	return target.Grant{Session: session, N: t.state.N}, err

@@ -21,7 +21,7 @@ func (s *session) annotateTopicError(err error, tables []*schema.Table) error {
 	}
 	var names []string
 	for _, t := range tables {
-		if !s.cfg.Filter.Table(t.ID) || !s.encoder.Feeds(t, rejected.RejectedTopic()) {
+		if !s.cfg.Filter.HasChangeTopic(t.ID) || !s.encoder.Feeds(t, rejected.RejectedTopic()) {
 			continue
 		}
 		if len(names) == maxListedTables {

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/contractcheck"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -50,7 +51,7 @@ func (a *advisor) adviseServer(ctx context.Context, info source.ServerInfo, trac
 		}
 	}
 	a.updateGapStatus()
-	for _, f := range examineKeys(ctx, *a.cfg, tracker.Tables()) {
+	for _, f := range slices.Concat(examineKeys(ctx, *a.cfg, tracker.Tables()), contractcheck.Warnings(a.cfg, info.RowImage, tracker)) {
 		a.warnOnce(f)
 	}
 }
@@ -177,7 +178,7 @@ func (a *advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.Serve
 // of system versioning, which are always logged.
 func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []string) {
 	for _, t := range tables {
-		if !filter.Table(t.ID) {
+		if !filter.HasChangeTopic(t.ID) {
 			continue
 		}
 		for i := range t.Columns {
