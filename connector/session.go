@@ -109,9 +109,6 @@ func (s *session) captureChanges(ctx context.Context) error {
 	defer s.advisor.adviseTarget(ctx, s.out, tracker.Tables(), targetCheckDelay)()
 	defer s.watchCascades(ctx, tracker.Tables())()
 	s.deps.Metrics.commits.BeginSession()
-	if err := s.contractTables(tracker).CheckAll(s.at.state.Position); err != nil {
-		return err
-	}
 	if err := s.checkMasks(tracker.Tables()); err != nil {
 		return err
 	}

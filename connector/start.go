@@ -71,6 +71,9 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err == nil {
 		err = s.loadAddedDatabases(ctx, b)
 	}
+	if err == nil && !b.initial { // storeInitialState has checked the contracts
+		err = s.contractTables(b.tracker).CheckAll(b.state.Position)
+	}
 	if err == nil {
 		err = s.storeStartChanges(ctx, b, keysChanged)
 	}
