@@ -170,7 +170,7 @@ func (enc *Encoder) bindField(f *contract.Field, t *schema.Table, index int, nee
 	bound := &shape.Column{Index: index, Name: def.Name}
 	bound.Reading, bound.Accepts = exact.Reading(&def, f.Type)
 	if !f.NullIfInvalid {
-		bound.Misfit = rowerror.Mark(fmt.Errorf("the value is invalid for the %s field %s; correct the row, or set null_if_invalid on an optional field", f.Type.Kind, f.Name))
+		bound.Misfit = rowerror.Mark(fmt.Errorf("the value is invalid for the %s field %s; set null_if_invalid on an optional field, or set cdcd.dead.letter.topic", f.Type.Kind, f.Name))
 	}
 	m := enc.valueMapper(t.ID, def.Name, typeName(&def))
 	// As in a change topic, truncation skips numbers, bits, geometries and vectors.

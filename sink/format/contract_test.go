@@ -362,3 +362,22 @@ func TestContract_LargeRowAllocatedOnce(t *testing.T) {
 		t.Errorf("allocated %d bytes for a record of %d", used, len(b.Data))
 	}
 }
+
+func TestContract_PreEscapesOnlyCopiedJSON(t *testing.T) {
+	table := one(schema.Column{Type: schema.TypeJSON})
+	f := func(config format.Config, where string, want bool) {
+		t.Helper()
+		config = onlyContracts(t, config, "{topic: o, table: d.t, key: [id], fields: [{name: id, type: int32}, {name: c, type: string}], where: "+where+"}")
+		reader := new(escaper)
+		if appendRows(t, config, &event.Rows{Table: table, Op: event.Create, Reader: reader}); reader.asked != want {
+			t.Errorf("got %t, want %t", reader.asked, want)
+		}
+	}
+	table.Columns[1].Length = -1
+	config := plainConfig()
+	f(config, "id > 0", true)
+	f(config, "c != '1'", false)
+	f(mapping(format.Truncate(5)), "id > 0", false)
+	config.ValuePrinter = avro.Converter{}
+	f(config, "id > 0", false)
+}
