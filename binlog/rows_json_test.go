@@ -103,3 +103,44 @@ func TestJSON_NoAllocations(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// TestFork checks that a fork starts at the next row, and that reading it allocates nothing.
+func TestFork(t *testing.T) {
+	forked := 0
+	recordedCase(t, "types").rowsOf(t, func(m *schema.TableMap, e recordedEvent) {
+		if m.ID.Name != "t_json" {
+			return
+		}
+		p, err := compileRows(m, tableLike(m))
+		if err != nil {
+			t.Fatal(err)
+		}
+		workspace := new(column.Workspace)
+		p.scratch.New = func() any { return workspace } // the race detector makes a pool drop items
+		row, reader := make([]event.Value, len(m.Columns)), e.reader(t, p)
+		count := func(r event.RowReader) (n int) {
+			for ; ; n++ {
+				if ok, _ := r.Next(row, row); !ok {
+					return n
+				}
+			}
+		}
+		var fork event.RowReader
+		for want := count(reader.Again()); want >= 0; want-- {
+			if n := testing.AllocsPerRun(5, func() {
+				fork = reader.(event.ExactReader).Fork(fork)
+				fork.(event.ExactReader).UseExactValues()
+				if got := count(fork); got != want {
+					t.Fatalf("got %d rows, want %d", got, want)
+				}
+			}); n > 0 {
+				t.Errorf("%v allocations", n)
+			}
+			_, _ = reader.Next(row, row)
+			forked += want
+		}
+	})
+	if forked == 0 {
+		t.Error("no rows")
+	}
+}

@@ -40,7 +40,7 @@ func (e *composer) envelopContract(topic string) (*shape.Envelope, error) {
 }
 
 // appendRandomUUID appends a version 4 UUID. A binlog position would not be a unique id: the rows
-// of a snapshot share one, and so do the events of a compressed transaction.
+// of a snapshot or of a compressed transaction share one.
 func appendRandomUUID(dst []byte, _ int64) []byte {
 	var b [16]byte
 	binary.BigEndian.PutUint64(b[:8], rand.Uint64()&^0xf000|0x4000)
