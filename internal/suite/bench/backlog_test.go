@@ -32,12 +32,11 @@ type shape struct {
 func (r *rig) shapes() []shape {
 	all := scaled(orders)
 	txn100 := shape{name: "txn100", table: "txn100", txns: scaled(1000), rows: 100, change: insertThenUpdate("txn100", 100)}
-	connectors := oneOf(ours, debezium)
 	inAvro, chained := txn100, txn100
 	inAvro.name, inAvro.table, inAvro.change = "txn100/format=avro", "avro", insertThenUpdate("avro", 100)
-	inAvro.by, inAvro.props = connectors, r.avro()
+	inAvro.by, inAvro.props = oneOf(ours, contracts, debezium), r.avro()
 	chained.name, chained.table, chained.change = "txn100/transforms=4", "chain", insertThenUpdate("chain", 100)
-	chained.by, chained.props = connectors, chain()
+	chained.by, chained.props = oneOf(ours, debezium), chain()
 	txn1 := shape{name: "txn1", table: "txn1", txns: scaled(60_000), rows: 1, change: insertThenUpdate("txn1", 1)}
 	return []shape{
 		txn100, withHeaders(txn100), inAvro, chained, txn1, withHeaders(txn1),
@@ -51,7 +50,7 @@ func (r *rig) shapes() []shape {
 // headers.
 func withHeaders(s shape) shape {
 	const comment = "/*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2-01',requestId='42'*/"
-	s.name, s.table, s.by = s.name+"/headers=on", s.table+"headers", oneOf(ours)
+	s.name, s.table, s.by = s.name+"/headers=on", s.table+"headers", oneOf(ours, contracts)
 	s.change = strings.ReplaceAll(insertThenUpdate(s.table, s.rows), "WHERE", comment+" WHERE")
 	s.props = map[string]string{"cdcd.context.headers": "traceparent,requestId", "cdcd.revision.headers": "true"}
 	return s
@@ -136,7 +135,7 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 	from, out := c.position(t), &output{records: s.txns * s.rows}
 	// All runs use one topic name. The Java producer sizes batches by a compression ratio that it
 	// estimates for each name, and needs hundreds of batches to learn it.
-	prefix := c.newName()
+	prefix, contractPrefix := c.newName(), c.newName()
 	var group []benchmark
 	for i, v := range variants {
 		runs := map[turn]func() measures{}
@@ -144,6 +143,9 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 			for round := firstRound(i); round <= *rounds; round++ {
 				j := v.job
 				j.name, j.prefix, j.table = c.newName(), prefix, s.table
+				if e.by == contracts { // the registry would reject its schema in the same subject
+					j.prefix = contractPrefix
+				}
 				run := e.prepare(t, c.rig, j)
 				runs[turn{e.by, round}] = func() measures { return c.drain(t, run, j, out.records, out.collector(e, j)) }
 			}

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -14,7 +15,26 @@ type cdcd struct {
 	props       map[string]string // overrides the properties of the job
 	binary      string            // by default built from this tree
 	environment []string
+	contract    bool // publish a contract instead of the change topic
 }
+
+// ordersContract publishes every column of a table like orders.
+const ordersContract = `topic: %s
+table: %s.%s
+key: [id]
+backfill: %t
+fields:
+  - {name: id, type: int64}
+  - {name: customer_id, type: int64}
+  - {name: email, type: string}
+  - {name: status, type: string}
+  - {name: amount, type: "decimal(10,2)"}
+  - {name: quantity, type: int32}
+  - {name: note, type: string, optional: true}
+  - {name: details, type: json, optional: true}
+  - {name: created, type: timestamp}
+  - {name: updated, type: timestamp}
+`
 
 func (c cdcd) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
@@ -32,6 +52,11 @@ func (c cdcd) newDaemon(t *testing.T, r *rig, j job) *daemon {
 	props := r.properties(j)
 	props["exactly.once.support"] = "required"
 	maps.Copy(props, c.props)
+	if c.contract {
+		delete(props, "table.include.list")
+		props["table.exclude.list"] = ".*"
+		props["cdcd.contracts"] = fmt.Sprintf(ordersContract, j.topic(), database, j.table, j.snapshot)
+	}
 	return &daemon{t: t, Daemon: daemontest.New(t, daemontest.Config{
 		Binary: c.binary, Environment: c.environment, Kafka: strings.Join(r.brokerAddrs(j.network), ","),
 		Connectors: map[string]map[string]string{j.name: props},

@@ -19,7 +19,7 @@ var (
 	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
 	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
-	names   = flag.String("by", strings.Join([]string{ours, debezium, tuned, plain}, ","), "comma-separated contestants")
+	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, plain}, ","), "comma-separated contestants")
 	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
 	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
@@ -41,6 +41,8 @@ func TestContest(t *testing.T) {
 		c.runBacklog(t, s, variant{"Backlog/shape=" + s.name, job{props: s.props}})
 	}
 	c.run(c.snapshot(t))
+	// The other benchmarks do not measure encoding, and some use other tables.
+	c.entrants = c.selectEntrants(func(by string) bool { return by != contracts })
 	c.runNetwork(t)
 	var loads []benchmark
 	for _, rate := range []int{1000, 200, 20} { // the highest rate is the best warm-up
@@ -108,6 +110,8 @@ func (r *rig) newContestant(t *testing.T, name string) contestant {
 		return cdcd{props: map[string]string{"cdcd.large.values": "store", "cdcd.large.store.url": "file://" + t.TempDir()}}
 	case "cdcd-chunk":
 		return cdcd{props: map[string]string{"cdcd.large.values": "chunk"}}
+	case contracts:
+		return cdcd{contract: true}
 	case oneCore:
 		return cdcd{environment: []string{"GOMAXPROCS=1"}}
 	case before:

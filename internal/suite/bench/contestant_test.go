@@ -16,6 +16,7 @@ const (
 	ours        = "cdcd"
 	atLeastOnce = "cdcd-at-least-once"
 	oneCore     = "cdcd-one-core"
+	contracts   = "cdcd-contracts"
 	before      = "before" // the last release, or -binary
 	debezium    = "debezium"
 	tuned       = "debezium-tuned"

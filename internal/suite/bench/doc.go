@@ -23,6 +23,7 @@
 //
 //	before              the last release, or -binary
 //	cdcd-at-least-once  exactly.once.support=disabled
+//	cdcd-contracts      a contract with all columns and no change topic; only Backlog and Snapshot
 //	cdcd-one-core       GOMAXPROCS=1
 //	cdcd-interval-N     cdcd.commit.interval.ms=N
 //	cdcd-threads-N      snapshot.max.threads=N
