@@ -66,6 +66,11 @@ func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 // be nil.
 func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clusters) kafka.Target {
 	base.Topics = c.Topics
+	for _, one := range c.Format.Contracts {
+		if one.Stream {
+			base.Topics.Streams = append(base.Topics.Streams, one.Topic)
+		}
+	}
 	return kafka.Target{
 		TxnConfig: kafka.TxnConfig{
 			Config: c.Sink.Apply(base), Connector: c.Name, Cluster: cluster, Interval: c.CommitInterval,
