@@ -329,8 +329,14 @@ func TestContract_NoAllocation(t *testing.T) {
 	text := jsonprinter.Converter{}
 	config := onlyContracts(t, plainConfig(), strings.Replace(orderContract, "int64", `"decimal(30,4)"`, 1)+orderRules)
 	for _, printer := range []shape.Printer{
-		text, jsonprinter.Converter{Schemas: true, DecimalNumeric: true}, registered, protobuf.Converter{}, jsonschema.Converter{Payload: text}, plain.String{},
-		cloudevents.Converter{Events: text}, cloudevents.Converter{Events: registered, Data: registered, Apart: true},
+		text,
+		jsonprinter.Converter{Schemas: true, DecimalNumeric: true},
+		registered,
+		protobuf.Converter{},
+		jsonschema.Converter{Payload: text},
+		plain.String{},
+		cloudevents.Converter{Events: text},
+		cloudevents.Converter{Events: registered, Data: registered, Apart: true},
 	} {
 		config.ValuePrinter = printer
 		for _, after := range [][]event.Value{order(1, "paid", 1), order(2, "new", 1), nil} {

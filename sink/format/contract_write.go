@@ -128,7 +128,7 @@ func (w *writer) publishChange(before, after []event.Value) error {
 func (c *contractPlan) checkImages(t *schema.Table, r *shape.Row) error {
 	for _, image := range [...][]event.Value{r.Images[shape.Before], r.Images[shape.After]} {
 		for _, column := range c.reads {
-			if image == nil || image[column.Index].Kind != event.Absent && image[column.Index].Kind != event.Default {
+			if len(image) == 0 || image[column.Index].Kind != event.Absent && image[column.Index].Kind != event.Default {
 				continue
 			}
 			hint := "set binlog_row_image=FULL for all sessions"

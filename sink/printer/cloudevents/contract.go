@@ -42,8 +42,9 @@ func (e *composer) envelopContract(topic string) (*shape.Envelope, error) {
 // appendRandomUUID appends a version 4 UUID. A binlog position would not be a unique id: the rows
 // of a snapshot or of a compressed transaction share one.
 func appendRandomUUID(dst []byte, _ int64) []byte {
+	high, low := rand.Uint64(), rand.Uint64() //nolint:gosec // an id must be unique, not secret
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], rand.Uint64()&^0xf000|0x4000)
-	binary.BigEndian.PutUint64(b[8:], rand.Uint64()>>2|1<<63)
+	binary.BigEndian.PutUint64(b[:8], high&^0xf000|0x4000)
+	binary.BigEndian.PutUint64(b[8:], low>>2|1<<63)
 	return shape.AppendUUID(dst, &b)
 }
