@@ -33,6 +33,8 @@ func (s combinationStore) PutTables(ctx context.Context, tables []*schema.Table)
 	return s.session.PutTables(ctx, tables)
 }
 
+func (combinationStore) Flush(context.Context) error { return nil }
+
 // runCombination follows [session.run], without the steps that need a server.
 func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	c := testSession(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
