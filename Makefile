@@ -11,7 +11,7 @@ LIST = $(shell $(GO) list $(PKGS))
 # These packages are tested without the race detector. Their code is sequential or, under
 # internal, they test cdcd as a separate process.
 PLAIN := cdcd/internal/% cdcd/digits cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
-	cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape cdcd/sink/transform cdcd/textfile
+	cdcd/sink/contract cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape cdcd/sink/transform cdcd/textfile
 # The race detector needs a C compiler; without one the tests still run. Third-party parsers
 # (JSON, regexp, SQL) and test-only libraries are not instrumented, because they would take most
 # of the compile and run time. Inlining is disabled in them (-l), so that the detector still
