@@ -27,7 +27,10 @@ where: `
 func planWhere(s *Source) func() (bool, error) {
 	n, row := &shape.Node{Schema: s.rowSchema()}, &shape.Row{Room: &shape.Arena{}}
 	for i, v := range []shape.Value{
-		shape.Integer(shape.Int64, 2), shape.Raw([]byte{120}), shape.Text("paid"), {}, {}, shape.Real(shape.Float32, float64(float32(0.1))),
+		shape.Integer(shape.Int64, 2), shape.Raw([]byte{120}), shape.Text("paid"),
+		{},
+		{},
+		shape.Real(shape.Float32, float64(float32(0.1))),
 		shape.Integer(shape.Int32, 1), shape.Integer(shape.Int64, 60e6), shape.Integer(shape.Int64, 3600e6+1), shape.Raw([]byte{1}),
 	} {
 		n.Parts = append(n.Parts, &shape.Node{Schema: n.Schema.Fields[i].Schema, Source: shape.Computed(func(*shape.Row) (shape.Value, error) { return v, nil })})
@@ -43,7 +46,7 @@ var conditionResults = map[string]bool{
 	"flag": false, "!flag": true, "note != 'a'": true, "note?.startsWith('a')": false, "note != null && note.size() > 1": false,
 	"(note ?: 'a') == 'a'": true, "day == '1970-01-02'": true, "'1970-01-03' < day": false, "clock == '00:01:00'": true,
 	"at > '1970-01-01 01:00:00'": true, "at == '1970-01-01T02:00:00.000001+01:00'": true, "at - at < 1": true, "at + 1 > at": true,
-	"blob == blob": true,
+	"blob == blob": true, "note > 'a'": false, "note != null && note < 'a'": false,
 }
 
 func TestCondition_EvaluatesWithoutAllocating(t *testing.T) {
@@ -66,6 +69,7 @@ func TestCondition_RejectsMistakes(t *testing.T) {
 		"flag || ‸id == '1'": "cannot compare", "‸flag == 1": "true", "‸at > 5": "2024", "‸at > 'today'": "2024", "‸day == '2024-02-30'": "2024",
 		"‸day < at": "do not match", "‸class in ['a', 1]": "cannot compare", "‸class.size() == 'a'": "cannot compare",
 		"‸id.startsWith('1')": "not defined", "‸note.startsWith('a')": "is null", "class == 'a' || 'b'": "repeat the comparison",
+		"‸note < 'a'": "is null", "‸'a' >= note": "is null", "‸total in 1..2": "only integers", "‸(class =~ /a/) == true": "directly",
 		"‸id.equals(1)": "==", "‸[1].contains(id)": " in ", "‸blob < blob": "no order", "‸1 < id < 3": "cannot compare", "flag‸; flag": "one expression",
 	} {
 		expectError(t, everyType+`"`+source+`"`, want)

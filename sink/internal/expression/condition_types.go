@@ -33,7 +33,7 @@ type inferredType struct {
 	sample  value
 	items   []inferredType // the operands of a list or range
 	literal *literal       // the node, if it is a literal
-	// unguarded names an optional field at its first use, where no test for null can precede it.
+	// unguarded names an optional field at its first use, which no test for null precedes.
 	unguarded string
 }
 
@@ -112,13 +112,7 @@ func (c *typeChecker) checkOperation(n *operation) inferredType {
 	}
 	switch strings.TrimPrefix(n.operator, "?") {
 	case "==", "!=", "<", "<=", ">", ">=":
-		c.unify(types[0], types[1], n.start)
-		if types[0].sample.class == classMatcher {
-			c.failAt(n.start, "cannot compare the result of =~; use it directly, or negate it with !")
-		}
-		if types[0].name == "bytes" && n.operator != "==" && n.operator != "!=" {
-			c.failAt(n.start, "bytes have no order; use == or !=")
-		}
+		c.checkComparison(n, types[0], types[1])
 		return inferFromSample(booleanValue(true))
 	case "in", "!in":
 		c.checkMembership(types[0], types[1], n.start)
@@ -142,9 +136,28 @@ func (c *typeChecker) checkOperation(n *operation) inferredType {
 	return c.applyToSamples(n, types)
 }
 
+func (c *typeChecker) checkComparison(n *operation, a, b inferredType) {
+	c.unify(a, b, n.start)
+	if n.operator[0] == '>' {
+		a, b = b, a
+	}
+	switch {
+	case a.sample.class == classMatcher || b.sample.class == classMatcher:
+		c.failAt(n.start, "cannot compare the result of =~; use it directly, or negate it with !")
+	case n.operator == "==" || n.operator == "!=":
+	case a.name == "bytes":
+		c.failAt(n.start, "bytes have no order; use == or !=")
+	case a.unguarded != "" && b.literal != nil:
+		c.failAt(n.start, "unlike in SQL, this is true if the optional field %s is null; test it with != null or == null first", a.unguarded)
+	}
+}
+
 func (c *typeChecker) checkMembership(item, container inferredType, offset int) {
 	if v := &container.sample; !v.isSequence() && v.class != classRange && container.name != typeUnknown {
 		c.failAt(offset, "the right side of in has the type %s; write a list as ['a', 'b']", container.name)
+	}
+	if container.sample.class == classRange && item.name == typeNumber && !item.sample.isIntegral() {
+		c.failAt(offset, "a range contains only integers; use >= and <=")
 	}
 	for _, t := range container.items {
 		c.unify(item, t, offset)
