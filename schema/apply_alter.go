@@ -173,7 +173,8 @@ func changesNothing(tp ast.AlterTableType) bool {
 
 func (a *alteration) addColumns(s *ast.AlterTableSpec) error {
 	for _, def := range s.NewColumns {
-		if s.IfNotExists && a.before.Column(def.Name.Name.O) >= 0 {
+		definedEarlier := func(d columnDefinition) bool { return equalFold(d.column.Name, def.Name.Name.O) }
+		if s.IfNotExists && (a.before.Column(def.Name.Name.O) >= 0 || slices.ContainsFunc(a.definitions, definedEarlier)) {
 			continue
 		}
 		if err := a.addDefinition("", def, s.Position); err != nil {

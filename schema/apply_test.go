@@ -151,3 +151,10 @@ func TestApply_Failed(t *testing.T) {
 		t.Errorf("changes %v, %v", changes, err)
 	}
 }
+
+func TestApply_AddIfNotExistsSkipsColumnOfEarlierClause(t *testing.T) {
+	changes := apply(t, schema.New(), "CREATE TABLE a (x int)", "ALTER TABLE a ADD y int, ADD IF NOT EXISTS Y date")
+	if c := changes[1].Table.Columns; len(c) != 2 || c[1].Type != schema.TypeInt {
+		t.Errorf("got the columns %v", c)
+	}
+}
