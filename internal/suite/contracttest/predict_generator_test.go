@@ -120,6 +120,12 @@ func (s *scenario) createTable(name string) string {
 		pick(s, "PRIMARY KEY (a)", "PRIMARY KEY (a)", "UNIQUE u (a)", "PRIMARY KEY (b), UNIQUE u (a)"))
 }
 
+// replaceTable omits the options that can be invalid, because MariaDB drops the old table even if
+// it rejects the new one.
+func (s *scenario) replaceTable(name string) string {
+	return strings.NewReplacer("CREATE", "CREATE OR REPLACE", " DEFAULT 1", "", " INVISIBLE", "").Replace(s.createTable(name))
+}
+
 // definition returns a column definition, usually from the family of the column's field.
 func (s *scenario) definition(column string) string {
 	f := field{family: pick(s, families...), optional: true}
@@ -176,7 +182,7 @@ func (s *scenario) nextStatements(tables []table) []string {
 		return []string{pick(s, "RENAME TABLE "+name+" TO ", "ALTER TABLE "+name+" "+clauses+", RENAME ") + target}
 	case 2:
 		return []string{pick(s, "TRUNCATE "+name, "DROP TABLE IF EXISTS "+target, s.createTable("IF NOT EXISTS "+target),
-			strings.Replace(s.createTable(target), "CREATE", "CREATE OR REPLACE", 1), "CREATE UNIQUE INDEX u ON "+name+" (a)", "DROP INDEX u ON "+name,
+			s.replaceTable(target), "CREATE UNIQUE INDEX u ON "+name+" (a)", "DROP INDEX u ON "+name,
 			fmt.Sprintf("RENAME TABLE %s TO swap, other TO %[1]s, swap TO other", name))}
 	}
 	return []string{"ALTER TABLE " + name + " " + clauses}
