@@ -145,7 +145,7 @@ func (s *scenario) alterClause(columns []column) string {
 	place := pick(s, "", "", " FIRST", " AFTER "+pick(s, columns...).name)
 	switch s.IntN(12) {
 	case 0, 1, 2:
-		return fmt.Sprintf("MODIFY `%s` %s%s", name, s.definition(name), place)
+		return fmt.Sprintf("MODIFY %#q %s%s", name, s.definition(name), place)
 	case 3:
 		return fmt.Sprintf("CHANGE %s %s %s%s", name, renamed, s.definition(name), place)
 	case 4, 5:

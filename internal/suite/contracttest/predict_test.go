@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -156,7 +157,9 @@ func (r *trial) observe() outcome {
 		return outcome{Stop: v.Code}
 	}
 	var want, got []change
-	r.current = r.tables()
+	if r.current = r.tables(); !slices.ContainsFunc(r.current, r.scenario.publishes) {
+		r.t.Fatal("the connector continues without the table of its contract")
+	}
 	for _, t := range r.current {
 		want = append(want, r.writeRows(r.scenario, t)...)
 	}

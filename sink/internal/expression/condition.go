@@ -146,7 +146,7 @@ func writeCanonical(w *strings.Builder, nodes ...node) {
 	for _, n := range nodes {
 		switch n := n.(type) {
 		case *literal:
-			fmt.Fprint(w, "(", n.value.class, n.value.flag, n.value.num, n.value.scale, n.value.bytes, n.value.ref)
+			fmt.Fprintf(w, "(%v %t %d %d %q %v", n.value.class, n.value.flag, n.value.num, n.value.scale, n.value.bytes, n.value.ref)
 		case *binding:
 			fmt.Fprintf(w, "(%d.%s", n.image, n.name)
 		case *operation:
