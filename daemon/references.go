@@ -83,7 +83,10 @@ func (r *runner) parseStored(name string, props property.Map) (config.Config, er
 
 func canResolve(props property.Map, refs property.References) bool {
 	for name, value := range props {
-		if _, err := refs.Resolve(value); err != nil && property.Counts(name) && !property.SaysAway(err) {
+		if !property.Resolves(name) {
+			continue
+		}
+		if _, err := refs.Resolve(value); err != nil && !property.SaysAway(err) {
 			return false
 		}
 	}

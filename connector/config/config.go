@@ -66,6 +66,8 @@ type Config struct {
 
 	MaxDeadLetters int64 // cdcd.dead.letter.max.consecutive
 
+	ContractText string // cdcd.contracts; Format.Contracts holds the parsed contracts
+
 	// Keys selects the encoding of record keys: that of cdcd 0.2 or of Debezium. It is empty if
 	// cdcd.key.compatibility=auto. The connector then chooses at startup, based on its stored
 	// state, and Config.Format initially holds Debezium's encoding.
@@ -149,6 +151,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Snapshot = p.parseSnapshot(c.Flavor)
 	c.Format = p.parseFormat(&c)
 	p.parseDeadLetters(&c)
+	p.parseContracts(&c)
 	c.Large = p.parseLarge(&c)
 	c.legacy = p.legacyVariant(&c)
 	p.config = c

@@ -14,10 +14,6 @@ const deadLetterProperty = "cdcd.dead.letter.topic"
 func (p *parser) parseDeadLetters(c *Config) {
 	const limit = "cdcd.dead.letter.max.consecutive"
 	c.MaxDeadLetters = p.v.Int(limit)
-	used := []string{c.Format.TopicPrefix, c.Heartbeat.Topic, c.Notifications.Topic, c.Signals.Kafka.Name}
-	if c.TransactionTopic != "" {
-		used = append(used, c.Format.TopicPrefix+c.Format.TopicDelimiter+c.TransactionTopic)
-	}
 	switch topic := c.Format.DeadLetterTopic; {
 	case topic == "":
 		if p.v.Set(limit) {
@@ -26,8 +22,8 @@ func (p *parser) parseDeadLetters(c *Config) {
 	case !topicname.Valid(topic):
 		p.fail(deadLetterProperty, "invalid topic name: Kafka allows 1 to 249 letters, digits, '.', '_' and '-'")
 	case strings.HasPrefix(topic, "__"):
-		p.fail(deadLetterProperty, "names that start with __ are reserved for state topics and other internal topics")
-	case slices.Contains(used, topic):
+		p.fail(deadLetterProperty, reservedTopic)
+	case slices.Contains(c.metadataTopics(), topic):
 		p.fail(deadLetterProperty, "is also the topic for schema changes, heartbeats, transactions, notifications or signals; choose another name")
 	}
 }

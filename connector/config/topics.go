@@ -113,3 +113,15 @@ func (p *parser) parseTopicPatterns(name string) (re *java.Regexp) {
 	}
 	return re
 }
+
+const reservedTopic = "names that start with __ are reserved for state topics and other internal topics"
+
+// metadataTopics returns the topics for schema changes, heartbeats, notifications, signals and
+// transactions.
+func (c Config) metadataTopics() []string {
+	used := []string{c.Format.TopicPrefix, c.Heartbeat.Topic, c.Notifications.Topic, c.Signals.Kafka.Name}
+	if c.TransactionTopic != "" {
+		used = append(used, c.Format.TopicPrefix+c.Format.TopicDelimiter+c.TransactionTopic)
+	}
+	return used
+}

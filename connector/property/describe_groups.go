@@ -24,6 +24,8 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			errors.retry.timeout errors.retry.delay.max.ms errors.tolerance errors.log.enable
 			cdcd.dead.letter.topic cdcd.dead.letter.max.consecutive
 			errors.log.include.messages`},
+		{"Contracts", "LOW", `
+			cdcd.contracts cdcd.contract.files`},
 		{"Large Values", "LOW", `
 			cdcd.large.values cdcd.large.threshold.bytes cdcd.large.store.url cdcd.large.store.endpoint
 			cdcd.large.store.region cdcd.large.store.access.key.id cdcd.large.store.secret.access.key

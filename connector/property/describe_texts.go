@@ -139,6 +139,8 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"cdcd.large.store.secret.access.key":                        "The secret access key for the bucket.",
 		"cdcd.large.store.sse":                                      "The server-side encryption of stored values.",
 		"cdcd.large.store.sse.kms.key.id":                           "The KMS key that encrypts stored values.",
+		"cdcd.contracts":                                            "The YAML contracts that define published topics.",
+		"cdcd.contract.files":                                       "The files or directories with contracts. Valid only in a connector file.",
 		"cdcd.dead.letter.topic":                                    "The topic that reports rows that are skipped because they cannot be published.",
 		"cdcd.dead.letter.max.consecutive":                          "The maximum number of consecutive dead letters from one table.",
 		"errors.max.retries":                                        "Maximum number of retries after a transient error.",

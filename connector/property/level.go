@@ -44,6 +44,9 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	if !d.hasEffect() {
 		return 0, ""
 	}
+	if isVerbatim(name) {
+		return d.level, "this property"
+	}
 	raise := func(l int, part string) {
 		if l > need {
 			need, feature = l, part

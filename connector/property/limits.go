@@ -25,7 +25,7 @@ func checkCounts(props map[string]string) error {
 	references := 0
 	for name, value := range props {
 		for _, text := range []string{name, value} {
-			if strings.Contains(text, "${") {
+			if strings.Contains(text, "${") && !isVerbatim(name) {
 				references += len(reference.FindAllStringIndex(text, maxReferences+1))
 			}
 		}

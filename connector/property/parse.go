@@ -107,6 +107,10 @@ func (p *parser) warnIgnored(d Definition, name, format string, args ...any) {
 
 // parseProperty resolves, validates and stores one property.
 func (p *parser) parseProperty(name, value string) {
+	if isVerbatim(name) {
+		p.parseVerbatim(name, value)
+		return
+	}
 	if p.inspectOnly && p.inspectReferences(name, value) {
 		return
 	}

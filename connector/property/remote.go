@@ -77,7 +77,10 @@ func SaysAway(err error) bool {
 // Asks reports whether a configuration references secret stores or programs, which can be slow
 // to respond.
 func Asks(m Map) bool {
-	for _, value := range m {
+	for name, value := range m {
+		if isVerbatim(name) {
+			continue
+		}
 		for _, found := range reference.FindAllStringSubmatch(value, -1) {
 			if slices.Contains([]string{"vault", "secrets", "configmaps", execProvider}, found[1]) && isReference(found[1], found[2]) {
 				return true

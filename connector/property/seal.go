@@ -123,7 +123,7 @@ func (k Key) Seal(connector string, m Map) (Map, error) {
 
 func (k Key) sealValue(connector, name, value string, g sensitivity) (string, error) {
 	switch {
-	case containsSealed(value):
+	case needsOpening(name, value):
 		_, err := k.open(connector, name, value)
 		return value, err
 	case g == secret, g == maybeSecret && !k.IsZero():
@@ -141,7 +141,7 @@ func (k Key) sealValue(connector, name, value string, g sensitivity) (string, er
 func (k Key) Open(connector string, m Map) (Map, error) {
 	return mapProperties(connector, m, func(name, value string) (string, string, error) {
 		name, err := k.openName(connector, name)
-		if err != nil || !containsSealed(value) {
+		if err != nil || !needsOpening(name, value) {
 			return name, value, err
 		}
 		value, err = k.open(connector, name, value)
@@ -223,7 +223,7 @@ func Mask(m Map) Map {
 	masked := make(Map, len(m))
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		value := m[name]
-		if containsSealed(value) || x.classifyValue(name, value) != notSecret {
+		if needsOpening(name, value) || x.classifyValue(name, value) != notSecret {
 			value = mask
 		}
 		masked[maskName(masked, name)] = value
@@ -254,6 +254,15 @@ func mapProperties(connector string, m Map, change func(name, value string) (str
 		return nil, errors.Join(errs...)
 	}
 	return changed, nil
+}
+
+// needsOpening reports whether a property's value is or contains an encrypted value.
+func needsOpening(name, value string) bool {
+	if isVerbatim(name) {
+		_, sealed := cutSealed(value) // older releases encrypt unknown properties
+		return sealed
+	}
+	return containsSealed(value)
 }
 
 // containsSealed reports whether value contains ${sealed:…}.

@@ -18,7 +18,7 @@ const (
 // consists only of references such as ${env:NAME} is not secret.
 func (x index) classifyValue(name, value string) sensitivity {
 	switch d, known := x.find(name); {
-	case !hasLiteralText(value):
+	case !hasLiteralText(value), isVerbatim(name):
 		return notSecret
 	case x.isSecretName(name):
 		return secret

@@ -68,6 +68,8 @@ func errorRows() []Definition {
 		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 also ignores it; set event.processing.failure.handling.mode").withChoices("fail", "warn", "skip", "ignore").ignoredByDebezium(),
 		supported("inconsistent.schema.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to tables whose definition is unknown; skipped rows are logged and counted. Rows that do not match a known definition stop the connector, as in Debezium"),
 		warned("errors.tolerance", Choice, "none", stopsOnError).withChoices("none", "all"),
+		supported(Contracts, Text, "").since(3).note("cdcd only: the [contracts](contracts.md) of published topics, as YAML documents separated by `---`. References are not resolved in it"),
+		supported(ContractFiles, List, "").since(3).note("cdcd only: contract files or directories, relative to the connector file. Their text is appended to `cdcd.contracts` when that file is read; the REST API rejects this property"),
 		supported("cdcd.dead.letter.topic", Text, "").since(3).note("cdcd only: skips rows that a transform, a converter or the size limit rejects, and [reports them](../guides/dead-letters.md) in this topic"),
 		supported("cdcd.dead.letter.max.consecutive", Int, "100").since(3).checked(atLeast(1)).note("cdcd only: more consecutive dead letters from one table stop the connector"),
 		warned("errors.max.retries", Int, "-1", "transient errors are retried indefinitely"),

@@ -47,7 +47,7 @@ type Origin struct {
 	// only within a timeline.
 	Timeline    string `json:"timeline"`
 	Instance    string `json:"instance,omitempty"` // MariaDB's host name and port
-	Lists       string `json:"lists"`              // the database and table lists
+	Lists       string `json:"lists"`              // the database and table lists, and the contracts' tables
 	SignalTable string `json:"signal_table,omitempty"`
 }
 

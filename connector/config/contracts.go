@@ -1,0 +1,54 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cdcd/connector/property"
+	"cdcd/sink/contract"
+)
+
+// parseContracts adds the contracts to the record format, and their tables to the filter.
+func (p *parser) parseContracts(c *Config) {
+	if !p.v.Set(property.Contracts) {
+		return
+	}
+	c.ContractText = p.v.Text(property.Contracts)
+	contracts, err := contract.Parse(property.Contracts, []byte(c.ContractText))
+	if err != nil {
+		p.fail(property.Contracts, "%s", strings.ReplaceAll(err.Error(), property.Contracts+":", "line "))
+		return
+	}
+	f := newFilter(p.v)
+	f.withoutContracts = c.Filter
+	for _, one := range contracts {
+		if err := checkContract(c, one); err != nil {
+			p.fail(property.Contracts, "topic %s: %v", one.Topic, err)
+		}
+		for _, s := range one.Sources {
+			f.contracts = append(f.contracts, s.Tables)
+		}
+	}
+	c.Filter, c.Format.Contracts, c.Format.HasChangeTopic = f, contracts, f.HasChangeTopic
+}
+
+// checkContract rejects a topic or table that has another use. The encoder detects a collision
+// with a change topic.
+func checkContract(c *Config, one *contract.Contract) error {
+	if strings.HasPrefix(one.Topic, "__") {
+		return errors.New(reservedTopic)
+	}
+	if one.Topic == c.Format.DeadLetterTopic || slices.Contains(c.metadataTopics(), one.Topic) {
+		return errors.New("is also the topic for schema changes, heartbeats, transactions, notifications, signals or dead letters; choose another name")
+	}
+	for _, s := range one.Sources {
+		for _, id := range s.Tables {
+			if IsSystemDatabase(id.Database) || c.Filter.Signals(id) {
+				return fmt.Errorf("cannot publish %s, which is a system table or the signal table", id)
+			}
+		}
+	}
+	return nil
+}
