@@ -81,7 +81,7 @@ func (c configChange) previousFilter() *config.Filter {
 	if err != nil {
 		return nil
 	}
-	return cfg.Filter
+	return cfg.Filter.WithoutContracts()
 }
 
 // warnAddedTables warns about newly captured tables whose existing rows are not published. It

@@ -47,7 +47,7 @@ type Daemon struct {
 	resubmitting     sync.WaitGroup
 
 	// deferred holds the connector files that cannot be stored until "cdcd cluster finalize"
-	// completes an upgrade.
+	// completes an upgrade, or that change a published topic incompatibly.
 	deferred atomic.Pointer[rejectedFiles]
 
 	fatal chan error // receives a disk error, which ends the process

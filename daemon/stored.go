@@ -147,7 +147,7 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 }
 
 // chooseConfig returns the configuration that the connector would run with: its file if that is
-// new or edited, and otherwise the stored one. noFile is the error if there is no file. The file
+// new or validly edited, and otherwise the stored one. noFile is the error if there is no file. The file
 // also serves if the stored configuration cannot be decrypted.
 func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file configfile.Connector, noFile error) (configfile.Connector, error) {
 	stored, err := sc.loadFromRaft(ctx)
@@ -159,7 +159,7 @@ func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file co
 	if noFile == nil {
 		// An unreadable record of the submitted files marks the file as edited.
 		edited, _ := submission{key: key, dataDir: cfg.Node.Data}.changedConnectors([]configfile.Connector{file})
-		if len(edited) > 0 || err != nil {
+		if err != nil || len(edited) > 0 && cfg.ConnectorWorker().CheckContractEdit(props, file.Config, stored.Offset.Keys) == nil {
 			return file, nil //nolint:nilerr // the file replaces an unreadable configuration
 		}
 	}

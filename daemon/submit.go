@@ -69,9 +69,10 @@ func (s submission) changedConnectors(files []configfile.Connector) (names []str
 }
 
 // submitFiles stores the new and changed connector files in the cluster. The local raft state
-// must be up to date. The result lists the files to retry later, for one of these reasons:
+// must be up to date. The result lists the files that were not stored, for one of these reasons:
 //   - Only other nodes can decrypt the connector's stored configuration.
 //   - The file requires "cdcd cluster finalize" first.
+//   - The file changes a published topic incompatibly.
 //
 // The checks for newly captured tables run in the background, because each may wait for a
 // database server. The caller must call checks.Wait, even after an error.
@@ -88,7 +89,7 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 			continue
 		}
 		switch config, err := s.submitFile(ctx, f, before[f.Name], checks); {
-		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel):
+		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel), errors.Is(err, errContractEdit):
 			waiting = waiting.add(f, err)
 			if before[f.Name] != nil {
 				submitted[f.Name] = before[f.Name]
@@ -169,6 +170,9 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 	}
 	if err := s.checkFileLevel(f, stored); err != nil {
 		return nil, err
+	}
+	if err := s.checkContractEdit(f.Name, f.Config); err != nil {
+		return nil, fmt.Errorf("%s: %w:\n%w", f.Path, errContractEdit, err)
 	}
 	if stored != nil {
 		log.Info("the connector's file replaces the configuration in the cluster")

@@ -85,6 +85,11 @@ func (c rest) findConfigErrors(ctx context.Context, name string, p properties) [
 			return splitConfigErrors(err)
 		}
 	}
+	if checker, ok := c.Worker.(contractChecker); ok {
+		if err := checker.CheckContractEdit(ctx, name, p.set); err != nil {
+			return splitConfigErrors(err)
+		}
+	}
 	if err := c.Worker.Reach(ctx, cfg); err != nil {
 		all = append(all, configError{"database.hostname", "Unable to connect: " + err.Error()})
 	}
@@ -97,6 +102,13 @@ type levelChecker interface {
 	// CheckLevel returns a joined error with one [property.Error] for each property that cannot
 	// be used until "cdcd cluster finalize" has run.
 	CheckLevel(ctx context.Context, name string, config property.Map) error
+}
+
+// contractChecker is a [Worker] that can compare a configuration with the stored one.
+type contractChecker interface {
+	// CheckContractEdit returns a joined error with one [property.Error] for each property that
+	// would change a published topic incompatibly.
+	CheckContractEdit(ctx context.Context, name string, config property.Map) error
 }
 
 func checkName(config property.Map) []configError {

@@ -57,7 +57,8 @@ type checkResult struct {
 	Warnings    []string `json:"warnings"`
 	Differences []string `json:"differences"` // differences from Debezium
 
-	Findings []finding `json:"findings,omitempty"` // results of the --connect checks
+	PublishedTopics []string  `json:"published_topics,omitempty"` // the topics of contracts
+	Findings        []finding `json:"findings,omitempty"`         // results of the --connect checks
 
 	config map[string]string
 }
@@ -200,6 +201,7 @@ func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 			c.Warnings = append(c.Warnings, w.String())
 		}
 	}
+	c.addPublishedTopics()
 	for _, name := range f.Repeated {
 		c.Warnings = append(c.Warnings, name+": duplicate property; the last value is used")
 	}
@@ -249,6 +251,11 @@ func printResults(w io.Writer, all []checkResult) error {
 	for _, c := range all {
 		if _, err := fmt.Fprintln(w, event.Printable(c.summaryLine())); err != nil {
 			return err
+		}
+		if len(c.PublishedTopics) > 0 && c.Result != resultRefused {
+			if _, err := fmt.Fprintln(w, "  published topics:", strings.Join(c.PublishedTopics, ", ")); err != nil {
+				return err
+			}
 		}
 		if err := printFindings(w, c.Findings); err != nil {
 			return err

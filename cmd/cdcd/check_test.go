@@ -115,3 +115,11 @@ connectors: `+connectors)
 		}
 	}
 }
+
+func TestCheck_PublishedTopics(t *testing.T) {
+	const contract = `, "cdcd.contracts": "{topic: orders.v1, table: shop.orders, key: [id], fields: [{name: id, type: int64}]}"`
+	out, err := checks(t, map[string]string{"a": contract + `, "table.exclude.list": ".*"`, "b": contract})
+	if want := "a: runs\n  published topics: orders.v1\nb: runs with warnings: cdcd.contracts: no include or exclude list"; err != nil || !strings.HasPrefix(out, want) {
+		t.Errorf("%s, %v", out, err)
+	}
+}

@@ -119,6 +119,9 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 		notes = n.addedTablesWarning(ctx, f, config)
 	}
 	if dry {
+		if known[property.Contracts] != "" {
+			return "would be " + outcome, notes, n.validateConnector(ctx, f) // the edit may be incompatible
+		}
 		return "would be " + outcome, notes, nil
 	}
 	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)

@@ -10,6 +10,13 @@ import (
 	"cdcd/sink/contract"
 )
 
+// Contracts returns the contracts of a configuration without resolving its references. It returns
+// none if they are invalid, which [Parse] reports.
+func Contracts(props map[string]string) []*contract.Contract {
+	contracts, _ := contract.Parse(property.Contracts, []byte(props[property.Contracts]))
+	return contracts
+}
+
 // parseContracts adds the contracts to the record format, and their tables to the filter.
 func (p *parser) parseContracts(c *Config) {
 	if !p.v.Set(property.Contracts) {
@@ -20,6 +27,9 @@ func (p *parser) parseContracts(c *Config) {
 	if err != nil {
 		p.fail(property.Contracts, "%s", strings.ReplaceAll(err.Error(), property.Contracts+":", "line "))
 		return
+	}
+	if p.merged.isInherited("key.converter") || p.merged.isInherited("value.converter") {
+		p.warn(property.Contracts, "the published topics use a converter from cdcd.yaml, whose edits are not checked for compatibility; set key.converter and value.converter in the connector")
 	}
 	f := newFilter(p.v)
 	f.withoutContracts = c.Filter

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -26,6 +27,8 @@ type Connector struct {
 	// Connect. It is set only if the file is the response to GET
 	// /connectors?expand=info&expand=status.
 	PluginVersion string
+
+	contractFiles []string // the files that were moved into cdcd.contracts
 }
 
 // Reader reads connector files. The zero Reader accepts only JSON files that contain one
@@ -125,13 +128,18 @@ func (f *file) read(text []byte) error {
 	return nil
 }
 
-// add records a connector, or an error if its name is invalid.
+// add records a connector, or an error if its name or a contract file is invalid.
 func (f *file) add(name string, config property.Map) {
 	if !isValidName(name) {
 		f.addError("", fmt.Errorf("the name %q is empty or contains control characters, which Kafka Connect also rejects", name))
 		return
 	}
-	f.found = append(f.found, Connector{Name: name, Config: config, Path: f.path})
+	c := Connector{Name: name, Config: config, Path: f.path}
+	if err := c.inlineContracts(); err != nil {
+		f.addError(name, err)
+		return
+	}
+	f.found = append(f.found, c)
 }
 
 func (f *file) addError(name string, err error) {
@@ -190,6 +198,9 @@ func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 			out.Connectors = append(out.Connectors, c)
 		}
 	}
+	out.PassedOver = slices.DeleteFunc(out.PassedOver, func(name string) bool {
+		return slices.ContainsFunc(out.Connectors, func(c Connector) bool { return c.hasContractFile(filepath.Join(dir, name)) })
+	})
 	return out, nil
 }
 

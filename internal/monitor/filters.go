@@ -168,13 +168,13 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	}
 	c.status.rules = rules
 	var excluded []string
-	certain := false // at least one excluded name is a table, not a pattern
+	requested := false
 	options := map[string]bool{}
 	for _, id := range tables {
 		if !c.status.Excludes(id) {
 			continue
 		}
-		excluded, certain = append(excluded, id.String()), certain || !strings.Contains(id.String(), "%")
+		excluded, requested = append(excluded, id.String()), requested || c.isRequested(id)
 		for _, excludes := range rules {
 			options[excludes(id)] = true
 		}
@@ -192,10 +192,16 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	// Without an include list, excluded tables are expected: the connector captures whatever
 	// the replica receives. Such a connector becomes unready only if all of its tables are
 	// excluded.
-	if certain && c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
+	if requested || len(excluded) == len(tables) {
 		p.markBlocking()
 	}
 	return nil
+}
+
+// isRequested reports whether a captured name is a table, not a pattern, that a contract or an
+// include list selects.
+func (c *checker) isRequested(id schema.ID) bool {
+	return c.cfg.Filter.HasContract(id) || c.cfg.Filter.HasIncludeList() && !strings.Contains(id.String(), "%")
 }
 
 // maxNames limits the number of tables that a message names.
@@ -217,8 +223,8 @@ func (c *checker) ignoresTable(id schema.ID) bool {
 }
 
 // capturedTables returns the captured tables. It includes tables that are named in
-// table.include.list but do not exist on the server, because a replication filter may have
-// skipped their CREATE TABLE.
+// table.include.list or a contract but do not exist on the server, because a replication filter
+// may have skipped their CREATE TABLE.
 func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 	if time.Now().Before(c.tables.expires) {
 		return c.tables.ids, nil
@@ -236,6 +242,7 @@ func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 			ids = append(ids, id)
 		}
 	}
+	ids = append(ids, c.cfg.Filter.MissingContractTables(ids)...)
 	ids = slices.Clone(slices.DeleteFunc(ids, c.ignoresTable))
 	*c.tables = tableList{ids, time.Now().Add(tableListTTL)}
 	return ids, nil

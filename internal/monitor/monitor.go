@@ -95,6 +95,8 @@ type Filter interface {
 	Table(schema.ID) bool
 	Signals(schema.ID) bool
 	HasIncludeList() bool
+	HasContract(schema.ID) bool
+	MissingContractTables(tables []schema.ID) []schema.ID
 	Idle(tables []schema.ID) (unmatchedEntries []string)
 }
 

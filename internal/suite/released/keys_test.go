@@ -40,7 +40,10 @@ func TestLegacyKeys(t *testing.T) {
 	r.configure("early")
 	r.check("before finalize", want)
 	// Release 0.2 would ignore these settings, or could not read the state that they add.
-	for name, value := range map[string]string{"cdcd.dead.letter.topic": "letters", "database.hostname": "127.0.0.1,localhost", "cdcd.large.values": "chunk", "cdcd.archive.enabled": "true"} {
+	for name, value := range map[string]string{
+		"cdcd.dead.letter.topic": "letters", "database.hostname": "127.0.0.1,localhost", "cdcd.large.values": "chunk", "cdcd.archive.enabled": "true",
+		"cdcd.contracts": "{topic: t.v1, table: shop.t, key: [id], fields: [{name: id, type: int64}]}",
+	} {
 		newer := maps.Clone(r.properties("old"))
 		newer[name] = value
 		if _, body := r.d.Configure("old", newer); !strings.Contains(body, "cdcd cluster finalize") {
