@@ -8,13 +8,15 @@ import (
 // compound tracks the nesting in a stored program, whose semicolons do not end the statement.
 //
 // BEGIN and END are not reserved words, so the adjacent tokens decide whether they are keywords.
-// A wrong decision causes an error: either the statement has no end, or a stray END remains.
+// After a wrong decision, the statement has no END, or a stray END remains. Both fail the check,
+// unless a custom delimiter or an annotation ends the statement.
 type compound struct {
 	program, plain bool   // the kind of statement; both are false until it is known
 	previous, last string // the last two tokens
 	parentheses    int
 	blocks         int // open BEGIN blocks
 	controls       int // open flow control statements outside all blocks
+	expressions    int // open CASE expressions outside all blocks
 }
 
 var controlWords = []string{"IF", "CASE", "LOOP", "WHILE", "REPEAT", "FOR"}
@@ -63,6 +65,13 @@ func (c *compound) classify(token string) {
 // updateNesting interprets the last token, now that the next one is known.
 func (c *compound) updateNesting(next string) {
 	switch {
+	case c.previous == ".", c.previous == "@":
+	case c.expressions > 0:
+		if isAny(c.last, "CASE") {
+			c.expressions++
+		} else if isAny(c.last, "END") {
+			c.expressions--
+		}
 	case isAny(c.last, "BEGIN") && startsBlock(c.previous, next):
 		c.blocks++
 	case isAny(c.last, "END") && !isAny(next, controlWords...):
@@ -74,12 +83,14 @@ func (c *compound) updateNesting(next string) {
 		c.controls--
 	case isAny(c.last, controlWords...) && isAny(c.previous, "", ";", ":", ")", "ROW", "DO", "THEN", "ELSE", "LOOP", "REPEAT", "DETERMINISTIC") && !isAny(next, "UPDATE", "SHARE", "EACH"):
 		c.controls++
+	case isAny(c.last, "CASE") && !isAny(c.previous, "END"):
+		c.expressions++
 	}
 }
 
 // startsBlock reports whether BEGIN is a keyword between the two tokens, and not a name.
 func startsBlock(previous, next string) bool {
-	return (isWordByte(next[0]) || next[0] == '`') &&
+	return (isWordByte(next[0]) || next[0] == '`' || next == "(") &&
 		!isAny(next, "FROM", "AS", "INTO", "IS", "AND", "OR", "THEN", "ELSE", "WHEN", "WHERE") &&
-		!isAny(previous, ".", "@", ",", "=", "<", ">", "+", "-", "SELECT", "DECLARE", "WHERE", "BY", "AND", "OR", "ADD", "COLUMN")
+		!isAny(previous, ",", "=", "<", ">", "+", "-", "SELECT", "DECLARE", "WHERE", "BY", "AND", "OR", "ADD", "COLUMN")
 }

@@ -43,7 +43,7 @@ type Options struct {
 	After        string            // version of the last applied migration; "" if all are pending
 	ReadApplied  bool              // also read the migrations up to After
 	Ignore       []string          // patterns for the base names of files and directories to skip
-	Placeholders map[string]string // values for ${name}
+	Placeholders map[string]string // values for ${name}, keyed in lower case
 	Stdin        io.Reader
 }
 
@@ -146,10 +146,8 @@ var placeholder = regexp.MustCompile(`\$\{([\w.:-]+?)(:-[^${}\n]*)?\}`)
 func (o Options) expandPlaceholders(sql string) string {
 	return placeholder.ReplaceAllStringFunc(sql, func(text string) string {
 		match := placeholder.FindStringSubmatch(text)
-		for name, value := range o.Placeholders {
-			if strings.EqualFold(name, match[1]) {
-				return value
-			}
+		if value, ok := o.Placeholders[strings.ToLower(match[1])]; ok {
+			return value
 		}
 		if value, ok := strings.CutPrefix(match[2], ":-"); ok {
 			return value
