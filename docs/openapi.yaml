@@ -119,6 +119,9 @@ paths:
       summary: List the tables that a configuration would add without their existing rows, and the commands that snapshot them
       requestBody: {$ref: "#/components/requestBodies/Config"}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "500": {$ref: "#/components/responses/Error"}}
+  /connectors/{name}/definitions:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get: {summary: Get the table definitions and record properties for cdcd contract check, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/notifications:
     parameters: [{$ref: "#/components/parameters/name"}]
     get: {summary: List the recent notifications of a connector on this node, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}

@@ -62,6 +62,7 @@ func Register(t *Router, cfg Config) {
 	read("/connectors/{name}/tasks/{task}/status", c.taskStatus)
 	read("/connectors/{name}/topics", c.listTopics)
 	t.add(http.MethodGet, "/connectors/{name}/offsets", true, c.Access.Require(access.Read, c.newHandler(serverTimeout, c.getOffsets)))
+	read("/connectors/{name}/definitions", c.getDefinitions) // a cdcd extension
 
 	administer(http.MethodPost, "/connectors", "created", c.createConnector)
 	administer(http.MethodPut, "/connectors/{name}/config", "configured", c.putConfig)

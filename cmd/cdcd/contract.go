@@ -3,6 +3,7 @@ package main
 import "github.com/spf13/cobra"
 
 func contractCommand() *cobra.Command {
-	cmd := newCommandGroup("contract", "Write contracts and check migrations", "  cdcd contract")
+	cmd := newCommandGroup("contract", "Write contracts and check migrations", "  cdcd contract init shop.orders --schema schema.sql")
+	cmd.AddCommand(contractInitCommand(), contractCheckCommand())
 	return cmd
 }

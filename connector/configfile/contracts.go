@@ -14,15 +14,18 @@ import (
 
 // ReadContracts validates contract files and returns their text as a value for cdcd.contracts. A
 // directory stands for its *.yaml and *.yml files, sorted by name, without hidden files.
-func ReadContracts(paths ...string) (string, error) {
+func ReadContracts(paths ...string) (text string, parsed []*contract.Contract, err error) {
 	var r contractReader
 	for _, path := range paths {
 		if err := r.readPath(path); err != nil {
-			return "", err
+			return "", nil, err
 		}
 	}
-	return r.text, nil
+	return r.text, r.parsed, nil
 }
+
+// ContractFiles returns the files whose text was moved into cdcd.contracts.
+func (c *Connector) ContractFiles() []string { return c.contractFiles }
 
 // inlineContracts replaces cdcd.contract.files with the text of these files.
 func (c *Connector) inlineContracts() error {
@@ -54,6 +57,7 @@ func (c *Connector) hasContractFile(path string) bool {
 type contractReader struct {
 	text   string
 	files  []string
+	parsed []*contract.Contract
 	topics map[string]string // topic -> the file that defines it
 }
 
@@ -102,6 +106,6 @@ func (r *contractReader) readFile(path string) error {
 		r.text = strings.TrimSuffix(r.text, "\n") + "\n---\n"
 	}
 	r.text += strings.ReplaceAll(string(data), "\r\n", "\n")
-	r.files = append(r.files, path)
+	r.files, r.parsed = append(r.files, path), append(r.parsed, contracts...)
 	return nil
 }

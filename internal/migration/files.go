@@ -26,7 +26,7 @@ type file struct {
 	path, name  string
 	role        role
 	version     version
-	event       string // of a callback
+	event       string // the event that runs a callback
 	description string // orders repeatable migrations and callbacks
 	numbered    bool   // the name starts with the version, so the tool is not Flyway
 	sections    bool   // annotations may divide the file into up and down sections

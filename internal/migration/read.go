@@ -22,7 +22,7 @@ const Stdin = "-"
 // Statement is one SQL statement or client command.
 type Statement struct {
 	File         string
-	Line, Column int      // of the first character, from 1; a column is one code point
+	Line, Column int      // the 1-based position of the first character; a column is one code point
 	SQL          string   // without leading comments and the delimiter
 	Accepted     []string // the codes in the preceding cdcd:accept comments
 }
@@ -82,6 +82,9 @@ func ReadDump(path string, stdin io.Reader) ([]Statement, error) {
 		return nil, err
 	}
 	err = s.splitUntil(len(s.text), false)
+	if err == nil && len(s.statements) == 0 {
+		err = fmt.Errorf("%s: the dump contains no statements", s.file)
+	}
 	return s.statements, err
 }
 

@@ -90,7 +90,7 @@ func (c checker) program(name string) func([]string) error {
 		return syntaxOnly
 	case ":", "return", "seq", "set", "shift", "umask":
 		return syntaxOnly
-	case "cat", "cd", "echo", "git", "mysqlbinlog", "openssl", "printf", "sleep":
+	case "cat", "cd", "echo", "git", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
 		return syntaxOnly
 	}
 	return nil

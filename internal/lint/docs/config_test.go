@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -98,7 +99,10 @@ func (c checker) sampleWith(properties map[string]any) string {
 
 // connector requires that cdcd check reports neither an error nor a warning.
 func (c checker) connector(text string, flags ...string) error {
-	out, err := c.run(c.binary(), append([]string{"check", "--output", "json", c.write("sample.json", text)}, flags...)...)
+	const contract = "{topic: t.v1, table: d.t, key: [id], fields: [{name: id, type: int64}]}"
+	path := c.write("sample.json", text)
+	c.must(os.WriteFile(filepath.Join(filepath.Dir(path), "contracts"), []byte(contract), 0o600)) // for cdcd.contract.files
+	out, err := c.run(c.binary(), append([]string{"check", "--output", "json", path}, flags...)...)
 	var results []struct{ Errors, Warnings []string }
 	if invalid := json.Unmarshal([]byte(out), &results); invalid != nil {
 		return errors.Join(err, invalid)

@@ -1,0 +1,30 @@
+package daemon
+
+import (
+	"context"
+
+	"cdcd/internal/offline"
+	"cdcd/schema"
+)
+
+// Definitions returns the worker's defaults and the latest definitions of a connector's tables.
+func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Connector, error) {
+	d := offline.Connector{Worker: c.settings.worker().Properties, Tables: []*schema.Table{}}
+	stored, err := c.node.Store(name, 0).History(ctx)
+	if err != nil || len(stored) == 0 {
+		return d, wrapUnavailable(err)
+	}
+	history, err := new(tableCache).decodeTables(stored)
+	if err != nil {
+		return d, err
+	}
+	tracker := schema.New()
+	if err := tracker.Restore(history, history[len(history)-1].Version); err != nil {
+		return d, err
+	}
+	d.Tables = tracker.Versions()
+	for id, reason := range tracker.Unread() {
+		d.Tables = append(d.Tables, &schema.Table{ID: id, Dropped: true, Unread: reason})
+	}
+	return d, nil
+}

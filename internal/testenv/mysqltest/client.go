@@ -1,0 +1,21 @@
+package mysqltest
+
+import (
+	"strconv"
+	"testing"
+)
+
+// ClientCommand returns the command line of a client, such as mysql or mysqldump, that connects to
+// the server. The caller sets MYSQL_PWD. It skips the test unless the server was downloaded.
+func (s *Server) ClientCommand(t testing.TB, name string) []string {
+	t.Helper()
+	p, err := s.localProcess()
+	if err != nil {
+		t.Skip(err)
+	}
+	tools, err := p.programs.fetchTools(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tools.newCommand(t.Context(), "usr/bin/"+name, "--no-defaults", "-h"+s.Host, "-P"+strconv.Itoa(s.Port), "-u"+s.User).Args
+}
