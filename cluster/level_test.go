@@ -101,7 +101,7 @@ func TestMirror_OmitsNewerFields(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := offset(1)
-	o.Signals = &event.Signals{Handled: []event.Position{o.Position}, Backfill: []schema.ID{{Database: "d", Name: "t"}}}
+	o.Signals = &event.Signals{Handled: []event.Position{o.Position}, Backfill: []event.Backfill{{Table: schema.ID{Database: "d", Name: "t"}}}}
 	o.Split = &event.Split{Part: 1, Checksum: 7}
 	store.Mirror(o)
 	if err := store.Flush(soon(t)); err != nil || o.Signals.Handled == nil || o.Split.Checksum == 0 {

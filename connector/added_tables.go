@@ -44,7 +44,7 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 		return nil, nil, err
 	}
 	tracker := newTracker(info, schema.WithFilter(func(id schema.ID) bool {
-		return publishesRows(cfg.Filter, id) && cfg.Snapshot.Table(id) && !previous.Table(id)
+		return publishesRows(cfg.Filter.WithoutContracts(), id) && cfg.Snapshot.Table(id) && !previous.HasChangeTopic(id)
 	}))
 	if err := schema.Load(ctx, srv, tracker); err != nil {
 		return nil, nil, err

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -20,7 +22,13 @@ import (
 // The schema history records the include and exclude lists with which a connector ran. A start
 // with other lists commits them in the same state as the tables that they add, so each change
 // requests its backfill exactly once. The lists are recorded even if cdcd.snapshot.new.tables is
-// off, because one change may enable it and add a table.
+// off, because one change may enable it and add a table. Contracts are recorded in the same way.
+
+// maxRecordedBytes limits the encoded lists or contracts. It leaves room for the entry's other fields.
+const maxRecordedBytes = offsets.MaxEntry - 4<<10
+
+// recordedConfig holds the encoded lists and contracts of one run.
+type recordedConfig struct{ lists, contracts string }
 
 // unknownLists replaces lists that cannot be stored, so that older ones are not used instead.
 const unknownLists = "unknown"
@@ -28,102 +36,188 @@ const unknownLists = "unknown"
 // recordsLists reports whether the schema history may contain lists.
 func (s *session) recordsLists() bool {
 	store, ok := s.deps.Store.(Clustered)
-	return s.backfill != nil || ok && store.Level() >= offsets.Level3
+	return s.cfg.Snapshot.NewTables || ok && store.Level() >= offsets.Level3
 }
 
-// committedLists returns the lists of the connector's last run, or "" at its first start. The
+// committedConfig returns the record of the connector's last run, which is zero at its first start. The
 // history may end with entries from a start that failed before its commit.
-func (s *session) committedLists(t *takeover, history []*schema.Table) string {
+func (s *session) committedConfig(t *takeover, history []*schema.Table) recordedConfig {
 	if len(history) == 0 {
-		return ""
+		return recordedConfig{}
 	}
-	version, lists := t.state.Schema, unknownLists
+	version, last := t.state.Schema, recordedConfig{lists: unknownLists}
 	if version == 0 && t.last != nil && s.isTransactional() { // a reset has cleared the version
 		version = t.last.State.Schema
 	}
 	for _, entry := range history {
-		if entry.Lists != "" && (version == 0 || entry.Version <= version) {
-			lists = entry.Lists
+		if version == 0 || entry.Version <= version {
+			last = recordedConfig{cmp.Or(entry.Lists, last.lists), cmp.Or(entry.Contracts, last.contracts)}
 		}
 	}
-	return lists
+	return last
 }
 
 // initializeLists returns the history entries to store with newly loaded definitions. If a
 // backfill may be due, it keeps the previous lists for applyLists, because the next load does not
 // discard these entries if their commit fails.
 func (s *session) initializeLists(b *startPoint) (_ []*schema.Table, err error) {
-	s.cancelBackfills(b, func(schema.ID) bool { return b.snapshot != nil })
+	s.cancelBackfills(b, func(event.Backfill) bool { return b.snapshot != nil })
 	if !s.recordsLists() {
 		return nil, nil
 	}
-	lists := b.previousLists
-	if lists == "" || s.backfill == nil || b.snapshot != nil {
+	lists := b.previous.lists
+	if lists == "" || !s.cfg.Snapshot.NewTables || b.snapshot != nil {
 		if lists, err = s.encodeLists(); err != nil {
 			return nil, err
 		}
 	}
-	return b.setLists(lists), nil
+	return b.addEntry(b.tracker.SetLists(lists)), nil
 }
 
-// setLists returns the history entries that record the lists, and makes b.state refer to them.
-func (b *startPoint) setLists(lists string) []*schema.Table {
-	entry := b.tracker.SetLists(lists)
+// initializeContracts is like initializeLists. An initial snapshot backfills every contract.
+func (s *session) initializeContracts(b *startPoint) ([]*schema.Table, error) {
+	if b.tracker.Contracts() == "" && s.cfg.ContractText == "" {
+		return nil, nil
+	}
+	history, err := publish.DecodeHistory(b.previous.contracts)
+	if err != nil {
+		return nil, err
+	}
+	edited, err := history.Edit(s.cfg.ContractText, s.cfg.Format.Contracts)
+	if err != nil {
+		return nil, err
+	}
+	if b.snapshot != nil {
+		history = edited
+	}
+	return b.setContracts(history)
+}
+
+func (b *startPoint) setContracts(history publish.History) ([]*schema.Table, error) {
+	stored, err := history.Encode(maxRecordedBytes)
+	if err != nil {
+		return nil, err
+	}
+	return b.addEntry(b.tracker.SetContracts(stored)), nil
+}
+
+// addEntry makes b.state refer to a new history entry, and returns the entries to store.
+func (b *startPoint) addEntry(entry *schema.Table) []*schema.Table {
 	b.state.Schema = entry.Version
 	return []*schema.Table{entry}
 }
 
-// applyLists updates the lists and backfills in b for the current configuration. It reports
-// whether b.state has changed.
-func (s *session) applyLists(ctx context.Context, b *startPoint) (changed bool, err error) {
-	before := b.state.Signals
-	s.cancelBackfills(b, func(id schema.ID) bool { return !s.backfill.Selects(id) })
-	if changed = b.state.Signals != before; !s.recordsLists() {
-		return changed, nil
+// applyConfig updates the lists, contracts and backfills in b for the current configuration.
+func (s *session) applyConfig(ctx context.Context, b *startPoint) error {
+	before := b.state
+	if err := s.applyContracts(ctx, b); err != nil {
+		return err
+	}
+	s.cancelBackfills(b, func(backfill event.Backfill) bool { return !s.backfill.Selects(backfill) })
+	err := s.applyLists(ctx, b)
+	b.reconfigured = b.reconfigured || b.state.Signals != before.Signals || b.state.Schema != before.Schema
+	return err
+}
+
+func (s *session) applyContracts(ctx context.Context, b *startPoint) error {
+	history, err := publish.DecodeHistory(b.tracker.Contracts())
+	if err != nil || history[0].Text == s.cfg.ContractText {
+		return err
+	}
+	edited, err := history.Edit(s.cfg.ContractText, s.cfg.Format.Contracts)
+	if err != nil {
+		return err
+	}
+	entries, err := b.setContracts(edited)
+	if err != nil {
+		return err
+	}
+	if added := history.AddedBackfills(s.cfg.Format.Contracts, b.state.Signals.Backfilling(), b.tracker); len(added) > 0 {
+		s.deps.Logger.Info("backfilling contracts", tableFields(added)...)
+		b.state.Signals = b.state.Signals.WithBackfill(added...)
+	}
+	s.skipUnpublished(b)
+	return s.storeTables(ctx, entries)
+}
+
+// skipUnpublished ends the interrupted snapshots of tables that no longer have an output. After the
+// removal of its last contract, a table's remaining rows would otherwise go to a change topic.
+func (s *session) skipUnpublished(b *startPoint) {
+	skip := func(p *event.Progress, keep func(schema.ID) bool) *event.Progress {
+		skipped := map[schema.ID]bool{}
+		for _, t := range p.Tables {
+			skipped[t.ID] = !keep(t.ID)
+		}
+		return p.Streamed(skipped)
+	}
+	if b.state.Snapshot != nil {
+		b.state.Snapshot = skip(b.state.Snapshot, s.inSnapshot)
+	}
+	if request := b.state.Signals.Asked(); request != nil && request.Progress != nil {
+		next := *request
+		next.Progress = skip(next.Progress, s.cfg.Filter.Table)
+		b.state.Signals = b.state.Signals.WithAsked(&next)
+	}
+}
+
+// backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
+// renamed to another name of the same contract. The backfill follows the rename.
+func (s *session) backfillSkipped(b *startPoint) {
+	for _, t := range b.snapshot.skipped {
+		for _, c := range s.cfg.Format.Contracts {
+			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
+				b.state.Signals = b.state.Signals.WithBackfill(event.Backfill{Table: t.ID, Contract: c.Topic})
+			}
+		}
+	}
+}
+
+func (s *session) applyLists(ctx context.Context, b *startPoint) error {
+	if !s.recordsLists() {
+		return nil
 	}
 	stored := b.tracker.Lists()
 	current, err := s.encodeLists()
 	// Lists that cannot be decrypted, because cluster.secret changed, are unknown.
 	previous, _ := s.deps.Key.OpenText(s.cfg.Name, stored)
 	if text, _ := s.cfg.Filter.Lists(); err != nil || previous == text || stored == current {
-		return changed, err
+		return err
 	}
-	if s.backfill != nil {
+	if s.cfg.Snapshot.NewTables {
 		if err := s.requestAddedTables(ctx, b, previous); err != nil {
-			return false, err
+			return err
 		}
 	}
-	return true, s.storeTables(ctx, b.setLists(current))
+	return s.storeTables(ctx, b.addEntry(b.tracker.SetLists(current)))
 }
 
-func (s *session) cancelBackfills(b *startPoint, match func(schema.ID) bool) {
-	if ids := slices.DeleteFunc(b.state.Signals.Backfilling(), func(id schema.ID) bool { return !match(id) }); len(ids) > 0 {
+func (s *session) cancelBackfills(b *startPoint, match func(event.Backfill) bool) {
+	if ids := slices.DeleteFunc(b.state.Signals.Backfilling(), func(id event.Backfill) bool { return !match(id) }); len(ids) > 0 {
 		s.deps.Logger.Info("backfill cancelled by the configuration or by a new initial snapshot", tableFields(ids)...)
 		b.state.Signals = b.state.Signals.WithoutBackfill(match)
 	}
 }
 
-func tableFields(ids []schema.ID) []zap.Field {
+func tableFields[T fmt.Stringer](ids []T) []zap.Field {
 	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), maxLoggedNames)])}
 }
 
 // encodeLists returns the current lists for the schema history. Lists that cannot be stored are an
 // error only if cdcd.snapshot.new.tables is set.
 func (s *session) encodeLists() (text string, err error) {
-	const maxBytes = offsets.MaxEntry - 4<<10 // leaves room for the entry's other fields
 	text, secret := s.cfg.Filter.Lists()
 	if _, inMemory := s.deps.Store.(*Memory); secret && (!inMemory || s.isTransactional()) {
 		text, err = s.deps.Key.SealText(s.cfg.Name, text)
 	}
 	switch {
-	case err == nil && len(text) <= maxBytes:
+	case err == nil && len(text) <= maxRecordedBytes:
 		return text, nil
-	case s.backfill == nil:
+	case !s.cfg.Snapshot.NewTables:
 		return unknownLists, nil
 	case err != nil:
 		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
 	}
-	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", maxBytes)
+	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", maxRecordedBytes)
 }
 
 // requestAddedTables requests the backfill of the captured tables that the previous lists excluded.
@@ -147,19 +241,27 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 	}
 	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
 	if _, secret := s.cfg.Filter.Lists(); !secret {
-		for _, id := range s.cfg.Filter.Missing(ids) {
+		for _, id := range s.cfg.Filter.WithoutContracts().Missing(ids) {
 			ids = append(ids, b.tracker.Stored(id))
 		}
 	}
-	ids = slices.DeleteFunc(ids, func(id schema.ID) bool { return !publishesRows(s.cfg.Filter, id) || previous.Table(id) })
+	ids = slices.DeleteFunc(ids, func(id schema.ID) bool {
+		return !publishesRows(s.cfg.Filter.WithoutContracts(), id) || previous.Table(id)
+	})
 	s.cfg.Filter.Sort(ids)
 	ids = slices.Compact(ids)
-	if skipped := slices.DeleteFunc(slices.Clone(ids), s.backfill.Selects); len(skipped) > 0 {
+	if skipped := slices.DeleteFunc(slices.Clone(ids), s.cfg.Snapshot.Table); len(skipped) > 0 {
 		s.deps.Logger.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
 	}
-	if ids = slices.DeleteFunc(ids, func(id schema.ID) bool { return !s.backfill.Selects(id) }); len(ids) > 0 {
-		s.deps.Logger.Info("backfilling added tables", tableFields(ids)...)
-		b.state.Signals = b.state.Signals.WithBackfill(ids...)
+	var added []event.Backfill
+	for _, id := range ids {
+		if s.cfg.Snapshot.Table(id) {
+			added = append(added, event.Backfill{Table: id})
+		}
+	}
+	if len(added) > 0 {
+		s.deps.Logger.Info("backfilling added tables", tableFields(added)...)
+		b.state.Signals = b.state.Signals.WithBackfill(added...)
 	}
 	return nil
 }
@@ -169,8 +271,8 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 // binlog dump may be open.
 func (s *session) loadBackfillTables(ctx context.Context) error {
 	missing := map[schema.ID]bool{}
-	for _, id := range s.at.state.Signals.Backfilling() {
-		if s.backfill.Selects(id) && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
+	for _, b := range s.at.state.Signals.Backfilling() {
+		if id := b.Table; s.backfill.Selects(b) && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
 			missing[id] = true
 		}
 	}
@@ -203,7 +305,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 		return err
 	}
 	s.backfill.LoadAfter = end.Position
-	s.at.state.Signals = s.at.state.Signals.WithoutBackfill(func(id schema.ID) bool { return missing[id] && absent[id] })
+	s.at.state.Signals = s.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return missing[b.Table] && absent[b.Table] })
 	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
 }
 
@@ -236,12 +338,12 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 // signalsAfterAbort returns the signal state without its first blocking snapshot, which has
 // failed. The table of a backfill waits again.
 func (s *session) signalsAfterAbort(signals *event.Signals, cause error) *event.Signals {
-	id, ok := signals.Asked().Backfills()
-	if signals = signals.WithAsked(nil); !ok || !s.backfill.Selects(id) {
+	b, ok := signals.Asked().Backfills()
+	if signals = signals.WithAsked(nil); !ok || !s.backfill.Selects(b) {
 		return signals
 	}
-	if s.at.tracker.Table(id) != nil { // otherwise loadBackfillTables decides
-		s.backfill.Fail(id, explainSelect(cause))
+	if s.at.tracker.Table(b.Table) != nil { // otherwise loadBackfillTables decides
+		s.backfill.Fail(b.Table, explainSelect(cause))
 	}
-	return signals.WithBackfill(id)
+	return signals.WithBackfill(b)
 }

@@ -76,6 +76,12 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	if err := s.streamTo(ctx, info, s.at.snapshot.end); err != nil {
 		return err
 	}
+	planned, current := s.at.snapshot.progress, s.at.state.Signals.Asked().Progress
+	if slices.ContainsFunc(planned.Tables, func(t *event.TableProgress) bool { return t.Begun() && !t.Copied() && !current.PartlyRead(t.ID) }) {
+		s.at.snapshot.close() // the stream has restarted a table, so the plan is outdated
+		s.at.snapshot = nil
+		return nil
+	}
 	return s.publishBlockingSnapshot(ctx)
 }
 
@@ -121,9 +127,10 @@ func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info
 	if err != nil {
 		return nil, err
 	}
+	outputs := s.newOutputs().Requested(request.Backfills())
 	return s.newViewOpener().openView(ctx, srv, func() (*viewRequest, error) {
 		from, err := s.at.cloneWithTracker(info, s.trackerOptions(), history)
-		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: s.blockingQueries(request)}, err
+		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: s.blockingQueries(request), outputs: outputs}, err
 	})
 }
 

@@ -103,9 +103,9 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 // that was dropped, created or truncated no longer needs a snapshot, and a table whose key
 // order changed must be read again from its first row.
 type snapshotChanges struct {
-	signals  *event.Signals
-	progress *event.Progress             // the progress before streaming; nil if the snapshot has not started
-	partial  map[schema.ID]*schema.Table // the partly snapshotted tables
+	signals   *event.Signals
+	restarted bool                        // a backfill starts over
+	partial   map[schema.ID]*schema.Table // the partly snapshotted tables
 
 	streamed, reordered map[schema.ID]bool
 	lastTxn             *event.Txn // the last streamed transaction, or nil
@@ -113,10 +113,11 @@ type snapshotChanges struct {
 
 func newSnapshotChanges(b *startPoint) *snapshotChanges {
 	f := &snapshotChanges{signals: b.state.Signals, partial: map[schema.ID]*schema.Table{}, streamed: map[schema.ID]bool{}, reordered: map[schema.ID]bool{}}
-	if f.progress = f.signals.Asked().Progress; f.progress == nil {
+	progress := f.signals.Asked().Progress
+	if progress == nil {
 		return f
 	}
-	for _, p := range f.progress.Tables {
+	for _, p := range progress.Tables {
 		if t := b.tracker.Table(p.ID); t != nil && len(p.Parts) > 0 && !p.Copied() {
 			f.partial[p.ID] = t
 		}
@@ -149,11 +150,13 @@ func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	}
 	// A backfill starts over instead of ending, because the table may still exist with an unknown
 	// definition.
-	if id, ok := request.Backfills(); ok && f.streamed[id] {
-		f.progress = nil
+	if b, ok := request.Backfills(); ok && f.streamed[b.Table] {
+		f.restarted = true
 	}
-	if request.Progress = nil; f.progress != nil {
-		request.Progress = f.progress.Anew(f.reordered).Streamed(f.streamed)
+	if f.restarted {
+		request.Progress = nil
+	} else if request.Progress != nil {
+		request.Progress = request.Progress.Anew(f.reordered).Streamed(f.streamed)
 	}
 	return f.signals.WithAsked(&request)
 }

@@ -7,7 +7,6 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/schema"
@@ -52,7 +51,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 		return changes, err
 	}
 	w.warnUnloggedChanges(append(unlogged, vacatedNames(changes)...), d.Group)
-	if w.backfill == nil {
+	if !w.c.cfg.Snapshot.NewTables {
 		w.warnRenamed(changes, d.Group)
 	}
 	w.queueCascadeChecks(changes)
@@ -135,7 +134,7 @@ func explainUnlogged(ch schema.UnloggedChange, hasContract bool) (consequence, f
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.c.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || !gainsTopic(cfg.Filter, ch) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
+		if ch.Kind != schema.Renamed || cfg.Filter.HasChangeTopic(ch.Previous) || !cfg.Filter.HasChangeTopic(ch.ID) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
 			continue
 		}
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
@@ -145,9 +144,4 @@ func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
 			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
 	}
-}
-
-// gainsTopic reports whether a renamed table had no change topic, or no contract, and now has one.
-func gainsTopic(f *config.Filter, ch schema.Change) bool {
-	return f.HasChangeTopic(ch.ID) && !f.HasChangeTopic(ch.Previous) || f.HasContract(ch.ID) && !f.HasContract(ch.Previous)
 }

@@ -3,9 +3,11 @@ package connector
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -19,6 +21,9 @@ import (
 type handover struct {
 	Source
 	dial func(context.Context) (*source.Server, error) // connects to the server to compare row keys
+
+	outputs *publish.Outputs
+	initial snapshot.OutputsFunc // the outputs that received the snapshot
 
 	// progress describes the finished snapshot. It is nil once the stream has passed the binlog
 	// positions of all its read views.
@@ -92,7 +97,7 @@ func (h *handover) handleItem(ctx context.Context, item event.Item) error {
 		if err := h.finishIfPassed(i.Position); err != nil {
 			return err
 		}
-		i.Snapshot = h.progress
+		i.Snapshot, h.inView = h.progress, nil
 		item = i
 	}
 	h.ready = append(h.ready, item)
@@ -114,15 +119,46 @@ func (h *handover) beginTransaction(group string) error {
 
 func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 	parts, ok := h.tables[r.Table.ID]
-	if !ok || r.Op == event.Read {
+	switch {
+	case ok && r.Op == event.Read && slices.Contains(h.inView, true):
+		// A later change of these moved rows may be skipped. They moved before the initial snapshot
+		// ended, so no later snapshot misses them.
+		return nil
+	case !ok || r.Op == event.Read:
 		h.ready = append(h.ready, r)
 		return nil
 	}
-	rest, err := snapshot.ChangeFilter{Parts: parts, Views: h.inView}.Rest(ctx, h.openSession, r)
-	for _, r := range rest {
-		h.ready = append(h.ready, r)
+	outputs, err := h.outputs.All(r.Table)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, o := range outputs.All() {
+		rest, err := h.remainingRows(ctx, snapshot.ChangeFilter{Parts: parts, Views: h.inView}, r, o)
+		if err != nil {
+			return err
+		}
+		for _, r := range rest {
+			h.ready = append(h.ready, r)
+		}
+	}
+	return nil
+}
+
+// remainingRows returns the changes in r that an output needs after the snapshot.
+func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilter, r *event.Rows, o snapshot.Output) ([]*event.Rows, error) {
+	if o.Name == "" {
+		return filter.Rest(ctx, h.openSession, r)
+	}
+	r = o.CopyRows(r)
+	switch received, err := h.initial(r.Table); {
+	case err != nil:
+		return nil, err
+	case !slices.ContainsFunc(*received, func(other snapshot.Output) bool { return other.Name == o.Name }):
+		return []*event.Rows{r}, nil
+	case !h.outputs.HasTableKey(r.Table, o.Name):
+		return filter.Replay(r, o)
+	}
+	return filter.Rest(ctx, h.openSession, r)
 }
 
 func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {

@@ -65,6 +65,9 @@ func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *
 // raiseSnapshotRevision advances the counter for the revision header, so that the snapshot rows
 // that follow rank as newer than all earlier records.
 func (s *session) raiseSnapshotRevision(ctx context.Context) error {
+	if plan := s.at.snapshot; len(plan.tables) > 0 && len(plan.changeTables()) == 0 {
+		return nil // contracts have their own counter
+	}
 	if err := s.raiseRevision(ctx, s.at.snapshot.sessions[0], &s.at.state); err != nil || s.isTransactional() || s.revisions.Stream == "" {
 		return err
 	}

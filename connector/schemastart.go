@@ -165,10 +165,11 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 		return fmt.Errorf("publish the table definitions of a blocking snapshot: %w", err)
 	}
 	var drops, creates []format.SchemaChange
-	for i, t := range s.at.snapshot.tables {
+	tables := s.at.snapshot.changeTables()
+	for i, t := range tables {
 		drops, creates = append(drops, dropTablePart(t.Table).toRecord(meta)), append(creates, changes.createTablePart(t.Table, texts[i]).toRecord(meta))
 	}
-	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(s.at.snapshot.tables[n-1].Table.ID, s.at.tracker.Tables()) {
+	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(tables[n-1].Table.ID, s.at.tracker.Tables()) {
 		last := *meta
 		last.Snapshot = event.LastRow
 		creates[n-1].Meta = &last
@@ -190,11 +191,11 @@ func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
 	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.inInitialSchema(t.ID) && t.ID.String() > id.String() })
 }
 
-// showCreateTables runs SHOW CREATE TABLE for each table in the snapshot's transaction. After
+// showCreateTables runs SHOW CREATE TABLE for plan.changeTables in the snapshot's transaction. After
 // each, it rolls back to a savepoint, which on MySQL releases the metadata lock that would block
 // later DDL.
 func (plan *snapshotPlan) showCreateTables(ctx context.Context) (texts []string, err error) {
-	for tables := range slices.Chunk(plan.tables, tablesPerQuery) {
+	for tables := range slices.Chunk(plan.changeTables(), tablesPerQuery) {
 		statements := []string{"SAVEPOINT cdcd"}
 		for _, t := range tables {
 			statements = append(statements, schema.ShowCreateTable(t.Table.ID), "ROLLBACK TO SAVEPOINT cdcd")

@@ -29,7 +29,7 @@ type session struct {
 	out       target.Sink
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
-	backfill  *incremental.Backfill // nil unless cdcd.snapshot.new.tables is set
+	backfill  *incremental.Backfill // nil without contracts and cdcd.snapshot.new.tables
 	// The binlog position and table definitions from which reading continues. It is nil until
 	// session.start has returned.
 	at         *startPoint
@@ -134,6 +134,9 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 	// This connector never reads the binlog, so mark it as caught up now.
 	s.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.deps.Logger.Info("snapshot complete; this snapshot.mode does not stream")
+	if pending := s.at.state.Signals.Backfilling(); len(pending) > 0 {
+		s.deps.Logger.Warn("backfills wait until snapshot.mode is set to a mode that streams", tableFields(pending)...)
+	}
 	return s.out.Wait(ctx)
 }
 

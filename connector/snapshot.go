@@ -15,6 +15,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -78,8 +79,10 @@ func (c *Connector) snapshotsRows(id schema.ID) bool {
 // inSnapshot reports whether a table is captured and selected for the initial snapshot. Unlike
 // snapshotsRows, it does not exclude the signal table.
 func (c *Connector) inSnapshot(id schema.ID) bool {
-	return c.cfg.Filter.Table(id) && c.cfg.Snapshot.Table(id)
+	return c.cfg.Filter.HasChangeTopic(id) && c.cfg.Snapshot.Table(id) || len(publish.Backfills(c.cfg.Format.Contracts, id)) > 0
 }
+
+func (s *session) newOutputs() *publish.Outputs { return publish.NewOutputs(&s.cfg, s.encoder) }
 
 // minRowsPerSecond is a conservative estimate of the snapshot speed on a busy machine.
 const minRowsPerSecond = 20_000
@@ -319,16 +322,26 @@ func progressTableIDs(p *event.Progress) (ids []schema.ID) {
 
 // resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
 // not read.
-func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) error {
+func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) (err error) {
+	// The pending backfills determine the snapshot's outputs, so they must be requested first.
+	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
+		if err := s.applyConfig(ctx, b); err != nil {
+			return err
+		}
+		if history, err = s.loadHistory(ctx, b.state.Schema); err != nil {
+			return err
+		}
+	}
 	newRequest := func() (*viewRequest, error) {
 		from, err := b.cloneWithTracker(s.info, s.trackerOptions(), history)
-		return &viewRequest{from: from, progress: b.state.Snapshot, query: s.cfg.Snapshot.Select}, err
+		return &viewRequest{from: from, progress: b.state.Snapshot, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(b.state.Signals)}, err
 	}
-	var err error
 	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
 		return err
 	}
-	b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest)
+	if b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest); err == nil {
+		s.backfillSkipped(b)
+	}
 	return err
 }
 
@@ -349,7 +362,7 @@ func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) 
 	if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 		return err
 	}
-	request := &viewRequest{from: b, loaded: true, query: s.cfg.Snapshot.Select}
+	request := &viewRequest{from: b, loaded: true, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(nil)}
 	if request.progress, err = s.newInitialProgress(ctx, b.tracker); err != nil {
 		return err
 	}

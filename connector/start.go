@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -33,8 +34,9 @@ type startPoint struct {
 
 	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
 
-	previousLists string // the result of committedLists, if initial is set
-	setByOperator bool   // an operator set the position, so no snapshot precedes the stream
+	previous      recordedConfig // the result of committedConfig, if initial is set
+	reconfigured  bool           // applyConfig has changed state
+	setByOperator bool           // an operator set the position, so no snapshot precedes the stream
 }
 
 // close closes the snapshot's connections, if any. b may be nil.
@@ -94,15 +96,15 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	return b, nil
 }
 
-// storeStartChanges stores a new server, lists or key encoding now, because an idle connector commits
+// storeStartChanges stores a new server, configuration or key encoding now, because an idle connector commits
 // nothing. This is unnecessary when resuming inside a source transaction: a commit follows soon.
 func (s *session) storeStartChanges(ctx context.Context, b *startPoint, keysChanged bool) error {
 	moved, err := s.adoptServer(b)
 	if err != nil {
 		return err
 	}
-	listsChanged, err := s.applyLists(ctx, b)
-	if err == nil && (moved || listsChanged || keysChanged && !b.initial) && b.state.Split == nil {
+	err = s.applyConfig(ctx, b)
+	if err == nil && (moved || b.reconfigured || keysChanged && !b.initial) && b.state.Split == nil {
 		err = s.storeState(ctx, b.state)
 	}
 	return err
@@ -248,7 +250,7 @@ func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, err
 		if err == nil {
 			b.initial, b.abortsSnapshot, b.state.Signals, b.state.Revision = true, t.abortsSnapshot, t.state.Signals, t.state.Revision
 			b.state.Keys, b.state.ContractRevision = t.state.Keys, t.state.ContractRevision
-			b.previousLists = s.committedLists(t, history)
+			b.previous = s.committedConfig(t, history)
 			b.setByOperator = !requested.IsZero() && t.state.Schema == 0
 			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {
 				return b, err
@@ -399,7 +401,11 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables [
 	if err != nil {
 		return err
 	}
-	tables = append(tables, lists...)
+	contracts, err := s.initializeContracts(b)
+	if err != nil {
+		return err
+	}
+	tables = slices.Concat(tables, lists, contracts)
 	loadPermit := &permit{limiter: s.deps.Turns}
 	if err := loadPermit.do(ctx, func() error { return s.storeTables(ctx, tables) }); err != nil {
 		return err

@@ -133,6 +133,8 @@ func (s *session) withHandover(stream Source) (Source, error) {
 	if err != nil {
 		return stream, err
 	}
+	h.outputs = s.newOutputs()
+	h.initial = h.outputs.Initial(s.at.state.Signals)
 	return h, nil
 }
 
@@ -140,7 +142,7 @@ func (s *session) withHandover(stream Source) (Source, error) {
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: sameTable(info), Inbox: s.inbox, Logger: s.deps.Logger, Throttle: s.throttle,
-		Backfill: s.backfill,
+		Backfill: s.backfill, Encoder: s.encoder,
 	})
 }
 

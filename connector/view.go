@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -119,12 +120,12 @@ type snapshotPlan struct {
 // tablesPerQuery is the maximum number of tables that are inspected in one round trip.
 const tablesPerQuery = 32
 
-// isEmpty reports whether all of the snapshot's tables are known to be empty. It returns false
+// isEmpty reports whether all of plan.changeTables are known to be empty. It returns false
 // if a table has a user-defined SELECT or a query fails.
 func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
 	// The batches start small, because the first table usually has rows and MariaDB keeps each
 	// table's metadata lock.
-	for rest, n := plan.tables, 1; len(rest) > 0; n = min(2*n, tablesPerQuery, len(rest)) {
+	for rest, n := plan.changeTables(), 1; len(rest) > 0; n = min(2*n, tablesPerQuery, len(rest)) {
 		statements := []string{"SAVEPOINT cdcd"}
 		for _, t := range rest[:n] {
 			if t.Query != "" {
@@ -155,6 +156,7 @@ type viewRequest struct {
 	// that was already streamed, because the stream does not repeat them.
 	blocking bool
 	query    func(schema.ID) string // returns a table's user-defined SELECT, or ""
+	outputs  snapshot.OutputsFunc
 }
 
 // These constants control the retries when concurrent DDL or XA commits make a snapshot's new
@@ -214,24 +216,43 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 			plan.skipped = append(plan.skipped, p)
 		}
 	}
+	return plan, o.planTables(plan, u, &w.window)
+}
+
+// planTables adds the unfinished tables to plan. Those that only contracts receive come last.
+func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snapshot.Window) (err error) {
+	var contractsOnly []snapshot.Table
 	for _, p := range plan.progress.Tables {
 		if p.Copied() {
 			continue
 		}
 		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID], Bytes: o.tableBytes[p.ID]}
 		if t.Table == nil {
-			return nil, fmt.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
+			return fmt.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
 		statement := parseSelect(u.query(p.ID))
 		if t.Query = o.completeSelect(t.Table, statement.text); statement.ordered {
 			plan.ordered = append(plan.ordered, p.ID)
 		}
-		if t.Window, err = w.window.Of(p.ID); err != nil {
-			return nil, err
+		if t.Window, err = window.Of(p.ID); err != nil {
+			return err
 		}
-		plan.tables = append(plan.tables, t)
+		switch t.Outputs, err = u.outputs(t.Table); {
+		case err != nil:
+			return err
+		case t.Outputs.ContractsOnly():
+			contractsOnly = append(contractsOnly, t)
+		default:
+			plan.tables = append(plan.tables, t)
+		}
 	}
-	return plan, nil
+	plan.tables = append(plan.tables, contractsOnly...)
+	return nil
+}
+
+// changeTables returns the tables whose change topics receive rows.
+func (plan *snapshotPlan) changeTables() []snapshot.Table {
+	return slices.DeleteFunc(slices.Clone(plan.tables), func(t snapshot.Table) bool { return t.Outputs.ContractsOnly() })
 }
 
 // describeView returns the stored form of a view whose binlog scan reached end.
@@ -304,7 +325,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 	}
 	w := &viewWatch{
 		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
-		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{},
+		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{}, window: snapshot.Window{Outputs: u.outputs},
 	}
 	for _, p := range u.progress.Tables {
 		w.unfinished[p.ID] = !p.Copied()

@@ -68,6 +68,7 @@ type IncrementalTable struct {
 	Rows     int64  `json:"rows"`
 	Expected int64  `json:"expected,omitempty"` // estimated rows; 0 if the snapshot has a filter
 	Waiting  bool   `json:"waiting,omitempty"`  // the table's backfill is not queued yet, or has failed
+	Contract string `json:"contract,omitempty"` // the topic of the contract that is backfilled
 }
 
 // IncrementalProgressOf returns the incremental snapshot progress, or nil if no table is
@@ -78,14 +79,14 @@ func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
 	}
 	out := &IncrementalProgress{Paused: s.Paused}
 	for _, t := range s.Tables {
-		next := IncrementalTable{Table: t.ID.String(), Signal: t.Signal, Rows: t.Rows}
+		next := IncrementalTable{Table: t.ID.String(), Signal: t.Signal, Rows: t.Rows, Contract: t.Contract}
 		if t.Filter == "" {
 			next.Expected = t.Expected
 		}
 		out.Tables = append(out.Tables, next)
 	}
-	for _, id := range s.Backfill {
-		out.Tables = append(out.Tables, IncrementalTable{Table: id.String(), Signal: event.BackfillSignal, Waiting: true})
+	for _, b := range s.Backfill {
+		out.Tables = append(out.Tables, IncrementalTable{Table: b.Table.String(), Signal: b.Signal(), Waiting: true, Contract: b.Contract})
 	}
 	return out
 }

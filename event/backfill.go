@@ -1,70 +1,103 @@
 package event
 
 import (
+	"cmp"
 	"slices"
 
 	"cdcd/schema"
 )
 
-// BackfillSignal is the signal ID of the snapshots that cdcd.snapshot.new.tables requests.
-const BackfillSignal = "cdcd.snapshot.new.tables"
+// The signal IDs of backfills are the properties that request them.
+const (
+	BackfillSignal = "cdcd.snapshot.new.tables"
+	contractSignal = "cdcd.contracts"
+)
 
-// Backfilling returns the tables whose backfill is waiting, queued or running. s may be nil.
-func (s *Signals) Backfilling() []schema.ID {
+// Backfill identifies the automatic snapshot of one table into one topic.
+type Backfill struct {
+	Table    schema.ID `json:"table"`
+	Contract string    `json:"contract,omitempty"` // the contract's topic, or "" for the change topic
+}
+
+// Signal returns the signal ID of the snapshot.
+func (b Backfill) Signal() string {
+	if b.Contract != "" {
+		return contractSignal
+	}
+	return BackfillSignal
+}
+
+// Output returns the [Rows.Output] of the snapshot's rows.
+func (b Backfill) Output() string { return cmp.Or(b.Contract, ChangeTopicOnly) }
+
+// String returns the table name, followed by the contract's topic if there is one.
+func (b Backfill) String() string {
+	if b.Contract != "" {
+		return b.Table.String() + " into " + b.Contract
+	}
+	return b.Table.String()
+}
+
+// Backfilling returns the backfills that are waiting, queued or running. s may be nil.
+func (s *Signals) Backfilling() []Backfill {
 	if s == nil {
 		return nil
 	}
-	ids := slices.Clone(s.Backfill)
+	all := slices.Clone(s.Backfill)
 	for _, t := range s.Tables {
-		if t.Signal == BackfillSignal {
-			ids = append(ids, t.ID)
+		if b, ok := t.Backfills(); ok {
+			all = append(all, b)
 		}
 	}
-	for _, b := range s.Blocking {
-		if id, ok := b.Backfills(); ok {
-			ids = append(ids, id)
+	for _, request := range s.Blocking {
+		if b, ok := request.Backfills(); ok {
+			all = append(all, b)
 		}
 	}
-	return ids
+	return all
 }
 
-// Backfills reports whether b is a backfill, and returns its only table.
-func (b *Blocking) Backfills() (schema.ID, bool) {
-	if b.Signal != BackfillSignal || len(b.Tables) != 1 {
-		return schema.ID{}, false
+// Backfills returns the backfill that t performs, if it performs one.
+func (t *Incremental) Backfills() (Backfill, bool) {
+	b := Backfill{t.ID, t.Contract}
+	return b, t.Signal == b.Signal()
+}
+
+// Backfills returns the backfill that b performs, if it performs one.
+func (b *Blocking) Backfills() (Backfill, bool) {
+	if len(b.Tables) != 1 {
+		return Backfill{}, false
 	}
-	return b.Tables[0].ID, true
+	backfill := Backfill{b.Tables[0].ID, b.Contract}
+	return backfill, b.Signal == backfill.Signal()
 }
 
-// WithBackfill returns a copy of s in which the given tables also wait for a backfill. s may be
-// nil.
-func (s *Signals) WithBackfill(ids ...schema.ID) *Signals {
+// WithBackfill returns a copy of s in which the given backfills also wait. s may be nil.
+func (s *Signals) WithBackfill(more ...Backfill) *Signals {
 	var next Signals
 	if s != nil {
 		next = *s
 	}
-	seen := map[schema.ID]bool{}
-	next.Backfill = slices.DeleteFunc(slices.Concat(next.Backfill, ids), func(id schema.ID) bool {
-		repeated := seen[id]
-		seen[id] = true
+	seen := map[Backfill]bool{}
+	next.Backfill = slices.DeleteFunc(slices.Concat(next.Backfill, more), func(b Backfill) bool {
+		repeated := seen[b]
+		seen[b] = true
 		return repeated
 	})
 	return &next
 }
 
-// WithoutBackfill returns a copy of s without the backfills of the matching tables. It returns s
-// itself, which may be nil, if none matches.
-func (s *Signals) WithoutBackfill(match func(schema.ID) bool) *Signals {
+// WithoutBackfill returns a copy of s without the matching backfills. It returns s itself, which
+// may be nil, if none matches.
+func (s *Signals) WithoutBackfill(match func(Backfill) bool) *Signals {
 	if !slices.ContainsFunc(s.Backfilling(), match) {
 		return s
 	}
+	matches := func(b Backfill, ok bool) bool { return ok && match(b) }
 	next := *s
 	next.Backfill = slices.DeleteFunc(slices.Clone(s.Backfill), match)
-	next.Tables = slices.DeleteFunc(slices.Clone(s.Tables), func(t *Incremental) bool { return t.Signal == BackfillSignal && match(t.ID) })
-	next.Blocking = slices.DeleteFunc(slices.Clone(s.Blocking), func(b *Blocking) bool {
-		id, ok := b.Backfills()
-		return ok && match(id)
-	})
+	next.Tables = slices.DeleteFunc(slices.Clone(s.Tables), func(t *Incremental) bool { return matches(t.Backfills()) })
+	next.Blocking = slices.DeleteFunc(slices.Clone(s.Blocking), func(b *Blocking) bool { return matches(b.Backfills()) })
 	next.Paused = next.Paused && len(next.Tables) > 0
 	return &next
 }

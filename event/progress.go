@@ -71,6 +71,11 @@ func (t *TableProgress) Copied() bool {
 // Begun reports whether the snapshot has read any part of the table.
 func (t *TableProgress) Begun() bool { return len(t.Parts) > 1 || t.Copied() }
 
+// PartlyRead reports whether the snapshot has begun a table and not finished it. p may be nil.
+func (p *Progress) PartlyRead(id schema.ID) bool {
+	return p != nil && slices.ContainsFunc(p.Tables, func(t *TableProgress) bool { return t.ID == id && t.Begun() && !t.Copied() })
+}
+
 // WithView returns a copy of p with a new consistent read view in which to read the remaining
 // rows. The tables in the given set are marked as complete, because all their rows will be read
 // from the binlog.

@@ -26,8 +26,8 @@ type Signals struct {
 	Tables []*Incremental `json:"tables,omitempty"`
 	// Blocking is the queue of blocking snapshots.
 	Blocking []*Blocking `json:"blocking,omitempty"`
-	// Backfill lists the newly captured tables that wait for a place in one of the queues.
-	Backfill []schema.ID `json:"backfill,omitempty"`
+	// Backfill lists the backfills that wait for a place in one of the queues.
+	Backfill []Backfill `json:"backfill,omitempty"`
 }
 
 // Incremental is the progress of one table in an incremental snapshot. It is immutable.
@@ -46,6 +46,8 @@ type Incremental struct {
 	// Expected is the server's estimate of the row count when the table's snapshot started, or
 	// 0 if unknown.
 	Expected int64 `json:"expected,omitempty"`
+	// Contract is the topic of the contract that is backfilled, if any.
+	Contract string `json:"contract,omitempty"`
 }
 
 // Blocking is a blocking snapshot, during which streaming stops. It is immutable.
@@ -60,6 +62,8 @@ type Blocking struct {
 	// metadata of its rows. They are zero if unknown.
 	GTID   string `json:"gtid,omitempty"`
 	Thread uint32 `json:"thread,omitempty"`
+	// Contract is the topic of the contract that is backfilled, if any.
+	Contract string `json:"contract,omitempty"`
 }
 
 // BlockingTable is one table of a blocking snapshot.
@@ -99,7 +103,7 @@ func (s *Signals) WithoutKeys() *Signals {
 	next.Tables, next.Blocking = nil, nil
 	for _, t := range s.Tables {
 		if t.Filter == "" {
-			next.Tables = append(next.Tables, &Incremental{ID: t.ID, Signal: t.Signal, Surrogate: t.Surrogate})
+			next.Tables = append(next.Tables, &Incremental{ID: t.ID, Signal: t.Signal, Surrogate: t.Surrogate, Contract: t.Contract})
 		}
 	}
 	for _, b := range s.Blocking {

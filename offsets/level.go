@@ -76,6 +76,8 @@ func offsetLevel(o Offset) Level {
 		return Level3
 	case o.Signals != nil && len(o.Signals.Backfill)+len(o.Signals.Handled) > 0:
 		return Level3
+	case slices.ContainsFunc(o.Signals.Backfilling(), func(b event.Backfill) bool { return b.Contract != "" }):
+		return Level3
 	case o.Snapshot != nil && slices.ContainsFunc(o.Snapshot.Views, func(v event.View) bool { return v.Window != "" }):
 		return Level3
 	case o.Revision != 0:

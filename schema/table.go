@@ -64,6 +64,8 @@ type Table struct {
 	From string `json:"from,omitempty"`
 	// Lists is set only in the entries from [Tracker.SetLists], which describe no table.
 	Lists string `json:"lists,omitempty"`
+	// Contracts is set only in the entries from [Tracker.SetContracts], which describe no table.
+	Contracts string `json:"contracts,omitempty"`
 	// Version is the definition's number in the schema history. The Tracker assigns it, and
 	// [Table.Hash] ignores it.
 	Version Version `json:"-"`

@@ -40,9 +40,10 @@ type Tracker struct {
 	unknown map[ID]string
 	// supplied holds the definitions registered with [Tracker.Give], which take effect at a
 	// later binlog transaction.
-	supplied []*Table
-	version  Version
-	lists    string // see SetLists
+	supplied  []*Table
+	version   Version
+	lists     string // see SetLists
+	contracts string // see SetContracts
 }
 
 // Option configures a Tracker.
@@ -123,8 +124,11 @@ func (t *Tracker) SetDatabase(name, charset, collation string) {
 	t.Put(&Table{ID: ID{Database: name}, Charset: charset, Collation: collation})
 }
 
-// listsName names the entries from SetLists. They have no database, unlike every table.
-const listsName = "lists"
+// The names of the entries from SetLists and SetContracts. They have no database, unlike every table.
+const (
+	listsName     = "lists"
+	contractsName = "contracts"
+)
 
 // SetLists returns a new schema history entry that records a connector's encoded include and
 // exclude lists. The entry is marked Dropped, so that it is never used as a table.
@@ -136,6 +140,16 @@ func (t *Tracker) SetLists(lists string) *Table {
 
 // Lists returns the latest lists in the schema history, or "" if there are none.
 func (t *Tracker) Lists() string { return t.lists }
+
+// SetContracts is like [Tracker.SetLists], for a connector's encoded contracts.
+func (t *Tracker) SetContracts(contracts string) *Table {
+	t.version++
+	t.contracts = contracts
+	return &Table{ID: ID{Name: contractsName}, Dropped: true, Contracts: contracts, Version: t.version}
+}
+
+// Contracts returns the latest contracts in the schema history, or "" if there are none.
+func (t *Tracker) Contracts() string { return t.contracts }
 
 // Forget discards all table definitions, but keeps the lower_case_table_names setting that
 // [Load] detected. Call it before restoring many tables, so that the old and new definitions
@@ -165,7 +179,10 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 	if !complete {
 		return fmt.Errorf("the stored schema history does not contain version %d", v)
 	}
-	t.tables, t.version, t.lists = tables, v, ""
+	t.tables, t.version, t.lists, t.contracts = tables, v, "", ""
+	if entry := tables[ID{Name: contractsName}]; entry != nil {
+		t.contracts = entry.Contracts
+	}
 	if entry := tables[ID{Name: listsName}]; entry != nil {
 		t.lists = entry.Lists
 	}

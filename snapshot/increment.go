@@ -29,6 +29,7 @@ type ChunkReader struct {
 	table   *schema.Table
 	filter  string // an SQL condition on the rows; "" for all rows
 	decoder *decoder
+	outputs *Outputs
 	order   keyCodec // the columns by which rows are ordered
 	unique  bool     // the ORDER BY columns identify a row uniquely
 }
@@ -69,6 +70,13 @@ func (i *ChunkReader) WithFloats() (*ChunkReader, error) {
 	var err error
 	all.decoder, err = newDecoder(i.table, withFloats(i.table, exact))
 	return &all, err
+}
+
+// WithOutputs returns a copy of i that reads rows for the given outputs. It must follow WithFloats.
+func (i *ChunkReader) WithOutputs(outputs *Outputs) *ChunkReader {
+	next := *i
+	next.outputs, next.decoder = outputs, i.decoder.forOutputs(i.table, outputs)
+	return &next
 }
 
 // Chunk holds consecutive rows of a table. It is not safe for concurrent use.
@@ -213,6 +221,23 @@ func (c *Chunk) Drop(t *ChangedKeys) error {
 		}
 	}
 	return nil
+}
+
+// UnchangedRows returns the chunk's rows for each output, except the changed rows that the stream has
+// published to that output. It fails like [Chunk.Drop].
+func (c *Chunk) UnchangedRows(changed *ChangedKeys, meta event.Meta) (out []*event.Rows, err error) {
+	for _, o := range c.increment.outputs.All() {
+		own := *c
+		own.packets = slices.Clone(c.packets)
+		if err := own.Drop(changed.forOutput(o.Name)); err != nil {
+			return nil, err
+		}
+		for _, r := range own.Rows(meta) {
+			r.Output, r.Reader.(*packetReader).exact = o.Name, o.IsContract()
+			out = append(out, r)
+		}
+	}
+	return out, nil
 }
 
 // Rows returns the chunk's rows in order, except those that [Chunk.Drop] removed.

@@ -16,6 +16,9 @@ import (
 func (r *Reader) handleBatch(b *batch) {
 	r.recordArrival(b)
 	t := b.part.table
+	if r.final != nil && r.final.part.table.endsChangeTopics(t) {
+		r.flushFinal(event.LastRow)
+	}
 	if r.final != nil {
 		if b.count == 0 && t.held == nil {
 			r.deferred = append(r.deferred, b)
@@ -31,8 +34,9 @@ func (r *Reader) handleBatch(b *batch) {
 			r.emitBatch(held, event.AnyRow)
 		}
 	case held != nil && held.part == b.part:
-		held.end = true
+		held.end, held.kept = true, append(held.kept, b.kept...)
 	default:
+		r.emitKeptRows(b)
 		r.completePart(b.part)
 	}
 	if !b.end {
@@ -96,6 +100,7 @@ func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 		}
 		r.beginTable(t)
 	}
+	r.emitKeptRows(b)
 	from, to := 0, len(b.data)
 	if b.count == 1 {
 		first, last = event.AnyRow, singleRowMarker(first, last)
@@ -138,14 +143,27 @@ func (r *Reader) beginTable(t *table) {
 	}
 }
 
+// emitRows emits rows to each output. Contracts need no marker, so only the last output gets it.
 func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
-	t, meta := b.part.table, r.cfg.Meta
-	meta.Micros, meta.Snapshot = t.micros, marker
-	rows := newPacketReader(t.decoder, data)
-	if len(data) == len(b.data) && cap(data) == bufferBytes { // no other event uses the pooled buffer
-		rows.buffer, rows.buffers = data, &r.buffers
+	t := b.part.table
+	outputs := t.Outputs.All()
+	for i, o := range outputs {
+		if i < len(outputs)-1 {
+			r.emitPackets(t, data, o, event.AnyRow)
+			continue
+		}
+		rows := r.emitPackets(t, data, o, marker)
+		if i == 0 && len(data) == len(b.data) && cap(data) == bufferBytes { // no other event uses the pooled buffer
+			rows.buffer, rows.buffers = data, &r.buffers
+		}
 	}
-	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta})
+}
+
+func (r *Reader) emitPackets(t *table, data []byte, o Output, marker event.Snapshot) *packetReader {
+	rows, meta := newPacketReader(t.decoder, data), r.cfg.Meta
+	meta.Micros, meta.Snapshot, rows.exact = t.micros, marker, o.IsContract()
+	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta, Output: o.Name})
+	return rows
 }
 
 // recordEmitted advances the progress after a batch's rows have been emitted.

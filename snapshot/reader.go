@@ -73,6 +73,8 @@ type Table struct {
 	Rows   int64  // the estimated row count
 	Bytes  int64  // the estimated size of the rows
 	Window *ChangedKeys
+	// Outputs receive the rows. Tables whose rows only contracts receive must follow all others.
+	Outputs *Outputs
 }
 
 // Reader takes a snapshot of tables. It yields [event.Rows] with the Read operation, an

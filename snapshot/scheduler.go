@@ -17,7 +17,7 @@ type table struct {
 	keyed   bool // the table has a key that supports range reads
 	decoder *decoder
 	first   bool        // this is the first table of the snapshot
-	last    bool        // this is the last table of the snapshot, or is prefetched with it
+	last    bool        // this is the last table of the snapshot or of its change topics, or is prefetched with it
 	group   *tableGroup // nil if the table is not prefetched
 
 	// The following fields are guarded by scheduler.mu.
@@ -57,10 +57,11 @@ type part struct {
 type batch struct {
 	part  *part
 	data  []byte
-	count int  // the number of rows in the batch
-	last  int  // the byte offset in batch.data of the last row
-	key   Key  // the key of the last row
-	end   bool // this is the last batch of its key range
+	count int       // the number of rows in the batch
+	last  int       // the byte offset in batch.data of the last row
+	key   Key       // the key of the last row
+	end   bool      // this is the last batch of its key range
+	kept  []keptRow // rows for only some outputs, which count does not include
 	// consumed, if not nil, is closed when the Reader needs the next batch.
 	consumed chan struct{}
 }
@@ -93,6 +94,9 @@ type scheduler struct {
 	workers  int
 	started  bool // a worker has taken the first key range
 	released bool // the first batch has arrived, so all workers may run
+	// changeParts counts the key ranges that workers are reading for change topics. Tables that only
+	// contracts receive wait for them, so that the Reader can mark the change topics' last row.
+	changeParts int
 }
 
 // prepareTables initializes the scheduler with the unfinished tables.
@@ -103,7 +107,7 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		left[p.ID] = p
 	}
 	for i, src := range cfg.Tables {
-		t := &table{Table: src, first: i == 0 && cfg.Progress.Rows == 0, last: i == len(cfg.Tables)-1}
+		t := &table{Table: src, first: i == 0 && cfg.Progress.Rows == 0}
 		if err := t.compileDecoder(cfg.Floats); err != nil {
 			return err
 		}
@@ -112,12 +116,25 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		w.tables = append(w.tables, t)
 	}
 	w.groups, w.workers = groupTables(&cfg, w.tables), len(cfg.Sessions)
-	if n := len(w.tables); n > 0 && w.tables[n-1].group != nil {
-		for _, t := range w.tables[n-1].group.tables {
-			t.last = true
+	for i, t := range w.tables {
+		if i == len(w.tables)-1 || t.endsChangeTopics(w.tables[i+1]) {
+			t.markLast()
 		}
 	}
 	return nil
+}
+
+// endsChangeTopics reports whether no change topic receives rows after t, given a later table.
+func (t *table) endsChangeTopics(next *table) bool {
+	return !t.Outputs.ContractsOnly() && next.Outputs.ContractsOnly()
+}
+
+func (t *table) markLast() {
+	if t.last = true; t.group != nil {
+		for _, other := range t.group.tables {
+			other.last = true
+		}
+	}
 }
 
 func (t *table) compileDecoder(floats bool) (err error) {
@@ -129,6 +146,7 @@ func (t *table) compileDecoder(floats bool) (err error) {
 	if t.decoder, err = newDecoder(definition, exact); err != nil {
 		return fmt.Errorf("table %s: %w", definition.ID, err)
 	}
+	t.decoder = t.decoder.forOutputs(definition, t.Outputs)
 	return nil
 }
 
@@ -168,7 +186,7 @@ func (w *scheduler) claimPart(ctx context.Context, plan func(context.Context, *t
 			if err := w.runPlanner(g.tables, func() error { return prefetch(ctx, g) }); err != nil {
 				return nil, err
 			}
-		case w.started && !w.released || w.tables[0].planning:
+		case w.started && !w.released || w.tables[0].planning, w.changeParts > 0 && w.tables[0].Outputs.ContractsOnly():
 			w.changed.Wait()
 		case w.tables[0].create == "":
 			t := w.tables[0]
@@ -216,11 +234,26 @@ func (w *scheduler) takePart() *part {
 	free := func(p *part) bool { return !p.taken }
 	p := t.parts[slices.IndexFunc(t.parts, free)]
 	p.taken, w.started = true, true
+	if !t.Outputs.ContractsOnly() {
+		w.changeParts++
+	}
 	if !slices.ContainsFunc(t.parts, free) {
 		w.tables[0], w.tables = nil, w.tables[1:] // let the finished table be collected
 		w.changed.Broadcast()
 	}
 	return p
+}
+
+// finishPart records that a worker has sent the last batch of p.
+func (w *scheduler) finishPart(p *part) {
+	if p.table.Outputs.ContractsOnly() {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.changeParts--; w.changeParts == 0 {
+		w.changed.Broadcast()
+	}
 }
 
 // releaseWorkers unblocks the workers that wait for the snapshot's first batch to arrive.
@@ -238,5 +271,5 @@ func (w *scheduler) releaseWorkers() {
 func (w *scheduler) hasLaterTables(t *table) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return !t.last && (len(w.tables) > 0 || w.workers == 1)
+	return !t.last && (len(w.tables) > 0 && !t.endsChangeTopics(w.tables[0]) || w.workers == 1)
 }

@@ -21,7 +21,15 @@ var (
 // once per table version and is safe for concurrent use.
 type decoder struct {
 	columns []textColumn
-	scratch sync.Pool // a pool of *[]byte for the row readers
+	// unrounded holds second, exact copies of the columns that the server rounds. They follow the
+	// table's columns in a row packet, and only contracts receive them.
+	unrounded []unroundedColumn
+	scratch   sync.Pool // a pool of *[]byte for the row readers
+}
+
+type unroundedColumn struct {
+	textColumn
+	index int
 }
 
 // newDecoder returns a decoder for the rows of t, or an error if a column cannot be decoded.
@@ -41,7 +49,22 @@ func newDecoder(t *schema.Table, exact []int) (*decoder, error) {
 	return d, nil
 }
 
-// selectList returns the SELECT expressions, one for each column in table order.
+// forOutputs returns a decoder that also selects the exact values that contracts need.
+func (d *decoder) forOutputs(t *schema.Table, outputs *Outputs) *decoder {
+	if outputs == nil {
+		return d
+	}
+	next := &decoder{columns: d.columns, scratch: sync.Pool{New: d.scratch.New}}
+	for i, c := range d.columns {
+		if def := &t.Columns[i]; def.Type == schema.TypeFloat || def.Type == schema.TypeReal || def.Type == schema.TypeDouble && def.Scale >= 0 {
+			c.makeExact(def)
+			next.unrounded = append(next.unrounded, unroundedColumn{c, i})
+		}
+	}
+	return next
+}
+
+// selectList returns the SELECT expressions, starting with one for each column in table order.
 func (d *decoder) selectList() string {
 	var list strings.Builder
 	for i := range d.columns {
@@ -50,6 +73,9 @@ func (d *decoder) selectList() string {
 		}
 		list.WriteString(d.columns[i].expression)
 	}
+	for i := range d.unrounded {
+		list.WriteString(", " + d.unrounded[i].expression)
+	}
 	return list.String()
 }
 
@@ -57,6 +83,11 @@ func (d *decoder) selectList() string {
 // share memory with the packet or with *scratch, and each call overwrites *scratch. Decoding
 // errors wrap ErrDamaged and contain no row values.
 func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value) error {
+	return d.decodeRowAs(packet, scratch, after, false)
+}
+
+// decodeRowAs is like decodeRow. If exact is set, it uses the values of d.unrounded.
+func (d *decoder) decodeRowAs(packet []byte, scratch *[]byte, after []event.Value, exact bool) error {
 	if len(after) != len(d.columns) {
 		return fmt.Errorf("row buffer length %d does not match column count %d", len(after), len(d.columns))
 	}
@@ -70,6 +101,17 @@ func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value)
 			after[i], err = event.Value{Kind: event.Null}, c.nullErr
 		default:
 			err = c.decode(c, field, scratch, &after[i])
+		}
+		if err != nil {
+			return fmt.Errorf("%w: column %s: %w", event.ErrDamaged, c.name, err)
+		}
+		packet = rest
+	}
+	for i := range d.unrounded {
+		c := &d.unrounded[i]
+		field, rest, err := cutField(packet)
+		if exact && field != nil {
+			err = c.decode(&c.textColumn, field, scratch, &after[c.index])
 		}
 		if err != nil {
 			return fmt.Errorf("%w: column %s: %w", event.ErrDamaged, c.name, err)

@@ -28,6 +28,7 @@ type packetReader struct {
 	packets []byte  // the unread part of the buffer
 	scratch *[]byte // borrowed from the decoder's pool while rows are read
 	read    int     // the number of rows decoded
+	exact   bool    // the rows are for a contract
 	err     error
 
 	buffer  []byte      // the whole row buffer, kept so that it can be recycled
@@ -61,7 +62,7 @@ func (r *packetReader) Next(_, after []event.Value) (bool, error) {
 // Again returns an independent reader of the same rows. It must be called before Next.
 func (r *packetReader) Again() event.RowReader {
 	r.buffers = nil // the buffer is now shared and cannot be recycled
-	return newPacketReader(r.decoder, r.packets)
+	return &packetReader{decoder: r.decoder, packets: r.packets, exact: r.exact}
 }
 
 // Recycle implements [event.Recycler].
@@ -84,7 +85,7 @@ func (r *packetReader) decodeNext(after []event.Value) error {
 	if r.scratch == nil {
 		r.scratch = r.decoder.scratch.Get().(*[]byte)
 	}
-	return r.decoder.decodeRow(rest[:n], r.scratch, after)
+	return r.decoder.decodeRowAs(rest[:n], r.scratch, after, r.exact)
 }
 
 // releaseScratch returns the scratch space to the pool after the last row.

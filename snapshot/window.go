@@ -18,6 +18,13 @@ var ErrWindow = errors.New("cannot determine which concurrent changes the snapsh
 // transaction was starting. The snapshot may or may not see those changes, so it skips the
 // rows, and their binlog events are published instead. A Window is not safe for concurrent use.
 type Window struct {
+	// Outputs may be nil if no table has a contract. A contract's snapshot skips only the rows for
+	// which the stream writes a record to that contract.
+	Outputs OutputsFunc
+	// PublishesMoves means that the stream publishes [MovedRows]. Otherwise such a row makes the
+	// table's keys unknown.
+	PublishesMoves bool
+
 	tables map[schema.ID]*ChangedKeys
 	open   map[schema.ID]*ChangedKeys // keys changed by the current, uncommitted binlog transaction
 }
@@ -29,11 +36,19 @@ type ChangedKeys struct {
 	// unknown means that the set is unusable: a changed row had no key or only a partial image,
 	// or there were too many keys.
 	unknown bool
+	// outputs holds the subset for each output, and size the bytes of the row events. Both are set only
+	// for a table with contracts.
+	outputs map[string]*ChangedKeys
+	size    int
 }
 
 // maxTouched limits the changed keys recorded per table, which use about 100 bytes each. If
 // more rows change, the snapshot read must be retried in a new transaction.
 const maxTouched = 300_000
+
+// maxKeptBytes limits the changes of a table with several outputs while a view is opened, because
+// a batch may have to keep all of those rows.
+const maxKeptBytes = 64 << 20
 
 // Add processes one binlog item. It records the keys of changed rows, and keeps them if their
 // transaction commits.
@@ -57,9 +72,9 @@ func (w *Window) commitOpen() {
 	w.open = nil
 }
 
-func ensureTouched(in *map[schema.ID]*ChangedKeys, id schema.ID) *ChangedKeys {
+func ensureTouched[K comparable](in *map[K]*ChangedKeys, id K) *ChangedKeys {
 	if *in == nil {
-		*in = map[schema.ID]*ChangedKeys{}
+		*in = map[K]*ChangedKeys{}
 	}
 	if (*in)[id] == nil {
 		(*in)[id] = &ChangedKeys{keys: map[string]struct{}{}}
@@ -67,10 +82,32 @@ func ensureTouched(in *map[schema.ID]*ChangedKeys, id schema.ID) *ChangedKeys {
 	return (*in)[id]
 }
 
-func (w *Window) addRows(r *event.Rows) error {
+func (w *Window) addRows(r *event.Rows) (err error) {
+	var outputs *Outputs
+	if w.Outputs != nil {
+		if outputs, err = w.Outputs(r.Table); err != nil {
+			return err
+		}
+	}
 	t := ensureTouched(&w.open, r.Table.ID)
+	if outputs == nil {
+		return w.addKeys(t, r, Output{})
+	}
+	t.size += r.Size
+	for _, o := range *outputs {
+		added := &ChangedKeys{keys: map[string]struct{}{}}
+		if err := w.addKeys(added, o.CopyRows(r), o); err != nil {
+			return err
+		}
+		ensureTouched(&t.Merge(added).outputs, o.Name).Merge(added)
+	}
+	return nil
+}
+
+// addKeys adds to t the keys of the rows that the stream publishes to an output.
+func (w *Window) addKeys(t *ChangedKeys, r *event.Rows, o Output) error {
 	keys, keyed := newKeyCodec(r.Table)
-	if !keyed {
+	if !keyed && !o.IsContract() {
 		t.markKeysUnknown()
 	}
 	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
@@ -79,7 +116,7 @@ func (w *Window) addRows(r *event.Rows) error {
 		if !more || err != nil {
 			return err
 		}
-		err = t.addChange(r, keys, before, after)
+		err = w.addChange(t, r, o, keys, before, after)
 		switch {
 		case err != nil && !r.Partial:
 			return fmt.Errorf("table %s: %w", r.Table.ID, err)
@@ -91,13 +128,19 @@ func (w *Window) addRows(r *event.Rows) error {
 }
 
 // addChange records the keys of one row change.
-func (t *ChangedKeys) addChange(r *event.Rows, keys keyCodec, before, after []event.Value) error {
+func (w *Window) addChange(t *ChangedKeys, r *event.Rows, o Output, keys keyCodec, before, after []event.Value) error {
 	op, err := r.Shown(before, after)
-	if err == nil && r.Partial && (op == event.Create || op == event.Update) && !isFullImage(r.Table, after) {
-		err = errors.New("the row image is partial")
-	}
 	if err != nil {
 		return err
+	}
+	switch effect := o.classifyChange(keys, op, before, after); {
+	case effect == unchanged:
+		return nil
+	case effect == moved && !w.PublishesMoves, len(keys.parts) == 0:
+		t.markKeysUnknown()
+		return nil
+	case !o.IsContract() && r.Partial && (op == event.Create || op == event.Update) && !isFullImage(r.Table, after):
+		return errors.New("the row image is partial") // a contract rejects an image that lacks one of its columns
 	}
 	for _, row := range rowImages(op, before, after) {
 		key, err := keys.keyOf(row)
@@ -141,7 +184,7 @@ func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 // if they could not all be recorded.
 func (w *Window) Of(id schema.ID) (*ChangedKeys, error) {
 	t := w.tables[id]
-	if t != nil && t.unknown {
+	if t != nil && (t.unknown || len(t.outputs) > 1 && t.size > maxKeptBytes) {
 		return nil, fmt.Errorf("%w: rows of %s changed while the snapshot's transaction was starting", ErrWindow, id)
 	}
 	return t, nil
@@ -181,7 +224,19 @@ func (t *ChangedKeys) Merge(other *ChangedKeys) *ChangedKeys {
 	if other.unknown {
 		t.markKeysUnknown()
 	}
+	for name, keys := range other.outputs {
+		ensureTouched(&t.outputs, name).Merge(keys)
+	}
+	t.size += other.size
 	return t
+}
+
+// forOutput returns the keys of the rows that the stream publishes to an output. t may be nil.
+func (t *ChangedKeys) forOutput(name string) *ChangedKeys {
+	if t == nil || name == "" {
+		return t
+	}
+	return t.outputs[name]
 }
 
 // Size returns the number of recorded keys.

@@ -58,6 +58,7 @@ func (w *worker) run(ctx context.Context) error {
 		if err := w.readPart(ctx, p); err != nil {
 			return &TableError{p.table.Table.Table.ID, err}
 		}
+		w.reader.scheduler.finishPart(p)
 	}
 }
 
@@ -256,7 +257,7 @@ func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 
 // scanRows sends the result of one query to the Reader.
 func (c *partScanner) scanRows(ctx context.Context, query func(row func([]byte) error) error) error {
-	c.rows, c.bytes, c.sent, c.batch = 0, 0, 0, nil
+	c.rows, c.bytes, c.sent = 0, 0, 0
 	defer func() { c.reader.readAhead.adjustReserved(c.limit, c.sent) }()
 	err := query(func(packet []byte) error {
 		err := c.addRow(ctx, packet)
@@ -308,6 +309,10 @@ func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 	}
 	c.rows++
 	c.bytes += len(packet)
+	if c.batch == nil {
+		c.batch = &batch{part: c.part, data: c.reader.buffers.get()}
+	}
+	b := c.batch
 	if t.keyed && (t.Window.hasKeys() || c.rows == c.limit) {
 		key, err := c.decodeKey(packet)
 		if err != nil {
@@ -318,13 +323,10 @@ func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 		}
 		c.after = key
 		if t.Window.contains(key) {
+			b.keepChangedRow(key, packet)
 			return nil
 		}
 	}
-	if c.batch == nil {
-		c.batch = &batch{part: c.part, data: c.reader.buffers.get()}
-	}
-	b := c.batch
 	b.last = len(b.data)
 	b.data = appendPacket(b.data, packet)
 	b.count++
@@ -347,7 +349,9 @@ func (c *partScanner) decodeKey(packet []byte) (Key, error) {
 // sendBatch sends the current batch to the Reader.
 func (c *partScanner) sendBatch(ctx context.Context) error {
 	b := c.batch
-	if b.count > 0 && c.part.table.keyed {
+	if len(b.kept) > 0 {
+		b.key = c.after // a kept row may be the last one
+	} else if b.count > 0 && c.part.table.keyed {
 		var err error
 		if b.key, err = c.decodeKey(b.data[b.last+packetHeaderSize:]); err != nil {
 			return err

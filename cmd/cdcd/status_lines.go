@@ -188,6 +188,9 @@ func (s nodeStatus) incrementalSection(name string) []string {
 func incrementalLines(p *daemon.IncrementalProgress) (lines []string) {
 	for _, t := range p.Tables {
 		line := event.Printable(t.Table) + "  " + strconv.FormatInt(t.Rows, 10) + " rows"
+		if t.Contract != "" {
+			line += " into " + event.Printable(t.Contract)
+		}
 		if t.Expected > 0 {
 			line += fmt.Sprintf(", %d %%", min(99, 100*t.Rows/t.Expected))
 		}

@@ -29,6 +29,9 @@ func (e *Stream) handleRows(r *event.Rows) error {
 			return err
 		}
 	}
+	if err := e.trackMoves(r); err != nil {
+		return err
+	}
 	return e.trackRows(r)
 }
 
@@ -257,7 +260,7 @@ func (e *Stream) stopSnapshot(id string, a signal.Stop) {
 		return hit
 	}
 	tables := slices.DeleteFunc(slices.Clone(e.signals.Tables), func(t *event.Incremental) bool { return stops(t.ID) })
-	waiting := slices.DeleteFunc(slices.Clone(e.signals.Backfill), stops)
+	waiting := slices.DeleteFunc(slices.Clone(e.signals.Backfill), func(b event.Backfill) bool { return stops(b.Table) })
 	if len(stopped) == 0 {
 		e.log.Warn("ignoring a stop-snapshot signal: no matching incremental snapshot is running", zap.String("id", id))
 		return
@@ -322,8 +325,8 @@ func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremen
 		n.Tables = slices.DeleteFunc(slices.Clone(n.Tables), func(o *event.Incremental) bool { return o == t })
 	})
 	e.cfg.Backfill.reexamine()
-	if e.isBackfill(t) && status != "SUCCEEDED" && status != "EMPTY" {
-		e.requestBackfill(t.ID)
+	if b, ok := e.backfillOf(t); ok && status != "SUCCEEDED" && status != "EMPTY" {
+		e.requestBackfill(b)
 	}
 	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", t.ID), zap.String("status", status), zap.Int64("rows", rows))
 	if len(e.signals.Tables) == 0 {

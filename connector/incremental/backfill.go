@@ -8,8 +8,10 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -18,8 +20,8 @@ import (
 // It limits the size of notifications, which list the whole queue.
 const backfillBatch = 16
 
-// Backfill holds the part of cdcd.snapshot.new.tables that is not stored. It lasts for one
-// session, and is nil if the property is off.
+// Backfill holds the state of backfills that is not stored. It lasts for one session, and is nil if
+// the connector has neither contracts nor cdcd.snapshot.new.tables.
 //
 // A table waits in [event.Signals.Backfill] until the [Stream] moves it to the queue of
 // incremental or blocking snapshots. It returns there if its snapshot fails.
@@ -28,9 +30,10 @@ type Backfill struct {
 	// for the missing definitions of waiting tables.
 	LoadAfter event.Position
 
-	filter   *config.Filter
-	snapshot config.SnapshotConfig
-	log      *zap.Logger
+	filter    *config.Filter
+	snapshot  config.SnapshotConfig
+	contracts []*contract.Contract
+	log       *zap.Logger
 
 	failed     map[schema.ID]bool // waiting tables that are postponed; see Fail
 	renames    []schema.Rename    // the net renames of the statement being read; see NoteDDL
@@ -38,21 +41,32 @@ type Backfill struct {
 	unexamined bool               // a waiting table may be ready for its snapshot
 }
 
-// NewBackfill returns a session's Backfill, or an error if the server cannot take incremental
-// snapshots with this configuration.
+// NewBackfill returns a session's Backfill. It fails if cdcd.snapshot.new.tables is set and the
+// server cannot take incremental snapshots with this configuration.
 func NewBackfill(cfg config.Config, server source.ServerInfo, log *zap.Logger) (*Backfill, error) {
-	if !cfg.Snapshot.NewTables {
-		return nil, nil //nolint:nilnil // the property is off
+	if !cfg.Snapshot.NewTables && len(cfg.Format.Contracts) == 0 {
+		return nil, nil //nolint:nilnil // nothing requests a backfill
 	}
-	if err := newWatermarks(cfg, server).checkSupported(); err != nil {
+	if err := newWatermarks(cfg, server).checkSupported(); err != nil && cfg.Snapshot.NewTables {
 		return nil, fmt.Errorf("cannot use cdcd.snapshot.new.tables: %w", err)
 	}
-	return &Backfill{filter: cfg.Filter, snapshot: cfg.Snapshot, log: log, failed: map[schema.ID]bool{}}, nil
+	return &Backfill{filter: cfg.Filter, snapshot: cfg.Snapshot, contracts: cfg.Format.Contracts, log: log, failed: map[schema.ID]bool{}}, nil
 }
 
-// Selects reports whether a table may be backfilled. b may be nil.
-func (b *Backfill) Selects(id schema.ID) bool {
-	return b != nil && b.filter.Table(id) && b.snapshot.Table(id) && !b.filter.Signals(id)
+// Selects reports whether the configuration allows a backfill. b may be nil.
+func (b *Backfill) Selects(backfill event.Backfill) bool {
+	return b != nil && slices.Contains(b.allowedBackfills(backfill.Table), backfill)
+}
+
+func (b *Backfill) allowedBackfills(id schema.ID) []event.Backfill {
+	if b.filter.Signals(id) {
+		return nil
+	}
+	all := publish.Backfills(b.contracts, id)
+	if b.snapshot.NewTables && b.filter.HasChangeTopic(id) && b.snapshot.Table(id) {
+		all = append(all, event.Backfill{Table: id})
+	}
+	return all
 }
 
 // Fail postpones a table until the next session, or until DDL changes it.
@@ -93,12 +107,18 @@ func (e *Stream) backfillRenamed() {
 		return
 	}
 	for _, r := range b.renames {
-		unfinished := slices.Contains(e.signals.Backfilling(), r.From)
-		e.cancelBackfill(r.From)
-		if b.Selects(r.To) && (unfinished || !e.cfg.Capture(r.From)) {
-			e.cancelBackfill(r.To)
-			e.log.Info("backfilling a renamed table", zap.Stringer("table", r.To), zap.Stringer("from", r.From))
-			e.requestBackfill(r.To)
+		unfinished := e.signals.Backfilling()
+		for _, old := range b.allowedBackfills(r.From) {
+			e.cancelBackfill(old)
+		}
+		for _, next := range b.allowedBackfills(r.To) {
+			old := event.Backfill{Table: r.From, Contract: next.Contract}
+			wasPublished := b.Selects(old) || old.Contract == "" && b.filter.HasChangeTopic(r.From)
+			if !wasPublished || slices.Contains(unfinished, old) {
+				e.cancelBackfill(next)
+				e.log.Info("backfilling a renamed table", zap.Stringer("table", next), zap.Stringer("from", r.From))
+				e.requestBackfill(next)
+			}
 		}
 	}
 	b.renames = nil
@@ -117,69 +137,74 @@ func (e *Stream) retryBackfills(d event.DDL) {
 	}
 }
 
-func (e *Stream) requestBackfill(id schema.ID) {
-	e.signals, e.dirty, e.cfg.Backfill.unexamined = e.signals.WithBackfill(id), true, true
+func (e *Stream) requestBackfill(b event.Backfill) {
+	e.signals, e.dirty, e.cfg.Backfill.unexamined = e.signals.WithBackfill(b), true, true
 }
 
-// cancelBackfill ends a table's waiting or incremental backfill.
-func (e *Stream) cancelBackfill(id schema.ID) {
+// cancelBackfill ends a waiting or incremental backfill.
+func (e *Stream) cancelBackfill(b event.Backfill) {
 	for _, t := range e.signals.Tables {
-		if t.ID == id && t.Signal == event.BackfillSignal {
+		if queued, ok := t.Backfills(); ok && queued == b {
 			e.completeTable(t, t.Rows, "UNKNOWN_SCHEMA")
 			e.cancelUnlisted()
 		}
 	}
-	delete(e.cfg.Backfill.failed, id)
-	if i := slices.Index(e.signals.Backfill, id); i >= 0 {
+	delete(e.cfg.Backfill.failed, b.Table)
+	if i := slices.Index(e.signals.Backfill, b); i >= 0 {
 		e.updateSignals(func(n *event.Signals) { n.Backfill = slices.Delete(slices.Clone(n.Backfill), i, i+1) })
 	}
 }
 
-// isBackfill reports whether a queued table belongs to a backfill.
-func (e *Stream) isBackfill(t *event.Incremental) bool {
-	return t.Signal == event.BackfillSignal && e.cfg.Backfill.Selects(t.ID)
+// backfillOf returns the backfill that a queued table belongs to, if any.
+func (e *Stream) backfillOf(t *event.Incremental) (event.Backfill, bool) {
+	b, ok := t.Backfills()
+	return b, ok && e.cfg.Backfill.Selects(b)
 }
 
-// scheduleBackfill moves waiting tables to the queue of incremental snapshots. Tables without a
-// usable key or with a select override follow in blocking snapshots, one at a time, so that
-// streaming catches up between them.
+// scheduleBackfill moves waiting tables to the queue of incremental snapshots. Tables that cannot
+// be read incrementally follow in blocking snapshots, one at a time, so that streaming catches up
+// between them.
 func (e *Stream) scheduleBackfill() {
 	b := e.cfg.Backfill
 	if b == nil || !b.unexamined || e.signals.Paused || len(e.signals.Blocking) > 0 {
 		return
 	}
 	b.unexamined, b.undefined = false, false
-	var waiting, blocking []schema.ID
+	var waiting, blocking []event.Backfill
 	queue := slices.Clone(e.signals.Tables)
-	for _, id := range e.signals.Backfill {
-		switch {
+	for _, next := range e.signals.Backfill {
+		switch id := next.Table; {
 		case len(queue) >= 2*e.cfg.Threads+backfillBatch || b.failed[id]:
 		case e.cfg.Current(id) == nil:
 			b.undefined = true
-		case b.snapshot.Select(id) != "" || !e.hasUsableKey(id):
-			blocking = append(blocking, id)
+		case b.snapshot.Select(id) != "" || !e.hasUsableKey(id) || e.cfg.Marks.checkSupported() != nil:
+			blocking = append(blocking, next)
 		default:
-			queue = append(queue, &event.Incremental{ID: id, Signal: event.BackfillSignal})
+			queue = append(queue, &event.Incremental{ID: id, Signal: next.Signal(), Contract: next.Contract})
 			continue
 		}
-		waiting = append(waiting, id)
+		waiting = append(waiting, next)
 	}
 	switch queued := len(e.signals.Tables); {
 	case len(queue) > queued:
 		e.updateSignals(func(n *event.Signals) { n.Tables, n.Backfill = queue, waiting })
 		if queued == 0 {
-			e.notify(event.BackfillSignal, event.Started, e.queuedTablesData())
+			e.notify(queue[0].Signal, event.Started, e.queuedTablesData())
 		}
 	case queued == 0 && len(blocking) > 0:
 		e.scheduleBlockingBackfill(blocking[0])
 	}
 }
 
-func (e *Stream) scheduleBlockingBackfill(id schema.ID) {
-	e.log.Warn("streaming pauses to backfill a table that has a select override or no usable key", zap.Stringer("table", id))
-	e.cancelBackfill(id)
+func (e *Stream) scheduleBlockingBackfill(b event.Backfill) {
+	if err := e.cfg.Marks.checkSupported(); err != nil {
+		e.log.Warn("streaming pauses to backfill a contract, because incremental snapshots are unavailable", zap.Stringer("table", b), zap.Error(err))
+	} else {
+		e.log.Warn("streaming pauses to backfill a table that has a select override or no usable key", zap.Stringer("table", b))
+	}
+	e.cancelBackfill(b)
 	e.updateSignals(func(n *event.Signals) {
-		n.Blocking = []*event.Blocking{{Signal: event.BackfillSignal, Tables: []event.BlockingTable{{ID: id}}}}
+		n.Blocking = []*event.Blocking{{Signal: b.Signal(), Tables: []event.BlockingTable{{ID: b.Table}}, Contract: b.Contract}}
 	})
 }
 

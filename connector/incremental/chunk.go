@@ -80,11 +80,15 @@ func (e *Stream) startChunks(ctx context.Context) {
 	}
 	for i := 0; i < min(e.cfg.Threads, len(e.signals.Tables)); {
 		t := e.signals.Tables[i]
-		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.isThrottled() && !e.startChunk(ctx, t) {
+		if !e.hasChunk(t) && !e.isThrottled() && !e.startChunk(ctx, t) {
 			continue // startChunk dequeued t, so index i is the next table
 		}
 		i++
 	}
+}
+
+func (e *Stream) hasChunk(t *event.Incremental) bool {
+	return slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t })
 }
 
 func isLargeRows(item event.Item) bool {
@@ -109,6 +113,12 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 		e.completeTable(t, 0, "NO_PRIMARY_KEY")
 		return false
 	}
+	outputs, err := e.cfg.Outputs.Requested(t.Backfills())(version)
+	if err != nil {
+		e.failTable(t, err)
+		return false
+	}
+	inc = inc.WithOutputs(outputs)
 	e.orders[t.ID] = version
 	c := &pendingChunk{table: t, version: version, increment: inc, watermark: e.cfg.Marks.newID()}
 	ctx, c.cancel = context.WithCancel(ctx)
@@ -148,12 +158,17 @@ func (e *Stream) handleTableChange(ch schema.Change) {
 	if before == nil || ch.Table == nil || snapshot.SameOrder(before, ch.Table) && !e.usesSurrogateKey(ch.ID) {
 		return
 	}
-	delete(e.orders, ch.ID)
+	e.restartTable(ch.ID)
+}
+
+// restartTable makes the incremental snapshots of a table start again from its first row.
+func (e *Stream) restartTable(id schema.ID) {
+	delete(e.orders, id)
 	e.updateSignals(func(n *event.Signals) {
 		n.Tables = slices.Clone(n.Tables)
 		for i, t := range n.Tables {
-			if t.ID == ch.ID {
-				n.Tables[i] = &event.Incremental{ID: t.ID, Signal: t.Signal, Filter: t.Filter, Surrogate: t.Surrogate}
+			if t.ID == id {
+				n.Tables[i] = &event.Incremental{ID: t.ID, Signal: t.Signal, Filter: t.Filter, Surrogate: t.Surrogate, Contract: t.Contract}
 			}
 		}
 	})
@@ -169,7 +184,7 @@ func (e *Stream) usesSurrogateKey(id schema.ID) bool {
 func (e *Stream) beginTracking(b event.Begin) {
 	e.txnBegin, e.window = b, nil
 	if len(e.chunks) > 0 {
-		e.window = &snapshot.Window{}
+		e.window = &snapshot.Window{Outputs: e.cfg.Outputs.All, PublishesMoves: true}
 	}
 }
 
@@ -251,8 +266,9 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 	if errors.Is(err, errRetryChunk) || err == nil && (c.stale || e.cfg.Current(c.table.ID) != c.version) {
 		return nil // the chunk is read again with the current definition
 	}
+	var rows []*event.Rows
 	if err == nil {
-		err = c.dropStreamedRows()
+		rows, err = e.dropStreamedRows(c)
 	}
 	if errors.Is(err, snapshot.ErrChanged) || errors.Is(err, snapshot.ErrWindow) {
 		if e.attempts[c.table.ID]++; e.attempts[c.table.ID] < maxChunkAttempts {
@@ -260,46 +276,44 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 		}
 	}
 	if err != nil {
-		e.failTable(c, err)
+		e.failTable(c.table, err)
 		return nil
 	}
 	delete(e.attempts, c.table.ID) // the next chunk starts with no failed attempts
-	e.emitChunk(c)
+	e.emitChunk(c, rows)
 	return nil
 }
 
-// dropStreamedRows removes possibly stale rows from the chunk. A row may be stale if the binlog
+// dropStreamedRows returns the chunk's rows that cannot be stale. A row may be stale if the binlog
 // stream has emitted a change to it since the chunk started. The row is kept if the chunk query
 // is known to have seen that change.
-func (c *pendingChunk) dropStreamedRows() error {
+func (e *Stream) dropStreamedRows(c *pendingChunk) ([]*event.Rows, error) {
 	var all *snapshot.ChangedKeys
 	for _, n := range c.txns {
-		if seen, err := c.sawTransaction(n); seen || err != nil {
-			if err != nil {
-				return err
-			}
-			continue
+		if seen, err := c.sawTransaction(n); err != nil {
+			return nil, err
+		} else if !seen {
+			all = all.Merge(n.touched)
 		}
-		all = all.Merge(n.touched)
 	}
-	return c.result.chunk.Drop(all)
+	return c.result.chunk.UnchangedRows(all, e.sourceMeta())
 }
 
-// failTable logs err and removes the chunk's table from the queue.
-func (e *Stream) failTable(c *pendingChunk, err error) {
-	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", c.table.ID), zap.Error(err))
-	if e.isBackfill(c.table) {
-		e.cfg.Backfill.Fail(c.table.ID, err)
+// failTable logs err and removes a table from the queue.
+func (e *Stream) failTable(t *event.Incremental, err error) {
+	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", t.ID), zap.Error(err))
+	if _, ok := e.backfillOf(t); ok {
+		e.cfg.Backfill.Fail(t.ID, err)
 	}
 	status := "SQL_EXCEPTION"
-	if c.table.Surrogate != "" && errors.Is(err, snapshot.ErrSurrogate) {
+	if t.Surrogate != "" && errors.Is(err, snapshot.ErrSurrogate) {
 		status = "NO_PRIMARY_KEY"
 	}
-	e.completeTable(c.table, c.table.Rows, status)
+	e.completeTable(t, t.Rows, status)
 }
 
 // emitChunk queues a chunk's rows and notifications, and updates the table's progress.
-func (e *Stream) emitChunk(c *pendingChunk) {
+func (e *Stream) emitChunk(c *pendingChunk, rows []*event.Rows) {
 	chunk, t := c.result.chunk, *c.table
 	if chunk.Read() == 0 && t.Rows == 0 {
 		e.completeTable(c.table, 0, "EMPTY")
@@ -314,7 +328,7 @@ func (e *Stream) emitChunk(c *pendingChunk) {
 		e.addTotals(data, &t)
 		e.notify(t.Signal, event.InProgress, data)
 	}
-	for _, r := range chunk.Rows(e.sourceMeta()) {
+	for _, r := range rows {
 		e.ready = append(e.ready, r)
 	}
 	if !chunk.Full() || slices.Equal(t.After, t.Max) {

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/internal/throttle"
@@ -69,6 +70,7 @@ type Stream struct {
 	// window collects the row keys that the open transaction changes. It is nil if no chunk is
 	// in progress.
 	window   *snapshot.Window
+	moves    []contractMoves
 	attempts map[schema.ID]int // failed attempts at each table's current chunk
 
 	chunks        []*pendingChunk
@@ -98,6 +100,7 @@ type options struct {
 	Same     func(*schema.Table, string) (bool, error)
 	Throttle *throttle.Limiter
 	Backfill *Backfill // may be nil
+	Outputs  *publish.Outputs
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -108,7 +111,8 @@ type Session struct {
 	// SameTable reports whether a CREATE TABLE statement describes a known table version.
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
-	Backfill  *Backfill // may be nil
+	Backfill  *Backfill       // may be nil
+	Encoder   *format.Encoder // needed only with contracts
 	Logger    *zap.Logger
 	Throttle  *throttle.Limiter // nil for no rate limit
 }
@@ -120,6 +124,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m, Backfill: s.Backfill,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
+		Outputs: publish.NewOutputs(&cfg, s.Encoder),
 	}
 	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
 	return newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
@@ -262,7 +267,7 @@ func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) 
 
 // needsUnpacking reports whether a transaction's items must be handled individually.
 func (e *Stream) needsUnpacking(t *event.Transaction) bool {
-	return len(e.chunks) > 0 || e.emitted != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) })
+	return len(e.chunks) > 0 || e.emitted != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) || e.mayMoveRows(r) })
 }
 
 // forwardItem handles an item and returns it. If other items must precede it, it queues the
@@ -336,6 +341,7 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		if err := errors.Join(e.dropHandledSignals(), e.commitTracking(i.Position)); err != nil {
 			return nil, err
 		}
+		e.emitMoves()
 		e.backfillRenamed()
 		e.applyRowSignals()
 		if e.dirty = false; e.emitted != e.signals {
@@ -343,7 +349,7 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 			item = i
 		}
 	case event.Rollback:
-		e.inTxn, e.signalRows, e.window = false, nil, nil
+		e.inTxn, e.signalRows, e.window, e.moves = false, nil, nil, nil
 	case event.Heartbeat:
 		if !e.inTxn {
 			e.recordHeartbeat(i)

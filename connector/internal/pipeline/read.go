@@ -202,6 +202,8 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 		if done, err := p.skipPublished(r); done || err != nil {
 			return err
 		}
+	} else if resumed && p.publishedCounter(r) != nil {
+		return nil // these snapshot rows precede changes that are already published
 	}
 	p.batch.addRows(r, plan, p.rows == 1 && !resumed)
 	return nil

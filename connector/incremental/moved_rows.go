@@ -1,0 +1,81 @@
+package incremental
+
+import (
+	"slices"
+
+	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/snapshot"
+)
+
+// contractMoves holds the rows that the open transaction has moved without a record for a contract.
+type contractMoves struct {
+	snapshot.MovedRows
+	table schema.ID
+	topic string
+}
+
+// isReading reports whether a snapshot may have read part of a table for a contract.
+func (e *Stream) isReading(id schema.ID, topic string) bool {
+	feeds := func(b event.Backfill, isBackfill bool) bool { return !isBackfill || b.Contract == topic }
+	for _, t := range e.signals.Tables {
+		if t.ID == id && (t.After != nil || e.hasChunk(t)) && feeds(t.Backfills()) {
+			return true
+		}
+	}
+	request := e.signals.Asked()
+	return request != nil && request.Progress.PartlyRead(id) && feeds(request.Backfills())
+}
+
+// mayMoveRows reports whether trackMoves must inspect a row event.
+func (e *Stream) mayMoveRows(r *event.Rows) bool {
+	return len(e.signals.Tables)+len(e.signals.Blocking) > 0 && r.Op != event.Create && e.cfg.Outputs.HasContract(r.Table.ID)
+}
+
+// trackMoves collects the moved rows of an event for each contract whose snapshot could miss them.
+func (e *Stream) trackMoves(r *event.Rows) error {
+	if !e.mayMoveRows(r) {
+		return nil
+	}
+	outputs, err := e.cfg.Outputs.All(r.Table)
+	if err != nil {
+		return err
+	}
+	for _, o := range outputs.All() {
+		if !o.IsContract() || !e.isReading(r.Table.ID, o.Name) {
+			continue
+		}
+		i := slices.IndexFunc(e.moves, func(m contractMoves) bool { return m.table == r.Table.ID && m.topic == o.Name })
+		if i < 0 {
+			i, e.moves = len(e.moves), append(e.moves, contractMoves{table: r.Table.ID, topic: o.Name})
+		}
+		if err := e.moves[i].Add(r, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// emitMoves queues the moved rows before the commit of their transaction.
+func (e *Stream) emitMoves() {
+	for i := range e.moves {
+		if m := &e.moves[i]; m.Overflowed() {
+			e.restartSnapshots(m.table)
+		} else if rows := m.Rows(); rows != nil {
+			e.ready = append(e.ready, rows)
+		}
+	}
+	e.moves = nil
+}
+
+func (e *Stream) restartSnapshots(id schema.ID) {
+	e.log.Warn("the snapshot of a table restarts, because a transaction changed too many primary keys that a contract does not publish", zap.Stringer("table", id))
+	e.restartTable(id)
+	if request := e.signals.Asked(); request != nil && request.Progress.PartlyRead(id) {
+		next := *request
+		next.Progress = next.Progress.Anew(map[schema.ID]bool{id: true})
+		e.signals = e.signals.WithAsked(&next)
+	}
+}

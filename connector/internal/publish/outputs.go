@@ -1,0 +1,143 @@
+package publish
+
+import (
+	"slices"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/contract"
+	"cdcd/sink/format"
+	"cdcd/snapshot"
+)
+
+// Outputs finds the topics that receive a table's rows. It is nil for a connector without contracts.
+// Neither it nor the functions that it returns are safe for concurrent use.
+type Outputs struct {
+	cfg     *config.Config
+	encoder *format.Encoder
+	cache   map[schema.ID]tableOutputs
+}
+
+type tableOutputs struct {
+	table   *schema.Table
+	outputs *snapshot.Outputs
+}
+
+// NewOutputs returns the Outputs of a connector.
+func NewOutputs(cfg *config.Config, encoder *format.Encoder) *Outputs {
+	if len(cfg.Format.Contracts) == 0 {
+		return nil
+	}
+	return &Outputs{cfg, encoder, map[schema.ID]tableOutputs{}}
+}
+
+// HasContract reports whether a contract may read a table.
+func (o *Outputs) HasContract(id schema.ID) bool { return o != nil && o.cfg.Filter.HasContract(id) }
+
+// All returns every output of a table, or nil if it has no contract.
+func (o *Outputs) All(t *schema.Table) (*snapshot.Outputs, error) {
+	if !o.HasContract(t.ID) {
+		return nil, nil //nolint:nilnil // nil stands for the change topic
+	}
+	if cached := o.cache[t.ID]; cached.table == t {
+		return cached.outputs, nil
+	}
+	var all snapshot.Outputs
+	for _, c := range o.cfg.Format.Contracts {
+		if SourceOf(c, t.ID) == nil {
+			continue
+		}
+		writes, err := o.encoder.ContractWrites(t, c.Topic)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, snapshot.Output{Name: c.Topic, Writes: func(op event.Op, before, after []event.Value) bool {
+			ok, err := writes(op, before, after)
+			return ok || err != nil // the stream stops at that change, or writes a dead letter
+		}})
+	}
+	if o.cfg.Filter.HasChangeTopic(t.ID) {
+		all = append(all, snapshot.Output{Name: event.ChangeTopicOnly})
+	}
+	o.cache[t.ID] = tableOutputs{t, &all}
+	return &all, nil
+}
+
+// Requested returns the outputs of an incremental or blocking snapshot. A backfill has one output,
+// and a signal has all.
+func (o *Outputs) Requested(b event.Backfill, isBackfill bool) snapshot.OutputsFunc {
+	return o.selectOutputs(func(_ schema.ID, name string) bool { return !isBackfill || name == b.Output() })
+}
+
+// Initial returns the outputs of the initial snapshot. It omits those with a pending backfill, which
+// were added after the snapshot started.
+func (o *Outputs) Initial(pending *event.Signals) snapshot.OutputsFunc {
+	later := pending.Backfilling()
+	return o.selectOutputs(func(id schema.ID, name string) bool {
+		if name == event.ChangeTopicOnly {
+			return o.cfg.Snapshot.Table(id) && !slices.Contains(later, event.Backfill{Table: id})
+		}
+		return findContract(o.cfg.Format.Contracts, name).Backfill && !slices.Contains(later, event.Backfill{Table: id, Contract: name})
+	})
+}
+
+func (o *Outputs) selectOutputs(keep func(id schema.ID, name string) bool) snapshot.OutputsFunc {
+	return func(t *schema.Table) (*snapshot.Outputs, error) {
+		all, err := o.All(t)
+		if all == nil {
+			return nil, err
+		}
+		selected := slices.DeleteFunc(slices.Clone(*all), func(out snapshot.Output) bool { return !keep(t.ID, out.Name) })
+		return &selected, nil
+	}
+}
+
+// HasTableKey reports whether an output identifies rows by the table's key. If it does not, one
+// published row can appear in several key ranges of a snapshot.
+func (o *Outputs) HasTableKey(t *schema.Table, name string) bool {
+	c := findContract(o.cfg.Format.Contracts, name)
+	if c == nil {
+		return true
+	}
+	source := SourceOf(c, t.ID)
+	columns, _ := c.Bind(source, t) // All has reported any error
+	missing := slices.Clone(t.Key)
+	for i, column := range columns {
+		if f := &source.Fields[i]; c.Stream && !f.Hidden || slices.Contains(c.Key, f.Name) {
+			missing = slices.DeleteFunc(missing, func(k int) bool { return k == column })
+		}
+	}
+	return len(missing) == 0
+}
+
+// SourceOf returns the source of c that reads a table, or nil. c may be nil.
+func SourceOf(c *contract.Contract, id schema.ID) *contract.Source {
+	return findSource(c, func(s *contract.Source) bool { return s.Matches(id) })
+}
+
+func findSource(c *contract.Contract, match func(*contract.Source) bool) *contract.Source {
+	if c != nil {
+		if i := slices.IndexFunc(c.Sources, match); i >= 0 {
+			return c.Sources[i]
+		}
+	}
+	return nil
+}
+
+func findContract(contracts []*contract.Contract, topic string) *contract.Contract {
+	if i := slices.IndexFunc(contracts, func(c *contract.Contract) bool { return c.Topic == topic }); i >= 0 {
+		return contracts[i]
+	}
+	return nil
+}
+
+// Backfills returns a backfill for each contract that publishes the existing rows of a table.
+func Backfills(contracts []*contract.Contract, id schema.ID) (all []event.Backfill) {
+	for _, c := range contracts {
+		if c.Backfill && SourceOf(c, id) != nil {
+			all = append(all, event.Backfill{Table: id, Contract: c.Topic})
+		}
+	}
+	return all
+}
