@@ -9,6 +9,8 @@
 // TestRandom injects random faults while a verifiable workload runs. It prints its seed; set
 // CDCD_SEED to repeat a run.
 //
+// TestContracts kills the daemon at random Kafka requests, and checks its published topics.
+//
 // TestMutants builds daemons with one bug each and requires that the bug is detected, to show
 // that the checks work.
 //

@@ -134,10 +134,15 @@ func (r *rig) writeLarge(n, bytes int) {
 // held waits until a frame is.
 func (r *rig) held(h *proxy.Hold) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), 30*time.Second)
+	awaitHeld(r.t, h)
+}
+
+func awaitHeld(t *testing.T, h *proxy.Hold) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	if err := h.Wait(ctx); err != nil {
-		r.t.Fatal(err)
+		t.Fatal(err)
 	}
 }
 

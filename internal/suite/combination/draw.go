@@ -75,7 +75,8 @@ type testCase struct {
 	optionOn      setting
 	// restartAt is a random number that selects the checkpoint from which the test restarts the
 	// connector.
-	restartAt int
+	restartAt    int
+	addContracts bool // the case also runs with contracts
 }
 
 // generator generates the random parts of a test case.
@@ -100,7 +101,7 @@ func drawCase(seed uint64) testCase {
 	}
 	return testCase{
 		configuration: c, option: option, optionOn: d.drawSetting(option.template, "", ""), restartAt: d.IntN(1 << 20),
-		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")),
+		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")), addContracts: d.chance(40),
 	}
 }
 

@@ -16,6 +16,7 @@ const (
 	decodable    = "records decode"
 	independence = "independent option"
 	restartable  = "restart"
+	contracts    = "contracts"
 	archived     = "same records from the archive"
 )
 
@@ -41,6 +42,7 @@ type checker struct {
 	decoded map[string]bool // the keys and values that were checked
 
 	toggled, restarted int // records compared by checkIndependence and checkRestart
+	published          int // records compared by checkContracts
 }
 
 // check runs the generated configuration. It returns the result and the first broken invariant,
@@ -52,6 +54,9 @@ func (c *checker) check() (result, *violation) {
 	}
 	if v == nil && !base.refused {
 		v = c.checkIndependence(base)
+	}
+	if v == nil && base.err == nil && c.addContracts {
+		v = c.checkContracts(base)
 	}
 	return base, v
 }

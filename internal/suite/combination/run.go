@@ -26,7 +26,7 @@ type suite struct {
 	// These count the cases in which checkIndependence and checkRestart, respectively, compared
 	// at least one record.
 	toggled, restarted int
-	records            int
+	records, published int
 	reported           map[string]bool
 }
 
@@ -41,10 +41,13 @@ func Run(t *testing.T, run RunFunc) {
 	for i := uint64(0); i < count && len(s.reported) < maxReports; i++ {
 		s.runCase(first+i, count == 1)
 	}
-	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles and %d restarts",
-		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted)
+	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles, %d restarts and %d published records",
+		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.published)
 	if count >= defaultCases && !t.Failed() && min(s.productive, s.toggled, s.restarted) < int(count)/2 {
 		t.Error("fewer than half of the cases complete and compare records; the templates draw too many invalid configurations")
+	}
+	if count >= defaultCases && !t.Failed() && s.published < int(count) {
+		t.Error("too few cases with contracts complete")
 	}
 }
 
@@ -114,6 +117,7 @@ func (s *suite) countOutcome(c *checker, res result) {
 		s.productive += min(1, len(res.Sink.records))
 	}
 	s.records += len(res.Sink.records)
+	s.published += c.published
 	s.toggled += min(1, c.toggled)
 	s.restarted += min(1, c.restarted)
 }
