@@ -263,6 +263,8 @@ func (p pair) testFilters() {
 	newFixture(t, replica, map[string]string{"table.include.list": `a.u,b\.[^tu].*`}).expect(fmt.Sprintf(excludes, "db", "b.%"))
 	newFixture(t, replica, map[string]string{"table.include.list": "a.u", "signal.data.collection": "b.u"}).expect()
 	newFixture(t, replica, nil).expect(fmt.Sprintf(excludes, "db", "b.t_1, b.tx1, b.u"))
+	const contract = "{topic: v1, table: b.absent, key: [id], fields: [{name: id, type: int64}]}"
+	newFixture(t, replica, map[string]string{"database.exclude.list": "b", "cdcd.contracts": contract}).expect(fmt.Sprintf("!"+excludes, "db", "b.absent"))
 	setFilters(t, replica)
 	f.expect()
 }
