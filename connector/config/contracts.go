@@ -55,8 +55,8 @@ func checkContract(c *Config, one *contract.Contract) error {
 	}
 	for _, s := range one.Sources {
 		for _, id := range s.Tables {
-			if IsSystemDatabase(id.Database) || c.Filter.Signals(id) {
-				return fmt.Errorf("cannot publish %s, which is a system table or the signal table", id)
+			if c.Filter.Signals(id) {
+				return fmt.Errorf("cannot publish %s, which is the signal table", id)
 			}
 		}
 	}

@@ -53,7 +53,6 @@ func TestContracts_Refused(t *testing.T) {
 		contractText("demo", "a.b"):              "is also the topic",
 		contractText("dead", "a.b"):              "is also the topic",
 		contractText("__cdcd-state-x", "a.b"):    "reserved",
-		contractText("v1", "mysql.user"):         "system table",
 		contractText("v1", "a.signals"):          "signal table",
 		contractText("v1", "a.b") + "wehre: x\n": "cdcd.contracts: line 6:1: ",
 	} {

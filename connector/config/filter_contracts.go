@@ -43,10 +43,10 @@ func (f *Filter) WithoutContracts() *Filter {
 }
 
 // MissingContractTables returns the names of the contracts' tables that the given list contains
-// under none of their alternative names.
+// under none of their alternative names. Letter case matters, as it does for the encoder.
 func (f *Filter) MissingContractTables(tables []schema.ID) (ids []schema.ID) {
 	for _, names := range f.contracts {
-		if !slices.ContainsFunc(tables, contractTables{names}.hasTable) {
+		if !slices.ContainsFunc(tables, func(id schema.ID) bool { return slices.Contains(names, id) }) {
 			ids = appendNew(ids, names)
 		}
 	}
