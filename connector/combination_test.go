@@ -39,6 +39,7 @@ func (combinationStore) Flush(context.Context) error { return nil }
 func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	c := testSession(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
 	c.encoder = s.Encoder
+	c.transactional.Store(true)
 	if err := c.large.BeginSession(ctx, &c.cfg, c.deps.Metrics.large); err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (c *checker) checkContracts(base result) *violation {
 			others.Sink.records = append(others.Sink.records, r)
 			continue
 		}
-		topics[r.topic] = append(topics[r.topic], m.describeRecord(string(r.headerValue("cdcd.event.type")), d.decodeStruct(&r, "key", r.key), d.decodeStruct(&r, "value", r.value)))
+		topics[r.topic] = append(topics[r.topic], m.describeRecord(d.decodeEventType(&r), d.decodeStruct(&r, "key", r.key), d.decodeStruct(&r, "value", r.value)))
 		c.published++
 	}
 	if diff := new(comparison).diff(base, others); diff != "" {
@@ -46,6 +46,15 @@ func (c *checker) checkContracts(base result) *violation {
 		}
 	}
 	return with.checkRestart(got)
+}
+
+func (d *decoder) decodeEventType(r *record) string {
+	data := r.headerValue("cdcd.event.type")
+	if d.properties["header.converter"] == "" {
+		return string(data)
+	}
+	v, _ := d.decode(r, "header", data) // an invalid header matches no expected type
+	return fmt.Sprint(v)
 }
 
 // scalarField matches a field in StringConverter's output that is not a struct.

@@ -73,7 +73,8 @@ func (s *Session) Snapshot(selected func(schema.ID) bool) *Source {
 		if i == len(events) {
 			return []event.Item{event.Commit{Position: s.positionAt(0), Snapshot: &event.Progress{Rows: int64(i)}}}
 		}
-		if !selected(events[i].table) {
+		// This fake does not model tables that a snapshot reads only as a backfill.
+		if id := events[i].table; !selected(id) || !s.Config.Snapshot.Table(id) {
 			return nil
 		}
 		marker := event.AnyRow
@@ -145,10 +146,7 @@ func (s *Session) transactionItems(i int) []event.Item {
 			}
 		}
 	}
-	switch len(items) {
-	case 1:
-		return []event.Item{commit}
-	case 2:
+	if len(items) == 2 {
 		rows, _ := items[1].(*event.Rows)
 		return []event.Item{&event.Transaction{Begin: begin, Rows: []*event.Rows{rows}, Commit: commit}}
 	}
