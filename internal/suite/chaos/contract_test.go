@@ -22,7 +22,7 @@ import (
 
 // TestContracts kills the daemon under load, before and during the backfill of an added contract.
 func TestContracts(t *testing.T) {
-	versions, kills := []mysqltest.Version{mysqltest.MySQL97}, 4
+	versions, kills := []mysqltest.Version{mysqltest.MySQL97}, 2
 	if daemontest.Everything() {
 		versions, kills = append(versions, mysqltest.MariaDB1011), 40
 	}

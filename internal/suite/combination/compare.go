@@ -65,6 +65,9 @@ func (c *comparison) otherHeaders(r *record) []header {
 }
 
 func (c *comparison) equalValues(a, b *record) bool {
+	if isPublished(a.topic) && bytes.Contains(a.value, []byte("/cdcd/"+a.topic)) {
+		return bytes.Equal(cloudEventID.ReplaceAll(a.value, nil), cloudEventID.ReplaceAll(b.value, nil))
+	}
 	if same := sameBytes(a.value, b.value); same || c.fields == nil {
 		return same
 	}

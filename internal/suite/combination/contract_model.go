@@ -117,7 +117,7 @@ func (m *contractModel) publishedFields(row []event.Value) map[string]any {
 	if row[qty].Kind != event.Null {
 		fields["units"] = row[qty].Int64()
 	}
-	if row[name].Kind != event.Null && m.label != nil {
+	if m.label != nil && (row[name].Kind != event.Null || m.label("") != "") { // a mask also replaces NULL
 		fields["label"] = m.label(string(row[name].Bytes))
 	}
 	if c := event.UnpackCivil(row[created].Num); c.Year != 0 {

@@ -12,6 +12,11 @@ import (
 
 const entityTopic, streamTopic = "public.orders.v1", "public.events.v1"
 
+func isPublished(topic string) bool { return topic == entityTopic || topic == streamTopic }
+
+// cloudEventID matches the id of a published CloudEvent, which is random.
+var cloudEventID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
 // withContracts returns the configuration with the contracts of a model.
 func (c configuration) withContracts(m *contractModel) configuration {
 	return append(slices.Clone(c), setting{properties: map[string]string{"cdcd.contracts": m.contractText()}})
@@ -30,7 +35,7 @@ func (c *checker) checkContracts(base result) *violation {
 	others, d := result{Session: &Session{Sink: &Sink{}}, err: got.err}, c.newDecoder(with.configuration)
 	topics := map[string][]string{}
 	for _, r := range got.Sink.records {
-		if r.topic != entityTopic && r.topic != streamTopic {
+		if !isPublished(r.topic) {
 			others.Sink.records = append(others.Sink.records, r)
 			continue
 		}
