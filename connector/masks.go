@@ -14,13 +14,15 @@ func (s *session) checkMasks(tables []*schema.Table) error {
 	if !s.cfg.Format.Masks() {
 		return nil
 	}
-	e, err := format.NewEncoder(s.cfg.Format)
+	cfg := s.cfg.Format
+	cfg.Contracts = nil // CheckContracts verifies their masks; their plans need the registry
+	e, err := format.NewEncoder(cfg)
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, t := range tables {
-		if s.cfg.Filter.Table(t.ID) {
+		if s.cfg.Filter.HasChangeTopic(t.ID) {
 			_, err := e.Plan(t)
 			errs = append(errs, err)
 		}
