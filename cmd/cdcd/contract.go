@@ -4,6 +4,6 @@ import "github.com/spf13/cobra"
 
 func contractCommand() *cobra.Command {
 	cmd := newCommandGroup("contract", "Write contracts and check migrations", "  cdcd contract init shop.orders --schema schema.sql")
-	cmd.AddCommand(contractInitCommand(), contractCheckCommand())
+	cmd.AddCommand(contractInitCommand(), contractSchemaCommand(), contractCheckCommand())
 	return cmd
 }
