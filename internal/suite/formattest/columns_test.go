@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/oracle/golden"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // more is what the recorded case of all types has not: a key that changes, and a table that
@@ -36,7 +37,11 @@ func TestAvro(t *testing.T) {
 		t.Run("refused", r.refused)
 		t.Run("terminal", r.terminal)
 		t.Run("documented", r.documented)
+		t.Run("contracts", r.contractFormats)
 	})
+	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+		t.Run(fmt.Sprint("contract values ", v), func(t *testing.T) { r.contractValues(t, v) })
+	}
 	if daemontest.Everything() {
 		t.Run("away", r.away)
 	}
