@@ -88,3 +88,13 @@ func TestParseConfig_FailureModes(t *testing.T) {
 	f(config.WarnOnFailure, config.FailOnFailure, "inconsistent.schema.handling.mode", "warn")
 	f(config.SkipOnFailure, config.SkipOnFailure, "inconsistent.schema.handling.mode", "Ignore", "event.processing.failure.handling.mode", "skip")
 }
+
+func TestSkipPolicy_NotForContracts(t *testing.T) {
+	cfg := parsed(t, "event.processing.failure.handling.mode", "skip", "cdcd.contracts", "{topic: public, table: d.t, key: [id], fields: [{name: id, type: int64}]}")
+	skip := New(cfg, Deps{Logger: zap.NewNop(), Metrics: NewMetrics("c", nil)}).skipFunc()
+	for table, want := range map[string]bool{"t": false, "other": true} {
+		if got := skip(&event.Rows{Table: &schema.Table{ID: schema.ID{Database: "d", Name: table}}}, event.ErrDamaged); got != want {
+			t.Errorf("table %s: skipped is %v", table, got)
+		}
+	}
+}
