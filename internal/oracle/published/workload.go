@@ -67,10 +67,10 @@ func (w *Workload) Contracts() (initial, added string) {
 		return fmt.Sprintf("topic: %s\nkey: [order_id]\ntable: %s\n%s\nwhere: status != '%s'\n", topic, w.table("order"), fields, hidden)
 	}
 	topics := w.Topics()
-	stream := fmt.Sprintf("topic: %s\nkey: [order_id]\ntables:\n", topics[1])
-	for _, source := range []string{"order", "line"} {
-		stream += fmt.Sprintf("  - {name: %s, table: %s, %s}\n", source, w.table(source), fields)
+	source := func(name string) string {
+		return fmt.Sprintf("  - {name: %s, table: %s, %s}\n", name, w.table(name), fields)
 	}
+	stream := fmt.Sprintf("topic: %s\nkey: [order_id]\ntables:\n", topics[1]) + source("order") + source("line")
 	return entity(topics[0], "draft") + "backfill: false\n---\n" + stream + "backfill: false\n", entity(topics[2], "void")
 }
 

@@ -110,7 +110,7 @@ func (m *contractModel) expectRecords(snapshot *config.SnapshotConfig) map[strin
 // publishedFields returns the fields that are not null, or nil if the row is not published.
 func (m *contractModel) publishedFields(row []event.Value) map[string]any {
 	const id, name, qty, created = 0, 1, 2, 3
-	if row == nil || row[qty].Num == 7 {
+	if len(row) == 0 || row[qty].Num == 7 {
 		return nil
 	}
 	fields := map[string]any{"number": row[id].Int64()}
