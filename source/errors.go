@@ -90,7 +90,7 @@ func explainServerError(e *mysql.MyError) error {
 	return fmt.Errorf("%w: %w", ErrRefused, e)
 }
 
-// Server error codes for overload, shutdown and startup, and for a missing table or database.
+// Server error codes for overload, deadlock, shutdown and startup, and for a missing table or database.
 const (
 	codeTooManyConnections     = 1040
 	codeNoSuchDatabase         = 1049
@@ -98,6 +98,7 @@ const (
 	codeNormalShutdown         = 1077
 	codeNoSuchTable            = 1146
 	codeTooManyUserConnections = 1203
+	codeDeadlock               = 1213
 	codeUserLimitReached       = 1226
 	codeInterrupted            = 1317
 	codeKilledMaria            = 1927
@@ -112,7 +113,7 @@ func IsTransient(err error) bool {
 		return true
 	}
 	return HasCode(err, codeTooManyConnections, codeServerShutdown, codeNormalShutdown, codeTooManyUserConnections, codeUserLimitReached, codeInterrupted,
-		codeKilledMaria, codeOffline, codeNotAvailable, codeIdleTooLong)
+		codeKilledMaria, codeOffline, codeNotAvailable, codeIdleTooLong, codeDeadlock)
 }
 
 // IsNoSuchTable reports whether err means that a table or its database does not exist.

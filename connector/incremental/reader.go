@@ -96,7 +96,7 @@ func isPermanent(err error) bool {
 		return false
 	}
 	switch serverErr.Code {
-	case mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_LOCK_DEADLOCK, mysql.ER_USER_LIMIT_REACHED, mysql.ER_ACCESS_DENIED_ERROR:
+	case mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_ACCESS_DENIED_ERROR:
 		return false
 	}
 	return true
