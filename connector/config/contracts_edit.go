@@ -35,12 +35,12 @@ func (w Worker) CheckContractEdit(stored, next map[string]string, keys event.Key
 	if len(kept) == 0 {
 		return nil
 	}
-	const maxNamed, unused = 5, "If a topic has no records yet, you can instead remove its contract, apply that change, and add it again"
+	const maxNamed, unused = 5, "If the connector has never run with a contract, you can instead remove it, apply that change, and add it again"
 	var errs []error
 	if err := contract.CheckEdit(before, after); err != nil {
 		errs = append(errs, property.Error{Name: property.Contracts, Text: err.Error() + ". " + unused})
 	}
-	for _, side := range []string{"key", "value"} {
+	for _, side := range []string{"key", "value", "header"} {
 		a, b := w.converterSettings(stored, side), w.converterSettings(next, side)
 		if maps.Equal(a, b) || reflect.DeepEqual(w.parseWireFormat(a, side, keys), w.parseWireFormat(b, side, keys)) {
 			continue
@@ -52,7 +52,7 @@ func (w Worker) CheckContractEdit(stored, next map[string]string, keys event.Key
 	return errors.Join(errs...)
 }
 
-// converterSettings returns the properties that determine the key or value converter.
+// converterSettings returns the properties that determine the key, value or header converter.
 func (w Worker) converterSettings(props map[string]string, side string) map[string]string {
 	settings := w.mergeDefaults(props).props
 	maps.DeleteFunc(settings, func(name, _ string) bool {
@@ -66,6 +66,9 @@ func (w Worker) converterSettings(props map[string]string, side string) map[stri
 func (w Worker) parseWireFormat(settings map[string]string, side string, keys event.KeyVersion) any {
 	v, _, _ := w.References.Parse(settings)
 	p := parser{v: v, legacy: cmp.Or(keyVersion(v), keys) == event.LegacyKeys}
+	if side == "header" {
+		return wireFormat(p.headerPrinter())
+	}
 	return wireFormat(p.parsePrinter(side))
 }
 

@@ -84,6 +84,8 @@ func TestContracts_ConverterEdits(t *testing.T) {
 	}{
 		{"", v, "JsonConverter", true},
 		{"", "key.converter", "StringConverter", false},
+		{"", "header.converter", "SimpleHeaderConverter", true},
+		{"", "header.converter", "JsonConverter", false},
 		{"JsonConverter", v + ".schemas.enable", "false", false},
 		{"JsonConverter", v + ".replace.null.with.default", "false", true},
 		{confluentAvro, v, confluentProtobuf, false},
