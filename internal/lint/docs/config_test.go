@@ -125,7 +125,7 @@ func (c checker) setting(name, value string) error {
 	return nil
 }
 
-// yaml checks a Prometheus file, or sections of cdcd.yaml.
+// yaml checks a Prometheus file, a contract, or sections of cdcd.yaml.
 func (c checker) yaml(text string) error {
 	var sections, node map[string]any
 	if err := yaml.Unmarshal([]byte(text), &sections); err != nil {
@@ -136,6 +136,8 @@ func (c checker) yaml(text string) error {
 		return c.prometheus("config", text)
 	case sections["groups"] != nil:
 		return c.prometheus("rules", text)
+	case sections["topic"] != nil:
+		return c.connector(c.sampleWith(map[string]any{"cdcd.contracts": text}))
 	case sections["node"] == nil:
 		c.must(yaml.Unmarshal([]byte(c.read(sampleNode)), &node))
 		maps.DeleteFunc(node, func(name string, _ any) bool { return sections[name] != nil })
