@@ -155,7 +155,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 
 // examineReplication adds the state of the server's replication channels to a report.
 func examineReplication(ctx context.Context, srv *source.Server, info source.ServerInfo, cfg *config.Config, r *target.Report) {
-	status := monitor.CheckReplication(ctx, srv, info, &monitor.Config{Filter: cfg.Filter, LiteralName: config.LiteralName})
+	status := monitor.CheckReplication(ctx, srv, info, &monitor.Config{Filter: cfg.Filter})
 	for _, p := range status.Problems {
 		r.Found = append(r.Found, p.Finding)
 	}

@@ -170,12 +170,22 @@ func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 	if signals {
 		entries = append(entries, f.signals.String())
 	}
+	return appendNew(literalNames(entries), f.MissingContractTables(tables))
+}
+
+// MissingPrintable is like [Filter.Missing], but omits the names in a property with a
+// ${provider:…} reference, which may be secret.
+func (f *Filter) MissingPrintable(tables []schema.ID) []schema.ID {
+	return appendNew(literalNames(f.Idle(tables)), f.MissingContractTables(tables))
+}
+
+func literalNames(entries []string) (ids []schema.ID) {
 	for _, entry := range entries {
 		if id, ok := LiteralName(entry); ok {
 			ids = append(ids, id)
 		}
 	}
-	return appendNew(ids, f.MissingContractTables(tables))
+	return ids
 }
 
 // LiteralName returns the table that a regular expression names, and reports whether the

@@ -84,7 +84,7 @@ func (f *fixture) parse(props map[string]string) *Config {
 		f.t.Fatal(err)
 	}
 	return &Config{
-		Config:  monitor.Config{Source: cfg.Source(), Filter: cfg.Filter, LiteralName: config.LiteralName},
+		Config:  monitor.Config{Source: cfg.Source(), Filter: cfg.Filter},
 		Archive: f.settings, Origin: cfg.Filter.Origin(), Sources: cfg.Sources, Revision: f.Stored().Revision + 1,
 	}
 }

@@ -237,12 +237,7 @@ func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 	for _, row := range rows {
 		ids = append(ids, schema.ID{Database: row[0].String, Name: row[1].String})
 	}
-	for _, entry := range c.cfg.Filter.Idle(ids) {
-		if id, ok := c.cfg.LiteralName(entry); ok {
-			ids = append(ids, id)
-		}
-	}
-	ids = append(ids, c.cfg.Filter.MissingContractTables(ids)...)
+	ids = append(ids, c.cfg.Filter.MissingPrintable(ids)...)
 	ids = slices.Clone(slices.DeleteFunc(ids, c.ignoresTable))
 	*c.tables = tableList{ids, time.Now().Add(tableListTTL)}
 	return ids, nil

@@ -85,9 +85,6 @@ type Config struct {
 	Source  source.Config
 	Streams bool // the connector reads the binlog
 	Filter  Filter
-	// LiteralName converts a table.include.list entry to a table name. It returns false if the
-	// entry is a pattern rather than a plain name.
-	LiteralName func(entry string) (schema.ID, bool)
 }
 
 // Filter selects the captured tables. The filter of connector/config implements it.
@@ -96,8 +93,7 @@ type Filter interface {
 	Signals(schema.ID) bool
 	HasIncludeList() bool
 	HasContract(schema.ID) bool
-	MissingContractTables(tables []schema.ID) []schema.ID
-	Idle(tables []schema.ID) (unmatchedEntries []string)
+	MissingPrintable(tables []schema.ID) []schema.ID
 }
 
 // Connector provides a connector's configuration and position to a [Monitor].

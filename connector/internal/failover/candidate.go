@@ -78,7 +78,7 @@ func inspect(ctx context.Context, srv *source.Server, cfg *config.Config) (s *se
 	if s.info.Flavor == event.MySQL && s.info.GTIDMode != "ON" {
 		return nil, settingsError{fmt.Errorf("%w, but gtid_mode is %s", errNoGTIDs, s.info.GTIDMode)}
 	}
-	s.replication = monitor.CheckReplication(ctx, srv, s.info, &monitor.Config{Filter: cfg.Filter, LiteralName: config.LiteralName})
+	s.replication = monitor.CheckReplication(ctx, srv, s.info, &monitor.Config{Filter: cfg.Filter})
 	s.gtids, err = queryGTIDs(ctx, srv, s.info.Flavor)
 	return s, err
 }
