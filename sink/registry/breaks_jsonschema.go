@@ -10,6 +10,7 @@ import (
 // jsonSchema holds the constraints that the JSON Schema converter writes.
 type jsonSchema struct {
 	Type                 string
+	ConnectType          string       `json:"connect.type"`
 	OneOf                []jsonSchema // null and one other type
 	Properties           map[string]jsonSchema
 	Items                *jsonSchema
@@ -39,6 +40,8 @@ func compareJSONSchemas(reader, writer jsonSchema, at string) (all []Incompatibi
 	}
 	reader, writer = reader.nonNull(), writer.nonNull()
 	switch {
+	case reader.ConnectType == "bytes" && writer.ConnectType == "bytes": // even if one is a numeric decimal
+		return nil
 	case reader.Type != writer.Type && (reader.Type != "number" || writer.Type != "integer"):
 		return []Incompatibility{{Field: at, Rule: "TYPE_CHANGED", Why: writer.Type + " cannot be read as " + reader.Type}}
 	case reader.Items != nil && writer.Items != nil:
