@@ -1,9 +1,12 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 
+	"cdcd/event"
 	"cdcd/internal/offline"
+	"cdcd/offsets"
 	"cdcd/schema"
 )
 
@@ -22,6 +25,7 @@ func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Co
 	if err := tracker.Restore(history, history[len(history)-1].Version); err != nil {
 		return d, err
 	}
+	c.node.Read(func(st *offsets.State) { d.Keys = cmp.Or(st.Offset(name).Keys, event.LegacyKeys) }) // unset before level 3
 	d.Tables = tracker.Versions()
 	for id, reason := range tracker.Unread() {
 		d.Tables = append(d.Tables, &schema.Table{ID: id, Dropped: true, Unread: reason})

@@ -11,16 +11,18 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/event"
 	"cdcd/schema"
 )
 
 // Connector is a connector from a file, or the response to GET /connectors/NAME/definitions.
 type Connector struct {
-	Name   string          `json:"name"`
-	Config property.Map    `json:"config"`
-	Worker property.Map    `json:"worker"`
-	Tables []*schema.Table `json:"tables"` // the latest schema history entry of each table and database
-	Local  bool            `json:"-"`      // Config is from a file, so its references are for this machine
+	Name   string           `json:"name"`
+	Config property.Map     `json:"config"`
+	Worker property.Map     `json:"worker"`
+	Tables []*schema.Table  `json:"tables"`         // the latest schema history entry of each table and database
+	Keys   event.KeyVersion `json:"keys,omitempty"` // the running connector's choice for cdcd.key.compatibility=auto
+	Local  bool             `json:"-"`              // Config is from a file, so its references are for this machine
 
 	// ContractFiles lists the files whose contracts replace those of a running connector.
 	ContractFiles []string `json:"-"`
@@ -65,6 +67,9 @@ func (c *Connector) Parse() (config.Config, error) {
 	}
 	maps.Copy(props, property.Map{"database.hostname": "database.invalid", "database.user": "none", "database.server.id": "1"})
 	cfg, _, err := config.Worker{Properties: worker}.ParseConfig(c.Name, props)
+	if err == nil && cfg.Keys == "" && c.Keys == event.LegacyKeys {
+		cfg.Format, _, err = cfg.LegacyFormat()
+	}
 	return cfg, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/connector/property"
+	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -52,6 +53,16 @@ func TestParse_UnknownValueIsNotGuessed(t *testing.T) {
 	} {
 		if _, err := c.Parse(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestParse_KeepsStoredKeyVersion(t *testing.T) {
+	for value, want := range map[string]bool{"auto": true, "debezium": false} {
+		c := newConnector(false, property.Map{"cdcd.key.compatibility": value})
+		c.Keys = event.LegacyKeys
+		if cfg, err := c.Parse(); err != nil || cfg.Format.LegacyKeys != want {
+			t.Errorf("%s: LegacyKeys is %t, error %v", value, cfg.Format.LegacyKeys, err)
 		}
 	}
 }
