@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,11 +13,17 @@ import (
 // [Tracker]. Unlike [Tracker.Apply], it rejects unknown names and run-on statements, and keeps the
 // state of a client connection. Its errors contain no SQL literals.
 type Session struct {
-	tracker    *Tracker
-	database   string
-	databases  map[string]bool   // databases that exist, although the tracker may have no entry for them
-	variables  map[string]string // known values, by lower-case name; a user variable starts with @
-	temporary  map[ID]bool
+	*catalog
+
+	tracker                   *Tracker
+	database, defaultDatabase string
+	variables                 map[string]string // known values, by lower-case name; a user variable starts with @
+	temporary                 map[ID]bool
+}
+
+// catalog holds the objects other than tables. The sessions of a tracker share it.
+type catalog struct {
+	databases  map[string]bool // databases that exist, although the tracker may have no entry for them
 	views      map[ID]bool
 	procedures map[ID]procedure // by lower-case name
 }
@@ -31,6 +39,8 @@ type Outcome struct {
 	Unlogged        []UnloggedChange
 	Cascades        bool // the statement declares a foreign key that changes the table's rows
 	Written         []ID // the tables whose rows DML may change
+	Copies          []ColumnCopy
+	PartialRowImage bool // binlog_row_image is not FULL
 	BinlogOff       bool // sql_log_bin is 0
 	StatementFormat bool // binlog_format is not ROW
 	// Hidden names a construct, such as EXECUTE, that may run DDL which the statement does not show.
@@ -39,10 +49,26 @@ type Outcome struct {
 
 // NewSession returns a session that modifies t. The default database may be "".
 func NewSession(t *Tracker, database string) *Session {
-	return &Session{
-		tracker: t, database: database, databases: map[string]bool{t.normalizeID(ID{Database: database}).Database: true},
-		variables: t.defaultVariables(), temporary: map[ID]bool{}, views: map[ID]bool{}, procedures: map[ID]procedure{},
+	if t.catalog == nil {
+		t.catalog = &catalog{databases: map[string]bool{}, views: map[ID]bool{}, procedures: map[ID]procedure{}}
 	}
+	t.catalog.databases[t.normalizeID(ID{Database: database}).Database] = true
+	return &Session{catalog: t.catalog, tracker: t, database: database, defaultDatabase: database, variables: t.defaultVariables(), temporary: map[ID]bool{}}
+}
+
+// ResetDatabase undoes USE statements, if the session has a default database.
+func (s *Session) ResetDatabase() { s.database = cmp.Or(s.defaultDatabase, s.database) }
+
+// LoadViews reads the names of a server's views, which [Load] omits.
+func (s *Session) LoadViews(ctx context.Context, q Querier) error {
+	rows, err := queryRows(ctx, q, 2, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'")
+	if err != nil {
+		return fmt.Errorf("list views: %w", err)
+	}
+	for _, row := range rows {
+		s.views[s.tracker.normalizeID(ID{Database: row[0], Name: row[1]})] = true
+	}
+	return nil
 }
 
 // Run applies one statement. After an error, the tracker is unchanged.
@@ -51,13 +77,14 @@ func (s *Session) Run(statement string) (out Outcome, err error) {
 	if len(tokens) == 0 {
 		return out, nil
 	}
-	out.BinlogOff = s.isOff(logBinVariable) || disablesBinlog(d)
-	out.StatementFormat = !equalFold(s.variables[formatVariable], "ROW")
+	if err := s.describeLogging(d, &out); err != nil {
+		return out, err
+	}
 	if out.Hidden = s.findHiddenDDL(tokens, &out); out.Hidden != "" {
 		return out, nil
 	}
-	if object, rest := cutObjectType(tokens); object.isAny("PROCEDURE", "FUNCTION", "TRIGGER", "EVENT", "PACKAGE") && !tokens[0].is("DROP") {
-		return out, s.defineProgram(tokens[0], object, rest)
+	if object, _ := cutObjectType(tokens); object.isAny("PROCEDURE", "FUNCTION", "TRIGGER", "EVENT", "PACKAGE") && !tokens[0].is("DROP") {
+		return out, s.defineProgram(tokens)
 	}
 	if err := checkSingleStatement(tokens); err != nil {
 		return out, err
@@ -113,7 +140,7 @@ func (s *Session) runOther(k statementKind, tokens []token) error {
 	case tokens[0].is("SET"):
 		return s.setVariables(tokens[1:])
 	case tokens[0].is("USE"):
-		if len(tokens) != 2 {
+		if len(tokens) != 2 || !tokens[1].isName() {
 			return errors.New("USE needs one database name")
 		}
 		s.database = tokens[1].text
@@ -123,9 +150,15 @@ func (s *Session) runOther(k statementKind, tokens []token) error {
 		for _, id := range e.Tables {
 			s.temporary[s.tracker.normalizeID(id)] = e.Makes
 		}
+	case object.is("VIEW") && tokens[0].is("DROP"):
+		for _, name := range splitItems(rest) {
+			delete(s.views, s.tracker.normalizeID(tableID(name, s.database)))
+		}
 	case object.is("VIEW"):
-		s.views[s.tracker.normalizeID(tableID(rest, s.database))] = !tokens[0].is("DROP")
-	case tokens[0].isAny("PREPARE", "DEALLOCATE", "EXPLAIN", "DESCRIBE", "DESC", "TABLE", "VALUES", "("), startsWith(tokens, "DROP", "PREPARE"):
+		s.views[s.tracker.normalizeID(tableID(rest, s.database))] = true
+	case object.is("PROCEDURE"): // only DROP remains
+		delete(s.procedures, lowerID(tableID(rest, s.database)))
+	case tokens[0].isAny("PREPARE", "DEALLOCATE", "EXPLAIN", "DESCRIBE", "DESC", "TABLE", "VALUES", "GET", "SIGNAL", "("), startsWith(tokens, "DROP", "PREPARE"):
 	case k == unknownKind, tokens[0].isAny("CREATE", "ALTER", "DROP") && object.kind == tokenEnd,
 		tokens[0].is("CHANGE") && !startsWith(tokens[1:], "MASTER") && !startsWith(tokens[1:], "REPLICATION"):
 		return fmt.Errorf("unknown statement that begins with %q", firstWords(tokens))
@@ -183,7 +216,7 @@ func startsDDL(tokens []token) bool {
 	switch object, rest := cutObjectType(tokens); {
 	case object.isAny("INDEX", "KEY"):
 		return tokens[0].is("CREATE") || len(rest) > 1 && rest[1].is("ON")
-	case object.isAny("TABLE", "TABLES", "DATABASE", "SCHEMA"):
+	case object.isAny("TABLE", "DATABASE", "SCHEMA"), startsWith(tokens, "DROP", "TABLES"):
 		return len(rest) > 0 && rest[0].isName() && !isTemporary(tokens)
 	case tokens[0].is("TRUNCATE"):
 		n := 1 + nameLen(tokens[1:])
@@ -207,11 +240,15 @@ func lowerID(id ID) ID {
 	return ID{Database: strings.ToLower(id.Database), Name: strings.ToLower(id.Name)}
 }
 
-// defineProgram handles CREATE or ALTER of a stored program. The tokens start at its name.
-func (s *Session) defineProgram(verb, object token, tokens []token) error {
-	if verb.is("CREATE") && object.isAny("PROCEDURE", "PACKAGE") {
+// defineProgram handles CREATE or ALTER of a stored program.
+func (s *Session) defineProgram(statement []token) error {
+	object, tokens := cutObjectType(statement)
+	if statement[0].is("CREATE") && object.isAny("PROCEDURE", "PACKAGE") {
 		id := tableID(tokens, s.database)
-		s.procedures[lowerID(id)] = procedure{id.Database, tokens}
+		ifNotExists := statement[len(statement)-len(tokens)-1].is("EXISTS")
+		if _, exists := s.procedures[lowerID(id)]; !exists || !ifNotExists {
+			s.procedures[lowerID(id)] = procedure{id.Database, tokens}
+		}
 		if indexKeywords(tokens, "BEGIN") < 0 {
 			return nil
 		}
@@ -259,9 +296,7 @@ func (s *Session) mayRunDDL(p procedure, visited map[ID]bool, out *Outcome) bool
 		if t.is("EXECUTE") || startsDDL(p.body[i:]) {
 			return true
 		}
-		if startsDML(p.body[i:]) {
-			out.Written = append(out.Written, s.permanentTables(rowEffects(p.body[i:], p.database).Tables)...)
-		}
+		out.Written = append(out.Written, s.permanentTables(p.findWritten(i))...)
 		if !t.is("CALL") {
 			continue
 		}
@@ -273,4 +308,17 @@ func (s *Session) mayRunDDL(p procedure, visited map[ID]bool, out *Outcome) bool
 		}
 	}
 	return false
+}
+
+// findWritten returns the tables of the DML statement that starts at token i, if one does.
+func (p procedure) findWritten(i int) []ID {
+	statement := p.body[i:]
+	// These words also name functions, and occur in clauses such as FOR UPDATE.
+	if i == 0 || !statement[0].isAny("INSERT", "REPLACE", "UPDATE", "DELETE") || p.body[i-1].isAny("FOR", "KEY", "ON", "OR") || startsWith(statement[1:], "(") {
+		return nil
+	}
+	if end := indexKeywords(statement, ";"); end >= 0 {
+		statement = statement[:end]
+	}
+	return rowEffects(statement, p.database).Tables
 }

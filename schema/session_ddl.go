@@ -50,6 +50,11 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 		return err
 	}
 	out.Changes = f.commit()
+	for _, c := range out.Changes {
+		if t := s.tracker.Table(c.ID); t != nil {
+			out.Copies = append(out.Copies, s.findGeneratedCopies(d, tokens, t)...)
+		}
+	}
 	for _, id := range out.Unknown {
 		s.tracker.unknown[id] = "the definition cannot be derived without a server"
 	}
@@ -118,7 +123,19 @@ func (s *Session) checkTable(id ID) error {
 	case s.exists(id), s.temporary[id], s.views[id], !s.tracker.isTracked(id):
 		return nil
 	}
+	if s.exists(lowerID(id)) {
+		return fmt.Errorf("unknown table %s; it matches %s only with lower_case_table_names=1", id, lowerID(id))
+	}
 	return fmt.Errorf("unknown table %s", id)
+}
+
+// checkReferenced is like checkTable, but accepts a table in an unknown database, because a dump may
+// omit the databases that a migration only refers to.
+func (s *Session) checkReferenced(id ID) error {
+	if id.Database == "" || s.checkDatabase(id.Database) == nil {
+		return s.checkTable(id)
+	}
+	return nil
 }
 
 func (s *Session) checkNewTable(id ID) error {
@@ -285,7 +302,7 @@ func (a strictApplier) checkReferences(tokens []token) error {
 			continue
 		}
 		parent := a.qualifyID(tableID(tokens[i+1:], subjectOf(tokens, a.ddl.Database).Database))
-		if err := a.session.checkTable(parent); err != nil && a.lookupEntry(parent) == nil {
+		if err := a.session.checkReferenced(parent); err != nil && a.lookupEntry(parent) == nil {
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // dialectWords introduce valid DML syntax that the parser does not fully support.
 var dialectWords = strings.Fields(`RETURNING JSON_TABLE JSON_VALUE LATERAL PORTION SYSTEM_TIME HISTORY PREVIOUS COLLATE CHARSET
-	CHARACTER CAST CONVERT DUPLICATE SOUNDS ROLLUP OVER WITH FETCH LOAD ANALYZE EXCEPT INTERSECT ROW DATABASE POINT POLYGON`)
+	CHARACTER CAST CONVERT DUPLICATE SOUNDS ROLLUP OVER WITH FETCH LOAD ANALYZE EXCEPT INTERSECT ROW DATABASE POINT POLYGON ESCAPE`)
 
 // parseQuery parses DML. It returns nil and no error if the parser may lack the syntax.
 func (s *Session) parseQuery(d DDL, tokens []token) (ast.StmtNode, error) {
@@ -37,9 +37,9 @@ func (s *Session) checkDML(d DDL, tokens []token, out *Outcome) error {
 	}
 	tables := rowEffects(tokens, d.Database).Tables
 	written := s.permanentTables(tables)
-	out.Written = append(out.Written, written...)
+	out.Written, out.Copies = append(out.Written, written...), s.findCopies(node)
 	for _, id := range written {
-		if err := s.checkTable(id); err != nil {
+		if err := s.checkReferenced(id); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (s *Session) createFromQuery(d DDL, tokens []token, out *Outcome) error {
 		return err
 	}
 	s.tracker.markUnknown(d, ErrDDL, slices.Values([]ID{id}))
-	out.Changes, out.Unknown = nil, []ID{id}
+	out.Changes, out.Copies, out.Unknown = nil, nil, []ID{id}
 	return nil
 }
 
@@ -164,7 +164,7 @@ func (s *Session) selectColumns(node ast.StmtNode, out *Outcome) (columns []Colu
 	}
 	var from *Table
 	if name := onlyTable(query); name != nil {
-		out.Copied = s.tracker.normalizeID(ID{Database: cmp.Or(name.Schema.O, s.database), Name: name.Name.O})
+		out.Copied = s.resolveName(name)
 		if err := s.checkTable(out.Copied); err != nil {
 			return nil, err
 		}
@@ -192,6 +192,10 @@ func (s *Session) selectColumns(node ast.StmtNode, out *Outcome) (columns []Colu
 		columns = append(columns, c)
 	}
 	return columns, nil
+}
+
+func (s *Session) resolveName(name *ast.TableName) ID {
+	return s.tracker.normalizeID(ID{Database: cmp.Or(name.Schema.O, s.database), Name: name.Name.O})
 }
 
 // onlyTable returns the table of a query without joins and derived tables, or nil.

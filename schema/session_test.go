@@ -53,7 +53,10 @@ USE d DROP TABLE t
 BEGIN ALTER TABLE t DROP a
 COMMIT TRUNCATE t
 SET @a = 'secret' ALTER TABLE t DROP a
-SET sql_mode = @unknown
+SET sql_log_bin = @unknown
+SET sql_mode = sys.list_add(@@sql_mode, 'ANSI_QUOTES')
+SET sql_mode = ANSI|SET sql_mode = @unknown
+USE 'secret'
 GRANT CREATE, DROP ON d.* TO u DROP TABLE t
 CREATE VIEW v AS SELECT 1 RENAME TABLE t TO u
 CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = 1 ALTER TABLE t DROP a
@@ -78,6 +81,9 @@ INSERT INTO t (a) VALUES ('DROP TABLE t;') AS n ON DUPLICATE KEY UPDATE a = n.a
 UPDATE t x JOIN t y USING (id) SET x.a = y.a->>'$.a' WHERE x.id <= TRUNCATE(1.5, 0)
 WITH c AS (SELECT 1 id) DELETE FROM t WHERE id IN (SELECT id FROM c)
 DELETE FROM t RETURNING id|SELECT COUNT(*) INTO @n FROM t|SELECT * FROM t FOR UPDATE
+UPDATE t JOIN e.u USING (id) SET a = 1 WHERE a LIKE 'a\_' ESCAPE '\\'|CREATE TABLE u (p INT REFERENCES e.u (id))|GET DIAGNOSTICS @n = NUMBER
+SET foreign_key_checks = IF(@old IS NULL, 1, @old), sql_mode = sys.list_drop(@@sql_mode, 'NO_ZERO_DATE')
+CREATE TABLE u (tables INT)|ALTER TABLE u ALTER tables SET DEFAULT 1
 SET NAMES utf8mb4|SET @n := (SELECT MAX(id) FROM t)|SET GLOBAL sql_mode = @n
 CREATE OR REPLACE DEFINER=u@localhost SQL SECURITY INVOKER VIEW v AS SELECT * FROM t|RENAME TABLE v TO w|DELETE FROM w|DROP VIEW w
 CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW BEGIN DELETE FROM u; END|DROP TRIGGER g
@@ -131,6 +137,7 @@ func FuzzSession(f *testing.F) {
 		"CREATE TABLE u (c INT, KEY (a)) AS SELECT a, 1 c FROM t", "SET @a = CONCAT_WS(',', @@sql_mode, (SELECT 'a')), SESSION sql_mode = @a",
 		"SET STATEMENT sql_log_bin=0 FOR ALTER TABLE t /*!50100 ADD c INT */, RENAME u", "CREATE PROCEDURE p() BEGIN CALL q; END",
 		"RENAME TABLE t TO u, u TO t", "WITH c AS (SELECT 1) UPDATE t, c SET a = 1", "CREATE UNIQUE INDEX i ON t (a)", "DROP TEMPORARY TABLE t",
+		"INSERT INTO t (a) SELECT LOWER(x.a), t.* FROM t JOIN t x", "CREATE EVENT e DO BEGIN UPDATE t x SET a = 1; END", "DROP VIEW v, w",
 	} {
 		f.Add(seed)
 	}

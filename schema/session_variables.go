@@ -2,6 +2,7 @@ package schema
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,30 +14,35 @@ const (
 	modeVariable        = "sql_mode"
 	logBinVariable      = "sql_log_bin"
 	formatVariable      = "binlog_format"
+	imageVariable       = "binlog_row_image"
 	foreignKeysVariable = "foreign_key_checks"
 	timestampsVariable  = "explicit_defaults_for_timestamp"
 )
 
 func (t *Tracker) defaultVariables() map[string]string {
-	v := map[string]string{modeVariable: "", logBinVariable: "1", formatVariable: "ROW", foreignKeysVariable: "1", timestampsVariable: "1"}
+	v := map[string]string{modeVariable: "", logBinVariable: "1", formatVariable: "ROW", imageVariable: "FULL", foreignKeysVariable: "1", timestampsVariable: "1"}
 	if t.serverOlderThan(8, 0, 2) || t.flavor == FlavorMariaDB && t.serverOlderThan(10, 10, 0) {
 		v[timestampsVariable] = "0"
 	}
 	return v
 }
 
-func (s *Session) isOff(variable string) bool { return meansOff(s.variables[variable]) }
+func (s *Session) isOff(variable string) bool { return s.hasValue(variable, "0", "OFF", "FALSE") }
 
-func meansOff(value string) bool {
-	return slices.Contains([]string{"0", "OFF", "FALSE"}, strings.ToUpper(value))
+func (s *Session) hasValue(variable string, values ...string) bool {
+	return slices.Contains(values, strings.ToUpper(s.variables[variable]))
 }
 
 // sqlMode returns the bits of sql_mode that affect DDL.
-func (s *Session) sqlMode() (bits uint64) {
+func (s *Session) sqlMode() uint64 {
 	if bits, err := strconv.ParseUint(s.variables[modeVariable], 10, 64); err == nil {
 		return bits
 	}
-	for name := range strings.SplitSeq(strings.ToUpper(s.variables[modeVariable]), ",") {
+	return parseModeNames(s.variables[modeVariable])
+}
+
+func parseModeNames(names string) (bits uint64) {
+	for name := range strings.SplitSeq(strings.ToUpper(names), ",") {
 		switch strings.TrimSpace(name) {
 		case "ANSI_QUOTES", "ANSI", "DB2", "MSSQL", "POSTGRESQL":
 			bits |= modeAnsiQuotes
@@ -69,6 +75,10 @@ func (s *Session) setVariables(tokens []token) error {
 			s.variables[name] = initial
 		case known:
 			s.variables[name] = value
+		case name == foreignKeysVariable:
+			s.variables[name] = "0" // this only skips a validation
+		case name == modeVariable && s.sqlMode() == 0 && !slices.ContainsFunc(item, func(t token) bool { return parseModeNames(t.text) != 0 }):
+			// Neither the old value nor the expression names a mode that affects DDL.
 		case affectsSession:
 			return fmt.Errorf("cannot evaluate the new value of %s; assign a constant", name)
 		default:
@@ -139,13 +149,19 @@ func (s *Session) evaluate(tokens []token) (value string, known bool) {
 	return strings.Join(args, ""), tokens[0].is("CONCAT")
 }
 
-// disablesBinlog reports whether a statement starts with MariaDB's SET STATEMENT sql_log_bin=0 FOR.
-func disablesBinlog(d DDL) bool {
-	l := lexer{rest: d.Statement, mode: d.SQLMode}
+// describeLogging stores the binlog settings of a statement in out. They include those of MariaDB's
+// SET STATEMENT ... FOR.
+func (s *Session) describeLogging(d DDL, out *Outcome) (err error) {
+	l, scoped := lexer{rest: d.Statement, mode: d.SQLMode}, *s
 	l.rest = l.rest[:len(l.rest)-len(afterSetStatement(l).rest)]
-	prefix := l.allTokens()
-	at := indexKeywords(prefix, logBinVariable, "=")
-	return at >= 0 && meansOff(prefix[at+2].text)
+	if prefix := l.allTokens(); len(prefix) > 2 {
+		scoped.variables = maps.Clone(s.variables)
+		err = scoped.setVariables(prefix[2 : len(prefix)-1])
+	}
+	out.BinlogOff = scoped.isOff(logBinVariable)
+	out.StatementFormat = !scoped.hasValue(formatVariable, "ROW", "2")
+	out.PartialRowImage = !scoped.hasValue(imageVariable, "FULL", "2")
+	return err
 }
 
 var versionComment = regexp.MustCompile(`^/\*(M?)!(\d{5,6})`)

@@ -44,6 +44,8 @@ type Tracker struct {
 	version   Version
 	lists     string // see SetLists
 	contracts string // see SetContracts
+
+	catalog *catalog // nil until the first [NewSession]
 }
 
 // Option configures a Tracker.

@@ -239,5 +239,8 @@ func loadServerDefinitions(ctx context.Context, dsn string) (*schema.Tracker, er
 	}
 	tracker := schema.New(schema.WithFlavor(info.Flavor.Dialect()), schema.WithDefaultEngine(info.DefaultEngine),
 		schema.WithRelease(info.Release.Major, info.Release.Minor, info.Release.Patch))
-	return tracker, schema.Load(ctx, srv, tracker)
+	if err := schema.Load(ctx, srv, tracker); err != nil {
+		return nil, err
+	}
+	return tracker, schema.NewSession(tracker, "").LoadViews(ctx, srv)
 }

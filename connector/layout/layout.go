@@ -95,6 +95,18 @@ type Records struct {
 	Truncates bool
 	// KeySchemas and ValueSchemas are the schemas that the converters request from their registries.
 	KeySchemas, ValueSchemas []registry.Schema
+
+	sample *shape.Row
+}
+
+// SampleValue returns what a text column publishes for a fixed value, after its mask or hash.
+func (r *Records) SampleValue(column int) (text string) {
+	visitColumns(r.Insert.Value, func(c *shape.Column) {
+		if c.Index == column {
+			text = string(c.Reading.Read(&r.sample.Images[c.Image][column], r.sample.Room).Bytes)
+		}
+	})
+	return text
 }
 
 // Describe returns the records of t. An error means that no row of t can be encoded.
@@ -105,10 +117,10 @@ func (d *Describer) Describe(t *schema.Table) (*Records, error) {
 	}
 	d.Key.ids.requested, d.Value.ids.requested = nil, nil
 	r := &Records{Insert: templates[0].Record, Kinds: make([]transform.Exploration, len(templates))}
-	row := sampleRow(t, r.Insert)
+	r.sample = sampleRow(t, r.Insert)
 	for i, template := range templates {
 		if !template.Skipped {
-			r.Kinds[i] = d.transforms.Explore(template.Record, row, template.Compile)
+			r.Kinds[i] = d.transforms.Explore(template.Record, r.sample, template.Compile)
 			r.Truncates = r.Truncates || template.Op == event.Truncate && len(r.Kinds[i].Branches) > 0
 		}
 	}

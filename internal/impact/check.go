@@ -68,6 +68,9 @@ func (c *checker) checkStatement(s migration.Statement) (found []Finding) {
 			found = append(found, Finding{Code: unknownCode, Message: fmt.Sprintf("cdcd:accept names the unknown code %q", code)})
 		}
 	}
+	if s.ResetsDatabase {
+		c.session.ResetDatabase()
+	}
 	out, err := c.session.Run(s.SQL)
 	switch {
 	case err != nil:

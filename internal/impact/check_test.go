@@ -14,7 +14,8 @@ import (
 
 const (
 	tables = `CREATE TABLE t (id INT PRIMARY KEY, email VARCHAR(50), n INT NOT NULL, total DECIMAL(10,2), at DATETIME(3), state ENUM('a','secret'));
-		CREATE TABLE other (id INT PRIMARY KEY)`
+		CREATE TABLE other (id INT PRIMARY KEY); CREATE VIEW recent AS SELECT * FROM t;
+		CREATE PROCEDURE fill() INSERT IGNORE t SET id = 1; CREATE PROCEDURE wipe() TRUNCATE TABLE t`
 
 	onlyT       = "table.include.list=d.t\n"
 	mask        = "column.mask.hash.SHA-256.with.salt.secret=d.t.email\n"
@@ -110,6 +111,8 @@ func TestCheck_Statements(t *testing.T) {
 	runScenarios(t, []scenario{
 		{"", "ALTR TABLE t DROP n; CALL p('secret'); ALTER TABLE t DROP n", "1:invalid-statement 2:hidden-ddl 3:field-removed"},
 		{"", "ALTER TABLE t DROP n, DROP PRIMARY KEY # field-removed typo; ALTER TABLE t DROP at", "1:unknown-code 1:key-changed 1:field-removed/note 2:field-removed"},
+		{"", "DELETE FROM recent; CALL fill(); CALL wipe(); DROP VIEW IF EXISTS v, recent; DELETE FROM recent", "3:hidden-ddl 5:invalid-statement"},
+		{"", "CREATE PROCEDURE IF NOT EXISTS wipe() DO 1; CALL wipe(); DROP PROCEDURE wipe; CREATE PROCEDURE IF NOT EXISTS wipe() DO 1; CALL wipe()", "2:hidden-ddl"},
 		{"", "CREATE TABLE u SELECT 1 + 1", "1:unknown-definition"},
 		{onlyT, "CREATE TABLE u SELECT 1 + 1; DROP TABLE IF EXISTS u, v, other", ""},
 	})
@@ -135,7 +138,18 @@ func TestCheck_Fields(t *testing.T) {
 func TestCheck_MasksAndLists(t *testing.T) {
 	runScenarios(t, []scenario{
 		{mask, renameEmail, "1:column-exposed 1:field-renamed"},
-		{mask, "ALTER TABLE t MODIFY email BLOB; ALTER TABLE t DROP n; ALTER TABLE t MODIFY email TEXT", "1:encoding-fails! 3:field-removed"},
+		{mask, "ALTER TABLE t MODIFY email BLOB; ALTER TABLE t DROP n; ALTER TABLE t MODIFY email TEXT", "1:encoding-fails! 3:hash-changed 3:field-removed"},
+		{mask, "ALTER TABLE t MODIFY email VARCHAR(64); ALTER TABLE t MODIFY email TEXT", "1:hash-changed"},
+		{mask + "column.mask.hash.SHA-256.with.salt.other=d.t.mail", renameEmail, "1:hash-changed 1:field-renamed"},
+		{"column.mask.with.3.chars=d.t.email", "ALTER TABLE t MODIFY email TEXT", ""},
+		{mask, "ALTER TABLE t ADD mail TEXT; UPDATE t SET mail = LOWER(email), n = LENGTH(email), email = TRIM(email)", "1:field-added 2:column-exposed"},
+		{mask, "ALTER TABLE t ADD c TEXT AS (LOWER(email)); ALTER TABLE t ADD e INT AS (LENGTH(email))", "1:field-added 1:values-unlogged 1:column-exposed 2:field-added 2:values-unlogged"},
+		{mask, "UPDATE other o JOIN t x USING (id) SET o.id = x.email; UPDATE other JOIN t USING (id) SET other.id = n", "1:column-exposed"},
+		{mask, "CREATE TABLE u (id INT, c TEXT); INSERT INTO u (c, id) SELECT email, id FROM t; INSERT u SELECT id, n FROM t", "1:table-added 2:column-exposed"},
+		{"column.exclude.list=d.t.e?mail", "ALTER TABLE t ADD mail TEXT; UPDATE t SET mail = email", ""},
+		{"table.exclude.list=d.t", "CREATE TABLE u LIKE t", "1:table-exposed"},
+		{onlyT, "INSERT INTO t (id) SELECT * FROM other", "1:column-exposed/warning"},
+		{unwrapped + "MaskField$Value\n.fields=email", "UPDATE t SET state = email", "1:column-exposed"},
 		{mask, "CREATE TABLE backup AS SELECT * FROM t", "1:table-added 1:column-exposed"},
 		{mask, "CREATE TABLE backup AS SELECT email AS mail FROM t", "1:table-added 1:column-exposed"},
 		{mask, "RENAME TABLE t TO u", "1:table-renamed 1:table-added 1:column-exposed"},
@@ -168,6 +182,9 @@ func TestCheck_Registry(t *testing.T) {
 		{protobuf, "ALTER TABLE t ADD `a-b` INT", "1:encoding-fails! 1:field-added"},
 		{avro + "value.converter.auto.register.schemas=false", "ALTER TABLE t ADD c INT", "1:registry-unregistered! 1:field-added"},
 		{protobuf, "ALTER TABLE t MODIFY n BIGINT NOT NULL, ADD c POINT; ALTER TABLE t DROP c", "1:type-widened 1:field-added 2:registry-incompatible! 2:field-removed"},
+		{protobuf, "ALTER TABLE t DROP email", "1:registry-incompatible! 1:field-removed 1:field-renumbered"},
+		{protobuf + "value.converter.optional.for.nullables=true", "ALTER TABLE t ADD c FLOAT; ALTER TABLE t DROP c, ADD c VECTOR(1)", "1:field-added 2:registry-incompatible! 2:type-changed 2:source-switched"},
+		{jsonSchema + "value.converter.decimal.format=NUMERIC", "ALTER TABLE t MODIFY total BLOB", "1:type-changed 1:values-unlogged"},
 		{protobuf, "ALTER TABLE t DROP at", "1:registry-incompatible! 1:field-removed 1:field-renumbered"},
 		{jsonSchema, "ALTER TABLE t DROP n; ALTER TABLE t ADD c INT", "1:field-removed 2:registry-incompatible! 2:field-added"},
 		{jsonSchema + "value.converter.object.additional.properties=false", "ALTER TABLE t DROP n; ALTER TABLE t ADD c INT", "1:registry-incompatible! 1:field-removed 2:field-added"},
@@ -188,6 +205,11 @@ func TestCheck_Transforms(t *testing.T) {
 		{unwrapped + "ReplaceField$Value\n.renames=email:e,mail:e", renameEmail, "0:transform-field-missing/warning 1:transform-field-missing/note"},
 		{unwrapped + "ReplaceField$Value\n.include=id", "ALTER TABLE t DROP n, ADD c INT DEFAULT 1", ""},
 		{unwrapped + "Cast$Value\n.spec=n:string", "ALTER TABLE t DROP n", "1:transform-field-missing 1:field-removed"},
+		{unwrapped + "Cast$Value\n.spec=at:string", "ALTER TABLE t MODIFY at DATETIME(6); ALTER TABLE t MODIFY at TIMESTAMP(6)", "1:unit-changed 2:type-changed 2:values-unlogged"},
+		{unwrapped + "TimestampConverter$Value\n.field=at\n.target.type=string\n.format=yyyy", "ALTER TABLE t MODIFY at DATETIME(6)", "1:unit-changed"},
+		{groovy + "value.after?.at > 5", "ALTER TABLE t MODIFY at DATETIME(6)", "1:unit-changed"},
+		{groovy + "value.after?.at > 5\ntransforms=x,e\ntransforms.e.type=ExtractField$Value\ntransforms.e.field=op", "ALTER TABLE t MODIFY at DATETIME(6)", "1:unit-changed"},
+		{unwrapped + "ReplaceField$Value\n.exclude=at", "ALTER TABLE t MODIFY at DATETIME(6)", ""},
 		{unwrapped + "ValueToKey\n.fields=email", renameEmail + "; ALTER TABLE t ADD c INT", "1:transform-fails!"},
 		{enveloped + "PartitionRouting\n.partition.payload.fields=change.email\n.partition.topic.num=2", renameEmail, "1:transform-field-missing 1:field-renamed"},
 		{enveloped + "TimezoneConverter\n.converted.timezone=+01:00\n.include.list=source:t:at", "ALTER TABLE t DROP at", "1:transform-field-missing 1:field-removed"},
@@ -222,6 +244,7 @@ func TestCheck_RowsWithoutRecords(t *testing.T) {
 	runScenarios(t, []scenario{
 		{"", "TRUNCATE t; ALTER TABLE t DROP PARTITION p", "1:rows-unlogged 2:rows-unlogged"},
 		{"skipped.operations=none", "TRUNCATE t", ""},
+		{"", "ALTER TABLE t ENGINE=blackhole; ALTER TABLE t FORCE", "1:rows-unlogged"},
 		{enveloped + "ExtractNewRecordState\nskipped.operations=none", "TRUNCATE t", "1:rows-unlogged"},
 		{"", "ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES other (id) ON DELETE CASCADE", "1:cascading-key"},
 		{"", "ALTER TABLE t ADD c CHAR(9) DEFAULT 'secret'", "1:field-added 1:values-unlogged"},
@@ -232,6 +255,9 @@ func TestCheck_RowsWithoutRecords(t *testing.T) {
 		{"", "ALTER IGNORE TABLE t ADD UNIQUE (email)", "1:rows-unlogged"},
 		{onlyT, "SET sql_log_bin=0; DELETE FROM t; DELETE FROM other; ALTER TABLE t ADD c INT; SET sql_log_bin=1; DELETE FROM t", "2:binlog-disabled 4:field-added 4:binlog-disabled"},
 		{"", "CREATE PROCEDURE p() BEGIN DELETE FROM t END; SET sql_log_bin=OFF; CALL p()", "3:binlog-disabled"},
+		{"", "SET sql_log_bin=0; CALL fill()", "2:binlog-disabled"},
+		{"", "SET binlog_format=2; SET STATEMENT binlog_format=MIXED FOR DELETE FROM t; DELETE FROM t", "2:statement-format!"},
+		{"", "SET binlog_row_image=MINIMAL; DELETE FROM t; SET binlog_row_image=DEFAULT; DELETE FROM t", "2:partial-row-image"},
 		{"", "SET binlog_format=STATEMENT; DELETE FROM t", "2:statement-format!"},
 	})
 }
@@ -255,8 +281,12 @@ func TestCheck_Contracts(t *testing.T) {
 		{contract("d.t", "name: at, type: timestamp"), "ALTER TABLE t MODIFY at TIMESTAMP(6)", "1:values-unlogged"},
 		{contract("d.t", "name: c, type: string"), "ALTER TABLE t ADD c TEXT", "0:contract-column-missing/warning!"},
 		{contract("d.u", "name: c, type: string"), "DROP TABLE IF EXISTS u", "0:table-absent"},
+		{contract("d.T", "name: email, type: string"), "", "0:contract-table-case"},
 		{contract("d.u", "name: c, type: string"), "CREATE TABLE u LIKE t", "1:contract-column-missing!"},
 	})
+	if found := check(t, "CREATE TABLE t SELECT 1 + 1", email, ""); len(found) != 1 || found[0].Code != unknownDefinition {
+		t.Errorf("got %+v", found)
+	}
 	found := check(t, tables, email, "ALTER TABLE t MODIFY email BLOB")
 	if len(found) != 1 || found[0].Topic != "t.v1" || found[0].Before != "email VARCHAR(50)" || found[0].After != "email BLOB" {
 		t.Errorf("got %+v", found)

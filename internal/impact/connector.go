@@ -27,6 +27,7 @@ type connector struct {
 	bindings          map[*contract.Source]binding // the last version that fitted each source
 	violations        map[contract.Violation]bool  // reported and not yet resolved
 	initialViolations []contract.Violation
+	unread            map[schema.ID]string // the tables with unknown definitions before the migration
 }
 
 func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracker, tables []*version, level registry.Level) (*connector, error) {
@@ -66,7 +67,7 @@ func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) [
 	topics := slices.DeleteFunc(c.checkChangeTopics(changes), func(f Finding) bool { // both checks detect a collision
 		return slices.ContainsFunc(contracts, func(v Finding) bool { return v.Code == format.CodeTopicCollision && v.Topic == f.Topic })
 	})
-	found := slices.Concat(contracts, topics, c.checkRows(out, changes))
+	found := slices.Concat(contracts, topics, c.checkRows(out, changes), c.checkCopies(out.Copies))
 	for i := range found {
 		found[i].Connector = c.cfg.Name
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"cdcd/schema"
 	"cdcd/sink/contract"
@@ -25,6 +26,7 @@ func (c *connector) startContracts(tables []*version) {
 		created = append(created, schema.Change{Kind: schema.Created, ID: v.ID, Table: v.Table})
 		c.rebind(v)
 	}
+	c.unread = maps.Clone(c.tracker.Unread())
 	c.initialViolations = slices.Concat(c.findViolations(nil), c.findViolations(created))
 	for _, v := range c.initialViolations {
 		c.violations[v] = true
@@ -128,12 +130,30 @@ func (c *connector) existingViolations() (found []Finding) {
 	}
 	for _, ct := range c.cfg.Format.Contracts {
 		for _, s := range ct.Sources {
-			if _, bound := c.bindings[s]; !bound && !slices.ContainsFunc(s.Tables, func(id schema.ID) bool { return c.tracker.Table(id) != nil }) {
-				found = append(found, forTopics(s.Tables[0], []string{ct.Topic}, Finding{Code: tableAbsent, Message: fmt.Sprintf("table %s does not exist, so its fields were not checked", s.Tables[0])})...)
+			if _, bound := c.bindings[s]; bound || slices.ContainsFunc(s.Tables, func(id schema.ID) bool { return c.tracker.Table(id) != nil }) {
+				continue
 			}
+			f := c.describeUnbound(s)
+			f.Topic, f.Message = ct.Topic, fmt.Sprintf("table %s %s, so its fields were not checked", f.Table, f.Message)
+			found = append(found, f)
 		}
 	}
 	return found
+}
+
+// describeUnbound returns the reason why a source has no table. The message lacks its subject.
+func (c *connector) describeUnbound(s *contract.Source) Finding {
+	for _, id := range s.Tables {
+		if c.unread[id] != "" {
+			return Finding{Code: unknownDefinition, Table: id.String(), Message: "has an unknown definition"}
+		}
+		for _, t := range c.tracker.Tables() {
+			if strings.EqualFold(t.ID.String(), id.String()) {
+				return Finding{Code: contract.CodeTableCase, Table: id.String(), Message: "exists only in another letter case", Fix: "write " + t.ID.String()}
+			}
+		}
+	}
+	return Finding{Code: tableAbsent, Table: s.Tables[0].String(), Message: "does not exist"}
 }
 
 // visitSources calls visit for each source of a contract that reads a table.

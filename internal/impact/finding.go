@@ -62,6 +62,7 @@ const (
 	typeWidened          = "type-widened"
 	unitChanged          = "unit-changed"
 	scaleChanged         = "scale-changed"
+	hashChanged          = "hash-changed"
 	labelsChanged        = "labels-changed"
 	schemaChanged        = "schema-changed"
 	keyChanged           = "key-changed"
@@ -80,6 +81,7 @@ const (
 	sourceSwitched       = "source-switched"
 	cascadingKey         = "cascading-key"
 	statementFormat      = "statement-format"
+	partialRowImage      = "partial-row-image"
 	binlogDisabled       = "binlog-disabled"
 )
 
@@ -94,7 +96,7 @@ var codes = map[string]struct {
 	fix      string
 }{
 	invalidStatement:     {Error, "correct the statement, or check that the table definitions precede this migration"},
-	hiddenDDL:            {Error, "write the DDL as plain statements"},
+	hiddenDDL:            {Error, "write the DDL as plain statements, or check it separately and add -- cdcd:accept hidden-ddl"},
 	unknownDefinition:    {Error, "declare every column in CREATE TABLE, or exclude the table"},
 	unknownCode:          {Warning, "use the code that the finding shows"},
 	encodingFails:        {Error, "change the table or the connector's configuration as the message describes"},
@@ -114,6 +116,7 @@ var codes = map[string]struct {
 	typeWidened:          {Warning, "check that the consumers handle the wider type"},
 	unitChanged:          {Error, fixConsumers},
 	scaleChanged:         {Error, fixConsumers},
+	hashChanged:          {Error, "keep the column's length and its hash property, or " + fixSnapshot},
 	labelsChanged:        {Warning, "check that the consumers handle the new set of labels"},
 	schemaChanged:        {Note, "update any consumer that requires an identical schema"},
 	keyChanged:           {Error, ""},
@@ -132,6 +135,7 @@ var codes = map[string]struct {
 	sourceSwitched:       {Warning, "fill the column before it becomes the field's source, or " + fixSnapshot},
 	cascadingKey:         {Warning, "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF"},
 	statementFormat:      {Error, "run the statement with binlog_format=ROW"},
+	partialRowImage:      {Error, "run the statement with binlog_row_image=FULL"},
 	binlogDisabled:       {Error, "run the statement with sql_log_bin=1"},
 
 	contract.CodeColumnMissing:  {severity: Error},

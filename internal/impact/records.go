@@ -24,6 +24,7 @@ func (c *connector) compareRecords(old, next *description) (found []Finding) {
 				diff.compareRecord(before[i], after[i])
 			}
 		}
+		diff.compareTransformInputs()
 		if diff.changed && len(diff.found) == 0 {
 			diff.found = []Finding{{Code: schemaChanged, Message: fmt.Sprintf("table %s: the schema changes in a name, default, comment, parameter or the order of fields", next.ID)}}
 		}
@@ -65,6 +66,28 @@ func (d *recordDiff) compareRecord(a, b transform.Branch) {
 	for _, h := range a.Headers {
 		if !strings.HasPrefix(h.Name, "__debezium.") {
 			d.compareField("header ", h.Name, schemaOf(a.Header(h.Name)), schemaOf(b.Header(h.Name)))
+		}
+	}
+}
+
+// compareTransformInputs reports the time columns that a transform now reads in another unit. The
+// transform's output may keep its schema.
+func (d *recordDiff) compareTransformInputs() {
+	inputs := recordDiff{converters: d.converters, old: d.old, next: d.next}
+	for _, use := range sortUses(d.next.fields) {
+		for j := range d.next.Columns {
+			if i := d.next.successor(j, d.old.version); i >= 0 && !use.Hides && d.next.fields[use] && d.next.namesColumn(use.Field, j) {
+				if a, b := d.old.field(i).Schema, d.next.field(j); a != nil && timeUnit(a) != timeUnit(b.Schema) {
+					inputs.compareField("field ", b.Name, a, b.Schema)
+				}
+			}
+		}
+	}
+	for _, f := range inputs.found {
+		if !slices.ContainsFunc(d.found, func(known Finding) bool {
+			return known.Code == f.Code && known.Before == f.Before && known.After == f.After
+		}) {
+			d.found = append(d.found, f)
 		}
 	}
 }

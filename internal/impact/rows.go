@@ -3,6 +3,7 @@ package impact
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"cdcd/schema"
 )
@@ -18,10 +19,13 @@ func (c *connector) checkRows(out schema.Outcome, changes []*tableChange) (found
 		report(id, unknownDefinition, "its columns cannot be determined without a server")
 	}
 	for _, id := range out.Written {
-		if out.BinlogOff {
-			report(id, binlogDisabled, "rows change while sql_log_bin is 0, so no records are written")
-		} else if out.StatementFormat {
+		switch {
+		case out.BinlogOff:
+			report(id, binlogDisabled, "rows may change while sql_log_bin is 0, so no records are written")
+		case out.StatementFormat:
 			report(id, statementFormat, "rows change while binlog_format is not ROW")
+		case out.PartialRowImage:
+			report(id, partialRowImage, "rows change while binlog_row_image is not FULL, so records may lack values, and the connector may stop")
 		}
 	}
 	for _, ch := range changes {
@@ -31,6 +35,9 @@ func (c *connector) checkRows(out schema.Outcome, changes []*tableChange) (found
 		if out.BinlogOff {
 			report(ch.id, binlogDisabled, "the definition changes while sql_log_bin is 0, so the connector may stop or misread later rows")
 		}
+		if ch.before != nil && ch.before.Engine != ch.after.Engine && strings.EqualFold(ch.after.Engine, "BLACKHOLE") {
+			report(ch.id, rowsUnlogged, "the BLACKHOLE engine removes all rows without records")
+		}
 		if out.Cascades {
 			report(ch.id, cascadingKey, "the server does not log the changes that a cascading foreign key makes")
 		}
@@ -38,6 +45,11 @@ func (c *connector) checkRows(out schema.Outcome, changes []*tableChange) (found
 			report(ch.id, tableReplaced, fmt.Sprintf("the rows of %s replace its rows without records", ch.source.ID))
 		}
 	}
+	return append(found, c.checkUnlogged(out)...)
+}
+
+// checkUnlogged reports the operations that the server logs without their rows.
+func (c *connector) checkUnlogged(out schema.Outcome) (found []Finding) {
 	for _, u := range out.Unlogged {
 		if c.tracker.Table(u.Table) == nil {
 			continue // reported as a dropped table

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/connector/layout"
+	"cdcd/schema"
 	"cdcd/sink/transform"
 )
 
@@ -61,6 +62,14 @@ func (c *connector) compareSettings(old, next *description) []Finding {
 		switch {
 		case (before != published || old.transformsHide(i)) && !old.keyContains(i) && next.keyContains(j):
 			f = Finding{Code: columnExposed, Message: fmt.Sprintf("the hidden column %s becomes part of the record key, which is not masked or filtered", to)}
+		case before == masked && after == masked && old.successor(i, next.version) == j && old.SampleValue(i) != next.SampleValue(j) && next.publishes(j):
+			f = Finding{
+				Code: hashChanged, Before: old.describeColumn(i), After: next.describeColumn(j),
+				Message: fmt.Sprintf("the same value of column %s gets another hash or mask; a hash is cut to the column's length", to),
+			}
+			if next.isNew {
+				f.Severity = Warning
+			}
 		case from == to || before == after:
 			continue
 		case old.successor(i, next.version) != j:
@@ -88,6 +97,40 @@ func (c *connector) compareSettings(old, next *description) []Finding {
 
 func (c *connector) findExposures(old, next *description) []Finding {
 	return slices.DeleteFunc(c.compareSettings(old, next), func(f Finding) bool { return f.Code != columnExposed })
+}
+
+// checkCopies reports DML that copies a hidden column to a published one.
+func (c *connector) checkCopies(copies []schema.ColumnCopy) (found []Finding) {
+	name := func(r schema.ColumnRef) string {
+		return r.Table.String() + "." + c.tracker.Table(r.Table).Columns[r.Index].Name
+	}
+	for _, cp := range copies {
+		before, after := c.findExposure(cp.From), c.findExposure(cp.To)
+		if after <= max(before, masked) {
+			continue
+		}
+		f := Finding{
+			Code: columnExposed, Message: fmt.Sprintf("column %s is %s, but is copied to %s, which is %s", name(cp.From), before, name(cp.To), after),
+			Fix: "mask or exclude the target column before the migration",
+		}
+		if c.tables[cp.From.Table] == nil { // a staging table is excluded without being secret
+			f.Severity = Warning
+		}
+		found = append(found, forTopics(cp.To.Table, c.topicsOf(cp.To.Table), f)...)
+	}
+	return found
+}
+
+// findExposure returns the exposure of a column in its change topics, after the transforms.
+func (c *connector) findExposure(r schema.ColumnRef) exposure {
+	switch d := c.tables[r.Table]; {
+	case d == nil || d.working != d:
+	case d.publishes(r.Index):
+		return d.exposure(r.Index)
+	case d.transformsHide(r.Index):
+		return masked
+	}
+	return excluded
 }
 
 // findReplacement returns the successor of column i. If there is none, it returns a new column with

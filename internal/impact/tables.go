@@ -90,8 +90,8 @@ func (d *description) hasFailure(f Finding) bool {
 func (c *connector) checkNewTable(ch *tableChange, source, d *description, displaced bool) []Finding {
 	d.isNew = true
 	f := Finding{Code: tableAdded, Message: fmt.Sprintf("table %s is now published", d.ID)}
-	if source == nil && ch.isRename() {
-		f = Finding{Code: tableExposed, Message: fmt.Sprintf("the excluded table %s is renamed to %s, which is published", ch.source.ID, d.ID)}
+	if source == nil && ch.source != nil {
+		f = Finding{Code: tableExposed, Message: fmt.Sprintf("the excluded table %s is renamed or copied to %s, which is published", ch.source.ID, d.ID)}
 	}
 	found := forTopics(d.ID, d.topics, f)
 	if source != nil && source.working != nil && len(d.failures) == 0 {

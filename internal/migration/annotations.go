@@ -6,8 +6,9 @@ import (
 )
 
 // annotation matches a line that starts a section for goose, sql-migrate or dbmate. Like these
-// tools, it also matches inside strings and comments.
-var annotation = regexp.MustCompile(`(?im)^[ \t\x{feff}]*--[ \t]*(?:\+goose[ \t]+|\+migrate[ \t]+|migrate:)(up|down|StatementBegin|StatementEnd)(?:[ \t\r].*)?$`)
+// tools, it also matches inside strings and comments. For dbmate, another spelling is a comment.
+var annotation = regexp.MustCompile(`(?m)^(?:(?i:[ \t\x{feff}]*--[ \t]*\+(?:goose|migrate)[ \t]+(up|down|StatementBegin|StatementEnd))(?:[ \t\r].*)?` +
+	`|--[ \t]*migrate:(?:(up)(?:[ \t\r].*)?|(down)(?:[ \t]+\S+)?[ \t\r]*))$`)
 
 // splitMigration splits the whole text. If sections is true, it omits the down sections.
 func (s *splitter) splitMigration(sections bool) error {
@@ -16,7 +17,7 @@ func (s *splitter) splitMigration(sections bool) error {
 		end, next, word := len(s.text), len(s.text), ""
 		if sections {
 			if m := annotation.FindStringSubmatchIndex(s.text[s.offset:]); m != nil {
-				end, next, word = s.offset+m[0], s.offset+m[1], strings.ToLower(s.text[s.offset+m[2]:s.offset+m[3]])
+				end, next, word = s.offset+m[0], s.offset+m[1], strings.ToLower(string(annotation.ExpandString(nil, "$1$2$3", s.text[s.offset:], m)))
 			}
 		}
 		if !down {

@@ -100,7 +100,7 @@ func listFiles(paths, ignore []string) ([]file, error) {
 		}
 	}
 	if len(paths) > 0 && len(l.files) == 0 {
-		return nil, fmt.Errorf("no migrations found in %s; down and undo migrations are not checked", strings.Join(paths, ", "))
+		return nil, fmt.Errorf("no migrations found in %s; the check reads only SQL files, and skips down and undo migrations", strings.Join(paths, ", "))
 	}
 	return l.files, nil
 }

@@ -25,6 +25,8 @@ type Statement struct {
 	Line, Column int      // the 1-based position of the first character; a column is one code point
 	SQL          string   // without leading comments and the delimiter
 	Accepted     []string // the codes in the preceding cdcd:accept comments
+	// ResetsDatabase means that the tool selects the default database again before this statement.
+	ResetsDatabase bool
 }
 
 // Error is a problem at a position in a file.
@@ -95,7 +97,8 @@ type reader struct {
 }
 
 func (r *reader) readMigrations(files []file) (all []Statement, err error) {
-	for _, f := range files {
+	reset := false
+	for i, f := range files {
 		if f.program {
 			return nil, fmt.Errorf("%s: cannot check a migration that is not SQL; review it, then exclude it with --ignore %s", f.path, f.name)
 		}
@@ -106,6 +109,11 @@ func (r *reader) readMigrations(files []file) (all []Statement, err error) {
 		s.expand = r.expandPlaceholders
 		if err := s.splitMigration(f.sections); err != nil {
 			return nil, err
+		}
+		// Flyway resets the database before a migration's beforeEachMigrate callbacks.
+		reset = reset || f.role != unversioned && !f.numbered && i > 0 && !strings.HasPrefix(files[i-1].event, "beforeEach")
+		if len(s.statements) > 0 {
+			s.statements[0].ResetsDatabase, reset = reset, false
 		}
 		r.statements += len(s.statements)
 		all = append(all, s.statements...)

@@ -41,6 +41,7 @@ var scripts = map[string]string{
 	"-- +goose Up\nA;\n-- +goose down\n'":                                                       "2:1 A",
 	"-- +goose Up\n-- cdcd:accept a\n-- +goose StatementBegin\nA; B\n-- +goose StatementEnd\nC": "4:1 A+a|4:4 B|6:1 C",
 	"-- migrate:up transaction:false\nA\n--migrate:down\nB\n-- migrate:up\nC":                   "2:1 A|6:1 C",
+	"-- migrate:up\n -- migrate:down\n-- Migrate:Down\n-- migrate:down reverts this\nA":         "5:1 A",
 	"-- cdcd:accept a-b, C agreed with billing\n/* cdcd:accept d */\nA; B":                      "3:1 A+a-b+c+d|3:4 B",
 	"A ${DB}.t_${x:-1} '${y}'; B;\n${off}C;\n${two}":                                            "1:1 A shop.t_1 '${y}'|1:27 B|3:1 A|3:1 B",
 }
