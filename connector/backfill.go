@@ -328,6 +328,9 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 	for _, t := range tables {
 		s.at.tracker.Put(t)
 	}
+	if err := s.contractTables(s.at.tracker).CheckAll(ctx); err != nil {
+		return err
+	}
 	s.at.state.Schema = s.at.tracker.Version()
 	if err := errors.Join(s.checkMasks(s.at.tracker.Tables()), s.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
 		return err

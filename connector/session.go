@@ -78,7 +78,7 @@ func (s *session) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer s.at.close()
-	return s.captureChanges(ctx)
+	return s.contractTables(s.at.tracker).ExplainRows(s.captureChanges(ctx))
 }
 
 // connect logs in to the server and checks its settings.

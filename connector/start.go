@@ -74,7 +74,7 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 		err = s.loadAddedDatabases(ctx, b)
 	}
 	if err == nil && !b.initial { // storeInitialState has checked the contracts
-		err = s.contractTables(b.tracker).CheckAll(b.state.Position)
+		err = s.contractTables(b.tracker).CheckAll(ctx)
 	}
 	if err == nil {
 		err = s.storeStartChanges(ctx, b, keysChanged)
@@ -393,8 +393,8 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
-	// Once the position is stored, a later ALTER TABLE can no longer fix a contract's table.
-	if err := s.contractTables(b.tracker).CheckAll(b.state.Position); err != nil {
+	// Once the position is stored, the connector must publish every row of this definition.
+	if err := s.contractTables(b.tracker).CheckAll(ctx); err != nil {
 		return err
 	}
 	lists, err := s.initializeLists(b)

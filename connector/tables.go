@@ -114,7 +114,24 @@ func trackedTables(cfg config.SchemaChangeConfig, filter *config.Filter) func(sc
 // contractTables returns the checker of the session's contracts.
 func (s *session) contractTables(tracker *schema.Tracker) contractcheck.Tables {
 	return contractcheck.Tables{
-		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker,
+		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker, Logger: s.deps.Logger,
+		SessionStart: s.info.Position, LoadTables: s.loadCurrentTables,
 		SetCommand: func(table, group string) string { return schemaSetCommand(s.cfg.Name, table, group) },
 	}
+}
+
+// loadCurrentTables returns the server's definitions of the given tables, except unavailable ones.
+func (s *session) loadCurrentTables(ctx context.Context, ids []schema.ID) (*schema.Tracker, error) {
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = srv.Close() }()
+	current := newTracker(s.info)
+	for _, id := range ids {
+		if err := schema.LoadTable(ctx, srv, current, id); err != nil && (ctx.Err() != nil || !isDefinitionUnavailable(err)) {
+			return nil, err
+		}
+	}
+	return current, nil
 }

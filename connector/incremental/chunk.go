@@ -115,8 +115,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	}
 	outputs, err := e.cfg.Outputs.Requested(t.Backfills())(version)
 	if err != nil {
-		e.failTable(t, err)
-		return false
+		return true // the table waits until the stream reaches a definition that fits its contracts
 	}
 	inc = inc.WithOutputs(outputs)
 	e.orders[t.ID] = version

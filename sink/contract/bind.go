@@ -94,7 +94,7 @@ func (f *Field) findColumn(t *schema.Table) int {
 func (f *Field) missingColumnFix() string {
 	names := strings.Join(f.From, ", ")
 	if f.Optional {
-		return fmt.Sprintf("write from: [NEW, %s] for a renamed column, or from: [%[1]s, null] for a dropped one", names)
+		return fmt.Sprintf("write from: [NEW, %s] for a renamed column, or from: [%[1]s, null] for one that is dropped or added later", names)
 	}
 	return fmt.Sprintf("keep the column, or write from: [NEW, %s] if it is renamed", names)
 }

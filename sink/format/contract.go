@@ -33,6 +33,7 @@ type contractPlan struct {
 	key, published, reads []*shape.Column
 	// inspectsJSON is true if a key, a condition or a mapper reads a JSON column.
 	inspectsJSON bool
+	checks       []valueCheck // empty if the contract fits the table
 
 	whereBefore, whereAfter condition // nil if the source has no where
 	// events lists the candidates for each kind of record. The last one has no condition.
@@ -84,18 +85,24 @@ func (enc *Encoder) bindContracts(t *schema.Table) (plans []*contractPlan, err e
 			if !s.Matches(t.ID) {
 				continue
 			}
-			if columns, violations := enc.bindSource(c, s, t); violations != nil {
+			var columns []*shape.Column
+			indexes, violations := bindIndexes(c, s, t)
+			checks, violations := planValueChecks(c, s, t, indexes, violations)
+			if violations == nil {
+				columns, violations = enc.bindSource(c, s, t, indexes)
+			}
+			if violations != nil {
 				err = errors.Join(err, errors.Join(violations...))
 			} else {
-				plans = append(plans, newContractPlan(c, s, columns))
+				plans = append(plans, newContractPlan(c, s, columns, checks))
 			}
 		}
 	}
 	return plans, err
 }
 
-func newContractPlan(c *contract.Contract, s *contract.Source, columns []*shape.Column) *contractPlan {
-	p := &contractPlan{Contract: c, source: s, columns: columns}
+func newContractPlan(c *contract.Contract, s *contract.Source, columns []*shape.Column, checks []valueCheck) *contractPlan {
+	p := &contractPlan{Contract: c, source: s, columns: columns, checks: checks}
 	for i, column := range columns {
 		f := &s.Fields[i]
 		inKey, inCondition := slices.Contains(c.Key, f.Name), s.Reads(f.Name)

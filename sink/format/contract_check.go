@@ -83,7 +83,10 @@ func (enc *Encoder) checkSource(c *contract.Contract, s *contract.Source, change
 	}
 	switch tables := existingTables(slices.Concat(s.Tables, changed), table); {
 	case len(tables) == 1:
-		_, violations := enc.bindSource(c, s, tables[0])
+		indexes, violations := bindIndexes(c, s, tables[0])
+		if violations == nil {
+			_, violations = enc.bindSource(c, s, tables[0], indexes)
+		}
 		return violations
 	case len(tables) > 1:
 		return []error{&contract.Violation{
@@ -99,14 +102,19 @@ func (enc *Encoder) checkSource(c *contract.Contract, s *contract.Source, change
 	return nil
 }
 
-// bindSource returns the column of each field of s, which is nil if the column is absent.
-func (enc *Encoder) bindSource(c *contract.Contract, s *contract.Source, t *schema.Table) (columns []*shape.Column, violations []error) {
+// bindIndexes is [contract.Contract.Bind] with separate violations.
+func bindIndexes(c *contract.Contract, s *contract.Source, t *schema.Table) ([]int, []error) {
 	indexes, err := c.Bind(s, t)
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return nil, joined.Unwrap()
+		return indexes, joined.Unwrap()
 	} else if err != nil {
-		return nil, []error{err}
+		return indexes, []error{err}
 	}
+	return indexes, nil
+}
+
+// bindSource returns the column of each field of s, which is nil if the column is absent.
+func (enc *Encoder) bindSource(c *contract.Contract, s *contract.Source, t *schema.Table, indexes []int) (columns []*shape.Column, violations []error) {
 	columns = make([]*shape.Column, len(indexes))
 	for i, index := range indexes {
 		if index < 0 {

@@ -101,7 +101,7 @@ func (w *writer) publishChange(before, after []event.Value) error {
 	}
 	switch op, err := c.publishedOp(w.op, w.Row); {
 	case err != nil:
-		if err = w.rejectSince(w.mark(), err); err != nil || w.op != event.Delete {
+		if err = w.rejectSince(w.mark(), err); err != nil || w.op != event.Delete || c.checkValues(w.Row, true) != nil {
 			return err
 		}
 		return w.publishTombstone(false)
@@ -144,6 +144,11 @@ func (c *contractPlan) checkImages(t *schema.Table, r *shape.Row) error {
 // publishedOp returns the effect of a row change on the contract's topic, or 0 if it has none.
 func (c *contractPlan) publishedOp(op event.Op, r *shape.Row) (_ event.Op, err error) {
 	r.Room.Reset()
+	if len(c.checks) > 0 {
+		if err := c.checkValues(r, false); err != nil {
+			return 0, err
+		}
+	}
 	was, is := op == event.Update || op == event.Delete, op != event.Delete
 	if c.whereAfter != nil {
 		if op == event.Update && sameValues(c.reads, r.Images[shape.Before], r.Images[shape.After]) {

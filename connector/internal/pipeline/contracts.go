@@ -14,7 +14,7 @@ type Contracts struct {
 	HasChangeTopic func(schema.ID) bool
 	// CheckDDL is called for each statement that changes tables. If it returns an error, Run
 	// returns that error once all earlier transactions are durable.
-	CheckDDL func(*event.DDL) error
+	CheckDDL func(context.Context, *event.DDL) error
 	// StoreState commits a state to the sink and waits until it is durable.
 	StoreState func(context.Context, event.State) error
 }
@@ -23,16 +23,20 @@ func (c *Contracts) hasChangeTopic(id schema.ID) bool { return c == nil || c.Has
 
 func isForOneContract(r *event.Rows) bool { return r.Output != "" && r.Output != event.ChangeTopicOnly }
 
-// checkContracts stops the pipeline before a statement that breaks a contract. If the earlier
-// transactions cannot be delivered, it returns the sink's error, so that they are retried.
+// checkContracts stops the pipeline before a statement that breaks a contract.
 func (p *pipeline) checkContracts(ctx context.Context, d *event.DDL) error {
 	if p.Contracts == nil {
 		return nil
 	}
-	violation := p.Contracts.CheckDDL(d)
-	if violation == nil {
-		return nil
+	if err := p.Contracts.CheckDDL(ctx, d); err != nil {
+		return p.stopAfterDelivery(ctx, err)
 	}
+	return nil
+}
+
+// stopAfterDelivery returns the violation once the earlier transactions are durable. If they cannot be
+// delivered, it returns the sink's error, so that they are retried.
+func (p *pipeline) stopAfterDelivery(ctx context.Context, violation error) error {
 	p.batch.dropOpen()
 	if err := p.flushAndWait(ctx, 0); err != nil {
 		return err

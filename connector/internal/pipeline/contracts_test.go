@@ -192,7 +192,7 @@ func TestContracts_StopWaitsForSlowSink(t *testing.T) {
 		violation, sink := errors.New("violation"), &pipelinetest.Recorder{Full: make(chan struct{})}
 		items := append(large(2), event.DDL{Changes: []schema.Change{{Kind: schema.Dropped}}}, event.Commit{Position: event.Position{Offset: 99}})
 		c := testConfig(&pipelinetest.Scripted{Items: items}, sink, pipelinetest.Numbered{}, 1<<20)
-		c.Contracts = &Contracts{HasChangeTopic: hasChangeTopic, CheckDDL: func(*event.DDL) error { return violation }}
+		c.Contracts = &Contracts{HasChangeTopic: hasChangeTopic, CheckDDL: func(context.Context, *event.DDL) error { return violation }}
 		time.AfterFunc(10*drainTimeout, func() { close(sink.Full) })
 		if err := runToEnd(t.Context(), c); !errors.Is(err, violation) || len(sink.Seen) != 4 || sink.Commits[len(sink.Commits)-1].Position.Offset != 4 {
 			t.Errorf("got %v after the records %v and the states %v", err, sink.Seen, sink.Commits)

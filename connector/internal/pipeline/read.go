@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/format"
 )
 
@@ -233,6 +234,8 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan table
 	plan.Plan, err = p.Encoder.Plan(t)
 	if err == nil {
 		p.plans[t] = plan
+	} else if _, ok := errors.AsType[*contract.Violation](err); ok {
+		err = p.stopAfterDelivery(ctx, fmt.Errorf("after %s: %w", p.state.Position, err))
 	}
 	return plan, err
 }

@@ -302,10 +302,20 @@ func TestContract_StopEditResume(t *testing.T) {
 	f.fails(f.name, f.db+".orders.v1", "total", "after the statement at binlog", "from")
 	f.checkEvents("$d.orders.v1", want[0])
 
-	f.restartWith(strings.Replace(shopOrders, "[amount]", "[price]", 1))
-	f.fails(f.name, "price", "as defined at the connector's position")
+	f.restartWith(strings.Replace(shopOrders, "[amount]", "[cost]", 1))
+	f.fails(f.name, "has no column cost")
 	f.restartWith(strings.Replace(shopOrders, "[amount]", "[price, amount]", 1))
 	f.checkEvents("$d.orders.v1", want...)
+
+	f.exec("ALTER TABLE $d.orders MODIFY price BIGINT UNSIGNED", "INSERT INTO $d.orders VALUES (3, NULL), (4, 1 << 63), (5, 50)",
+		"DELETE FROM $d.orders WHERE id = 3", "UPDATE $d.orders SET price = 0 WHERE id = 4", "ALTER TABLE $d.orders MODIFY price INT NOT NULL")
+	f.fails(f.name, "revert the statement")
+	f.Stop()
+	f.start()
+	f.await("$d.letters", 4)
+	if records := f.await("$d.orders.v1", 4); !bytes.Contains(records[2].Value, []byte(`"total":50`)) || records[3].Value != nil {
+		t.Errorf("got %s and %s, want order 5 and a tombstone", records[2].Value, records[3].Value)
+	}
 
 	f.exec("DROP DATABASE $d")
 	f.fails(f.name, f.db+".orders.v1", "after the statement at binlog")
