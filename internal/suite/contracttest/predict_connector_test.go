@@ -110,6 +110,11 @@ type change struct {
 func (s *scenario) decodeChange(key, value message) change {
 	decodeRow := func(name string) (values []string) {
 		if row, ok := value.Payload[name].(map[string]any); ok {
+			for _, source := range []string{"first", "second"} {
+				if inner, ok := row[source].(map[string]any); ok {
+					row = inner
+				}
+			}
 			for _, f := range s.fields {
 				values = append(values, f.normalize(fmt.Sprint(row[f.name]), row[f.name] != nil))
 			}

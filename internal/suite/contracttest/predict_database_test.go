@@ -130,7 +130,9 @@ func (d database) selectRow(s *scenario, t table) (values []string) {
 	var list []string
 	for _, f := range s.fields {
 		c := t.columnOf(f)
-		if f.fieldType == "string" && c.hasType("bit", "zerofill", "year") {
+		if f.masked && c.name != "NULL" {
+			c.name = "'***'"
+		} else if f.fieldType == "string" && c.hasType("bit", "zerofill", "year") {
 			c.name += "+0"
 		}
 		list = append(list, fmt.Sprintf("IF(%s IS NULL, NULL, %s)", c.name, fmt.Sprintf(f.selected, c.name)))

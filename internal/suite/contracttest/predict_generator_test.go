@@ -34,9 +34,9 @@ var families = []family{
 // field is a field of the contract. The names of its past and future columns start with its name.
 type field struct {
 	family
-	name                string
-	from                []string
-	optional, droppable bool
+	name                        string
+	from                        []string
+	optional, droppable, masked bool
 }
 
 // scenario is a random contract and a generator of statements for its table. Field a is the key,
@@ -46,6 +46,7 @@ type scenario struct {
 	fields           []field
 	tables           []string
 	filtered, stream bool
+	twoSources       bool // the contract also publishes the table other
 }
 
 var tableNames = []string{"orders", "purchases", "other", "ghost"}
@@ -66,13 +67,15 @@ func newScenario(seed, server uint64) *scenario {
 		if !s.oneIn(4) {
 			f.from = []string{name + "_new", name}
 		}
+		f.masked = f.fieldType == "string" && !s.oneIn(3)
 		s.fields = append(s.fields, f)
 	}
+	s.twoSources = s.stream && s.oneIn(2)
 	return s
 }
 
 func (s *scenario) contract() string {
-	lines := []string{"topic: " + publishedTopic, "table: [shop." + strings.Join(s.tables, ", shop.") + "]", "key: a", "fields:"}
+	lines := []string{"fields:"}
 	for _, f := range s.fields {
 		from := strings.Join(f.from, ", ")
 		if f.droppable {
@@ -83,10 +86,14 @@ func (s *scenario) contract() string {
 	if s.filtered {
 		lines = append(lines, "where: b > 0")
 	}
-	if s.stream {
-		lines = append(lines, "kind: stream")
+	head, table := "topic: "+publishedTopic+"\nkey: a\n", "table: [shop."+strings.Join(s.tables, ", shop.")+"]"
+	if s.twoSources {
+		return head + fmt.Sprintf("tables:\n- name: first\n  %s\n  %s\n- name: second\n  table: shop.other\n  %[2]s", table, strings.Join(lines, "\n  "))
 	}
-	return strings.Join(lines, "\n")
+	if s.stream {
+		head += "kind: stream\n"
+	}
+	return head + table + "\n" + strings.Join(lines, "\n")
 }
 
 func (s *scenario) properties() map[string]string {
@@ -103,6 +110,15 @@ func (s *scenario) properties() map[string]string {
 		if s.oneIn(6) {
 			props[p[0]] = p[1]
 		}
+	}
+	var masked []string
+	for _, f := range s.fields {
+		if f.masked {
+			masked = append(masked, `shop\..*\.`+f.name+"(_new)?")
+		}
+	}
+	if masked != nil {
+		props["column.mask.with.3.chars"] = strings.Join(masked, ",")
 	}
 	return props
 }
@@ -175,7 +191,7 @@ func (s *scenario) nextStatements(tables []table) []string {
 	switch s.IntN(12) {
 	case 0:
 		return []string{
-			"CREATE TABLE ghost LIKE " + name, "ALTER TABLE ghost " + clauses,
+			"CREATE TABLE ghost " + pick(s, "LIKE ", "LIKE ", "(UNIQUE u (a)) SELECT * FROM ") + name, "ALTER TABLE ghost " + clauses,
 			fmt.Sprintf("RENAME TABLE %s TO retired, ghost TO %[1]s", name), "DROP TABLE IF EXISTS retired",
 		}
 	case 1:
@@ -184,11 +200,16 @@ func (s *scenario) nextStatements(tables []table) []string {
 		return []string{pick(s, "TRUNCATE "+name, "DROP TABLE IF EXISTS "+target, s.createTable("IF NOT EXISTS "+target),
 			s.replaceTable(target), "CREATE UNIQUE INDEX u ON "+name+" (a)", "DROP INDEX u ON "+name,
 			fmt.Sprintf("RENAME TABLE %s TO swap, other TO %[1]s, swap TO other", name))}
+	case 3:
+		return []string{pick(s, "/*!50100 ALTER TABLE "+name+" "+clauses+" */", "/*!80000 ALTER TABLE "+name+" "+clauses+" */", "/*M! ALTER TABLE "+name+" "+clauses+" */",
+			"SET STATEMENT lock_wait_timeout=60 FOR ALTER TABLE "+name+" "+clauses, "OPTIMIZE TABLE "+name)}
 	}
 	return []string{"ALTER TABLE " + name + " " + clauses}
 }
 
-func (s *scenario) publishes(t table) bool { return slices.Contains(s.tables, t.name) }
+func (s *scenario) publishes(t table) bool {
+	return slices.Contains(s.tables, t.name) || s.twoSources && t.name == "other"
+}
 
 // value returns an SQL value for a column. Without strict mode, the server clamps a number to the
 // column's range, so the extremes of every type are frequent.

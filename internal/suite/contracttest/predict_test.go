@@ -165,6 +165,9 @@ func (r *trial) observe() outcome {
 	}
 	records, running := r.catchUp()
 	if !running {
+		if strings.Contains(fmt.Sprint(r.connector.err), "would not mask it") {
+			return outcome{Stop: "encoding-fails"}
+		}
 		r.t.Fatalf("the connector stopped at a row: %v", r.connector.err)
 	}
 	changed := map[string]bool{}
