@@ -91,6 +91,7 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 		{"check m --schema empty.sql --database shop --contract both.yaml", 2, "no statements"},
 		{"check --unknown", 2, "unknown flag"},
 		{"init shop.orders --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},
+		{"init shop.`orders` --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},
 		{"init shop.order --schema m/V1__a.sql", 1, "not found"},
 	} {
 		var out strings.Builder

@@ -32,9 +32,9 @@ Columns that the connector excludes are omitted.`,
 }
 
 func runContractInit(cmd *cobra.Command, f *contractInputs, name, topic string) error {
-	id, err := tableID(name)
-	if err != nil {
-		return fmt.Errorf("table %q must have the form database.table", name)
+	id, ok := contract.ParseTableName(name)
+	if !ok {
+		return fmt.Errorf("table %q must have the form database.table, with backticks around a name that contains a dot or space", name)
 	}
 	if err := f.validate(); err != nil {
 		return err

@@ -43,12 +43,20 @@ func (s nameSet) parse(n *node) string {
 	return name
 }
 
-func parseTableName(n *node) schema.ID {
-	m := tableNamePattern.FindStringSubmatch(n.scalar())
+// ParseTableName parses DATABASE.TABLE. Either name may be in backticks.
+func ParseTableName(text string) (id schema.ID, ok bool) {
+	m := tableNamePattern.FindStringSubmatch(text)
 	if m == nil {
+		return id, false
+	}
+	return schema.ID{Database: unquoteName(m[1]), Name: unquoteName(m[2])}, true
+}
+
+func parseTableName(n *node) schema.ID {
+	id, ok := ParseTableName(n.scalar())
+	if !ok {
 		n.fail("invalid table name %.140q; write DATABASE.TABLE, with backticks around a name that contains a dot or space, as in \"shop.`a.b`\"", n.text)
 	}
-	id := schema.ID{Database: unquoteName(m[1]), Name: unquoteName(m[2])}
 	if id.IsSystem() {
 		n.fail("cannot publish %s, which is a system table; choose a table in another database", id)
 	}
