@@ -97,7 +97,7 @@ func checkClauses(tokens []token) error {
 	return nil
 }
 
-var errNoDatabase = errors.New("no database is selected; set the default database, or add a USE statement")
+var errNoDatabase = errors.New("no database is selected; pass --database, or add a USE statement")
 
 func (s *Session) checkDatabase(name string) error {
 	t := s.tracker

@@ -177,7 +177,7 @@ func (t *Tracker) disableNewerComments(statement string, mode uint64) string {
 		if m := versionComment.FindStringSubmatch(l.rest); m != nil {
 			v, _ := strconv.Atoi(m[2])
 			onlyMySQL := m[1] == "" && v >= 50700 && v <= 99999
-			if v == 999999 || onlyMySQL && t.flavor == FlavorMariaDB || t.serverOlderThan(v/10000, v/100%100, v%100) {
+			if v == 99999 || v == 999999 || onlyMySQL && t.flavor == FlavorMariaDB || t.serverOlderThan(v/10000, v/100%100, v%100) {
 				text[len(text)-len(l.rest)+len("/*")] = ' '
 				_, l.rest, _ = strings.Cut(l.rest, "*/")
 				continue

@@ -59,7 +59,7 @@ func runContractInit(cmd *cobra.Command, f *contractInputs, name, topic string) 
 	}
 	table := g.tracker.Table(id)
 	if table == nil {
-		return fmt.Errorf("table %s: %s", id, cmp.Or(g.tracker.Unread()[g.tracker.Stored(id)], "not found in the table definitions"))
+		return fmt.Errorf("table %s: %s", id, cmp.Or(g.tracker.Unread()[g.tracker.Stored(id)], "not found in the table definitions, which omit views"))
 	}
 	text, err := contract.Generate(table, topic, func(column string) bool { return g.configs[0].Filter.Column(table.ID, column) })
 	if err != nil {

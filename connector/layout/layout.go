@@ -99,14 +99,19 @@ type Records struct {
 	sample *shape.Row
 }
 
-// SampleValue returns what a text column publishes for a fixed value, after its mask or hash.
-func (r *Records) SampleValue(column int) (text string) {
-	visitColumns(r.Insert.Value, func(c *shape.Column) {
-		if c.Index == column {
-			text = string(c.Reading.Read(&r.sample.Images[c.Image][column], r.sample.Room).Bytes)
-		}
-	})
-	return text
+// SampleStrings returns what the string columns in n publish for fixed values. It reveals the changes
+// that a schema does not, such as the length of a hash or the scale of a decimal string.
+func (r *Records) SampleStrings(n *shape.Node) (samples []string) {
+	if n == nil {
+		return nil
+	}
+	if c, ok := n.Source.(*shape.Column); ok && n.Schema.Kind == shape.String {
+		return []string{string(c.Reading.Read(&r.sample.Images[c.Image][c.Index], r.sample.Room).Bytes)}
+	}
+	for _, part := range n.Parts {
+		samples = append(samples, r.SampleStrings(part)...)
+	}
+	return samples
 }
 
 // Describe returns the records of t. An error means that no row of t can be encoded.

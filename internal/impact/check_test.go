@@ -130,6 +130,9 @@ func TestCheck_Fields(t *testing.T) {
 		{"", "ALTER TABLE t ALTER email SET DEFAULT 'secret'; ALTER TABLE t MODIFY n INT NOT NULL FIRST", "1:schema-changed 2:schema-changed"},
 		{"", "ALTER TABLE t MODIFY id BIGINT", "1:key-changed 1:type-widened"},
 		{"key.converter=org.apache.kafka.connect.json.JsonConverter\nkey.converter.schemas.enable=false", "ALTER TABLE t MODIFY id BIGINT", "1:type-widened"},
+		{"decimal.handling.mode=string\nmessage.key.columns=d.t:total", "ALTER TABLE t MODIFY total DECIMAL(30,2); ALTER TABLE t MODIFY total DECIMAL(32,4)", "2:key-changed"},
+		{mask + unwrapped + "ValueToKey\n.fields=email", "ALTER TABLE t MODIFY email TEXT", "1:hash-changed 1:key-changed"},
+		{"message.key.columns=d.t:state", "ALTER TABLE t MODIFY email TEXT; /*!99999 DROP TABLE t */", ""},
 		{"message.key.columns=d.t:email", renameEmail, "1:key-column-missing 1:key-changed 1:field-renamed"},
 		{"value.converter=io.debezium.converters.CloudEventsConverter", renameEmail, "1:field-renamed"},
 	})
@@ -210,6 +213,7 @@ func TestCheck_Transforms(t *testing.T) {
 		{groovy + "value.after?.at > 5", "ALTER TABLE t MODIFY at DATETIME(6)", "1:unit-changed"},
 		{groovy + "value.after?.at > 5\ntransforms=x,e\ntransforms.e.type=ExtractField$Value\ntransforms.e.field=op", "ALTER TABLE t MODIFY at DATETIME(6)", "1:unit-changed"},
 		{unwrapped + "ReplaceField$Value\n.exclude=at", "ALTER TABLE t MODIFY at DATETIME(6)", ""},
+		{unwrapped + "Cast$Value\n.spec=n:string", "ALTER TABLE t MODIFY n BIGINT NOT NULL; ALTER TABLE t MODIFY n TEXT NOT NULL", "2:type-changed/warning 2:values-unlogged"},
 		{unwrapped + "ValueToKey\n.fields=email", renameEmail + "; ALTER TABLE t ADD c INT", "1:transform-fails!"},
 		{enveloped + "PartitionRouting\n.partition.payload.fields=change.email\n.partition.topic.num=2", renameEmail, "1:transform-field-missing 1:field-renamed"},
 		{enveloped + "TimezoneConverter\n.converted.timezone=+01:00\n.include.list=source:t:at", "ALTER TABLE t DROP at", "1:transform-field-missing 1:field-removed"},
@@ -237,6 +241,10 @@ func TestCheck_SampleRowFitsEveryType(t *testing.T) {
 		if len(found) != 1 || found[0].Code != tableDropped {
 			t.Errorf("%s: %+v", transform, found)
 		}
+	}
+	const stringKeys = "message.key.columns=d.t:.*\ndecimal.handling.mode=string\nbinary.handling.mode=hex\ntime.precision.mode=isostring"
+	if found := check(t, dump+")", stringKeys, "ALTER TABLE t ADD INDEX (c0)"); len(found) > 0 {
+		t.Errorf("got %+v", found)
 	}
 }
 

@@ -95,7 +95,7 @@ var codes = map[string]struct {
 	severity Severity
 	fix      string
 }{
-	invalidStatement:     {Error, "correct the statement, or check that the table definitions precede this migration"},
+	invalidStatement:     {Error, "correct the statement, or pass --after if the table definitions already include this migration"},
 	hiddenDDL:            {Error, "write the DDL as plain statements, or check it separately and add -- cdcd:accept hidden-ddl"},
 	unknownDefinition:    {Error, "declare every column in CREATE TABLE, or exclude the table"},
 	unknownCode:          {Warning, "use the code that the finding shows"},

@@ -49,16 +49,22 @@ type recordDiff struct {
 	changed    bool // see Finding.SchemaChanged
 }
 
-func (d *recordDiff) compareRecord(a, b transform.Branch) {
-	if x, y, differ := d.findDifference(a.Key, b.Key); differ {
+func (d *recordDiff) compareKeys(a, b transform.Branch) {
+	x, y, differ := d.findDifference(a.Key, b.Key)
+	if differ {
 		d.noteChange(d.converters.Key, d.old.KeySchemas, d.next.KeySchemas)
-		if !bytes.Equal(d.sampleKey(a.Topic, x), d.sampleKey(b.Topic, y)) {
-			d.found = append(d.found, Finding{
-				Code: keyChanged, Before: describeKey(x), After: describeKey(y), Fix: layout.KeyChangeFix(x, y, d.next.Table),
-				Message: fmt.Sprintf("the serialized keys of table %s change; rows may move to other partitions, and a compacted topic retains the old keys", d.next.ID),
-			})
-		}
 	}
+	before, after := d.old.SampleStrings(a.Key), d.next.SampleStrings(b.Key)
+	if differ && !bytes.Equal(d.sampleKey(a.Topic, x), d.sampleKey(b.Topic, y)) || len(before) == len(after) && !slices.Equal(before, after) {
+		d.found = append(d.found, Finding{
+			Code: keyChanged, Before: describeKey(x), After: describeKey(y), Fix: layout.KeyChangeFix(x, y, d.next.Table),
+			Message: fmt.Sprintf("the serialized keys of table %s change; rows may move to other partitions, and a compacted topic retains the old keys", d.next.ID),
+		})
+	}
+}
+
+func (d *recordDiff) compareRecord(a, b transform.Branch) {
+	d.compareKeys(a, b)
 	if x, y, differ := d.findDifference(a.Value, b.Value); differ {
 		d.noteChange(d.converters.Value, d.old.ValueSchemas, d.next.ValueSchemas)
 		d.compareField("field ", "", x, y)
@@ -70,25 +76,30 @@ func (d *recordDiff) compareRecord(a, b transform.Branch) {
 	}
 }
 
-// compareTransformInputs reports the time columns that a transform now reads in another unit. The
-// transform's output may keep its schema.
+// compareTransformInputs reports the columns that a transform now reads in another unit, type or
+// scale, although its output keeps its schema.
 func (d *recordDiff) compareTransformInputs() {
-	inputs := recordDiff{converters: d.converters, old: d.old, next: d.next}
 	for _, use := range sortUses(d.next.fields) {
 		for j := range d.next.Columns {
 			if i := d.next.successor(j, d.old.version); i >= 0 && !use.Hides && d.next.fields[use] && d.next.namesColumn(use.Field, j) {
-				if a, b := d.old.field(i).Schema, d.next.field(j); a != nil && timeUnit(a) != timeUnit(b.Schema) {
-					inputs.compareField("field ", b.Name, a, b.Schema)
-				}
+				d.compareInput(use, d.old.field(i).Schema, d.next.field(j).Schema)
 			}
 		}
 	}
-	for _, f := range inputs.found {
-		if !slices.ContainsFunc(d.found, func(known Finding) bool {
-			return known.Code == f.Code && known.Before == f.Before && known.After == f.After
-		}) {
-			d.found = append(d.found, f)
+}
+
+func (d *recordDiff) compareInput(use transform.FieldUse, a, b *shape.Schema) {
+	input := recordDiff{converters: d.converters, old: d.old, next: d.next}
+	input.compareField("in the input of transforms."+use.Step+", field ", use.Field, a, b)
+	for _, f := range input.found {
+		reported := slices.ContainsFunc(d.found, func(known Finding) bool { return known.Code == f.Code && known.Before == f.Before && known.After == f.After })
+		if reported || !slices.Contains([]string{unitChanged, typeChanged, scaleChanged}, f.Code) {
+			continue
 		}
+		if f.Fix = "check that the transform produces the same results"; timeUnit(a) == timeUnit(b) {
+			f.Severity = Warning // the transform may exist to absorb this change
+		}
+		d.found = append(d.found, f)
 	}
 }
 
@@ -144,6 +155,8 @@ func (d *recordDiff) compareField(part, path string, a, b *shape.Schema) {
 		report(unitChanged, "changes from "+timeUnit(a)+" to "+timeUnit(b))
 	case a.Name == b.Name && (a.Kind < b.Kind && b.Kind <= shape.Int64 || a.Kind == shape.Float32 && b.Kind == shape.Float64):
 		report(typeWidened, "gets a wider type")
+	case a.Kind == shape.Int16 && b.Kind == shape.Boolean:
+		report(typeChanged, "changes its type, unless the connector already tracks it as BOOL, which a server prints as TINYINT(1)")
 	case a.Kind != b.Kind || a.Name != b.Name:
 		report(typeChanged, "changes its type")
 	case a.Scale() != b.Scale():

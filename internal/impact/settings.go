@@ -43,6 +43,11 @@ func (d *description) exposure(i int) exposure {
 	return published
 }
 
+// sampleColumn returns what column i publishes for a fixed value, before the transforms.
+func (d *description) sampleColumn(i int) []string {
+	return d.SampleStrings(d.Insert.Value.Field("after").Field(d.field(i).Name))
+}
+
 // keyContains reports whether a record key contains column i. Masks and lists do not apply to keys.
 func (d *description) keyContains(i int) bool {
 	return slices.Contains(layout.Columns(d.Insert.Key), i)
@@ -62,13 +67,10 @@ func (c *connector) compareSettings(old, next *description) []Finding {
 		switch {
 		case (before != published || old.transformsHide(i)) && !old.keyContains(i) && next.keyContains(j):
 			f = Finding{Code: columnExposed, Message: fmt.Sprintf("the hidden column %s becomes part of the record key, which is not masked or filtered", to)}
-		case before == masked && after == masked && old.successor(i, next.version) == j && old.SampleValue(i) != next.SampleValue(j) && next.publishes(j):
+		case before == masked && after == masked && old.successor(i, next.version) == j && !slices.Equal(old.sampleColumn(i), next.sampleColumn(j)) && !next.isNew && next.publishes(j):
 			f = Finding{
 				Code: hashChanged, Before: old.describeColumn(i), After: next.describeColumn(j),
 				Message: fmt.Sprintf("the same value of column %s gets another hash or mask; a hash is cut to the column's length", to),
-			}
-			if next.isNew {
-				f.Severity = Warning
 			}
 		case from == to || before == after:
 			continue
