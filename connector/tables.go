@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/contractcheck"
+	"cdcd/connector/internal/publish"
 	"cdcd/schema"
 	"cdcd/sink/target"
 	"cdcd/source"
@@ -39,6 +41,17 @@ func DecodeTable(v schema.Version, stored []byte) (*schema.Table, error) {
 func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*schema.Tracker, error) {
 	t := newTracker(source.ServerInfo{Flavor: cfg.Flavor})
 	return t, t.Restore(history, v)
+}
+
+// PublishedContracts returns the values of cdcd.contracts that a schema history records, newest
+// first. They include the last definitions of removed topics, but no contract that failed to start.
+func PublishedContracts(history []*schema.Table) ([]string, error) {
+	var stored string
+	for _, entry := range history {
+		stored = cmp.Or(entry.Contracts, stored)
+	}
+	revisions, err := publish.DecodeHistory(stored)
+	return slices.DeleteFunc(revisions.Texts(), func(text string) bool { return text == "" }), err
 }
 
 // storeTables saves table definitions in the schema history. Call it before encoding any row

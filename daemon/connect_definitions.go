@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"cdcd/connector"
 	"cdcd/event"
 	"cdcd/internal/offline"
 	"cdcd/offsets"
@@ -13,12 +14,11 @@ import (
 // Definitions returns the worker's defaults and the latest definitions of a connector's tables.
 func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Connector, error) {
 	d := offline.Connector{Worker: c.settings.worker().Properties, Tables: []*schema.Table{}}
-	stored, err := c.node.Store(name, 0).History(ctx)
-	if err != nil || len(stored) == 0 {
+	history, err := readHistory(ctx, c.node.Store(name, 0))
+	if err != nil || len(history) == 0 {
 		return d, wrapUnavailable(err)
 	}
-	history, err := new(tableCache).decodeTables(stored)
-	if err != nil {
+	if d.Published, err = connector.PublishedContracts(history); err != nil {
 		return d, err
 	}
 	tracker := schema.New()

@@ -4,26 +4,52 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 
+	"cdcd/cluster"
+	"cdcd/connector"
+	"cdcd/connector/config"
+	"cdcd/connector/configfile"
 	"cdcd/connector/property"
-	"cdcd/event"
 	"cdcd/offsets"
 )
 
 // errContractEdit means that a connector file would break the consumers of a published topic.
 var errContractEdit = errors.New("incompatible change to a published topic")
 
-// checkContractEdit compares a new configuration with the stored one, if the connector exists.
-func (s submission) checkContractEdit(name string, props property.Map) error {
-	var sealed []byte
-	var keys event.KeyVersion
-	s.registry.Read(func(st *offsets.State) { sealed, keys = st.Config(name), st.Offset(name).Keys })
-	stored, err := openConfig(s.key, name, sealed)
-	if err != nil {
-		// Contracts and formats are not encrypted, so a new cluster.secret does not hide them.
-		_ = json.Unmarshal(sealed, &stored)
+// readPublished returns what a connector's new configuration must be compatible with.
+func readPublished(ctx context.Context, node *cluster.Node, key property.Key, name string) (p config.Published, err error) {
+	var own []byte
+	others := map[string][]byte{}
+	node.Read(func(s *offsets.State) {
+		own, p.Keys = s.LastConfig(name), s.Offset(name).Keys
+		for _, other := range s.Connectors() {
+			others[other] = s.Config(other)
+		}
+	})
+	delete(others, name)
+	open := func(name string, sealed []byte) property.Map {
+		props, err := openConfig(key, name, sealed)
+		if err != nil {
+			// Contracts and formats are not encrypted, so a new cluster.secret does not hide them.
+			_ = json.Unmarshal(sealed, &props)
+		}
+		return props
 	}
-	return s.worker.CheckContractEdit(stored, props, keys)
+	p.Config, p.Others = open(name, own), map[string]property.Map{}
+	for other, sealed := range others {
+		p.Others[other] = open(other, sealed)
+	}
+	p.Contracts, err = readPublishedContracts(ctx, node.Store(name, 0))
+	return p, err
+}
+
+func readPublishedContracts(ctx context.Context, store historyReader) ([]string, error) {
+	history, err := readHistory(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	return connector.PublishedContracts(history)
 }
 
 // CheckContractEdit rejects a configuration that changes a published topic incompatibly.
@@ -34,5 +60,24 @@ func (c connectWorker) CheckContractEdit(ctx context.Context, name string, props
 	if err := c.node.Sync(ctx); err != nil {
 		return wrapUnavailable(err)
 	}
-	return submission{registry: c.node, key: c.key, worker: c.settings.worker()}.checkContractEdit(name, props)
+	published, err := readPublished(ctx, c.node, c.key, name)
+	if err != nil {
+		return wrapUnavailable(err)
+	}
+	return c.settings.worker().CheckContractEdit(published, props)
+}
+
+// checkContractEdit is the same check for a connector file.
+func (s submission) checkContractEdit(ctx context.Context, f configfile.Connector) error {
+	if f.Config[property.Contracts] == "" {
+		return nil
+	}
+	published, err := readPublished(ctx, s.node, s.key, f.Name)
+	if err != nil {
+		return err
+	}
+	if err := s.worker.CheckContractEdit(published, f.Config); err != nil {
+		return fmt.Errorf("%s: %w:\n%w", f.Path, errContractEdit, f.LocateContractErrors(err))
+	}
+	return nil
 }

@@ -25,11 +25,14 @@ func TestContractEdit_REST(t *testing.T) {
 	}
 	n.expect("PUT"+path, shopWith(property.Map{property.ContractFiles: t.TempDir()}), 400, "only in a connector file")
 	n.expect("PUT"+path, shopWith(property.Map{property.Contracts: ordersContract}), 201, "")
+	// The connector has never run, so its contract may still change.
+	n.expect("PATCH"+path, property.Map{property.Contracts: withWhere}, 200, "")
+	n.expect("PUT /connectors/copy/config", shopWith(property.Map{property.Contracts: ordersContract}), 400, "connector shop publishes orders.v1")
+	n.expect("PATCH"+path, property.Map{property.Contracts: ordersContract}, 200, "")
 	before := revision()
-	edited := shopWith(property.Map{"name": "shop", property.Contracts: withWhere})
-	n.expect("PUT"+path, edited, 400, "orders.v2")
-	n.expect("PATCH"+path, property.Map{property.Contracts: withWhere}, 400, "orders.v2")
-	n.expect("PUT /connector-plugins/MySqlConnector/config/validate", edited, 200, "orders.v2")
+	edited := shopWith(property.Map{"name": "shop", property.Contracts: ordersContract, "key.converter": "StringConverter"})
+	n.expect("PUT"+path, edited, 400, "wire format")
+	n.expect("PUT /connector-plugins/MySqlConnector/config/validate", edited, 200, "wire format")
 	n.expect("PATCH"+path, property.Map{"value.converter": "StringConverter"}, 400, "wire format")
 
 	var stored property.Map
@@ -44,9 +47,9 @@ func TestContractEdit_REST(t *testing.T) {
 func TestContractEdit_RefusedAfterNewSecret(t *testing.T) {
 	t.Parallel()
 	node, f := singleNode(t), newFiles(t, nil)
-	for want, text := range []string{ordersContract, withWhere} {
-		s := submission{registry: node, key: f.key, dataDir: f.data, log: f.log}
-		props := shopWith(property.Map{property.Contracts: text, "database.password": "hunter2"})
+	for want, converter := range []string{"JsonConverter", "StringConverter"} {
+		s := submission{registry: node, node: node, key: f.key, dataDir: f.data, log: f.log}
+		props := shopWith(property.Map{property.Contracts: ordersContract, "key.converter": converter, "database.password": "hunter2"})
 		rejected, err := submitAndWait(t.Context(), s, []configfile.Connector{{Name: "shop", Config: props}})
 		if err != nil || len(rejected.causedBy(errContractEdit)) != want {
 			t.Errorf("rejected %v, error %v", rejected, err)

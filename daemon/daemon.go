@@ -99,7 +99,7 @@ func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus
 
 // run makes the node available for connectors and submits its connector files to the cluster.
 func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.Connector) error {
-	s := submission{registry: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
+	s := submission{registry: d.node, node: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
 		v, err := d.node.LeaderView(ctx)
 		return err == nil && decryptsOnOtherNodes(v, connector), err
 	}}

@@ -51,7 +51,7 @@ type offsetStore interface {
 
 // tableStore reads and edits a connector's table versions in the cluster.
 type tableStore interface {
-	History(ctx context.Context) ([]cluster.StoredTable, error)
+	historyReader
 	// Forget and PutTables modify the schema history, so the caller must call Session first.
 	Forget(ctx context.Context, v offsets.TableVersion) error
 	PutTables(ctx context.Context, tables []cluster.Table) error
@@ -159,8 +159,16 @@ func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file co
 	if noFile == nil {
 		// An unreadable record of the submitted files marks the file as edited.
 		edited, _ := submission{key: key, dataDir: cfg.Node.Data}.changedConnectors([]configfile.Connector{file})
-		if err != nil || len(edited) > 0 && cfg.ConnectorWorker().CheckContractEdit(props, file.Config, stored.Offset.Keys) == nil {
+		if err != nil {
 			return file, nil //nolint:nilerr // the file replaces an unreadable configuration
+		}
+		if len(edited) > 0 {
+			// A reset must remain possible if the history is damaged.
+			contracts, _ := readPublishedContracts(ctx, sc.store)
+			published := config.Published{Contracts: contracts, Config: props, Keys: stored.Offset.Keys}
+			if cfg.ConnectorWorker().CheckContractEdit(published, file.Config) == nil {
+				return file, nil
+			}
 		}
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 
+	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/event"
 	"cdcd/offsets"
@@ -11,7 +12,15 @@ import (
 
 // History returns every stored version of the connector's table definitions, oldest first.
 func (sc *StoredConnector) History(ctx context.Context) ([]*schema.Table, error) {
-	stored, err := sc.store.History(ctx)
+	return readHistory(ctx, sc.store)
+}
+
+type historyReader interface {
+	History(ctx context.Context) ([]cluster.StoredTable, error)
+}
+
+func readHistory(ctx context.Context, store historyReader) ([]*schema.Table, error) {
+	stored, err := store.History(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,7 @@ const submittedFile = "submitted.json"
 // submitted.
 type submission struct {
 	registry registry
+	node     *cluster.Node // provides the schema history, for files with contracts
 	key      property.Key
 	dataDir  string
 	worker   config.Worker
@@ -171,8 +172,8 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 	if err := s.checkFileLevel(f, stored); err != nil {
 		return nil, err
 	}
-	if err := s.checkContractEdit(f.Name, f.Config); err != nil {
-		return nil, fmt.Errorf("%s: %w:\n%w", f.Path, errContractEdit, err)
+	if err := s.checkContractEdit(ctx, f); err != nil {
+		return nil, err
 	}
 	if stored != nil {
 		log.Info("the connector's file replaces the configuration in the cluster")

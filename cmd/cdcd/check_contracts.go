@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"cdcd/connector/config"
+	"cdcd/connector/property"
 )
 
 // addPublishedTopics lists the topics of the connector's contracts. It warns if no list limits the
 // change topics, because a user may expect the contracts to do that.
 func (c *checkResult) addPublishedTopics() {
-	for _, one := range config.Contracts(c.config) {
+	for _, one := range config.Contracts(c.config[property.Contracts]) {
 		c.PublishedTopics = append(c.PublishedTopics, one.Topic)
 	}
 	lists := []string{"database.include.list", "database.exclude.list", "table.include.list", "table.exclude.list"}

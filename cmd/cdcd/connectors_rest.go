@@ -51,7 +51,7 @@ func forEachConnector(cmd *cobra.Command, paths []string, do func(configfile.Con
 			}
 			done, notes, err := do(f)
 			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
+				errs = append(errs, fmt.Errorf("%s: %w", f.Name, f.LocateContractErrors(err)))
 				continue
 			}
 			printf("%s: %s\n", f.Name, done)
@@ -119,7 +119,7 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 		notes = n.addedTablesWarning(ctx, f, config)
 	}
 	if dry {
-		if known[property.Contracts] != "" {
+		if wanted[property.Contracts] != "" {
 			return "would be " + outcome, notes, n.validateConnector(ctx, f) // the edit may be incompatible
 		}
 		return "would be " + outcome, notes, nil
@@ -210,7 +210,14 @@ func (c shownConnector) print(w io.Writer) {
 		printf("topic: %s\n", topic)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Config)) {
-		printf("%s=%s\n", name, c.Config[name])
+		if name != property.Contracts {
+			printf("%s=%s\n", name, c.Config[name])
+			continue
+		}
+		printf("%s=\n", name)
+		for line := range strings.Lines(c.Config[name]) {
+			printf("  %s\n", strings.TrimRight(line, "\r\n"))
+		}
 	}
 }
 

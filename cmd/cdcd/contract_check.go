@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/internal/impact"
 	"cdcd/internal/migration"
@@ -179,12 +180,6 @@ func (f *contractCheckFlags) readMigrations(cmd *cobra.Command, paths []string, 
 // applyLocalFiles applies --connector and --contract to the running connectors, and reports the
 // edits that the cluster would reject.
 func (f *contractCheckFlags) applyLocalFiles(cmd *cobra.Command, running []*offline.Connector, r *contractReport) (all []*offline.Connector, err error) {
-	old := make([][]*contract.Contract, len(running))
-	for i, c := range running {
-		if old[i], err = c.Contracts(); err != nil {
-			return nil, err
-		}
-	}
 	if all, err = f.addConnectorFiles(cmd, running); err != nil {
 		return nil, err
 	}
@@ -201,17 +196,17 @@ func (f *contractCheckFlags) applyLocalFiles(cmd *cobra.Command, running []*offl
 	if err := offline.SetContracts(all, text); err != nil {
 		return nil, err
 	}
-	for i, c := range running {
-		if err := r.checkEdit(c, old[i], overrides); err != nil {
+	for _, c := range running {
+		if err := r.checkEdit(c, overrides); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
 }
 
-// checkEdit compares a connector's contracts with the old ones. It prefers the copies that were
-// parsed from files, because a position in cdcd.contracts is of no use to the user.
-func (r *contractReport) checkEdit(c *offline.Connector, old, overrides []*contract.Contract) error {
+// checkEdit compares a connector's contracts with the published ones. It prefers the copies that
+// were parsed from files, because a position in cdcd.contracts is of no use to the user.
+func (r *contractReport) checkEdit(c *offline.Connector, overrides []*contract.Contract) error {
 	next, err := c.Contracts()
 	if err != nil {
 		return err
@@ -226,6 +221,7 @@ func (r *contractReport) checkEdit(c *offline.Connector, old, overrides []*contr
 			next[i] = inFiles[j]
 		}
 	}
+	old := config.Contracts(c.Published...)
 	for i := range old {
 		if err := contract.CheckEdit(old[i:i+1], next); err != nil {
 			f := errorFinding("incompatible-edit", err)

@@ -28,7 +28,7 @@ func serveCheckedCluster(t *testing.T) string {
 		if _, err := tracker.Apply(schema.DDL{Database: name, Statement: checkedTable}); err != nil {
 			t.Fatal(err)
 		}
-		c := offline.Connector{Name: name, Config: defaultConnector().Config, Tables: tracker.Versions()}
+		c := offline.Connector{Name: name, Config: defaultConnector().Config, Tables: tracker.Versions(), Published: []string{contracts}}
 		c.Config["cdcd.contracts"] = contracts
 		responses[connectorPath(name, "definitions")] = c
 	}

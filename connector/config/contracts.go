@@ -10,11 +10,24 @@ import (
 	"cdcd/sink/contract"
 )
 
-// Contracts returns the contracts of a configuration without resolving its references. It returns
-// none if they are invalid, which [Parse] reports.
-func Contracts(props map[string]string) []*contract.Contract {
-	contracts, _ := contract.Parse(property.Contracts, []byte(props[property.Contracts]))
-	return contracts
+// Contracts returns the first contract of each topic in values of cdcd.contracts. It skips an invalid
+// value, which [Parse] reports.
+func Contracts(texts ...string) (all []*contract.Contract) {
+	seen := map[string]bool{}
+	for _, text := range texts {
+		contracts, _ := contract.Parse(property.Contracts, []byte(text))
+		for _, c := range contracts {
+			if !seen[c.Topic] {
+				all, seen[c.Topic] = append(all, c), true
+			}
+		}
+	}
+	return all
+}
+
+// contractErrorText writes each position as "line 4:7". configfile maps that form back to a file.
+func contractErrorText(err error) string {
+	return strings.ReplaceAll(err.Error(), property.Contracts+":", "line ")
 }
 
 // parseContracts adds the contracts to the record format, and their tables to the filter.
@@ -25,7 +38,7 @@ func (p *parser) parseContracts(c *Config) {
 	c.ContractText = p.v.Text(property.Contracts)
 	contracts, err := contract.Parse(property.Contracts, []byte(c.ContractText))
 	if err != nil {
-		p.fail(property.Contracts, "%s", strings.ReplaceAll(err.Error(), property.Contracts+":", "line "))
+		p.fail(property.Contracts, "%s", contractErrorText(err))
 		return
 	}
 	if p.merged.isInherited("key.converter") || p.merged.isInherited("value.converter") {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"cdcd/connector/property"
 	"cdcd/event"
@@ -21,35 +23,83 @@ import (
 	"cdcd/sink/shape"
 )
 
-// CheckContractEdit rejects a configuration change that could break the consumers of a published
-// topic. The keys argument is the key version in the connector's state. The result joins
-// [property.Error] values.
-func (w Worker) CheckContractEdit(stored, next map[string]string, keys event.KeyVersion) error {
-	before, after := Contracts(stored), Contracts(next)
-	var kept []string
-	for _, c := range after {
-		if slices.ContainsFunc(before, func(old *contract.Contract) bool { return old.Topic == c.Topic }) {
-			kept = append(kept, c.Topic)
-		}
-	}
-	if len(kept) == 0 {
-		return nil
-	}
-	const maxNamed, unused = 5, "If the connector has never run with a contract, you can instead remove it, apply that change, and add it again"
+// Published describes what the consumers of a connector's contracts may depend on.
+type Published struct {
+	Contracts []string                // the values of cdcd.contracts that it has run with, newest first
+	Config    property.Map            // its stored configuration
+	Keys      event.KeyVersion        // the key version in its state
+	Others    map[string]property.Map // the configurations of the other connectors
+}
+
+// CheckContractEdit rejects a configuration that could break the consumers of a published topic.
+// The result joins [property.Error] values.
+func (w Worker) CheckContractEdit(p Published, next property.Map) error {
+	contracts := Contracts(next[property.Contracts])
 	var errs []error
-	if err := contract.CheckEdit(before, after); err != nil {
-		errs = append(errs, property.Error{Name: property.Contracts, Text: err.Error() + ". " + unused})
+	if err := contract.CheckEdit(Contracts(p.Contracts...), contracts); err != nil {
+		errs = append(errs, property.Error{Name: property.Contracts, Text: contractErrorText(err)})
 	}
-	for _, side := range []string{"key", "value", "header"} {
-		a, b := w.converterSettings(stored, side), w.converterSettings(next, side)
-		if maps.Equal(a, b) || reflect.DeepEqual(w.parseWireFormat(a, side, keys), w.parseWireFormat(b, side, keys)) {
-			continue
+	if kept := sharedTopics(Contracts(p.Config[property.Contracts]), contracts); kept != "" {
+		for name, changes := range w.changedConverters(p.Config, next, p.Keys) {
+			errs = append(errs, property.Error{Name: name, Text: fmt.Sprintf(
+				"changing %s would alter the wire format or schema of %s; publish a new topic version from a second connector. "+
+					"If a topic has no records yet, you can instead remove its contract, apply that change, and add it again", changes, kept)})
 		}
-		errs = append(errs, property.Error{Name: side + ".converter", Text: fmt.Sprintf(
-			"changing %s would alter the wire format or schema of %s; publish a new topic version from a second connector. %s",
-			message.List(property.Changes(a, b), maxNamed), message.List(kept, maxNamed), unused)})
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Others)) {
+		if topics := w.conflictingTopics(p.Others[name], next, contracts); topics != "" {
+			errs = append(errs, property.Error{Name: property.Contracts, Text: fmt.Sprintf(
+				"connector %s publishes %s with an incompatible contract or converter; use the same ones, or choose another topic", name, topics)})
+		}
 	}
 	return errors.Join(errs...)
+}
+
+// conflictingTopics lists the topics that another connector publishes in another form. Connectors may
+// share a topic, as the shards of a table do, and either may be the first to append a field.
+func (w Worker) conflictingTopics(other, next property.Map, contracts []*contract.Contract) string {
+	const brokers = "producer.override.bootstrap.servers"
+	text := other[property.Contracts]
+	if other[brokers] != next[brokers] || !slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return strings.Contains(text, c.Topic) }) {
+		return ""
+	}
+	theirs := Contracts(text)
+	if len(maps.Collect(w.changedConverters(other, next, event.DebeziumKeys))) == 0 {
+		theirs = slices.DeleteFunc(theirs, func(c *contract.Contract) bool {
+			one := []*contract.Contract{c}
+			return contract.CheckEdit(one, contracts) == nil || contract.CheckEdit(contracts, one) == nil
+		})
+	}
+	return sharedTopics(theirs, contracts)
+}
+
+// maxNamed limits the topics or properties that an error lists.
+const maxNamed = 5
+
+// sharedTopics lists the topics that both a and b define, or returns "".
+func sharedTopics(a, b []*contract.Contract) string {
+	var topics []string
+	for _, c := range b {
+		if slices.ContainsFunc(a, func(other *contract.Contract) bool { return other.Topic == c.Topic }) {
+			topics = append(topics, c.Topic)
+		}
+	}
+	return message.List(topics, maxNamed)
+}
+
+// changedConverters yields each converter whose wire format differs, and its changed properties.
+func (w Worker) changedConverters(old, next property.Map, keys event.KeyVersion) iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for _, side := range []string{"key", "value", "header"} {
+			a, b := w.converterSettings(old, side), w.converterSettings(next, side)
+			if maps.Equal(a, b) || reflect.DeepEqual(w.parseWireFormat(a, side, keys), w.parseWireFormat(b, side, keys)) {
+				continue
+			}
+			if !yield(side+".converter", message.List(property.Changes(a, b), maxNamed)) {
+				return
+			}
+		}
+	}
 }
 
 // converterSettings returns the properties that determine the key, value or header converter.

@@ -101,14 +101,35 @@ func TestContracts_ConverterEdits(t *testing.T) {
 		{cloudEvents, v + ".data.serializer.type", "avro", false},
 	} {
 		check := func(topic string) error {
-			return Worker{}.CheckContractEdit(shop(v, c.class, property.Contracts, contractText("v1", "a.b")),
-				shop(v, c.class, c.name, c.value, property.Contracts, contractText(topic, "a.b")), event.DebeziumKeys)
+			return Worker{}.CheckContractEdit(Published{Config: shop(v, c.class, property.Contracts, contractText("v1", "a.b")), Keys: event.DebeziumKeys},
+				shop(v, c.class, c.name, c.value, property.Contracts, contractText(topic, "a.b")))
 		}
 		if err := check("v1"); (err == nil) != c.accepted {
 			t.Errorf("%+v: %v", c, err)
 		}
 		if err := check("v2"); err != nil {
 			t.Errorf("%+v with a new topic: %v", c, err)
+		}
+	}
+}
+
+func TestContracts_SharedTopic(t *testing.T) {
+	const note = "  - {name: note, type: string, optional: true}\n"
+	shard := contractText("v1", "shard2.b")
+	p := Published{Others: map[string]property.Map{"first": shop(property.Contracts, contractText("v1", "shard1.b")+note)}}
+	for _, c := range []struct {
+		next     property.Map
+		accepted bool
+	}{
+		{shop(property.Contracts, shard), true},
+		{shop(property.Contracts, shard+note+strings.Replace(note, "note", "more", 1)), true},
+		{shop(property.Contracts, shard+strings.Replace(note, "string", "int64", 1)), false},
+		{shop(property.Contracts, shard, "value.converter", "StringConverter"), false},
+		{shop(property.Contracts, contractText("v", "a.b"), "value.converter", "StringConverter"), true},
+		{shop(property.Contracts, shard+"kind: stream", "producer.override.bootstrap.servers", "other.invalid:9092"), true},
+	} {
+		if err := (Worker{}).CheckContractEdit(p, c.next); (err == nil) != c.accepted {
+			t.Errorf("%v: %v", c.next, err)
 		}
 	}
 }

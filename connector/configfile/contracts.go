@@ -1,10 +1,13 @@
 package configfile
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cdcd/connector/property"
@@ -27,6 +30,26 @@ func ReadContracts(paths ...string) (text string, parsed []*contract.Contract, e
 // ContractFiles returns the files whose text was moved into cdcd.contracts.
 func (c *Connector) ContractFiles() []string { return c.contractFiles }
 
+var contractPosition = regexp.MustCompile(`\bline (\d+)(:\d+: )`)
+
+// LocateContractErrors replaces the positions in a validation error, which refer to cdcd.contracts,
+// with positions in the contract files. It edits the text, because the error may come from a node.
+func (c *Connector) LocateContractErrors(err error) error {
+	text := contractPosition.ReplaceAllStringFunc(err.Error(), func(position string) string {
+		m := contractPosition.FindStringSubmatch(position)
+		line, _ := strconv.Atoi(m[1])
+		i, _ := slices.BinarySearch(c.contractOffsets, line)
+		if i == 0 {
+			return position
+		}
+		return fmt.Sprintf("%s:%d%s", c.contractFiles[i-1], line-c.contractOffsets[i-1], m[2])
+	})
+	if text == err.Error() {
+		return err
+	}
+	return errors.New(text)
+}
+
 // inlineContracts replaces cdcd.contract.files with the text of these files.
 func (c *Connector) inlineContracts() error {
 	r := contractReader{text: c.Config[property.Contracts]}
@@ -43,7 +66,7 @@ func (c *Connector) inlineContracts() error {
 	}
 	if len(r.files) > 0 {
 		delete(c.Config, property.ContractFiles)
-		c.Config[property.Contracts], c.contractFiles = r.text, r.files
+		c.Config[property.Contracts], c.contractFiles, c.contractOffsets = r.text, r.files, r.offsets
 	}
 	return nil
 }
@@ -55,10 +78,11 @@ func (c *Connector) hasContractFile(path string) bool {
 
 // contractReader joins contract files. The text contains no paths, so it is equal on all nodes.
 type contractReader struct {
-	text   string
-	files  []string
-	parsed []*contract.Contract
-	topics map[string]string // topic -> the file that defines it
+	text    string
+	files   []string
+	offsets []int // the number of lines of text that precede each file
+	parsed  []*contract.Contract
+	topics  map[string]string // topic -> the file that defines it
 }
 
 func (r *contractReader) readPath(path string) error {
@@ -73,7 +97,7 @@ func (r *contractReader) readPath(path string) error {
 		return e.IsDir() || strings.HasPrefix(e.Name(), ".") || formatByExtension(e.Name()) != formatYAML
 	})
 	if len(entries) == 0 {
-		return fmt.Errorf("directory %s contains no *.yaml or *.yml file", path)
+		return fmt.Errorf("directory %s contains no *.yaml or *.yml file; add a contract, or omit the directory", path)
 	}
 	for _, e := range entries {
 		if err := r.readFile(filepath.Join(path, e.Name())); err != nil {
@@ -105,6 +129,7 @@ func (r *contractReader) readFile(path string) error {
 	if r.text != "" {
 		r.text = strings.TrimSuffix(r.text, "\n") + "\n---\n"
 	}
+	r.offsets = append(r.offsets, strings.Count(r.text, "\n"))
 	r.text += strings.ReplaceAll(string(data), "\r\n", "\n")
 	r.files, r.parsed = append(r.files, path), append(r.parsed, contracts...)
 	return nil

@@ -1,6 +1,7 @@
 package configfile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -58,6 +59,15 @@ func TestContractFiles_Errors(t *testing.T) {
 		c := readWithContracts(t, "shop.properties", "connector.class=MySql\ncdcd.contract.files="+files).Connectors[0]
 		if c.Name != "shop" || c.Err == nil || !strings.Contains(c.Err.Error(), want) {
 			t.Errorf("%s: got %+v, want %q", files, c, want)
+		}
+	}
+}
+
+func TestContractFiles_LocateErrors(t *testing.T) {
+	c := readWithContracts(t, "shop.properties", "connector.class=MySql\ncdcd.contract.files=a.yaml,more").Connectors[0]
+	for position, want := range map[string]string{"1:1": "a.yaml:1:1: x", "4:9": "a.yaml:4:9: x", "6:1": "b.yml:1:1: x", "15:2": "c.yaml:2:2: x"} {
+		if got := c.LocateContractErrors(errors.New("line " + position + ": x")); !strings.HasSuffix(got.Error(), want) {
+			t.Errorf("%s: got %v, want %s", position, got, want)
 		}
 	}
 }

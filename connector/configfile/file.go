@@ -28,7 +28,8 @@ type Connector struct {
 	// /connectors?expand=info&expand=status.
 	PluginVersion string
 
-	contractFiles []string // the files that were moved into cdcd.contracts
+	contractFiles   []string // the files that were moved into cdcd.contracts
+	contractOffsets []int    // the number of lines that precede each of them
 }
 
 // Reader reads connector files. The zero Reader accepts only JSON files that contain one

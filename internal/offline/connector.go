@@ -24,6 +24,8 @@ type Connector struct {
 	Keys   event.KeyVersion `json:"keys,omitempty"` // the running connector's choice for cdcd.key.compatibility=auto
 	Local  bool             `json:"-"`              // Config is from a file, so its references are for this machine
 
+	// Published holds the values of cdcd.contracts that the connector has run with, newest first.
+	Published []string `json:"published,omitempty"`
 	// ContractFiles lists the files whose contracts replace those of a running connector.
 	ContractFiles []string `json:"-"`
 }

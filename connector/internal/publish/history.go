@@ -47,13 +47,17 @@ func DecodeHistory(stored string) (History, error) {
 	return h, nil
 }
 
-// Encode returns the stored form of h. It omits the oldest revisions to stay within maxBytes.
-func (h History) Encode(maxBytes int) (string, error) {
-	var texts []string
+// Texts returns the text of each revision.
+func (h History) Texts() (texts []string) {
 	for _, r := range h {
 		texts = append(texts, r.Text)
 	}
-	for ; len(texts) > 0; texts = texts[:len(texts)-1] {
+	return texts
+}
+
+// Encode returns the stored form of h. It omits the oldest revisions to stay within maxBytes.
+func (h History) Encode(maxBytes int) (string, error) {
+	for texts := h.Texts(); len(texts) > 0; texts = texts[:len(texts)-1] {
 		var packed bytes.Buffer
 		w := gzip.NewWriter(&packed)
 		if err := errors.Join(json.NewEncoder(w).Encode(texts), w.Close()); err != nil {
