@@ -40,10 +40,7 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 		out.Unlogged = append(out.Unlogged, s.tracker.removedRows("ALTER IGNORE TABLE", subjectOf(tokens, d.Database))...)
 	}
 	a := strictApplier{f, s, out}
-	if err := a.checkNames(node); err != nil {
-		return err
-	}
-	if err := f.applyStatement(node); err != nil {
+	if err := a.checkAndApply(node); err != nil {
 		return err
 	}
 	if err := errors.Join(a.checkDefinitions(), a.checkReferences(tokens)); err != nil {
@@ -145,6 +142,21 @@ func (s *Session) checkNewTable(id ID) error {
 	return s.checkDatabase(id.Database)
 }
 
+func (a strictApplier) checkAndApply(node ast.StmtNode) error {
+	create, creates := node.(*ast.CreateTableStmt)
+	if creates && create.IfNotExists && a.session.exists(a.resolveName(create.Table)) {
+		return nil
+	}
+	if err := a.checkNames(node); err != nil {
+		return err
+	}
+	if creates && len(a.out.Unknown) > 0 {
+		a.createLike(a.out.Unknown[0], nil)
+		return nil
+	}
+	return a.applyStatement(node)
+}
+
 // checkNames checks that the objects of a statement exist, or that their names are free.
 func (a strictApplier) checkNames(node ast.StmtNode) error {
 	s := a.session
@@ -179,15 +191,12 @@ func (a strictApplier) checkNames(node ast.StmtNode) error {
 
 func (a strictApplier) checkCreate(n *ast.CreateTableStmt) error {
 	s, id := a.session, a.resolveName(n.Table)
-	if s.exists(id) && n.IfNotExists {
-		return nil
-	}
 	if n.ReferTable != nil {
 		a.out.Copied = a.resolveName(n.ReferTable)
 		if err := s.checkTable(a.out.Copied); err != nil {
 			return err
 		}
-		if a.lookupEntry(a.out.Copied) == nil {
+		if a.lookupEntry(a.out.Copied) == nil || s.temporary[a.out.Copied] {
 			a.out.Unknown = []ID{id}
 		}
 	}

@@ -133,6 +133,16 @@ func TestSession_CreateFromQuery(t *testing.T) {
 	}
 }
 
+func TestSession_UnknownDefinitionIsNotGuessed(t *testing.T) {
+	for _, script := range []string{
+		"CREATE TEMPORARY TABLE t (c INT)|CREATE TABLE u LIKE t", "CREATE TABLE u SELECT 1 + 1|CREATE TABLE IF NOT EXISTS u (c INT)",
+	} {
+		if tracker, _, err := runScript(t, script); err != nil || tracker.Unread()[ID{"d", "u"}] == "" {
+			t.Errorf("%s: got the table %v, error %v", script, tracker.Table(ID{"d", "u"}), err)
+		}
+	}
+}
+
 func FuzzSession(f *testing.F) {
 	for _, seed := range []string{
 		"CREATE TABLE u (c INT, KEY (a)) AS SELECT a, 1 c FROM t", "SET @a = CONCAT_WS(',', @@sql_mode, (SELECT 'a')), SESSION sql_mode = @a",

@@ -99,7 +99,7 @@ type Records struct {
 	sample *shape.Row
 }
 
-// SampleStrings returns what the string columns in n publish for fixed values. It reveals the changes
+// SampleStrings returns the values of the string columns in n for a fixed row. It reveals the changes
 // that a schema does not, such as the length of a hash or the scale of a decimal string.
 func (r *Records) SampleStrings(n *shape.Node) (samples []string) {
 	if n == nil {

@@ -301,6 +301,12 @@ func TestCheck_Contracts(t *testing.T) {
 	}
 }
 
+func FuzzCheck(f *testing.F) {
+	f.Add("CREATE TABLE new LIKE t; ALTER TABLE new ADD c TEXT AS (email), CHANGE at on_ DATE;" + swap + "; INSERT INTO t SELECT * FROM old")
+	f.Add("CREATE OR REPLACE TABLE t SELECT 1, n FROM t; RENAME TABLE other TO u, recent TO other; UPDATE t, u SET n = email; DROP DATABASE d")
+	f.Fuzz(func(t *testing.T, script string) { check(t, tables, mask+protobuf, script) })
+}
+
 func BenchmarkCheck(b *testing.B) {
 	var dump, script strings.Builder
 	for i := range 3000 {

@@ -92,7 +92,9 @@ func (d *recordDiff) compareInput(use transform.FieldUse, a, b *shape.Schema) {
 	input := recordDiff{converters: d.converters, old: d.old, next: d.next}
 	input.compareField("in the input of transforms."+use.Step+", field ", use.Field, a, b)
 	for _, f := range input.found {
-		reported := slices.ContainsFunc(d.found, func(known Finding) bool { return known.Code == f.Code && known.Before == f.Before && known.After == f.After })
+		reported := slices.ContainsFunc(d.found, func(known Finding) bool {
+			return known.Code == f.Code && known.Before == f.Before && known.After == f.After
+		})
 		if reported || !slices.Contains([]string{unitChanged, typeChanged, scaleChanged}, f.Code) {
 			continue
 		}

@@ -43,7 +43,7 @@ func (d *description) exposure(i int) exposure {
 	return published
 }
 
-// sampleColumn returns what column i publishes for a fixed value, before the transforms.
+// sampleColumn returns the value of string column i for a fixed row, before the transforms.
 func (d *description) sampleColumn(i int) []string {
 	return d.SampleStrings(d.Insert.Value.Field("after").Field(d.field(i).Name))
 }

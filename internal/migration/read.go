@@ -97,8 +97,8 @@ type reader struct {
 }
 
 func (r *reader) readMigrations(files []file) (all []Statement, err error) {
-	reset := false
-	for i, f := range files {
+	reset, previous := false, file{}
+	for _, f := range files {
 		if f.program {
 			return nil, fmt.Errorf("%s: cannot check a migration that is not SQL; review it, then exclude it with --ignore %s", f.path, f.name)
 		}
@@ -111,7 +111,8 @@ func (r *reader) readMigrations(files []file) (all []Statement, err error) {
 			return nil, err
 		}
 		// Flyway resets the database before a migration's beforeEachMigrate callbacks.
-		reset = reset || f.role != unversioned && !f.numbered && i > 0 && !strings.HasPrefix(files[i-1].event, "beforeEach")
+		reset = reset || f.role != unversioned && !f.numbered && !strings.HasPrefix(previous.event, "beforeEach")
+		previous = f
 		if len(s.statements) > 0 {
 			s.statements[0].ResetsDatabase, reset = reset, false
 		}

@@ -86,6 +86,8 @@ func TestContractGuide(t *testing.T) {
 			t.Errorf("%s\ngot:\n%swant:\n%s", script, got, blocks["text"])
 		}
 	}
+	server.Exec(t, "CREATE VIEW shop.recent AS SELECT id FROM shop.orders")
+	sh(0, "echo 'DELETE FROM recent' | cdcd contract check - --database shop"+fromServer)
 
 	sh(0, blocks["rename-a-column"])
 	server.Exec(t, "INSERT INTO shop.orders (id, amount) VALUES (2, 5)")
