@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"strings"
+
 	"cdcd/sink/internal/expression"
 	"cdcd/sink/shape"
 )
@@ -39,6 +41,9 @@ func (p *parser) parseCondition(n *node, row *shape.Schema, images ...string) *C
 	if n == nil {
 		return nil
 	}
+	if n.kind == nullNode {
+		n.fail("the condition is missing; add one, or remove its key")
+	}
 	source := n.scalar()
 	if p.conditionBytes += len(source); len(source) > maxConditionBytes || p.conditionBytes > maxBytes {
 		n.fail("the condition exceeds the limit of %d KiB, or of %d KiB for all conditions; shorten it", maxConditionBytes>>10, maxBytes>>10)
@@ -48,6 +53,9 @@ func (p *parser) parseCondition(n *node, row *shape.Schema, images ...string) *C
 		at := n.locate(p.lines, source, offset)
 		if hint := expression.SQLHint(source, offset); hint != "" {
 			at.fail("conditions are Groovy, not SQL; %s", hint)
+		}
+		if at.line <= len(p.lines) && strings.Contains(p.lines[at.line-1], source+" #") {
+			at.fail("invalid condition: %v; YAML reads # after a space as a comment, so quote a condition that contains it", err)
 		}
 		at.fail("invalid condition: %v", err)
 	}

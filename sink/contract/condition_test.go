@@ -47,6 +47,8 @@ var conditionResults = map[string]bool{
 	"(note ?: 'a') == 'a'": true, "day == '1970-01-02'": true, "'1970-01-03' < day": false, "clock == '00:01:00'": true,
 	"at > '1970-01-01 01:00:00'": true, "at == '1970-01-01T02:00:00.000001+01:00'": true, "at - at < 1": true, "at + 1 > at": true,
 	"blob == blob": true, "note > 'a'": false, "note != null && note < 'a'": false,
+	"note == null || note < 'a'": true, "note > 'a' && id > 0 && note < 'c'": false, "!note || note.size() > 1": true,
+	"note?.size() > 1 && note.endsWith('a')": false, "null != note ? note.size() > 1 : true": true, "note != 'a' ? true : note.size() > 1": true,
 }
 
 func TestCondition_EvaluatesWithoutAllocating(t *testing.T) {
@@ -71,9 +73,17 @@ func TestCondition_RejectsMistakes(t *testing.T) {
 		"‸id.startsWith('1')": "not defined", "‸note.startsWith('a')": "is null", "class == 'a' || 'b'": "repeat the comparison",
 		"‸note < 'a'": "is null", "‸'a' >= note": "is null", "‸total in 1..2": "only integers", "‸(class =~ /a/) == true": "directly",
 		"‸id.equals(1)": "==", "‸[1].contains(id)": " in ", "‸blob < blob": "no order", "‸1 < id < 3": "cannot compare", "flag‸; flag": "one expression",
+		"note == 'a' || ‸note.startsWith('b')": "is null", "note != 'a' && ‸note < 'b'": "is null", "note != null || ‸note.size() > 1": "is null",
+		"(note != null || flag) && ‸note < 'a'": "is null", "note != null && flag || ‸note < 'a'": "is null", "note ? true : ‸note < 'a'": "is null",
+		"‸note?.trim().isEmpty()": "is null", "‸note?.size() < 3": "is null",
 	} {
 		expectError(t, everyType+`"`+source+`"`, want)
 	}
+}
+
+func TestCondition_ExplainsYAML(t *testing.T) {
+	expectError(t, everyType+"class == 'a #b'", "comment")
+	expectError(t, everyType, "the condition is missing")
 }
 
 func FuzzCondition(f *testing.F) {

@@ -153,7 +153,7 @@ func writeCanonical(w *strings.Builder, nodes ...node) {
 			fmt.Fprintf(w, "(%q", n.operator)
 			writeCanonical(w, n.operands...)
 		case *fallback:
-			fmt.Fprint(w, "(", n.toBoolean, n.keepsLeft(&value{}))
+			fmt.Fprint(w, "(", n.toBoolean, n.truthBeforeRight())
 			writeCanonical(w, n.left, n.right)
 		case *conditional:
 			w.WriteString("(?")

@@ -33,7 +33,7 @@ type inferredType struct {
 	sample  value
 	items   []inferredType // the operands of a list or range
 	literal *literal       // the node, if it is a literal
-	// unguarded names an optional field at its first use, which no test for null precedes.
+	// unguarded names an optional field that the preceding tests allow to be null.
 	unguarded string
 }
 
@@ -56,8 +56,9 @@ func inferFromSample(v value) inferredType {
 // the comparisons that Groovy evaluates to false for every row.
 type typeChecker struct {
 	*parser
-	frame  *frame
-	fields map[binding]bool // the fields read so far
+	frame   *frame
+	fields  map[binding]bool // the fields read so far
+	nonNull []binding        // the fields that cannot be null at the current node
 }
 
 // check returns the type of n. offset is the position of the enclosing operation.
@@ -72,7 +73,7 @@ func (c *typeChecker) check(n node, offset int) inferredType {
 	case *operation:
 		return c.checkOperation(n)
 	case *fallback:
-		left, right := c.check(n.left, offset), c.check(n.right, offset)
+		left, right := c.check(n.left, offset), c.checkBranch(n.right, n.left, n.truthBeforeRight(), offset)
 		if !n.toBoolean {
 			return c.unify(left, right, offset)
 		}
@@ -82,7 +83,7 @@ func (c *typeChecker) check(n node, offset int) inferredType {
 		return inferFromSample(booleanValue(true))
 	case *conditional:
 		c.check(n.condition, offset)
-		return c.unify(c.check(n.then, offset), c.check(n.otherwise, offset), offset)
+		return c.unify(c.checkBranch(n.then, n.condition, true, offset), c.checkBranch(n.otherwise, n.condition, false, offset), offset)
 	case *variable, *assignment, *block, *returnStatement: // a condition has no statements
 	}
 	return inferredType{name: typeUnknown}
@@ -98,7 +99,7 @@ func (c *typeChecker) checkField(b *binding) inferredType {
 	case MicroTimestampName:
 		t.name = typeTimestamp
 	}
-	if s.Optional && !c.fields[*b] {
+	if s.Optional && !slices.Contains(c.nonNull, *b) {
 		t.unguarded = b.name
 	}
 	c.fields[*b] = true
@@ -183,17 +184,20 @@ func (c *typeChecker) applyToSamples(n *operation, types []inferredType) inferre
 	if err != nil || v.isNull() {
 		return inferredType{name: typeUnknown}
 	}
+	result := inferFromSample(v)
 	for i, t := range types {
 		if t.unguarded == "" {
 			continue
 		}
 		withNull := slices.Clone(samples)
 		withNull[i] = value{}
-		if _, err := n.apply(c.frame, withNull); err != nil {
+		if ifNull, err := n.apply(c.frame, withNull); err != nil {
 			c.failAt(n.start, "this fails if the optional field %s is null; test it with != null first", t.unguarded)
+		} else if ifNull.isNull() {
+			result.unguarded = t.unguarded
 		}
 	}
-	return inferFromSample(v)
+	return result
 }
 
 // unify returns the common type of two values that are compared, or that are alternatives. It
