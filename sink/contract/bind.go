@@ -36,7 +36,8 @@ func (v *Violation) Error() string {
 }
 
 // Bind returns the index in t.Columns for each field of s, or -1 if the column is absent. The error
-// joins a [*Violation] for each reason why t does not fit.
+// joins a [*Violation] for each reason why t does not fit. Bind recognizes MariaDB's system
+// versioning as [schema.Table.RowTimes] does.
 func (c *Contract) Bind(s *Source, t *schema.Table) (columns []int, err error) {
 	var (
 		errs []error
@@ -94,9 +95,9 @@ func (f *Field) findColumn(t *schema.Table) int {
 func (f *Field) missingColumnFix() string {
 	names := strings.Join(f.From, ", ")
 	if f.Optional {
-		return fmt.Sprintf("write from: [NEW, %s] for a renamed column, or from: [%[1]s, null] for one that is dropped or added later", names)
+		return fmt.Sprintf("write from: [%s, NEW] for a renamed column, or from: [%[1]s, null] for one that is dropped or added later", names)
 	}
-	return fmt.Sprintf("keep the column, or write from: [NEW, %s] if it is renamed", names)
+	return fmt.Sprintf("keep the column, or write from: [%s, NEW] if it is renamed", names)
 }
 
 // findUniqueKey returns a primary or unique key whose parts are all among the columns, or nil. An

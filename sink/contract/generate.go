@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -17,19 +18,21 @@ import (
 // accepts, or all columns if include is nil. An empty topic selects DATABASE.TABLE.v1.
 func Generate(t *schema.Table, topic string, include func(column string) bool) ([]byte, error) {
 	if topic == "" {
+		if strings.ContainsFunc(t.ID.String(), func(r rune) bool { return r > unicode.MaxASCII }) {
+			return nil, fmt.Errorf("cannot derive a topic from table %s, because topic names are ASCII; pass --topic", t.ID)
+		}
 		topic = shape.AdjustTopic(t.ID.String(), false) + ".v1"
 	}
 	var (
 		fields   strings.Builder
 		required []int
 	)
-	used, names := nameSet{}, make([]string, len(t.Columns))
+	names := deriveFieldNames(t, include)
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if c.Implicit || include != nil && !include(c.Name) {
+		if names[i] == "" {
 			continue
 		}
-		names[i] = used.derive(c.Name)
 		fields.WriteString(formatField(names[i], c))
 		if !c.Nullable {
 			required = append(required, i)
@@ -67,6 +70,20 @@ fields:
 	return text, nil
 }
 
+// deriveFieldNames returns the field name of each column, or "" if it is not published. Columns with
+// valid names are named first, so that a derived name does not displace them.
+func deriveFieldNames(t *schema.Table, include func(column string) bool) []string {
+	used, names := nameSet{}, make([]string, len(t.Columns))
+	for _, valid := range []bool{true, false} {
+		for i := range t.Columns {
+			if c := &t.Columns[i]; namePattern.MatchString(c.Name) == valid && !c.Implicit && (include == nil || include(c.Name)) {
+				names[i] = used.derive(c.Name)
+			}
+		}
+	}
+	return names
+}
+
 func formatField(name string, c *schema.Column) string {
 	line := fmt.Sprintf("  - {name: %s, type: %s", quoteYAML(name), quoteYAML(suggestType(c).String()))
 	if name != c.Name {
@@ -74,6 +91,9 @@ func formatField(name string, c *schema.Column) string {
 	}
 	if c.Nullable {
 		line += ", optional: true"
+	}
+	if suggestType(c).Kind == Boolean && c.Type != schema.TypeBit {
+		return line + "} # use int32 if the column contains values other than 0 and 1\n"
 	}
 	return line + "}\n"
 }

@@ -15,13 +15,24 @@ func TestGenerate(t *testing.T) {
 	const fields = `fields:
   - {name: id, type: int64}
   - {name: prix_paye, type: "decimal(18,2)", from: "prix payé", optional: true}
-  - {name: paid, type: boolean}
+  - {name: paid, type: boolean} # use int32 if the column contains values other than 0 and 1
 `
 	if !strings.HasPrefix(string(text), "topic: shop.orders.v1\ntable: shop.orders\nkey: [id]\n") || !strings.HasSuffix(string(text), fields) || mustParse(t, string(text))[0].Stream {
 		t.Errorf("got %v\n%s", err, text)
 	}
 	if _, err := Generate(createTable(t, "(a INT)"), "", nil); err == nil || !strings.Contains(err.Error(), "primary key") {
 		t.Errorf("got %v for a table without a possible key", err)
+	}
+}
+
+func TestGenerate_Names(t *testing.T) {
+	table := createTable(t, "(`a b` INT, a_b INT PRIMARY KEY)")
+	if text, err := Generate(table, "", nil); !strings.Contains(string(text), "{name: a_b, type: int64}") {
+		t.Errorf("a valid column name changed: %v\n%s", err, text)
+	}
+	table.ID.Name = "注文"
+	if _, err := Generate(table, "", nil); err == nil || !strings.Contains(err.Error(), "--topic") {
+		t.Errorf("got %v for a name that no topic can contain", err)
 	}
 }
 
@@ -40,7 +51,7 @@ func FuzzGenerate(f *testing.F) {
 				table.Columns = append(table.Columns, schema.Column{Name: other, Type: typ, Length: len(name), Scale: -1, Unsigned: len(name)%2 == 0})
 			}
 		}
-		text, err := Generate(table, "", nil)
+		text, err := Generate(table, "t", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
