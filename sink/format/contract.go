@@ -86,7 +86,7 @@ func (enc *Encoder) bindContracts(t *schema.Table) (plans []*contractPlan, err e
 				continue
 			}
 			var columns []*shape.Column
-			indexes, violations := bindIndexes(c, s, t)
+			indexes, violations := enc.bindIndexes(c, s, t)
 			checks, violations := planValueChecks(c, s, t, indexes, violations)
 			if violations == nil {
 				columns, violations = enc.bindSource(c, s, t, indexes)

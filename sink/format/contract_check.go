@@ -83,7 +83,7 @@ func (enc *Encoder) checkSource(c *contract.Contract, s *contract.Source, change
 	}
 	switch tables := existingTables(slices.Concat(s.Tables, changed), table); {
 	case len(tables) == 1:
-		indexes, violations := bindIndexes(c, s, tables[0])
+		indexes, violations := enc.bindIndexes(c, s, tables[0])
 		if violations == nil {
 			_, violations = enc.bindSource(c, s, tables[0], indexes)
 		}
@@ -96,14 +96,20 @@ func (enc *Encoder) checkSource(c *contract.Contract, s *contract.Source, change
 	case removed != nil:
 		return []error{&contract.Violation{
 			Code: CodeTableMissing, Topic: c.Topic, Message: fmt.Sprintf("table %s no longer exists", removed[0]),
-			Fix: "list both names of a renamed table, as in table: [NEW, OLD], or remove the contract",
+			Fix: "list both names of a renamed table, as in table: [OLD, NEW], or remove the contract",
 		}}
 	}
 	return nil
 }
 
 // bindIndexes is [contract.Contract.Bind] with separate violations.
-func bindIndexes(c *contract.Contract, s *contract.Source, t *schema.Table) ([]int, []error) {
+func (enc *Encoder) bindIndexes(c *contract.Contract, s *contract.Source, t *schema.Table) ([]int, []error) {
+	// MySQL has no system versioning, so Bind must not omit a generated column from a unique key.
+	if times, ok := t.RowTimes(); ok && enc.cfg.Connector == "mysql" {
+		t = new(*t)
+		t.Columns = slices.Clone(t.Columns)
+		t.Columns[times[0]].Generated = false
+	}
 	indexes, err := c.Bind(s, t)
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return indexes, joined.Unwrap()
@@ -171,6 +177,14 @@ func (enc *Encoder) checkAlternatives(s *contract.Source, f *contract.Field, tab
 	return nil
 }
 
+func invalidValueError(f *contract.Field, def *schema.Column) error {
+	fix := ""
+	if f.Optional { // a required field cannot become optional
+		fix = "; set null_if_invalid to publish null"
+	}
+	return rowerror.Mark(fmt.Errorf("the value is invalid for the %s field %s: %s%s", f.Type.Kind, f.Name, exact.DescribeInvalid(def, f.Type), fix))
+}
+
 // bindField returns the conversion from a column to a field. If needsStored is true, a mapper must
 // not change the values.
 func (enc *Encoder) bindField(f *contract.Field, t *schema.Table, index int, needsStored bool) (*shape.Column, *contract.Violation) {
@@ -178,7 +192,7 @@ func (enc *Encoder) bindField(f *contract.Field, t *schema.Table, index int, nee
 	bound := &shape.Column{Index: index, Name: def.Name}
 	bound.Reading, bound.Accepts = exact.Reading(&def, f.Type)
 	if !f.NullIfInvalid {
-		bound.Misfit = rowerror.Mark(fmt.Errorf("the value is invalid for the %s field %s; set null_if_invalid on an optional field, or set cdcd.dead.letter.topic", f.Type.Kind, f.Name))
+		bound.Misfit = invalidValueError(f, &def)
 	}
 	m := enc.valueMapper(t.ID, def.Name, typeName(&def))
 	// As in a change topic, truncation skips numbers, bits, geometries and vectors.

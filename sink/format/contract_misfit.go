@@ -19,10 +19,10 @@ import (
 // valueCheck validates the values of a column that allows more values than its field. The binlog
 // contains such rows between a breaking statement and the one that reverts it.
 type valueCheck struct {
-	column int
-	inKey  bool
-	fits   func(*event.Value, *shape.Arena) bool
-	err    error
+	column         int
+	inKey, inWhere bool
+	fits           func(*event.Value, *shape.Arena) bool
+	err            error
 }
 
 // planValueChecks replaces the violations of [contract.Contract.Bind] with checks of each value. It
@@ -35,8 +35,8 @@ func planValueChecks(c *contract.Contract, s *contract.Source, t *schema.Table, 
 			continue
 		}
 		i := slices.IndexFunc(s.Fields, func(f contract.Field) bool { return f.Name == v.Field })
-		check := valueCheck{column: indexes[i], inKey: slices.Contains(c.Key, v.Field)}
-		check.err = rowerror.Mark(fmt.Errorf("the value does not fit field %s: %s; set cdcd.dead.letter.topic, and snapshot the row afterwards", v.Field, v.Message))
+		check := valueCheck{column: indexes[i], inKey: slices.Contains(c.Key, v.Field), inWhere: s.Where.Reads(v.Field)}
+		check.err = rowerror.Mark(fmt.Errorf("the value does not fit field %s: %s", v.Field, v.Message))
 		if v.Code == contract.CodeColumnNullable {
 			check.fits = func(v *event.Value, _ *shape.Arena) bool { return v.Kind != event.Null }
 		} else if check.fits = planRangeCheck(&t.Columns[check.column], s.Fields[i].Type); check.fits == nil {
@@ -73,13 +73,32 @@ func planRangeCheck(c *schema.Column, t contract.Type) func(*event.Value, *shape
 }
 
 // checkValues returns a row error if a value of the change does not fit its field.
-func (c *contractPlan) checkValues(r *shape.Row, keyOnly bool) error {
+func (c *contractPlan) checkValues(r *shape.Row) error {
 	for _, check := range c.checks {
 		for _, image := range [...][]event.Value{r.Images[shape.Before], r.Images[shape.After]} {
-			if len(image) > 0 && (check.inKey || !keyOnly) && !check.fits(&image[check.column], r.Room) {
+			if len(image) > 0 && !check.fits(&image[check.column], r.Room) {
 				return check.err
 			}
 		}
 	}
 	return nil
+}
+
+// isOutsideTopic reports whether a row image certainly has no record in the topic, because its key
+// does not fit or where is false.
+func (c *contractPlan) isOutsideTopic(r *shape.Row, image shape.Image, where condition) bool {
+	for _, check := range c.checks {
+		switch {
+		case check.fits(&r.Images[image][check.column], r.Room):
+		case check.inKey:
+			return true
+		case check.inWhere:
+			where = nil
+		}
+	}
+	if where == nil {
+		return false
+	}
+	matches, err := where(r)
+	return !matches && err == nil
 }

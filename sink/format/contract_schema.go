@@ -86,6 +86,7 @@ func contractPrinter(p shape.Printer) shape.Printer {
 	switch c := p.(type) {
 	case protobuf.Converter:
 		c.Optional = c.Optional || !c.Wrappers // otherwise NULL and zero have the same encoding
+		c.Gregorian = true
 		return c
 	case jsonschema.Converter:
 		c.Closed = true // a new property of an open object is not backward compatible

@@ -101,10 +101,7 @@ func (w *writer) publishChange(before, after []event.Value) error {
 	}
 	switch op, err := c.publishedOp(w.op, w.Row); {
 	case err != nil:
-		if err = w.rejectSince(w.mark(), err); err != nil || w.op != event.Delete || c.checkValues(w.Row, true) != nil {
-			return err
-		}
-		return w.publishTombstone(false)
+		return w.rejectChange(before, after, err)
 	case op == 0:
 		return nil
 	case op == event.Read:
@@ -122,6 +119,26 @@ func (w *writer) publishChange(before, after []event.Value) error {
 	}
 	w.setImages(after, nil, after, nil)
 	return w.publishEvent(createRecord)
+}
+
+// rejectChange writes the dead letter of a change whose effect is unknown. If the old key leaves the
+// topic, it also writes the tombstone, because a later snapshot cannot remove a key.
+func (w *writer) rejectChange(before, after []event.Value, reason error) error {
+	c, update := w.contract, w.op == event.Update
+	rekeyed := update && anyChanged(c.key, w.Row)
+	leaves := w.op == event.Delete || rekeyed || update && c.isOutsideTopic(w.Row, shape.After, c.whereAfter)
+	if c.Stream || !leaves || c.isOutsideTopic(w.Row, shape.Before, c.whereBefore) {
+		return w.rejectSince(w.mark(), reason)
+	}
+	w.setImages(before, before, nil, nil)
+	if err := w.rejectSince(w.mark(), reason); err != nil {
+		return err
+	}
+	if err := w.publishTombstone(false); err != nil || !rekeyed {
+		return err
+	}
+	w.setImages(after, nil, after, nil)
+	return w.rejectSince(w.mark(), reason)
 }
 
 // checkImages returns an error if a row image lacks a column that the contract reads.
@@ -145,7 +162,7 @@ func (c *contractPlan) checkImages(t *schema.Table, r *shape.Row) error {
 func (c *contractPlan) publishedOp(op event.Op, r *shape.Row) (_ event.Op, err error) {
 	r.Room.Reset()
 	if len(c.checks) > 0 {
-		if err := c.checkValues(r, false); err != nil {
+		if err := c.checkValues(r); err != nil {
 			return 0, err
 		}
 	}
@@ -250,11 +267,20 @@ func (w *writer) appendContractRecord(forms *formSet, kind recordKind, keyOf *Re
 // rejectSince replaces the output since m with a dead letter. It returns err if the connector must
 // stop instead.
 func (w *writer) rejectSince(m batchMark, err error) error {
-	if w.deferRowError(err) != nil {
+	if err := w.explainRowError(err); err != nil {
 		return err
 	}
 	w.rollBack(m)
 	return w.writeDeadLetter(err, false)
+}
+
+// explainRowError is like deferRowError, but adds the fix. Correcting the row does not change the binlog,
+// and most edits of a contract need a new topic.
+func (p *plan) explainRowError(err error) error {
+	if err = p.deferRowError(err); rowerror.Is(err) {
+		return fmt.Errorf("%w; set cdcd.dead.letter.topic to skip the change, then correct the row and snapshot it", err)
+	}
+	return err
 }
 
 // ContractWrites returns a function that reports whether a change of t produces an event for the
@@ -280,7 +306,7 @@ func (enc *Encoder) ContractWrites(t *schema.Table, topic string) (func(op event
 			op, err = contracts[i].publishedOp(op, w.Row)
 		}
 		if err != nil {
-			return false, w.deferRowError(fmt.Errorf("contract %s: %w", topic, err))
+			return false, w.explainRowError(fmt.Errorf("contract %s: %w", topic, err))
 		}
 		return op != 0, nil
 	}, nil

@@ -34,6 +34,8 @@ func valueCases(server *mysqltest.Server) []valueCase {
 		{"DECIMAL(5,2)", "decimal(30,4)", "-1.28", "-1.2800"},
 		{"DECIMAL(5,0)", "decimal(7,2)", "0", "0.00"},
 		{"DECIMAL(36,1)", "decimal(65,30)", "-" + nines + ".5", "-" + nines + ".5" + strings.Repeat("0", 29)},
+		{"DECIMAL(18,0)", "int64", "-" + nines[:18], "-" + nines[:18]},
+		{"DECIMAL(6,3) ZEROFILL", "string", "0.5", `"0.500"`},
 		{"FLOAT", "float32", "1.2345678", "1.2345678"},
 		{"FLOAT", "float64", "0.1", "0.10000000149011612"},
 		{"FLOAT(9,2)", "float32", "12345.67", "12345.67"},
@@ -47,6 +49,7 @@ func valueCases(server *mysqltest.Server) []valueCase {
 		{"YEAR", "int32", "2155", "2155"},
 		{"DATE", "date", "'0001-01-01'", "-719162"},
 		{"DATE", "date", "'2026-00-10'", "null"},
+		{"DATE", "date", "'2026-02-31'", "null"},
 		{"DATE", "timestamp", "'1969-12-31'", "-86400000000"},
 		{"DATETIME", "timestamp", "'1582-10-10'", "-12219724800000000"},
 		{"DATETIME(6)", "timestamp", "'9999-12-31 23:59:59.999999'", "253402300799999999"},
@@ -66,6 +69,8 @@ func valueCases(server *mysqltest.Server) []valueCase {
 		{"ENUM('','a')", "string", "'unknown'", "null"},
 		{"ENUM('a?')", "string", "'unknown'", "null"},
 		{"SET('a','b','c''d')", "string", "5", `"a,c'd"`},
+		{"ENUM('a ')", "string", "1", `"a"`},
+		{"ENUM('a ') CHARSET binary", "string", "1", `"a "`},
 		{"POINT", "bytes", "POINT(0,2)", `"AAAAAAEBAAAAAAAAAAAAAAAAAAAAAAAAQA=="`},
 		{"JSON", "json", `'{"a": [1, {}], "b": "x, y"}'`, `"{\"a\": [1, {}], \"b\": \"x, y\"}"`},
 		{"JSON", "string", `'["\\u001f\\u007f\\b/\\\\😀",[],null]'`, ""},
@@ -74,6 +79,7 @@ func valueCases(server *mysqltest.Server) []valueCase {
 	if server.Flavor == mysqltest.MariaDB {
 		return append(cases,
 			valueCase{"UUID", "string", "'123e4567-e89b-12d3-a456-426614170000'", `"123e4567-e89b-12d3-a456-426614170000"`},
+			valueCase{"TEXT COMPRESSED", "string", "REPEAT('a', 200)", ""},
 			valueCase{"INET4", "string", "'10.1.0.0'", `"10.1.0.0"`},
 			valueCase{"INET6", "string", "'2001:db8::'", `"2001:db8::"`})
 	}
@@ -105,7 +111,7 @@ func (r *rig) contractValues(t *testing.T, version mysqltest.Version) {
 		fmt.Fprintf(&fields, ", {name: c%d, type: %q, optional: true, null_if_invalid: %t}", i, c.field, c.want == "null" && c.value != "NULL")
 		values.WriteString(", " + c.value)
 	}
-	session, options := "USE "+db+"; SET NAMES utf8mb4, sql_mode = '', time_zone = '+05:30'", ""
+	session, options := "USE "+db+"; SET NAMES utf8mb4, sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+05:30'", ""
 	if r.mysql.Flavor == mysqltest.MariaDB {
 		options = " WITH SYSTEM VERSIONING"
 	} else {

@@ -20,7 +20,7 @@ func (c Converter) columnEncoder(f field, r shape.Reading) shape.Encoder {
 	}
 	switch r := r.(type) {
 	case shape.IntegerReading:
-		return integerEncoder(f, r)
+		return c.integerEncoder(f, r)
 	case shape.FloatReading:
 		return floatEncoder(f, r)
 	case shape.StoredReading:
@@ -67,19 +67,19 @@ func wrapperEncoder(f field, encode shape.Encoder) shape.Encoder {
 	}
 }
 
-func integerEncoder(f field, r shape.IntegerReading) shape.Encoder {
+func (c Converter) integerEncoder(f field, r shape.IntegerReading) shape.Encoder {
 	get := r.Get
 	if get == nil {
 		get = func(v *event.Value) (int64, bool) { return v.Int64(), true }
 	}
 	switch name := f.schema.Name; {
 	case name == shape.TimeName:
-		return timeEncoder(f, func(v *event.Value) (int64, bool) {
+		return c.timeEncoder(f, func(v *event.Value) (int64, bool) {
 			ms, ok := get(v)
 			return ms, ok && ms >= 0 && ms*1000 <= event.MicrosPerDay
 		})
 	case name == shape.DateName || name == shape.TimestampName:
-		return timeEncoder(f, get)
+		return c.timeEncoder(f, get)
 	case r.Kind == shape.Boolean:
 		readInt := get
 		get = func(v *event.Value) (int64, bool) {
@@ -102,14 +102,14 @@ func integerEncoder(f field, r shape.IntegerReading) shape.Encoder {
 	}
 }
 
-func timeEncoder(f field, get func(v *event.Value) (int64, bool)) shape.Encoder {
+func (c Converter) timeEncoder(f field, get func(v *event.Value) (int64, bool)) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		n, ok := get(v)
 		if !ok {
 			return nil
 		}
 		dst, start := f.beginDelimited(dst)
-		return shape.Sized(appendTime(dst, f.schema.Name, n), start)
+		return shape.Sized(c.appendTime(dst, f.schema.Name, n), start)
 	}
 }
 

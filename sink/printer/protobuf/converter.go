@@ -20,6 +20,9 @@ type Converter struct {
 	// In 0.2, wrappers.proto lacks json_name, and sibling structs with the same name share one
 	// message type.
 	LegacySchemas bool
+	// Gregorian writes dates before October 1582 as google.type.Date specifies. Confluent's
+	// converter uses the Julian calendar for them.
+	Gregorian bool
 	// Register registers a schema and returns the bytes that precede each encoded key or value,
 	// such as the magic byte and schema ID. It is called when a record template is compiled,
 	// not for each row. If it is nil, no such bytes are written.
@@ -55,7 +58,7 @@ func (c Converter) appendWhole(dst []byte, s *shape.Schema, v *shape.Value) []by
 		return c.appendFields(dst, s, v.Items)
 	}
 	if !isScalar(s) {
-		return appendLogical(dst, s, v)
+		return c.appendLogical(dst, s, v)
 	}
 	f := wrapperField(s)
 	return c.appendField(dst, &f, v)

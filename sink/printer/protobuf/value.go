@@ -45,7 +45,7 @@ func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byt
 	start := len(dst)
 	switch s.Name {
 	case shape.DecimalName, shape.DateName, shape.TimeName, shape.TimestampName:
-		return shape.Sized(appendLogical(append(dst, 0), s, v), start)
+		return shape.Sized(c.appendLogical(append(dst, 0), s, v), start)
 	}
 	switch v.Kind {
 	case shape.Float32:
@@ -63,11 +63,11 @@ func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byt
 }
 
 // appendLogical appends the fields of the well-known message for a decimal, date or time.
-func appendLogical(dst []byte, s *shape.Schema, v *shape.Value) []byte {
+func (c Converter) appendLogical(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	if s.Name == shape.DecimalName {
 		return appendDecimal(dst, v.Bytes, s.Scale())
 	}
-	return appendTime(dst, s.Name, v.Int64())
+	return c.appendTime(dst, s.Name, v.Int64())
 }
 
 // appendFields appends the fields of a message.
@@ -155,11 +155,11 @@ func countDigits(unscaled []byte) int {
 }
 
 // appendTime appends the fields of the message for a Kafka Connect Date, Time or Timestamp.
-func appendTime(dst []byte, name string, n int64) []byte {
+func (c Converter) appendTime(dst []byte, name string, n int64) []byte {
 	const day = event.MicrosPerDay / 1000
 	switch name {
 	case shape.DateName:
-		year, month, day := javaCalendarDate(n)
+		year, month, day := c.calendarDate(n)
 		return appendNumber(appendNumber(appendNumber(dst, 1, year), 2, month), 3, day)
 	case shape.TimeName:
 		if n == day { // Java treats 24:00:00 as midnight
@@ -175,12 +175,12 @@ func appendTime(dst []byte, name string, n int64) []byte {
 // gregorianStart is the first day of the Gregorian calendar, 1582-10-15, in days since the epoch.
 const gregorianStart = -141427
 
-// javaCalendarDate converts days since the epoch to a date as java.util.Calendar does. Dates
-// before October 1582 use the Julian calendar, and Java consumers convert them back.
-func javaCalendarDate(days int64) (year, month, day int64) {
-	if days >= gregorianStart {
-		c := event.CivilAt(days * event.MicrosPerDay)
-		return int64(c.Year), int64(c.Month), int64(c.Day)
+// calendarDate converts days since the epoch to a date. Unless c.Gregorian is set, dates before
+// October 1582 use the Julian calendar, as in java.util.Calendar, and Java consumers convert them back.
+func (c Converter) calendarDate(days int64) (year, month, day int64) {
+	if days >= gregorianStart || c.Gregorian {
+		date := event.CivilAt(days * event.MicrosPerDay)
+		return int64(date.Year), int64(date.Month), int64(date.Day)
 	}
 	n := days + 2440588 + 32082 // days since March 1 of the leap year -4800
 	year = (4*n + 3) / 1461

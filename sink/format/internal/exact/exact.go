@@ -35,9 +35,9 @@ func Reading(c *schema.Column, t contract.Type) (shape.Reading, shape.Kinds) {
 	case schema.TypeTime:
 		return shape.IntegerReading{Kind: shape.Int64}, shape.KindsOf(event.Time)
 	case schema.TypeEnum:
-		return enumReading(c.Members), shape.KindsOf(event.Enum, event.String)
+		return enumReading(storedLabels(c)), shape.KindsOf(event.Enum, event.String)
 	case schema.TypeSet:
-		return shape.LabelsReading{Members: c.Members}, shape.KindsOf(event.Set, event.String)
+		return shape.LabelsReading{Members: storedLabels(c)}, shape.KindsOf(event.Set, event.String)
 	case schema.TypeJSON:
 		return shape.StoredReading{Kind: shape.String, Document: true}, shape.KindsOf(event.JSON, event.String)
 	case schema.TypeUUID:
@@ -49,6 +49,19 @@ func Reading(c *schema.Column, t contract.Type) (shape.Reading, shape.Kinds) {
 		return shape.StoredReading{Kind: shape.Bytes}, shape.KindsOf(event.Geometry, event.Vector)
 	}
 	return shape.StoredReading{Kind: kindOf(t)}, shape.KindsOf(event.String, event.Binary)
+}
+
+// DescribeInvalid returns the reason why the conversion of [Reading] rejects a value.
+func DescribeInvalid(c *schema.Column, t contract.Type) string {
+	switch {
+	case t.Kind == contract.Boolean:
+		return "it is neither 0 nor 1"
+	case t.Kind == contract.Date, t.Kind == contract.Timestamp:
+		return "its year, month or day is zero, or the day does not exist"
+	case c.Type == schema.TypeEnum:
+		return "it is the ENUM index 0, which the server stores for an unknown label"
+	}
+	return "it is malformed"
 }
 
 func kindOf(t contract.Type) shape.Kind { return (&contract.Field{Type: t}).Schema().Kind }
@@ -112,6 +125,19 @@ func epochDays(v *event.Value) (int64, bool) {
 func epochMicros(v *event.Value) (int64, bool) {
 	c := event.UnpackCivil(v.Num)
 	return c.Micros(), c.IsDate()
+}
+
+// storedLabels returns the labels of an ENUM or SET without the trailing spaces that DDL may contain
+// and the server removes.
+func storedLabels(c *schema.Column) []string {
+	if c.Charset == "binary" {
+		return c.Members
+	}
+	labels := make([]string, len(c.Members))
+	for i, label := range c.Members {
+		labels[i] = strings.TrimRight(label, " ")
+	}
+	return labels
 }
 
 // enumReading reads the label of an ENUM. It rejects index 0, which a server in non-strict mode
