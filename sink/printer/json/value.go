@@ -78,6 +78,9 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 
 // appendFloat appends a float. It quotes infinities and NaN, which are not JSON numbers.
 func appendFloat(dst []byte, f float64, size int) []byte {
+	if size == 32 {
+		f = float64(float32(f)) // a REAL may overflow
+	}
 	if f-f != 0 { // infinity or NaN
 		return append(java.AppendFloat(append(dst, '"'), f, size), '"')
 	}
