@@ -25,6 +25,11 @@ FILE is a contract file or directory. --format selects Confluent's converter wit
 its default options. --connector uses that connector's converter instead, and its
 contracts if FILE is omitted.
 
+A Protobuf decimal needs Confluent's .proto files, which are in the Maven artifact
+io.confluent:kafka-protobuf-types. --format protobuf adds the import of
+confluent/meta.proto, which protoc needs and the registered schema lacks. To
+register a schema yourself, print it with --connector.
+
 For CloudEvents, the first line is the schema of the data attribute. If the event
 is Avro too, its schema is the second line.`
 
@@ -81,7 +86,11 @@ func (f *contractSchemaFlags) run(cmd *cobra.Command, paths []string) error {
 	if len(schemas) == 0 {
 		return fmt.Errorf("the converter of connector %s registers no schema; pass the contract file with --format instead of --connector", cfg.Name)
 	}
-	_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(schemas, "\n"))
+	text := strings.Join(schemas, "\n")
+	if f.format == "protobuf" && strings.Contains(text, "(confluent.field_meta)") {
+		text = strings.Replace(text, "\nimport ", "\nimport \"confluent/meta.proto\";\nimport ", 1)
+	}
+	_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestContractSchema(t *testing.T) {
-	const document = "---\n{topic: shop.orders.v%d, table: d.t, key: [id], fields: [{name: id, type: int64}]}\n"
+	const document = "---\n{topic: shop.orders.v%d, table: d.t, key: [id], fields: [{name: id, type: int64}, {name: n, type: 'decimal(5,2)'}]}\n"
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"c.yaml":       fmt.Sprintf(document+document, 1, 2),
@@ -23,6 +23,7 @@ func TestContractSchema(t *testing.T) {
 		"DIR/c.yaml --topic shop.orders.v2":                         `{"type":"record","name":"Event","namespace":"shop.orders.v2"`,
 		"DIR/c.yaml --topic shop.orders.v1 --key --format protobuf": "message Key {\n  int64 id = 1;\n}\n",
 		"DIR/c.yaml --topic shop.orders.v1 --format json-schema":    `"additionalProperties":false`,
+		"DIR/c.yaml --topic shop.orders.v1 --format protobuf":       `import "confluent/meta.proto";`,
 		"--connector DIR/c.properties --topic shop.orders.v1":       "registers no schema",
 
 		"DIR/c.yaml":              "--topic must be one of: shop.orders.v1, shop.orders.v2",
