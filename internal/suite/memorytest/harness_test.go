@@ -57,6 +57,7 @@ type scenario struct {
 	procs           int    // GOMAXPROCS
 	metadata        bool   // provide.transaction.metadata
 	compression     string // the values are repetitive, so they may fit after compression
+	contract        string // the type with which a contract publishes the value; "" for no contract
 	properties      map[string]string
 }
 
@@ -102,6 +103,10 @@ func newFixture(t *testing.T, version mysqltest.Version, kafka *kafkatest.Cluste
 	}
 	if mode == "store" {
 		props["cdcd.large.store.url"] = "file://" + t.TempDir()
+	}
+	if s.contract != "" {
+		props["cdcd.contracts"] = fmt.Sprintf(`{topic: large.v1, table: %s.large, key: [id],
+  fields: [{name: id, type: int32}, {name: name, type: string, optional: true}, {name: v, type: %s, optional: true}]}`, f.database, s.contract)
 	}
 	maps.Copy(props, s.properties)
 	topic := f.database + "." + f.database + ".small"
