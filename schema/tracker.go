@@ -54,6 +54,9 @@ type Option func(*Tracker)
 // WithFlavor sets the kind of server that the DDL comes from.
 func WithFlavor(f Flavor) Option { return func(t *Tracker) { t.flavor = f } }
 
+// Flavor returns the dialect that [WithFlavor] set.
+func (t *Tracker) Flavor() Flavor { return t.flavor }
+
 // WithLowerCaseNames declares that the server has lower_case_table_names=1. Load detects this
 // automatically.
 func WithLowerCaseNames() Option { return func(t *Tracker) { t.lowerCase = true } }

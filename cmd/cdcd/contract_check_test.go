@@ -56,6 +56,8 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 		"wide.yaml":   strings.ReplaceAll(checkedContract, "int32", "int64"),
 		"v2.yaml":     strings.Replace(checkedContract, "v1", "v2", 1),
 		"bad.yaml":    checkedContract + "colour: red\n",
+		"period.sql": `CREATE TABLE orders (id INT PRIMARY KEY, total INT NOT NULL, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,
+			PERIOD FOR SYSTEM_TIME(s, e)) WITH SYSTEM VERSIONING;`,
 		"shop.json": `{"name": "shop", "config": {"connector.class": "MySql", "topic.prefix": "p", "database.password": "${file:/missing}",
 			"column.exclude.list": "shop.orders.card", "cdcd.contract.files": "wide.yaml"}}`,
 	} {
@@ -89,6 +91,7 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 		{"check DUMP --contract bad.yaml --output github", 2, "::error file=bad.yaml,line=7,col=1,"},
 		{"check m V3__c.sql --after 3 --database shop --contract both.yaml", 2, "V3__c.sql:1:1: cannot build"},
 		{"check m --schema empty.sql --database shop --contract both.yaml", 2, "no statements"},
+		{"check --schema period.sql --flavor mariadb --database shop --contract v1.yaml", 0, "0 errors"},
 		{"check --unknown", 2, "unknown flag"},
 		{"init shop.orders --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},
 		{"init shop.`orders` --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},

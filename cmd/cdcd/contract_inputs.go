@@ -187,6 +187,9 @@ func (f *contractInputs) loadGroups(cmd *cobra.Command, connectors []*offline.Co
 	}
 	if shared {
 		all.tracker, err = f.loadDefinitions(cmd, all.configs[0].Flavor, database)
+		if err == nil && all.tracker.Flavor() == schema.FlavorMariaDB { // the default connector is for MySQL
+			all.configs[0].Format.Connector = string(event.MariaDB)
+		}
 		return []connectorGroup{all}, err
 	}
 	if len(groups) == 0 {
