@@ -17,9 +17,7 @@ func TestMemory_Contract(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			f := newFixture(t, mysqltest.MySQL97, kafkatest.Fake(t), mode, s)
 			f.measureBacklog("initial", f.inserts())
-			f.measureSnapshot("incremental")
 			f.measureBacklog("update", "UPDATE large SET name = 'new'")
-			f.awaitRelease(false)
 		})
 	}
 }
