@@ -39,6 +39,17 @@ func (s *session) recordsLists() bool {
 	return s.cfg.Snapshot.NewTables || ok && store.Level() >= offsets.Level3
 }
 
+var errNoContracts = errors.New("cdcd.contracts requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
+
+// checkContractLevel rejects contracts that an older node has accepted. That node ignores them, so
+// their topics would miss the changes that it reads after their backfill.
+func (s *session) checkContractLevel() error {
+	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level3 && len(s.cfg.Format.Contracts) > 0 {
+		return errNoContracts
+	}
+	return nil
+}
+
 // committedConfig returns the record of the connector's last run, which is zero at its first start. The
 // history may end with entries from a start that failed before its commit.
 func (s *session) committedConfig(t *takeover, history []*schema.Table) recordedConfig {
@@ -141,14 +152,15 @@ func (s *session) applyContracts(ctx context.Context, b *startPoint) error {
 }
 
 // skipUnpublished ends the interrupted snapshots of tables that no longer have an output. After the
-// removal of its last contract, a table's remaining rows would otherwise go to a change topic.
+// removal of its last contract, a table's remaining rows would otherwise go to a change topic, and
+// that topic would miss the changes that only the contract's snapshot rows contain.
 func (s *session) skipUnpublished(b *startPoint) {
 	skip := func(p *event.Progress, keep func(schema.ID) bool) *event.Progress {
 		skipped := map[schema.ID]bool{}
 		for _, t := range p.Tables {
 			skipped[t.ID] = !keep(t.ID)
 		}
-		return p.Streamed(skipped)
+		return p.Anew(skipped).Streamed(skipped)
 	}
 	if b.state.Snapshot != nil {
 		b.state.Snapshot = skip(b.state.Snapshot, s.inSnapshot)

@@ -36,12 +36,14 @@ type foldRig struct {
 	store  *Memory
 	props  []string
 
-	mu     sync.Mutex // guards onRead
+	mu     sync.Mutex // guards locked and onRead
+	locked bool       // the connector blocks writes, as it does without GTIDs
 	onRead func()     // runs before a snapshot opens a view or queries rows
 
 	folded    map[string]map[int]foldedRow // by topic and code
 	snapshots map[string]int               // snapshot records by topic, or by table for a change topic
 	markers   []string                     // each first or last row of the change topics
+	updates   int                          // the update records of the change topics
 	mark      int                          // the last streamed value of d.mark
 }
 
@@ -87,7 +89,8 @@ func (r *foldRig) exec(statements ...string) {
 func (r *foldRig) beforeStatement(statement string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.onRead != nil && (strings.Contains(statement, "CONSISTENT SNAPSHOT") || strings.Contains(statement, "SELECT `id`, `code`")) {
+	r.locked = (r.locked || strings.Contains(statement, "WITH READ LOCK")) && !strings.Contains(statement, "UNLOCK TABLES")
+	if r.onRead != nil && !r.locked && (strings.Contains(statement, "CONSISTENT SNAPSHOT") || strings.Contains(statement, "SELECT `id`, `code`")) {
 		r.onRead()
 	}
 }
@@ -207,6 +210,8 @@ func (r *foldRig) consume(line []byte) error {
 		if r.snapshots[v.Source.Table]++; v.Source.Snapshot != "true" {
 			r.markers = append(r.markers, fmt.Sprint(v.Source.Snapshot, " ", *v.After))
 		}
+	case v.Op == "u":
+		r.updates++
 	case v.Op == "c" && v.Source.Table == "mark":
 		r.mark = v.After.V
 	case v.DDL != "" && v.Source.Snapshot != "false":
@@ -229,7 +234,9 @@ type historyStore struct{ *Memory }
 
 func (s historyStore) Load(ctx context.Context) (Stored, error) {
 	stored, err := s.Memory.Load(ctx)
-	stored.Tables = stored.State.Schema
+	for _, t := range s.tables {
+		stored.Tables = max(stored.Tables, t.Version)
+	}
 	return stored, err
 }
 

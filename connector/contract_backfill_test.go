@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
@@ -16,6 +17,11 @@ func TestContractBackfill(t *testing.T) {
 	scenarios := map[string]func(*foldRig){
 		"edits": foldEdits, "initial": foldInitial, "edited-during-initial": foldEditedDuringInitial,
 		"override-and-keyless": foldOverrideAndKeyless, "renames": foldRenames, "untracked": foldUntracked,
+		"resets": foldResets, "backfill-enabled": foldBackfillEnabled, "removed-during-handover": foldRemovedDuringHandover,
+	}
+	if daemontest.Everything() {
+		scenarios["rewind"], scenarios["appended-source"], scenarios["xa"] = foldRewind, foldAppendedSource, foldXA
+		scenarios["reverted"], scenarios["lagging"] = foldReverted, foldLagging
 	}
 	for _, kind := range []string{"incremental", "blocking", "initial", "signal", "blocking-signal"} {
 		scenarios["unpublished-columns/"+kind] = func(r *foldRig) { foldUnpublishedColumns(r, kind) }
@@ -24,14 +30,20 @@ func TestContractBackfill(t *testing.T) {
 	for _, kind := range []string{"incremental", "blocking"} {
 		scenarios["too-many-moves/"+kind] = func(r *foldRig) { foldTooManyMoves(r, kind) }
 	}
-	for _, version := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
-		t.Run(fmt.Sprint(version), func(t *testing.T) {
+	run := func(suffix string, version mysqltest.Version, options ...mysqltest.Option) {
+		t.Run(fmt.Sprint(version)+suffix, func(t *testing.T) {
 			t.Parallel()
-			server := mysqltest.Start(t, version)
+			server := mysqltest.Start(t, version, options...)
 			for name, scenario := range scenarios {
 				t.Run(name, func(t *testing.T) { scenario(newFoldRig(t, server)) })
 			}
 		})
+	}
+	run("", mysqltest.MySQL97)
+	run("", mysqltest.MariaDB1011)
+	if daemontest.Everything() {
+		run("-no-gtids", mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF"))
+		run("-lower-case", mysqltest.MariaDB1011, mysqltest.Flags("--lower-case-table-names=1"))
 	}
 }
 

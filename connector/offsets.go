@@ -61,9 +61,23 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 	case ToKafka:
 		return event.State{Keys: s.keysAfterReset()}, s.checkKafkaPosition()
 	case ToNow:
-		return event.State{N: n, Revision: s.Raft.State.Revision, ContractRevision: s.Raft.State.ContractRevision, Keys: s.keysAfterReset()}, nil
+		position = event.Position{}
 	}
-	return event.State{N: n, Position: position, Revision: s.Raft.State.Revision, ContractRevision: s.Raft.State.ContractRevision, Keys: s.keysAfterReset()}, nil
+	next := event.State{N: n, Position: position, Revision: s.Raft.State.Revision, ContractRevision: s.Raft.State.ContractRevision, Keys: s.keysAfterReset()}
+	for _, b := range s.lastState().Signals.Backfilling() {
+		if b.Contract != "" { // the next start does not request it again
+			next.Signals = next.Signals.WithBackfill(b)
+		}
+	}
+	return next, nil
+}
+
+// lastState returns the state that a reset replaces.
+func (s Offsets) lastState() event.State {
+	if last, err := s.Next(); err == nil {
+		return last
+	}
+	return s.Raft.State // the reset repairs this conflict between raft and Kafka
 }
 
 // kafkaState returns the state stored in Kafka, or the zero State.

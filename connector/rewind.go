@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/publish"
 	"cdcd/connector/internal/rewind"
 	"cdcd/event"
 	"cdcd/offsets"
@@ -203,10 +204,7 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 	if err != nil {
 		return ResetPlan{}, err
 	}
-	last, err := s.Next()
-	if err != nil { // the reset repairs this conflict between raft and Kafka
-		last = s.Raft.State
-	}
+	last := s.lastState()
 	probe, login, err := dialProbe(ctx, cfg, last.Position)
 	if err != nil {
 		return ResetPlan{}, fmt.Errorf("verify position %s on the server: %w", position, err)
@@ -293,6 +291,9 @@ func (s *session) signalsAfterReset(ctx context.Context, last event.State, level
 		b.Progress = nil // the progress is valid only at the old position
 	}
 	if level >= offsets.Level3 {
+		if added := publish.UnfinishedBackfills(s.cfg.Format.Contracts, last.Snapshot); len(added) > 0 {
+			signals = signals.WithBackfill(added...)
+		}
 		signals.Handled, err = s.validPositions(ctx, keepAhead, append(slices.Clone(signals.Handled), last.Position)...)
 	}
 	return signals, err

@@ -53,6 +53,9 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err := s.out.Takeover(ctx, t); err != nil {
 		return nil, err
 	}
+	if err := s.checkContractLevel(); err != nil {
+		return nil, err
+	}
 	keysChanged, err := s.chooseKeys(ctx, t)
 	if err != nil {
 		return nil, err

@@ -328,7 +328,7 @@ func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremen
 	if b, ok := e.backfillOf(t); ok && status != "SUCCEEDED" && status != "EMPTY" {
 		e.requestBackfill(b)
 	}
-	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", t.ID), zap.String("status", status), zap.Int64("rows", rows))
+	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", event.Backfill{Table: t.ID, Contract: t.Contract}), zap.String("status", status), zap.Int64("rows", rows))
 	if len(e.signals.Tables) == 0 {
 		e.notify(t.Signal, event.Completed, nil)
 	}

@@ -300,7 +300,7 @@ func (e *Stream) dropStreamedRows(c *pendingChunk) ([]*event.Rows, error) {
 
 // failTable logs err and removes a table from the queue.
 func (e *Stream) failTable(t *event.Incremental, err error) {
-	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", t.ID), zap.Error(err))
+	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", event.Backfill{Table: t.ID, Contract: t.Contract}), zap.Error(err))
 	if _, ok := e.backfillOf(t); ok {
 		e.cfg.Backfill.Fail(t.ID, err)
 	}

@@ -21,7 +21,8 @@ func Warnings(cfg *config.Config, rowImage string, tracker *schema.Tracker) (fou
 			found = append(found, findLossyLabels(c, s, tracker)...)
 			if !slices.ContainsFunc(s.Tables, func(id schema.ID) bool { return tracker.Table(id) != nil }) {
 				found = append(found, event.Finding{
-					Text: fmt.Sprintf("table %s of contract %s was not found; check the spelling and letter case, that the table exists, and the account's privileges", s.Tables[0], c.Topic),
+					Text: fmt.Sprintf("table %s of contract %s was not found", s.Tables[0], c.Topic),
+					Fix:  "check the spelling and letter case, that the table exists, and the account's privileges",
 				})
 			}
 		}
@@ -30,6 +31,7 @@ func Warnings(cfg *config.Config, rowImage string, tracker *schema.Tracker) (fou
 		found = append(found, event.Finding{
 			Fatal: rowImage == "MINIMAL",
 			Text:  fmt.Sprintf("contracts need binlog_row_image=FULL; with %s, the connector stops at a change that omits a column of a contract", rowImage),
+			Fix:   "SET GLOBAL binlog_row_image = 'FULL';",
 		})
 	}
 	return found

@@ -113,10 +113,11 @@ func (h History) AddedBackfills(next []*contract.Contract, pending []event.Backf
 	return slices.DeleteFunc(added, func(b event.Backfill) bool { return slices.Contains(pending, b) })
 }
 
-// isNewSource reports whether the last run lacked a source, read it from another table, or was still
-// backfilling a table that it no longer names.
+// isNewSource reports whether the last run lacked a source, did not backfill it, read it from another
+// table, or was still backfilling a table that it no longer names.
 func (h History) isNewSource(topic string, s *contract.Source, pending []event.Backfill) bool {
-	old := findSource(findContract(h[0].Contracts, topic), func(o *contract.Source) bool { return o.Name == s.Name })
-	return old == nil || !slices.ContainsFunc(old.Tables, s.Matches) ||
+	c := findContract(h[0].Contracts, topic)
+	old := findSource(c, func(o *contract.Source) bool { return o.Name == s.Name })
+	return old == nil || !c.Backfill || !slices.ContainsFunc(old.Tables, s.Matches) ||
 		slices.ContainsFunc(pending, func(b event.Backfill) bool { return b.Contract == topic && old.Matches(b.Table) && !s.Matches(b.Table) })
 }

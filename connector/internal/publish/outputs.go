@@ -141,3 +141,16 @@ func Backfills(contracts []*contract.Contract, id schema.ID) (all []event.Backfi
 	}
 	return all
 }
+
+// UnfinishedBackfills returns the backfills that replace an abandoned initial snapshot. p may be nil.
+func UnfinishedBackfills(contracts []*contract.Contract, p *event.Progress) (all []event.Backfill) {
+	if p == nil {
+		return nil
+	}
+	for _, t := range p.Tables {
+		if !t.Copied() {
+			all = append(all, Backfills(contracts, t.ID)...)
+		}
+	}
+	return all
+}
