@@ -8,7 +8,6 @@ import (
 	"strconv"
 
 	"cdcd/event"
-	"cdcd/internal/decimal"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/format/internal/exact"
@@ -51,7 +50,6 @@ func planValueChecks(c *contract.Contract, s *contract.Source, t *schema.Table, 
 // planRangeCheck returns nil unless the column is a number that only has a larger range than t.
 func planRangeCheck(c *schema.Column, t contract.Type) func(*event.Value, *shape.Arena) bool {
 	text, kinds := exact.Reading(c, contract.Type{Kind: contract.String})
-	_, scale := decimal.Declared(c)
 	var fits func(number []byte) bool
 	switch bits := map[contract.Kind]int{contract.Int32: 32, contract.Int64: 64}[t.Kind]; {
 	case bits > 0 && kinds.Has(event.Int):
@@ -59,7 +57,7 @@ func planRangeCheck(c *schema.Column, t contract.Type) func(*event.Value, *shape
 			_, err := strconv.ParseInt(string(number), 10, bits)
 			return err == nil
 		}
-	case t.Kind == contract.Decimal && c.Type == schema.TypeDecimal && scale <= t.Scale:
+	case t.Kind == contract.Decimal && c.Type == schema.TypeDecimal && c.Scale <= t.Scale:
 		fits = func(number []byte) bool {
 			integer, _, _ := bytes.Cut(bytes.TrimLeft(number, "-0"), []byte("."))
 			return len(integer) <= t.Precision-t.Scale
