@@ -64,6 +64,11 @@ func newFoldRig(t *testing.T, server *mysqltest.Server) *foldRig {
 	r.exec("DROP DATABASE IF EXISTS d", "CREATE DATABASE d", "CREATE TABLE d.mark (v INT PRIMARY KEY)",
 		"CREATE TABLE d.t (id INT PRIMARY KEY, code INT NOT NULL UNIQUE, v INT NOT NULL, f FLOAT NOT NULL, hits INT)", "CREATE TABLE d.u LIKE d.t",
 		"INSERT INTO d.t VALUES "+strings.Join(values, ","), "INSERT INTO d.u SELECT * FROM d.t")
+	var gtidMode string
+	if err := r.db.QueryRowContext(t.Context(), "SELECT @@gtid_mode").Scan(&gtidMode); err == nil && gtidMode == "OFF" {
+		r.exec("CREATE TABLE d.signals (id VARCHAR(64) PRIMARY KEY, type VARCHAR(32), data TEXT)", "GRANT INSERT ON d.signals TO "+server.User)
+		r.set("signal.data.collection", "d.signals")
+	}
 	return r
 }
 

@@ -56,7 +56,7 @@ func (r *foldRig) request(kind string) {
 	case kind == "initial":
 		r.set("snapshot.mode", "initial", "snapshot.include.collection.list", "d.t")
 	case kind == "blocking":
-		r.set("read.only", "false") // incremental snapshots would need a signal table
+		r.set("read.only", "false", "signal.data.collection", "") // incremental snapshots would need a signal table
 	case bySignal:
 		r.finish()
 		r.expectSnapshots(nil)
