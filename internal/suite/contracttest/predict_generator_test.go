@@ -179,7 +179,7 @@ func (s *scenario) alterClause(columns []column) string {
 }
 
 // nextStatements returns statements for the current tables. The server may reject some of them.
-func (s *scenario) nextStatements(tables []table) []string {
+func (s *scenario) nextStatements(tables []table, first bool) []string {
 	t := pick(s, tables...)
 	if !s.oneIn(3) {
 		t = tables[slices.IndexFunc(tables, s.publishes)]
@@ -190,8 +190,12 @@ func (s *scenario) nextStatements(tables []table) []string {
 	}
 	switch s.IntN(12) {
 	case 0:
+		from := "LIKE "
+		if first { // the server logs this in its own spelling, which the check knows only from the dump
+			from = "(UNIQUE u (a)) SELECT * FROM "
+		}
 		return []string{
-			"CREATE TABLE ghost " + pick(s, "LIKE ", "LIKE ", "(UNIQUE u (a)) SELECT * FROM ") + name, "ALTER TABLE ghost " + clauses,
+			"CREATE TABLE ghost " + from + name, "ALTER TABLE ghost " + clauses,
 			fmt.Sprintf("RENAME TABLE %s TO retired, ghost TO %[1]s", name), "DROP TABLE IF EXISTS retired",
 		}
 	case 1:

@@ -111,7 +111,7 @@ func (r *trial) run() {
 	result := "completed"
 	for length := 2 + r.scenario.IntN(6); len(r.statements) < length || len(queue) > 0; queue = queue[1:] {
 		if len(queue) == 0 {
-			queue = r.scenario.nextStatements(r.current)
+			queue = r.scenario.nextStatements(r.current, len(r.statements) == 0)
 		}
 		if !r.try(queue[0]) {
 			continue
