@@ -67,7 +67,7 @@ func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) [
 	topics := slices.DeleteFunc(c.checkChangeTopics(changes), func(f Finding) bool { // both checks detect a collision
 		return slices.ContainsFunc(contracts, func(v Finding) bool { return v.Code == format.CodeTopicCollision && v.Topic == f.Topic })
 	})
-	found := slices.Concat(contracts, topics, c.checkRows(out, changes), c.checkCopies(out.Copies))
+	found := slices.Concat(contracts, topics, c.checkRows(out, changes), c.checkCopies(out.Copies), c.checkContractCopies(out.Copies))
 	for i := range found {
 		found[i].Connector = c.cfg.Name
 	}

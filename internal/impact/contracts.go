@@ -112,10 +112,47 @@ func (c *connector) rebind(v *version) (found []Finding) {
 		old := c.bindings[s]
 		for i, index := range old.indexes {
 			found = append(found, forTopics(v.ID, []string{ct.Topic}, compareSources(s.Fields[i].Name, old.version, index, v, indexes[i])...)...)
+			if j := indexes[i]; j >= 0 && !s.Fields[i].Hidden && v.successor(j, old.version) >= 0 {
+				found = append(found, c.checkFieldExposure(ct, old.Table, v.successor(j, old.version), v.Table, j)...)
+			}
 		}
 		c.bindings[s] = binding{v, indexes}
 	})
 	return found
+}
+
+// checkContractCopies reports a hidden column that is copied to the column of a published field.
+func (c *connector) checkContractCopies(copies []schema.ColumnCopy) (found []Finding) {
+	for _, cp := range copies {
+		c.visitSources(cp.To.Table, func(ct *contract.Contract, s *contract.Source) {
+			b := c.bindings[s]
+			for i, j := range b.indexes {
+				if j == cp.To.Index && !s.Fields[i].Hidden && b.Table == c.tracker.Table(cp.To.Table) {
+					found = append(found, c.checkFieldExposure(ct, c.tracker.Table(cp.From.Table), cp.From.Index, b.Table, j)...)
+				}
+			}
+		})
+	}
+	return found
+}
+
+// checkFieldExposure checks column j of to, which a contract publishes, after it receives the values
+// of column i of from.
+func (c *connector) checkFieldExposure(ct *contract.Contract, from *schema.Table, i int, to *schema.Table, j int) []Finding {
+	if !c.hidesColumn(from, i) || c.hidesColumn(to, j) {
+		return nil
+	}
+	return forTopics(to.ID, []string{ct.Topic}, Finding{
+		Code: columnExposed, Fix: "mask the target column first, or use one that the contract does not read",
+		Message: fmt.Sprintf("column %s.%s is masked or excluded, but the contract publishes its values from %s.%s", from.ID, from.Columns[i].Name, to.ID, to.Columns[j].Name),
+	})
+}
+
+// hidesColumn reports whether a column list or a mask hides column i.
+func (c *connector) hidesColumn(t *schema.Table, i int) bool {
+	name, matching := t.Columns[i].Name, c.cfg.Format
+	matching.Mappers = slices.DeleteFunc(slices.Clone(matching.Mappers), func(m format.Mapper) bool { return !m.Matches(t.ID, name, "") })
+	return !c.cfg.Filter.Column(t.ID, name) || matching.Masks()
 }
 
 // existingViolations returns the problems of contracts that precede the migration. A violation is
