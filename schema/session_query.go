@@ -92,7 +92,7 @@ func (s *Session) createFromQuery(d DDL, tokens []token, out *Outcome) error {
 	if err != nil {
 		return err
 	}
-	items, known := mergeColumns(declared, selected)
+	items, known := mergeColumns(declared, selected, s.tracker.flavor)
 	if !known {
 		items = [][]token{lex("placeholder INT")}
 	}
@@ -134,7 +134,7 @@ func cutQuery(tokens []token) (declared [][]token, options, query []token) {
 
 // mergeColumns returns the items of the new table in the server's order: those that are only
 // declared, then the selected columns. It returns false if a type is unknown.
-func mergeColumns(declared [][]token, selected []Column) (items [][]token, known bool) {
+func mergeColumns(declared [][]token, selected []Column, flavor Flavor) (items [][]token, known bool) {
 	for _, c := range selected {
 		i := slices.IndexFunc(declared, func(item []token) bool { return len(item) > 0 && !isKey(item) && equalFold(item[0].text, c.Name) })
 		switch {
@@ -146,6 +146,10 @@ func mergeColumns(declared [][]token, selected []Column) (items [][]token, known
 			return nil, false
 		case c.Type == TypeBool:
 			c.TypeText, c.Length = "TINYINT", 1
+		case c.Type == TypeBit && flavor != FlavorMariaDB: // MySQL resets the default
+			if c.Default = (Default{Kind: DefaultNull}); !c.Nullable {
+				c.Default = Default{Kind: DefaultLiteral, Text: "b'0'"}
+			}
 		case c.AutoIncrement:
 			c.AutoIncrement, c.Default = false, Default{Kind: DefaultLiteral, Text: "0"}
 		}
