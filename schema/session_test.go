@@ -122,7 +122,7 @@ SOURCE other.sql
 
 func TestSession_CreateFromQuery(t *testing.T) {
 	for query, plain := range map[string]string{
-		"(c BIT NOT NULL, e BIT DEFAULT 1)|RENAME TABLE u TO v|CREATE TABLE u SELECT * FROM v": "(c BIT NOT NULL DEFAULT b'0', e BIT DEFAULT NULL)",
+		"(c BIT NOT NULL, e BIT DEFAULT 1 COMMENT 'x')|RENAME TABLE u TO v|CREATE TABLE u SELECT * FROM v": "(c BIT NOT NULL DEFAULT b'0', e BIT DEFAULT NULL)",
 		"AS SELECT * FROM t": "(id INT NOT NULL DEFAULT 0, a VARCHAR(9), b TINYINT(1))",
 		"(n BIGINT, x INT, PRIMARY KEY (c)) ENGINE=InnoDB (SELECT a c, id + 1 n FROM t)": "(x INT, c VARCHAR(9) PRIMARY KEY, n BIGINT)",
 	} {
