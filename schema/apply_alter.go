@@ -191,9 +191,27 @@ func (a *alteration) redefineColumn(s *ast.AlterTableSpec, old *ast.ColumnName) 
 		if s.IfExists {
 			return nil
 		}
-		return err
+		if !a.addsColumn(s.NewColumns[0].Name.Name.O) {
+			return err
+		}
 	}
 	return a.addDefinition(lowerName(old), s.NewColumns[0], s.Position)
+}
+
+// addsColumn reports whether a recorded clause adds a column that another clause may modify, which
+// only MariaDB allows.
+func (a *alteration) addsColumn(name string) bool {
+	return a.f.tracker.flavor != FlavorMySQL &&
+		slices.ContainsFunc(a.definitions, func(d columnDefinition) bool { return d.old == "" && equalFold(d.column.Name, name) })
+}
+
+// replacesAdded reports whether definition i finds no old column to modify, and applies to an added
+// one instead. MariaDB removes the added column, so its position is lost. Source: MariaDB
+// sql/sql_table.cc, mysql_prepare_alter_table.
+func (a *alteration) replacesAdded(i int) bool {
+	d := &a.definitions[i]
+	taken := slices.ContainsFunc(a.definitions[:i], func(earlier columnDefinition) bool { return earlier.old == d.old })
+	return d.old != "" && (taken || a.dropped[d.old] || a.before.Column(d.old) < 0) && a.addsColumn(d.column.Name)
 }
 
 func (a *alteration) addDefinition(old string, def *ast.ColumnDef, at *ast.ColumnPosition) error {
@@ -291,7 +309,11 @@ func lowerName(n *ast.ColumnName) string { return strings.ToLower(n.Name.O) }
 // apply builds the table's new definition in a.after from the recorded ALTER TABLE clauses.
 func (a *alteration) apply() error {
 	slots := a.retainedColumns()
-	for _, d := range a.definitions {
+	for i, d := range a.definitions {
+		if a.replacesAdded(i) {
+			slots = slices.DeleteFunc(slots, func(p columnSlot) bool { return equalFold(p.column.Name, d.column.Name) })
+			d.old = ""
+		}
 		var err error
 		if slots, err = d.insertInto(slots); err != nil {
 			return err

@@ -234,7 +234,11 @@ func (a strictApplier) checkAlter(n *ast.AlterTableStmt) error {
 	for _, spec := range n.Specs {
 		switch spec.Tp {
 		case ast.AlterTableModifyColumn:
-			renamed[lowerName(spec.NewColumns[0].Name)] = spec.NewColumns[0].Name.Name.O
+			// After a DROP or CHANGE, the name refers to an added column.
+			name := spec.NewColumns[0].Name
+			if _, taken := renamed[lowerName(name)]; !taken {
+				renamed[lowerName(name)] = name.Name.O
+			}
 		case ast.AlterTableChangeColumn:
 			renamed[lowerName(spec.OldColumnName)] = spec.NewColumns[0].Name.Name.O
 		case ast.AlterTableRenameColumn:
