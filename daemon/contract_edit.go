@@ -17,7 +17,7 @@ import (
 // errContractEdit means that a connector file would break the consumers of a published topic.
 var errContractEdit = errors.New("incompatible change to a published topic")
 
-// readPublished returns what a connector's new configuration must be compatible with.
+// readPublished returns the contracts and configurations that a new configuration must match.
 func readPublished(ctx context.Context, node *cluster.Node, key property.Key, name string) (p config.Published, err error) {
 	var own []byte
 	others := map[string][]byte{}

@@ -10,8 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/impact"
-	"cdcd/internal/migration"
-	"cdcd/sink/contract"
+	"cdcd/internal/message"
 )
 
 // contractReport is the result of cdcd contract check. Its JSON fields must not change.
@@ -120,9 +119,7 @@ func workspacePath(path string) string {
 // errorFinding converts an error, and keeps its position if it has one.
 func errorFinding(code string, err error) impact.Finding {
 	f := impact.Finding{Severity: impact.Error, Code: code, Message: err.Error()}
-	if e, ok := errors.AsType[*migration.Error](err); ok {
-		f.File, f.Line, f.Column, f.Message = e.File, e.Line, e.Column, e.Message
-	} else if e, ok := errors.AsType[*contract.Error](err); ok {
+	if e, ok := errors.AsType[*message.PositionError](err); ok {
 		f.File, f.Line, f.Column, f.Message = e.File, e.Line, e.Column, e.Message
 	}
 	return f

@@ -136,8 +136,8 @@ func (c *connector) checkContractCopies(copies []schema.ColumnCopy) (found []Fin
 	return found
 }
 
-// checkFieldExposure checks column j of to, which a contract publishes, after it receives the values
-// of column i of from.
+// checkFieldExposure checks the published column to.Columns[j] after it receives the values of
+// from.Columns[i].
 func (c *connector) checkFieldExposure(ct *contract.Contract, from *schema.Table, i int, to *schema.Table, j int) []Finding {
 	if !c.hidesColumn(from, i) || c.hidesColumn(to, j) {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/internal/message"
 	"cdcd/textfile"
 )
 
@@ -30,15 +31,7 @@ type Statement struct {
 }
 
 // Error is a problem at a position in a file.
-type Error struct {
-	File         string
-	Line, Column int
-	Message      string
-}
-
-func (e *Error) Error() string {
-	return fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Message)
-}
+type Error = message.PositionError
 
 // Options selects the migrations to read.
 type Options struct {

@@ -11,19 +11,12 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"cdcd/internal/message"
 	"cdcd/textfile"
 )
 
 // Error is an error in the text of a contract. Lines and columns start at 1.
-type Error struct {
-	File         string
-	Line, Column int
-	Message      string
-}
-
-func (e *Error) Error() string {
-	return fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Message)
-}
+type Error = message.PositionError
 
 type position struct {
 	file         string

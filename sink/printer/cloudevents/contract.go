@@ -40,7 +40,7 @@ func (e *composer) envelopContract(topic string) (*shape.Envelope, error) {
 }
 
 // appendRandomUUID appends a version 4 UUID. A binlog position would not be a unique id: the rows
-// of a snapshot or of a compressed transaction share one, and a resumed event renumbers its rows.
+// in a snapshot or a compressed transaction share one, and a resumed event renumbers its rows.
 // CloudEvents allows a duplicate to have a new id, but consumers drop a distinct event with a used one.
 func appendRandomUUID(dst []byte, _ int64) []byte {
 	high, low := rand.Uint64(), rand.Uint64() //nolint:gosec // an id must be unique, not secret
