@@ -39,14 +39,12 @@ func (c *connector) findViolations(changes []schema.Change) []contract.Violation
 }
 
 func splitViolations(err error) (violations []contract.Violation) {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		for _, err := range joined.Unwrap() {
-			violations = append(violations, splitViolations(err)...)
+	for _, err := range contract.SplitErrors(err) {
+		v, ok := errors.AsType[*contract.Violation](err)
+		if !ok {
+			v = &contract.Violation{Code: encodingFails, Message: err.Error()}
 		}
-	} else if v, ok := errors.AsType[*contract.Violation](err); ok {
 		violations = append(violations, *v)
-	} else if err != nil {
-		violations = append(violations, contract.Violation{Code: encodingFails, Message: err.Error()})
 	}
 	return violations
 }

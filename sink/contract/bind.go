@@ -35,6 +35,18 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("%s: %s; %s (%s)", subject, v.Message, v.Fix, v.Code)
 }
 
+// SplitErrors returns the errors that err joins, at any depth. It returns nil if err is nil.
+func SplitErrors(err error) (all []error) {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, err := range joined.Unwrap() {
+			all = append(all, SplitErrors(err)...)
+		}
+	} else if err != nil {
+		all = []error{err}
+	}
+	return all
+}
+
 // Bind returns the index in t.Columns for each field of s, or -1 if the column is absent. The error
 // joins a [*Violation] for each reason why t does not fit. Bind recognizes MariaDB's system
 // versioning as [schema.Table.RowTimes] does.

@@ -111,12 +111,7 @@ func (enc *Encoder) bindIndexes(c *contract.Contract, s *contract.Source, t *sch
 		t.Columns[times[0]].Generated = false
 	}
 	indexes, err := c.Bind(s, t)
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return indexes, joined.Unwrap()
-	} else if err != nil {
-		return indexes, []error{err}
-	}
-	return indexes, nil
+	return indexes, contract.SplitErrors(err)
 }
 
 // bindSource returns the column of each field of s, which is nil if the column is absent.

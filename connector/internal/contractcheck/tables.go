@@ -131,11 +131,10 @@ func isRepairable(changes []schema.Change, violations error) bool {
 }
 
 func hasViolation(err error, match func(*contract.Violation) bool) bool {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return hasViolation(err, match) })
-	}
-	v, ok := errors.AsType[*contract.Violation](err)
-	return ok && match(v)
+	return slices.ContainsFunc(contract.SplitErrors(err), func(err error) bool {
+		v, ok := errors.AsType[*contract.Violation](err)
+		return ok && match(v)
+	})
 }
 
 // tableNames returns the names of the tables of the violated contracts.
