@@ -11,7 +11,7 @@ import (
 // definitionsReader is a [Worker] that can read a connector's table definitions. Implementing it
 // is optional.
 type definitionsReader interface {
-	// Definitions returns a value with only Worker, Tables and Keys set.
+	// Definitions returns a value without Name and Config.
 	Definitions(ctx context.Context, name string) (offline.Connector, error)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"reflect"
 	"slices"
@@ -40,10 +39,10 @@ func (w Worker) CheckContractEdit(p Published, next property.Map) error {
 		errs = append(errs, property.Error{Name: property.Contracts, Text: contractErrorText(err)})
 	}
 	if kept := sharedTopics(Contracts(p.Config[property.Contracts]), contracts); kept != "" {
-		for name, changes := range w.changedConverters(p.Config, next, p.Keys) {
-			errs = append(errs, property.Error{Name: name, Text: fmt.Sprintf(
+		for _, c := range w.changedConverters(p.Config, next, p.Keys) {
+			errs = append(errs, property.Error{Name: c.converter, Text: fmt.Sprintf(
 				"changing %s would alter the wire format or schema of %s; publish a new topic version from a second connector. "+
-					"If a topic has no records yet, you can instead remove its contract, apply that change, and add it again", changes, kept)})
+					"If a topic has no records yet, you can instead remove its contract, apply that change, and add it again", message.List(c.properties, maxNamed), kept)})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Others)) {
@@ -64,7 +63,7 @@ func (w Worker) conflictingTopics(other, next property.Map, contracts []*contrac
 		return ""
 	}
 	theirs := Contracts(text)
-	if len(maps.Collect(w.changedConverters(other, next, event.DebeziumKeys))) == 0 {
+	if len(w.changedConverters(other, next, event.DebeziumKeys)) == 0 {
 		theirs = slices.DeleteFunc(theirs, func(c *contract.Contract) bool {
 			one := []*contract.Contract{c}
 			return contract.CheckEdit(one, contracts) == nil || contract.CheckEdit(contracts, one) == nil
@@ -87,19 +86,20 @@ func sharedTopics(a, b []*contract.Contract) string {
 	return message.List(topics, maxNamed)
 }
 
-// changedConverters yields each converter whose wire format differs, and its changed properties.
-func (w Worker) changedConverters(old, next property.Map, keys event.KeyVersion) iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		for _, side := range []string{"key", "value", "header"} {
-			a, b := w.converterSettings(old, side), w.converterSettings(next, side)
-			if maps.Equal(a, b) || reflect.DeepEqual(w.parseWireFormat(a, side, keys), w.parseWireFormat(b, side, keys)) {
-				continue
-			}
-			if !yield(side+".converter", message.List(property.Changes(a, b), maxNamed)) {
-				return
-			}
+type converterChange struct {
+	converter  string
+	properties []string
+}
+
+// changedConverters returns the converters whose wire format differs.
+func (w Worker) changedConverters(old, next property.Map, keys event.KeyVersion) (changes []converterChange) {
+	for _, side := range []string{"key", "value", "header"} {
+		a, b := w.converterSettings(old, side), w.converterSettings(next, side)
+		if !maps.Equal(a, b) && !reflect.DeepEqual(w.parseWireFormat(a, side, keys), w.parseWireFormat(b, side, keys)) {
+			changes = append(changes, converterChange{side + ".converter", property.Changes(a, b)})
 		}
 	}
+	return changes
 }
 
 // converterSettings returns the properties that determine the key, value or header converter.
