@@ -28,6 +28,7 @@ managedLedgerDefaultEnsembleSize=1
 managedLedgerDefaultWriteQuorum=1
 managedLedgerDefaultAckQuorum=1
 loadBalancerEnabled=false
+nettyMaxFrameSizeBytes=5253120
 brokerDeleteInactiveTopicsEnabled=false
 `
 
