@@ -22,13 +22,17 @@ import (
 // the configuration is fixed.
 var ErrRefused = errors.New("the identity provider rejected the login")
 
-// OAuth provides tokens for OAUTHBEARER. It is safe for concurrent use.
+// OAuth provides tokens for Kafka's OAUTHBEARER and for Pulsar. It is safe for concurrent use.
 type OAuth struct {
 	// URL is the token endpoint, or the file: URL of a token file that is read for each
 	// connection.
 	URL string
 	// ID, Secret and Scope are the client's credentials at the endpoint.
 	ID, Secret, Scope string
+	// Issuer means that URL names an OpenID issuer, as in Pulsar's clients: the token endpoint is
+	// discovered, and receives the credentials in the request body.
+	Issuer   bool
+	Audience string // optional
 	// Extensions are sent to the broker with the token.
 	Extensions map[string]string
 	TLS        *tls.Config // for the token endpoint; nil trusts the system root CAs
@@ -86,21 +90,63 @@ type tokenResponse struct {
 	Error       string          `json:"error"`
 }
 
-func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration, err error) {
+// discoverEndpoint reads the token endpoint from the issuer's metadata.
+func (o *OAuth) discoverEndpoint(ctx context.Context, transport http.RoundTripper) (string, error) {
+	const path = "/.well-known/openid-configuration"
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(o.URL, "/")+path, http.NoBody)
+	if err != nil {
+		return "", errors.New("invalid URL")
+	}
+	status, body, err := roundTrip(transport, r)
+	if err != nil {
+		return "", err
+	}
+	var metadata struct {
+		Endpoint string `json:"token_endpoint"`
+	}
+	if json.Unmarshal(body, &metadata) != nil || metadata.Endpoint == "" {
+		return "", fmt.Errorf("%s returned HTTP status %d and no token_endpoint; check the issuer's URL", path, status)
+	}
+	if r.URL.Scheme == "https" && !strings.HasPrefix(metadata.Endpoint, "https://") {
+		return "", errors.New("the issuer uses HTTPS, but its token_endpoint does not; correct the issuer's metadata")
+	}
+	return metadata.Endpoint, nil
+}
+
+// requestToken sends a client credentials grant.
+func (o *OAuth) requestToken(ctx context.Context) (status int, body []byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, DisableKeepAlives: true}
 	form := url.Values{"grant_type": {"client_credentials"}}
 	if o.Scope != "" {
 		form.Set("scope", o.Scope)
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, o.URL, strings.NewReader(form.Encode()))
-	if err != nil {
-		return "", 0, errors.New("invalid URL")
+	if o.Audience != "" {
+		form.Set("audience", o.Audience)
 	}
-	r.SetBasicAuth(o.ID, o.Secret)
+	endpoint := o.URL
+	if o.Issuer {
+		if endpoint, err = o.discoverEndpoint(ctx, transport); err != nil {
+			return 0, nil, err
+		}
+		form.Set("client_id", o.ID)
+		form.Set("client_secret", o.Secret)
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, strings.NewReader(form.Encode()))
+	if err != nil {
+		return 0, nil, errors.New("invalid URL")
+	}
+	if !o.Issuer {
+		r.SetBasicAuth(o.ID, o.Secret)
+	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Accept", "application/json")
-	status, body, err := roundTrip(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, DisableKeepAlives: true}, r)
+	return roundTrip(transport, r)
+}
+
+func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration, err error) {
+	status, body, err := o.requestToken(ctx)
 	if err != nil {
 		return "", 0, err
 	}
