@@ -1,0 +1,89 @@
+package pulsar
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// Command types of Pulsar's binary protocol (PulsarApi.proto). Each is also the number of the
+// field of BaseCommand that contains the command.
+const (
+	commandConnect          protowire.Number = 2
+	commandConnected        protowire.Number = 3
+	commandError            protowire.Number = 14
+	commandPing             protowire.Number = 18
+	commandPong             protowire.Number = 19
+	commandMetadata         protowire.Number = 21
+	commandMetadataResponse protowire.Number = 22
+	commandLookup           protowire.Number = 23
+	commandLookupResponse   protowire.Number = 24
+)
+
+var errProtocol = errors.New("the response is not in Pulsar's binary protocol")
+
+// protoMessage is an encoded Protocol Buffers message. The library does not export its types.
+type protoMessage []byte
+
+func (m protoMessage) withNumber(field protowire.Number, v uint64) protoMessage {
+	return protowire.AppendVarint(protowire.AppendTag(m, field, protowire.VarintType), v)
+}
+
+func (m protoMessage) withString(field protowire.Number, v string) protoMessage {
+	return protowire.AppendString(protowire.AppendTag(m, field, protowire.BytesType), v)
+}
+
+// find returns a field's encoded value, or nil if it is absent or the message is damaged.
+func (m protoMessage) find(field protowire.Number) []byte {
+	for {
+		number, _, size := protowire.ConsumeField(m)
+		switch {
+		case size < 0:
+			return nil
+		case number == field:
+			return m[protowire.SizeTag(number):size]
+		}
+		m = m[size:]
+	}
+}
+
+// number returns an int32, enum or bool field, or 0 if it is absent.
+func (m protoMessage) number(field protowire.Number) int32 {
+	v, _ := protowire.ConsumeVarint(m.find(field))
+	return int32(v)
+}
+
+// bytes returns a string or message field, or nil if it is absent.
+func (m protoMessage) bytes(field protowire.Number) protoMessage {
+	v, _ := protowire.ConsumeBytes(m.find(field))
+	return v
+}
+
+func writeCommand(w io.Writer, kind protowire.Number, body protoMessage) error {
+	frame := make(protoMessage, 8).withNumber(1, uint64(kind)).withString(kind, string(body))
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	binary.BigEndian.PutUint32(frame[4:], uint32(len(frame)-8))
+	_, err := w.Write(frame)
+	return err
+}
+
+// readCommand reads a frame that has no payload.
+func readCommand(r io.Reader) (kind protowire.Number, body protoMessage, err error) {
+	const maxSize = 1 << 20
+	var header [8]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
+		return 0, nil, err
+	}
+	size := binary.BigEndian.Uint32(header[4:])
+	if size > maxSize || binary.BigEndian.Uint32(header[:]) != size+4 {
+		return 0, nil, errProtocol
+	}
+	base := make(protoMessage, size)
+	if _, err := io.ReadFull(r, base); err != nil {
+		return 0, nil, err
+	}
+	kind = protowire.Number(base.number(1))
+	return kind, base.bytes(kind), nil
+}

@@ -1,0 +1,92 @@
+package pulsar
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+
+	"cdcd/sink/target"
+	"cdcd/textfile"
+)
+
+// Config holds a connector's Pulsar settings. Create it with [ParseProperties]. Printing a
+// Config reveals no secret.
+type Config struct {
+	ServiceURL        string // empty if client.serviceUrl is not set
+	Tenant, Namespace string
+	NullKey           string        // the message key of a record without a key
+	Timeout           time.Duration // the longest wait for an acknowledgement; 0 selects the default
+	BufferBytes       int           // limits unacknowledged messages; 0 selects the default
+	Shared            bool          // other producers may write to the topics
+	Chunking          bool          // large messages are split into Pulsar's chunks
+	Murmur3           bool          // partitions follow Murmur3_32Hash instead of JavaStringHash
+
+	Warnings []*PropertyError // the properties that have no effect
+	Files    []File           // every file that the settings refer to
+
+	addresses []string // host:port of each host in ServiceURL
+	tls       tlsSettings
+	auth      authSettings
+	client    pulsar.ClientOptions
+	producer  pulsar.ProducerOptions
+}
+
+// File is a file that a property refers to.
+type File struct {
+	Property, Path string
+}
+
+func (f File) read() ([]byte, error) {
+	text, err := textfile.ReadReferenced(f.Path)
+	return textfile.Decode(text), f.annotate(err)
+}
+
+// annotate adds the property's name to a non-nil error.
+func (f File) annotate(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &PropertyError{f.Property, err}
+}
+
+// CheckFiles reads the certificates and credentials, without using the network.
+func (c *Config) CheckFiles() error {
+	_, err := c.tls.load()
+	return errors.Join(err, c.auth.checkFiles())
+}
+
+// producerOptions returns the options that all producers share. Limits that the user did not
+// set are 0.
+func (c *Config) producerOptions() pulsar.ProducerOptions {
+	o := c.producer
+	o.SendTimeout = -1 // later messages could overtake one that timed out
+	o.EnableChunking = c.Chunking
+	o.DisableBatching = o.DisableBatching || c.Chunking
+	if !c.Shared {
+		o.ProducerAccessMode = pulsar.ProducerAccessModeExclusive
+	}
+	return o
+}
+
+// topicName returns the full Pulsar name of a topic.
+func (c *Config) topicName(name string) (string, error) {
+	var reason string
+	switch {
+	case strings.TrimSpace(name) == "":
+		reason = "it is empty"
+	case strings.Contains(name, "/"):
+		reason = "it contains a slash"
+	case strings.Contains(name, partitionInfix):
+		reason = "Pulsar reserves " + partitionInfix + " for partitions"
+	default:
+		return "persistent://" + c.Tenant + "/" + c.Namespace + "/" + name, nil
+	}
+	return "", target.Permanent(fmt.Errorf("invalid Pulsar topic name %q: %s; change topic.prefix, or rename the topic with a transform", name, reason))
+}
+
+// partitionInfix precedes the index in a partition's name. The client library treats every name
+// that contains it as a partition.
+const partitionInfix = "-partition-"

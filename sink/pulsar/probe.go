@@ -1,0 +1,157 @@
+package pulsar
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"cdcd/sink/target"
+)
+
+// probe is a connection for requests that change nothing. The library cannot make them: it hides
+// why a connection failed, cannot be canceled, and may create a topic when it counts the
+// partitions.
+type probe struct {
+	conn    net.Conn
+	tls     *tls.Config
+	timeout time.Duration
+
+	version          string
+	maxMessageSize   int
+	readOnlyMetadata bool // the broker can count partitions without creating the topic
+}
+
+// dialProbe connects to the first host of the service URL that accepts the credentials. Its
+// error is classified.
+func dialProbe(ctx context.Context, cfg *Config, tokens *tokenSource) (*probe, error) {
+	if len(cfg.addresses) == 0 {
+		return nil, target.Permanent(errors.New("no Pulsar broker is configured; set " + serviceURL))
+	}
+	tlsConfig, err := cfg.tls.load()
+	if err != nil {
+		return nil, classify("", err)
+	}
+	var failure error
+	for _, address := range cfg.addresses {
+		p := &probe{tls: tlsConfig, timeout: cfg.client.OperationTimeout}
+		attempt, cancel := context.WithTimeout(ctx, cfg.client.ConnectionTimeout)
+		err := p.connect(attempt, address, tokens)
+		cancel()
+		if err == nil {
+			return p, nil
+		}
+		// A broker's rejection explains more than another host's network error.
+		if failure == nil || errorCode(err) != "" {
+			failure = fmt.Errorf("connect to %s: %w", address, err)
+		}
+	}
+	return nil, classify("", failure)
+}
+
+func (p *probe) connect(ctx context.Context, address string, tokens *tokenSource) (err error) {
+	dialContext := new(net.Dialer).DialContext
+	if p.tls != nil {
+		dialContext = (&tls.Dialer{Config: p.tls}).DialContext
+	}
+	if p.conn, err = dialContext(ctx, "tcp", address); err != nil {
+		return err
+	}
+	if err = p.authenticate(ctx, tokens); err != nil {
+		p.close()
+	}
+	return err
+}
+
+func (p *probe) authenticate(ctx context.Context, tokens *tokenSource) error {
+	token, err := tokens.token(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errCredentials, err)
+	}
+	const protocolVersion = 20
+	request := protoMessage{}.
+		withString(1, "cdcd").                // client_version
+		withString(3, token).                 // auth_data
+		withNumber(4, protocolVersion).       // protocol_version
+		withString(5, tokens.settings.method) // auth_method_name
+	response, err := p.roundTrip(ctx, commandConnect, request, commandConnected)
+	if err != nil {
+		return err
+	}
+	p.version = string(response.bytes(1))
+	if p.maxMessageSize = int(response.number(3)); p.maxMessageSize <= 0 {
+		p.maxMessageSize = 5 << 20 // the library's default
+	}
+	p.readOnlyMetadata = response.bytes(4).number(5) == 1 // a feature flag
+	return nil
+}
+
+func (p *probe) close() { p.conn.Close() }
+
+// roundTrip sends a request and returns its response. Only one request is pending at a time, so
+// all use the id 0.
+func (p *probe) roundTrip(ctx context.Context, kind protowire.Number, request protoMessage, want protowire.Number) (protoMessage, error) {
+	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, p.close)()
+	err := writeCommand(p.conn, kind, request)
+	for err == nil {
+		var body protoMessage
+		switch kind, body, err = readCommand(p.conn); {
+		case err != nil:
+		case kind == want:
+			return body, nil
+		case kind == commandError:
+			return nil, responseError(body, 2)
+		case kind == commandPing:
+			err = writeCommand(p.conn, commandPong, nil)
+		default:
+			err = errProtocol
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, fmt.Errorf("no response: %w", ctx.Err())
+	}
+	return nil, err
+}
+
+// responseError returns the error in a response's field, if any. Its message is the next field.
+func responseError(response protoMessage, field protowire.Number) error {
+	if response.find(field) == nil {
+		return nil
+	}
+	return serverError(errorName(response.number(field)), string(response.bytes(field+1)))
+}
+
+// countPartitions returns 0 for an unpartitioned topic. It requires p.readOnlyMetadata.
+func (p *probe) countPartitions(ctx context.Context, topic string) (int, error) {
+	const autoCreationField = 6
+	request := protoMessage{}.withString(1, topic).withNumber(2, 0).withNumber(autoCreationField, 0)
+	response, err := p.roundTrip(ctx, commandMetadata, request, commandMetadataResponse)
+	if err != nil {
+		return 0, err
+	}
+	return int(response.number(1)), responseError(response, 4)
+}
+
+// lookUp returns the URL of the broker that would serve a topic, or "" behind a proxy. The topic
+// need not exist.
+func (p *probe) lookUp(ctx context.Context, topic, listener string) (string, error) {
+	request := protoMessage{}.withString(1, topic).withNumber(2, 0).withString(7, listener)
+	response, err := p.roundTrip(ctx, commandLookup, request, commandLookupResponse)
+	if err != nil {
+		return "", err
+	}
+	const urlField, tlsURLField, errorField, proxyField = 1, 2, 6, 8
+	if err := responseError(response, errorField); err != nil || response.number(proxyField) == 1 {
+		return "", err
+	}
+	if p.tls != nil {
+		return string(response.bytes(tlsURLField)), nil
+	}
+	return string(response.bytes(urlField)), nil
+}
