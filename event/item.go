@@ -153,6 +153,12 @@ type State struct {
 	// DeadLetters counts each table's dead letters since its last published row. States share the
 	// slice, so it must not be modified.
 	DeadLetters []TableCount `json:"dead_letters,omitempty"`
+	// MessageEpoch is the prefix of the connector's message ids, or "" if its sink needs none. An
+	// offset reset clears it, and the next session stores a new one.
+	MessageEpoch string `json:"message_epoch,omitempty"`
+	// Marks records where the sink finds the messages that were published after this state. Only
+	// the sink interprets it. It is valid UTF-8, and is cleared together with MessageEpoch.
+	Marks string `json:"marks,omitempty"`
 	// Boundary is the sequence number of Position among the positions that this process has
 	// read. It is not persisted.
 	Boundary uint64 `json:"-"`

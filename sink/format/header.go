@@ -218,3 +218,38 @@ func prependHeader(dst []byte, name string, value, others []byte) []byte {
 	dst = appendHeader(dst, name, value)
 	return append(dst, others[n:]...)
 }
+
+// MessageIDHeader is the name of the header that [Record.MessageID] returns.
+const MessageIDHeader = "cdcd.message.id"
+
+// AllHeaders iterates over the names and values of r's headers. A null value is nil. The slices
+// point into r.Headers.
+func (r *Record) AllHeaders(yield func(name, value []byte) bool) {
+	_, at := binary.Varint(r.Headers)
+	for rest := r.Headers[at:]; len(rest) > 0; {
+		var name, value []byte
+		name, rest = cutBytes(rest)
+		if value, rest = cutBytes(rest); !yield(name, value) {
+			return
+		}
+	}
+}
+
+// cutBytes splits b after its first length-prefixed header name or value.
+func cutBytes(b []byte) (field, rest []byte) {
+	length, n := binary.Varint(b)
+	if length < 0 {
+		return nil, b[n:]
+	}
+	return b[n:][:length], b[n:][length:]
+}
+
+// MessageID returns the id by which a sink recognizes a replayed record, or nil if r has none.
+func (r *Record) MessageID() []byte {
+	for name, value := range r.AllHeaders {
+		if string(name) == MessageIDHeader {
+			return value
+		}
+	}
+	return nil
+}

@@ -66,6 +66,9 @@ type TooLargeError struct {
 	Size, Limit int    // the compressed batch size in bytes, and the topic's max.message.bytes
 	Index       int    // the record's index in the format.Batch; -1 if the broker rejected it
 	Checksum    uint32 // identifies the record; see [Checksum]
+	// Setting names the broker setting that determines Limit. It is "" for Kafka's
+	// max.message.bytes, which belongs to the topic.
+	Setting string
 }
 
 // Checksum returns the checksum of a record's key and value.
@@ -74,6 +77,9 @@ func Checksum(key, value []byte) uint32 {
 }
 
 func (e *TooLargeError) Error() string {
+	if e.Setting != "" {
+		return fmt.Sprintf("sink: a record of %d bytes for topic %s is too large for %s=%d; raise that limit", e.Size, e.Topic, e.Setting, e.Limit)
+	}
 	if e.Index < 0 {
 		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes. Unless the topic's compression.type is producer, the limit applies after the broker recompresses the record",
 			e.Size, e.Topic)

@@ -30,6 +30,8 @@ type Examiner interface {
 type Hooks struct {
 	Committed func(event.State) // called in order with each durably committed position
 	Health    func(error)       // called with each request's error, or nil on success
+	// Skipped, if not nil, counts records that a [Deduplicator] did not publish again.
+	Skipped func(records int)
 }
 
 // Sink is an open connection to a [Target]. After an error it can only be closed. Its errors
