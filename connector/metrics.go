@@ -22,7 +22,7 @@ type Metrics struct {
 	collectors []prometheus.Collector
 
 	rows, records, recordBytes, transactions prometheus.Counter
-	failovers                                prometheus.Counter
+	failovers, replayed                      prometheus.Counter
 	errors, skipped, deadLetters             *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
 	large                                    large.Metrics
@@ -60,6 +60,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
 	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
 	m.failovers = counter("server_failovers_total", "Times that the running connector moved to another server in database.hostname.")
+	m.replayed = counter("records_deduplicated_total", "Replayed records that were skipped because their topic already contains them.")
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
@@ -79,7 +80,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
+		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
 		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
@@ -121,6 +122,8 @@ func (m *Metrics) countError(class string) { m.errors.WithLabelValues(class).Inc
 func (m *Metrics) countSkipped(reason string) { m.skipped.WithLabelValues(reason).Inc() }
 
 func (m *Metrics) countDeadLetter(cause string) { m.deadLetters.WithLabelValues(cause).Inc() }
+
+func (m *Metrics) countReplayed(records int) { m.replayed.Add(float64(records)) }
 
 // setSnapshot replaces the snapshot metrics.
 func (m *Metrics) setSnapshot(c *snapshotMetrics) { m.snapshot.Store(c) }

@@ -57,6 +57,7 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 			return last, fmt.Errorf("%w: raft has no position for connector %s, which has not committed in this cluster or was already reset; reset to \"kafka\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 		}
 		last.N, last.Keys = n, s.keysAfterReset()
+		last.MessageEpoch, last.Marks = "", ""
 		return last, nil
 	case ToKafka:
 		return event.State{Keys: s.keysAfterReset()}, s.checkKafkaPosition()
@@ -92,6 +93,8 @@ func (s Offsets) kafkaState() event.State {
 // to reset to.
 func (s Offsets) checkKafkaPosition() error {
 	switch {
+	case s.Delivery == config.Disabled && s.Raft.State.MessageEpoch != "":
+		return fmt.Errorf("%w: connector %s does not write to Kafka; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 	case s.Delivery == config.Disabled:
 		return fmt.Errorf("%w: connector %s has exactly.once.support=disabled and keeps no position in Kafka; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 	case s.Unread != nil:

@@ -27,6 +27,7 @@ type session struct {
 	info      source.ServerInfo // the server's settings at the start of the session
 	watch     serverWatch
 	out       target.Sink
+	dedup     target.Deduplicator // the sink inside out, or nil if it needs no message ids
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
 	backfill  *incremental.Backfill // nil without contracts and cdcd.snapshot.new.tables
@@ -61,10 +62,11 @@ func (s *session) run(ctx context.Context) (err error) {
 	if s.encoder, err = s.newEncoder(ctx); err != nil {
 		return err
 	}
-	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.onCommit, Health: s.setSinkHealth})
+	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.onCommit, Health: s.setSinkHealth, Skipped: s.deps.Metrics.countReplayed})
 	if err != nil {
 		return err
 	}
+	s.dedup, _ = opened.(target.Deduplicator)
 	var atomic bool
 	s.out, atomic = adaptSink(opened)
 	s.transactional.Store(atomic)
@@ -156,7 +158,7 @@ func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 	return format.NewEncoder(cfg)
 }
 
-// drainTimeout limits how long a stopping connector waits for Kafka to acknowledge its records.
+// drainTimeout limits how long a stopping connector waits for the sink to acknowledge its records.
 const drainTimeout = 3 * time.Second
 
 // drainSink flushes and closes the sink. Flushing minimizes repeated work after a restart. It

@@ -68,10 +68,20 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 			return nil, err
 		}
 	}
+	newEpoch, err := s.resumeSink(ctx, t)
+	if err != nil {
+		return nil, err
+	}
 	s.updateStatus(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading the tables can be slow
 	if s.deps.Earliest {
 		return s.earliestStartPoint(ctx, t.state)
 	}
+	return s.prepareStartPoint(ctx, t, keysChanged || newEpoch)
+}
+
+// prepareStartPoint chooses the start point, applies the configuration to it, and stores the result.
+// stateChanged is true if t.state differs from the stored state.
+func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChanged bool) (*startPoint, error) {
 	b, err := s.chooseStartPoint(ctx, t)
 	if err == nil {
 		err = s.loadAddedDatabases(ctx, b)
@@ -80,7 +90,7 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 		err = s.contractTables(b.tracker).CheckAll(ctx)
 	}
 	if err == nil {
-		err = s.storeStartChanges(ctx, b, keysChanged)
+		err = s.storeStartChanges(ctx, b, stateChanged)
 	}
 	if err != nil {
 		b.close()
@@ -99,15 +109,16 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	return b, nil
 }
 
-// storeStartChanges stores a new server, configuration or key encoding now, because an idle connector commits
-// nothing. This is unnecessary when resuming inside a source transaction: a commit follows soon.
-func (s *session) storeStartChanges(ctx context.Context, b *startPoint, keysChanged bool) error {
+// storeStartChanges stores a new server, configuration, key encoding or message epoch now, because an
+// idle connector commits nothing. This is unnecessary when resuming inside a source transaction:
+// a commit follows soon.
+func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stateChanged bool) error {
 	moved, err := s.adoptServer(b)
 	if err != nil {
 		return err
 	}
 	err = s.applyConfig(ctx, b)
-	if err == nil && (moved || b.reconfigured || keysChanged && !b.initial) && b.state.Split == nil {
+	if err == nil && (moved || b.reconfigured || stateChanged && !b.initial) && b.state.Split == nil {
 		err = s.storeState(ctx, b.state)
 	}
 	return err
@@ -253,6 +264,7 @@ func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, err
 		if err == nil {
 			b.initial, b.abortsSnapshot, b.state.Signals, b.state.Revision = true, t.abortsSnapshot, t.state.Signals, t.state.Revision
 			b.state.Keys, b.state.ContractRevision = t.state.Keys, t.state.ContractRevision
+			b.state.MessageEpoch, b.state.Marks = t.state.MessageEpoch, t.state.Marks
 			b.previous = s.committedConfig(t, history)
 			b.setByOperator = !requested.IsZero() && t.state.Schema == 0
 			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/connector/internal/messageid"
 	"cdcd/event"
+	"cdcd/offsets"
 	"cdcd/sink/target"
 )
 
@@ -32,7 +34,8 @@ type takeover struct {
 	last  *target.StateRecord // the latest record in the state topic, or nil
 	state event.State         // the state to resume from; a zero Position means a first start
 
-	abortsSnapshot bool // the connector discards an unfinished earlier snapshot
+	session        uint64 // the number of this session
+	abortsSnapshot bool   // the connector discards an unfinished earlier snapshot
 }
 
 var _ target.Owner = (*takeover)(nil)
@@ -74,8 +77,32 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 		t.state.Revision = max(t.state.Revision, c.Last.State.Revision)
 		t.state.ContractRevision = max(t.state.ContractRevision, c.Last.State.ContractRevision)
 	}
-	session, err := t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, lastKafkaSession(c))
-	return target.Grant{Session: session, N: t.state.N}, err
+	t.session, err = t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, lastKafkaSession(c))
+	return target.Grant{Session: t.session, N: t.state.N}, err
+}
+
+// errNoMessageIDs means that the cluster's storage format cannot store the epoch of message ids.
+var errNoMessageIDs = errors.New("the connector's sink requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
+
+// resumeSink passes the state to a sink that skips replayed records. It reports whether it began a new
+// epoch of message ids, which the caller must store before it streams.
+func (s *session) resumeSink(ctx context.Context, t *takeover) (fresh bool, err error) {
+	state := &t.state
+	if s.dedup == nil {
+		state.MessageEpoch, state.Marks = "", ""
+		return false, nil
+	}
+	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level3 {
+		return false, errNoMessageIDs
+	}
+	if fresh = state.MessageEpoch == "" || s.discardsPosition(*state); fresh {
+		state.MessageEpoch, state.Marks = messageid.NewEpoch(t.session), ""
+	}
+	epoch := state.MessageEpoch
+	return fresh, s.dedup.Resume(ctx, target.Replay{
+		State: *state, Fresh: fresh,
+		Expired: func(p event.Position) func(string) bool { return messageid.Expired(epoch, p) },
+	})
 }
 
 // differsFromKafka reports whether the connector state to resume from differs from the last

@@ -38,7 +38,7 @@ type Record struct {
 	Timestamp int64
 	// Pinned is true if the record goes to the partition PinnedTo, whatever its key.
 	Pinned    bool
-	sharesKey bool      // true for a tombstone that reuses the previous record's key bytes
+	flags     recordFlags
 	Rejection Rejection // set only for a dead letter
 	Contract  bool      // true for a record of a contract, or its dead letter
 	PinnedTo  int32
@@ -46,6 +46,27 @@ type Record struct {
 	// late describes how [Batch.Take] adds transaction metadata to the record. It is nil if
 	// none is needed.
 	late *lateRecord
+}
+
+// recordFlags share one byte, which keeps a Record at 80 bytes.
+type recordFlags uint8
+
+const (
+	flagDelete    recordFlags = 1 << iota // a delete before transforms, or its dead letter
+	flagTombstone                         // a tombstone before transforms
+	flagSharedKey                         // a tombstone that reuses the previous record's key bytes
+)
+
+// Role distinguishes the records that one row change produces for one output. It returns 'd' for a
+// delete, 't' for a tombstone and 'v' for any other record. Transforms do not change it.
+func (r *Record) Role() byte {
+	switch {
+	case r.flags&flagDelete != 0:
+		return 'd'
+	case r.flags&flagTombstone != 0:
+		return 't'
+	}
+	return 'v'
 }
 
 // Size returns the total size of the key, the value and the headers, in bytes.

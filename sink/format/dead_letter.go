@@ -230,6 +230,9 @@ func (w *writer) writeDeadLetter(reason error, counted bool) error {
 		Hash: keyHash([]byte(id.String())), Row: int32(w.row), Rejection: cause, Contract: w.contract != nil,
 		late: w.addLate(&form{headers: &headerList{}}, 0, 0, counted),
 	})
+	if w.Images[shape.After] == nil {
+		w.Records[len(w.Records)-1].flags = flagDelete
+	}
 	return nil
 }
 

@@ -253,3 +253,22 @@ func (r *Record) MessageID() []byte {
 	}
 	return nil
 }
+
+// SetMessageID makes id the first header of record i, unless id is nil. It removes other headers of
+// that name, so that a transform or a row value cannot make a sink skip a record.
+func (b *Batch) SetMessageID(i int, id []byte) {
+	r, s := &b.Records[i], &b.scratch
+	count, at := binary.Varint(r.Headers)
+	for at < len(r.Headers) {
+		name, rest := cutBytes(r.Headers[at:])
+		if _, rest = cutBytes(rest); string(name) == MessageIDHeader {
+			_, first := binary.Varint(r.Headers)
+			count--
+			r.Headers = s.keepHeaders(append(append(binary.AppendVarint(s.headers, count), r.Headers[first:at]...), rest...))
+		}
+		at = len(r.Headers) - len(rest)
+	}
+	if id != nil {
+		r.Headers = s.keepHeaders(prependHeader(s.headers, MessageIDHeader, id, r.Headers))
+	}
+}

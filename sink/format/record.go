@@ -21,9 +21,20 @@ var (
 // parts that all rows of the current event share.
 type formState struct {
 	form       *form
+	flags      recordFlags
 	key, value shape.EventCache
 	header     []shape.EventCache // the cached per-event output of each header
 	headers    []byte             // the encoded headers, unless they depend on the row
+}
+
+func (k recordKind) flags() recordFlags {
+	switch k { //nolint:exhaustive // the other kinds have no flags
+	case deleteRecord, oldKeyDelete, contractKinds + deleteRecord:
+		return flagDelete
+	case tombstoneRecord, oldKeyTombstone, contractKinds + tombstoneRecord:
+		return flagTombstone
+	}
+	return 0
 }
 
 // beginEvent prepares s for a new event. It invalidates the bytes cached for the previous
@@ -55,7 +66,7 @@ func (b *Batch) selectForm(set *formSet, kind recordKind) (_ *formState, err err
 		}
 	}
 	if len(used) == len(s.states[kind]) {
-		s.states[kind] = append(s.states[kind], formState{})
+		s.states[kind] = append(s.states[kind], formState{flags: kind.flags()})
 	}
 	s.statesUsed[kind]++
 	state := &s.states[kind][len(used)]
@@ -81,8 +92,9 @@ func (b *Batch) appendRecord(state *formState, row int, keyOf *Record, counted b
 	out := &b.Records[:len(b.Records)+1][len(b.Records)] // filled in place, because a copy is slow
 	*out = Record{}
 	out.Topic, out.Start, out.Hash, out.Headers, out.Row = f.topic, int32(len(b.Data)), f.topicHash, state.headers, int32(row)
+	out.flags = state.flags
 	if keyOf != nil {
-		out.Start, out.KeyLen, out.Hash, out.sharesKey = keyOf.Start, keyOf.KeyLen, keyOf.Hash, true
+		out.Start, out.KeyLen, out.Hash, out.flags = keyOf.Start, keyOf.KeyLen, keyOf.Hash, state.flags|flagSharedKey
 	} else if out.KeyLen, _, err = b.appendOutput(f.key.program, &state.key); err != nil {
 		return err
 	} else if out.KeyLen >= 0 {

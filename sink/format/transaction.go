@@ -142,7 +142,9 @@ func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error
 	for i := from; i < to; i++ {
 		b.Records = append(b.Records, src.Records[i])
 		r := &b.Records[len(b.Records)-1]
-		if r.sharesKey = r.sharesKey && i > from; r.sharesKey {
+		if i == from {
+			r.flags &^= flagSharedKey
+		} else if r.flags&flagSharedKey != 0 {
 			r.Start = b.Records[len(b.Records)-2].Start
 			continue
 		}

@@ -45,7 +45,7 @@ func TestTake_SharesTheTombstonesKey(t *testing.T) {
 	src.Data = []byte(`k{"transaction":null,"op":"d"}`)
 	change := Record{KeyLen: 1, ValueLen: int32(len(src.Data)) - 1, Block: int32(len(`null,"op":"d"}`))}
 	tombstone := change
-	tombstone.ValueLen, tombstone.Block, tombstone.sharesKey = -1, 0, true
+	tombstone.ValueLen, tombstone.Block, tombstone.flags = -1, 0, flagSharedKey
 	src.Records = []Record{change, tombstone, change}
 	c := NewCounts("x\"y", nil)
 	if err := dst.Take(&src, 0, 3, schema.ID{Database: "d", Name: "t"}, c); err != nil {

@@ -136,6 +136,9 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool) e
 	p.writer = nil
 	rejection, tooLarge := errors.AsType[*target.TooLargeError](err)
 	if w == nil {
+		if tooLarge && rejection.Setting != "" { // chunk requires Kafka
+			return fmt.Errorf("%w. Another remedy is setting cdcd.large.values to store", err)
+		}
 		if tooLarge {
 			return fmt.Errorf("%w. Other remedies are compression, and setting cdcd.large.values to store or chunk", err)
 		}

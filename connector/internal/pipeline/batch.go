@@ -39,7 +39,7 @@ func (b *batch) isFull(queueBytes int64) bool {
 }
 
 // addRows adds a row event to the batch. Pass first=true for a transaction's first row event.
-func (b *batch) addRows(r *event.Rows, plan tablePlan, first bool) {
+func (b *batch) addRows(r *event.Rows, plan tablePlan, first bool) *entry {
 	e := b.addEntry(r.Size)
 	e.rows, e.plan, e.first = r, plan.Plan, first
 	e.contractOnly = plan.contractOnly || isForOneContract(r)
@@ -47,6 +47,7 @@ func (b *batch) addRows(r *event.Rows, plan tablePlan, first bool) {
 		e.planCost = planCost(len(r.Table.Columns))
 	}
 	b.tally.addRows(r)
+	return e
 }
 
 // addMetadata adds a non-row record, such as a heartbeat or a schema change. The size argument

@@ -16,7 +16,7 @@ type Config struct {
 	Encoder    Encoder
 	Sink       target.Sink
 	Metrics    Metrics
-	State      event.State // the state that Source resumes from
+	State      event.State // the state that Source resumes from; its MessageEpoch enables message ids
 	Server     string      // the ID of the server that Source reads
 	Workers    int
 	QueueBytes int64 // limits the binlog bytes read but not yet appended to Sink

@@ -54,6 +54,9 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	if err := p.numberChunk(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
 		return err
 	}
+	if p.ids.Epoch != "" {
+		p.addMessageIDs(c)
+	}
 	if len(c.checked) > 0 {
 		p.DeadLetters.Oversized.recordSent(c)
 	}

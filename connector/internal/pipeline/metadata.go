@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"cdcd/connector/internal/messageid"
 	"cdcd/event"
 	"cdcd/sink/format"
 )
@@ -27,12 +28,15 @@ type metadataRecord interface {
 	encode(b *format.Batch) error
 	// txnID returns the ID of the record's transaction, or "".
 	txnID() string
+	// scope identifies the record within its transaction. It requires a txnID.
+	scope() messageid.Scope
 }
 
 // funcRecord is a heartbeat, a notification, or the records of a DDL statement.
 type funcRecord struct {
 	records EncodeFunc
-	txn     string // the transaction's ID; "" outside a transaction
+	txn     string     // the transaction's ID; "" outside a transaction
+	ddl     *event.DDL // set if txn is
 }
 
 func (n funcRecord) encode(b *format.Batch) error { return n.records(b) }
@@ -94,7 +98,7 @@ func (p *pipeline) addSchemaChanges(d event.DDL) {
 		return
 	}
 	p.batch.tally.addChange(d.Meta.Micros)
-	p.batch.addMetadata(funcRecord{records, d.Meta.Txn.ID()}, len(d.Text))
+	p.batch.addMetadata(funcRecord{records, d.Meta.Txn.ID(), &d}, len(d.Text))
 }
 
 // addNotification sends a notification and adds its Kafka records to the batch. The source must

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,8 +16,8 @@ const (
 	// sizeThreshold is the size above which a worker checks a record. Checking every record
 	// would look up new topics one by one. A lower topic limit costs one restart of the session.
 	sizeThreshold = 64 << 10
-	// addedBytes bounds the headers, transaction metadata and framing that are added to a record
-	// after its size was checked.
+	// addedBytes bounds the message id, other headers, transaction metadata and framing that are
+	// added to a record after its size was checked.
 	addedBytes = 1024
 	// maxSent is the number of checked records that can be traced back to their changes.
 	maxSent = 1 << 16
@@ -31,6 +32,7 @@ type Oversized struct {
 	sent     []sentRecord // the session's latest checked records, oldest first
 	rejected []rejectedChange
 	expired  []uint64 // the latest changes removed from rejected, oldest first
+	setting  string   // the TooLargeError.Setting of the last rejection; constant during a session
 	lowered  int      // subtracted from sizeThreshold
 }
 
@@ -71,6 +73,7 @@ func (o *Oversized) EndSession(err error, progressed bool) error {
 	if !ok || len(o.rejected) >= maxRejected {
 		return err
 	}
+	o.setting = e.Setting
 	o.lowered = max(lowered, sizeThreshold-min(e.Limit, e.Size)+addedBytes)
 	for _, r := range slices.Backward(sent) {
 		if r.checksum == e.Checksum {
@@ -156,9 +159,11 @@ func (o *Oversized) checkSize(ctx context.Context, sink target.SizeChecker, c *c
 	rejected, err := o.claimRejection(change), sink.CheckSize(ctx, &c.batch, i)
 	switch e, tooLarge := errors.AsType[*target.TooLargeError](err); {
 	case tooLarge:
-		return fmt.Sprintf("a record of %d bytes is larger than the topic's max.message.bytes=%d", e.Size, e.Limit), nil
+		return fmt.Sprintf("a record of %d bytes is larger than %s=%d", e.Size, cmp.Or(e.Setting, "the topic's max.message.bytes"), e.Limit), nil
 	case err != nil:
 		return "", err
+	case rejected && o.setting != "":
+		return fmt.Sprintf("a record of %d bytes is too large for %s once its metadata is added", c.batch.Records[i].Size(), o.setting), nil
 	case rejected:
 		return fmt.Sprintf("Kafka rejected a record of %d bytes, before compression, as too large", c.batch.Records[i].Size()), nil
 	}

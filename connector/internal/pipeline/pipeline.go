@@ -31,6 +31,7 @@ type pipeline struct {
 	skipped    uint32      // the checksum of the published rows that were skipped
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
 	lastTxn    *event.Txn  // the last transaction read
+	decided    string      // the event.Begin.Decided of the open transaction
 
 	// publishedByTable holds the rows of state.Split.ContractRows that remain to be skipped.
 	publishedByTable []event.TableCount
@@ -44,6 +45,7 @@ type pipeline struct {
 	committed   event.State // the last state that was committed to the sink
 	revisions   revisions
 	letters     letterRuns
+	ids         messageIDs
 	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
 }
 
@@ -67,6 +69,7 @@ func newPipeline(c Config) *pipeline {
 		letters:   newLetterRuns(&c), committed: c.State,
 	}
 	p.published, p.publishedByTable = p.split.Rows, slices.Clone(p.split.ContractRows)
+	p.ids.Epoch = c.State.MessageEpoch
 	if c.Transactions != nil {
 		p.txnMetadata = &txnMetadata{printer: c.Transactions}
 	}

@@ -17,6 +17,7 @@ type task struct {
 	rows     *event.Rows
 	plan     format.Plan
 	metadata metadataRecord // a non-row record; nil if rows is set
+	decided  string         // the event.Begin.Decided of rows
 	// first is set for the first captured row event of a transaction.
 	first bool
 	// unanchored is set if the start position of the task's source transaction is unknown,

@@ -206,7 +206,7 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	} else if resumed && p.publishedCounter(r) != nil {
 		return nil // these snapshot rows precede changes that are already published
 	}
-	p.batch.addRows(r, plan, p.rows == 1 && !resumed)
+	p.batch.addRows(r, plan, p.rows == 1 && !resumed).decided = p.decided
 	return nil
 }
 
@@ -243,7 +243,7 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan table
 // beginTransaction opens a transaction. As in Debezium, an XA branch gets no transaction
 // metadata.
 func (p *pipeline) beginTransaction(b *event.Begin) {
-	p.lastTxn = b.Txn
+	p.lastTxn, p.decided = b.Txn, b.Decided
 	if p.txnMetadata != nil && !b.Branch {
 		p.txn = b.Txn
 		p.batch.addMetadata(newBeginRecord(*b, p.state.Split), 0)
@@ -260,7 +260,7 @@ func (p *pipeline) endTransaction(c *event.Commit) error {
 		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
 		p.txn = nil
 	}
-	p.rows = 0
+	p.rows, p.decided = 0, ""
 	p.state.Snapshot = c.Snapshot
 	if c.Signals != nil {
 		p.state.Signals = c.Signals

@@ -107,10 +107,10 @@ func (p *pipeline) isForeignSplit() bool {
 }
 
 // mayBeReordered reports whether this server may have logged r's rows in another order than the
-// previous one. A MySQL replica updates and deletes rows without a key in its own scan order.
+// previous one.
 func (p *pipeline) mayBeReordered(r *event.Rows) bool {
 	server := cmp.Or(r.Meta.Txn.Foreign, p.Server)
-	return server != "" && p.state.Position.Server != server && p.state.Position.Flavor == event.MySQL && len(r.Table.Key) == 0 && (r.Op == event.Update || r.Op == event.Delete)
+	return server != "" && p.state.Position.Server != server && hasServerOrder(p.state.Position.Flavor, r)
 }
 
 // countRows returns the number of rows in r without consuming them.
