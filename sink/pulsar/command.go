@@ -43,7 +43,8 @@ func (m protoMessage) find(field protowire.Number) []byte {
 		case size < 0:
 			return nil
 		case number == field:
-			return m[protowire.SizeTag(number):size]
+			_, _, tagSize := protowire.ConsumeTag(m)
+			return m[tagSize:size]
 		}
 		m = m[size:]
 	}
