@@ -65,7 +65,7 @@ func (e *examination) checkTopics(ctx context.Context, topics []target.Destinati
 			e.Found = append(e.Found, event.Finding{
 				Fatal: true,
 				Text:  "the Pulsar namespace " + namespace + " does not exist",
-				Fix:   "pulsar-admin namespaces create " + namespace,
+				Fix:   "pulsar-admin namespaces create " + namespace + " (if the tenant is also missing, first run pulsar-admin tenants create " + e.config.Tenant + ")",
 			})
 			return
 		case errorCode(err) == "AuthorizationError":
