@@ -34,8 +34,9 @@ var contractPosition = regexp.MustCompile(`\bline (\d+)(:\d+: )`)
 
 // LocateContractErrors replaces the positions in a validation error, which refer to cdcd.contracts,
 // with positions in the contract files. It edits the text, because the error may come from a node.
+// It also applies [Connector.LocateProperties].
 func (c *Connector) LocateContractErrors(err error) error {
-	text := contractPosition.ReplaceAllStringFunc(err.Error(), func(position string) string {
+	text := contractPosition.ReplaceAllStringFunc(c.LocateProperties(err.Error()), func(position string) string {
 		m := contractPosition.FindStringSubmatch(position)
 		line, _ := strconv.Atoi(m[1])
 		i, _ := slices.BinarySearch(c.contractOffsets, line)

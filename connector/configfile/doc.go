@@ -7,6 +7,8 @@
 //	json.go        JSON, optionally with comments and trailing commas
 //	yaml.go        YAML, including multi-document files
 //	properties.go  Java properties, as used by Kafka Connect's standalone mode
+//	server*.go     translation of Debezium Server's application.properties
+//	quarkus*.go    the profiles and ${NAME:default} expressions of that file
 //
 // It does not validate properties; package config does.
 package configfile

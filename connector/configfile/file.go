@@ -28,6 +28,12 @@ type Connector struct {
 	// /connectors?expand=info&expand=status.
 	PluginVersion string
 
+	// Warnings lists the settings of a Debezium Server file that cdcd ignores or applies
+	// differently.
+	Warnings []string
+
+	origins map[string]string // property -> its name and line in a Debezium Server file
+
 	contractFiles   []string // the files that were moved into cdcd.contracts
 	contractOffsets []int    // the number of lines that precede each of them
 }
@@ -103,9 +109,9 @@ func (f *file) read(text []byte) error {
 	}
 	switch detectFormat(f.path, text) {
 	case formatProperties:
-		props, repeated, err := parseProperties(text)
+		entries, err := parseProperties(text)
 		if err == nil {
-			f.addProperties(props, repeated)
+			f.addProperties(entries)
 		}
 		return err
 	case formatYAML:

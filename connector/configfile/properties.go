@@ -15,19 +15,25 @@ import (
 )
 
 // connectorClassLine matches the connector.class line, which identifies a Java properties file.
-var connectorClassLine = regexp.MustCompile(`(?m)^[ \t\f]*connector\.class[ \t\f]*=`)
+var connectorClassLine = regexp.MustCompile(`(?m)^[ \t\f]*(debezium\.source\.|DEBEZIUM_SOURCE_)?(connector\.class|CONNECTOR_CLASS)[ \t\f]*=`)
+
+const removeQuotes = "remove the quotation marks around values: a Java properties file treats them as part of the value"
 
 // addProperties adds the connector that a properties file defines, if any.
-func (f *file) addProperties(props property.Map, repeated []string) {
-	if _, server := props["debezium.source.connector.class"]; server {
-		f.addError("", errors.New("this is a Debezium Server configuration; keep only the debezium.source.* properties and remove that prefix"))
+func (f *file) addProperties(entries []entry) {
+	props := property.Map{}
+	for _, e := range entries {
+		props[e.name] = e.value
+	}
+	if slices.ContainsFunc(entries, identifiesServer) {
+		f.addServer(entries)
 		return
 	}
 	if !isConnector(props) {
 		return
 	}
 	if strings.HasPrefix(props["connector.class"], `"`) {
-		f.addError("", errors.New("remove the quotation marks around values: a Java properties file treats them as part of the value"))
+		f.addError("", errors.New(removeQuotes))
 		return
 	}
 	name, named := props["name"]
@@ -35,18 +41,42 @@ func (f *file) addProperties(props property.Map, repeated []string) {
 		name = f.defaultName()
 	}
 	f.add(name, props)
-	f.found[len(f.found)-1].Repeated = repeated
+	f.found[len(f.found)-1].Repeated = repeatedNames(entries)
+}
+
+// entry is one property of a Java properties file.
+type entry struct {
+	name, value string
+	line        int
+}
+
+// repeatedNames returns the sorted names that occur more than once, with salts masked.
+func repeatedNames(entries []entry) (repeated []string) {
+	seen := map[string]bool{}
+	for _, e := range entries {
+		if seen[e.name] {
+			repeated = append(repeated, publicName(e.name))
+		}
+		seen[e.name] = true
+	}
+	slices.Sort(repeated)
+	return slices.Compact(repeated)
+}
+
+// publicName is like [property.PublicName] for a name that may have a prefix.
+func publicName(name string) string {
+	start := max(0, strings.Index(name, "column.mask"))
+	return name[:start] + property.PublicName(name[start:])
 }
 
 // parseProperties parses a Java properties file. Unlike java.util.Properties, it reads UTF-8,
 // which most editors write. It falls back to Latin-1 if the text is not valid UTF-8.
-func parseProperties(text []byte) (props property.Map, repeated []string, err error) {
+func parseProperties(text []byte) (entries []entry, err error) {
 	if !utf8.Valid(text) {
 		if text, err = decodeLatin1(text); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	props = property.Map{}
 	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n")
 	for i := 0; i < len(lines); i++ {
 		line, first := strings.TrimLeft(lines[i], " \t\f"), i+1
@@ -64,15 +94,11 @@ func parseProperties(text []byte) (props property.Map, repeated []string, err er
 		name, err1 := unescape(name)
 		value, err2 := unescape(value)
 		if errors.Join(err1, err2) != nil {
-			return nil, nil, fmt.Errorf(`line %d: \u requires four hexadecimal digits; write a literal backslash as \\`, first)
+			return nil, fmt.Errorf(`line %d: \u requires four hexadecimal digits; write a literal backslash as \\`, first)
 		}
-		if _, had := props[name]; had {
-			repeated = append(repeated, property.PublicName(name))
-		}
-		props[name] = value
+		entries = append(entries, entry{name, value, first})
 	}
-	slices.Sort(repeated)
-	return props, slices.Compact(repeated), nil
+	return entries, nil
 }
 
 // decodeLatin1 converts Latin-1, which Java tools write, to UTF-8. It rejects the bytes 0x80 to
