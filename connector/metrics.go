@@ -56,22 +56,22 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts(name, help)), f)
 	}
 	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog.")
-	m.records = counter("records_total", "Records passed to the Kafka producer, tombstones included.")
-	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
+	m.records = counter("records_total", "Records passed to the producer, tombstones included.")
+	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the producer.")
 	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
 	m.failovers = counter("server_failovers_total", "Times that the running connector moved to another server in database.hostname.")
 	m.replayed = counter("records_deduplicated_total", "Replayed records that were skipped because their topic already contains them.")
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
-	m.deadLetters = vector("reason", "dead_letters_total", "Dead letters passed to the Kafka producer, by the step that rejected the row.")
+	m.deadLetters = vector("reason", "dead_letters_total", "Dead letters passed to the producer, by the step that rejected the row.")
 	for _, cause := range []string{"transform", "converter", "size"} {
 		m.deadLetters.WithLabelValues(cause)
 	}
 	m.large = large.Metrics{
-		Values:        counter("large_values_total", "Values passed to the Kafka producer as a reference or in parts."),
+		Values:        counter("large_values_total", "Values passed to the producer as a reference or in parts."),
 		Bytes:         counter("large_value_bytes_total", "Bytes of the values that were stored or split."),
-		Parts:         counter("large_value_parts_total", "Parts of large values passed to the Kafka producer."),
+		Parts:         counter("large_value_parts_total", "Parts of large values passed to the producer."),
 		UploadSeconds: counter("large_value_upload_seconds_total", "Time spent uploading large values, including failed uploads."),
 	}
 	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL, such as DROP PARTITION, changed the rows of a captured table without row events, by operation.")
@@ -85,9 +85,9 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
-		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in Kafka, 0 while there is none.", m.commits.Seconds),
+		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in the sink, 0 while there is none.", m.commits.Seconds),
 		gauge("position_offset", "Offset in the binlog file of the last stored position.", func() float64 { return float64(m.offset.Load()) }),
-		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the Kafka producer.", m.queuedBytes),
+		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the producer.", m.queuedBytes),
 	}
 	return m
 }

@@ -12,6 +12,7 @@ import (
 // Offsets holds the stored positions of a connector that is not running.
 type Offsets struct {
 	Connector string
+	SinkType  string // empty for Kafka
 	Delivery  config.Delivery
 	Raft      Stored
 	Kafka     target.Peeked
@@ -54,7 +55,11 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 	case ToLast:
 		last := s.Raft.State
 		if last.Position.IsZero() {
-			return last, fmt.Errorf("%w: raft has no position for connector %s, which has not committed in this cluster or was already reset; reset to \"kafka\", \"now\" or a binlog position", ErrNoReset, s.Connector)
+			others := `"kafka", "now"`
+			if s.SinkType != "" {
+				others = `"now"`
+			}
+			return last, fmt.Errorf("%w: raft has no position for connector %s, which has not committed in this cluster or was already reset; reset to %s or a binlog position", ErrNoReset, s.Connector, others)
 		}
 		last.N, last.Keys = n, s.keysAfterReset()
 		last.MessageEpoch, last.Marks = "", ""
@@ -93,8 +98,8 @@ func (s Offsets) kafkaState() event.State {
 // to reset to.
 func (s Offsets) checkKafkaPosition() error {
 	switch {
-	case s.Delivery == config.Disabled && s.Raft.State.MessageEpoch != "":
-		return fmt.Errorf("%w: connector %s does not write to Kafka; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector)
+	case s.SinkType != "":
+		return fmt.Errorf("%w: connector %s writes to %s and keeps its position only in raft; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector, s.SinkType)
 	case s.Delivery == config.Disabled:
 		return fmt.Errorf("%w: connector %s has exactly.once.support=disabled and keeps no position in Kafka; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 	case s.Unread != nil:

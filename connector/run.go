@@ -295,7 +295,7 @@ var errUnresolved = errors.New("cannot reload the configuration")
 
 // reloadCredentials resolves the configuration's ${...} references again, because a password
 // may have been rotated. For the database, it updates the address, login and TLS settings. For
-// Kafka and the object store, it updates only the security settings.
+// Kafka and the object store, it updates only the security settings. Other sinks get all options.
 func (c *Connector) reloadCredentials() error {
 	if !c.restarted || c.deps.Reread == nil {
 		return nil
@@ -314,5 +314,6 @@ func (c *Connector) reloadCredentials() error {
 	}
 	c.cfg.Large.Store.AccessKeyID, c.cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
 	c.cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
+	c.cfg.SinkOptions = now.SinkOptions
 	return nil
 }

@@ -42,6 +42,8 @@ type Config struct {
 	} `yaml:"secrets"`
 	// Kafka holds the Kafka client properties, such as bootstrap.servers.
 	Kafka kafkaProperties `yaml:"kafka"`
+	// Pulsar holds the Pulsar settings, such as client.serviceUrl.
+	Pulsar kafkaProperties `yaml:"pulsar"`
 	// Worker holds the Kafka Connect worker properties, which apply to all connectors.
 	Worker     kafkaProperties `yaml:"worker"`
 	Connectors connectorFiles  `yaml:"connectors"`
@@ -88,7 +90,11 @@ func (c Config) validate() error {
 	required("node.id", c.Node.ID)
 	required("node.data", c.Node.Data)
 	required("cluster.name", c.Cluster.Name)
-	required("kafka.bootstrap.servers", c.Kafka["bootstrap.servers"])
+	if len(c.Kafka) > 0 {
+		required("kafka.bootstrap.servers", c.Kafka["bootstrap.servers"])
+	} else if !c.hasSink() {
+		errs = append(errs, errors.New("kafka.bootstrap.servers is required, or else pulsar.client.serviceUrl"))
+	}
 	required("connectors", c.Connectors.Directory)
 	errs = append(errs, c.Connectors.validate())
 	address := func(name, value string) {
@@ -119,7 +125,7 @@ func (c Config) validate() error {
 // ConnectorWorker returns the settings that all connectors share.
 func (c Config) ConnectorWorker() config.Worker {
 	w := config.Worker{
-		Properties: c.Worker, References: property.References(c.Secrets),
+		Properties: c.Worker, References: property.References(c.Secrets), CheckSink: c.checkSink,
 		Cluster: c.Cluster.Name, DataDir: c.Node.Data, HasPeers: len(c.Cluster.Peers) > 1,
 	}
 	if abs, err := filepath.Abs(w.DataDir); err == nil && w.DataDir != "" {

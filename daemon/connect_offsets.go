@@ -23,7 +23,8 @@ func (c connectWorker) loadConfig(ctx context.Context, name string) (config.Conf
 	if !known {
 		return config.Config{}, fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
 	}
-	return c.Parse(name, s.Config)
+	cfg, _, err := c.settings.worker().ParseConfig(name, s.Config)
+	return cfg, err
 }
 
 // Place returns the connector's binlog position as stored in raft. While the connector runs,

@@ -49,6 +49,7 @@ func (c connectWorker) Settings(ctx context.Context, names ...string) (map[strin
 // Configure encrypts a configuration's secrets and stores it, if the connector's revision still
 // equals expectedRevision.
 func (c connectWorker) Configure(ctx context.Context, name string, config property.Map, expectedRevision uint64, t offsets.Target) error {
+	config = c.settings.Config.PinDestination(config)
 	sealed, err := sealConfig(c.key, name, config)
 	if err != nil {
 		return &connect.Problem{Code: 400, Message: err.Error()}
@@ -69,10 +70,15 @@ func (c connectWorker) Configure(ctx context.Context, name string, config proper
 	return nil
 }
 
-// Parse parses a configuration in the same way as a starting connector.
+// Parse parses a submitted configuration in the same way as a starting connector.
 func (c connectWorker) Parse(name string, config property.Map) (config.Config, error) {
-	cfg, _, err := c.settings.worker().ParseConfig(name, config)
+	cfg, _, err := c.settings.worker().ParseConfig(name, c.settings.Config.PinDestination(config))
 	return cfg, err
+}
+
+// CheckDestinationEdit rejects a configuration that would redirect a connector with a position.
+func (c connectWorker) CheckDestinationEdit(name string, config property.Map) error {
+	return checkStoredDestination(c.node, c.key, name, c.settings.Config.PinDestination(config))
 }
 
 // Reach checks that the connector can log in to its database server.
@@ -109,7 +115,7 @@ const clusterIDTimeout = 2 * time.Second
 func (c connectWorker) KafkaCluster(ctx context.Context) string {
 	c.kafka.mu.Lock()
 	defer c.kafka.mu.Unlock()
-	if c.kafka.id == "" {
+	if c.kafka.id == "" && len(c.kafka.config.Brokers) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, clusterIDTimeout)
 		defer cancel()
 		c.kafka.id, _ = kafka.ClusterID(ctx, c.kafka.config) // the next call retries

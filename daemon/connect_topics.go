@@ -43,6 +43,9 @@ func (n *topicTracker) wrapOpener(open connector.SinkOpener) connector.SinkOpene
 		case target.Transactional:
 			return watchedTransactional{s, w}, err
 		case target.Sink:
+			if d, ok := s.(target.Deduplicator); ok {
+				return watchedDeduplicator{watchedSink{s, w}, d}, err
+			}
 			return watchedSink{s, w}, err
 		}
 		return s, err
@@ -58,6 +61,11 @@ type watchedTransactional struct {
 func (w watchedTransactional) Append(ctx context.Context, b *format.Batch) error {
 	w.topics.recordTopics(b)
 	return w.Transactional.Append(ctx, b)
+}
+
+type watchedDeduplicator struct {
+	watchedSink
+	target.Deduplicator
 }
 
 type watchedSink struct {

@@ -9,7 +9,8 @@ import (
 // loadConnectors reads the connector directory, if one is configured. It returns the valid
 // files, the invalid files, and the names of the files that define no connector. path is the
 // location of cdcd.yaml.
-func loadConnectors(c connectorFiles, path string) (files []configfile.Connector, rejected rejectedFiles, skipped []string, err error) {
+func loadConnectors(cfg Config, path string) (files []configfile.Connector, rejected rejectedFiles, skipped []string, err error) {
+	c := cfg.Connectors
 	if c.Directory == "" {
 		return nil, nil, nil, nil
 	}
@@ -21,6 +22,7 @@ func loadConnectors(c connectorFiles, path string) (files []configfile.Connector
 		if f.Err != nil {
 			rejected = rejected.add(f, f.Err)
 		} else {
+			f.Config = cfg.PinDestination(f.Config)
 			files = append(files, f)
 		}
 	}

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -28,17 +27,9 @@ func readPublished(ctx context.Context, node *cluster.Node, key property.Key, na
 		}
 	})
 	delete(others, name)
-	open := func(name string, sealed []byte) property.Map {
-		props, err := openConfig(key, name, sealed)
-		if err != nil {
-			// Contracts and formats are not encrypted, so a new cluster.secret does not hide them.
-			_ = json.Unmarshal(sealed, &props)
-		}
-		return props
-	}
-	p.Config, p.Others = open(name, own), map[string]property.Map{}
+	p.Config, p.Others = openPublicConfig(key, name, own), map[string]property.Map{}
 	for other, sealed := range others {
-		p.Others[other] = open(other, sealed)
+		p.Others[other] = openPublicConfig(key, other, sealed)
 	}
 	p.Contracts, err = readPublishedContracts(ctx, node.Store(name, 0))
 	return p, err
@@ -64,7 +55,7 @@ func (c connectWorker) CheckContractEdit(ctx context.Context, name string, props
 	if err != nil {
 		return wrapUnavailable(err)
 	}
-	return c.settings.worker().CheckContractEdit(published, props)
+	return c.settings.worker().CheckContractEdit(published, c.settings.Config.PinDestination(props))
 }
 
 // checkContractEdit is the same check for a connector file.

@@ -19,6 +19,8 @@
 //	                   errors.go          translates errors between cluster and connector
 //	                   table_cache.go     definitions that connectors share; gc.go
 //	                   kafka_login.go     reloads rotated credentials
+//	                   destination.go     keeps a connector on Kafka or in its Pulsar namespace
+//	                   pulsar.go          merges and resolves the Pulsar settings
 //	HTTP               connect*.go        the worker of Kafka Connect's REST API
 //	                   health.go          /readyz and /status; progress.go for snapshots
 //	                   metrics.go         the connectors' part of /metrics

@@ -17,7 +17,7 @@ import (
 
 // FindConnector returns a connector's configuration, without the database password, and its Kafka
 // settings. The path argument is the location of cdcd.yaml. The connector is read from file or, if
-// that is empty, from the running cluster.
+// that is empty, from the running cluster. The Kafka settings are zero for another sink.
 func FindConnector(ctx context.Context, path, name, file string) (config.Config, kafka.Target, error) {
 	cfg, err := LoadConfig(path)
 	if err != nil {
@@ -28,14 +28,18 @@ func FindConnector(ctx context.Context, path, name, file string) (config.Config,
 		found, err = fetchAppliedConnector(ctx, cfg, name)
 	} else {
 		found, err = readNamedConnector(file, name)
+		found.Config = cfg.PinDestination(found.Config)
 	}
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
 	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
-	s, err := NewSettings(cfg, []configfile.Connector{found}, zap.NewNop())
+	s, err := parseSettings(cfg, []configfile.Connector{found}, zap.NewNop())
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
+	}
+	if s.connectors[0].SinkType != "" {
+		return s.connectors[0], kafka.Target{}, nil
 	}
 	return s.connectors[0], s.connectors[0].KafkaTarget(s.Kafka, cfg.Cluster.Name, nil), nil
 }

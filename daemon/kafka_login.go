@@ -31,7 +31,7 @@ func (k *kafkaLogin) currentSettings() Settings {
 	return k.settings
 }
 
-// openSink opens a connector's Kafka sink, and reloads the credentials if Kafka rejects them.
+// openSink opens a connector's sink, and reloads the credentials if Kafka rejects them.
 // It is a [connector.SinkOpener].
 func (k *kafkaLogin) openSink(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 	out, err := k.currentSettings().sinkTarget(cfg).Open(ctx, h)

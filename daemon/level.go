@@ -32,6 +32,7 @@ func levelOf(r registry) (level offsets.Level) {
 // CheckLevel returns an error if a configuration uses properties that require "cdcd cluster
 // finalize" first. It always accepts the configuration that is already stored.
 func (c connectWorker) CheckLevel(ctx context.Context, name string, props property.Map) error {
+	props = c.settings.Config.PinDestination(props)
 	refusal := checkLevel(c.node, c.settings.worker(), props)
 	if refusal == nil {
 		return nil

@@ -42,9 +42,11 @@ func (all rejectedFiles) joinErrors() error {
 	return errors.Join(errs...)
 }
 
-// causedBy returns the files whose error matches cause.
-func (all rejectedFiles) causedBy(cause error) rejectedFiles {
-	return slices.DeleteFunc(slices.Clone(all), func(r rejectedFile) bool { return !errors.Is(r.err, cause) })
+// causedBy returns the files whose error matches one of the causes.
+func (all rejectedFiles) causedBy(causes ...error) rejectedFiles {
+	return slices.DeleteFunc(slices.Clone(all), func(r rejectedFile) bool {
+		return !slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(r.err, cause) })
+	})
 }
 
 func (all rejectedFiles) connectorNames() (names []string) {

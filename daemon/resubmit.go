@@ -43,7 +43,7 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 	for _, r := range waiting.causedBy(offsets.ErrLevel) {
 		s.log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
 	}
-	waiting.causedBy(errContractEdit).logErrors(s.log)
+	waiting.causedBy(errContractEdit, errDestinationEdit).logErrors(s.log)
 	s.fullLog = s.log
 	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // do not repeat the first attempt's warnings
 	// submitted is the cluster's storage format level at the last attempt to submit the files.
@@ -51,7 +51,7 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 	// caller's attempt.
 	var submitted offsets.Level
 	for {
-		undecryptable, incompatible := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(errContractEdit)
+		undecryptable, incompatible := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(errContractEdit, errDestinationEdit)
 		deferred := slices.Concat(waiting.causedBy(offsets.ErrLevel), incompatible)
 		d.updateCordon(undecryptable)
 		d.deferred.Store(&deferred)

@@ -90,6 +90,16 @@ func openConfig(key property.Key, name string, config []byte) (property.Map, err
 	return props, nil
 }
 
+// openPublicConfig is like openConfig, but leaves the secrets encrypted if it cannot decrypt them,
+// as after a change of cluster.secret. It returns nil if there is no configuration.
+func openPublicConfig(key property.Key, name string, sealed []byte) property.Map {
+	props, err := openConfig(key, name, sealed)
+	if err != nil {
+		_ = json.Unmarshal(sealed, &props)
+	}
+	return props
+}
+
 // sealConfig encodes a configuration for storage in the cluster, with its secrets encrypted.
 func sealConfig(key property.Key, name string, props property.Map) ([]byte, error) {
 	sealed, err := key.Seal(name, props)

@@ -1,9 +1,11 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"go.uber.org/zap"
 
@@ -29,10 +31,13 @@ type Settings struct {
 
 // sinkTarget chooses the system that a connector writes to.
 func (s Settings) sinkTarget(cfg config.Config) target.Target {
+	if cfg.SinkType == pulsarType {
+		return pulsarTarget{s.Config, cfg, cmp.Or(s.Kafka.Logger, zap.NewNop()).With(zap.String("connector", cfg.Name))}
+	}
 	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
 }
 
-// Examine checks a connector's database server, Kafka cluster, schema registries and object
+// Examine checks a connector's database server, sink, schema registries and object
 // stores. It changes nothing, except for temporary test objects.
 func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.CheckResult {
 	all := connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
@@ -46,7 +51,7 @@ func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.Ch
 // the error then also lists the problems of the connector files.
 func LoadSettings(path string, log *zap.Logger) (Settings, error) {
 	cfg, err1 := LoadConfig(path)
-	files, rejected, skipped, err2 := loadConnectors(cfg.Connectors, path)
+	files, rejected, skipped, err2 := loadConnectors(cfg, path)
 	s, err3 := NewSettings(cfg, nil, log)
 	switch {
 	case len(skipped) == 0:
@@ -89,6 +94,17 @@ func (s Settings) checkFile(f configfile.Connector, storeUnavailable *bool, log 
 
 // NewSettings validates a configuration and connector files that are already in memory.
 func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
+	files = slices.Clone(files)
+	for i := range files {
+		files[i].Config = cfg.PinDestination(files[i].Config)
+	}
+	s, err := parseSettings(cfg, files, log)
+	return s, errors.Join(err, cfg.checkNodePulsar(log))
+}
+
+// parseSettings is NewSettings for a command that does not connect to Pulsar, and whose
+// connectors already have their destination.
+func parseSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
 	worker := cfg.ConnectorWorker()
 	base, err1 := kafka.ReadProperties("kafka.", cfg.Kafka, worker.References.Resolve)
 	base.Logger = log

@@ -105,7 +105,7 @@ func (sc *StoredConnector) Close() error { return sc.close() }
 // variables that other connectors need.
 func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.Logger) (*StoredConnector, error) {
 	cfg, err1 := LoadConfig(path)
-	files, rejected, _, err2 := loadConnectors(cfg.Connectors, path)
+	files, rejected, _, err2 := loadConnectors(cfg, path)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		if readOnly { // reading needs no database connection
 			delete(file.Config, "database.password")
 		}
-		sc.settings, err = NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
+		sc.settings, err = parseSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
 		return err
 	}
 	if err != nil {
@@ -166,7 +166,7 @@ func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file co
 			// A reset must remain possible if the history is damaged.
 			contracts, _ := readPublishedContracts(ctx, sc.store)
 			published := config.Published{Contracts: contracts, Config: props, Keys: stored.Offset.Keys}
-			if cfg.ConnectorWorker().CheckContractEdit(published, file.Config) == nil {
+			if cfg.ConnectorWorker().CheckContractEdit(published, file.Config) == nil && checkDestinationEdit(sc.Name(), stored.Offset, props, file.Config) == nil {
 				return file, nil
 			}
 		}
@@ -241,7 +241,7 @@ func (sc *StoredConnector) loadOffsets(ctx context.Context) error {
 		return err
 	}
 	sc.level, sc.sealed = stored.Level, stored.Config
-	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: convertStored(stored)}
+	sc.offsets = connector.Offsets{Connector: sc.config.Name, SinkType: sc.config.SinkType, Delivery: sc.config.Delivery, Raft: convertStored(stored)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
 	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.sinkTarget(sc.config).Peek(ctx)

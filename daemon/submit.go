@@ -73,7 +73,7 @@ func (s submission) changedConnectors(files []configfile.Connector) (names []str
 // must be up to date. The result lists the files that were not stored, for one of these reasons:
 //   - Only other nodes can decrypt the connector's stored configuration.
 //   - The file requires "cdcd cluster finalize" first.
-//   - The file changes a published topic incompatibly.
+//   - The file changes a published topic incompatibly, or the connector's destination.
 //
 // The checks for newly captured tables run in the background, because each may wait for a
 // database server. The caller must call checks.Wait, even after an error.
@@ -90,7 +90,7 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 			continue
 		}
 		switch config, err := s.submitFile(ctx, f, before[f.Name], checks); {
-		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel), errors.Is(err, errContractEdit):
+		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel), errors.Is(err, errContractEdit), errors.Is(err, errDestinationEdit):
 			waiting = waiting.add(f, err)
 			if before[f.Name] != nil {
 				submitted[f.Name] = before[f.Name]
@@ -169,7 +169,7 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 		log.Warn("ignoring an outdated connector file: the cluster has replaced this configuration with a newer one; change the file to apply it")
 		return config, nil
 	}
-	if err := s.checkFileLevel(f, stored); err != nil {
+	if err := cmp.Or(s.checkDestination(f), s.checkFileLevel(f, stored)); err != nil {
 		return nil, err
 	}
 	if err := s.checkContractEdit(ctx, f); err != nil {

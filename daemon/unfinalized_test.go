@@ -56,9 +56,15 @@ func newRESTNode(t *testing.T, dir string, worker map[string]string) restNode {
 	if err := node.WaitLeader(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w := connectWorker{Admin: Admin{node}, node: node}
-	w.settings.Config.Worker = worker
-	return restNode{t, w, api.Handler(api.Config{Gatherer: prometheus.NewRegistry(), Connectors: offlineWorker{w}}, true)}
+	w := connectWorker{Admin: Admin{node}, node: node, kafka: &kafkaCluster{}}
+	return restNode{t: t, worker: w}.withConfig(Config{Worker: worker})
+}
+
+// withConfig returns the same node with another cdcd.yaml.
+func (n restNode) withConfig(c Config) restNode {
+	n.worker.settings.Config = c
+	n.handler = api.Handler(api.Config{Gatherer: prometheus.NewRegistry(), Connectors: offlineWorker{n.worker}}, true)
+	return n
 }
 
 // expect sends a request, and checks the status code and a part of the response.

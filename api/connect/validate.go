@@ -85,6 +85,11 @@ func (c rest) findConfigErrors(ctx context.Context, name string, p properties) [
 			return splitConfigErrors(err)
 		}
 	}
+	if checker, ok := c.Worker.(destinationChecker); ok {
+		if err := checker.CheckDestinationEdit(name, p.set); err != nil {
+			return splitConfigErrors(err)
+		}
+	}
 	if checker, ok := c.Worker.(contractChecker); ok {
 		if err := checker.CheckContractEdit(ctx, name, p.set); err != nil {
 			return splitConfigErrors(err)
@@ -94,6 +99,11 @@ func (c rest) findConfigErrors(ctx context.Context, name string, p properties) [
 		all = append(all, configError{"database.hostname", "Unable to connect: " + err.Error()})
 	}
 	return all
+}
+
+// destinationChecker is a [Worker] that can reject a change of the system that a connector writes to.
+type destinationChecker interface {
+	CheckDestinationEdit(name string, config property.Map) error
 }
 
 // levelChecker is a [Worker] that can reject properties that older nodes do not support during

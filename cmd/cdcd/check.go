@@ -23,7 +23,7 @@ const checkHelp = `Check whether each connector in the files can run on cdcd. No
 By default the check opens no connection and does not resolve references such as
 ${file:/path}, so it works on any machine.
 
-With --connect it also checks the database server, the Kafka cluster in --config
+With --connect it also checks the database server, Kafka or Pulsar in --config,
 and the schema registry, without changing them. It writes and deletes a test
 object in each object store, and asks the running nodes whether they share an
 archive directory. Each finding is ok, a warning or
@@ -104,8 +104,8 @@ func checkCommand() *cobra.Command {
 		},
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
-	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the Kafka cluster")
-	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka, the schema registry and the object store")
+	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the brokers")
+	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka or Pulsar, the schema registry and the object store")
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
 }
@@ -113,14 +113,13 @@ func checkCommand() *cobra.Command {
 // checkFiles checks the connectors in files and directories. It returns an error if a path
 // cannot be read.
 func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
-	var worker config.Worker
+	var node daemon.Config
 	var unusable map[string]error
 	if yamlPath != "" {
-		c, err := daemon.LoadConfig(yamlPath)
-		if err != nil {
+		if node, err = daemon.LoadConfig(yamlPath); err != nil {
 			return nil, err
 		}
-		worker, unusable = c.ConnectorWorker(), unusableFiles(c, yamlPath)
+		unusable = unusableFiles(node, yamlPath)
 	}
 	for _, path := range paths {
 		files, err := readConnectors(path, yamlPath)
@@ -133,7 +132,8 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 					f.Err = reason
 				}
 			}
-			all = append(all, checkConnector(worker, f))
+			f.Config = node.PinDestination(f.Config)
+			all = append(all, checkConnector(node.ConnectorWorker(), f))
 		}
 	}
 	return all, nil

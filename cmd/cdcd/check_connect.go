@@ -29,7 +29,7 @@ const (
 // finding is one result of cdcd check --connect.
 type finding struct {
 	Level string `json:"level"`
-	Part  string `json:"part"` // server, kafka, object store, archive or schema registry
+	Part  string `json:"part"` // server, kafka, pulsar, object store, archive or schema registry
 	Text  string `json:"text"`
 	Fix   string `json:"fix,omitempty"` // statement, command or setting that fixes the problem
 }
@@ -37,7 +37,7 @@ type finding struct {
 // settingsFor loads cdcd.yaml and resolves its references.
 func settingsFor(config string) (daemon.Settings, error) {
 	if config == "" {
-		return daemon.Settings{}, errors.New("--connect requires --config cdcd.yaml to locate the Kafka cluster")
+		return daemon.Settings{}, errors.New("--connect requires --config cdcd.yaml to locate the brokers")
 	}
 	c, err := daemon.LoadConfig(config)
 	if err != nil {
@@ -65,7 +65,7 @@ func checkAllServers(ctx context.Context, s daemon.Settings, all []checkResult) 
 	_ = g.Wait() // errors are recorded in the results
 }
 
-// checkServers checks a connector's database server, Kafka cluster and schema registry, unless
+// checkServers checks a connector's database server, sink and schema registry, unless
 // the connector is already refused. It returns an error only if a regular expression times out.
 func (c *checkResult) checkServers(ctx context.Context, s daemon.Settings) (aborted error) {
 	defer panics.RecoverAbort(&aborted)

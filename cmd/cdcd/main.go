@@ -50,7 +50,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cdcd",
-		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka",
+		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka or Pulsar",
 		Example: `  cdcd check shop.json
   cdcd run --config cdcd.yaml
   cdcd status`,

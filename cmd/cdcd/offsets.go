@@ -58,15 +58,22 @@ func withStored(cmd *cobra.Command, f offsetsFlags, open opener, do func(*daemon
 
 // describeOffsets describes the positions stored in raft and in Kafka.
 func describeOffsets(s connector.Offsets) string {
-	return fmt.Sprintf("connector %s\n  raft:  %s\n  Kafka: %s\n", s.Connector, describeRaftState(s.Raft), describeKafkaState(s))
+	text := fmt.Sprintf("connector %s\n  raft:  %s\n", s.Connector, describeRaftState(s))
+	if s.SinkType != "" {
+		return text + "  sink:  " + s.SinkType + ", which stores no position\n"
+	}
+	return text + "  Kafka: " + describeKafkaState(s) + "\n"
 }
 
-func describeRaftState(known connector.Stored) string {
+func describeRaftState(s connector.Offsets) string {
+	known := s.Raft
 	switch {
-	case known.State.N == 0 && known.Writer > 0:
+	case known.State.N == 0 && known.Writer > 0 && s.SinkType == "":
 		return "cleared by cdcd offsets reset --to kafka"
 	case known.State.N == 0:
 		return "nothing"
+	case s.SinkType != "":
+		return fmt.Sprintf("%s, stored by session %d", describePosition(known.State), known.Writer)
 	}
 	how := "without Kafka transactions, or by cdcd offsets reset"
 	if known.Fenced {

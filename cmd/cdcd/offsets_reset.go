@@ -33,6 +33,7 @@ first. In a cluster, leave the daemons running and stop the connector with
 
   last         the last position in the data directory, ignoring Kafka
   kafka        the position in Kafka's state topic, even if another cluster wrote it
+               (not for a connector that writes to Pulsar)
   now          no position: start like a new connector, according to snapshot.mode
   TIME         the first transaction that committed at or after this RFC 3339 time
   GTIDS        the position after this GTID set
@@ -124,7 +125,7 @@ func describeReset(s connector.Offsets, to connector.Target, state event.State) 
 func resetWarning(to connector.Target, provenDefinitions bool) string {
 	switch to {
 	case connector.ToLast:
-		return "Records after the new position are written again. Earlier records that Kafka has lost are not restored."
+		return "Records after the new position are written again. Earlier records that the brokers have lost are not restored."
 	case connector.ToKafka:
 		return "The position in raft is discarded, and changes after the new position are read again. None is lost, but\n" +
 			"those that are already in the data topics are duplicated."

@@ -21,7 +21,8 @@ objects' topics completely, and deletes nothing if one cannot be read. The
 connector may keep running.
 
 References outside this Kafka cluster, such as in mirrored topics, are not seen.
-Do not run the command if another cluster uses the same URL and connector name.`
+Do not run the command if another cluster uses the same URL and connector name.
+Objects that were written for Pulsar are never deleted.`
 
 func storeCommand() *cobra.Command {
 	cmd := newCommandGroup("store", "Manage the object store for large values", "  cdcd store gc --connector shop --dry-run")
@@ -70,6 +71,10 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	cfg, target, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
 	if err != nil {
 		return err
+	}
+	if cfg.SinkType != "" {
+		return fmt.Errorf("nothing was deleted: connector %s writes to %s, whose references store gc cannot read; expire the objects under %s with a lifecycle rule that outlasts the topics' retention and backlog",
+			cfg.Name, cfg.SinkType, largevalue.Prefix(cfg.Name)+cfg.Large.Directory)
 	}
 	if cfg.Large.Store.URL == "" {
 		return fmt.Errorf("connector %s has no cdcd.large.store.url; for a store that it used earlier, pass that configuration with --file", cfg.Name)

@@ -59,6 +59,11 @@ type Config struct {
 	ClassicProtocol    bool          // always use Kafka's original transaction protocol
 	QueueBytes         int64         // max.queue.size.in.bytes; 0 selects the default
 
+	// SinkType is cdcd.sink.type. It and the next three fields are zero for Kafka.
+	SinkType             string
+	SinkOptions          map[string]property.Secret // the properties below cdcd.sink.<type>.
+	TextKeys, TextValues bool                       // the converter writes UTF-8 text
+
 	MetricTags map[string]string // extra labels for the connector's metrics
 
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
@@ -153,6 +158,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	p.parseDeadLetters(&c)
 	p.parseContracts(&c)
 	c.Large = p.parseLarge(&c)
+	p.parseSinkType(&c)
 	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p

@@ -13,6 +13,9 @@ type LargeConfig struct {
 	Mode      string             // LargeStore, LargeChunk, or "" if such a value is an error
 	Threshold int                // values above this size count as large even if they fit; 0 for none
 	Store     objectstore.Config // set in every mode, for garbage collection
+	// Directory precedes the topic in object keys. It is empty for Kafka. For other sinks it is
+	// not a valid topic name, so that garbage collection, which reads only Kafka, keeps the objects.
+	Directory string
 	// Seen is set by the connector after its first large value, for all later sessions.
 	Seen bool
 }

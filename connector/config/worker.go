@@ -17,6 +17,8 @@ type Worker struct {
 	// defaults for all connectors. Other properties are ignored.
 	Properties map[string]string
 	References property.References
+	// CheckSink, if set, validates a connector's sink settings against the node's.
+	CheckSink func(Config) ([]property.Warning, []property.Error)
 
 	// These fields determine the location and defaults of binlog archives.
 	Cluster  string // cluster.name
@@ -68,6 +70,7 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 	g := w.mergeDefaults(props)
 	p := parse(name, g, read)
 	p.config.Archive = p.parseArchive(w)
+	p.checkSink(w)
 	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.isInherited(warning.Name) })
 	// With cdcd.key.compatibility=0.2, warn about every way in which the record keys differ
 	// from Debezium's. Include the inherited converters, because the connector chose this mode
@@ -116,6 +119,10 @@ func (w Worker) mergeDefaults(props map[string]string) mergedProps {
 		g.inherited = append(g.inherited, converter)
 		g.props[converter] = defaultConverters[converter]
 		maps.Copy(g.props, own)
+	}
+	const header = "header.converter"
+	if selectsPulsar(props) && strings.TrimSpace(props[header]+w.Properties[header]) == "" {
+		g.props[header] = "org.apache.kafka.connect.json.JsonConverter" // as in Debezium Server
 	}
 	slices.Sort(g.ignored)
 	return g

@@ -26,6 +26,10 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			errors.log.include.messages`},
 		{"Contracts", "LOW", `
 			cdcd.contracts cdcd.contract.files`},
+		{"Pulsar", "LOW", `
+			cdcd.sink.type cdcd.sink.pulsar.tenant cdcd.sink.pulsar.namespace cdcd.sink.pulsar.client.serviceUrl
+			cdcd.sink.pulsar.client.authParams cdcd.sink.pulsar.producer.accessMode
+			cdcd.sink.pulsar.producer.chunkingEnabled cdcd.sink.pulsar.producer.compressionType`},
 		{"Large Values", "LOW", `
 			cdcd.large.values cdcd.large.threshold.bytes cdcd.large.store.url cdcd.large.store.endpoint
 			cdcd.large.store.region cdcd.large.store.access.key.id cdcd.large.store.secret.access.key

@@ -275,6 +275,10 @@ func (p *parser) checkUnknownNames() {
 			p.fail(name, "unknown property, which could give the archive the wrong store, key or retention%s", p.spellingHint(name))
 			continue
 		}
+		if strings.HasPrefix(strings.ToLower(name), "cdcd.sink.") {
+			p.fail(name, "unknown property, which could send records to the wrong destination%s", p.spellingHint(name))
+			continue
+		}
 		if suggestion := p.v.index.suggestName(name); isCaptureList(suggestion) && !p.v.Set(suggestion) {
 			p.fail(name, "unknown property; did you mean %s? Ignoring it, as Debezium does, would publish the data that it should filter out", suggestion)
 			continue

@@ -30,11 +30,11 @@ func (x index) classifyValue(name, value string) sensitivity {
 	return maybeSecret
 }
 
-// secretSuffixes lists the name suffixes, without separators, that Kafka, JDBC drivers, schema
-// registries and cloud SDKs use for secrets.
+// secretSuffixes lists the name suffixes, without separators, that Kafka, Pulsar, JDBC drivers,
+// schema registries and cloud SDKs use for secrets.
 var secretSuffixes = []string{
 	"password", "passwd", "passphrase", "secret", "token", "jaasconfig", "credentials",
-	"userinfo", "keystorekey", "privatekey", "secretkey", "accesskey", "apikey",
+	"userinfo", "keystorekey", "privatekey", "secretkey", "accesskey", "apikey", "authparams",
 }
 
 // isSecretName reports whether a property has the type Password or a name that ends in one of

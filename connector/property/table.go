@@ -21,6 +21,7 @@ func Table() []Section {
 		{"Converters", converterRows()},
 		{"Protobuf and JSON Schema", schemaFormatRows()},
 		{"Topic creation", topicCreationRows()},
+		{"Pulsar", sinkRows()},
 		{"Producer", producerRows()},
 		{"Kafka Connect", connectRows()},
 		{"Delivery", deliveryRows()},

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
@@ -256,4 +257,17 @@ func TestRun_MemoryPerObject(t *testing.T) {
 	if each := int(memory.HeapAlloc) / s.objects; err != nil || s.deleted != s.objects || each == 0 || each > 100 {
 		t.Errorf("deleted %d with %d bytes each, error %v", s.deleted, each, err)
 	}
+}
+
+// A Kafka configuration with the same name and topics must not collect a Pulsar connector's objects.
+func TestRun_KeepsPulsarObjects(t *testing.T) {
+	t.Parallel()
+	f := newFakeFixture(t)
+	cfg, _, err := config.Parse("shop", map[string]string{
+		"connector.class": "MySql", "topic.prefix": "p", "database.hostname": "127.0.0.1", "database.user": "u", "database.server.id": "1",
+		"cdcd.sink.type": "pulsar",
+	})
+	f.check(err)
+	f.put(oldKey("a", 1))
+	f.run("", f.put(oldKey(cfg.Large.Directory+"a", 2))...)
 }

@@ -115,7 +115,7 @@ func valueCapacity(r *format.Record, m target.Measurement) int {
 func (w *writer) canReplace(r *format.Record, m target.Measurement) bool {
 	need := max(minPart, repeatedBytes(r)) // smaller parts would multiply the volume
 	if w.store != nil {
-		need = len(w.store.URL(largevalue.Key(w.connector, r.Topic.Name, time.Time{}, ""))) + 2*sha256.Size
+		need = len(w.store.URL(largevalue.Key(w.connector, w.Directory+r.Topic.Name, time.Time{}, ""))) + 2*sha256.Size
 	}
 	return r.ValueLen > 0 && valueCapacity(r, m) >= need
 }
@@ -169,7 +169,7 @@ func (w *writer) replace(ctx context.Context, b *format.Batch, i int, m target.M
 // if the object exists, so that the object is never older than its record.
 func (w *writer) appendReference(ctx context.Context, b *format.Batch, i int, checksum string) error {
 	r, start := b.Records[i], time.Now()
-	object := largevalue.Key(w.connector, r.Topic.Name, start, checksum)
+	object := largevalue.Key(w.connector, w.Directory+r.Topic.Name, start, checksum)
 	err := w.store.Put(ctx, object, bytes.NewReader(b.Value(i)))
 	w.metrics.UploadSeconds.Add(time.Since(start).Seconds())
 	if err != nil {

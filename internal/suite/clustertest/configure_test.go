@@ -89,6 +89,14 @@ func TestMixedCluster_Configuration(t *testing.T) {
 			if code, body := n.Configure("second", newer); code != http.StatusBadRequest || !strings.Contains(body, "cdcd cluster finalize") {
 				t.Errorf("a property of level 3: %d %s", code, body)
 			}
+			pulsar := r.restProps("third", 7003)
+			maps.DeleteFunc(pulsar, func(name, _ string) bool {
+				return strings.HasPrefix(name, "producer.override.") || strings.HasPrefix(name, "topic.creation.")
+			})
+			pulsar["cdcd.sink.type"], pulsar["cdcd.sink.pulsar.client.serviceUrl"] = "pulsar", "pulsar://127.0.0.1:1"
+			if code, body := n.Configure("third", pulsar); code != http.StatusBadRequest || !strings.Contains(body, "cdcd cluster finalize") {
+				t.Errorf("a Pulsar connector: %d %s", code, body)
+			}
 			if code, body := n.Configure("second", props); code != http.StatusCreated {
 				t.Fatalf("%d %s", code, body)
 			}
@@ -102,6 +110,9 @@ func TestMixedCluster_Configuration(t *testing.T) {
 			}
 			if code, body := old.Configure("second", newer); code != http.StatusOK {
 				t.Errorf("after finalize: %d %s", code, body)
+			}
+			if code, body := old.Configure("third", pulsar); code != http.StatusCreated {
+				t.Errorf("a Pulsar connector after finalize: %d %s", code, body)
 			}
 		})
 	}
