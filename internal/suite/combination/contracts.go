@@ -50,6 +50,9 @@ func (c *checker) checkContracts(base result) *violation {
 			return newViolation(contracts, with.configuration, "wrong records in %s\nwant:\n%s\ngot:\n%s", topic, strings.Join(want, "\n"), strings.Join(topics[topic], "\n"))
 		}
 	}
+	if v := with.checkMessageIDs(got); v != nil {
+		return v
+	}
 	return with.checkRestart(got)
 }
 

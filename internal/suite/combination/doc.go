@@ -11,6 +11,7 @@
 //   - After a restart from any committed position, the connector writes exactly the records
 //     after that position. Duplicates occur only if the sink keeps uncommitted records.
 //   - Added contracts publish the records that a model predicts, and change no other record.
+//   - Message ids are unique, are equal after a restart, and change nothing else.
 //
 // [RunArchive] also runs one case in 25 on a real MySQL server. The connector must write the same
 // records from the binlog archive as from the server, including after a restart.

@@ -77,6 +77,7 @@ type testCase struct {
 	// connector.
 	restartAt    int
 	addContracts bool // the case also runs with contracts
+	addIDs       bool // the case also runs with message ids
 }
 
 // generator generates the random parts of a test case.
@@ -101,7 +102,7 @@ func drawCase(seed uint64) testCase {
 	}
 	return testCase{
 		configuration: c, option: option, optionOn: d.drawSetting(option.template, "", ""), restartAt: d.IntN(1 << 20),
-		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")), addContracts: d.chance(40),
+		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")), addContracts: d.chance(40), addIDs: d.chance(25),
 	}
 }
 

@@ -17,6 +17,7 @@ const (
 	independence = "independent option"
 	restartable  = "restart"
 	contracts    = "contracts"
+	messageIDs   = "message ids"
 	archived     = "same records from the archive"
 )
 
@@ -43,6 +44,7 @@ type checker struct {
 
 	toggled, restarted int // records compared by checkIndependence and checkRestart
 	published          int // records compared by checkContracts
+	identified         int // ids compared by checkMessageIDs
 }
 
 // check runs the generated configuration. It returns the result and the first broken invariant,
@@ -54,6 +56,9 @@ func (c *checker) check() (result, *violation) {
 	}
 	if v == nil && !base.refused {
 		v = c.checkIndependence(base)
+	}
+	if v == nil && base.err == nil {
+		v = c.checkMessageIDs(base)
 	}
 	if v == nil && base.err == nil && c.addContracts {
 		v = c.checkContracts(base)

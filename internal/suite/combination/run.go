@@ -25,9 +25,9 @@ type suite struct {
 	productive                  int // completed cases that wrote records
 	// These count the cases in which checkIndependence and checkRestart, respectively, compared
 	// at least one record.
-	toggled, restarted int
-	records, published int
-	reported           map[string]bool
+	toggled, restarted             int
+	records, published, identified int
+	reported                       map[string]bool
 }
 
 // Run runs the test cases that the environment selects. See the package documentation.
@@ -41,13 +41,13 @@ func Run(t *testing.T, run RunFunc) {
 	for i := uint64(0); i < count && len(s.reported) < maxReports; i++ {
 		s.runCase(first+i, count == 1)
 	}
-	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles, %d restarts and %d published records",
-		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.published)
+	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles, %d restarts, %d message ids and %d published records",
+		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.identified, s.published)
 	if count >= defaultCases && !t.Failed() && min(s.productive, s.toggled, s.restarted) < int(count)/2 {
 		t.Error("fewer than half of the cases complete and compare records; the templates draw too many invalid configurations")
 	}
-	if count >= defaultCases && !t.Failed() && s.published < int(count) {
-		t.Error("too few cases with contracts complete")
+	if count >= defaultCases && !t.Failed() && min(s.published, s.identified) < int(count) {
+		t.Error("too few cases with contracts or message ids complete")
 	}
 }
 
@@ -117,6 +117,7 @@ func (s *suite) countOutcome(c *checker, res result) {
 		s.productive += min(1, len(res.Sink.records))
 	}
 	s.records += len(res.Sink.records)
+	s.identified += c.identified
 	s.published += c.published
 	s.toggled += min(1, c.toggled)
 	s.restarted += min(1, c.restarted)

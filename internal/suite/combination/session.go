@@ -66,6 +66,7 @@ type runner struct {
 	t        *testing.T
 	run      RunFunc
 	registry *schemaRegistry
+	epoch    string // enables message ids
 }
 
 // start parses the connector properties and runs the connector from the beginning of the
@@ -80,7 +81,7 @@ func (r *runner) start(w *workload, properties map[string]string) (res result) {
 	if store := &res.Config.Large.Store; store.URL != "" {
 		store.URL = "file://" + r.t.TempDir()
 	}
-	res.State = event.State{Position: res.positionAt(0), Schema: res.history[len(res.history)-1].Version}
+	res.State = event.State{Position: res.positionAt(0), Schema: res.history[len(res.history)-1].Version, MessageEpoch: r.epoch}
 	if w.logged != nil {
 		res.State.Position = w.logged.start
 	}

@@ -138,9 +138,9 @@ func (s *Sink) Commit(_ context.Context, state event.State) error {
 }
 
 // Offer is called in the middle of a source transaction. It commits, and returns true, if the
-// generated workload asks for a split at this point.
+// generated workload asks for a split at this point. A sink that uses message ids never splits.
 func (s *Sink) Offer(state event.State) bool {
-	split := s.splits[splitPoint{state.Split.Group, state.Split.Events}]
+	split := state.MessageEpoch == "" && s.splits[splitPoint{state.Split.Group, state.Split.Events}]
 	if split {
 		s.checkpoints = append(s.checkpoints, checkpoint{state: state, records: len(s.records), streaming: true})
 	}
