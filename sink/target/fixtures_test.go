@@ -9,25 +9,24 @@ import (
 	"testing"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/sinktest"
 	"cdcd/sink/kafka"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
 
-// Each implementation has a test in this file that passes its fixture to [runConformance].
-
 func TestConformance_Stdout(t *testing.T) {
-	runConformance(t, func(t *testing.T) fixture {
+	sinktest.Run(t, func(t *testing.T) sinktest.Fixture {
 		t.Helper()
 		var out bytes.Buffer
-		return fixture{
-			topic: "t",
-			open: func(_ context.Context, h target.Hooks) (target.Sink, error) {
+		return sinktest.Fixture{
+			Topic: "t",
+			Open: func(_ context.Context, h target.Hooks) (target.Sink, error) {
 				return stdout.New(&out, stdout.Options{OnCommit: h.Committed}), nil
 			},
-			read: func() (all []record) {
+			Read: func() (all []sinktest.Record) {
 				for line := range bytes.Lines(out.Bytes()) {
-					var r record
+					var r sinktest.Record
 					if err := json.Unmarshal(line, &r); err != nil {
 						t.Fatal(err)
 					}
@@ -43,7 +42,7 @@ func TestConformance_Kafka(t *testing.T) {
 	cluster := kafkatest.Start(t, kafkatest.Config{})
 	for _, atLeastOnce := range []bool{true, false} {
 		t.Run(fmt.Sprint("atLeastOnce=", atLeastOnce), func(t *testing.T) {
-			runConformance(t, func(t *testing.T) fixture {
+			sinktest.Run(t, func(t *testing.T) sinktest.Fixture {
 				t.Helper()
 				return kafkaFixture(t, cluster, atLeastOnce)
 			})
@@ -51,13 +50,13 @@ func TestConformance_Kafka(t *testing.T) {
 	}
 }
 
-func kafkaFixture(t *testing.T, cluster *kafkatest.Cluster, atLeastOnce bool) fixture {
+func kafkaFixture(t *testing.T, cluster *kafkatest.Cluster, atLeastOnce bool) sinktest.Fixture {
 	t.Helper()
 	const limit = 100_000
 	name := fmt.Sprint("conformance-", rand.Uint64())
 	cluster.CreateTopic(t, name, 3, map[string]string{"max.message.bytes": fmt.Sprint(limit)})
 	to := kafka.Target{AtLeastOnce: atLeastOnce, TxnConfig: kafka.TxnConfig{
-		Config: kafka.Config{Brokers: cluster.Brokers(), BufferBytes: bufferBytes}, Connector: name, Cluster: "test",
+		Config: kafka.Config{Brokers: cluster.Brokers(), BufferBytes: sinktest.BufferBytes}, Connector: name, Cluster: "test",
 	}}
 	text := func(b []byte) *string {
 		if b == nil {
@@ -65,12 +64,12 @@ func kafkaFixture(t *testing.T, cluster *kafkatest.Cluster, atLeastOnce bool) fi
 		}
 		return new(string(b))
 	}
-	return fixture{
-		topic: name, open: to.Open, peek: to.Peek, transactional: !atLeastOnce, maxRecord: limit, partitions: 3,
-		read: func() (all []record) {
+	return sinktest.Fixture{
+		Topic: name, Open: to.Open, Peek: to.Peek, Transactional: !atLeastOnce, MaxRecord: limit, Partitions: 3,
+		Read: func() (all []sinktest.Record) {
 			cluster.Settle(t)
 			for _, r := range cluster.Consume(t, name) {
-				all = append(all, record{text(r.Key), text(r.Value)})
+				all = append(all, sinktest.Record{text(r.Key), text(r.Value)})
 			}
 			return all
 		},

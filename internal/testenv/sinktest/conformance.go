@@ -1,4 +1,4 @@
-package target_test
+package sinktest
 
 import (
 	"context"
@@ -18,26 +18,28 @@ import (
 	"cdcd/sink/target"
 )
 
-// bufferBytes is the most that a fixture's sink may buffer.
-const bufferBytes = 1 << 20
+// BufferBytes is the most that a fixture's sink may buffer.
+const BufferBytes = 1 << 20
 
-// fixture is an empty topic and a connector that has never run.
-type fixture struct {
-	topic string
-	open  func(context.Context, target.Hooks) (target.Sink, error)
-	read  func() []record                              // returns the committed records, read by an independent consumer
-	peek  func(context.Context) (target.Peeked, error) // required if transactional
+// Fixture is an empty topic and a connector that has never run.
+type Fixture struct {
+	Topic string
+	Open  func(context.Context, target.Hooks) (target.Sink, error)
+	Read  func() []Record                              // returns the committed records, read by an independent consumer
+	Peek  func(context.Context) (target.Peeked, error) // required if transactional
 
-	transactional bool
-	maxRecord     int // in bytes; 0 if there is no limit
-	partitions    int // 0 if the target has none
+	Transactional bool
+	MaxRecord     int     // in bytes; 0 if there is no limit
+	Partitions    int     // 0 if the target has none
+	NullKey       *string // the key that replaces a null key, if any
 }
 
-type record struct{ Key, Value *string }
+// Record is a key and a value. Nil means null.
+type Record struct{ Key, Value *string }
 
-// runConformance checks the contract of [target.Sink], and of [target.Transactional] if the
+// Run checks the contract of [target.Sink], and of [target.Transactional] if the
 // fixture declares it.
-func runConformance(t *testing.T, newFixture func(*testing.T) fixture) {
+func Run(t *testing.T, newFixture func(*testing.T) Fixture) {
 	t.Helper()
 	kind := newFixture(t)
 	for _, c := range []struct {
@@ -50,11 +52,11 @@ func runConformance(t *testing.T, newFixture func(*testing.T) fixture) {
 		{"commit without records", suite.commitWithoutRecords, true},
 		{"refused takeover", suite.refusedTakeover, true},
 		{"wait, examine and close", suite.waitExamineClose, true},
-		{"oversized record", suite.oversizedRecord, kind.maxRecord > 0},
-		{"missing partition", suite.missingPartition, kind.partitions > 0},
-		{"resume", suite.resume, kind.transactional},
-		{"discard", suite.discard, kind.transactional},
-		{"fence", suite.fence, kind.transactional},
+		{"oversized record", suite.oversizedRecord, kind.MaxRecord > 0},
+		{"missing partition", suite.missingPartition, kind.Partitions > 0},
+		{"resume", suite.resume, kind.Transactional},
+		{"discard", suite.discard, kind.Transactional},
+		{"fence", suite.fence, kind.Transactional},
 	} {
 		if c.applies {
 			t.Run(c.name, func(t *testing.T) { c.run(suite{t, newFixture(t)}) })
@@ -64,12 +66,12 @@ func runConformance(t *testing.T, newFixture func(*testing.T) fixture) {
 
 type suite struct {
 	*testing.T
-	fixture
+	Fixture
 }
 
 // orderAndCommits writes more than the sink can buffer.
 func (t suite) orderAndCommits() {
-	s, want := t.start(), records("v", 3*bufferBytes/recordBytes)
+	s, want := t.start(), records("v", 3*BufferBytes/recordBytes)
 	var offset uint64
 	for transaction := range slices.Chunk(want, 16) {
 		offset++
@@ -91,8 +93,9 @@ func (t suite) orderAndCommits() {
 }
 
 func (t suite) nullAndEmpty() {
-	want := []record{{nil, new("v")}, {new(""), new("v")}, {new("k"), new("")}, {new("k"), nil}}
+	want := []Record{{nil, new("v")}, {new(""), new("v")}, {new("k"), new("")}, {new("k"), nil}}
 	t.must(t.write(t.start(), 1, want...))
+	want[0].Key = t.NullKey
 	t.expect(want)
 }
 
@@ -129,7 +132,7 @@ func (t suite) waitExamineClose() {
 	if err := s.Wait(ctx); err != nil || ctx.Err() == nil {
 		t.Errorf("Wait returned %v while its context was %v", err, ctx.Err())
 	}
-	for _, f := range s.Examine(t.Context(), target.Needs{Topics: []target.Destination{{Name: t.topic}}}).Found {
+	for _, f := range s.Examine(t.Context(), target.Needs{Topics: []target.Destination{{Name: t.Topic}}}).Found {
 		if f.Fatal {
 			t.Errorf("fatal finding on a working target: %s", f)
 		}
@@ -138,15 +141,15 @@ func (t suite) waitExamineClose() {
 }
 
 func (t suite) oversizedRecord() {
-	err := t.append(t.start(), record{}, record{Value: new(strings.Repeat("x", t.maxRecord+1))})
-	if e, ok := errors.AsType[*target.TooLargeError](err); !ok || e.Index != 1 || e.Topic != t.topic || retryable(err) {
+	err := t.append(t.start(), Record{}, Record{Value: new(strings.Repeat("x", t.MaxRecord+1))})
+	if e, ok := errors.AsType[*target.TooLargeError](err); !ok || e.Index != 1 || e.Topic != t.Topic || retryable(err) {
 		t.Errorf("got %#v, want a final TooLargeError for record 1", err)
 	}
 }
 
 func (t suite) missingPartition() {
 	b := t.batch(records("v", 2))
-	b.Records[1].Pinned, b.Records[1].PinnedTo = true, int32(t.partitions)
+	b.Records[1].Pinned, b.Records[1].PinnedTo = true, int32(t.Partitions)
 	err := t.start().Append(t.Context(), b)
 	if e, ok := errors.AsType[*target.PartitionError](err); !ok || e.Index != 1 || retryable(err) {
 		t.Errorf("got %#v, want a final PartitionError for record 1", err)
@@ -162,7 +165,7 @@ func (t suite) resume() {
 	s.txn.PutTables(tables)
 	t.must(t.append(s, records("v", 5)...), s.txn.CommitWithNext(t.Context(), at(7)), s.Flush(t.Context()))
 	t.expect(records("v", 5))
-	if p, err := t.peek(t.Context()); err != nil || p.Last == nil || p.Last.State.Position.Offset != 7 {
+	if p, err := t.Peek(t.Context()); err != nil || p.Last == nil || p.Last.State.Position.Offset != 7 {
 		t.Errorf("Peek: %+v, %v; want offset 7", p.Last, err)
 	}
 	t.must(t.write(s, 8), s.Close()) // Peek has not fenced the owner
@@ -179,13 +182,13 @@ func (t suite) resume() {
 
 // discard ends sessions inside a source transaction that is too large to be only in the buffer.
 func (t suite) discard() {
-	var want []record
+	var want []Record
 	for i, end := range []func(*session) error{(*session).Close, func(s *session) error { return s.txn.Abort(t.Context()) }} {
 		s, kept := t.start(), records(fmt.Sprint("kept", i), 5)
 		want = append(want, kept...)
 		t.must(t.write(s, uint64(i+1), kept...))
 		s.txn.PutTables([]target.TableRecord{{Version: 1, Data: []byte("discarded")}})
-		t.must(t.append(s, records("discarded", 2*bufferBytes/recordBytes)...))
+		t.must(t.append(s, records("discarded", 2*BufferBytes/recordBytes)...))
 		if s.txn.Offer(at(99)) {
 			t.Error("a short transaction was split")
 		}
@@ -246,7 +249,7 @@ func (s *session) committed() []event.State {
 func (t suite) connect() *session {
 	t.Helper()
 	s := &session{}
-	sink, err := t.open(t.Context(), target.Hooks{Health: func(error) {}, Committed: func(state event.State) {
+	sink, err := t.Open(t.Context(), target.Hooks{Health: func(error) {}, Committed: func(state event.State) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.states = append(s.states, state)
@@ -263,14 +266,14 @@ func (t suite) start() *session {
 	t.Helper()
 	s := t.connect()
 	t.must(s.Takeover(t.Context(), s))
-	if (s.txn != nil) != t.transactional || s.claim.Transactional() != t.transactional {
-		t.Fatalf("%T claims %+v, want transactional=%v", s.Sink, s.claim, t.transactional)
+	if (s.txn != nil) != t.Transactional || s.claim.Transactional() != t.Transactional {
+		t.Fatalf("%T claims %+v, want transactional=%v", s.Sink, s.claim, t.Transactional)
 	}
 	return s
 }
 
-func (t suite) batch(all []record) *format.Batch {
-	b, topic := &format.Batch{}, &format.Topic{Name: t.topic}
+func (t suite) batch(all []Record) *format.Batch {
+	b, topic := &format.Batch{}, &format.Topic{Name: t.Topic}
 	put := func(s *string) int32 {
 		if s == nil {
 			return -1
@@ -289,7 +292,7 @@ func (t suite) batch(all []record) *format.Batch {
 }
 
 // append overwrites the batch afterwards, as a connector does.
-func (t suite) append(s *session, all ...record) error {
+func (t suite) append(s *session, all ...Record) error {
 	b := t.batch(all)
 	defer clear(b.Data)
 	defer clear(b.Records)
@@ -297,14 +300,14 @@ func (t suite) append(s *session, all ...record) error {
 }
 
 // write makes one source transaction durable.
-func (t suite) write(s *session, offset uint64, all ...record) error {
+func (t suite) write(s *session, offset uint64, all ...Record) error {
 	return errors.Join(t.append(s, all...), s.Commit(t.Context(), at(offset)), s.Flush(t.Context()))
 }
 
 // expect compares the sequence of each key in the topic.
-func (t suite) expect(want []record) {
+func (t suite) expect(want []Record) {
 	t.Helper()
-	byKey := func(all []record) map[any][]*string {
+	byKey := func(all []Record) map[any][]*string {
 		m := map[any][]*string{}
 		for _, r := range all {
 			var key any
@@ -315,7 +318,7 @@ func (t suite) expect(want []record) {
 		}
 		return m
 	}
-	if diff := cmp.Diff(byKey(want), byKey(t.read())); diff != "" {
+	if diff := cmp.Diff(byKey(want), byKey(t.Read())); diff != "" {
 		t.Errorf("records (-want +got):\n%.2000s", diff)
 	}
 }
@@ -330,9 +333,9 @@ func (t suite) must(errs ...error) {
 const recordBytes = 1 << 10
 
 // records returns n distinct values on seven keys.
-func records(prefix string, n int) (all []record) {
+func records(prefix string, n int) (all []Record) {
 	for i := range n {
-		all = append(all, record{new(fmt.Sprint("k", i%7)), new(fmt.Sprintf("%s-%-*d", prefix, recordBytes, i))})
+		all = append(all, Record{new(fmt.Sprint("k", i%7)), new(fmt.Sprintf("%s-%-*d", prefix, recordBytes, i))})
 	}
 	return all
 }
