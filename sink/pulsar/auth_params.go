@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -56,7 +57,7 @@ func (p *parser) parseParams(required []string, optional ...string) map[string]s
 	known := slices.Concat(required, optional)
 	for name := range params {
 		if !slices.Contains(known, name) {
-			p.failf(authParams, "contains an unknown parameter; want only %s", strings.Join(known, ", "))
+			p.failf(authParams, "contains an unsupported parameter; want only %s", strings.Join(known, ", "))
 			return nil
 		}
 	}
@@ -88,9 +89,16 @@ func (p *parser) parseToken() {
 }
 
 func (p *parser) parseOAuth2() {
-	params := p.parseParams([]string{"issuerUrl", "privateKey"}, "audience", "scope", "type", "trustCertsFilePath", "connectTimeout", "readTimeout")
+	ignored := []string{"autoCertRefreshDuration", "connectTimeout", "earlyTokenRefreshPercent", "readTimeout"}
+	optional := []string{"audience", "scope", "tokenEndpointAuthMethod", "trustCertsFilePath", "type"}
+	params := p.parseParams([]string{"issuerUrl", "privateKey"}, slices.Concat(optional, ignored)...)
 	if params == nil {
 		return
+	}
+	for _, name := range ignored {
+		if params[name] != "" {
+			p.config.Warnings = append(p.config.Warnings, &PropertyError{p.fullName(authParams), fmt.Errorf("%s has no effect: it only tunes the Java client", name)})
+		}
 	}
 	a := &p.config.auth
 	a.method = "token"
@@ -102,7 +110,14 @@ func (p *parser) parseOAuth2() {
 	if t := params["type"]; t != "" && t != "client_credentials" {
 		p.failf(authParams, "type must be client_credentials")
 	}
-	key := params["privateKey"]
+	if m := params["tokenEndpointAuthMethod"]; m != "" && m != "client_secret_post" {
+		p.failf(authParams, "tokenEndpointAuthMethod must be client_secret_post")
+	}
+	p.parsePrivateKey(params["privateKey"])
+}
+
+func (p *parser) parsePrivateKey(key string) {
+	a := &p.config.auth
 	mediaType, data, _ := strings.Cut(key, ",")
 	switch {
 	case strings.HasPrefix(key, "file:"):

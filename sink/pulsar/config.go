@@ -34,6 +34,11 @@ type Config struct {
 	producer  pulsar.ProducerOptions
 }
 
+// Format prints only the destination, because fmt cannot redact a secret in an unexported field.
+func (c Config) Format(f fmt.State, _ rune) {
+	_, _ = fmt.Fprintf(f, "%s %s/%s", c.ServiceURL, c.Tenant, c.Namespace)
+}
+
 // File is a file that a property refers to.
 type File struct {
 	Property, Path string

@@ -30,7 +30,7 @@ func TestPropertyErrorsOmitSecrets(t *testing.T) {
 		"needs " + authPlugin:             {authParams: secret},
 		"is also set as":                  {authParams: secret, "client.auth.params": secret},
 		"invalid JSON":                    {authPlugin: "AuthenticationToken", authParams: "{" + secret},
-		"unknown parameter":               {authPlugin: "AuthenticationKeyStoreTls", authParams: "keyStorePath:/a," + secret},
+		"unsupported parameter":           {authPlugin: "AuthenticationKeyStoreTls", authParams: "keyStorePath:/a," + secret},
 	} {
 		_, err := ParseProperties("", props)
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, secret) {
@@ -45,4 +45,36 @@ func TestOwnBrokersInheritNoCredentials(t *testing.T) {
 	if want := (map[string]string{"client.service.url": "pulsar://b", "tenant": "t"}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
+}
+
+func TestConfigPrintsNoSecret(t *testing.T) {
+	c := mustParse(t, map[string]string{authPlugin: "AuthenticationToken", authParams: "hunter2", "client.tlsTrustStorePassword": "hunter2"})
+	if got := fmt.Sprintf("%+v %#v", c, c); strings.Contains(got, "hunter2") {
+		t.Errorf("the output contains the secret: %s", got)
+	}
+}
+
+func TestJavaTuningCausesWarnings(t *testing.T) {
+	c := mustParse(t, map[string]string{
+		"client.numIoThreads": "2", authPlugin: "org.apache.pulsar.client.impl.auth.oauth2.AuthenticationOAuth2",
+		authParams: `{"issuerUrl":"https://a","privateKey":"/key","tokenEndpointAuthMethod":"client_secret_post","readTimeout":"PT5S"}`,
+	})
+	if len(c.Warnings) != 2 || len(c.Files) != 1 || c.Files[0] != (File{authParams, "/key"}) {
+		t.Errorf("got the warnings %v and the files %v", c.Warnings, c.Files)
+	}
+}
+
+func FuzzParseProperties(f *testing.F) {
+	f.Add("pulsar://a,[::1]:7", "Token", "file:///a", "timeout", "1")
+	f.Add("pulsar+ssl://a", "Tls", "tlsCertFile:a,tlsKeyFile:b", "tenant", "t")
+	f.Add("pulsar://a", "OAuth2", `{"issuerUrl":"https://a","privateKey":"data:application/json;base64,e30="}`, "client.useTls", "true")
+	f.Fuzz(func(t *testing.T, url, class, params, name, value string) {
+		c, err := ParseProperties("", map[string]string{serviceURL: url, authPlugin: "Authentication" + class, authParams: params, name: value})
+		if err != nil {
+			return
+		}
+		if again := mustParse(t, map[string]string{serviceURL: c.ServiceURL}); again.ServiceURL != c.ServiceURL {
+			t.Errorf("%q is parsed as %q", c.ServiceURL, again.ServiceURL)
+		}
+	})
 }
