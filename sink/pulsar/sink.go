@@ -42,7 +42,7 @@ type sink struct {
 	topics   map[string][]*partition // used only by Append and Commit
 	recovery recovery
 	queue    queue
-	pool     sync.Pool // of *pending
+	pool     sync.Pool // holds *pending values
 
 	// These fields belong to the goroutine that reports commits, once the queue is in use.
 	commits uint64

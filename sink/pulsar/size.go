@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	entryOverhead    = 1 << 10 // the producer name and the fixed metadata
+	entryOverhead    = 4 << 10 // the producer name, the fixed metadata and BookKeeper's framing
 	propertyOverhead = 15      // three tags and lengths
 	maxExpansion     = 64      // compression adds at most one byte for this many
 )
@@ -25,7 +25,8 @@ type sizeLimits struct {
 	total int // the value and metadata of one message
 }
 
-func newSizeLimits(maxMessageSize int, o *pulsar.ProducerOptions) sizeLimits {
+// applySizeLimits lowers the batch and chunk sizes in o to fit the broker's limit.
+func applySizeLimits(maxMessageSize int, o *pulsar.ProducerOptions) sizeLimits {
 	usable := func(n int) int {
 		if o.CompressionType != pulsar.NoCompression {
 			n -= n/maxExpansion + maxExpansion
@@ -34,8 +35,13 @@ func newSizeLimits(maxMessageSize int, o *pulsar.ProducerOptions) sizeLimits {
 	}
 	l := sizeLimits{entry: usable(maxMessageSize - entryOverhead)}
 	l.total = l.entry
+	// The library's batch limit excludes a copy of the first message's metadata, and the last one's.
+	o.BatchingMaxSize = min(cmp.Or(o.BatchingMaxSize, defaultBatchBytes), uint(l.entry/4))
 	if o.EnableChunking {
-		l.chunk = usable(min(cmp.Or(int(o.ChunkMaxMessageSize), math.MaxInt), l.entry/2))
+		// The library's default chunks slightly exceed maxMessageSize. If a bookie rejects one, the
+		// broker retries it indefinitely.
+		o.ChunkMaxMessageSize = min(cmp.Or(o.ChunkMaxMessageSize, math.MaxUint), uint(l.entry/2))
+		l.chunk = usable(int(o.ChunkMaxMessageSize))
 		// The library deadlocks on a message with more chunks than its queue holds.
 		l.total = usable(min(l.chunk*o.MaxPendingMessages, math.MaxInt32))
 	}

@@ -43,9 +43,7 @@ func (s *sink) configureProducers() {
 	if s.Text {
 		o.Schema = pulsar.NewStringSchema(nil)
 	}
-	s.limits = newSizeLimits(s.client.maxMessageSize, &o)
-	// The library's limit excludes a copy of the first message's metadata, and the last one's.
-	o.BatchingMaxSize = min(cmp.Or(o.BatchingMaxSize, defaultBatchBytes), uint(s.limits.entry/4))
+	s.limits = applySizeLimits(s.client.maxMessageSize, &o)
 	s.options = o
 }
 
