@@ -27,8 +27,8 @@ type formState struct {
 	headers    []byte             // the encoded headers, unless they depend on the row
 }
 
-func (k recordKind) flags() recordFlags {
-	switch k { //nolint:exhaustive // the other kinds have no flags
+func (kind recordKind) flags() recordFlags {
+	switch kind { //nolint:exhaustive // the other kinds have no flags
 	case deleteRecord, oldKeyDelete, contractKinds + deleteRecord:
 		return flagDelete
 	case tombstoneRecord, oldKeyTombstone, contractKinds + tombstoneRecord:
