@@ -1,6 +1,7 @@
 package configfile
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -15,7 +16,7 @@ const (
 	sinkTypeName = "debezium.sink.type"
 
 	positionWarning = "Debezium Server's offsets and schema history are not imported, so a new connector starts according to snapshot.mode; " +
-		`to resume instead, set the position with "cdcd connectors offsets --set" before the first start (see docs/guides/debezium-server.md)`
+		`to resume instead, create it with "cdcd connectors apply --stopped" and run "cdcd connectors offsets --set" (see docs/guides/debezium-server.md)`
 )
 
 // serverTranslation converts Debezium Server's properties to those of a connector.
@@ -158,20 +159,18 @@ func (t *serverTranslation) reportUnused() {
 	}
 }
 
-var messageSubject = regexp.MustCompile(`(?m)^[^\s:]+: `)
+// messageSubject matches the property name in a local error or in an error from the REST API.
+var messageSubject = regexp.MustCompile(`(?m)^(The '|Invalid value for configuration )?([^\s:']+)(: |' value )`)
 
-// LocateProperties replaces the property name that starts each line of a validation message with
+// LocateProperties replaces the property name in each line of a validation message with
 // its name and line in a Debezium Server file. For other files, it returns the message unchanged.
 func (c *Connector) LocateProperties(message string) string {
 	if c.origins == nil {
 		return message
 	}
 	return messageSubject.ReplaceAllStringFunc(message, func(subject string) string {
-		name := strings.TrimSuffix(subject, ": ")
-		if origin, ok := c.origins[name]; ok {
-			return origin + ": "
-		}
-		return serverName(name) + ": "
+		m := messageSubject.FindStringSubmatch(subject)
+		return m[1] + cmp.Or(c.origins[m[2]], serverName(m[2])) + m[3]
 	})
 }
 

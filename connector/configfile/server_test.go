@@ -149,8 +149,8 @@ func TestServer_Warnings(t *testing.T) {
 
 func TestServer_LocateProperties(t *testing.T) {
 	c := readServer(t, kafkaServer+"%prod.~format.schemas.enable=maybe")
-	got := c.LocateProperties("error: a\nkey.converter.schemas.enable: b\ndatabase.user: c\nvalue.converter.schema.registry.url: d")
-	want := "error: a\n%prod.debezium.format.schemas.enable (line 4): b\ndebezium.source.database.user: c\ndebezium.format.value.schema.registry.url: d"
+	got := c.LocateProperties("error: a\nkey.converter.schemas.enable: b\nThe 'database.user' value c\nvalue.converter.schema.registry.url: d")
+	want := "error: a\n%prod.debezium.format.schemas.enable (line 4): b\nThe 'debezium.source.database.user' value c\ndebezium.format.value.schema.registry.url: d"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
