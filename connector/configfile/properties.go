@@ -25,7 +25,7 @@ func (f *file) addProperties(entries []entry) {
 	for _, e := range entries {
 		props[e.name] = e.value
 	}
-	if slices.ContainsFunc(entries, identifiesServer) {
+	if props["connector.class"] == "" && slices.ContainsFunc(entries, identifiesServer) {
 		f.addServer(entries)
 		return
 	}

@@ -100,6 +100,8 @@ func (t *serverTranslation) translateSource() {
 			// translateFormats reads the options, but not the class.
 		case hasAnyPrefix(option, "topic.creation.", "producer."):
 			// Only a Kafka Connect worker applies these, so reportUnused warns.
+		case option == "connector.class": // the REST API accepts no reference here
+			t.props[option], t.sources[option] = t.readLiteral(name), name
 		case strings.HasPrefix(option, "cdcd.sink."):
 			t.fail(name, "use debezium.sink.* in this file")
 		default:

@@ -48,6 +48,8 @@ func TestServer_Translation(t *testing.T) {
 	f("~source.offset.storage.redis.password=x\n~source.topic.creation.default.partitions=3\n~source.key.converter=x")
 	f("~format.value=\n~transforms=\n~transforms.a.type=x")
 	f("~source.name=shop\n~source.topic.prefix=${CDCD_UNSET}", "topic.prefix=${env:CDCD_UNSET}")
+	t.Setenv("CDCD_CLASS", "MariaDb")
+	f("~source.connector.class=${CDCD_CLASS}", "connector.class=MariaDb")
 	f("DEBEZIUM_SOURCE_DATABASE_PORT=1", "database.port=1")
 	f("~source.database.password=${DEBEZIUM_SOURCE_DATABASE_PASSWORD}", "database.password=${env:DEBEZIUM_SOURCE_DATABASE_PASSWORD}")
 	f("~transforms=a\n~transforms.a.prefix=\n~predicates=p\n~predicates.p.type=x", "transforms=a", "transforms.a.prefix=", "predicates=p", "predicates.p.type=x")
@@ -118,6 +120,12 @@ func TestServer_ErrorsNameTheLine(t *testing.T) {
 		if got := fmt.Sprint(c.Err); !strings.Contains(got, "(line 4): "+test[1]) || strings.Contains(got, "s3cret") || c.Name != "shop" {
 			t.Errorf("%.80s: got %s, want %s", test[0], got, test[1])
 		}
+	}
+}
+
+func TestServer_ConnectFileWithLeftoverSink(t *testing.T) {
+	if c := readServer(t, java+"~sink.type=redis"); c.Err != nil || c.Config["database.hostname"] != "db" {
+		t.Errorf("got %+v", c)
 	}
 }
 
