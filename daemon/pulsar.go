@@ -19,8 +19,8 @@ import (
 
 const (
 	pulsarType       = "pulsar"
-	pulsarPrefix     = "cdcd.sink.pulsar." // of a connector's properties
-	nodePulsarPrefix = "pulsar."           // of the keys in cdcd.yaml
+	pulsarPrefix     = "cdcd.sink.pulsar." // the prefix in connector properties
+	nodePulsarPrefix = "pulsar."           // the prefix in cdcd.yaml
 )
 
 // pulsarTarget resolves the references in cdcd.yaml for each connection, so that a new session

@@ -3,10 +3,16 @@ package main
 import (
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pulsartest"
 )
 
 // The database and the Pulsar broker are both at a closed port.
@@ -45,8 +51,52 @@ connectors: .
 		{"offsets show --connector shop", "sink:  pulsar"},
 		{"store gc --connector shop --file " + file, "shop/~pulsar/"},
 	} {
-		var out strings.Builder
-		err := run(t.Context(), append(strings.Fields(c[0]), "--config", filepath.Join(f.path, "cdcd.yaml")), &out, &out)
-		check(c[0], fmt.Sprint(out.String(), err), c[1])
+		check(c[0], f.runCommand(c[0]), c[1])
 	}
+}
+
+// runCommand returns the output and the error of a command for the node.
+func (f folder) runCommand(line string) string {
+	var out strings.Builder
+	err := run(f.t.Context(), append(strings.Fields(line), "--config", filepath.Join(f.path, "cdcd.yaml")), &out, &out)
+	return fmt.Sprint(out.String(), err)
+}
+
+func TestMixedNode_WritesToKafkaAndPulsar(t *testing.T) {
+	if !daemontest.Everything() {
+		t.Skip("set CDCD_TEST_ALL")
+	}
+	broker, server := pulsartest.Start(t, pulsartest.Config{}), mysqltest.Start(t, mysqltest.Versions()[0])
+	server.Exec(t, "CREATE DATABASE shop", "CREATE TABLE shop.notes (id INT PRIMARY KEY, body TEXT)", "INSERT INTO shop.notes VALUES (1, REPEAT('x', 30000))")
+	f, namespace, store := newFolder(t), broker.Namespace(t), t.TempDir()
+	topic := "public/" + namespace + "/p.shop.notes"
+	node, err := os.ReadFile(filepath.Join(f.path, "cdcd.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.write("cdcd.yaml", fmt.Sprintf("%spulsar: {client.serviceUrl: %q, namespace: %q}\n", node, broker.ServiceURL, namespace))
+	for i, sink := range []string{"kafka", "pulsar"} {
+		f.write(sink+".json", fmt.Sprintf(`{"name": "to-%s", "config": {"cdcd.sink.type": %[1]q, "connector.class": "MySql", "topic.prefix": "p",
+			"database.hostname": %q, "database.port": %d, "database.user": %q, "database.password": %q, "database.server.id": %d, "database.include.list": "shop",
+			"cdcd.large.values": "store", "cdcd.large.threshold.bytes": 20000, "cdcd.large.store.url": "file://%s"}}`,
+			sink, server.Host, server.Port, server.User, server.Password, 77+i, store))
+	}
+	says(t, "check", f.runCommand("check --connect "+f.path), "ok       kafka: ", "ok       pulsar: ")
+	runSnapshot := func(messages int) {
+		t.Helper()
+		f.starts(func(get func(string) string) {
+			daemontest.Until(t, time.Minute, "both connectors publish", nil, func() bool {
+				offsets := get("/connectors/to-pulsar/offsets")
+				return strings.Contains(offsets, `"file"`) && !strings.Contains(offsets, "INITIAL") && strings.Contains(get("/connectors/to-kafka/topics"), "p.shop.notes")
+			})
+		})
+		if got := len(broker.Consume(t, topic)); got != messages {
+			t.Fatalf("%d messages; want %d", got, messages)
+		}
+	}
+	runSnapshot(1)
+	says(t, "reference", string(broker.Consume(t, topic)[0].Payload()), "/to-pulsar/~pulsar/p.shop.notes/")
+	says(t, "offsets", f.runCommand("offsets show --connector to-pulsar"), "sink:  pulsar", "resumes after")
+	says(t, "reset", f.runCommand("offsets reset --connector to-pulsar --to now --yes"), "Done.")
+	runSnapshot(2)
 }
