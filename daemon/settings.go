@@ -65,7 +65,13 @@ func LoadSettings(path string, log *zap.Logger) (Settings, error) {
 		if len(f.Repeated) > 0 {
 			log.Warn("the connector file has duplicate properties; using the last value of each", zap.String("connector", f.Name), zap.Strings("properties", f.Repeated))
 		}
+		for _, w := range f.Warnings {
+			log.Warn("connector property", zap.String("connector", f.Name), zap.String("warning", w))
+		}
 		if err := s.checkFile(f, &storeUnavailable, log); err != nil {
+			if located := f.LocateProperties(err.Error()); located != err.Error() {
+				err = errors.New(located)
+			}
 			rejected = rejected.add(f, fmt.Errorf("%s: %w", f.Path, err))
 		}
 		if !rejected.hasConnector(f.Name) { // no file of this connector was rejected

@@ -36,6 +36,7 @@ FILE is one of these, or a directory of them:
   - the response to GET /connectors?expand=info; with &expand=status, the check
     warns if debezium.version does not match the running Debezium
   - a .properties file of Kafka Connect's standalone mode
+  - Debezium Server's application.properties, with a Kafka or Pulsar sink
   - a Strimzi KafkaConnector in YAML
 
 The exit code is 0 if all connectors can run, 1 if one is refused, and 2 if the
@@ -181,7 +182,7 @@ func readConnectors(path, config string) ([]configfile.Connector, error) {
 	}
 	files := reader.File(path)
 	if len(files) == 0 {
-		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: the file must contain connector.class or kind: KafkaConnector", path)}}
+		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: the file must contain connector.class, debezium.sink.type or kind: KafkaConnector", path)}}
 	}
 	return files, nil
 }
@@ -196,11 +197,12 @@ func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 	warnings, err := worker.Inspect(f.Name, f.Config)
 	for _, w := range warnings {
 		if w.Differs {
-			c.Differences = append(c.Differences, w.String())
+			c.Differences = append(c.Differences, f.LocateProperties(w.String()))
 		} else {
-			c.Warnings = append(c.Warnings, w.String())
+			c.Warnings = append(c.Warnings, f.LocateProperties(w.String()))
 		}
 	}
+	c.Warnings = append(c.Warnings, f.Warnings...)
 	c.addPublishedTopics()
 	for _, name := range f.Repeated {
 		c.Warnings = append(c.Warnings, name+": duplicate property; the last value is used")
@@ -213,10 +215,10 @@ func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 	}
 	for _, problem := range splitErrors(err) {
 		if errors.Is(problem, fs.ErrNotExist) { // the referenced file may exist where the daemon runs
-			c.Warnings = append(c.Warnings, problem.Error())
+			c.Warnings = append(c.Warnings, f.LocateProperties(problem.Error()))
 			continue
 		}
-		c.Errors = append(c.Errors, problem.Error())
+		c.Errors = append(c.Errors, f.LocateProperties(problem.Error()))
 	}
 	switch {
 	case len(c.Errors) > 0:

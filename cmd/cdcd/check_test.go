@@ -123,3 +123,22 @@ func TestCheck_PublishedTopics(t *testing.T) {
 		t.Errorf("%s, %v", out, err)
 	}
 }
+
+func TestCheck_DebeziumServer(t *testing.T) {
+	for _, sink := range []string{"kafka\ndebezium.sink.kafka.producer.bootstrap.servers=k:9092", "pulsar\ndebezium.sink.pulsar.client.serviceUrl=pulsar://p:6650"} {
+		for port, want := range map[string]string{"3306": "are not imported", "x": "p: refused: debezium.source.database.port (line 3): "} {
+			text := strings.Join([]string{
+				"debezium.sink.type=" + sink, "database.port=" + port,
+				"connector.class=MySql", "topic.prefix=p", "database.hostname=db", "database.user=u", "database.server.id=7",
+			}, "\ndebezium.source.")
+			path := filepath.Join(t.TempDir(), "application.properties")
+			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			var out strings.Builder
+			if err := run(t.Context(), []string{"check", path}, &out, &out); (err != nil) != (port == "x") || !strings.Contains(out.String(), want) {
+				t.Errorf("%s: got %s, %v; want %s", sink, &out, err, want)
+			}
+		}
+	}
+}

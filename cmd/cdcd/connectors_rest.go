@@ -55,7 +55,7 @@ func forEachConnector(cmd *cobra.Command, paths []string, do func(configfile.Con
 				continue
 			}
 			printf("%s: %s\n", f.Name, done)
-			for _, note := range notes {
+			for _, note := range slices.Concat(notes, f.Warnings) {
 				printf("  %s\n", note)
 			}
 		}
@@ -69,7 +69,7 @@ func connectorPath(connector string, below ...string) string {
 }
 
 func connectorsApplyCommand(config *string) *cobra.Command {
-	var dry bool
+	var dry, stopped bool
 	cmd := restCommand(config, &cobra.Command{
 		Use:   "apply FILE...",
 		Short: "Create or update connectors from files",
@@ -84,16 +84,17 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 			given = *config
 		}
 		return forEachConnector(cmd, args, func(f configfile.Connector) (string, []string, error) {
-			return n.applyConnector(cmd.Context(), f, dry, given)
+			return n.applyConnector(cmd.Context(), f, dry, stopped, given)
 		})
 	})
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the changes without applying them")
+	cmd.Flags().BoolVar(&stopped, "stopped", false, "create new connectors stopped, so that their offsets can be set first")
 	return cmd
 }
 
 // applyConnector creates or updates a connector, and describes the change. config is the
 // value of --config, if the flag was given.
-func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry bool, config string) (outcome string, notes []string, err error) {
+func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry, stopped bool, config string) (outcome string, notes []string, err error) {
 	text, err := n.do(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil)
 	known := property.Map{}
 	problem, refused := errors.AsType[*connect.Problem](err)
@@ -123,6 +124,10 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 			return "would be " + outcome, notes, n.validateConnector(ctx, f) // the edit may be incompatible
 		}
 		return "would be " + outcome, notes, nil
+	}
+	if missing && stopped {
+		_, err = n.do(ctx, http.MethodPost, "/connectors", map[string]any{"name": f.Name, "config": f.Config, "initial_state": "STOPPED"})
+		return "created, stopped", notes, err
 	}
 	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)
 	return outcome, notes, err
