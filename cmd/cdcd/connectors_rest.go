@@ -17,6 +17,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/daemon"
 	"cdcd/textfile"
 )
 
@@ -105,6 +106,7 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 	if err != nil && !missing {
 		return "", nil, err
 	}
+	f.Config = withStoredDestination(f.Config, known)
 	wanted := maps.Clone(f.Config)
 	wanted["name"] = f.Name // the stored configuration always includes "name"
 	outcome, mayAddTables := "created", true
@@ -131,6 +133,16 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 	}
 	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)
 	return outcome, notes, err
+}
+
+// withStoredDestination adds the properties that a node adds to a Pulsar connector. Without them,
+// an unchanged file would differ from the stored configuration and restart the connector.
+func withStoredDestination(file, stored property.Map) property.Map {
+	if stored["cdcd.sink.type"] != "pulsar" {
+		return file
+	}
+	defaults := map[string]string{"tenant": stored["cdcd.sink.pulsar.tenant"], "namespace": stored["cdcd.sink.pulsar.namespace"]}
+	return daemon.Config{Pulsar: defaults}.PinDestination(file)
 }
 
 // changedProperties returns the names of the properties that differ. A salt that is part of a

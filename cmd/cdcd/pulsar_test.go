@@ -2,7 +2,10 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,12 +41,17 @@ connectors: .
 			t.Errorf("%s: %s", what, line)
 		}
 	}
+	var stored string
 	f.starts(func(get func(string) string) {
-		check("config", get("/connectors/shop/config"), `"cdcd.sink.type":"pulsar"`)
+		stored = get("/connectors/shop/config")
+		check("config", stored, `"cdcd.sink.type":"pulsar"`)
 		check("status", get(""), "shop")
 	})
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, stored) }))
+	defer node.Close()
 	file := filepath.Join(f.path, "shop.json")
 	for _, c := range [][2]string{
+		{"connectors apply --node " + node.URL + " " + file, "shop: unchanged"},
 		{"check --connect " + file, "error    pulsar: "},
 		{"offsets reset --connector shop --yes --to last", "raft has no position"},
 		{"offsets reset --connector shop --yes --to kafka", "only in raft"},
