@@ -179,6 +179,13 @@ func TestSink_ReadBackIgnoresHistory(t *testing.T) {
 	if c.runSession(10, 10); c.skipped != 0 {
 		t.Errorf("read %d messages that precede the marks", c.skipped)
 	}
+
+	c.runSession(10, 20)
+	s := c.open()
+	s.recovery.stored = marks{since: c.broker.Consume(t, c.path("t"))[20].PublishTime().Add(maxClockSkew)}
+	if c.must(c.append(s, 10, 20)); c.skipped != 10 {
+		t.Errorf("skipped %d messages after a seek, want 10", c.skipped)
+	}
 	c.expectWarnings()
 }
 
