@@ -2,6 +2,8 @@ package daemontest
 
 import (
 	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	"cdcd/internal/testenv/mysqltest"
@@ -37,4 +39,14 @@ func Capturing(server *mysqltest.Server, database string, replicas int) map[stri
 		"producer.override.request.timeout.ms":       "5000",
 		"producer.override.transaction.timeout.ms":   fmt.Sprint(TransactionTimeout.Milliseconds()),
 	}
+}
+
+// WithoutKafka returns a copy of props without the Kafka settings that a Pulsar connector refuses.
+func WithoutKafka(props map[string]string) map[string]string {
+	props = maps.Clone(props)
+	maps.DeleteFunc(props, func(name, _ string) bool {
+		return strings.HasPrefix(name, "topic.creation.") || strings.HasPrefix(name, "producer.override.") ||
+			strings.HasPrefix(name, "signal.kafka.")
+	})
+	return props
 }

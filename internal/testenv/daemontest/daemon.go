@@ -23,6 +23,7 @@ import (
 type Config struct {
 	Binary     string                       // path of cdcd; defaults to the result of [Binary]
 	Kafka      string                       // bootstrap.servers
+	Pulsar     map[string]string            // the pulsar section; without Kafka, the node is Pulsar-only
 	Connectors map[string]map[string]string // properties, keyed by connector name
 
 	Node        string            // node.id; defaults to n1
@@ -56,12 +57,18 @@ func (c Config) formatYAML(http string) string {
 	if len(c.Cluster) > 0 {
 		section += ", " + formatFlowMap(c.Cluster)
 	}
+	sinks := ""
+	if c.Kafka != "" || c.Pulsar == nil {
+		sinks = fmt.Sprintf("kafka: {bootstrap.servers: %q}\n", c.Kafka)
+	}
+	if c.Pulsar != nil {
+		sinks += "pulsar: {" + formatFlowMap(c.Pulsar) + "}\n"
+	}
 	return fmt.Sprintf(`node: {id: %q, data: ./data}
 http: {listen: %q}
 cluster: {%s}
-kafka: {bootstrap.servers: %q}
-connectors: ./connectors.d
-`, c.Node, http, section, c.Kafka)
+%sconnectors: ./connectors.d
+`, c.Node, http, section, sinks)
 }
 
 // formatFlowMap formats the entries of a one-line YAML map.
