@@ -96,16 +96,11 @@ func (w *Worker) setUp(ctx context.Context, kafka *kafkatest.Cluster) (err error
 // Resume restarts the worker and its connectors after Stop, and waits until it responds.
 func (w *Worker) Resume() {
 	w.t.Helper()
-	log, err := os.OpenFile(w.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	defer func() { _ = log.Close() }()
 	cmd := exec.CommandContext(context.WithoutCancel(w.t.Context()), "java", slices.Concat(w.config.JVM, []string{
 		"-Dlog4j2.level=INFO", "-cp", w.classPath, "org.apache.kafka.connect.cli.ConnectDistributed", w.propertiesFile(),
 	})...)
-	cmd.Stdout, cmd.Stderr = log, log
-	if w.process, err = machine.Start(cmd); err != nil {
+	var err error
+	if w.process, err = machine.StartLogged(cmd, w.logFile()); err != nil {
 		w.t.Fatal(err)
 	}
 	w.waitUntil("the worker answers", 4*time.Minute, func() bool { return w.get("/connectors", nil) == nil })
@@ -245,10 +240,7 @@ func (w *Worker) close() {
 }
 
 // logTail returns the end of the worker's output.
-func (w *Worker) logTail() string {
-	text, _ := os.ReadFile(w.logFile())
-	return string(text[max(0, len(text)-8<<10):])
-}
+func (w *Worker) logTail() string { return machine.LogTail(w.logFile()) }
 
 // waitUntil polls cond until it is true. It fails the test on a timeout or if the worker exits.
 func (w *Worker) waitUntil(description string, limit time.Duration, cond func() bool) {

@@ -193,14 +193,9 @@ func (p *process) start(ctx context.Context) error {
 
 // runClass starts a Kafka or ZooKeeper main class with the properties file.
 func (p *process) runClass(class string, jvmFlags ...string) error {
-	log, err := os.OpenFile(p.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
 	cmd := p.javaCommand(context.Background(), append(jvmFlags, class, p.propertiesFile())...)
-	cmd.Stdout, cmd.Stderr = log, log
-	p.running, err = machine.Start(cmd)
+	var err error
+	p.running, err = machine.StartLogged(cmd, p.logFile())
 	return err
 }
 
@@ -237,7 +232,4 @@ func (p *process) killAndRemove() error {
 	return err
 }
 
-func (p *process) logTail() string {
-	text, _ := os.ReadFile(p.logFile())
-	return string(text[max(0, len(text)-3000):])
-}
+func (p *process) logTail() string { return machine.LogTail(p.logFile()) }

@@ -73,16 +73,11 @@ func (p *process) tmpDir() string { return filepath.Join(p.dir.Path, "tmp") }
 func (p *process) logFile() string { return filepath.Join(p.dir.Path, "log") }
 
 func (p *process) start(_ context.Context, flags []string) error {
-	log, err := os.OpenFile(p.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
 	args := slices.Concat(
 		[]string{"--port=" + strconv.Itoa(p.port.Number), "--bind-address=127.0.0.1", "--tmpdir=" + p.tmpDir()}, p.flags, flags)
 	cmd := p.programs.serverCommand(p.dataDir(), args...)
-	cmd.Stdout, cmd.Stderr = log, log
-	p.running, err = machine.Start(cmd)
+	var err error
+	p.running, err = machine.StartLogged(cmd, p.logFile())
 	return err
 }
 
@@ -115,7 +110,4 @@ func (p *process) close() error {
 func (p *process) pid() int              { return p.running.PID() }
 func (p *process) done() <-chan struct{} { return p.running.Done() }
 
-func (p *process) logTail() string {
-	text, _ := os.ReadFile(p.logFile())
-	return "\n" + string(text[max(0, len(text)-3000):])
-}
+func (p *process) logTail() string { return "\n" + machine.LogTail(p.logFile()) }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -84,14 +83,9 @@ func (r *Registry) reserveResources() (err error) {
 // startProcess starts the registry and waits until it responds. ctx limits only the wait, not
 // the lifetime of the process.
 func (r *Registry) startProcess(ctx context.Context) error {
-	log, err := os.OpenFile(r.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
 	cmd := serverCommand(r.program, r.flags, r.port, filepath.Join(r.dir.Path, "data"))
-	cmd.Stdout, cmd.Stderr = log, log
-	if r.process, err = machine.Start(cmd); err != nil {
+	var err error
+	if r.process, err = machine.StartLogged(cmd, r.logFile()); err != nil {
 		return err
 	}
 	return r.waitUntilReady(ctx)
@@ -114,8 +108,7 @@ func (r *Registry) waitUntilReady(ctx context.Context) error {
 			err = errors.New("the process exited")
 		case <-ctx.Done():
 		}
-		text, _ := os.ReadFile(r.logFile())
-		return fmt.Errorf("wait for the schema registry at %s: %w\n%s", r.port.Addr(), err, text[max(0, len(text)-3000):])
+		return fmt.Errorf("wait for the schema registry at %s: %w\n%s", r.port.Addr(), err, machine.LogTail(r.logFile()))
 	}
 }
 
