@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -32,9 +33,10 @@ nettyMaxFrameSizeBytes=5253120
 brokerDeleteInactiveTopicsEnabled=false
 `
 
-// Config configures a broker. With Private or Settings, CDCD_TEST_PULSAR is ignored.
+// Config configures a broker. With Private, Benchmark or Settings, CDCD_TEST_PULSAR is ignored.
 type Config struct {
 	Private    bool     // the test kills the broker
+	Benchmark  bool     // start slower and run faster: full JIT compilation and more memory
 	Settings   []string // additional lines of standalone.conf
 	AdminToken string   // a superuser's token, if Settings enable authentication
 }
@@ -70,7 +72,7 @@ func Start(t testing.TB, config Config) *Broker {
 
 // Open starts a broker, which the caller must close. ctx does not limit its lifetime.
 func Open(ctx context.Context, config Config) (*Broker, error) {
-	if urls := os.Getenv("CDCD_TEST_PULSAR"); urls != "" && !config.Private && len(config.Settings) == 0 {
+	if urls := os.Getenv("CDCD_TEST_PULSAR"); urls != "" && !config.Private && !config.Benchmark && len(config.Settings) == 0 {
 		service, admin, ok := strings.Cut(urls, ",")
 		if !ok {
 			return nil, errors.New("CDCD_TEST_PULSAR: want pulsar://HOST:PORT,http://HOST:PORT")
@@ -110,27 +112,26 @@ func (b *Broker) configure() (err error) {
 
 // Restart starts a killed broker with the same ports and data, and waits until it is ready.
 func (b *Broker) Restart(ctx context.Context) error {
-	log, err := os.OpenFile(filepath.Join(b.dir.Path, "log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
+	jvm := []string{"-Xmx1g", "-XX:MaxDirectMemorySize=512m", "-XX:TieredStopAtLevel=1"}
+	if b.config.Benchmark {
+		jvm = []string{"-Xmx2g", "-XX:MaxDirectMemorySize=2g"}
 	}
-	defer func() { _ = log.Close() }()
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), "java",
-		"-Xmx1g", "-XX:MaxDirectMemorySize=512m", "-XX:TieredStopAtLevel=1", "-Dlog4j2.level=WARN",
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), "java", append(jvm, "-Dlog4j2.level=WARN",
 		"--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
 		"--add-opens=java.base/sun.net=ALL-UNNAMED",
 		"-cp", filepath.Join(b.jars, "*"), "org.apache.pulsar.PulsarStandaloneStarter",
 		"--no-functions-worker", "--no-stream-storage", "--config", "standalone.conf",
-		"--advertised-address", "127.0.0.1")
-	cmd.Dir, cmd.Stdout, cmd.Stderr = b.dir.Path, log, log
-	if b.process, err = machine.Start(cmd); errors.Is(err, exec.ErrNotFound) {
+		"--advertised-address", "127.0.0.1")...)
+	cmd.Dir = b.dir.Path
+	log := filepath.Join(b.dir.Path, "log")
+	var err error
+	if b.process, err = machine.StartLogged(cmd, log); errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("%w: %w", fetch.ErrUnavailable, err)
 	} else if err != nil {
 		return err
 	}
 	if err := b.awaitReady(ctx); err != nil {
-		text, _ := os.ReadFile(log.Name())
-		return fmt.Errorf("start Pulsar: %w\n%s", err, text[max(0, len(text)-3000):])
+		return fmt.Errorf("start Pulsar: %w\n%s", err, machine.LogTail(log))
 	}
 	return nil
 }
@@ -153,6 +154,15 @@ func (b *Broker) awaitReady(ctx context.Context) error {
 		}
 	}
 }
+
+// PID returns the process id of a private broker.
+func (b *Broker) PID() int { return b.process.PID() }
+
+// Freeze suspends a private broker. Its connections stay open.
+func (b *Broker) Freeze() error { return syscall.Kill(b.PID(), syscall.SIGSTOP) }
+
+// Thaw resumes a frozen broker.
+func (b *Broker) Thaw() error { return syscall.Kill(b.PID(), syscall.SIGCONT) }
 
 // Kill kills a private broker and keeps its data.
 func (b *Broker) Kill() { b.process.Kill() }

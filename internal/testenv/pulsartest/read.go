@@ -1,6 +1,7 @@
 package pulsartest
 
 import (
+	"cmp"
 	"context"
 	"testing"
 	"time"
@@ -23,11 +24,16 @@ func (b *Broker) Client(t testing.TB) pulsar.Client {
 	return client
 }
 
-// Consume returns the stored messages of tenant/namespace/name, partition by partition.
+// Consume returns the messages that [Broker.Scan] visits.
 func (b *Broker) Consume(t testing.TB, topic string) (all []pulsar.Message) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
+	b.Scan(t, topic, func(m pulsar.Message) { all = append(all, m) })
+	return all
+}
+
+// Scan visits the stored messages of tenant/namespace/name, partition by partition.
+func (b *Broker) Scan(t testing.TB, topic string, visit func(pulsar.Message)) {
+	t.Helper()
 	client := b.Client(t)
 	defer client.Close()
 	partitions, err := client.TopicPartitions(topic)
@@ -35,18 +41,35 @@ func (b *Broker) Consume(t testing.TB, topic string) (all []pulsar.Message) {
 		t.Fatal(err)
 	}
 	for _, partition := range partitions {
-		reader, err := client.CreateReader(pulsar.ReaderOptions{Topic: partition, StartMessageID: pulsar.EarliestMessageID()})
-		if err != nil {
-			t.Fatalf("open %s: %v", partition, err)
+		if err := scanPartition(t.Context(), client, partition, visit); err != nil {
+			t.Fatalf("read %s: %v", partition, err)
 		}
-		for reader.HasNext() {
-			m, err := reader.Next(ctx)
-			if err != nil {
-				t.Fatalf("read %s: %v", partition, err)
-			}
-			all = append(all, m)
-		}
-		reader.Close()
 	}
-	return all
+}
+
+// scanPartition avoids Reader.HasNext, which hides errors and stays true after a chunked message.
+func scanPartition(ctx context.Context, client pulsar.Client, name string, visit func(pulsar.Message)) error {
+	reader, err := client.CreateReader(pulsar.ReaderOptions{Topic: name, StartMessageID: pulsar.EarliestMessageID()})
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	last, err := reader.GetLastMessageID()
+	if err != nil || last.EntryID() < 0 {
+		return err
+	}
+	for {
+		limited, cancel := context.WithTimeout(ctx, time.Minute)
+		m, err := reader.Next(limited)
+		cancel()
+		if err != nil {
+			return err
+		}
+		visit(m)
+		id := m.ID()
+		order := cmp.Or(cmp.Compare(id.LedgerID(), last.LedgerID()), cmp.Compare(id.EntryID(), last.EntryID()))
+		if order >= 0 && id.BatchIdx()+1 >= id.BatchSize() {
+			return nil
+		}
+	}
 }

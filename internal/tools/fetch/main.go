@@ -1,5 +1,5 @@
 // Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
-// no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, an S3 server,
+// no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
 // Debezium's classes and the Python deserializers. CDCD_TEST_ALL adds older and newer servers.
 // Cached items are not downloaded again.
 package main
@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/testenv/javatest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pulsartest"
 	"cdcd/internal/testenv/pythontest"
 	"cdcd/internal/testenv/registrytest"
 	"cdcd/internal/testenv/s3test"
@@ -57,6 +58,10 @@ func run(ctx context.Context) error {
 		}
 	}
 	get("Kafka", func() (string, error) { return kafkatest.Fetch(ctx) })
+	get("Pulsar", func() (string, error) {
+		jars, err := pulsartest.Fetch(ctx)
+		return jars.Got, err
+	})
 	get("registry", func() (string, error) { return registrytest.Fetch(ctx) })
 	get("S3", func() (string, error) { return s3test.Fetch(ctx) })
 	get("Java classes", func() (string, error) {
