@@ -17,7 +17,7 @@ import (
 type authSettings struct {
 	method string // Pulsar's name: "token", "tls", or "" for none
 	// Either file or inline contains the token, or the OAuth2 key if issuer is set.
-	file   File
+	file   propertyFile
 	inline redact.Secret
 
 	issuer, audience, scope string
@@ -31,7 +31,7 @@ type clientKey struct {
 }
 
 func (a *authSettings) readSecret() ([]byte, error) {
-	if a.file.Path == "" {
+	if a.file.path == "" {
 		return []byte(a.inline.Reveal()), nil
 	}
 	return a.file.read()
@@ -44,7 +44,7 @@ func (a *authSettings) readToken() (string, error) {
 	}
 	words := strings.Fields(string(text))
 	if len(words) != 1 {
-		return "", a.file.annotate(fmt.Errorf("%s must contain exactly one token", a.file.Path))
+		return "", a.file.annotate(fmt.Errorf("%s must contain exactly one token", a.file.path))
 	}
 	return words[0], nil
 }
@@ -52,7 +52,7 @@ func (a *authSettings) readToken() (string, error) {
 func (a *authSettings) readClientKey() (key clientKey, err error) {
 	text, err := a.readSecret()
 	if err == nil && (json.Unmarshal(text, &key) != nil || key.ID == "" || key.Secret == "") {
-		err = a.file.annotate(fmt.Errorf("%s must contain a JSON object with client_id and client_secret", a.file.Path))
+		err = a.file.annotate(fmt.Errorf("%s must contain a JSON object with client_id and client_secret", a.file.path))
 	}
 	return key, err
 }

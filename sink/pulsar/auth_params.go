@@ -66,9 +66,9 @@ func (p *parser) parseParams(required []string, optional ...string) map[string]s
 
 func (p *parser) useCertificate(path, keyPath, password string) {
 	t := &p.config.tls
-	t.identity = storeFile{p.addFile(authParams, path), redact.NewSecret(password)}
-	t.key = p.addFile(authParams, keyPath)
-	p.requireTLS(t.identity.File)
+	t.identity = storeFile{p.parsePath(authParams, path), redact.NewSecret(password)}
+	t.key = p.parsePath(authParams, keyPath)
+	p.requireTLS(t.identity.propertyFile)
 	p.config.auth.method = "tls"
 }
 
@@ -78,13 +78,18 @@ func (p *parser) parseToken() {
 	switch text := p.text(authParams); {
 	case strings.HasPrefix(text, "file:"):
 		a.file = p.parseFileURL(text)
+		return
 	case strings.HasPrefix(text, "{"):
-		a.inline = redact.NewSecret(p.parseParams([]string{"token"})["token"])
-	default:
-		a.inline = redact.NewSecret(strings.TrimPrefix(text, "token:"))
-		if _, err := a.readToken(); err != nil {
-			p.failf(authParams, "want token:TOKEN or file:///path")
+		params := p.parseParams([]string{"token"})
+		if params == nil {
+			return
 		}
+		a.inline = redact.NewSecret(params["token"])
+	case !strings.HasPrefix(text, "/"): // a path without file: is rejected below
+		a.inline = redact.NewSecret(strings.TrimPrefix(text, "token:"))
+	}
+	if _, err := a.readToken(); err != nil {
+		p.failf(authParams, "want token:TOKEN or file:///path")
 	}
 }
 
@@ -103,7 +108,7 @@ func (p *parser) parseOAuth2() {
 	a := &p.config.auth
 	a.method = "token"
 	a.issuer, a.audience, a.scope = params["issuerUrl"], params["audience"], params["scope"]
-	a.issuerTrust.File = p.addFile(authParams, params["trustCertsFilePath"])
+	a.issuerTrust.propertyFile = p.parsePath(authParams, params["trustCertsFilePath"])
 	if u, err := url.Parse(a.issuer); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
 		p.failf(authParams, "issuerUrl must be an HTTPS or HTTP URL without a user")
 	}
@@ -124,7 +129,7 @@ func (p *parser) parsePrivateKey(key string) {
 		a.file = p.parseFileURL(key)
 		return
 	case strings.HasPrefix(key, "/"):
-		a.file = p.addFile(authParams, key)
+		a.file = p.parsePath(authParams, key)
 		return
 	case mediaType == "data:application/json":
 		a.inline = redact.NewSecret(data)
@@ -137,11 +142,11 @@ func (p *parser) parsePrivateKey(key string) {
 	}
 }
 
-func (p *parser) parseFileURL(text string) File {
+func (p *parser) parseFileURL(text string) propertyFile {
 	u, err := url.Parse(text)
 	if err != nil || u.Host != "" || u.Path+u.Opaque == "" {
 		p.failf(authParams, "invalid file URL; want file:///path, with three slashes")
-		return File{}
+		return propertyFile{}
 	}
-	return p.addFile(authParams, cmp.Or(u.Path, u.Opaque))
+	return p.parsePath(authParams, cmp.Or(u.Path, u.Opaque))
 }

@@ -24,9 +24,10 @@ type remedy struct {
 }
 
 const (
-	fixBroker = "if this continues, check the broker's log"
-	fixQuota  = "consume or clear the backlog, or raise its quota with pulsar-admin namespaces set-backlog-quota"
-	fixOwner  = "wait until the broker drops the previous owner, or stop the other producer; set producer.accessMode=Shared if several must write to the topic"
+	fixBroker  = "if this continues, check the broker's log"
+	fixNetwork = "check that the brokers are running and reachable, at client.serviceUrl and at their advertised addresses"
+	fixQuota   = "consume or clear the backlog, or raise its quota with pulsar-admin namespaces set-backlog-quota"
+	fixOwner   = "wait until the broker drops the previous owner, or stop the other producer; set cdcd.sink.pulsar.producer.accessMode=Shared if several must write to the topic"
 )
 
 // serverErrors lists the values of the protocol's ServerError that a producer or reader can get.
@@ -39,6 +40,7 @@ var serverErrors = map[string]struct {
 	"PersistenceError":                      {2, remedy{fix: "check that enough bookies are writable"}},
 	"AuthenticationError":                   {3, remedy{fix: "check client.authPluginClassName and client.authParams, and that the token or certificate has not expired"}},
 	"AuthorizationError":                    {4, remedy{fix: "check the tenant and namespace, and run pulsar-admin namespaces grant-permission TENANT/NAMESPACE --role ROLE --actions produce,consume"}},
+	"ConsumerBusy":                          {5, remedy{fix: "raise the topic's limit of consumers, because cdcd reads the topic after a restart"}},
 	"ServiceNotReady":                       {6, remedy{fix: fixBroker}},
 	"ProducerBlockedQuotaExceededError":     {7, remedy{fix: fixQuota}},
 	"ProducerBlockedQuotaExceededException": {8, remedy{fix: fixQuota}},
@@ -107,10 +109,16 @@ func chooseRemedy(err error) remedy {
 		return remedy{fix: "repair the file, or correct the property"}
 	case errors.Is(err, errCredentials):
 		return remedy{fix: "check client.authParams and the OAuth2 issuer"}
+	case code == "IncompatibleSchema" && strings.Contains(err.Error(), "auto updating is disabled"):
+		return remedy{true, "upload a STRING schema with pulsar-admin schemas upload, or run pulsar-admin namespaces set-is-allow-auto-update-schema --enable"}
+	case code == "NotAllowedError" && strings.Contains(err.Error(), "maximum message size"):
+		return remedy{true, "cdcd knows only the broker's limit, so remove the topic's with pulsar-admin topicPolicies remove-max-message-size"}
 	case code != "":
 		return serverErrors[code].remedy
+	case strings.Contains(err.Error(), "server error: "):
+		return remedy{fix: fixBroker}
 	case errors.Is(err, pulsar.ErrMessageTooLarge), errors.Is(err, pulsar.ErrMetaTooLarge):
-		return remedy{true, "raise the broker's maxMessageSize, or set producer.chunkingEnabled=true"}
+		return remedy{true, "raise the broker's maxMessageSize, or set cdcd.sink.pulsar.producer.chunkingEnabled=true"}
 	case untrusted:
 		return remedy{fix: "set client.tlsTrustCertsFilePath to the broker's CA, and use a hostname that its certificate contains"}
 	case strings.Contains(err.Error(), "remote error: tls:"): // crypto/tls exports no type for a peer's alert
@@ -118,7 +126,7 @@ func chooseRemedy(err error) remedy {
 	case plaintext, errors.Is(err, errProtocol), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
 		return remedy{fix: "check that the scheme of client.serviceUrl matches the port, usually pulsar:// for 6650 and pulsar+ssl:// for 6651, and whether the broker requires a client certificate"}
 	}
-	return remedy{fix: "check that the brokers are running and reachable, at client.serviceUrl and at their advertised addresses"}
+	return remedy{fix: fixNetwork}
 }
 
 // clientError is a classified error of the library or a broker.
@@ -128,16 +136,16 @@ type clientError struct {
 	remedy
 }
 
-func (e *clientError) Error() string { return e.problem() + "; " + e.fix }
+func (e *clientError) Error() string { return "pulsar: " + e.problem() + "; " + e.fix }
 func (e *clientError) Unwrap() error { return e.cause }
 
 // problem returns the message without the fix, on one line.
 func (e *clientError) problem() string {
 	cause := strings.ReplaceAll(e.cause.Error(), "\n", ": ")
 	if e.topic == "" {
-		return "pulsar: " + cause
+		return cause
 	}
-	return "pulsar: topic " + e.topic + ": " + cause
+	return "topic " + e.topic + ": " + cause
 }
 
 func (e *clientError) Retry() (class string, ok bool) {

@@ -2,6 +2,7 @@ package pulsar
 
 import (
 	"context"
+	"strings"
 
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/apache/pulsar-client-go/pulsar/auth"
@@ -31,7 +32,9 @@ func dial(ctx context.Context, cfg Config, logger *zap.Logger, onSendError func(
 
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	o := cfg.client
-	o.URL, o.TLSConfig = cfg.ServiceURL, p.tls
+	// The library would rotate lookups among all hosts, and time out on an unresponsive one.
+	scheme, _, _ := strings.Cut(cfg.ServiceURL, "://")
+	o.URL, o.TLSConfig = scheme+"://"+p.address, p.tls
 	o.MemoryLimitBytes = -1
 	o.MetricsRegisterer, o.MetricsCardinality = prometheus.NewRegistry(), pulsar.MetricsCardinalityNone
 	o.Logger = newClientLogger(logger, onSendError)

@@ -2,7 +2,10 @@ package pulsar
 
 import (
 	"bytes"
+	"strings"
 	"testing"
+
+	"cdcd/internal/testenv/fuzztest"
 )
 
 func TestFieldWithPaddedTag(t *testing.T) {
@@ -12,14 +15,15 @@ func TestFieldWithPaddedTag(t *testing.T) {
 }
 
 func FuzzReadCommand(f *testing.F) {
-	f.Add([]byte{0, 0, 0, 10, 0, 0, 0, 6, 0x08, 14, 0x72, 2, 0x10, 3})
-	f.Fuzz(func(t *testing.T, frame []byte) {
-		_, body, err := readCommand(bytes.NewReader(frame))
-		if err != nil {
-			return
+	var seed bytes.Buffer
+	if err := writeCommand(&seed, commandError, protoMessage{}.withNumber(2, 3).withString(3, "denied")); err != nil {
+		f.Fatal(err)
+	}
+	fuzztest.Run(f, func(t *testing.T, frame string) {
+		t.Helper()
+		_, body, _ := readCommand(strings.NewReader(frame))
+		if err := responseError(body, 2); err != nil && errorCode(err) != errorName(body.number(2)) {
+			t.Errorf("%v has the code %q", err, errorCode(err))
 		}
-		if err := responseError(body, 2); err != nil && classify("", err) == nil {
-			t.Errorf("classify dropped %v", err)
-		}
-	})
+	}, seed.String())
 }

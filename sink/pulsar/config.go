@@ -25,7 +25,6 @@ type Config struct {
 	Murmur3           bool          // partitions follow Murmur3_32Hash instead of JavaStringHash
 
 	Warnings []*PropertyError // the properties that have no effect
-	Files    []File           // every file that the settings refer to
 
 	addresses []string // host:port of each host in ServiceURL
 	tls       tlsSettings
@@ -39,22 +38,22 @@ func (c Config) Format(f fmt.State, _ rune) {
 	_, _ = fmt.Fprintf(f, "%s %s/%s", c.ServiceURL, c.Tenant, c.Namespace)
 }
 
-// File is a file that a property refers to.
-type File struct {
-	Property, Path string
+// propertyFile is a file that a property refers to.
+type propertyFile struct {
+	property, path string
 }
 
-func (f File) read() ([]byte, error) {
-	text, err := textfile.ReadReferenced(f.Path)
+func (f propertyFile) read() ([]byte, error) {
+	text, err := textfile.ReadReferenced(f.path)
 	return textfile.Decode(text), f.annotate(err)
 }
 
 // annotate adds the property's name to a non-nil error.
-func (f File) annotate(err error) error {
+func (f propertyFile) annotate(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &PropertyError{f.Property, err}
+	return &PropertyError{f.property, err}
 }
 
 // CheckFiles reads the certificates and credentials, without using the network.

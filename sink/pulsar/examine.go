@@ -23,7 +23,9 @@ func (c *Config) examine(ctx context.Context, needs target.Needs) target.Report 
 	}
 	defer e.probe.close()
 	e.Facts = append(e.Facts, fmt.Sprintf("connected to %s (%s), which accepts messages of up to %d bytes", c.ServiceURL, e.probe.version, e.probe.maxMessageSize))
-	e.checkTopics(ctx, needs.Topics)
+	if e.checkNamespace(ctx) {
+		e.checkTopics(ctx, needs.Topics)
+	}
 	e.checkBrokers(ctx)
 	return e.Report
 }
@@ -50,6 +52,25 @@ func (e *examination) addFatal(err error) {
 	e.Found = append(e.Found, f)
 }
 
+// checkNamespace reports whether the namespace may exist. It ignores the broker's other errors,
+// because the role may have permissions only for the connector's topics.
+func (e *examination) checkNamespace(ctx context.Context) bool {
+	namespace := e.config.Tenant + "/" + e.config.Namespace
+	switch _, err := e.probe.lookUp(ctx, "persistent://"+namespace+"/cdcd", e.config.client.ListenerName); {
+	case err == nil:
+	case errorCode(err) == "":
+		e.addFatal(classify("", err))
+	// The protocol has no code for this error.
+	case strings.Contains(err.Error(), "Namespace not found"), strings.Contains(err.Error(), "Namespace does not exist"):
+		e.Found = append(e.Found, event.Finding{
+			Fatal: true,
+			Text:  "the Pulsar namespace " + namespace + " does not exist",
+			Fix:   "pulsar-admin namespaces create " + namespace + " (if the tenant is also missing, first run pulsar-admin tenants create " + e.config.Tenant + ")",
+		})
+	}
+	return len(e.Found) == 0
+}
+
 func (e *examination) checkTopics(ctx context.Context, topics []target.Destination) {
 	namespace := e.config.Tenant + "/" + e.config.Namespace
 	var denied []string
@@ -61,13 +82,6 @@ func (e *examination) checkTopics(ctx context.Context, topics []target.Destinati
 		}
 		switch err := e.checkTopic(ctx, d.Name, topic); {
 		case err == nil:
-		case isMissingNamespace(err):
-			e.Found = append(e.Found, event.Finding{
-				Fatal: true,
-				Text:  "the Pulsar namespace " + namespace + " does not exist",
-				Fix:   "pulsar-admin namespaces create " + namespace + " (if the tenant is also missing, first run pulsar-admin tenants create " + e.config.Tenant + ")",
-			})
-			return
 		case errorCode(err) == "AuthorizationError":
 			denied = append(denied, d.Name)
 		default:
@@ -88,11 +102,6 @@ func (e *examination) checkTopics(ctx context.Context, topics []target.Destinati
 	if len(e.missing) > 0 {
 		e.Facts = append(e.Facts, "new topics, which need automatic topic creation in "+namespace+": "+message.List(e.missing, maxListedTopics))
 	}
-}
-
-// isMissingNamespace inspects the message, because the protocol has no code for this error.
-func isMissingNamespace(err error) bool {
-	return strings.Contains(err.Error(), "Namespace not found") || strings.Contains(err.Error(), "Namespace does not exist")
 }
 
 func (e *examination) checkTopic(ctx context.Context, name, topic string) error {

@@ -2,6 +2,7 @@ package pulsar
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -54,5 +55,21 @@ func TestExamine_ReportsMistakes(t *testing.T) {
 		"matches the port":                {serviceURL: b.ServiceURL, "client.useTls": "true"},
 	} {
 		expectFatal(t, examineTopics(t, mustParse(t, props), "t"), want)
+		expectFatal(t, examineTopics(t, mustParse(t, props)), want)
 	}
+}
+
+// The library would send every second lookup to the silent host, and wait for its handshake.
+func TestDial_AvoidsUnresponsiveHost(t *testing.T) {
+	t.Parallel()
+	b := sharedBroker(t)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	c := mustParse(t, map[string]string{
+		serviceURL: b.ServiceURL + "," + silent.Addr().String(), "namespace": b.Namespace(t), "client.operationTimeoutMs": "20000",
+	})
+	sendOneMessage(t, openTestProducer(t, c, "public/"+c.Namespace+"/t"))
 }

@@ -6,10 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"cdcd/internal/panics"
 	"cdcd/sink/target"
 )
 
@@ -17,6 +21,7 @@ import (
 // why a connection failed, cannot be canceled, and may create a topic when it counts the
 // partitions.
 type probe struct {
+	address string
 	conn    net.Conn
 	tls     *tls.Config
 	timeout time.Duration
@@ -26,8 +31,8 @@ type probe struct {
 	readOnlyMetadata bool // the broker can count partitions without creating the topic
 }
 
-// dialProbe connects to the first host of the service URL that accepts the credentials. Its
-// error is classified.
+// dialProbe connects to all hosts of the service URL at once, so that an unresponsive one causes
+// no delay, and keeps the first that accepts the credentials. Its error is classified.
 func dialProbe(ctx context.Context, cfg *Config, tokens *tokenSource) (*probe, error) {
 	if len(cfg.addresses) == 0 {
 		return nil, target.Permanent(errors.New("no Pulsar broker is configured; set " + serviceURL))
@@ -36,29 +41,39 @@ func dialProbe(ctx context.Context, cfg *Config, tokens *tokenSource) (*probe, e
 	if err != nil {
 		return nil, classify("", err)
 	}
-	var failure error
-	for _, address := range cfg.addresses {
-		p := &probe{tls: tlsConfig, timeout: cfg.client.OperationTimeout}
-		attempt, cancel := context.WithTimeout(ctx, cfg.client.ConnectionTimeout)
-		err := p.connect(attempt, address, tokens)
-		cancel()
-		if err == nil {
-			return p, nil
-		}
-		// A broker's rejection explains more than another host's network error.
-		if failure == nil || errorCode(err) != "" {
-			failure = fmt.Errorf("connect to %s: %w", address, err)
-		}
+	ctx, cancel := context.WithTimeout(ctx, cfg.client.ConnectionTimeout)
+	defer cancel()
+	var first atomic.Pointer[probe]
+	var wg sync.WaitGroup
+	errs := make([]error, len(cfg.addresses))
+	for i, address := range cfg.addresses {
+		wg.Go(func() {
+			defer panics.Recover(ctx, &errs[i])
+			p := &probe{address: address, tls: tlsConfig, timeout: cfg.client.OperationTimeout}
+			switch errs[i] = p.connect(ctx, tokens); {
+			case errs[i] != nil:
+			case first.CompareAndSwap(nil, p):
+				cancel()
+			default:
+				p.close()
+			}
+		})
 	}
-	return nil, classify("", failure)
+	wg.Wait()
+	if p := first.Load(); p != nil {
+		return p, nil
+	}
+	// An error with a specific fix explains more than another host's network error.
+	i := max(0, slices.IndexFunc(errs, func(err error) bool { return chooseRemedy(err).fix != fixNetwork }))
+	return nil, classify("", fmt.Errorf("connect to %s: %w", cfg.addresses[i], errs[i]))
 }
 
-func (p *probe) connect(ctx context.Context, address string, tokens *tokenSource) (err error) {
+func (p *probe) connect(ctx context.Context, tokens *tokenSource) (err error) {
 	dialContext := new(net.Dialer).DialContext
 	if p.tls != nil {
 		dialContext = (&tls.Dialer{Config: p.tls}).DialContext
 	}
-	if p.conn, err = dialContext(ctx, "tcp", address); err != nil {
+	if p.conn, err = dialContext(ctx, "tcp", p.address); err != nil {
 		return err
 	}
 	if err = p.authenticate(ctx, tokens); err != nil {

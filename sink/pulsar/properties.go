@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/apache/pulsar-client-go/pulsar"
 )
@@ -130,14 +131,13 @@ func (p *parser) duration(name string, unit time.Duration) time.Duration {
 	return time.Duration(int64(p.number(name)) * int64(unit))
 }
 
-// addFile records that a property refers to path, unless path is empty.
-func (p *parser) addFile(name, path string) File {
-	if path == "" {
-		return File{}
+// parsePath rejects a key in place of its path, because errors about a file quote the path.
+func (p *parser) parsePath(name, path string) propertyFile {
+	if strings.Contains(path, "-----BEGIN") || strings.HasPrefix(path, "data:") || strings.ContainsFunc(path, unicode.IsControl) {
+		p.failf(name, "want the path of a file, not its contents")
+		return propertyFile{}
 	}
-	f := File{p.fullName(name), path}
-	p.config.Files = append(p.config.Files, f)
-	return f
+	return propertyFile{p.fullName(name), path}
 }
 
 var namespacePattern = regexp.MustCompile(`^[-=:.\w]+$`)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"cdcd/internal/testenv/fuzztest"
 )
 
 func TestServiceURL(t *testing.T) {
@@ -29,6 +31,10 @@ func TestPropertyErrorsOmitSecrets(t *testing.T) {
 		"want only hosts":                 {serviceURL: "pulsar://u:" + secret + "@a"},
 		"needs " + authPlugin:             {authParams: secret},
 		"is also set as":                  {authParams: secret, "client.auth.params": secret},
+		"not its contents":                {"client.tlsCertificateFilePath": "/a", "client.tlsKeyFilePath": "-----BEGIN PRIVATE KEY-----\n" + secret},
+		"want the path":                   {authPlugin: "AuthenticationTls", authParams: `{"tlsCertFile":"/a","tlsKeyFile":"data:;base64,` + secret + `"}`},
+		"want token:TOKEN":                {authPlugin: "AuthenticationToken", authParams: `{"token":"Bearer ` + secret + `"}`},
+		"or file:///path":                 {authPlugin: "AuthenticationToken", authParams: "/etc/" + secret},
 		"invalid JSON":                    {authPlugin: "AuthenticationToken", authParams: "{" + secret},
 		"unsupported parameter":           {authPlugin: "AuthenticationKeyStoreTls", authParams: "keyStorePath:/a," + secret},
 	} {
@@ -59,22 +65,31 @@ func TestJavaTuningCausesWarnings(t *testing.T) {
 		"client.numIoThreads": "2", authPlugin: "org.apache.pulsar.client.impl.auth.oauth2.AuthenticationOAuth2",
 		authParams: `{"issuerUrl":"https://a","privateKey":"/key","tokenEndpointAuthMethod":"client_secret_post","readTimeout":"PT5S"}`,
 	})
-	if len(c.Warnings) != 2 || len(c.Files) != 1 || c.Files[0] != (File{authParams, "/key"}) {
-		t.Errorf("got the warnings %v and the files %v", c.Warnings, c.Files)
+	if len(c.Warnings) != 2 {
+		t.Errorf("got the warnings %v", c.Warnings)
+	}
+}
+
+func TestConnectorTimeoutOverridesItsAlias(t *testing.T) {
+	c := mustParse(t, MergeProperties(map[string]string{"timeout": "1"}, map[string]string{"producer.sendTimeoutMs": "2"}))
+	if c.Timeout.Milliseconds() != 2 {
+		t.Errorf("got %v, want 2ms", c.Timeout)
 	}
 }
 
 func FuzzParseProperties(f *testing.F) {
-	f.Add("pulsar://a,[::1]:7", "Token", "file:///a", "timeout", "1")
-	f.Add("pulsar+ssl://a", "Tls", "tlsCertFile:a,tlsKeyFile:b", "tenant", "t")
-	f.Add("pulsar://a", "OAuth2", `{"issuerUrl":"https://a","privateKey":"data:application/json;base64,e30="}`, "client.useTls", "true")
-	f.Fuzz(func(t *testing.T, url, class, params, name, value string) {
-		c, err := ParseProperties("", map[string]string{serviceURL: url, authPlugin: "Authentication" + class, authParams: params, name: value})
+	fuzztest.Run(f, func(t *testing.T, input string) {
+		t.Helper()
+		v := strings.Split(input+"||||", "|")
+		c, err := ParseProperties("", map[string]string{serviceURL: v[0], authPlugin: "Authentication" + v[1], authParams: v[2], v[3]: v[4]})
 		if err != nil {
 			return
 		}
 		if again := mustParse(t, map[string]string{serviceURL: c.ServiceURL}); again.ServiceURL != c.ServiceURL {
 			t.Errorf("%q is parsed as %q", c.ServiceURL, again.ServiceURL)
 		}
-	})
+	},
+		"pulsar://a,[::1]:7|Token|file:///a|timeout|1",
+		"pulsar+ssl://a|Tls|tlsCertFile:a,tlsKeyFile:b|tenant|t",
+		`pulsar://a|OAuth2|{"issuerUrl":"https://a","privateKey":"data:application/json;base64,e30="}|client.useTls|true`)
 }

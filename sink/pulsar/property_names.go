@@ -86,17 +86,10 @@ const (
 	noResolver   = "cdcd uses the system's DNS resolver"
 )
 
-// PropertyNames returns every name that [ParseProperties] knows, including those that it ignores
+// propertyNames returns every name that [ParseProperties] knows, including those that it ignores
 // or refuses.
-func PropertyNames() []string {
+func propertyNames() []string {
 	return slices.Concat(generalProperties, identityProperties, trustProperties, ignoredProperties, slices.Sorted(maps.Keys(refusedProperties)))
-}
-
-// IsSecret reports whether a property's value must be hidden. An unknown name is a secret,
-// because it may be a misspelling of one.
-func IsSecret(name string) bool {
-	name, known := canonicalName(name)
-	return !known || strings.Contains(name, "Param") || strings.HasSuffix(name, "Password") || name == "client.authentication"
 }
 
 // MergeProperties returns the node's settings, overridden by the connector's. A connector with
@@ -111,7 +104,7 @@ func MergeProperties(node, connector map[string]string) map[string]string {
 		}
 		merged[spelling] = value
 		name, _ := canonicalName(spelling)
-		for _, group := range [][]string{{name}, identityProperties, trustProperties} {
+		for _, group := range [][]string{{name}, {"timeout", "producer.sendTimeoutMs"}, identityProperties, trustProperties} {
 			if slices.Contains(group, name) {
 				replaced = append(replaced, group...)
 			}
@@ -132,7 +125,7 @@ func MergeProperties(node, connector map[string]string) map[string]string {
 // ignores case and dots, which names from environment variables do not preserve.
 func canonicalName(spelling string) (name string, known bool) {
 	folded := foldName(spelling)
-	for _, name := range PropertyNames() {
+	for _, name := range propertyNames() {
 		if foldName(name) == folded {
 			return name, true
 		}
@@ -153,7 +146,7 @@ func suggestName(unknown string) string {
 	unknown = strings.ToLower(message.Abbreviate(unknown))
 	lastPart := func(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 	suggestion, nearest := "", 3+len(unknown)/8
-	for _, name := range PropertyNames() {
+	for _, name := range propertyNames() {
 		distance := message.EditDistance(strings.ToLower(name), unknown)
 		if strings.EqualFold(lastPart(name), lastPart(unknown)) {
 			distance = 1 // only client. or producer. is missing or wrong

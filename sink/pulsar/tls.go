@@ -1,7 +1,6 @@
 package pulsar
 
 import (
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -17,12 +16,12 @@ type tlsSettings struct {
 	minVersion uint16
 	trust      storeFile
 	identity   storeFile
-	key        File // the private key, if identity is a PEM certificate without one
+	key        propertyFile // the private key, if identity is a PEM certificate without one
 }
 
 // storeFile is a PEM file or a key store.
 type storeFile struct {
-	File
+	propertyFile
 	password redact.Secret
 }
 
@@ -30,11 +29,12 @@ func (p *parser) parseTLS() {
 	t := &p.config.tls
 	t.trust = p.parseStore("client.tlsTrustCertsFilePath", "client.tlsTrustStore")
 	t.identity = p.parseStore("client.tlsCertificateFilePath", "client.tlsKeyStore")
-	t.key = p.addFile("client.tlsKeyFilePath", p.text("client.tlsKeyFilePath"))
-	if t.key.Path != "" && p.text("client.tlsCertificateFilePath") == "" {
+	t.key = p.parsePath("client.tlsKeyFilePath", p.text("client.tlsKeyFilePath"))
+	if t.key.path != "" && p.text("client.tlsCertificateFilePath") == "" {
 		p.failf("client.tlsKeyFilePath", "needs client.tlsCertificateFilePath")
 	}
-	p.requireTLS(cmp.Or(t.trust.File, t.identity.File))
+	p.requireTLS(t.trust.propertyFile)
+	p.requireTLS(t.identity.propertyFile)
 	p.isTrue("client.useKeyStoreTls") // only validated: a file's format is detected
 	if p.isTrue("client.tlsAllowInsecureConnection") {
 		p.failf("client.tlsAllowInsecureConnection", "cdcd always verifies the broker's certificate; set client.tlsTrustCertsFilePath to its CA instead")
@@ -53,9 +53,9 @@ func (p *parser) parseTLS() {
 }
 
 // requireTLS rejects a certificate for a plaintext URL, because the user expects encryption.
-func (p *parser) requireTLS(certificate File) {
-	if certificate.Path != "" && p.config.ServiceURL != "" && !p.config.tls.enabled {
-		p.failf(serviceURL, "must start with pulsar+ssl://, because %s names a certificate", certificate.Property)
+func (p *parser) requireTLS(certificate propertyFile) {
+	if certificate.path != "" && p.config.ServiceURL != "" && !p.config.tls.enabled {
+		p.failf(serviceURL, "must start with pulsar+ssl://, because %s names a certificate", certificate.property)
 	}
 }
 
@@ -69,7 +69,7 @@ func (p *parser) parseStore(pemName, store string) storeFile {
 	case p.text(pemName) != "":
 		p.failf(name, "cannot be combined with %s; remove one of them", pemName)
 	}
-	return storeFile{p.addFile(name, p.text(name)), redact.NewSecret(p.values[store+"Password"])}
+	return storeFile{p.parsePath(name, p.text(name)), redact.NewSecret(p.values[store+"Password"])}
 }
 
 // load returns nil if TLS is off. The result rereads the client certificate for each connection.
@@ -82,7 +82,7 @@ func (t *tlsSettings) load() (*tls.Config, error) {
 		return nil, err
 	}
 	config := &tls.Config{MinVersion: t.minVersion, RootCAs: roots}
-	if t.identity.Path != "" {
+	if t.identity.path != "" {
 		config.GetClientCertificate = t.loadIdentity
 		_, err = t.loadIdentity(nil)
 	}
@@ -90,7 +90,7 @@ func (t *tlsSettings) load() (*tls.Config, error) {
 }
 
 func (t *tlsSettings) loadIdentity(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	if t.key.Path == "" {
+	if t.key.path == "" {
 		pair, err := t.identity.store().Identity()
 		return &pair, t.identity.annotate(err)
 	}
@@ -104,18 +104,18 @@ func (t *tlsSettings) loadIdentity(*tls.CertificateRequestInfo) (*tls.Certificat
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, t.key.annotate(fmt.Errorf("%s and %s are not a PEM certificate and its unencrypted key: %w", t.identity.Path, t.key.Path, err))
+		return nil, t.key.annotate(fmt.Errorf("%s and %s are not a PEM certificate and its unencrypted key: %w", t.identity.path, t.key.path, err))
 	}
 	return &pair, nil
 }
 
 func (s storeFile) store() keystore.Store {
-	return keystore.Store{Path: s.Path, Password: s.password.Reveal()}
+	return keystore.Store{Path: s.path, Password: s.password.Reveal()}
 }
 
 // loadRoots returns nil, which selects the system's CAs, if no file is set.
 func (s storeFile) loadRoots() (*x509.CertPool, error) {
-	if s.Path == "" {
+	if s.path == "" {
 		return nil, nil
 	}
 	roots, err := s.store().Trusted()
