@@ -25,7 +25,14 @@ func (p *parser) parseSinkType(c *Config) {
 		return
 	}
 	options := p.v.Under(pulsarPrefix)
-	maps.DeleteFunc(options, func(name, _ string) bool { return !p.v.Set(pulsarPrefix + name) })
+	for _, option := range slices.Sorted(maps.Keys(options)) {
+		if name := pulsarPrefix + option; !p.v.Set(name) {
+			delete(options, option)
+			if p.v.Reference(name) != "" { // the node's brokers or namespace would silently apply
+				p.fail(name, "the reference is empty; give it a value, or remove the property")
+			}
+		}
+	}
 	if !selectsPulsar(p.merged.props) {
 		if len(options) > 0 {
 			p.fail(sinkTypeProperty, "the connector has %s* properties, but would write to Kafka; set %s=pulsar, or remove them", pulsarPrefix, sinkTypeProperty)

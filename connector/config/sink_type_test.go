@@ -75,3 +75,11 @@ func TestSinkType_DerivedSettings(t *testing.T) {
 		t.Errorf("%+v, %v", cfg, err)
 	}
 }
+
+func TestSinkType_EmptyReferenceRefused(t *testing.T) {
+	t.Setenv("CDCD_EMPTY", "")
+	_, _, err := Parse("shop", pulsarProps("cdcd.sink.pulsar.client.serviceUrl=${env:CDCD_EMPTY}"))
+	if !strings.Contains(fmt.Sprint(err), "client.serviceUrl: the reference is empty") {
+		t.Errorf("got %v", err)
+	}
+}

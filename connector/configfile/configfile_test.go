@@ -249,7 +249,6 @@ func TestFile_SaysWhatIsWrong(t *testing.T) {
 	f("a.properties", "connector.class=c\npassword=s3cret\\u12\n", "", `line 2: \u requires four hexadecimal digits`)
 	f("a.properties", "connector.class=c\npassword=s3cret\x80\n", "", "line 2 is not in UTF-8")
 	f("a.properties", "debezium.source.connector.class=c\n", "", "debezium.sink.type: is required")
-	f("a.yaml", "debezium: {sink: {type: kafka}, source: {}}", "", "convert it to application.properties")
 	if found := (configfile.Reader{All: true}).File("/not/there"); len(found) != 1 || !os.IsNotExist(found[0].Err) {
 		t.Errorf("%+v", found)
 	}

@@ -59,8 +59,6 @@ func (f *file) addDocument(value any, required bool) {
 			name = f.defaultName()
 		}
 		f.addConfig(name, object)
-	case isServerDocument(object):
-		f.addError("", errors.New("a Debezium Server configuration must be a Java properties file; convert it to application.properties"))
 	case isListing(object):
 		for _, name := range slices.Sorted(maps.Keys(object)) {
 			f.addListed(object[name].(map[string]any), required)
@@ -117,12 +115,6 @@ func isConnector[V any](props map[string]V) bool {
 	_, class := props["connector.class"]
 	_, host := props["database.hostname"]
 	return class || host
-}
-
-// isServerDocument reports whether object is Debezium Server's application.yaml.
-func isServerDocument(object map[string]any) bool {
-	debezium, _ := object["debezium"].(map[string]any)
-	return debezium["sink"] != nil && debezium["source"] != nil || object[sinkTypeName] != nil
 }
 
 // isListing reports whether object is a response to GET /connectors?expand=info.

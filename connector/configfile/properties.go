@@ -15,7 +15,7 @@ import (
 )
 
 // connectorClassLine matches the connector.class line, which identifies a Java properties file.
-var connectorClassLine = regexp.MustCompile(`(?m)^[ \t\f]*(debezium\.source\.|DEBEZIUM_SOURCE_)?(connector\.class|CONNECTOR_CLASS)[ \t\f]*=`)
+var connectorClassLine = regexp.MustCompile(`(?m)^[ \t\f]*((debezium\.source\.)?connector\.class|DEBEZIUM_SOURCE_CONNECTOR_CLASS)[ \t\f]*=`)
 
 const removeQuotes = "remove the quotation marks around values: a Java properties file treats them as part of the value"
 

@@ -3,6 +3,7 @@ package configfile
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -148,13 +149,16 @@ var filterName = regexp.MustCompile(`(?i)column\.(mask|truncate)|(database|table
 
 // reportUnused reports the properties that the translation did not read.
 func (t *serverTranslation) reportUnused() {
-	for name := range t.entries {
+	for name, e := range t.entries {
 		switch {
 		case t.used[name], hasAnyPrefix(name, "quarkus.log.", "quarkus.banner.", "debezium.termination.wait"):
 		case filterName.MatchString(name):
 			t.fail(name, "needs the prefix %s; ignoring it would publish the data that it should hide", sourcePrefix+"*")
 		case hasAnyPrefix(name, "quarkus.", "smallrye.", "mp.", "debezium.api.", "debezium.engine."):
 			t.warn(name, "has no effect: cdcd.yaml configures the process")
+		case !strings.HasPrefix(name, "debezium.") && strings.Trim(e.value, "=") == "":
+			// The name may be part of a wrapped token or key.
+			t.warnings = append(t.warnings, fmt.Sprintf(`line %d has no effect; to continue a value, end the previous line with \`, e.line))
 		default:
 			t.warn(name, "has no effect, as in Debezium Server")
 		}

@@ -3,11 +3,14 @@ package configfile
 import (
 	"strings"
 	"testing"
+
+	"cdcd/internal/testenv/fuzztest"
 )
 
 func FuzzServer(f *testing.F) {
-	f.Add("a=${b:${C}}$$\\\\$\n%prod,x.debezium.source.k=${a}\ndebezium.transforms=t\nDEBEZIUM_FORMAT_KEY=avro\nquarkus.profile=x")
-	f.Fuzz(func(t *testing.T, text string) {
+	const seed = "a=${b:${C}}$$\\\\$\n%prod,x.debezium.source.k=${a}\ndebezium.transforms=t\nDEBEZIUM_FORMAT_KEY=avro\nquarkus.profile=x"
+	fuzztest.Run(f, func(t *testing.T, text string) {
+		t.Helper()
 		x := expansion{config: &quarkusConfig{}}
 		if got, err := x.expand(strings.ReplaceAll(text, "$", `\$`), 0); err != nil || got != text {
 			t.Errorf("the escaped string expands to %q, %v", got, err)
@@ -19,5 +22,5 @@ func FuzzServer(f *testing.F) {
 		if c := in.found[0]; c.Err == nil && (c.Name == "" || c.Config["cdcd.sink.type"] == "" || c.Config["value.converter"] == "") {
 			t.Errorf("incomplete connector %+v", c)
 		}
-	})
+	}, seed)
 }

@@ -163,3 +163,17 @@ func TestServer_LocateProperties(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// Release 0.2 skips the file. An error would make the node unready after an upgrade.
+func TestServer_YAMLIsSkipped(t *testing.T) {
+	if found := file(t, "application.yaml", "debezium: {sink: {type: kafka}, source: {}}"); len(found) > 0 {
+		t.Errorf("found %+v", found)
+	}
+}
+
+func TestServer_WrappedSecretIsNotQuoted(t *testing.T) {
+	c := readServer(t, pulsarServer+"~sink.pulsar.client.authParams=token:a\ns3cret.s3cret\ns3cret==")
+	if got := fmt.Sprint(c.Warnings); strings.Contains(got, "s3cret") || !strings.Contains(got, "line 6") {
+		t.Errorf("got %s", got)
+	}
+}
