@@ -23,7 +23,7 @@ func (c connectWorker) loadConfig(ctx context.Context, name string) (config.Conf
 	if !known {
 		return config.Config{}, fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
 	}
-	cfg, _, err := c.settings.worker().ParseConfig(name, s.Config)
+	cfg, _, err := withoutSinkCheck(c.settings.worker()).ParseConfig(name, s.Config)
 	return cfg, err
 }
 

@@ -60,6 +60,13 @@ func (c Config) checkSink(cfg config.Config) ([]property.Warning, []property.Err
 	return nil, nil
 }
 
+// withoutSinkCheck returns a worker for tasks that publish nothing, such as a reset or the
+// archiver. They also work on a node whose cdcd.yaml lacks the connector's sink.
+func withoutSinkCheck(w config.Worker) config.Worker {
+	w.CheckSink = nil
+	return w
+}
+
 // checkDestinationEdit refuses another destination for a connector that has a position, because
 // the new topics would silently lack all earlier rows.
 func checkDestinationEdit(connector string, state event.State, stored, next property.Map) error {

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -58,9 +57,10 @@ func TestDestination_SurvivesNodeEdits(t *testing.T) {
 
 	n.expect("DELETE /connectors/shop/offsets", nil, 200, "")
 	n.expect(put, shopWith(nil), 200, "")
-	if _, err := n.withConfig(pulsarNode()).worker.loadConfig(t.Context(), "shop"); err == nil || !strings.Contains(err.Error(), "no kafka.bootstrap.servers") {
-		t.Errorf("Kafka connector on a node without Kafka: %v", err)
-	}
+	n = n.withConfig(pulsarNode())
+	n.expect(put, shopWith(property.Map{sinkTypeProperty: "kafka"}), 400, "no kafka.bootstrap.servers")
+	n.expect("GET /connectors/shop/offsets", nil, 200, "")
+	n.expect("DELETE /connectors/shop/offsets", nil, 200, "")
 }
 
 func TestUnfinalized_RefusesPulsar(t *testing.T) {

@@ -34,7 +34,7 @@ func FindConnector(ctx context.Context, path, name, file string) (config.Config,
 		return config.Config{}, kafka.Target{}, err
 	}
 	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
-	s, err := parseSettings(cfg, []configfile.Connector{found}, zap.NewNop())
+	s, err := parseSettings(cfg, cfg.ConnectorWorker(), []configfile.Connector{found}, zap.NewNop())
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}

@@ -224,7 +224,7 @@ func (c storedConnector) parse(sealed []byte) (config.Config, error) {
 	if err != nil {
 		return config.Config{}, err
 	}
-	cfg, _, err := c.worker.ParseConfig(c.name, props)
+	cfg, _, err := withoutSinkCheck(c.worker).ParseConfig(c.name, props)
 	return cfg, err
 }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"go.uber.org/zap"
+
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/offsets"
@@ -57,7 +59,7 @@ func (s submission) unresolvedConnectors() (names []string) {
 }
 
 // unresolvedError means that a connector failed because this node cannot resolve a ${...}
-// reference. Another node may be able to run the connector.
+// reference, or lacks its sink. Another node may be able to run the connector.
 type unresolvedError struct{ error }
 
 // Unwrap returns the cause.
@@ -69,16 +71,22 @@ func isUnresolved(err error) bool {
 }
 
 // parseStored parses the configuration of a connector that is placed on this node. If the
-// node cannot resolve a reference, the error is an unresolvedError.
+// node cannot resolve a reference or lacks the sink, the error is an unresolvedError.
 func (r *runner) parseStored(name string, props property.Map) (config.Config, error) {
 	cfg, err := ParseConnector(r.log, r.worker, name, props)
 	switch {
 	case err == nil:
 		warnOfLevel(r.log, r.node, r.worker, name, props)
-	case !property.SaysAway(err) && !canResolve(props, r.worker.References):
+	case property.SaysAway(err):
+	case !canResolve(props, r.worker.References), r.isValidWithoutSink(name, props):
 		err = unresolvedError{err}
 	}
 	return cfg, err
+}
+
+func (r *runner) isValidWithoutSink(name string, props property.Map) bool {
+	_, err := ParseConnector(zap.NewNop(), withoutSinkCheck(r.worker), name, props)
+	return err == nil
 }
 
 func canResolve(props property.Map, refs property.References) bool {

@@ -13,10 +13,11 @@ import (
 func TestUnresolved_IsReported(t *testing.T) {
 	t.Parallel()
 	d, _, _ := startNode(t, singleYAML(t, t.TempDir()), nil)
-	want := map[string]bool{"variable": true, "file": true, "invalid": false}
+	want := map[string]bool{"variable": true, "file": true, "sink": true, "invalid": false}
 	for name, props := range map[string]property.Map{
 		"variable": {"database.password": "${env:CDCD_TEST_UNSET}"},
 		"file":     {"database.password": "${file:" + filepath.Join(t.TempDir(), "missing") + "}"},
+		"sink":     {sinkTypeProperty: pulsarType},
 		"invalid":  {"database.port": "0"},
 	} {
 		config, err := sealConfig(d.runner.key, name, shopWith(props))

@@ -104,14 +104,13 @@ func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Set
 	for i := range files {
 		files[i].Config = cfg.PinDestination(files[i].Config)
 	}
-	s, err := parseSettings(cfg, files, log)
+	s, err := parseSettings(cfg, cfg.ConnectorWorker(), files, log)
 	return s, errors.Join(err, cfg.checkNodePulsar(log))
 }
 
 // parseSettings is NewSettings for a command that does not connect to Pulsar, and whose
 // connectors already have their destination.
-func parseSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
-	worker := cfg.ConnectorWorker()
+func parseSettings(cfg Config, worker config.Worker, files []configfile.Connector, log *zap.Logger) (Settings, error) {
 	base, err1 := kafka.ReadProperties("kafka.", cfg.Kafka, worker.References.Resolve)
 	base.Logger = log
 	warnings, err2 := worker.Check()

@@ -127,7 +127,7 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		if readOnly { // reading needs no database connection
 			delete(file.Config, "database.password")
 		}
-		sc.settings, err = parseSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
+		sc.settings, err = parseSettings(cfg, withoutSinkCheck(cfg.ConnectorWorker()), []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
 		return err
 	}
 	if err != nil {

@@ -182,7 +182,7 @@ func readConnectors(path, config string) ([]configfile.Connector, error) {
 	}
 	files := reader.File(path)
 	if len(files) == 0 {
-		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: the file must contain connector.class, debezium.sink.type or kind: KafkaConnector", path)}}
+		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: the file must contain connector.class or kind: KafkaConnector, or be a Debezium Server configuration in .properties format", path)}}
 	}
 	return files, nil
 }

@@ -110,6 +110,9 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 	wanted := maps.Clone(f.Config)
 	wanted["name"] = f.Name // the stored configuration always includes "name"
 	outcome, mayAddTables := "created", true
+	if stopped {
+		outcome = "created, stopped"
+	}
 	if !missing {
 		names := changedProperties(known, wanted)
 		if len(names) == 0 {
@@ -129,7 +132,7 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 	}
 	if missing && stopped {
 		_, err = n.do(ctx, http.MethodPost, "/connectors", map[string]any{"name": f.Name, "config": f.Config, "initial_state": "STOPPED"})
-		return "created, stopped", notes, err
+		return outcome, notes, err
 	}
 	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)
 	return outcome, notes, err

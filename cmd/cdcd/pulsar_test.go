@@ -52,7 +52,7 @@ connectors: .
 	file := filepath.Join(f.path, "shop.json")
 	for _, c := range [][2]string{
 		{"connectors apply --node " + node.URL + " " + file, "shop: unchanged"},
-		{"check --connect " + file, "error    pulsar: "},
+		{"check --connect " + file, "error    pulsar: connect to"},
 		{"offsets reset --connector shop --yes --to last", "raft has no position"},
 		{"offsets reset --connector shop --yes --to kafka", "only in raft"},
 		{"offsets reset --connector shop --yes --to now", "Done."},
@@ -61,6 +61,41 @@ connectors: .
 	} {
 		check(c[0], f.runCommand(c[0]), c[1])
 	}
+}
+
+// The move to another sink needs a reset, even if cdcd.yaml no longer has the old one.
+func TestOffsetsReset_WithoutOldSink(t *testing.T) {
+	f := newFolder(t)
+	f.connector("shop", "initial")
+	f.starts(func(func(string) string) {})
+	f.write("cdcd.yaml", "node: {id: n1, data: ./data}\nhttp: {listen: '127.0.0.1:0'}\ncluster: {name: test, listen: '127.0.0.1:0'}\npulsar: {tenant: t}\nconnectors: "+t.TempDir())
+	says(t, "reset", f.runCommand("offsets reset --connector shop --yes --to now"), "Done.")
+}
+
+func TestApply_Stopped(t *testing.T) {
+	f := newFolder(t)
+	f.write("application.properties", strings.Join([]string{
+		"debezium.sink.type=kafka", "connector.class=MySql", "topic.prefix=shop", "database.user=u", "database.server.id=7",
+		"database.hostname=127.0.0.1", fmt.Sprint("database.port=", f.port),
+	}, "\ndebezium.source."))
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /", func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error_code":404,"message":"not found"}`, http.StatusNotFound)
+	})
+	created := make(chan []byte, 2)
+	mux.HandleFunc("POST /connectors", func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		created <- body
+	})
+	node := httptest.NewServer(mux)
+	defer node.Close()
+	apply := "connectors apply --stopped --node " + node.URL + " " + filepath.Join(f.path, "application.properties")
+	says(t, "dry run", f.runCommand(apply+" --dry-run"), "shop: would be created, stopped")
+	says(t, "apply", f.runCommand(apply), "shop: created, stopped")
+	if len(created) != 1 {
+		t.Fatalf("%d requests created the connector, want 1", len(created))
+	}
+	says(t, "request", string(<-created), `"initial_state":"STOPPED"`, `"name":"shop"`, `"database.user":"u"`)
 }
 
 // runCommand returns the output and the error of a command for the node.
