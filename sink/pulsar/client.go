@@ -16,6 +16,7 @@ import (
 type client struct {
 	pulsar.Client
 	maxMessageSize int // the broker's limit in bytes
+	tokens         *tokenSource
 	stopLogins     context.CancelFunc
 }
 
@@ -50,7 +51,7 @@ func dial(ctx context.Context, cfg Config, logger *zap.Logger, onSendError func(
 		cancel()
 		return nil, classify("", err)
 	}
-	return &client{c, p.maxMessageSize, cancel}, nil
+	return &client{c, p.maxMessageSize, tokens, cancel}, nil
 }
 
 // Close also fails every later handshake. The library retries pending requests after Close, and

@@ -13,13 +13,20 @@ import (
 const (
 	commandConnect          protowire.Number = 2
 	commandConnected        protowire.Number = 3
+	commandSubscribe        protowire.Number = 4
+	commandMessage          protowire.Number = 9
+	commandFlow             protowire.Number = 11
+	commandSuccess          protowire.Number = 13
 	commandError            protowire.Number = 14
+	commandCloseConsumer    protowire.Number = 16
 	commandPing             protowire.Number = 18
 	commandPong             protowire.Number = 19
 	commandMetadata         protowire.Number = 21
 	commandMetadataResponse protowire.Number = 22
 	commandLookup           protowire.Number = 23
 	commandLookupResponse   protowire.Number = 24
+	commandLastID           protowire.Number = 29
+	commandLastIDResponse   protowire.Number = 30
 )
 
 var errProtocol = errors.New("the response is not in Pulsar's binary protocol")
@@ -51,9 +58,12 @@ func (m protoMessage) find(field protowire.Number) []byte {
 }
 
 // number returns an int32, enum or bool field, or 0 if it is absent.
-func (m protoMessage) number(field protowire.Number) int32 {
+func (m protoMessage) number(field protowire.Number) int32 { return int32(m.long(field)) }
+
+// long returns a 64-bit field, or 0 if it is absent.
+func (m protoMessage) long(field protowire.Number) int64 {
 	v, _ := protowire.ConsumeVarint(m.find(field))
-	return int32(v)
+	return int64(v)
 }
 
 // bytes returns a string or message field, or nil if it is absent.
@@ -70,21 +80,24 @@ func writeCommand(w io.Writer, kind protowire.Number, body protoMessage) error {
 	return err
 }
 
-// readCommand reads a frame that has no payload.
-func readCommand(r io.Reader) (kind protowire.Number, body protoMessage, err error) {
+// readCommand reads a frame's command, and returns the size of the payload that follows it.
+func readCommand(r io.Reader) (kind protowire.Number, body protoMessage, payloadSize int, err error) {
 	const maxSize = 1 << 20
 	var header [8]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
-		return 0, nil, err
+		return 0, nil, 0, err
 	}
-	size := binary.BigEndian.Uint32(header[4:])
-	if size > maxSize || binary.BigEndian.Uint32(header[:]) != size+4 {
-		return 0, nil, errProtocol
+	total, size := int32(binary.BigEndian.Uint32(header[:])), binary.BigEndian.Uint32(header[4:])
+	if size > maxSize || total < int32(size+4) {
+		return 0, nil, 0, errProtocol
 	}
 	base := make(protoMessage, size)
 	if _, err := io.ReadFull(r, base); err != nil {
-		return 0, nil, err
+		return 0, nil, 0, err
 	}
-	kind = protowire.Number(base.number(1))
-	return kind, base.bytes(kind), nil
+	kind, payloadSize = protowire.Number(base.number(1)), int(total)-int(size+4)
+	if payloadSize > 0 && kind != commandMessage {
+		return 0, nil, 0, errProtocol
+	}
+	return kind, base.bytes(kind), payloadSize, nil
 }

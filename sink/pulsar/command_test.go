@@ -21,7 +21,7 @@ func FuzzReadCommand(f *testing.F) {
 	}
 	fuzztest.Run(f, func(t *testing.T, frame string) {
 		t.Helper()
-		_, body, _ := readCommand(strings.NewReader(frame))
+		_, body, _, _ := readCommand(strings.NewReader(frame))
 		if err := responseError(body, 2); err != nil && errorCode(err) != errorName(body.number(2)) {
 			t.Errorf("%v has the code %q", err, errorCode(err))
 		}

@@ -25,20 +25,21 @@ func (s *sink) acknowledge(p *pending, id pulsar.MessageID, err error) {
 		s.fail(classify(p.partition.name, err))
 		return
 	}
-	p.entry = entryOf(id)
+	p.entry = entryID{id.LedgerID(), id.EntryID()}
 	p.done.Store(true)
 	notify(s.queue.ready)
 }
 
 // reportCommits drains the queue and calls the hooks until the session ends.
 func (s *sink) reportCommits() {
-	ticker := time.NewTicker((s.Config.Timeout + s.Config.producer.BatchingMaxPublishDelay) / timeoutChecks)
+	ticker := time.NewTicker((s.Config.Timeout + s.batchDelay) / timeoutChecks)
 	defer ticker.Stop()
 	var done []*pending
 	stalls := 0 // consecutive checks without progress
 	for {
 		select {
 		case <-s.ctx.Done():
+			s.reportEnd()
 			s.reportHealth(s.err())
 			return
 		case <-ticker.C:
@@ -73,27 +74,47 @@ func (s *sink) reportStall(p *partition, stalls int) {
 
 // complete processes the result of [queue.pop].
 func (s *sink) complete(done []*pending) {
-	now, last := time.Now(), done[len(done)-1].commit
+	last := done[len(done)-1].commit
 	for _, p := range done {
 		switch {
 		case p.flushed != nil:
 			close(p.flushed)
 		case p.partition != nil:
+			s.settled.Store(nil)
+			if p.partition.readUpTo != nil {
+				s.checkFirstEntry(p)
+			}
 			if p.movesMark {
-				s.marks.advance(p.partition.id, p.entry, now)
+				s.marks.advance(p.partition.id, p.entry)
 			}
 			s.recycle(p)
 		}
 	}
-	if last == nil {
-		return
+	if last != nil {
+		s.report(last)
 	}
+}
+
+func (s *sink) report(c *commit) {
 	s.commits++
-	last.state.N, last.state.Marks = s.commits, ""
+	c.state.N, c.state.Marks = s.commits, ""
 	if !s.Config.Shared {
-		last.state.Marks = s.marks.checkpoint(now, last.since, s.queue.acknowledged)
+		c.state.Marks = s.marks.checkpoint(time.Now(), c.since, s.queue.acknowledged)
 	}
 	if s.hooks.Committed != nil {
-		s.hooks.Committed(last.state)
+		s.hooks.Committed(c.state)
+	}
+	if c.replaying || s.Config.Shared {
+		c = nil
+	}
+	s.settled.Store(c)
+}
+
+// reportEnd repeats the last commit if no message follows it. Its marks record that, so that the
+// next session does not warn about deleted messages.
+func (s *sink) reportEnd() {
+	if c := s.settled.Load(); c != nil && s.queue.empty() {
+		s.marks.endedBy, s.marks.encodedAt = s.session, time.Time{}
+		s.report(c)
 	}
 }

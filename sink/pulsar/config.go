@@ -26,11 +26,12 @@ type Config struct {
 
 	Warnings []*PropertyError // the properties that have no effect
 
-	addresses []string // host:port of each host in ServiceURL
-	tls       tlsSettings
-	auth      authSettings
-	client    pulsar.ClientOptions
-	producer  pulsar.ProducerOptions
+	addresses   []string // host:port of each host in ServiceURL
+	proxyTarget string   // the broker to which a probe asks a proxy to connect; see dialTopic
+	tls         tlsSettings
+	auth        authSettings
+	client      pulsar.ClientOptions
+	producer    pulsar.ProducerOptions
 }
 
 // Format prints only the destination, because fmt cannot redact a secret in an unexported field.

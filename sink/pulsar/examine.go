@@ -56,7 +56,7 @@ func (e *examination) addFatal(err error) {
 // because the role may have permissions only for the connector's topics.
 func (e *examination) checkNamespace(ctx context.Context) bool {
 	namespace := e.config.Tenant + "/" + e.config.Namespace
-	switch _, err := e.probe.lookUp(ctx, "persistent://"+namespace+"/cdcd", e.config.client.ListenerName); {
+	switch _, err := e.probe.lookUp(ctx, "persistent://"+namespace+"/cdcd", e.config.client.ListenerName, false); {
 	case err == nil:
 	case errorCode(err) == "":
 		e.addFatal(classify("", err))
@@ -105,12 +105,12 @@ func (e *examination) checkTopics(ctx context.Context, topics []target.Destinati
 }
 
 func (e *examination) checkTopic(ctx context.Context, name, topic string) error {
-	broker, err := e.probe.lookUp(ctx, topic, e.config.client.ListenerName)
+	to, err := e.probe.lookUp(ctx, topic, e.config.client.ListenerName, false)
 	if err != nil {
 		return err
 	}
-	if _, address, ok := strings.Cut(broker, "://"); ok && !slices.Contains(e.brokers, address) {
-		e.brokers = append(e.brokers, address)
+	if to.broker != "" && !to.proxied && !slices.Contains(e.brokers, to.broker) {
+		e.brokers = append(e.brokers, to.broker)
 	}
 	if !e.probe.readOnlyMetadata {
 		return nil

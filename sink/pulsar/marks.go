@@ -9,59 +9,61 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/apache/pulsar-client-go/pulsar"
 )
 
 const (
 	marksVersion = 1
 	maxMarks     = 128
-	markInterval = 200 * time.Millisecond // the shortest time between two encodings
-	maxClockSkew = time.Minute            // among nodes and brokers
+	markInterval = 200 * time.Millisecond // the usual time between two encodings
+	clockMargin  = 10 * time.Second       // how far a node's clock may be set back
 )
-
-// entryID locates a batch in a partition.
-type entryID struct{ ledger, entry int64 }
-
-func entryOf(id pulsar.MessageID) entryID { return entryID{id.LedgerID(), id.EntryID()} }
-
-func (e entryID) before(other entryID) bool {
-	return e.ledger < other.ledger || e.ledger == other.ledger && e.entry < other.entry
-}
 
 // partitionID is a hash of a partition's full name.
 type partitionID int64
 
-func hashPartition(name string) partitionID {
+func hashName(name string) int64 {
 	sum := sha256.Sum256([]byte(name))
-	return partitionID(binary.BigEndian.Uint64(sum[:]))
+	return int64(binary.BigEndian.Uint64(sum[:]))
 }
 
 // mark is the entry at which a partition's read-back starts.
 type mark struct {
 	entryID
-	moved    int64 // Unix time in seconds
-	messages int64 // how many messages it has passed
+	moved int64 // the value of marks.moves at its last move
+}
+
+// timeMark is a reading of the clock of a session's node.
+type timeMark struct {
+	session uint64
+	time    time.Time
 }
 
 // marks locates the messages that follow a position. All of them were published after since,
 // and are at or after their partition's mark. Marks stay valid for later positions, and removing
 // a partition's mark only makes its read-back longer.
 type marks struct {
-	since      time.Time
-	partitions map[partitionID]mark
+	destination int64  // a hash of the service URL and the namespace
+	endedBy     uint64 // a session that ended without messages after the position, or 0
+	since       timeMark
+	partitions  map[partitionID]mark
+	moves       int64
 
 	encoded   string
 	encodedAt time.Time
 }
 
-func (m *marks) advance(id partitionID, to entryID, now time.Time) {
-	m.partitions[id] = mark{to, now.Unix(), m.partitions[id].messages + 1}
+func (m *marks) advance(id partitionID, to entryID) {
+	count := len(m.partitions)
+	m.moves++
+	m.partitions[id] = mark{to, m.moves}
+	if count < min(len(m.partitions), maxMarks) {
+		m.encodedAt = time.Time{} // without its first mark, a deleted partition would seem new
+	}
 }
 
 // checkpoint returns the stored form for a commit. uncommitted yields the acknowledged messages
 // after the commit, which key-based batching may have stored before committed ones.
-func (m *marks) checkpoint(now, since time.Time, uncommitted iter.Seq2[partitionID, entryID]) string {
+func (m *marks) checkpoint(now time.Time, since timeMark, uncommitted iter.Seq2[partitionID, entryID]) string {
 	if now.Sub(m.encodedAt) < markInterval {
 		return m.encoded
 	}
@@ -71,30 +73,31 @@ func (m *marks) checkpoint(now, since time.Time, uncommitted iter.Seq2[partition
 			m.partitions[id] = k
 		}
 	}
-	expired := since.Add(-maxClockSkew).Unix()
-	maps.DeleteFunc(m.partitions, func(_ partitionID, k mark) bool { return k.moved < expired })
 	m.since = since
 	m.encoded, m.encodedAt = m.encode(), now
 	return m.encoded
 }
 
-// encode keeps the marks that save the most reading.
+// encode keeps the marks that moved last.
 func (m *marks) encode() string {
-	ids := slices.SortedFunc(maps.Keys(m.partitions), func(a, b partitionID) int {
-		return cmp.Or(cmp.Compare(m.partitions[b].messages, m.partitions[a].messages), cmp.Compare(a, b))
-	})
-	data := binary.AppendVarint([]byte{marksVersion}, m.since.Unix())
-	for _, id := range ids[:min(len(ids), maxMarks)] {
-		k := m.partitions[id]
-		for _, n := range [...]int64{int64(id), k.ledger, k.entry, k.moved - m.since.Unix(), k.messages} {
+	data := []byte{marksVersion}
+	add := func(numbers ...int64) {
+		for _, n := range numbers {
 			data = binary.AppendVarint(data, n)
 		}
+	}
+	add(m.destination, int64(m.endedBy), int64(m.since.session), m.since.time.Unix())
+	ids := slices.SortedFunc(maps.Keys(m.partitions), func(a, b partitionID) int {
+		return cmp.Compare(m.partitions[b].moved, m.partitions[a].moved)
+	})
+	for _, id := range ids[:min(len(ids), maxMarks)] {
+		add(int64(id), m.partitions[id].ledger, m.partitions[id].entry)
 	}
 	return base64.RawStdEncoding.EncodeToString(data)
 }
 
 func parseMarks(text string) (m marks, ok bool) {
-	const fields = 5
+	const header, fields = 4, 3
 	data, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil || len(data) == 0 || data[0] != marksVersion {
 		return m, false
@@ -107,12 +110,15 @@ func parseMarks(text string) (m marks, ok bool) {
 		}
 		numbers, data = append(numbers, n), data[size:]
 	}
-	if len(numbers)%fields != 1 {
+	if len(numbers) < header || (len(numbers)-header)%fields != 0 {
 		return m, false
 	}
-	m = marks{since: time.Unix(numbers[0], 0), partitions: map[partitionID]mark{}}
-	for f := range slices.Chunk(numbers[1:], fields) {
-		m.partitions[partitionID(f[0])] = mark{entryID{f[1], f[2]}, numbers[0] + f[3], f[4]}
+	m = marks{
+		destination: numbers[0], endedBy: uint64(numbers[1]),
+		since: timeMark{uint64(numbers[2]), time.Unix(numbers[3], 0)}, partitions: map[partitionID]mark{},
+	}
+	for f := range slices.Chunk(numbers[header:], fields) {
+		m.partitions[partitionID(f[0])] = mark{entryID{f[1], f[2]}, -int64(len(m.partitions))}
 	}
 	return m, true
 }

@@ -1,10 +1,13 @@
 package pulsar
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"sync"
@@ -21,10 +24,12 @@ import (
 // why a connection failed, cannot be canceled, and may create a topic when it counts the
 // partitions.
 type probe struct {
-	address string
-	conn    net.Conn
-	tls     *tls.Config
-	timeout time.Duration
+	address     string
+	proxyTarget string
+	conn        net.Conn
+	in          *bufio.Reader
+	tls         *tls.Config
+	timeout     time.Duration
 
 	version          string
 	maxMessageSize   int
@@ -49,7 +54,7 @@ func dialProbe(ctx context.Context, cfg *Config, tokens *tokenSource) (*probe, e
 	for i, address := range cfg.addresses {
 		wg.Go(func() {
 			defer panics.Recover(ctx, &errs[i])
-			p := &probe{address: address, tls: tlsConfig, timeout: cfg.client.OperationTimeout}
+			p := &probe{address: address, proxyTarget: cfg.proxyTarget, tls: tlsConfig, timeout: cfg.client.OperationTimeout}
 			switch errs[i] = p.connect(ctx, tokens); {
 			case errs[i] != nil:
 			case first.CompareAndSwap(nil, p):
@@ -76,6 +81,7 @@ func (p *probe) connect(ctx context.Context, tokens *tokenSource) (err error) {
 	if p.conn, err = dialContext(ctx, "tcp", p.address); err != nil {
 		return err
 	}
+	p.in = bufio.NewReader(p.conn)
 	if err = p.authenticate(ctx, tokens); err != nil {
 		p.close()
 	}
@@ -93,6 +99,9 @@ func (p *probe) authenticate(ctx context.Context, tokens *tokenSource) error {
 		withString(3, token).                 // auth_data
 		withNumber(4, protocolVersion).       // protocol_version
 		withString(5, tokens.settings.method) // auth_method_name
+	if p.proxyTarget != "" {
+		request = request.withString(6, p.proxyTarget) // proxy_to_broker_url
+	}
 	response, err := p.roundTrip(ctx, commandConnect, request, commandConnected)
 	if err != nil {
 		return err
@@ -114,24 +123,41 @@ func (p *probe) roundTrip(ctx context.Context, kind protowire.Number, request pr
 	defer cancel()
 	defer context.AfterFunc(ctx, p.close)()
 	err := writeCommand(p.conn, kind, request)
-	for err == nil {
-		var body protoMessage
-		switch kind, body, err = readCommand(p.conn); {
+	var body protoMessage
+	if err == nil {
+		body, _, err = p.receive(want)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("no response: %w", ctx.Err())
+	}
+	return body, err
+}
+
+// receive waits for a command of one type. It answers pings, and discards unwanted messages.
+func (p *probe) receive(want protowire.Number) (protoMessage, []byte, error) {
+	for {
+		kind, body, size, err := readCommand(p.in)
+		switch {
 		case err != nil:
 		case kind == want:
-			return body, nil
+			payload := make([]byte, size)
+			_, err = io.ReadFull(p.in, payload)
+			return body, payload, err
 		case kind == commandError:
-			return nil, responseError(body, 2)
+			err = cmp.Or(responseError(body, 2), errProtocol)
 		case kind == commandPing:
 			err = writeCommand(p.conn, commandPong, nil)
+		case kind == commandMessage:
+			_, err = p.in.Discard(size)
+		case kind == commandCloseConsumer:
+			err = errors.New("the broker closed the reader")
 		default:
 			err = errProtocol
 		}
+		if err != nil {
+			return nil, nil, err
+		}
 	}
-	if ctx.Err() != nil {
-		return nil, fmt.Errorf("no response: %w", ctx.Err())
-	}
-	return nil, err
 }
 
 // responseError returns the error in a response's field, if any. Its message is the next field.
@@ -151,22 +177,4 @@ func (p *probe) countPartitions(ctx context.Context, topic string) (int, error) 
 		return 0, err
 	}
 	return int(response.number(1)), responseError(response, 4)
-}
-
-// lookUp returns the URL of the broker that would serve a topic, or "" behind a proxy. The topic
-// need not exist.
-func (p *probe) lookUp(ctx context.Context, topic, listener string) (string, error) {
-	request := protoMessage{}.withString(1, topic).withNumber(2, 0).withString(7, listener)
-	response, err := p.roundTrip(ctx, commandLookup, request, commandLookupResponse)
-	if err != nil {
-		return "", err
-	}
-	const urlField, tlsURLField, errorField, proxyField = 1, 2, 6, 8
-	if err := responseError(response, errorField); err != nil || response.number(proxyField) == 1 {
-		return "", err
-	}
-	if p.tls != nil {
-		return string(response.bytes(tlsURLField)), nil
-	}
-	return string(response.bytes(urlField)), nil
 }

@@ -3,7 +3,6 @@ package pulsar
 import (
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
@@ -28,13 +27,15 @@ type pending struct {
 	buffer       []byte
 	callback     func(pulsar.MessageID, *pulsar.ProducerMessage, error)
 	bytes, slots int     // usage of the sink's buffer and of the producer's queue
+	large        bool    // the message exceeds the batch size
 	movesMark    bool    // no earlier message in the partition awaits its replay
 	entry        entryID // valid if done is set
 }
 
 type commit struct {
-	state event.State
-	since time.Time // the value of marks.since for this state
+	state     event.State
+	since     timeMark
+	replaying bool // earlier sessions may have published messages after this state
 }
 
 func (s *sink) newPending() *pending {
@@ -68,7 +69,7 @@ type queue struct {
 	ready chan struct{} // signals that an element is done
 	space chan struct{} // signals that elements were removed
 
-	mu         sync.Mutex // guards the fields below, the links and partition.slots
+	mu         sync.Mutex // guards the fields below, the links, and the slots and largeKeys of partitions
 	head, tail *pending
 	bytes      int
 }
@@ -90,11 +91,17 @@ func (q *queue) link(p *pending) {
 }
 
 // tryPush adds a message if there is space. An empty queue accepts a message of any size.
-func (q *queue) tryPush(p *pending, maxBytes, maxSlots int) bool {
+//
+// A message also waits for a large one with its key. A topic can have its own size limit, which the
+// protocol does not reveal, and a broker still stores the messages after one that it rejects.
+func (q *queue) tryPush(p *pending, maxBytes int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.bytes > 0 && (q.bytes+p.bytes > maxBytes || p.partition.slots+p.slots > maxSlots) {
+	if q.bytes > 0 && (q.bytes+p.bytes > maxBytes || p.partition.slots+p.slots > p.partition.maxSlots || p.partition.largeKeys[p.message.Key]) {
 		return false
+	}
+	if p.large {
+		p.partition.largeKeys[p.message.Key] = true
 	}
 	q.bytes += p.bytes
 	p.partition.slots += p.slots
@@ -146,12 +153,21 @@ func (q *queue) pop(dst []*pending) []*pending {
 		if q.head = p.next; p.partition != nil {
 			q.bytes -= p.bytes
 			p.partition.slots -= p.slots
+			if p.large {
+				delete(p.partition.largeKeys, p.message.Key)
+			}
 		}
 	}
 	if q.head == nil {
 		q.tail = nil
 	}
 	return dst
+}
+
+func (q *queue) empty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.head == nil
 }
 
 // oldest returns the partition of the first element, or nil.

@@ -3,109 +3,142 @@ package pulsar
 import (
 	"context"
 	"errors"
-	"time"
-
-	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/backoff"
-
-	"cdcd/sink/format"
+	"math"
+	"strconv"
+	"strings"
 )
 
-const readerQueueSize = 128
-
-// readBack returns the changes that earlier sessions published to p after the resumed position.
+// readBack collects the changes that earlier sessions published to p after the resumed position.
 // The session must hold p's exclusive producer, so that the end of the partition is fixed.
-func (s *sink) readBack(ctx context.Context, p *partition) (*replay, error) {
-	found := newReplay(&s.recovery.budget)
-	start, marked := s.recovery.stored.partitions[p.id]
-	o := pulsar.ReaderOptions{
-		Topic: p.name, Name: s.options.Name, StartMessageID: pulsar.LatestMessageID(), ReceiverQueueSize: readerQueueSize,
-		// A seek makes the reader reconnect.
-		BackoffPolicyFunc: func() backoff.Policy { return backoff.NewDefaultBackoffWithInitialBackOff(10 * time.Millisecond) },
-	}
-	if marked {
-		o.StartMessageID, o.StartMessageIDInclusive = pulsar.NewMessageID(start.ledger, start.entry, -1, 0), true
-	}
-	reader, err := s.client.CreateReader(o)
+func (s *sink) readBack(ctx context.Context, p *partition) error {
+	conn, err := dialTopic(ctx, s.Config, s.client.tokens, p.name)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer reader.Close()
-	last, err := reader.GetLastMessageID()
+	defer conn.close()
+	defer context.AfterFunc(ctx, conn.close)()
+	r := &reader{probe: conn, topic: p.name, name: s.options.Name}
+	first, deleted, err := s.findStart(ctx, r, p.id)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	end := entryOf(last)
-	switch {
-	case marked && (end.entry < 0 || end.before(start.entryID)):
+	if deleted && s.recovery.interrupted {
 		s.warnDuplicates(p.name, reasonDeleted)
-		return found, nil
-	case end.entry < 0, marked && s.Config.Chunking && end == start.entryID:
-		return found, nil
-	case !marked:
-		if more, err := seek(reader, s.recovery.stored.since.Add(-maxClockSkew)); !more {
-			return found, err
+	}
+	found, end := newReplay(&s.recovery.budget), r.end
+	if first != nil {
+		if err := s.scan(ctx, r, first, found); err != nil {
+			return err
 		}
 	}
-	first, err := s.scan(ctx, reader, end, found)
-	switch {
-	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
-		return s.endIncompleteScan(reader, found)
-	case err != nil:
-		return nil, err
-	case found.overflow:
+	if found.overflow {
 		s.warnDuplicates(p.name, reasonOverflow)
-	case marked && first != start.entryID && !s.Config.Chunking: // a mark may be a last chunk, which a reader drops
-		s.warnDuplicates(p.name, reasonDeleted)
 	}
-	return found, nil
+	if len(found.changes) > 0 {
+		p.replay = found
+	}
+	if s.recovery.interrupted {
+		p.readUpTo = &end
+	}
+	return nil
 }
 
-// seek moves the reader to a publish time, and reports whether messages follow.
-func seek(reader pulsar.Reader, to time.Time) (bool, error) {
-	if err := reader.SeekByTime(to); err != nil {
-		return false, err
+// findStart returns the first entry to scan, or nil if the partition is empty. deleted reports
+// whether uncommitted messages may have preceded that entry.
+func (s *sink) findStart(ctx context.Context, r *reader, id partitionID) (first *entry, deleted bool, err error) {
+	stored := s.recovery.stored.partitions
+	mark, marked := stored[id]
+	if marked {
+		if first, err = r.seek(ctx, mark.entryID, 1); err != nil || first != nil && first.id == mark.entryID {
+			return first, false, err
+		}
 	}
-	if reader.HasNext() {
-		return true, nil
+	if first, err = r.seek(ctx, entryID{-1, -1}, 1); err != nil {
+		return nil, false, err
 	}
-	// HasNext also returns false after an error.
-	_, err := reader.GetLastMessageID()
-	return err == nil && reader.HasNext(), err
+	switch {
+	case first == nil:
+		_, err = r.seek(ctx, entryID{math.MaxInt64, math.MaxInt64}, 1)
+		deleted = r.cursor.entry >= 0
+	case s.precedesTimeMark(first):
+		first, err = s.searchTimeMark(ctx, r, first)
+		return first, false, err
+	default:
+		deleted = first.metadata.long(fieldSequence) > 0 // not its producer's first entry
+	}
+	return first, deleted || marked || len(stored) == maxMarks, err
 }
 
-// scan adds the messages up to and including the entry end to found. It returns the first entry.
-func (s *sink) scan(ctx context.Context, reader pulsar.Reader, end entryID, found *replay) (first entryID, _ error) {
-	for i := 0; ; i++ {
-		limited, cancel := context.WithTimeout(ctx, s.Config.Timeout)
-		m, err := reader.Next(limited)
-		cancel()
-		if err != nil {
-			return first, err
-		}
-		at := m.ID()
-		if i == 0 {
-			first = entryOf(at)
-		}
-		if id := m.Properties()[format.MessageIDHeader]; id != "" {
-			found.add(m.Key(), id, s.recovery.passed(id))
-		}
-		if !entryOf(at).before(end) && at.BatchIdx()+1 >= at.BatchSize() {
-			return first, nil
+// precedesTimeMark reports whether e was published before the time mark. A publish time is from
+// its producer's clock, so it is ignored if the session number or the message id contradicts it.
+func (s *sink) precedesTimeMark(e *entry) bool {
+	stored := s.recovery.stored.since
+	if rest, own := strings.CutPrefix(e.producer(), s.producerPrefix()); own {
+		number, _, _ := strings.Cut(rest, "-")
+		if session, _ := strconv.ParseUint(number, 10, 64); stored.session < session && session < s.session {
+			return false
 		}
 	}
+	id := findMessageID(e.metadata, fieldProperties)
+	return e.publishTime().Before(stored.time.Add(-clockMargin)) && (id == "" || s.recovery.passed(id))
 }
 
-// endIncompleteScan handles a last entry that the reader never delivers. With chunking, that is
-// normally part of an interrupted message. Otherwise the unread messages are unknown, so nothing
-// may be skipped.
-func (s *sink) endIncompleteScan(reader pulsar.Reader, found *replay) (*replay, error) {
-	if _, err := reader.GetLastMessageID(); err != nil {
-		return nil, err
+// searchTimeMark returns the last entry that precedes the time mark, as low does. It tries the
+// end of the partition, and then bisects the ledgers and the entries of one ledger.
+func (s *sink) searchTimeMark(ctx context.Context, r *reader, low *entry) (_ *entry, err error) {
+	high := entryID{r.end.ledger, r.end.entry + 1}
+	try := func(at entryID) {
+		if err != nil || !low.id.before(at) || !at.before(high) {
+			return
+		}
+		var e *entry
+		if e, err = r.seek(ctx, at, 1); e != nil && s.precedesTimeMark(e) {
+			low = e
+		} else {
+			high = at
+		}
 	}
-	s.warnDuplicates(reader.Topic(), reasonUnreadable)
-	if !s.Config.Chunking {
-		clear(found.changes)
+	try(r.end)
+	const maxLedgerStep, maxEntryStep = int64(1) << 48, int64(1) << 24
+	for step := maxLedgerStep; step > 0; step /= 2 {
+		try(entryID{low.id.ledger + step, 0})
 	}
-	return found, nil
+	for step := maxEntryStep; step > 0; step /= 2 {
+		try(entryID{low.id.ledger, low.id.entry + step})
+	}
+	return low, err
+}
+
+// scan adds the messages from first to the end of the partition to found.
+func (s *sink) scan(ctx context.Context, r *reader, first *entry, found *replay) error {
+	decoder := entryDecoder{maxBatchBytes: r.maxMessageSize}
+	add := func(e *entry) error {
+		if !strings.HasPrefix(e.producer(), productPrefix) {
+			return nil
+		}
+		return decoder.decode(e, func(key, id string) {
+			if id != "" {
+				found.add(key, id, s.recovery.passed(id))
+			}
+		})
+	}
+	end := r.end
+	if first.id == end {
+		return add(first)
+	}
+	e, err := r.seek(ctx, first.id, math.MaxInt32)
+	for ; e != nil; e, err = r.next() {
+		if err = add(e); err != nil || !e.id.before(end) {
+			break
+		}
+	}
+	if err != nil {
+		return err
+	}
+	// A broker deletes the oldest ledgers first, and moves readers past them. The scan therefore has
+	// no gap if its first entry still exists.
+	if e, err = r.seek(ctx, first.id, 1); err == nil && (e == nil || e.id != first.id) {
+		err = errors.New("the broker deleted messages during read-back")
+	}
+	return err
 }

@@ -2,6 +2,7 @@ package pulsar
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"sync"
 	"sync/atomic"
@@ -18,16 +19,22 @@ const maxReplayChanges = 800_000
 
 // The reasons why duplicates are possible.
 const (
-	reasonNoMarks    = "the stored position has no valid read-back marks"
-	reasonDeleted    = "messages published since the stored position may have been deleted"
-	reasonOverflow   = "too many messages were published since the stored position"
-	reasonUnreadable = "timed out reading the last message, which may be incomplete"
+	reasonNoMarks  = "the stored position has no valid read-back marks"
+	reasonDeleted  = "messages published since the stored position may have been deleted"
+	reasonOverflow = "too many messages were published since the stored position"
+	reasonLate     = "the broker stored other messages after the read-back"
+	reasonOrder    = "a change must follow a message of its key that was published again"
+	reasonMoved    = "a change was published to another partition before"
 )
 
 // recovery tracks whether the connector may still repeat changes of earlier sessions.
 type recovery struct {
 	active   bool
-	newBytes int // the size of the changes that this session has published
+	newBytes int // the size of the changes that this session has published since it last found one
+
+	// interrupted is false if the previous session is known to have committed all its messages.
+	// It affects only warnings.
+	interrupted bool
 
 	stored marks // read-only
 	passed func(id string) bool
@@ -37,18 +44,25 @@ type recovery struct {
 
 // Resume implements [target.Deduplicator].
 func (s *sink) Resume(_ context.Context, from target.Replay) error {
+	s.marks.destination = hashName(fmt.Sprint(s.Config))
 	if from.Fresh || s.Config.Shared {
 		return nil
 	}
 	stored, ok := parseMarks(from.State.Marks)
 	if !ok {
-		stored.since = time.Now()
+		stored.since = timeMark{s.session, time.Now()}
 		s.warnDuplicates("", reasonNoMarks)
+	} else if stored.destination != s.marks.destination {
+		s.Logger.Warn("the Pulsar service URL or namespace has changed; earlier records are not published again")
 	}
 	r := &s.recovery
 	r.active, r.stored, r.passed = true, stored, from.Expired(from.State.Position)
 	r.budget.Store(maxReplayChanges)
+	r.interrupted = stored.endedBy == 0 || stored.endedBy+1 != s.session
 	maps.Copy(s.marks.partitions, stored.partitions)
+	if !r.interrupted {
+		s.settled.Store(&commit{state: from.State, since: stored.since})
+	}
 	return nil
 }
 
@@ -57,31 +71,55 @@ func (s *sink) recoverPartitions(ctx context.Context, partitions []*partition) e
 		return nil
 	}
 	return s.runConcurrently(ctx, len(partitions), func(ctx context.Context, i int) error {
-		p := partitions[i]
-		found, err := s.readBack(ctx, p)
-		if err == nil && len(found.changes) > 0 {
-			p.replay = found
-		}
-		return classify(p.name, err)
+		return classify(partitions[i].name, s.readBack(ctx, partitions[i]))
 	})
 }
 
 // skip reports whether p's partition already contains record r. If not, it sets p.movesMark.
-func (s *sink) skip(p *pending, r *format.Record) bool {
-	if found := p.partition.replay; found != nil {
-		skip := found.skip(p.message.Key, string(r.MessageID()))
-		if len(found.changes) == 0 {
-			p.partition.replay = nil
-		}
-		if skip {
-			return true
-		}
-	}
+func (s *sink) skip(p *pending, r *format.Record, t *topic) bool {
 	if s.recovery.active && len(r.MessageID()) > 0 {
 		s.recovery.newBytes += r.Size()
 	}
+	if len(t.replaying) > 0 && s.matchReplay(p, string(r.MessageID()), t) {
+		return true
+	}
 	p.movesMark = p.partition.replay == nil
 	return false
+}
+
+// matchReplay removes a change from the replays of its topic, and reports whether to skip it.
+func (s *sink) matchReplay(p *pending, id string, t *topic) (skip bool) {
+	key, change := digestChange(p.message.Key, id)
+	reason, found := reasonOrder, false
+	if own := p.partition.replay; own != nil {
+		skip, found = own.skip(key, change)
+	}
+	for i := 0; !found && i < len(t.replaying); i++ {
+		reason, found = reasonMoved, t.replaying[i].replay.remove(change) > 0
+	}
+	if !found {
+		return false
+	}
+	if !skip {
+		s.warnDuplicates(p.partition.name, reason)
+	}
+	s.recovery.newBytes = 0
+	t.dropReplays(func(r *replay) bool { return len(r.changes) == 0 })
+	return skip
+}
+
+// checkFirstEntry warns if the session's first message in a partition does not directly follow
+// the entries that it read back. A broker frees a disconnected producer's partition even if slow
+// bookies have not stored its last messages yet.
+func (s *sink) checkFirstEntry(p *pending) {
+	previous := *p.partition.readUpTo
+	p.partition.readUpTo = nil
+	if previous.ledger != p.entry.ledger {
+		previous.entry = -1
+	}
+	if p.entry.entry > previous.entry+int64(p.slots) {
+		s.warnDuplicates(p.partition.name, reasonLate)
+	}
 }
 
 // advanceRecovery returns the value of marks.since for a commit.
@@ -89,19 +127,17 @@ func (s *sink) skip(p *pending, r *format.Record) bool {
 // That time must not advance while any partition, even an unopened one, may hold changes that
 // await their replay. No earlier session sent more than one buffer beyond the first change that
 // is missing, so recovery ends after this one has published clearly more.
-func (s *sink) advanceRecovery() time.Time {
+func (s *sink) advanceRecovery() timeMark {
 	if r := &s.recovery; r.active {
 		if r.newBytes/2 <= s.Config.BufferBytes {
 			return r.stored.since
 		}
 		r.active = false
-		for _, partitions := range s.topics {
-			for _, p := range partitions {
-				p.replay = nil
-			}
+		for _, t := range s.topics {
+			t.dropReplays(func(*replay) bool { return true })
 		}
 	}
-	return time.Now().Add(-s.options.BatchingMaxPublishDelay) // a later message may join an open batch
+	return timeMark{s.session, time.Now().Add(-s.batchDelay)} // a later message may join an open batch
 }
 
 // warnDuplicates logs each reason once per session.

@@ -15,6 +15,11 @@ func digestOf(parent digest, text string) digest {
 	return digest(sum[:len(parent)])
 }
 
+func digestChange(key, id string) (ofKey, ofChange digest) {
+	ofKey = digestOf(digest{}, key)
+	return ofKey, digestOf(ofKey, id)
+}
+
 // replay holds the changes that a partition contains and the connector will send again.
 //
 // A change is skipped only if its last copy follows every copy of the key's earlier changes.
@@ -34,7 +39,7 @@ func newReplay(budget *atomic.Int64) *replay {
 // add records the partition's next message. passed means that it precedes the resumed position.
 func (r *replay) add(key, id string, passed bool) {
 	r.messages++
-	k := digestOf(digest{}, key)
+	k, change := digestChange(key, id)
 	floor, known := r.floors[k]
 	if passed {
 		if known {
@@ -42,7 +47,6 @@ func (r *replay) add(key, id string, passed bool) {
 		}
 		return
 	}
-	change := digestOf(k, id)
 	if r.changes[change] == 0 && r.budget.Add(-1) < 0 {
 		r.overflow = true
 		return
@@ -50,20 +54,25 @@ func (r *replay) add(key, id string, passed bool) {
 	r.changes[change], r.floors[k] = r.messages, floor
 }
 
-// skip reports whether to omit the connector's next message. If not, it must be published.
-func (r *replay) skip(key, id string) bool {
-	k := digestOf(digest{}, key)
-	floor, known := r.floors[k]
-	if !known {
-		return false
-	}
-	change := digestOf(k, id)
+// remove forgets a change, and returns the index of its last copy, or 0.
+func (r *replay) remove(change digest) int64 {
 	index := r.changes[change]
 	delete(r.changes, change)
-	if index <= floor {
-		r.floors[k] = math.MaxInt64
-		return false
+	return index
+}
+
+// skip reports whether to omit the connector's next message. If not, it must be published, even
+// if it was found.
+func (r *replay) skip(key, change digest) (skip, found bool) {
+	floor, known := r.floors[key]
+	if !known {
+		return false, false
 	}
-	r.floors[k] = index
-	return true
+	index := r.remove(change)
+	if index <= floor {
+		r.floors[key] = math.MaxInt64
+		return false, index > 0
+	}
+	r.floors[key] = index
+	return true, true
 }

@@ -7,6 +7,10 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/internal/testenv/fuzztest"
 )
 
 // crashModel is one partition and a stream of changes, which are numbered from 0.
@@ -33,12 +37,13 @@ func (m *crashModel) runSession(end int, crash bool) {
 	for _, c := range slices.Concat(m.entries[start:]...) {
 		found.add(m.keys[c], strconv.Itoa(c), c < m.position)
 	}
-	s, part := &sink{}, &partition{replay: found}
+	s, part := &sink{Target: Target{Logger: zap.NewNop()}}, &partition{replay: found}
+	to := &topic{replaying: []*partition{part}}
 	before, batches, sent := len(m.entries), map[string]int{}, map[int]*pending{}
 	for c := m.position; c < end; c++ {
 		p := &pending{partition: part}
 		p.message.Key = m.keys[c]
-		if s.skip(p, &batchOf(change(m.keys[c], c)).Records[0]) {
+		if s.skip(p, &batchOf(change(m.keys[c], c)).Records[0], to) {
 			continue
 		}
 		if m.IntN(5) == 0 {
@@ -63,14 +68,14 @@ func (m *crashModel) runSession(end int, crash bool) {
 		if p := sent[m.position]; p != nil && !p.done.Load() {
 			break
 		} else if p != nil && p.movesMark {
-			marks.advance(0, p.entry, now)
+			marks.advance(0, p.entry)
 		}
 		delete(sent, m.position)
 	}
 	for _, p := range sent {
 		s.queue.link(p)
 	}
-	m.stored = marks.checkpoint(now, now, s.queue.acknowledged)
+	m.stored = marks.checkpoint(now, timeMark{time: now}, s.queue.acknowledged)
 }
 
 func TestReplay_CrashModel(t *testing.T) {
@@ -108,13 +113,17 @@ func TestReplay_RequiresKeyAndOrder(t *testing.T) {
 	r.add("a", "1", false)
 	r.add("b", "2", false)
 	r.add("c", "3", false)
-	if r.skip("b", "1") {
+	skip := func(key, id string) bool {
+		skipped, _ := r.skip(digestChange(key, id))
+		return skipped
+	}
+	if skip("b", "1") {
 		t.Error("skipped an id that was found with another key")
 	}
-	if r.skip("a", "") || r.skip("a", "1") {
+	if skip("a", "") || skip("a", "1") {
 		t.Error("skipped a snapshot row or the change after it")
 	}
-	if r.skip("c", "3") || !r.overflow {
+	if skip("c", "3") || !r.overflow {
 		t.Error("the budget was exceeded")
 	}
 }
@@ -123,21 +132,27 @@ func TestMarks_Bounded(t *testing.T) {
 	now, none := time.Unix(1_800_000_000, 0), new(queue).acknowledged
 	m := marks{partitions: map[partitionID]mark{}}
 	for i := range 5000 {
-		m.advance(hashPartition(strconv.Itoa(i)), entryID{1 << 30, 50_000}, now)
+		m.advance(partitionID(hashName(strconv.Itoa(i))), entryID{1 << 30, 50_000})
 	}
-	busy := hashPartition("77")
-	m.advance(busy, entryID{1 << 30, 50_001}, now)
-	text := m.checkpoint(now, now, none)
-	if got, ok := parseMarks(text); !ok || len(text) > 4096 || got.partitions[busy] != m.partitions[busy] || !got.since.Equal(now) {
-		t.Errorf("%d bytes, valid %v, since %v, busiest partition %v", len(text), ok, got.since, got.partitions[busy])
-	}
-	later := now.Add(2 * maxClockSkew)
-	if got, ok := parseMarks(m.checkpoint(later, later, none)); !ok || len(got.partitions) > 0 {
-		t.Errorf("%d idle marks remain, valid %v", len(got.partitions), ok)
+	busy := partitionID(hashName("77"))
+	m.advance(busy, entryID{1 << 30, 50_001})
+	text := m.checkpoint(now, timeMark{time: now}, none)
+	if got, ok := parseMarks(text); !ok || len(text) > 4096 || got.partitions[busy].entry != 50_001 || !got.since.time.Equal(now) {
+		t.Errorf("%d bytes, valid %v, since %v, latest partition %v", len(text), ok, got.since, got.partitions[busy])
 	}
 	for _, text := range []string{"", "!", "AQ", "AgA", "AYA", "AQAA"} {
 		if _, ok := parseMarks(text); ok {
 			t.Errorf("accepted %q", text)
 		}
 	}
+}
+
+func FuzzParseMarks(f *testing.F) {
+	fuzztest.Run(f, func(t *testing.T, text string) {
+		t.Helper()
+		m, _ := parseMarks(text)
+		if again, ok := parseMarks(m.encode()); !ok || again.since.session != m.since.session || len(again.partitions) != min(len(m.partitions), maxMarks) {
+			t.Errorf("%+v became %+v", m, again)
+		}
+	}, (&marks{endedBy: 3, partitions: map[partitionID]mark{1 << 60: {entryID{5, 300}, 1}, 2: {}}}).encode())
 }

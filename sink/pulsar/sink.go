@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
@@ -20,27 +21,34 @@ import (
 // background.
 const closeTimeout = 2 * time.Second
 
+// productPrefix begins every producer name.
+const productPrefix = "cdcd-"
+
 var errClosed = errors.New("pulsar: the sink is closed")
 
 // sink is one session's connection to Pulsar.
 type sink struct {
 	Target
-	hooks   target.Hooks
-	owner   target.Owner
-	client  *client
-	options pulsar.ProducerOptions
-	limits  sizeLimits
+	hooks      target.Hooks
+	owner      target.Owner
+	client     *client
+	options    pulsar.ProducerOptions
+	limits     sizeLimits
+	batchDelay time.Duration
+	session    uint64
 
 	ctx  context.Context //nolint:containedctx // the session's lifetime; its cause is the first error
 	fail context.CancelCauseFunc
 
 	// inUse is read-locked during calls to the library, which panics if a producer is closed
 	// during a send. It stays locked after the session ends.
-	inUse     sync.RWMutex
-	producers sync.Map // the set of open pulsar.Producer values
+	inUse         sync.RWMutex
+	producers     sync.Map // the set of open pulsar.Producer values
+	producerCount atomic.Int64
 
-	topics   map[string][]*partition // used only by Append and Commit
+	topics   map[string]*topic // used only by Append and Commit
 	recovery recovery
+	settled  atomic.Pointer[commit] // the last reported commit, unless messages follow it
 	queue    queue
 	pool     sync.Pool // holds *pending values
 
@@ -53,7 +61,7 @@ type sink struct {
 }
 
 func newSink(ctx context.Context, t Target, h target.Hooks) *sink {
-	s := &sink{Target: t, hooks: h, topics: map[string][]*partition{}, stopped: make(chan struct{}), released: make(chan struct{})}
+	s := &sink{Target: t, hooks: h, topics: map[string]*topic{}, stopped: make(chan struct{}), released: make(chan struct{})}
 	s.ctx, s.fail = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.queue.ready, s.queue.space = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.marks.partitions = map[partitionID]mark{}
@@ -137,9 +145,14 @@ func (s *sink) Takeover(ctx context.Context, o target.Owner) error {
 	if err != nil {
 		return err
 	}
-	s.owner, s.commits = o, grant.N
-	s.options.Name = fmt.Sprintf("cdcd-%.100s-%.100s-%d-%.10s", s.Cluster, s.Connector, grant.Session, rand.Text())
+	s.owner, s.commits, s.session = o, grant.N, grant.Session
+	s.options.Name = fmt.Sprintf("%s%d-%.10s", s.producerPrefix(), s.session, rand.Text())
 	return nil
+}
+
+// producerPrefix returns the part of a producer name that precedes the session number.
+func (s *sink) producerPrefix() string {
+	return fmt.Sprintf("%s%.100s-%.100s-", productPrefix, s.Cluster, s.Connector)
 }
 
 // Append implements [target.Writer].
@@ -148,36 +161,37 @@ func (s *sink) Append(ctx context.Context, b *format.Batch) error {
 		return s.err()
 	}
 	defer s.inUse.RUnlock()
-	var topic *format.Topic
-	var partitions []*partition
+	var current *format.Topic
+	var t *topic
+	now := time.Now()
 	for i := range b.Records {
-		if r := &b.Records[i]; r.Topic != topic {
-			if s.topics[r.Topic.Name] == nil {
-				if err := s.openTopics(ctx, b.Records[i:]); err != nil {
+		if r := &b.Records[i]; r.Topic != current {
+			if s.topics[r.Topic.Name].needsListing(now) {
+				if err := s.openTopics(ctx, b.Records[i:], now); err != nil {
 					return err
 				}
 			}
-			topic, partitions = r.Topic, s.topics[r.Topic.Name]
+			current, t = r.Topic, s.topics[r.Topic.Name]
 		}
-		if err := s.appendRecord(ctx, b, i, partitions); err != nil {
+		if err := s.appendRecord(ctx, b, i, t); err != nil {
 			return err
 		}
 	}
 	return s.err()
 }
 
-func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, partitions []*partition) error {
+func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, t *topic) error {
 	if err := s.CheckSize(ctx, b, i); err != nil {
 		return err
 	}
 	r, p := &b.Records[i], s.newPending()
 	key := s.setMetadata(&p.message, b, i)
-	n, ok := choosePartition(*r, key, len(partitions), s.Config.Murmur3)
+	n, ok := choosePartition(*r, key, len(t.partitions), s.Config.Murmur3)
 	if !ok {
-		return &target.PartitionError{Topic: r.Topic.Name, Partition: n, Count: len(partitions), Index: i}
+		return &target.PartitionError{Topic: r.Topic.Name, Partition: n, Count: len(t.partitions), Index: i}
 	}
-	p.partition = partitions[n]
-	if s.skip(p, r) {
+	p.partition = t.partitions[n]
+	if s.skip(p, r, t) {
 		if s.hooks.Skipped != nil {
 			s.hooks.Skipped(1)
 		}
@@ -187,12 +201,13 @@ func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, partiti
 	p.setPayload(b.Value(i))
 	p.bytes = pendingOverhead + len(key) + len(r.Headers) + cap(p.buffer)
 	p.slots = s.limits.countChunks(len(p.message.Payload))
-	for !s.queue.tryPush(p, s.Config.BufferBytes, s.options.MaxPendingMessages) {
+	p.large = r.Size() > int(s.options.BatchingMaxSize)
+	for !s.queue.tryPush(p, s.Config.BufferBytes) {
 		if err := s.await(ctx, s.queue.space); err != nil {
 			return err
 		}
 	}
-	p.partition.producer.SendAsync(s.ctx, &p.message, p.callback)
+	s.send(p)
 	return nil
 }
 
@@ -201,7 +216,7 @@ func (s *sink) Commit(_ context.Context, state event.State) error {
 	if err := s.err(); err != nil {
 		return err
 	}
-	s.queue.pushCommit(commit{state: state, since: s.advanceRecovery()})
+	s.queue.pushCommit(commit{state: state, since: s.advanceRecovery(), replaying: s.recovery.interrupted && s.recovery.newBytes == 0})
 	return nil
 }
 

@@ -30,6 +30,7 @@ type sinkTest struct {
 	state              event.State
 	confirmErr, health error
 	skipped            int
+	session            uint64
 }
 
 func newSinkTest(t *testing.T, b *pulsartest.Broker, settings ...string) *sinkTest {
@@ -47,7 +48,8 @@ func newSinkTest(t *testing.T, b *pulsartest.Broker, settings ...string) *sinkTe
 func (t *sinkTest) Confirm(context.Context) error { return t.confirmErr }
 
 func (t *sinkTest) Begin(context.Context, target.Claim) (target.Grant, error) {
-	return target.Grant{Session: 7, N: t.state.N}, nil
+	t.session++
+	return target.Grant{Session: t.session, N: t.state.N}, nil
 }
 
 func (t *sinkTest) must(errs ...error) {
@@ -113,13 +115,34 @@ func (t *sinkTest) runSession(committed, published int) {
 	t.close(s)
 }
 
+func (t *sinkTest) editMarks(edit func(*marks)) {
+	m, _ := parseMarks(t.state.Marks)
+	edit(&m)
+	t.state.Marks = m.encode()
+}
+
+// waitFor polls a condition that the broker establishes in the background.
+func (t *sinkTest) waitFor(what string, done func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+// admin sends a request about the topic t.
+func (t *sinkTest) admin(method, suffix, body string) string {
+	t.Helper()
+	return string(t.broker.Admin(t, method, "persistent/"+t.path("t")+suffix, body))
+}
+
 // expectChanges checks that the topic has each of count changes once, in order for each key.
-// The last one must not be chunked, or the library's reader waits for another message.
 func (t *sinkTest) expectChanges(count int) {
 	t.Helper()
 	all, seen := t.broker.Consume(t, t.path("t")), map[string]int{}
 	for _, m := range all {
-		if n, _ := strconv.Atoi(m.Properties()["cdcd.message.id"]); n/7 != seen[m.Key()] || !strings.HasPrefix(m.ProducerName(), "cdcd-x-c-7-") {
+		if n, _ := strconv.Atoi(m.Properties()["cdcd.message.id"]); n/7 != seen[m.Key()] || !strings.HasPrefix(m.ProducerName(), "cdcd-x-c-") {
 			t.Fatalf("message %d of key %s is change %d from %s", seen[m.Key()], m.Key(), n, m.ProducerName())
 		}
 		seen[m.Key()]++
@@ -172,34 +195,18 @@ func TestSink_RepeatedCrashes(t *testing.T) {
 	}
 }
 
-func TestSink_ReadBackIgnoresHistory(t *testing.T) {
-	c := newSinkTest(t, sharedBroker(t))
-	c.runSession(0, 10)
-	c.state.Marks = (&marks{since: time.Now().Add(time.Hour)}).encode()
-	if c.runSession(10, 10); c.skipped != 0 {
-		t.Errorf("read %d messages that precede the marks", c.skipped)
-	}
-
-	c.runSession(10, 20)
-	s := c.open()
-	s.recovery.stored = marks{since: c.broker.Consume(t, c.path("t"))[20].PublishTime().Add(maxClockSkew)}
-	if c.must(c.append(s, 10, 20)); c.skipped != 10 {
-		t.Errorf("skipped %d messages after a seek, want 10", c.skipped)
-	}
-	c.expectWarnings()
-}
-
 func TestSink_RecoveryHoldsTimeMark(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t), "client.memoryLimitBytes=10000")
 	old := time.Unix(1_000_000_000, 0)
-	c.state = event.State{N: 1, Marks: (&marks{since: old}).encode()}
+	c.runSession(0, 0)
+	c.editMarks(func(m *marks) { m.since.time = old })
 	s := c.open()
 	for n, held := range []bool{true, true, false} {
 		r := change("k", n)
 		r.value = strings.Repeat("x", 8000)
 		c.must(s.Append(t.Context(), batchOf(r)))
 		c.commit(s, uint64(n+1))
-		if m, _ := parseMarks(c.state.Marks); m.since.Equal(old) != held {
+		if m, _ := parseMarks(c.state.Marks); m.since.time.Equal(old) != held {
 			t.Errorf("after change %d, the time mark is %v", n, m.since)
 		}
 	}
@@ -208,7 +215,7 @@ func TestSink_RecoveryHoldsTimeMark(t *testing.T) {
 func TestSink_RecreatedTopic(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t))
 	c.runSession(10, 20)
-	c.broker.Admin(t, "DELETE", "persistent/"+c.path("t")+"?force=true", "")
+	c.admin("DELETE", "?force=true", "")
 	for range 2 {
 		c.runSession(10, 20)
 		c.expectWarnings(reasonDeleted)
@@ -218,20 +225,11 @@ func TestSink_RecreatedTopic(t *testing.T) {
 	}
 }
 
-// A reader that starts at a message's last chunk never delivers it.
-func TestSink_UnreadableLastEntry(t *testing.T) {
-	c := newSinkTest(t, sharedBroker(t), "producer.chunkingEnabled=true", "producer.chunkMaxMessageSize=2")
-	c.runSession(7, 7)
-	c.to.Config.Chunking, c.to.Config.Timeout = false, 200*time.Millisecond
-	c.must(c.open().openTopics(t.Context(), batchOf(change("k", 7)).Records))
-	c.expectWarnings(reasonUnreadable)
-}
-
 func TestSink_IdleDisconnect(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t))
 	s := c.open()
 	c.must(c.append(s, 0, 10), s.Flush(t.Context()))
-	c.broker.Admin(t, "PUT", "persistent/"+c.path("t")+"/unload", "")
+	c.admin("PUT", "/unload", "")
 	c.expectFailure(s, errDisconnected)
 	c.close(s)
 	c.to.Text = false // a producer without a schema may follow one with a schema
@@ -275,12 +273,14 @@ func (p *frozenProducer) SendAsync(context.Context, *pulsar.ProducerMessage, fun
 	p.sent++
 }
 
+func (*frozenProducer) FlushWithCtx(context.Context) error { return nil }
+
 func (p *frozenProducer) Close() { <-p.thaw }
 
 func TestSink_FrozenBroker(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t), "timeout=200", "client.memoryLimitBytes=10000")
 	s, p := c.open(), &frozenProducer{thaw: t.Context().Done()}
-	s.topics["t"] = []*partition{{producer: p}}
+	s.topics["t"] = &topic{partitions: []*partition{{producer: p, maxSlots: 100}}, listedAt: time.Now()}
 	s.producers.Store(p, nil)
 	err := errors.Join(c.append(s, 0, 1), s.Commit(t.Context(), event.State{}), c.append(s, 1, 100))
 	c.expectFailure(s, errTimeout)
@@ -314,7 +314,7 @@ func TestSink_LargestMessage(t *testing.T) {
 			c := newSinkTest(t, sharedBroker(t), "producer."+setting, "producer.maxPendingMessages=3")
 			c.broker.CreateTopic(t, c.path("t"), 0)
 			// A broker would fill its disk by retrying an entry that is too large for the bookie.
-			defer c.broker.Admin(t, "DELETE", "persistent/"+c.path("t")+"?force=true", "")
+			defer c.admin("DELETE", "?force=true", "")
 			s, b := c.open(), batchOf(testRecord{"t", string(noise[:20_000]), string(noise), []string{"h", string(noise[:20_000])}})
 			size := sort.Search(len(noise), func(n int) bool {
 				b.Records[0].ValueLen = int32(n + 1)
@@ -333,4 +333,38 @@ func TestSink_LargestMessage(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSink_TopicSizeLimitKeepsOrder(t *testing.T) {
+	c := newSinkTest(t, sharedBroker(t))
+	c.broker.CreateTopic(t, c.path("t"), 0)
+	c.admin("POST", "/maxMessageSize", "300000")
+	c.waitFor("the policy", func() bool { return c.admin("GET", "/maxMessageSize", "") == "300000" })
+	c.admin("PUT", "/unload", "") // loading applies the policy
+	records := []testRecord{change("0", 0), change("0", 7), change("0", 14), change("0", 21)}
+	for i, size := range []int{200_000, 400_000, 200_000, 200_000} {
+		records[i].value = strings.Repeat("x", size)
+	}
+	s := c.open()
+	if err := errors.Join(s.Append(t.Context(), batchOf(records...)), s.Flush(t.Context())); errorCode(err) != "NotAllowedError" {
+		t.Errorf("got %v, want the broker's rejection", err)
+	}
+	c.close(s)
+	c.expectChanges(1)
+}
+
+func TestSink_AddedPartitions(t *testing.T) {
+	c := newSinkTest(t, sharedBroker(t))
+	c.broker.CreateTopic(t, c.path("t"), 1)
+	s := c.open()
+	c.must(c.append(s, 0, 7))
+	c.admin("POST", "/partitions", "2")
+	s.topics["t"].listedAt = time.Time{}
+	c.must(c.append(s, 7, 14), s.Flush(t.Context()))
+	c.close(s)
+	if c.expectChanges(14); len(c.broker.Consume(t, c.path("t-partition-1"))) != 3 {
+		t.Error("the new partition did not receive its three keys")
+	}
+	c.runSession(7, 7)
+	c.expectWarnings(reasonMoved)
 }

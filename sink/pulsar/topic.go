@@ -3,13 +3,10 @@ package pulsar
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"time"
 
-	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/backoff"
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/panics"
@@ -19,64 +16,80 @@ import (
 
 const (
 	maxConcurrentOpens = 8
-	defaultMaxPending  = 4096 // per partition; the library allocates the queue in advance
-	defaultBatchBytes  = 128 << 10
+	listingInterval    = time.Minute // between checks for added partitions, as in the Java client
 )
 
-var errDisconnected = errors.New("the producer was disconnected")
-
-// partition is a partition of a topic, or a whole unpartitioned topic.
-type partition struct {
-	name     string
-	id       partitionID
-	producer pulsar.Producer
-	replay   *replay // nil if nothing remains to be skipped
-	slots    int     // queued messages or chunks; limited so that SendAsync never blocks
+type topic struct {
+	partitions []*partition
+	replaying  []*partition // the partitions that have a replay
+	listedAt   time.Time
 }
 
-func (s *sink) configureProducers() {
-	o := s.Config.producerOptions()
-	o.MaxReconnectToBroker = new(uint(0))
-	o.PartitionsAutoDiscoveryInterval = math.MaxInt64
-	o.MessageRouter = func(*pulsar.ProducerMessage, pulsar.TopicMetadata) int { return 0 }
-	o.MaxPendingMessages = cmp.Or(o.MaxPendingMessages, defaultMaxPending)
-	if s.Text {
-		o.Schema = pulsar.NewStringSchema(nil)
-	}
-	s.limits = applySizeLimits(s.client.maxMessageSize, &o)
-	s.options = o
+// needsListing reports whether t is nil, or should be checked for added partitions.
+func (t *topic) needsListing(now time.Time) bool {
+	return t == nil || now.Sub(t.listedAt) > listingInterval
 }
 
-// openTopics opens all partitions of the records' new topics. It confirms ownership after the
-// producers exist: a later owner then cannot have written to them.
-func (s *sink) openTopics(ctx context.Context, records []format.Record) error {
+func (t *topic) dropReplays(drop func(*replay) bool) {
+	t.replaying = slices.DeleteFunc(t.replaying, func(p *partition) bool {
+		if drop(p.replay) {
+			p.replay = nil
+		}
+		return p.replay == nil
+	})
+}
+
+// openTopics opens the new partitions of the records' topics.
+func (s *sink) openTopics(ctx context.Context, records []format.Record, now time.Time) error {
 	var names []string
 	for i := range records {
-		if name := records[i].Topic.Name; s.topics[name] == nil && !slices.Contains(names, name) {
+		if name := records[i].Topic.Name; s.topics[name].needsListing(now) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	topics := make([][]*partition, len(names))
+	added := make([][]*partition, len(names))
 	if err := s.runConcurrently(ctx, len(names), func(_ context.Context, i int) (err error) {
-		topics[i], err = s.listPartitions(names[i])
+		added[i], err = s.listPartitions(names[i])
 		return err
 	}); err != nil {
 		return err
 	}
-	all := slices.Concat(topics...)
+	keysMove := false
+	for i, name := range names {
+		if t := s.topics[name]; t != nil {
+			added[i] = added[i][min(len(t.partitions), len(added[i])):]
+			keysMove = keysMove || len(added[i]) > 0
+		}
+	}
+	if err := s.openPartitions(ctx, slices.Concat(added...)); err != nil {
+		return err
+	}
+	for i, name := range names {
+		t := cmp.Or(s.topics[name], &topic{})
+		t.partitions, t.listedAt = append(t.partitions, added[i]...), now
+		t.replaying = append(t.replaying, added[i]...)
+		t.dropReplays(func(r *replay) bool { return r == nil })
+		s.topics[name] = t
+	}
+	if keysMove {
+		return s.Flush(ctx) // a key's old partition receives its messages before the new one
+	}
+	return nil
+}
+
+// openPartitions confirms ownership after the producers exist: a later owner then cannot have
+// written to them.
+func (s *sink) openPartitions(ctx context.Context, all []*partition) error {
+	if len(all) == 0 {
+		return nil
+	}
 	if err := s.runConcurrently(ctx, len(all), func(_ context.Context, i int) error { return s.openProducer(all[i]) }); err != nil {
 		return err
 	}
 	if err := s.owner.Confirm(ctx); err != nil {
 		return fmt.Errorf("%w: %w", target.ErrNotOwner, err)
 	}
-	if err := s.recoverPartitions(ctx, all); err != nil {
-		return err
-	}
-	for i, name := range names {
-		s.topics[name] = topics[i]
-	}
-	return nil
+	return s.recoverPartitions(ctx, all)
 }
 
 // runConcurrently calls f for 0 to n-1. The library's requests cannot be canceled, so calls may
@@ -119,22 +132,7 @@ func (s *sink) listPartitions(topic string) ([]*partition, error) {
 	names, err := s.client.TopicPartitions(topic)
 	partitions := make([]*partition, len(names))
 	for i, name := range names {
-		partitions[i] = &partition{name: name, id: hashPartition(name)}
+		partitions[i] = &partition{name: name, id: partitionID(hashName(name)), largeKeys: map[string]bool{}}
 	}
 	return partitions, classify(topic, err)
-}
-
-func (s *sink) openProducer(p *partition) (err error) {
-	o := s.options
-	o.Topic = p.name
-	// Without reconnects, the library reports a disconnect only by requesting a backoff policy.
-	o.BackOffPolicyFunc = func() backoff.Policy {
-		s.fail(classify(p.name, errDisconnected))
-		return backoff.NewDefaultBackoff()
-	}
-	if p.producer, err = s.client.CreateProducer(o); err != nil {
-		return classify(p.name, err)
-	}
-	s.producers.Store(p.producer, nil)
-	return nil
 }
