@@ -180,6 +180,18 @@ func (q *queue) oldest() *partition {
 	return q.head.partition
 }
 
+// largest returns the partition and size of the largest unacknowledged value.
+func (q *queue) largest() (partition string, size int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for p := q.head; p != nil; p = p.next {
+		if !p.done.Load() && len(p.buffer) >= size {
+			partition, size = p.partition.name, len(p.buffer)
+		}
+	}
+	return partition, size
+}
+
 // acknowledged yields the partition and entry of each acknowledged message.
 func (q *queue) acknowledged(yield func(partitionID, entryID) bool) {
 	q.mu.Lock()

@@ -346,7 +346,7 @@ func TestSink_TopicSizeLimitKeepsOrder(t *testing.T) {
 		records[i].value = strings.Repeat("x", size)
 	}
 	s := c.open()
-	if err := errors.Join(s.Append(t.Context(), batchOf(records...)), s.Flush(t.Context())); errorCode(err) != "NotAllowedError" {
+	if err := errors.Join(s.Append(t.Context(), batchOf(records...)), s.Flush(t.Context())); err == nil || !strings.Contains(err.Error(), "/t: server error: NotAllowedError") || !strings.Contains(err.Error(), "400000 bytes") {
 		t.Errorf("got %v, want the broker's rejection", err)
 	}
 	c.close(s)

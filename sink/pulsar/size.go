@@ -3,7 +3,9 @@ package pulsar
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math"
+	"strings"
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
@@ -94,4 +96,18 @@ func (s *sink) CheckSize(_ context.Context, b *format.Batch, i int) error {
 		setting = "producer.maxPendingMessages*chunkMaxMessageSize"
 	}
 	return &target.TooLargeError{Topic: r.Topic.Name, Size: size, Limit: limit, Setting: setting, Index: i, Checksum: target.Checksum(b.Key(i), b.Value(i))}
+}
+
+// explainRejection adds the probable cause to an error about a topic's own size limit. The library
+// does not report which message the broker rejected.
+func (s *sink) explainRejection(err error) error {
+	const text = "Exceed maximum message size"
+	if !strings.Contains(err.Error(), text) {
+		return err
+	}
+	topic, size := s.queue.largest()
+	return &clientError{
+		topic, fmt.Errorf("%w (the largest unacknowledged value has %d bytes and is for this topic)", serverError("NotAllowedError", text), size),
+		remedy{true, "remove the topic's limit with pulsar-admin topicPolicies remove-max-message-size; dead letters and cdcd.large.values apply only above the broker's limit"},
+	}
 }

@@ -41,7 +41,7 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	t.Config.BufferBytes = cmp.Or(t.Config.BufferBytes, defaultBufferBytes)
 	t.Config.Timeout = cmp.Or(t.Config.Timeout, defaultTimeout)
 	s := newSink(ctx, t, h)
-	c, err := dial(ctx, t.Config, t.Logger, s.fail)
+	c, err := dial(ctx, t.Config, t.Logger, func(err error) { s.fail(s.explainRejection(err)) })
 	s.reportHealth(err)
 	if err != nil {
 		s.fail(err)
