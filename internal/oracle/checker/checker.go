@@ -180,7 +180,14 @@ func (h *history) checkInvariants(decided []decision, transactional bool) *Repor
 		r.Unchecked = append(r.Unchecked, h.uncheckedRanges()...)
 	}
 	found.add(checkAborted(h.log)...)
-	for _, check := range []func(*history) []Violation{checkLoss, checkDuplicates, checkOrder, checkAtomicity, checkBank} {
+	h.finishReport(r, checkLoss, checkDuplicates, checkOrder, checkAtomicity, checkBank)
+	return r
+}
+
+// finishReport runs the checks and checkFinal, and sets the report's violations and statistics.
+func (h *history) finishReport(r *Report, checks ...func(*history) []Violation) {
+	found := &h.log.found
+	for _, check := range checks {
 		found.add(check(h)...)
 	}
 	final, unchecked := checkFinal(h)
@@ -188,7 +195,6 @@ func (h *history) checkInvariants(decided []decision, transactional bool) *Repor
 	r.Unchecked = append(r.Unchecked, unchecked...)
 	r.Violations, r.Counts = found.list, found.counts
 	h.fillCounts(r)
-	return r
 }
 
 // uncheckedRanges describes the part of the state topic that compaction made impossible to

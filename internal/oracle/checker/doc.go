@@ -13,6 +13,8 @@
 // UTF-8 text columns are compared; other columns, including binary ones, are skipped. Each
 // record and change is reduced to about 64 bytes of hashes, so that millions fit into memory.
 //
+// RunPulsar fills the log from Pulsar topics instead, and omits the checks of Kafka transactions.
+//
 // The checker cannot verify:
 //
 //   - MariaDB text that contains a backslash, an x and two hexadecimal digits below 20, because

@@ -212,18 +212,29 @@ func checkDuplicates(h *history) []Violation {
 // change are ordered delete, tombstone, create. Each key must stay in one partition, so this
 // order also holds for each key.
 func checkOrder(h *history) []Violation {
+	return h.checkOrderWithin(func(*record) uint64 { return 0 })
+}
+
+// checkKeyOrder verifies I3 only for each key, because Pulsar's key-based batches reorder
+// different keys.
+func checkKeyOrder(h *history) []Violation {
+	return h.checkOrderWithin(func(r *record) uint64 { return r.key })
+}
+
+// checkOrderWithin compares the records of a partition that have the same scope.
+func (h *history) checkOrderWithin(scope func(*record) uint64) []Violation {
 	var out []Violation
 	for _, p := range h.log.parts {
-		var last *record
+		previous := map[uint64]*record{}
 		for i := range p.records {
 			r := &p.records[i]
 			if p.table < 0 || r.group < 0 {
 				continue
 			}
-			if last != nil && compareChanges(last, r) > 0 {
+			if last := previous[scope(r)]; last != nil && compareChanges(last, r) > 0 {
 				out = append(out, h.recordViolation(Order, p, r, "change %d comes after change %d of %s", r.seq, last.seq, h.groupName(last)))
 			}
-			last = r
+			previous[scope(r)] = r
 		}
 	}
 	return append(out, h.strayKeys()...)

@@ -62,6 +62,7 @@ type Report struct {
 	Producers         int // pairs of producer id and epoch
 	Sessions          int
 	States            int // committed state records
+	Batched           int // Pulsar messages that share their batch with another
 
 	Violations []Violation       // at most 20 of each invariant
 	Counts     map[Invariant]int // total number of violations of each invariant
@@ -85,10 +86,12 @@ func (r *Report) Check(t testing.TB) {
 
 // Summary returns the statistics in one line.
 func (r *Report) Summary() string {
-	return fmt.Sprintf("%d records (%d of a snapshot) of %d source transactions with %d changes, %d rolled back; "+
-		"%d Kafka transactions, %d aborted segments, %d producers, %d state records of %d sessions; violations: %v",
-		r.Records, r.Snapshot, r.SourceGroups, r.SourceChanges, r.RolledBack,
-		r.KafkaTransactions, r.Aborted, r.Producers, r.States, r.Sessions, r.Counts)
+	delivery := fmt.Sprintf("%d Kafka transactions, %d aborted segments, %d producers, %d state records", r.KafkaTransactions, r.Aborted, r.Producers, r.States)
+	if r.Batched > 0 {
+		delivery = fmt.Sprintf("%d batched Pulsar messages", r.Batched)
+	}
+	return fmt.Sprintf("%d records (%d of a snapshot) of %d source transactions with %d changes, %d rolled back; %s of %d sessions; violations: %v",
+		r.Records, r.Snapshot, r.SourceGroups, r.SourceChanges, r.RolledBack, delivery, r.Sessions, r.Counts)
 }
 
 // violations counts all violations and keeps the first maxViolations of each invariant.

@@ -275,9 +275,13 @@ func (s *script) mark(part int32, commit bool) {
 	})
 }
 
-// check decides; the tables hold what the source made of them.
 func (s *script) check() *Report {
 	s.log.finishReading()
+	return s.buildHistory().checkInvariants(s.decided, true)
+}
+
+// buildHistory derives the final tables from the source's changes.
+func (s *script) buildHistory() *history {
 	h := &history{source: s.source, log: s.log, tombstones: true, tables: make([]finalTable, 2)}
 	for i := range h.tables {
 		rows := map[uint64]int{}
@@ -292,5 +296,5 @@ func (s *script) check() *Report {
 			h.tables[i][row] = finalRow{count: n}
 		}
 	}
-	return h.checkInvariants(s.decided, true)
+	return h
 }
