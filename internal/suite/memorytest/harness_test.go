@@ -76,20 +76,31 @@ type fixture struct {
 	small    *kafkatest.Tail
 }
 
-func newFixture(t *testing.T, version mysqltest.Version, kafka *kafkatest.Cluster, mode string, s scenario) *fixture {
+// newServerFixture returns a fixture with an empty database and no daemon.
+func newServerFixture(t *testing.T, version mysqltest.Version, s scenario) *fixture {
 	t.Helper()
 	if runtime.GOOS != "linux" {
 		t.Skip("measuring memory requires Linux")
 	}
 	server := mysqltest.Start(t, version, mysqltest.Flags("--max-allowed-packet=1G", "--innodb-buffer-pool-size=1G", "--skip-innodb-doublewrite", "--sync-binlog=0"))
-	f := &fixture{scenario: s, t: t, server: server, database: server.Database(t)}
+	return &fixture{scenario: s, t: t, server: server, database: server.Database(t)}
+}
+
+func (f *fixture) baseProperties() map[string]string {
+	props := daemontest.Capturing(f.server, f.database, 1)
+	props["database.hostname"], props["database.port"], props["database.server.id"] = f.server.Host, strconv.Itoa(f.server.Port), "4040"
+	return props
+}
+
+func newFixture(t *testing.T, version mysqltest.Version, kafka *kafkatest.Cluster, mode string, s scenario) *fixture {
+	t.Helper()
+	f := newServerFixture(t, version, s)
 	f.exec("CREATE TABLE large (id INT PRIMARY KEY, name VARCHAR(9) DEFAULT 'old', v "+columns[s.column].sqlType+")",
 		"CREATE TABLE small (id SERIAL)")
 	schemas := httptest.NewServer(registry.NewMemory())
 	t.Cleanup(schemas.Close)
-	props := daemontest.Capturing(server, f.database, 1)
+	props := f.baseProperties()
 	maps.Copy(props, map[string]string{
-		"database.hostname": server.Host, "database.port": strconv.Itoa(server.Port), "database.server.id": "4040",
 		"snapshot.mode": "initial", "read.only": "true", "tombstones.on.delete": "true",
 		"provide.transaction.metadata": strconv.FormatBool(s.metadata),
 		"value.converter":              converters[s.format], "cdcd.large.values": mode,
