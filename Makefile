@@ -44,7 +44,7 @@ export AWS_EC2_METADATA_DISABLED = true
 .DEFAULT_GOAL := help
 
 help: ## list these commands
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-9s %s\n", $$1, $$2}'
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-15s %s\n", $$1, $$2}'
 
 demo: ## start MySQL and cdcd, change rows and print the events (DEMO_EXIT=1 exits after 20)
 	$(GO) run ./internal/tools/demo
@@ -84,6 +84,13 @@ chaos: fetch ## inject random faults into a three-node cluster (CHAOS_MINUTES, C
 
 failover: fetch ## measure failover times (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS per second, _BINLOG_MB)
 	CDCD_FAILOVER=1 $(GO) test ./internal/suite/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
+
+chaos-pulsar: fetch ## inject random faults into three nodes and a Pulsar broker (CHAOS_MINUTES, CDCD_SEED)
+	CDCD_TEST_ALL=1 CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) \
+		$(GO) test ./internal/suite/chaos -run '^TestPulsarChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
+
+failover-pulsar: fetch ## measure takeover times with Pulsar, from killed and frozen owners (CDCD_FAILOVER_KILLS)
+	CDCD_TEST_ALL=1 $(GO) test ./internal/suite/chaos -run '^TestPulsarTakeover$$' -count=1 -v -timeout=1h
 
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
 	CDCD_SCALE=1 $(GO) test ./internal/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
@@ -139,4 +146,4 @@ package: build ## build a tarball, a deb and an rpm in dist (FORMATS=deb builds 
 fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo test test-all combinations differential chaos failover scale parity lint fmt bench bench-quick build install package fetch
+.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale parity lint fmt bench bench-quick build install package fetch

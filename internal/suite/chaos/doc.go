@@ -14,5 +14,8 @@
 // TestMutants builds daemons with one bug each and requires that the bug is detected, to show
 // that the checks work.
 //
+// TestPulsarChaos injects random faults into three Pulsar-only nodes and their broker (make
+// chaos-pulsar). TestPulsarTakeover measures takeover times (make failover-pulsar).
+//
 // Longer variants run with CDCD_TEST_ALL=1 (make test-all).
 package chaos

@@ -74,7 +74,7 @@ func (w weather) run(t *testing.T, seed uint64) {
 	s := newStorm(t, server, kafkatest.StartPrompt(t, w.level, 1), w.binary(t), seed)
 	s.bank.Big = w.big
 	defer s.tally.Print(t)
-	stop := s.load(seed)
+	stop := startLoad(t, s.bank, seed)
 	for end := time.Now().Add(w.limit); time.Now().Before(end) && (s.tally.Total() < w.faults || int64(s.bank.Rows()) < w.rows); {
 		s.strike()
 	}

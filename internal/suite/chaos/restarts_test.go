@@ -37,7 +37,7 @@ func testRestarts(t *testing.T, config kafkatest.Config, times int) {
 	starts.Title = "brokers: from their start until they are in the cluster"
 	defer starts.Print(t)
 	defer s.tally.Print(t)
-	stop := s.load(seed)
+	stop := startLoad(t, s.bank, seed)
 	for s.tally.Total() < times {
 		s.restart(starts)
 		if p := s.d.Part(s.db); p.Phase == "failed" {

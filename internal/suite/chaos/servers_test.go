@@ -228,7 +228,7 @@ func (r *listRun) testLoad() {
 	tap, tally := watch.StartArrivalTracker(t, r.kafka, r.topic("ledger")), watch.NewTally()
 	defer tally.Print(t)
 	r.must(b.Fill(t.Context()))
-	stop := (&storm{t: t, bank: b}).load(daemontest.Seed(t))
+	stop := startLoad(t, b, daemontest.Seed(t))
 	arrival := func(id int) (at time.Time) {
 		r.d.Until(90*time.Second, "a new transaction arrived", func() (ok bool) { at, ok = tap.Arrived(id); return ok })
 		return at

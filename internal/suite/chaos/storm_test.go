@@ -67,16 +67,17 @@ func newStorm(t *testing.T, server *mysqltest.Server, kafka *kafkatest.Cluster, 
 
 func (s *storm) topic(table string) string { return s.db + "." + s.db + "." + table }
 
-// load has the bank at work; the function that it returns ends it.
-func (s *storm) load(seed uint64) (stop func()) {
-	ctx, cancel := context.WithCancel(s.t.Context())
+// startLoad runs the bank's workload until stop is called.
+func startLoad(t *testing.T, b *bank.Bank, seed uint64) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- s.bank.Run(ctx, seed) }()
+	go func() { done <- b.Run(ctx, seed) }()
 	return func() {
-		s.t.Helper()
+		t.Helper()
 		cancel()
 		if err := <-done; err != nil {
-			s.t.Fatal(err)
+			t.Fatal(err)
 		}
 	}
 }

@@ -150,7 +150,7 @@ func TestArchiveOutage_KillsWhileDraining(t *testing.T) {
 
 // CDCD_OUTAGE_MB sets the size of the binlog that is written and purged during the outage.
 func TestArchiveOutage_Large(t *testing.T) {
-	megabytes := setting(t, "CDCD_OUTAGE_MB", 0)
+	megabytes := daemontest.Setting(t, "CDCD_OUTAGE_MB", 0)
 	if megabytes == 0 {
 		skipUnlessEverything(t)
 		megabytes = 200

@@ -18,11 +18,12 @@ import (
 
 // Config describes a test cluster.
 type Config struct {
-	Binary string // defaults to daemontest.Binary
-	Nodes  int    // defaults to 3
-	Timing string // cluster.timing, "" for the default
-	Kafka  *kafkatest.Cluster
-	MySQL  *mysqltest.Server // nil if the test registers connectors with their own addresses
+	Binary string             // defaults to daemontest.Binary
+	Nodes  int                // defaults to 3
+	Timing string             // cluster.timing, "" for the default
+	Kafka  *kafkatest.Cluster // nil for Pulsar-only nodes
+	Pulsar map[string]string  // the pulsar section of cdcd.yaml
+	MySQL  *mysqltest.Server  // nil if the test registers connectors with their own addresses
 	// KafkaRoundTrip is added to the round trip between each node and Kafka. Heal keeps it.
 	KafkaRoundTrip time.Duration
 	// Connectors maps connector names to properties. database.hostname and database.port are
@@ -75,9 +76,13 @@ func New(t testing.TB, c Config) *Cluster {
 // setUp creates a node's Kafka and MySQL proxies and its daemon.
 func (n *Node) setUp(c Config, listen string) {
 	n.t.Helper()
-	n.Kafka = proxy.StartKafka(n.t, c.Kafka.Brokers()...)
-	n.kafkaRoundTrip = c.KafkaRoundTrip
-	n.delayKafka(0)
+	var brokers []string
+	if c.Kafka != nil {
+		n.Kafka = proxy.StartKafka(n.t, c.Kafka.Brokers()...)
+		n.kafkaRoundTrip = c.KafkaRoundTrip
+		n.delayKafka(0)
+		brokers = n.Kafka.Brokers()
+	}
 	peers := map[string]string{n.ID: listen}
 	for id, p := range n.out {
 		peers[id] = p.Addr()
@@ -92,7 +97,7 @@ func (n *Node) setUp(c Config, listen string) {
 		host, port, _ = net.SplitHostPort(n.MySQL.Addr())
 	}
 	n.Daemon = daemontest.New(n.t, daemontest.Config{
-		Binary: c.Binary, Kafka: strings.Join(n.Kafka.Brokers(), ","), Connectors: withMySQLFromEnv(c.Connectors),
+		Binary: c.Binary, Kafka: strings.Join(brokers, ","), Pulsar: c.Pulsar, Connectors: withMySQLFromEnv(c.Connectors),
 		Node: n.ID, Listen: listen, Peers: peers, Cluster: section, CountKills: true,
 		Environment: []string{hostReference + "=" + host, portReference + "=" + port},
 	})

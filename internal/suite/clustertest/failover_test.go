@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cdcd/internal/oracle/watch"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -28,8 +29,8 @@ func TestFailover(t *testing.T) {
 	if os.Getenv("CDCD_FAILOVER") == "" {
 		t.Skip("runs only with CDCD_FAILOVER=1 (make failover)")
 	}
-	kills, stops, rolls := setting(t, "CDCD_FAILOVER_KILLS", 50), setting(t, "CDCD_FAILOVER_STOPS", 20), setting(t, "CDCD_FAILOVER_ROLLS", 5)
-	m := newMeasurement(t, setting(t, "CDCD_FAILOVER_ROWS", 2000), setting(t, "CDCD_FAILOVER_BINLOG_MB", 920))
+	kills, stops, rolls := daemontest.Setting(t, "CDCD_FAILOVER_KILLS", 50), daemontest.Setting(t, "CDCD_FAILOVER_STOPS", 20), daemontest.Setting(t, "CDCD_FAILOVER_ROLLS", 5)
+	m := newMeasurement(t, daemontest.Setting(t, "CDCD_FAILOVER_ROWS", 2000), daemontest.Setting(t, "CDCD_FAILOVER_BINLOG_MB", 920))
 	stop := m.load()
 	for i := range kills {
 		m.fail(i%2 == 0, "killed", (*Node).Kill)

@@ -20,7 +20,7 @@ func TestMany(t *testing.T) {
 	if daemontest.Everything() {
 		connectors, tables = 200, 1000
 	}
-	connectors, tables = setting(t, "CDCD_MANY_CONNECTORS", connectors), setting(t, "CDCD_MANY_TABLES", tables)
+	connectors, tables = daemontest.Setting(t, "CDCD_MANY_CONNECTORS", connectors), daemontest.Setting(t, "CDCD_MANY_TABLES", tables)
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--max-connections=2000"))
 	db := server.Database(t)
 	create(t, server, db, tables)

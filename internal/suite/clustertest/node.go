@@ -13,7 +13,7 @@ import (
 type Node struct {
 	*daemontest.Daemon
 	ID    string
-	Kafka *proxy.Kafka // proxy in front of the brokers
+	Kafka *proxy.Kafka // proxy in front of the brokers; nil without Config.Kafka
 	MySQL *proxy.Proxy // proxy in front of the database server; nil without Config.MySQL
 
 	t       testing.TB
@@ -82,8 +82,10 @@ func (n *Node) delayKafka(d time.Duration) {
 // Heal removes the node's network faults.
 func (n *Node) Heal() {
 	n.forEachPeerProxy((*proxy.Proxy).Heal, (*proxy.Proxy).Heal)
-	n.Kafka.Heal()
-	n.delayKafka(0)
+	if n.Kafka != nil {
+		n.Kafka.Heal()
+		n.delayKafka(0)
+	}
 	if n.MySQL != nil {
 		n.MySQL.Heal()
 	}

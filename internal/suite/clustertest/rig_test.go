@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -25,20 +24,6 @@ import (
 )
 
 func TestMain(m *testing.M) { mysqltest.Wrap(m).Run() }
-
-// setting is a whole number from the environment, or what it is without.
-func setting(t *testing.T, name string, otherwise int) int {
-	t.Helper()
-	text := os.Getenv(name)
-	if text == "" {
-		return otherwise
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	return n
-}
 
 // rig is a cluster that captures a bank, with everybody who looks on.
 type rig struct {

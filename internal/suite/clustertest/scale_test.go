@@ -126,7 +126,7 @@ func (s *scale) usage(nodes []*Node) (u usage) {
 }
 
 func TestScale_Tables(t *testing.T) {
-	tables := setting(t, "CDCD_SCALE_TABLES", 10_000)
+	tables := daemontest.Setting(t, "CDCD_SCALE_TABLES", 10_000)
 	s := newScale(t, 1, tables)
 	s.measure("first start and snapshot", s.Nodes, s.start)
 	s.measure("a change of each table", s.Nodes, func() { s.change(tables); s.arrive() })
@@ -136,7 +136,7 @@ func TestScale_Tables(t *testing.T) {
 }
 
 func TestScale_Connectors(t *testing.T) {
-	connectors := setting(t, "CDCD_SCALE_CONNECTORS", 200)
+	connectors := daemontest.Setting(t, "CDCD_SCALE_CONNECTORS", 200)
 	s := newScale(t, connectors, 1)
 	s.measure("first start and snapshot", s.Nodes, s.start)
 	one, others := s.Nodes[0], s.Nodes[1:]

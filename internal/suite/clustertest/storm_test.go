@@ -142,8 +142,8 @@ func (s *storm) run(faults int, limit time.Duration) {
 // under load: what the topics hold in the end is each transaction of the source
 // once, whole and in order.
 func TestChaos(t *testing.T) {
-	minutes := setting(t, "CDCD_CHAOS_MINUTES", 0)
-	o, faults, limit := options{brokers: setting(t, "CDCD_CHAOS_BROKERS", 1), small: true}, 16, 150*time.Second
+	minutes := daemontest.Setting(t, "CDCD_CHAOS_MINUTES", 0)
+	o, faults, limit := options{brokers: daemontest.Setting(t, "CDCD_CHAOS_BROKERS", 1), small: true}, 16, 150*time.Second
 	if minutes > 0 {
 		faults, limit = 0, time.Duration(minutes)*time.Minute
 	}

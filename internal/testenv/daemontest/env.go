@@ -24,3 +24,17 @@ func Seed(t testing.TB) uint64 {
 	t.Logf("CDCD_SEED=%d", n)
 	return n
 }
+
+// Setting returns an integer from the environment, or fallback if the variable is not set.
+func Setting(t testing.TB, name string, fallback int) int {
+	t.Helper()
+	text := os.Getenv(name)
+	if text == "" {
+		return fallback
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
