@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -218,7 +219,10 @@ func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 			c.Warnings = append(c.Warnings, f.LocateProperties(problem.Error()))
 			continue
 		}
-		c.Errors = append(c.Errors, f.LocateProperties(problem.Error()))
+		// One line of a Debezium Server file can set an option of all three converters.
+		if text := f.LocateProperties(problem.Error()); !slices.Contains(c.Errors, text) {
+			c.Errors = append(c.Errors, text)
+		}
 	}
 	switch {
 	case len(c.Errors) > 0:

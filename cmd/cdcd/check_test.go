@@ -126,7 +126,11 @@ func TestCheck_PublishedTopics(t *testing.T) {
 
 func TestCheck_DebeziumServer(t *testing.T) {
 	for _, sink := range []string{"kafka\ndebezium.sink.kafka.producer.bootstrap.servers=k:9092", "pulsar\ndebezium.sink.pulsar.client.serviceUrl=pulsar://p:6650"} {
-		for port, want := range map[string]string{"3306": "are not imported", "x": "p: refused: debezium.source.database.port (line 3): "} {
+		for port, want := range map[string]string{
+			"3306":                                "are not imported",
+			"x":                                   "p: refused: debezium.source.database.port (line 3): ",
+			"1\ndebezium.format.schemas.enable=x": "(line 4)",
+		} {
 			text := strings.Join([]string{
 				"debezium.sink.type=" + sink, "database.port=" + port,
 				"connector.class=MySql", "topic.prefix=p", "database.hostname=db", "database.user=u", "database.server.id=7",
@@ -136,7 +140,7 @@ func TestCheck_DebeziumServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out strings.Builder
-			if err := run(t.Context(), []string{"check", path}, &out, &out); (err != nil) != (port == "x") || !strings.Contains(out.String(), want) {
+			if err := run(t.Context(), []string{"check", path}, &out, &out); (err == nil) != (port == "3306") || strings.Count(out.String(), want) != 1 {
 				t.Errorf("%s: got %s, %v; want %s", sink, &out, err, want)
 			}
 		}

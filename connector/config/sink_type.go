@@ -47,6 +47,16 @@ func (p *parser) parseSinkType(c *Config) {
 	c.Delivery, c.Snapshot.Keyless = Disabled, KeylessAtLeastOnce
 	c.Large.Directory = "~" + pulsarType + "/"
 	p.refuseKafkaSettings()
+	p.warnJSONHeaders()
+}
+
+// warnJSONHeaders warns if cdcd's own headers get the JSON encoding that is the default for Pulsar.
+func (p *parser) warnJSONHeaders() {
+	for _, name := range []string{"cdcd.context.headers", property.Contracts} {
+		if p.v.Set(name) && strings.HasSuffix(p.v.Text("header.converter"), "JsonConverter") {
+			p.warn(name, "its headers become JSON in Pulsar's message properties; for plain values, use SimpleHeaderConverter as header.converter (debezium.format.header.class in a Debezium Server file)")
+		}
+	}
 }
 
 // writesText reports whether a converter's output is always UTF-8 text.

@@ -83,3 +83,12 @@ func TestSinkType_EmptyReferenceRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestSinkType_WarnsOfJSONContextHeaders(t *testing.T) {
+	for pairs, want := range map[string]bool{"": true, "header.converter=SimpleHeaderConverter": false, "cdcd.sink.type=kafka": false} {
+		_, warnings, err := Parse("shop", pulsarProps("cdcd.context.headers=traceparent "+pairs))
+		if err != nil || strings.Contains(fmt.Sprint(warnings), "become JSON") != want {
+			t.Errorf("%s: got %v, %v", pairs, warnings, err)
+		}
+	}
+}

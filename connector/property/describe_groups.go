@@ -28,7 +28,8 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			cdcd.contracts cdcd.contract.files`},
 		{"Pulsar", "LOW", `
 			cdcd.sink.type cdcd.sink.pulsar.tenant cdcd.sink.pulsar.namespace cdcd.sink.pulsar.client.serviceUrl
-			cdcd.sink.pulsar.client.authParams cdcd.sink.pulsar.producer.accessMode
+			cdcd.sink.pulsar.null.key cdcd.sink.pulsar.client.tlsTrustCertsFilePath cdcd.sink.pulsar.client.authPluginClassName
+			cdcd.sink.pulsar.client.authParams cdcd.sink.pulsar.producer.accessMode cdcd.sink.pulsar.producer.batcherBuilder
 			cdcd.sink.pulsar.producer.chunkingEnabled cdcd.sink.pulsar.producer.compressionType`},
 		{"Large Values", "LOW", `
 			cdcd.large.values cdcd.large.threshold.bytes cdcd.large.store.url cdcd.large.store.endpoint

@@ -52,7 +52,7 @@ func (a *authSettings) readToken() (string, error) {
 func (a *authSettings) readClientKey() (key clientKey, err error) {
 	text, err := a.readSecret()
 	if err == nil && (json.Unmarshal(text, &key) != nil || key.ID == "" || key.Secret == "") {
-		err = a.file.annotate(fmt.Errorf("%s must contain a JSON object with client_id and client_secret", a.file.path))
+		err = a.file.annotate(fmt.Errorf("%s must contain valid JSON with a non-empty client_id and client_secret", a.file.path))
 	}
 	return key, err
 }

@@ -37,7 +37,7 @@ var serverErrors = map[string]struct {
 }{
 	"UnknownError":                          {0, remedy{fix: fixBroker}},
 	"MetadataError":                         {1, remedy{fix: "check that the tenant and namespace exist, and that Pulsar's metadata store is available"}},
-	"PersistenceError":                      {2, remedy{fix: "check that enough bookies are writable"}},
+	"PersistenceError":                      {2, remedy{fix: "this is normal while a topic moves to another broker; if it continues, check that enough bookies are writable"}},
 	"AuthenticationError":                   {3, remedy{fix: "check client.authPluginClassName and client.authParams, and that the token or certificate has not expired"}},
 	"AuthorizationError":                    {4, remedy{fix: "check the tenant and namespace, and run pulsar-admin namespaces grant-permission TENANT/NAMESPACE --role ROLE --actions produce,consume"}},
 	"ConsumerBusy":                          {5, remedy{fix: "raise the topic's limit of consumers, because cdcd reads the topic after a restart"}},

@@ -27,6 +27,7 @@ func (c *Config) examine(ctx context.Context, needs target.Needs) target.Report 
 		e.checkTopics(ctx, needs.Topics)
 	}
 	e.checkBrokers(ctx)
+	e.Facts = append(e.Facts, "not checked: schemas, other producers and policies; without a retention policy, changes can repeat after a crash")
 	return e.Report
 }
 
