@@ -44,7 +44,7 @@ var errNoContracts = errors.New("cdcd.contracts requires release 0.3 on all node
 // checkContractLevel rejects contracts that an older node has accepted. That node ignores them, so
 // their topics would miss the changes that it reads after their backfill.
 func (s *session) checkContractLevel() error {
-	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level3 && len(s.cfg.Format.Contracts) > 0 {
+	if !s.isFinalized() && len(s.cfg.Format.Contracts) > 0 {
 		return errNoContracts
 	}
 	return nil

@@ -192,6 +192,11 @@ func (s *session) blockingQueries(request *event.Blocking) func(schema.ID) strin
 // are already finished. It uses a separate connection that rejects multi-statement queries. The
 // snapshot's own connections would execute such a query.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
+	for _, t := range request.Tables {
+		if t.Condition != 0 && slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return p.ID == t.ID && !p.Copied() }) {
+			return fmt.Errorf("snapshot table %s: %w", t.ID, event.ErrConditionLost)
+		}
+	}
 	query := s.blockingQueries(request)
 	if !slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
 		return nil

@@ -56,7 +56,7 @@ func classifyError(err error) (class string, retryable bool) {
 		return "fatal", false
 	case errors.Is(err, snapshot.ErrChanged), errors.Is(err, snapshot.ErrOld), errors.Is(err, snapshot.ErrWindow):
 		return "snapshot", true
-	case errors.Is(err, ErrUnavailable), errors.Is(err, errNoRevisions), errors.Is(err, errNoContracts):
+	case errors.Is(err, ErrUnavailable), errors.Is(err, errNoRevisions), errors.Is(err, errNoContracts), errors.Is(err, errNoMessageIDs):
 		return "cluster", true
 	case errors.Is(err, offsets.ErrStaleSession):
 		return "owner", true

@@ -48,6 +48,9 @@ func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*
 		}
 		h.covers = append(h.covers, c)
 	}
+	if p.Replay {
+		return h, nil
+	}
 	for _, t := range p.Tables {
 		h.tables[t.ID] = t.Parts
 	}

@@ -9,7 +9,6 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/offsets"
 	"cdcd/sink/target"
 )
 
@@ -20,7 +19,7 @@ func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, er
 	// Keep the stored key encoding until the cluster upgrade is finalized, because the
 	// connector may still move to a node that runs cdcd 0.2.
 	t.state.Keys = recordedKeys(t.known, t.last)
-	if store, ok := s.deps.Store.(Clustered); !ok || store.Level() >= offsets.Level3 {
+	if s.isFinalized() {
 		earlier := cmp.Or(t.state.Keys, inferKeys(t.known, t.last))
 		t.state.Keys = cmp.Or(s.cfg.Keys, earlier)
 		changed = t.state.Keys != earlier

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"os"
 	"strings"
 	"testing"
 
@@ -50,12 +52,28 @@ func TestMessageIDs_Replay(t *testing.T) {
 	for _, version := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(version), func(t *testing.T) {
 			t.Parallel()
-			testReplayedIDs(t, mysqltest.Start(t, version))
+			testReplayedIDs(t, mysqltest.Start(t, version), nil)
 		})
 	}
 }
 
-func testReplayedIDs(t *testing.T, srv *mysqltest.Server) {
+func TestMessageIDs_OtherServers(t *testing.T) {
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		t.Skip("starts servers of its own; runs only with CDCD_TEST_ALL=1")
+	}
+	t.Run("no GTIDs", func(t *testing.T) {
+		testReplayedIDs(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF")), nil)
+	})
+	for _, version := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+		t.Run("failover on "+string(version), func(t *testing.T) {
+			replica := mysqltest.Start(t, version, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
+			testReplayedIDs(t, mysqltest.Start(t, version, mysqltest.Own()), replica)
+		})
+	}
+}
+
+// testReplayedIDs compares the ids of several sessions. replica may be nil.
+func testReplayedIDs(t *testing.T, srv, replica *mysqltest.Server) {
 	t.Helper()
 	exec := func(statements string) {
 		srv.Exec(t, strings.Split(statements, "; ")...)
@@ -78,12 +96,20 @@ func testReplayedIDs(t *testing.T, srv *mysqltest.Server) {
 		t.Fatalf("first start: %+v", first)
 	}
 	start := l.state()
-	exec("BEGIN; INSERT INTO ids.a VALUES (1), (2); INSERT INTO ids.b VALUES (1), (2); UPDATE ids.b SET id = 3 WHERE id = 2; DELETE FROM ids.b WHERE id = 1; COMMIT; " +
+	exec("SET timestamp = 1700000000; BEGIN; INSERT INTO ids.a VALUES (1), (2); SET timestamp = 1700000005; INSERT INTO ids.b VALUES (1), (2); UPDATE ids.b SET id = 3 WHERE id = 2; DELETE FROM ids.b WHERE id = 1; COMMIT; " +
 		"XA START 'ids'; DELETE FROM ids.b WHERE id = 0; XA END 'ids'; XA PREPARE 'ids'; XA COMMIT 'ids'")
 	all := run(start, 11, `ids\..*`)
 	for id := range all.ids {
 		if end := l.state().Position; !all.replay.Expired(end)(id) {
 			t.Errorf("%s has not expired at %s", id, end)
+		}
+	}
+	if replica != nil {
+		replica.Follow(t, srv)
+		replica.CatchUp(t, srv)
+		srv = replica
+		if got := run(start, 11, `ids\..*`).ids; !maps.Equal(got, all.ids) {
+			t.Errorf("the replica's ids are %v, want %v", got, all.ids)
 		}
 	}
 	edited := run(start, 4, `ids\.b`, "skipped.operations", "c", "tombstones.on.delete", "false")

@@ -169,8 +169,10 @@ func describeArchived(found rewind.Result, tables []schema.ID) string {
 
 func summarizeRewind(found rewind.Result, pending *event.Signals) string {
 	text := fmt.Sprintf("The first transaction is %s, committed at %s.", found.Transaction, found.Committed.UTC().Format(time.RFC3339Nano))
-	if pending != nil && len(pending.Tables)+len(pending.Blocking) > 0 {
+	if pending.HasConditions() {
 		text += " Unfinished signal snapshots restart, except that those with a condition are cancelled."
+	} else if pending != nil && len(pending.Tables)+len(pending.Blocking) > 0 {
+		text += " Unfinished signal snapshots restart."
 	}
 	return text
 }

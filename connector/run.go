@@ -24,6 +24,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/internal/throttle"
+	"cdcd/offsets"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -38,7 +39,7 @@ type Deps struct {
 	OpenTopic incremental.TopicOpener // opens the Kafka signal topic; may be nil
 	Metrics   *Metrics
 	Logger    *zap.Logger
-	Key       property.Key // encrypts stored include and exclude lists that use references
+	Key       property.Key // encrypts stored signal conditions, and table lists that use references
 
 	// Reread returns the configuration with its ${...} references, such as passwords, resolved
 	// again. It is called before every session except the first. If it is nil, the
@@ -98,6 +99,10 @@ type Connector struct {
 	// delayed is set once snapshot.delay.ms has elapsed for the next blocking snapshot.
 	delayed bool
 
+	// renewsView is set if the initial snapshot's last view expired between tables, and the stored
+	// progress covers all published rows.
+	renewsView bool
+
 	// rowsAtFailure is the number of rows that the snapshot had read when it last failed with
 	// snapshot.ErrChanged.
 	rowsAtFailure int64
@@ -123,8 +128,9 @@ type Connector struct {
 	stability     progress.Stability
 	transactional atomic.Bool // the open sink writes in Kafka transactions
 
-	mu     sync.Mutex // guards status
-	status Status
+	mu           sync.Mutex // guards the fields below
+	status       Status
+	acknowledged event.State // the last state that a deduplicating sink has committed
 }
 
 // New returns a connector that is not running yet.
@@ -139,6 +145,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 		throttle: throttle.New(cfg.Snapshot.Limits),
 	}
+	c.inbox.Flush = c.flushSignal
 	c.servers, c.cfg.Servers = cfg.Servers, nil
 	if cfg.Archive != nil {
 		c.selector.Archive = &c.archive
@@ -156,6 +163,23 @@ func (c *Connector) Name() string { return c.cfg.Name }
 
 // Signal sends a signal to the connector; see [incremental.Inbox.Send].
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
+
+// flushSignal waits until raft has a committed signal, unless the sink has stored it. It outlasts ctx,
+// which a blocking snapshot ends, because the file channel would otherwise resend the signal.
+func (c *Connector) flushSignal(ctx context.Context) error {
+	if c.isTransactional() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	return c.deps.Store.Flush(ctx)
+}
+
+// isFinalized reports whether the store accepts the fields of [offsets.Level3].
+func (c *Connector) isFinalized() bool {
+	store, ok := c.deps.Store.(Clustered)
+	return !ok || store.Level() >= offsets.Level3
+}
 
 // The delay before a failed connector restarts grows from minBackoff to maxBackoff. The delay
 // is reset if the connector makes progress or runs longer than backoffResetAfter.
@@ -258,18 +282,6 @@ func madeProgress(before, after event.State) bool {
 	split, snapshot := rows(before)
 	laterSplit, laterSnapshot := rows(after)
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
-}
-
-// onCommit is called by the sink once the records up to connector state s are durable.
-func (c *Connector) onCommit(s event.State) {
-	c.deps.Store.Mirror(s)
-	c.deps.Metrics.recordCommit(s)
-	c.stability.RecordCommit(time.Now(), s, !c.transactional.Load() || c.keylessAtLeastOnce)
-	c.inbox.Durable(s.Signals)
-	if r := c.snapshot.Load(); r != nil {
-		r.markDurable(s)
-	}
-	c.updateStatus(func(st *Status) { st.State = s })
 }
 
 // recordRollback adds a source transaction to c.rolledBack if err reports that it was rolled

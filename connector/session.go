@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/conditions"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -28,6 +29,7 @@ type session struct {
 	watch     serverWatch
 	out       target.Sink
 	dedup     target.Deduplicator // the sink inside out, or nil if it needs no message ids
+	sealer    conditions.Sealer
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
 	backfill  *incremental.Backfill // nil without contracts and cdcd.snapshot.new.tables
@@ -62,6 +64,7 @@ func (s *session) run(ctx context.Context) (err error) {
 	if s.encoder, err = s.newEncoder(ctx); err != nil {
 		return err
 	}
+	s.sealer = conditions.Sealer{Connector: s.cfg.Name, Key: s.deps.Key, Logger: s.deps.Logger, Finalized: s.isFinalized}
 	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.onCommit, Health: s.setSinkHealth, Skipped: s.deps.Metrics.countReplayed})
 	if err != nil {
 		return err
@@ -81,6 +84,29 @@ func (s *session) run(ctx context.Context) (err error) {
 	}
 	defer s.at.close()
 	return s.contractTables(s.at.tracker).ExplainRows(s.captureChanges(ctx))
+}
+
+// onCommit is called by the sink once the records up to a connector state are durable.
+func (s *session) onCommit(state event.State) {
+	atomic, signals := s.isTransactional(), state.Signals
+	if !atomic {
+		if _, inRaft := s.deps.Store.(Clustered); inRaft {
+			state.Signals = s.sealer.Seal(signals)
+		}
+	}
+	s.deps.Store.Mirror(state)
+	state.Signals = signals
+	s.deps.Metrics.recordCommit(state)
+	s.stability.RecordCommit(time.Now(), state, !atomic || s.keylessAtLeastOnce)
+	s.inbox.Durable(signals)
+	if r := s.snapshot.Load(); r != nil {
+		r.markDurable(state)
+	}
+	s.updateStatus(func(st *Status) {
+		if st.State = state; s.dedup != nil {
+			s.acknowledged = state
+		}
+	})
 }
 
 // connect logs in to the server and checks its settings.

@@ -133,11 +133,28 @@ func (s *session) runInitialSnapshot(ctx context.Context) error {
 	}
 	s.deps.Logger.Info("starting the initial snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
 	s.at.snapshot.notices = s.initialNotices()
-	if err := s.publishSnapshotRows(ctx); err != nil {
+	if err := s.flushSnapshot(ctx, s.publishSnapshotRows(ctx)); err != nil {
 		return s.limitSnapshotRetries(addSnapshotFix(err, s.info), s.at.state.Snapshot.Rows)
 	}
 	s.deps.Logger.Info("initial snapshot completed", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.snapshot.Load().Status().Took()))
 	return retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
+}
+
+// flushSnapshot makes the initial snapshot's progress durable if its view has ended with the result
+// nil or [snapshot.ErrOld]. A deduplicating sink needs this, because a repeated row makes it repeat
+// the changes of that key. It returns the result, or the error of the flush.
+func (s *session) flushSnapshot(ctx context.Context, result error) error {
+	s.renewsView = false
+	if s.dedup == nil || result != nil && !errors.Is(result, snapshot.ErrOld) {
+		return result
+	}
+	if err := errors.Join(s.out.Flush(ctx), s.deps.Store.Flush(ctx)); err != nil {
+		return err
+	}
+	s.renewsView = result != nil && !slices.ContainsFunc(s.at.state.Snapshot.Tables, func(t *event.TableProgress) bool {
+		return !t.Copied() && (t.Begun() || t.Rows > 0)
+	})
+	return result
 }
 
 // publishSnapshotRows writes the rows of the open snapshot to the sink and stores the resulting
@@ -323,6 +340,10 @@ func progressTableIDs(p *event.Progress) (ids []schema.ID) {
 // resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
 // not read.
 func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) (err error) {
+	if s.dedup != nil && !s.renewsView {
+		b.state.Snapshot = new(*b.state.Snapshot)
+		b.state.Snapshot.Replay = true
+	}
 	// The pending backfills determine the snapshot's outputs, so they must be requested first.
 	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
 		if err := s.applyConfig(ctx, b); err != nil {

@@ -53,6 +53,7 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err := s.out.Takeover(ctx, t); err != nil {
 		return nil, err
 	}
+	t.done, t.state = true, s.restoreProgress(t.state)
 	if err := s.checkContractLevel(); err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 
 	"cdcd/connector/internal/messageid"
 	"cdcd/event"
-	"cdcd/offsets"
 	"cdcd/sink/target"
 )
 
@@ -35,6 +34,7 @@ type takeover struct {
 	state event.State         // the state to resume from; a zero Position means a first start
 
 	session        uint64 // the number of this session
+	done           bool   // the sink's Takeover has returned
 	abortsSnapshot bool   // the connector discards an unfinished earlier snapshot
 }
 
@@ -44,7 +44,7 @@ var _ target.Owner = (*takeover)(nil)
 // state from raft. Confirm runs before the previous producer is fenced and the state topic is
 // read. The state from raft therefore cannot be newer than the state from Kafka.
 func (t *takeover) Confirm(ctx context.Context) (err error) {
-	if err := t.store.Confirm(ctx); err != nil {
+	if err := t.store.Confirm(ctx); err != nil || t.done {
 		return err
 	}
 	t.known, err = t.store.Load(ctx)
@@ -78,7 +78,38 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 		t.state.ContractRevision = max(t.state.ContractRevision, c.Last.State.ContractRevision)
 	}
 	t.session, err = t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, lastKafkaSession(c))
+	if err == nil && !c.Transactional() {
+		err = t.reloadState(ctx)
+	}
 	return target.Grant{Session: t.session, N: t.state.N}, err
+}
+
+// reloadState adopts a state that the previous session stored before this one fenced it. Raft would
+// reject the commits that continue from an older state.
+func (t *takeover) reloadState(ctx context.Context) error {
+	now, err := t.store.Load(ctx)
+	if err == nil && now.State.N > t.state.N {
+		t.known, t.state = now, now.State
+	}
+	return err
+}
+
+// restoreProgress returns the stored state with the signal conditions that raft has encrypted. If this
+// connector committed that state to a deduplicating sink, it also restores the row keys: such a sink
+// ends the session at every disconnect, so a large table might never finish.
+func (s *session) restoreProgress(stored event.State) event.State {
+	s.mu.Lock()
+	own := s.acknowledged
+	s.mu.Unlock()
+	if stored.MessageEpoch == "" || own.MessageEpoch != stored.MessageEpoch || own.N != stored.N {
+		stored.Signals = s.sealer.Open(stored.Signals)
+		return stored
+	}
+	stored.Signals = own.Signals
+	if len(s.cfg.Format.Contracts) == 0 { // Progress.Replay would miss a contract's moved rows
+		stored.Snapshot = own.Snapshot
+	}
+	return stored
 }
 
 // errNoMessageIDs means that the cluster's storage format cannot store the epoch of message ids.
@@ -92,7 +123,7 @@ func (s *session) resumeSink(ctx context.Context, t *takeover) (fresh bool, err 
 		state.MessageEpoch, state.Marks = "", ""
 		return false, nil
 	}
-	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level3 {
+	if !s.isFinalized() {
 		return false, errNoMessageIDs
 	}
 	if fresh = state.MessageEpoch == "" || s.discardsPosition(*state); fresh {

@@ -16,6 +16,9 @@ type Progress struct {
 	// read completely in Views[0].
 	Tables []*TableProgress `json:"tables,omitempty"`
 	Rows   int64            `json:"rows"` // number of rows read so far
+	// Replay is set if an interrupted session may have published rows that Tables lists as unread or
+	// in a later view. The stream must then skip no change, or a deleted row would stay published.
+	Replay bool `json:"replay,omitempty"`
 }
 
 // View is a consistent read view in which a snapshot reads rows. It reflects every transaction

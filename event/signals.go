@@ -1,6 +1,7 @@
 package event
 
 import (
+	"errors"
 	"slices"
 
 	"cdcd/schema"
@@ -28,13 +29,21 @@ type Signals struct {
 	Blocking []*Blocking `json:"blocking,omitempty"`
 	// Backfill lists the backfills that wait for a place in one of the queues.
 	Backfill []Backfill `json:"backfill,omitempty"`
+	// Conditions is the encrypted list of the queued tables' conditions. It is set only in raft.
+	Conditions string `json:"conditions,omitempty"`
 }
+
+// ErrConditionLost means that a queued snapshot cannot resume, because raft lacks its condition.
+var ErrConditionLost = errors.New("the signal's condition was lost in a restart, because it was not stored or cluster.secret has changed; send the signal again")
 
 // Incremental is the progress of one table in an incremental snapshot. It is immutable.
 type Incremental struct {
 	ID     schema.ID `json:"id"`
 	Signal string    `json:"signal"` // ID of the signal that requested the snapshot
 	Filter string    `json:"filter,omitempty"`
+	// Condition replaces Filter in raft, and counts from 1 in [Signals.Conditions]. The table must not
+	// be read unless it is 0.
+	Condition int `json:"condition,omitempty"`
 	// Surrogate is the surrogate key column. Rows are ordered by it first, and then by the
 	// table's key. It is "" if there is none.
 	Surrogate string `json:"surrogate,omitempty"`
@@ -70,6 +79,30 @@ type Blocking struct {
 type BlockingTable struct {
 	ID     schema.ID `json:"id"`
 	Select string    `json:"select,omitempty"` // a complete SELECT statement; "" to read all rows
+	// Condition replaces Select in raft; see [Incremental.Condition].
+	Condition int `json:"condition,omitempty"`
+}
+
+// HasConditions reports whether a queued table has an unencrypted condition. s may be nil.
+func (s *Signals) HasConditions() bool {
+	return s.anyCondition(func(text string, _ int) bool { return text != "" })
+}
+
+// HasSealedConditions reports whether a queued table refers to s.Conditions. s may be nil.
+func (s *Signals) HasSealedConditions() bool {
+	return s.anyCondition(func(_ string, number int) bool { return number != 0 })
+}
+
+func (s *Signals) anyCondition(match func(text string, number int) bool) bool {
+	if s == nil {
+		return false
+	}
+	for _, b := range s.Blocking {
+		if slices.ContainsFunc(b.Tables, func(t BlockingTable) bool { return match(t.Select, t.Condition) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(s.Tables, func(t *Incremental) bool { return match(t.Filter, t.Condition) })
 }
 
 // Asked returns the next blocking snapshot, or nil if there is none.
@@ -93,8 +126,8 @@ func (s *Signals) WithAsked(b *Blocking) *Signals {
 }
 
 // WithoutKeys returns a copy of s without key values, for storage that must not contain row
-// data. The snapshot of an unfinished table then restarts from its first row. Tables with a
-// filter condition are removed from the queue, because the condition may contain row data too.
+// data. The snapshot of an unfinished table then restarts from its first row. Tables with an
+// unencrypted condition are removed from the queue, because the condition may contain row data too.
 func (s *Signals) WithoutKeys() *Signals {
 	if s == nil {
 		return nil
@@ -103,7 +136,7 @@ func (s *Signals) WithoutKeys() *Signals {
 	next.Tables, next.Blocking = nil, nil
 	for _, t := range s.Tables {
 		if t.Filter == "" {
-			next.Tables = append(next.Tables, &Incremental{ID: t.ID, Signal: t.Signal, Surrogate: t.Surrogate, Contract: t.Contract})
+			next.Tables = append(next.Tables, &Incremental{ID: t.ID, Signal: t.Signal, Condition: t.Condition, Surrogate: t.Surrogate, Contract: t.Contract})
 		}
 	}
 	for _, b := range s.Blocking {

@@ -139,7 +139,7 @@ func (s *State) mirrorOne(e Entry) error {
 		return err
 	}
 	if e.Offset.N < conn.offset.N {
-		return fmt.Errorf("%w: request is for Kafka commit %d of connector %s, stored offset is from commit %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
+		return fmt.Errorf("%w: request is for commit %d of connector %s, stored offset is from commit %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
 	}
 	conn.offset, conn.writer = normalizeOffset(e.Offset), conn.session
 	return nil

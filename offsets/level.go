@@ -21,8 +21,9 @@ const (
 	// the fields PutConnector.File and Offset.Revision.
 	Level2 Level = 2
 	// Level3 (release 0.3) adds the fields Offset.Keys, Offset.DeadLetters, Offset.MessageEpoch,
-	// Offset.Marks, Signals.Backfill, Signals.Handled, Split.Checksum and View.Window, and the schema
-	// history's lists entry. It also allows connector properties that older releases ignore.
+	// Offset.Marks, Progress.Replay, Signals.Backfill, Signals.Conditions, Signals.Handled,
+	// Split.Checksum and View.Window, and the schema history's lists entry.
+	// It also allows connector properties that older releases ignore.
 	Level3 Level = 3
 	Newest       = Level3
 )
@@ -72,7 +73,7 @@ func offsetLevel(o Offset) Level {
 	switch {
 	case o.Keys != "", len(o.DeadLetters) > 0, o.Split != nil && o.Split.Checksum != 0:
 		return Level3
-	case o.MessageEpoch != "", o.Marks != "":
+	case o.MessageEpoch != "", o.Marks != "", o.Signals.HasSealedConditions(), o.Snapshot != nil && o.Snapshot.Replay:
 		return Level3
 	case o.ContractRevision != 0, o.Split != nil && len(o.Split.ContractRows) > 0:
 		return Level3

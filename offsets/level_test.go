@@ -53,6 +53,14 @@ func TestNeeds_Keys(t *testing.T) {
 	}
 }
 
+func TestNeeds_DeduplicatingSink(t *testing.T) {
+	for _, o := range []Offset{{MessageEpoch: "e"}, {Marks: "m"}, {Snapshot: &event.Progress{Replay: true}}} {
+		if got := Needs(Mirror{Entries: []Entry{{Offset: o}}}); got != Level3 {
+			t.Errorf("%+v: got level %d, want 3", o, got)
+		}
+	}
+}
+
 func TestNeeds_DeadLetters(t *testing.T) {
 	o := Offset{N: 1, DeadLetters: []event.TableCount{{Events: 1}}}
 	if got := Needs(Mirror{Entries: []Entry{{Offset: o}}}); got != Level3 {

@@ -20,7 +20,7 @@ func (p *parser) parseDeadLetters(c *Config) {
 			p.warn(limit, "has no effect without "+deadLetterProperty)
 		}
 	case !topicname.Valid(topic):
-		p.fail(deadLetterProperty, "invalid topic name: Kafka allows 1 to 249 letters, digits, '.', '_' and '-'")
+		p.fail(deadLetterProperty, "invalid topic name: a name must have 1 to 249 letters, digits, '.', '_' and '-'")
 	case strings.HasPrefix(topic, "__"):
 		p.fail(deadLetterProperty, reservedTopic)
 	case slices.Contains(c.metadataTopics(), topic):

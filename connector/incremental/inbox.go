@@ -26,6 +26,9 @@ type Request struct {
 // Inbox passes signals from Kafka, a file or HTTP to the binlog stream, which applies them
 // between transactions. It is kept when the connector restarts after an error.
 type Inbox struct {
+	// Flush, if set, waits until the state passed to Durable survives a crash.
+	Flush func(context.Context) error
+
 	requests chan Request // unbuffered, so that a completed send means the stream received it
 	open     atomic.Bool  // a stream is receiving requests
 
@@ -107,6 +110,11 @@ func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
 	}
 	select {
 	case <-durable: // even if ctx has ended too
+		if b.Flush != nil {
+			if err := b.Flush(ctx); err != nil {
+				return fmt.Errorf("%w: %w", ErrUnsettled, err)
+			}
+		}
 		return applyErr
 	default:
 		return fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))

@@ -3,6 +3,7 @@ package incremental
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -147,7 +148,9 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	e.initialBlocking = len(e.signals.Blocking)
 	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
 	for _, t := range e.signals.Tables {
-		if t.After != nil {
+		if t.Condition != 0 {
+			e.failTable(t, fmt.Errorf("signal %s: %w", truncateForLog(t.Signal), event.ErrConditionLost))
+		} else if t.After != nil {
 			e.orders[t.ID] = cfg.Current(t.ID)
 		}
 	}

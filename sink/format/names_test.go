@@ -40,7 +40,7 @@ func TestTopicName(t *testing.T) {
 	f(renamed, "p", "shop$1", "orders", "p.shop.orders") // sanitised before
 	f(Naming{Rename: func(string) string { return "" }}, "p", "shop", "orders", "p.shop.orders")
 	f(Naming{Rename: func(string) string { return "a b" }}, "p", "shop", "orders",
-		`topic.replacement produces the invalid name "a b" for topic p.shop.orders: Kafka allows at most 249 letters, digits, '.', '_' and '-'`)
+		`topic.replacement produces the invalid name "a b" for topic p.shop.orders: a name can have at most 249 letters, digits, '.', '_' and '-'`)
 }
 
 func TestNames(t *testing.T) {

@@ -41,7 +41,7 @@ func (c *Config) tableTopic(id schema.ID) (string, error) {
 	case renamed == "":
 		return name, nil
 	case renamed != Naming{}.sanitiseTopic(renamed):
-		return "", fmt.Errorf("topic.replacement produces the invalid name %q for topic %s: Kafka allows at most %d letters, digits, '.', '_' and '-'", renamed, name, maxTopicLength)
+		return "", fmt.Errorf("topic.replacement produces the invalid name %q for topic %s: a name can have at most %d letters, digits, '.', '_' and '-'", renamed, name, maxTopicLength)
 	}
 	return renamed, nil
 }
@@ -56,7 +56,7 @@ func checkRoutedTopic(name string, fromRow bool) error {
 	if !fromRow {
 		shown = fmt.Sprintf("%.*q", maxTopicLength+1, name)
 	}
-	return fmt.Errorf("invalid topic name %s: Kafka allows 1 to %d letters, digits, '.', '_' and '-'; change the transform that routes the record, or add a RegexRouter after it",
+	return fmt.Errorf("invalid topic name %s: a name must have 1 to %d letters, digits, '.', '_' and '-'; change the transform that routes the record, or add a RegexRouter after it",
 		shown, maxTopicLength)
 }
 

@@ -1,9 +1,11 @@
 package messageid
 
 import (
+	"strings"
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/fuzztest"
 	"cdcd/sink/format"
 )
 
@@ -29,4 +31,19 @@ func TestExpired(t *testing.T) {
 	f(event.Position{Flavor: event.MySQL, GTIDs: event.GTIDText(uuid + ":1-9:tag:1")}, uuid+":tag:1", uuid+":tag:2")
 	f(event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-5")}, "0-1-5", "1-1-2")
 	f(event.Position{Flavor: event.MySQL, File: "b.000002", Offset: 400}, "b.000001:900", "b.000002:400")
+}
+
+// Any producer can write an id to a topic.
+func FuzzExpired(f *testing.F) {
+	positions := []event.Position{
+		{Flavor: event.MySQL, GTIDs: event.GTIDText(uuid + ":1")}, {Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-1")}, {File: "b.000001"},
+	}
+	fuzztest.Run(f, func(t *testing.T, id string) {
+		t.Helper()
+		for _, p := range positions {
+			if !Expired("e", p)(id) && !strings.HasPrefix(id, "e/") {
+				t.Errorf("foreign id %q has not expired at %s", id, p)
+			}
+		}
+	}, "e/"+uuid+":tag:2/s.0.v", "e/0-1-2/s.0.v", "e/b.000002:4/s.0.v")
 }

@@ -120,7 +120,7 @@ func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
 	case event.Commit:
 		return p.endTransaction(&i)
 	case event.Rollback:
-		return p.rollbackError(i)
+		return p.rollbackError(ctx, i)
 	case event.Notification:
 		return p.addNotification(ctx, i)
 	case event.Heartbeat:

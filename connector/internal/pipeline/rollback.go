@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -27,13 +28,19 @@ func (e *RollbackError) Error() string {
 
 // rollbackError returns the error for a source transaction that was rolled back. The error ends
 // this run of the connector, so that none of the transaction's rows are committed to Kafka.
-func (p *pipeline) rollbackError(r event.Rollback) error {
-	if !p.Atomic {
-		fix := "set exactly.once.support=required to prevent this"
-		if p.State.MessageEpoch != "" { // the target has no transactions
-			fix = "continue at that position with cdcd offsets reset"
-		}
-		return fmt.Errorf("transaction %s before %s: %w; %s (the published rows remain in the topics)", r.Group, r.Position, ErrUndecided, fix)
+func (p *pipeline) rollbackError(ctx context.Context, r event.Rollback) error {
+	if p.Atomic {
+		return &RollbackError{Group: r.Group, at: r.Position}
 	}
-	return &RollbackError{Group: r.Group, at: r.Position}
+	undecided := fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)
+	if p.State.MessageEpoch == "" {
+		return fmt.Errorf("%w; set exactly.once.support=required to prevent this (the published rows remain in the topics)", undecided)
+	}
+	to := fmt.Sprintf("%s:%d", r.Position.File, r.Position.Offset)
+	if r.Position.File == "" {
+		to = fmt.Sprint(r.Position.GTIDs)
+	}
+	// The reset would also skip earlier transactions that are undelivered.
+	p.rows, p.txn = 0, nil
+	return p.stopAfterDelivery(ctx, fmt.Errorf("%w; skip the transaction with cdcd offsets reset --to '%s', and snapshot its tables (rolled-back inserts may remain in the topics)", undecided, to))
 }

@@ -55,6 +55,9 @@ func (c *checker) checkArchive(srv *server, compress bool) (result, *violation) 
 		"cdcd.archive.enabled": "true", "cdcd.archive.store.url": "file://" + c.t.TempDir(),
 		"cdcd.archive.keys": base64.StdEncoding.EncodeToString(make([]byte, 32)),
 	}})
+	if c.addIDs {
+		c.epoch = testEpoch
+	}
 	if c.addContracts {
 		c.configuration = c.configuration.withContracts(newContractModel(c.workload, c.configuration.properties()))
 	}

@@ -7,6 +7,8 @@ import (
 	"cdcd/sink/format"
 )
 
+const testEpoch = "1-test"
+
 // checkMessageIDs runs the configuration as for a sink that deduplicates. The ids must be unique,
 // equal after a restart, and the only change to the records.
 func (c *checker) checkMessageIDs(base result) *violation {
@@ -14,7 +16,7 @@ func (c *checker) checkMessageIDs(base result) *violation {
 		return nil
 	}
 	cfg := c.configuration
-	c.epoch = "1-test"
+	c.epoch = testEpoch
 	defer func() { c.epoch = "" }()
 	res := c.start(c.workload, cfg.properties())
 	cmp := comparison{headers: regexp.MustCompile(`cdcd\.(message\.id|split)`)}
