@@ -28,6 +28,8 @@ type Mask struct {
 	// Signalled masks the binlog position and time in the rows of a snapshot that a signal
 	// started, because Debezium and cdcd read those rows at different moments.
 	Signalled bool
+	// ByKey ignores partitions and compares the order only within each key, as Pulsar requires.
+	ByKey bool
 }
 
 var (
@@ -225,7 +227,7 @@ func countSnapshotMarkers(rs []Record) map[string]int {
 func (m Mask) sortRecords(rs []Record) []Record {
 	out := slices.Clone(rs)
 	for i := range out {
-		if hasNoKey(out[i]) || hasRandomID(out[i]) {
+		if m.ByKey || hasNoKey(out[i]) || hasRandomID(out[i]) {
 			out[i].Partition = 0
 		}
 	}
@@ -233,6 +235,9 @@ func (m Mask) sortRecords(rs []Record) []Record {
 		order := cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		if order == 0 && m.Unordered {
 			return cmp.Or(cmp.Compare(m.maskKey(a), m.maskKey(b)), cmp.Compare(m.maskValue(a.Value), m.maskValue(b.Value)))
+		}
+		if order == 0 && m.ByKey {
+			return cmp.Compare(m.maskKey(a), m.maskKey(b))
 		}
 		return order
 	})

@@ -38,8 +38,8 @@ func TestGolden_Copied(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := &copiedBench{servers: map[bool]*mysqltest.Server{}, dbs: map[bool]*sql.DB{}, kafka: kafkatest.Fake(t, kfake.DefaultNumPartitions(1))}
-	for maria, version := range map[bool]mysqltest.Version{false: mysqltest.MySQL97, true: mysqltest.MariaDB1011} {
-		b.servers[maria] = mysqltest.Start(t, version, mysqltest.Own(), mysqltest.Flags(recordedID[version], "--max-connections=1000"))
+	for _, maria := range []bool{false, true} {
+		b.servers[maria] = golden.StartServer(t, maria, "--max-connections=1000")
 		b.servers[maria].MakeOdd(t)
 		b.servers[maria].Exec(t, "SET GLOBAL time_zone = 'SYSTEM'") // definitions tell of it, Debezium's too
 		b.dbs[maria] = b.servers[maria].DB(t)

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -11,26 +10,13 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 )
 
-// isWindow tells whether a record is of a row that Debezium, or cdcd, wrote into the
-// signal table around a chunk. Debezium writes two more at the end of a snapshot.
-func isWindow(r golden.Record) bool {
-	return r.Value != nil && strings.Contains(*r.Value, `"type":"snapshot-window-`)
-}
-
-// signalsOf prepares a case with signals: the recorded connector wrote windows, and the
-// topic of signals is here. It returns the records of that topic.
-func signalsOf(t *testing.T, c *golden.Case, kafka *kafkatest.Cluster) []golden.Record {
+// createSignalTopic creates the case's signal topic, if it has one, and points the case at it.
+func createSignalTopic(t *testing.T, c *golden.Case, kafka *kafkatest.Cluster) {
 	t.Helper()
-	if c.Config["signal.data.collection"] != "" {
-		c.Config["read.only"] = "false"
+	if topic := c.Config["signal.kafka.topic"]; topic != "" {
+		kafka.CreateTopic(t, topic, 1, nil)
+		c.Config["signal.kafka.bootstrap.servers"] = kafka.Bootstrap()
 	}
-	topic := c.Config["signal.kafka.topic"]
-	if topic == "" {
-		return nil
-	}
-	kafka.CreateTopic(t, topic, 1, nil)
-	c.Config["signal.kafka.bootstrap.servers"] = kafka.Bootstrap()
-	return c.Topic(topic)
 }
 
 // send puts signals into their topic when the first row has come.
