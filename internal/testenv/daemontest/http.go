@@ -30,7 +30,12 @@ func (d *Daemon) Do(method, path string) (code int, body string) {
 
 // Post sends a POST request. The status code is 0 if the daemon does not respond.
 func (d *Daemon) Post(path, text string) (code int, body string) {
-	return d.sendRequest(http.MethodPost, path, strings.NewReader(text), 15*time.Second)
+	return d.Send(http.MethodPost, path, text)
+}
+
+// Send sends a request with a body. The status code is 0 if the daemon does not respond.
+func (d *Daemon) Send(method, path, text string) (code int, body string) {
+	return d.sendRequest(method, path, strings.NewReader(text), 15*time.Second)
 }
 
 // HTTP returns the host:port of the daemon's HTTP API.
