@@ -94,7 +94,8 @@ func (x *expansion) evaluate(expression string, depth int) (string, error) {
 	e, inFile := x.config.entries[normalizeName(name)]
 	x.config.used[normalizeName(name)] = true
 	sanitized := notAlphanumeric.ReplaceAllString(name, "_")
-	for _, variable := range []string{name, sanitized, strings.ToUpper(sanitized)} {
+	upper := strings.ToUpper(sanitized)
+	for _, variable := range []string{name, sanitized, upper} {
 		if value, set := os.LookupEnv(variable); set {
 			return x.insertVariable(variable, value, depth)
 		}
@@ -108,7 +109,7 @@ func (x *expansion) evaluate(expression string, depth int) (string, error) {
 	case hasDefault:
 		x.usedDefault = true
 		return x.expand(fallback, depth)
-	case name != strings.ToUpper(sanitized): // probably a transform's placeholder, such as ${topic}
+	case name != upper: // probably a transform's placeholder, such as ${topic}
 		return "", errors.New("${…} names no property or environment variable" + escapeHint)
 	case x.resolve:
 		return "", errors.New("the environment variable is not set, and cdcd needs this value to read the file; set it, or write the value")

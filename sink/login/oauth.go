@@ -163,12 +163,17 @@ func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration
 	if g.AccessToken == "" {
 		return "", 0, errors.New("the response has no access_token; check that the URL is the token endpoint")
 	}
+	return g.AccessToken, g.lifetime(), nil
+}
+
+// lifetime returns expires_in, or else the time until the JWT's exp claim.
+func (g tokenResponse) lifetime() time.Duration {
 	seconds, err := strconv.ParseFloat(strings.Trim(string(g.ExpiresIn), `"`), 64)
 	if err != nil || seconds == 0 {
-		return g.AccessToken, time.Until(jwtExpiry(g.AccessToken)), nil // without expires_in, use the JWT's exp claim
+		return time.Until(jwtExpiry(g.AccessToken))
 	}
 	const year = 365 * 24 * 3600 // keeps the duration from overflowing
-	return g.AccessToken, time.Duration(min(seconds, year) * float64(time.Second)), nil
+	return time.Duration(min(seconds, year) * float64(time.Second))
 }
 
 // jwtExpiry returns a JWT's exp claim, or the zero time if it cannot be parsed.

@@ -165,14 +165,14 @@ func startIssuer(t *testing.T, keyPath string, newToken func() string) string {
 	server := httptest.NewTLSServer(mux)
 	t.Cleanup(server.Close)
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"token_endpoint":"%s/token"}`, server.URL)
+		_, _ = fmt.Fprintf(w, `{"token_endpoint":"%s/token"}`, server.URL)
 	})
 	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("client_id") != "cdcd" || r.FormValue("client_secret") != "hunter2" || r.FormValue("audience") != "pulsar" {
 			http.Error(w, `{"error":"invalid_client"}`, http.StatusUnauthorized)
 			return
 		}
-		fmt.Fprintf(w, `{"access_token":%q}`, newToken())
+		_, _ = fmt.Fprintf(w, `{"access_token":%q}`, newToken())
 	})
 	ca := writeTemp(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 	return fmt.Sprintf(`{"issuerUrl":%q,"privateKey":"file://%s","audience":"pulsar","trustCertsFilePath":%q}`, server.URL, keyPath, ca)

@@ -27,7 +27,7 @@ const (
 	fixBroker  = "if this continues, check the broker's log"
 	fixNetwork = "check that the brokers are running and reachable, at client.serviceUrl and at their advertised addresses"
 	fixQuota   = "consume or clear the backlog, or raise its quota with pulsar-admin namespaces set-backlog-quota"
-	fixOwner   = "wait until the broker drops the previous owner, or stop the other producer; set cdcd.sink.pulsar.producer.accessMode=Shared if several must write to the topic"
+	fixOwner   = "after a failover, wait until the broker drops the previous owner; if another connector or program writes to the topic, stop it, or set cdcd.sink.pulsar.producer.accessMode=Shared and accept duplicates"
 )
 
 // serverErrors lists the values of the protocol's ServerError that a producer or reader can get.

@@ -14,7 +14,7 @@ import (
 
 // Config holds a connector's Pulsar settings. Create it with [ParseProperties]. Printing a
 // Config reveals no secret.
-type Config struct {
+type Config struct { //nolint:recvcheck // Format must also apply to a value
 	ServiceURL        string // empty if client.serviceUrl is not set
 	Tenant, Namespace string
 	NullKey           string        // the message key of a record without a key

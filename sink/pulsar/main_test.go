@@ -36,7 +36,7 @@ func sharedBroker(t testing.TB) *pulsartest.Broker {
 		t.Skip("needs Pulsar")
 	}
 	p := &packageBroker
-	p.once.Do(func() { p.broker, p.err = pulsartest.Open(context.Background(), pulsartest.Config{}) })
+	p.once.Do(func() { p.broker, p.err = pulsartest.Open(context.WithoutCancel(t.Context()), pulsartest.Config{}) })
 	if errors.Is(p.err, fetch.ErrUnavailable) {
 		t.Skipf("cannot run Pulsar: %v", p.err)
 	}
