@@ -76,10 +76,11 @@ func checkSnapshots(c *connector) map[string]int {
 	})
 	c.awaitMessage("notifications", "Initial Snapshot", `"type":"COMPLETED"`)
 	const signal = `{"id":%q,"type":"execute-snapshot","data":{"data-collections":["snapshots.t"]}}` + "\n"
-	c.request(http.MethodPost, "/signals", fmt.Sprintf(signal, "http"))
-	c.awaitMessage("notifications", `"id":"http"`, `"type":"COMPLETED"`)
 	c.Write("signals", fmt.Sprintf(signal, "file"))
 	c.awaitMessage("notifications", `"id":"file"`, `"type":"COMPLETED"`)
+	// HTTP comes second, because it refuses signals until the connector streams.
+	c.request(http.MethodPost, "/signals", fmt.Sprintf(signal, "http"))
+	c.awaitMessage("notifications", `"id":"http"`, `"type":"COMPLETED"`)
 	c.exec(`INSERT INTO signals VALUES ('table', 'execute-snapshot', '{"data-collections":["snapshots.t"],"type":"blocking"}')`)
 	markers := []string{"last", "incremental", "incremental", "last"}
 	c.await("all snapshot rows arrived", func() bool { return len(c.read(c.tableTopic())) == len(markers) })
