@@ -53,7 +53,7 @@ type pulsarRig struct {
 	lastSkipped map[int]int // the last sample of the metric, by process id
 }
 
-func newPulsarRig(t *testing.T, keepAlive time.Duration) *pulsarRig {
+func newPulsarRig(t *testing.T, timing string, keepAlive time.Duration) *pulsarRig {
 	t.Helper()
 	if !daemontest.Everything() {
 		t.Skip("takes minutes; CDCD_TEST_ALL=1 (make test-all)")
@@ -75,7 +75,7 @@ func newPulsarRig(t *testing.T, keepAlive time.Duration) *pulsarRig {
 		r.broker.CreateTopic(t, r.topic(table.Name), pulsarPartitions[table.Name])
 	}
 	r.Cluster = clustertest.New(t, clustertest.Config{
-		MySQL: r.server, Pulsar: map[string]string{"client.serviceUrl": r.broker.ServiceURL, "namespace": r.namespace},
+		Timing: timing, MySQL: r.server, Pulsar: map[string]string{"client.serviceUrl": r.broker.ServiceURL, "namespace": r.namespace},
 		Connectors: map[string]map[string]string{r.db: daemontest.WithoutKafka(connector(r.server, r.server.Addr(), r.db, serverID(r.db), 1))},
 	})
 	t.Cleanup(r.report)

@@ -11,7 +11,7 @@ import (
 
 // TestPulsarChaos injects every kind of fault in shuffled rounds, and then resets the offsets.
 func TestPulsarChaos(t *testing.T) {
-	r := newPulsarRig(t, shortKeepAlive)
+	r := newPulsarRig(t, "wan", shortKeepAlive)
 	r.bank.Beside = r.server.Database(t)
 	stop := startLoad(t, r.bank, r.rng.Uint64())
 	r.awaitDelivery()
@@ -75,7 +75,7 @@ func (r *pulsarRig) checkOffsetReset() {
 func TestPulsarTakeover(t *testing.T) {
 	for _, keepAlive := range []time.Duration{defaultKeepAlive, shortKeepAlive} {
 		t.Run(fmt.Sprint("keepAlive=", keepAlive), func(t *testing.T) {
-			r := newPulsarRig(t, keepAlive)
+			r := newPulsarRig(t, "lan", keepAlive)
 			stop := startLoad(t, r.bank, r.rng.Uint64())
 			for range daemontest.Setting(t, "CDCD_FAILOVER_KILLS", 5) {
 				r.measureTakeover("owner killed", (*clustertest.Node).Kill, (*clustertest.Node).Start)
