@@ -17,8 +17,8 @@ import (
 
 const (
 	outageMinutes = 5
-	outageLimit   = allowance + 4*(32<<20) // the sink's queue, the client's copy, and the garbage of both
-	maxExtraFiles = 8                      // a connection leaked by each retry would exceed this
+	outageLimit   = allowance + 4*(32<<20+8<<20) // the sink and binlog queues, a copy of each, and as much garbage
+	maxExtraFiles = 8                            // a connection leaked by each retry would exceed this
 
 	// insertRows adds 200 kB. An outage accumulates 600 MB.
 	insertRows = `INSERT INTO item (v) WITH RECURSIVE s (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 100)
@@ -67,11 +67,13 @@ func TestMemory_PulsarOutage(t *testing.T) {
 				t.Fatal(err)
 			}
 			start := time.Now()
+			for _, bytes := range []int{outageLimit, 2 * outageLimit} { // the backlog must not fit into the limit
+				phase := fmt.Sprintf("%d MB are published", bytes/megabyte)
+				f.daemon.Until(3*time.Minute, phase, func() bool { return int(f.daemon.Metric(bytesMetric)) >= bytes })
+				f.checkUsage(phase)
+			}
 			f.awaitPosition()
 			f.checkUsage(fmt.Sprint("caught up in ", time.Since(start).Round(time.Second)))
-			if bytes := int64(f.daemon.Metric(bytesMetric)); bytes < 2*outageLimit {
-				t.Errorf("a backlog of %d MB is too small to test the limit", bytes/megabyte)
-			}
 			checker.RunPulsar(t, checker.Config{Server: f.server, Tables: tables}, checker.Pulsar{Broker: broker, Namespace: namespace}).Check(t)
 		})
 	}
