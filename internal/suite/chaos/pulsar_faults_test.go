@@ -113,6 +113,7 @@ func (r *pulsarRig) freezeAndUnload(owner *clustertest.Node) bool {
 func (r *pulsarRig) isolateOwner(owner *clustertest.Node) bool {
 	owner.CutRaft()
 	defer owner.Heal()
+	r.Until(recoveryTimeout, "another node owns the connector", func() bool { return r.Owner(r.db) != owner })
 	r.awaitDelivery()
 	return true
 }
