@@ -26,6 +26,7 @@ import (
 	"cdcd/offsets"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
+	"cdcd/snapshot"
 )
 
 // keylessStore omits row keys, like raft.
@@ -180,6 +181,24 @@ func TestRaftOnly_RowDeletedDuringInterruptedSnapshot(t *testing.T) {
 	r.expect(r.hasPublished("r4"), r.failure, "r1 r2")
 	r.exec("DELETE FROM t WHERE id = 1")
 	r.expect(func(s event.State) bool { return s.Snapshot == nil }, nil, "r2 r3 r4 d1")
+}
+
+// Only a view that expires between stored tables spares the stream from replaying changes.
+func TestRaftOnly_ViewRenewal(t *testing.T) {
+	f := func(result, flushErr error, table event.TableProgress, renews bool) {
+		t.Helper()
+		s := testSession(parsed(t), Deps{Store: &keylessStore{flushErr: flushErr}})
+		s.out, s.dedup, s.renewsView = discardingSink(nil), &raftOnly{}, !renews
+		s.at = &startPoint{state: event.State{Snapshot: &event.Progress{Tables: []*event.TableProgress{&table}}}}
+		if err := s.flushSnapshot(t.Context(), result); !errors.Is(err, cmp.Or(flushErr, result)) || s.renewsView != renews {
+			t.Errorf("got %v, renewsView=%t", err, s.renewsView)
+		}
+	}
+	f(snapshot.ErrOld, nil, event.TableProgress{}, true)
+	f(snapshot.ErrOld, nil, event.TableProgress{Rows: 1}, false)
+	f(snapshot.ErrOld, ErrUnavailable, event.TableProgress{}, false)
+	f(snapshot.ErrChanged, nil, event.TableProgress{}, false)
+	f(nil, ErrUnavailable, event.TableProgress{}, false)
 }
 
 func TestRaftOnly_SignalWaitsForRaft(t *testing.T) {
