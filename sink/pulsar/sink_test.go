@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"os"
+	"runtime/pprof"
 	"slices"
 	"sort"
 	"strconv"
@@ -290,20 +291,38 @@ func TestSink_FrozenBroker(t *testing.T) {
 	}
 }
 
-func TestSink_KilledBroker(t *testing.T) {
+// Each session ends with messages in flight. The library must not panic or keep a goroutine.
+func TestSink_BrokerFaults(t *testing.T) {
 	if os.Getenv("CDCD_TEST_ALL") == "" || os.Getenv("CDCD_TEST_PULSAR") != "" {
 		t.Skip("needs CDCD_TEST_ALL=1 and a private broker")
 	}
 	c := newSinkTest(t, pulsartest.Start(t, pulsartest.Config{}))
 	c.broker.CreateTopic(t, c.path("t"), 3)
-	s := c.open()
-	c.must(c.append(s, 0, 50_000))
-	c.broker.Kill()
-	c.expectFailure(s, errDisconnected)
-	c.close(s)
+	const sessions, step = 40, 2000
+	pprof.Do(t.Context(), pprof.Labels("test", "sessions"), func(ctx context.Context) {
+		for i := range sessions {
+			s := c.open()
+			c.must(c.append(s, int(c.state.Position.Offset), i*step))
+			c.must(s.Commit(ctx, event.State{Position: event.Position{Offset: uint64(i * step)}}), c.append(s, i*step, (i+2)*step))
+			switch {
+			case i == sessions-1:
+				c.broker.Kill()
+				c.expectFailure(s, errDisconnected)
+			case i%10 == 1:
+				c.must(c.broker.Freeze(), s.Close(), c.broker.Thaw())
+			}
+			c.close(s)
+		}
+	})
+	c.waitFor("the end of the sessions' goroutines", func() bool {
+		var profile strings.Builder
+		c.must(pprof.Lookup("goroutine").WriteTo(&profile, 1))
+		return !strings.Contains(profile.String(), `"test":"sessions"`)
+	})
 	c.must(c.broker.Restart(t.Context()))
-	c.runSession(60_000, 60_000)
-	c.expectChanges(60_000)
+	c.runSession((sessions+1)*step, (sessions+1)*step)
+	c.expectChanges((sessions + 1) * step)
+	c.expectWarnings()
 }
 
 func TestSink_LargestMessage(t *testing.T) {

@@ -3,6 +3,7 @@ package pulsar
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -101,13 +102,9 @@ func (s *sink) CheckSize(_ context.Context, b *format.Batch, i int) error {
 // explainRejection adds the probable cause to an error about a topic's own size limit. The library
 // does not report which message the broker rejected.
 func (s *sink) explainRejection(err error) error {
-	const text = "Exceed maximum message size"
-	if !strings.Contains(err.Error(), text) {
+	if !strings.Contains(err.Error(), "maximum message size") {
 		return err
 	}
 	topic, size := s.queue.largest()
-	return &clientError{
-		topic, fmt.Errorf("%w (the largest unacknowledged value has %d bytes and is for this topic)", serverError("NotAllowedError", text), size),
-		remedy{true, "remove the topic's limit with pulsar-admin topicPolicies remove-max-message-size; dead letters and cdcd.large.values apply only above the broker's limit"},
-	}
+	return classify(topic, fmt.Errorf("%w (the largest unacknowledged value has %d bytes and is for this topic)", errors.Unwrap(err), size))
 }
