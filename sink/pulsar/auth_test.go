@@ -74,6 +74,7 @@ func TestAuth_SecureBroker(t *testing.T) {
 				t.Errorf("found %v", r.Found)
 			default:
 				sendOneMessage(t, openTestProducer(t, config, c.class))
+				readOneEntry(t, config, "persistent://public/default/"+c.class)
 			}
 		})
 	}
@@ -233,4 +234,16 @@ func writeTemp(t *testing.T, content string) string {
 		t.Fatal(err)
 	}
 	return path
+}
+
+func readOneEntry(t *testing.T, config Config, topic string) {
+	t.Helper()
+	conn, err := dialTopic(t.Context(), config, &tokenSource{settings: config.auth}, topic)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.close()
+	if e, err := (&reader{probe: conn, topic: topic}).seek(t.Context(), entryID{-1, -1}, 1); e == nil {
+		t.Errorf("read no entry: %v", err)
+	}
 }

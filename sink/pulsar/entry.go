@@ -116,7 +116,7 @@ func (d *entryDecoder) decode(e *entry, visit func(key, id string)) error {
 	if err != nil {
 		return fmt.Errorf("decompress entry %s: %w", e.id, err)
 	}
-	const propertiesField, keyField, sizeField = 1, 2, 3 // of SingleMessageMetadata
+	const propertiesField, keyField, sizeField = 1, 2, 3 // fields of SingleMessageMetadata
 	for range count {
 		m, rest, ok := cutMetadata(data)
 		size := uint32(m.number(sizeField))

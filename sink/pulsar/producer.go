@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ const (
 	fullSizeProducers = 128
 	reducedMaxPending = 1024
 )
+
+const fixPreviousSession = "stop the connector's previous node, or wait until the broker drops it, within twice its keepAliveIntervalSeconds"
 
 var errDisconnected = errors.New("the producer was disconnected")
 
@@ -70,6 +73,9 @@ func (s *sink) openProducer(p *partition) (err error) {
 		return backoff.NewDefaultBackoff()
 	}
 	if p.producer, err = s.client.CreateProducer(o); err != nil {
+		if strings.Contains(err.Error(), "exclusive producer: "+s.producerPrefix()) {
+			return &clientError{p.name, err, remedy{fix: fixPreviousSession}}
+		}
 		return classify(p.name, err)
 	}
 	s.producers.Store(p.producer, nil)

@@ -15,7 +15,23 @@ import (
 	"cdcd/sink/format"
 )
 
-func dropPartitionMarks(m *marks) { clear(m.partitions) }
+// useLateTimeMark replaces the marks with a time mark that is an hour ahead.
+func (t *sinkTest) useLateTimeMark() {
+	t.editMarks(func(m *marks) { m.partitions, m.since = nil, timeMark{t.session, time.Now().Add(time.Hour)} })
+}
+
+func TestReadBack_IdleTopicEndsWithTombstone(t *testing.T) {
+	c := newSinkTest(t, sharedBroker(t))
+	s, tombstone := c.open(), change("0", 7)
+	tombstone.value = nullField
+	c.must(c.append(s, 1, 7), s.Flush(t.Context()), s.Append(t.Context(), batchOf(change("0", 0), tombstone)))
+	c.commit(s, 8)
+	c.close(s)
+	c.useLateTimeMark()
+	c.runSession(9, 9)
+	c.expectChanges(9)
+	c.expectWarnings()
+}
 
 func TestReadBack_Encodings(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t))
@@ -40,7 +56,7 @@ func TestReadBack_Encodings(t *testing.T) {
 	c.expectWarnings()
 }
 
-// The time mark is an hour ahead, as if the later sessions ran on a node with a slow clock.
+// The later sessions appear to run on a node with a slow clock.
 func TestReadBack_SearchDespiteClockSkew(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t), "producer.batchingEnabled=false")
 	for _, end := range []int{10, 20} {
@@ -49,7 +65,7 @@ func TestReadBack_SearchDespiteClockSkew(t *testing.T) {
 	}
 	c.runSession(33, 40)
 	c.admin("PUT", "/unload", "")
-	c.editMarks(func(m *marks) { m.partitions, m.since = nil, timeMark{c.session, time.Now().Add(time.Hour)} })
+	c.useLateTimeMark()
 	s := c.open()
 	c.must(c.append(s, 33, 45), s.Append(t.Context(), batchOf(testRecord{topic: "t", key: "no id"})), s.Flush(t.Context()))
 	c.close(s)
@@ -81,7 +97,7 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 		change             func(*sinkTest)
 	}{
 		"trimmed":                {10, 0, trim},
-		"trimmed without a mark": {10, 0, func(c *sinkTest) { trim(c); c.editMarks(dropPartitionMarks) }},
+		"trimmed without a mark": {10, 0, func(c *sinkTest) { trim(c); c.useLateTimeMark() }},
 		"trimmed after a stop":   {20, 0, trim},
 		"inactive after a stop":  {20, 0, remove},
 		"compacted but retained": {10, 10, compact},

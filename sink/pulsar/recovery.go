@@ -20,7 +20,7 @@ const maxReplayChanges = 800_000
 // The reasons why duplicates are possible.
 const (
 	reasonNoMarks  = "the stored position has no valid read-back marks"
-	reasonDeleted  = "messages published since the stored position may have been deleted"
+	reasonDeleted  = "messages published since the stored position may have been deleted; raise the retention with pulsar-admin namespaces set-retention"
 	reasonOverflow = "too many messages were published since the stored position"
 	reasonLate     = "the broker stored other messages after the read-back"
 	reasonOrder    = "a change must follow a message of its key that was published again"

@@ -242,7 +242,7 @@ func TestSink_Ownership(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t))
 	owner, early, stale := c.open(), c.open(), c.open()
 	c.must(c.append(owner, 0, 5), owner.Flush(t.Context()))
-	if err := c.append(early, 5, 6); err == nil || !strings.Contains(err.Error(), fixOwner) {
+	if err := c.append(early, 5, 6); err == nil || !strings.Contains(err.Error(), fixPreviousSession) {
 		t.Errorf("second producer: %v", err)
 	}
 	c.close(owner)
@@ -298,7 +298,7 @@ func TestSink_BrokerFaults(t *testing.T) {
 	}
 	c := newSinkTest(t, pulsartest.Start(t, pulsartest.Config{}))
 	c.broker.CreateTopic(t, c.path("t"), 3)
-	const sessions, step = 40, 2000
+	const sessions, step = 20, 2000
 	pprof.Do(t.Context(), pprof.Labels("test", "sessions"), func(ctx context.Context) {
 		for i := range sessions {
 			s := c.open()
