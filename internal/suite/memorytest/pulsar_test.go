@@ -17,8 +17,8 @@ import (
 
 const (
 	outageMinutes = 5
-	outageLimit   = allowance + 4*(32<<20+8<<20) // the sink and binlog queues, a copy of each, and as much garbage
-	maxExtraFiles = 8                            // a connection leaked by each retry would exceed this
+	outageLimit   = 350 * megabyte // with full queues, the memory levels off near 270 MB
+	maxExtraFiles = 8              // a connection leaked by each retry would exceed this
 
 	// insertRows adds 200 kB. An outage accumulates 600 MB.
 	insertRows = `INSERT INTO item (v) WITH RECURSIVE s (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 100)
