@@ -164,6 +164,40 @@ func (c *contest) runBacklog(t *testing.T, s shape, variants ...variant) {
 // time, which ends at a broker timestamp.
 const pollInterval = 100 * time.Millisecond
 
+// stopwatch holds the start of a measurement.
+type stopwatch struct {
+	began time.Time
+	used  time.Duration // the contestant's CPU time at began
+
+	rig   *rig
+	run   runner
+	known []string // the binlog dumps of other processes
+	dump  string   // the contestant's latest dump
+}
+
+// startStopwatch starts a contestant and its measurement.
+func (r *rig) startStopwatch(t *testing.T, run runner) *stopwatch {
+	t.Helper()
+	w := &stopwatch{rig: r, run: run, known: r.dumps(t), began: time.Now()}
+	run.start()
+	return w
+}
+
+// resetUnlessReading restarts the measurement and returns true, unless the dump that the previous
+// call found is still open. cdcd's retention check opens short dumps.
+func (w *stopwatch) resetUnlessReading(t *testing.T) bool {
+	t.Helper()
+	now, dumps := time.Now(), w.rig.dumps(t)
+	if slices.Contains(dumps, w.dump) {
+		return false
+	}
+	w.began, w.used = now, w.run.used()
+	if i := slices.IndexFunc(dumps, func(id string) bool { return !slices.Contains(w.known, id) }); i >= 0 {
+		w.dump = dumps[i]
+	}
+	return true
+}
+
 // drain measures a contestant from its first binlog read, or the snapshot request, until the last
 // record is committed. It then passes the records to visit, which may be nil.
 func (r *rig) drain(t *testing.T, run runner, j job, records int, visit func(*kgo.Record)) measures {
@@ -172,26 +206,19 @@ func (r *rig) drain(t *testing.T, run runner, j job, records int, visit func(*kg
 	from := r.kafka.endOffsets(t, j.topic())
 	r.setDelays(j.network)
 	runtime.GC() // so that the harness does not collect during the run
-	known, began, before := r.dumps(t), time.Now(), time.Duration(0)
-	run.start()
-	dump, written := "", 0
+	watch, written := r.startStopwatch(t, run), 0
 	daemontest.Until(t, runTimeout, fmt.Sprintf("%d records in %s", records, j.topic()), run.Done(), func() bool {
 		if j.snapshot || written > 0 {
 			time.Sleep(pollInterval)
-		} else if now, dumps := time.Now(), r.dumps(t); !slices.Contains(dumps, dump) {
-			// Restart the clock until a dump stays open: cdcd's retention check opens short ones.
-			began, before = now, run.used()
-			if i := slices.IndexFunc(dumps, func(id string) bool { return !slices.Contains(known, id) }); i >= 0 {
-				dump = dumps[i]
-			}
+		} else if watch.resetUnlessReading(t) {
 			return false
 		}
 		written = sumOffsets(r.kafka.endOffsets(t, j.topic()))
 		return written >= records
 	})
-	used := run.used() - before
+	used := run.used() - watch.used
 	r.kafka.Settle(t) // so that the consumer does not compete with the last commit
-	took := r.kafka.consume(t, from, records, visit).Sub(began)
+	took := r.kafka.consume(t, from, records, visit).Sub(watch.began)
 	peak := megabytes(t, run)
 	run.stop()
 	r.kafka.DeleteTopics(t, j.topic())

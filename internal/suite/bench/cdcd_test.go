@@ -57,10 +57,15 @@ func (c cdcd) newDaemon(t *testing.T, r *rig, j job) *daemon {
 		props["table.exclude.list"] = ".*"
 		props["cdcd.contracts"] = fmt.Sprintf(ordersContract, j.topic(), database, j.table, j.snapshot)
 	}
-	return &daemon{t: t, Daemon: daemontest.New(t, daemontest.Config{
-		Binary: c.binary, Environment: c.environment, Kafka: strings.Join(r.brokerAddrs(j.network), ","),
-		Connectors: map[string]map[string]string{j.name: props},
-	})}
+	config := daemontest.Config{Binary: c.binary, Environment: c.environment, Pulsar: j.pulsar}
+	if j.pulsar == nil {
+		config.Kafka = strings.Join(r.brokerAddrs(j.network), ",")
+	} else {
+		props = daemontest.WithoutKafka(props)
+		delete(props, "exactly.once.support")
+	}
+	config.Connectors = map[string]map[string]string{j.name: props}
+	return &daemon{t: t, Daemon: daemontest.New(t, config)}
 }
 
 type daemon struct {

@@ -19,12 +19,12 @@ var (
 	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
 	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
-	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, plain}, ","), "comma-separated contestants")
+	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
 	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
 	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 
-// smokeSelection omits the benchmarks that differ from another only in their parameters.
+// smokeSelection omits Pulsar, and the benchmarks that differ from another only in their parameters.
 const smokeSelection = "Backlog|Snapshot|Start|Idle|kafka=2ms|database=20?ms|rate=1000|Archive/shape=sparse1"
 
 // TestContest runs the benchmarks sequentially, so that each backlog is at the end of the binlog.
@@ -54,6 +54,7 @@ func TestContest(t *testing.T) {
 		c.runIdle(t)
 	}
 	c.runArchive(t)
+	c.runPulsar(t)
 	c.runReplicated(t)
 	// These run last, because their tables and topics would slow down the other benchmarks.
 	c.runTables(t, 500, network{database: 2 * time.Millisecond}, usesLZ4)
@@ -76,6 +77,7 @@ type contest struct {
 	*report
 
 	entrants []entrant
+	servers  []string // the selected variants of Debezium Server, which write only to Pulsar
 	selected func(benchmark string) bool
 }
 
@@ -93,7 +95,11 @@ func newContest(t *testing.T) *contest {
 	}
 	c := &contest{rig: newRig(t), report: newReport(os.Stdout), selected: selection.MatchString}
 	for by := range strings.SplitSeq(*names, ",") {
-		c.entrants = append(c.entrants, entrant{by, c.newContestant(t, by)})
+		if by == debeziumServer || by == tunedServer {
+			c.servers = append(c.servers, by)
+		} else {
+			c.entrants = append(c.entrants, entrant{by, c.newContestant(t, by)})
+		}
 	}
 	c.printMachine()
 	return c
@@ -129,7 +135,7 @@ func (r *rig) newContestant(t *testing.T, name string) contestant {
 		props["producer.override.enable.idempotence"] = "true"
 		return newConnect(t, r, props)
 	case plain:
-		return buildProgram(t)
+		return program{buildProgram(t, plain)}
 	}
 	for prefix, property := range map[string]string{"cdcd-interval-": "cdcd.commit.interval.ms", "cdcd-threads-": "snapshot.max.threads"} {
 		if value, ok := strings.CutPrefix(name, prefix); ok {

@@ -22,6 +22,9 @@ const (
 	tuned       = "debezium-tuned"
 	pipelined   = "debezium-pipelined"
 	plain       = "plain"
+
+	debeziumServer = "debezium-server"
+	tunedServer    = "debezium-server-tuned"
 )
 
 // contestant is a program that publishes the changes of a table to Kafka.
@@ -40,6 +43,7 @@ type job struct {
 	partitions int // 0 selects the default
 	network    network
 	props      map[string]string // additional connector properties
+	pulsar     map[string]string // the settings of cdcd's Pulsar sink; nil selects Kafka
 }
 
 func (j job) partitionCount() int { return cmp.Or(j.partitions, partitions) }

@@ -16,6 +16,7 @@
 //	Start, Idle                     a restart, and a connector without changes
 //	Archive/shape=S/write           the archiver beside only-read, and the archive's size
 //	Archive/shape=S/drain           the archiver's memory, and a backlog from the archive and the server
+//	Pulsar/shape=txn100/batching=B  a backlog to Pulsar; B is KEY_BASED, DEFAULT or off
 //	Replicated/backlog, /rate=200   three brokers with a round trip of 20 ms
 //	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
 //
@@ -28,6 +29,10 @@
 //	cdcd-interval-N     cdcd.commit.interval.ms=N
 //	cdcd-threads-N      snapshot.max.threads=N
 //	debezium-pipelined  debezium-tuned with idempotence and five requests in flight
+//
+// The Pulsar benchmarks compare cdcd with the program in the directory produce (only-produce), and
+// with the contestants debezium-server and debezium-server-tuned. Pulsar/shape=txn100/defaults
+// repeats each contestant's results for its default batching.
 //
 // Without flags, the test runs only the first round, with little data and without Debezium. The
 // benchmarks of the individual packages measure single stages.

@@ -16,13 +16,14 @@ import (
 // program is the baseline program in the directory plain.
 type program struct{ binary string }
 
-func buildProgram(t *testing.T) program {
+// buildProgram builds the program in a subdirectory, and returns its path.
+func buildProgram(t *testing.T, name string) string {
 	t.Helper()
-	p := program{binary: filepath.Join(t.TempDir(), "plain")}
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", p.binary, "cdcd/internal/suite/bench/plain").CombinedOutput(); err != nil {
-		t.Fatalf("build the plain program: %v\n%s", err, out)
+	binary := filepath.Join(t.TempDir(), name)
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "cdcd/internal/suite/bench/"+name).CombinedOutput(); err != nil {
+		t.Fatalf("build the program %s: %v\n%s", name, err, out)
 	}
-	return p
+	return binary
 }
 
 func (p program) prepare(t *testing.T, r *rig, j job) runner {
@@ -38,19 +39,22 @@ func (p program) prepare(t *testing.T, r *rig, j job) runner {
 			t.Fatal(err)
 		}
 	}
-	run := &process{t: t, command: []string{
-		p.binary, "-host", r.server.Host, "-port", fmt.Sprint(r.server.Port), "-user", r.server.User,
-		"-database", database, "-table", j.table, "-state", state, "-brokers", r.kafka.Bootstrap(), "-topic", j.topic(),
-	}}
+	return newProcess(t, p.binary, "-host", r.server.Host, "-port", fmt.Sprint(r.server.Port), "-user", r.server.User,
+		"-database", database, "-table", j.table, "-state", state, "-brokers", r.kafka.Bootstrap(), "-topic", j.topic())
+}
+
+func newProcess(t *testing.T, command ...string) *process {
+	t.Helper()
+	run := &process{t: t, command: command}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("log of the plain program:\n%s", run.log.Tail(2<<10))
+			t.Logf("log of %s:\n%s", filepath.Base(command[0]), run.log.Tail(2<<10))
 		}
 	})
 	return run
 }
 
-// process is a run of the program.
+// process is a run of a baseline program.
 type process struct {
 	*machine.Process // the last one, which may have ended
 

@@ -61,6 +61,7 @@ var quantities = []quantity{
 	{"ns/op", "ms", 1e6},
 	{"p99-ns", "ms, p99", 1e6},
 	{"cpu-s", "CPU s", 1},
+	{"broker-cpu-s", "broker CPU s", 1},
 	{"cpu-%", "CPU %", 1},
 	{"broker-cpu-%", "broker CPU %", 1},
 	{"total-cpu-%", "total CPU %", 1},
