@@ -49,6 +49,7 @@ func batchOf(records ...testRecord) *format.Batch {
 
 func TestSetMetadata(t *testing.T) {
 	var m pulsar.ProducerMessage
+	var cache headerCache
 	for _, c := range []struct {
 		record     testRecord
 		binary     bool
@@ -61,12 +62,26 @@ func TestSetMetadata(t *testing.T) {
 		{testRecord{key: nullField}, true, "default", nil},
 		{testRecord{headers: []string{"a", "\xff"}}, false, "", map[string]string{"a": "/w==", "cdcd.header.encoding.a": "base64"}},
 		{testRecord{headers: []string{"a", "\xff", "a", "", "b", "1", "b", nullField}}, false, "", map[string]string{"a": ""}},
+		{testRecord{headers: []string{"a", "1", "b", "2", "c", "3"}}, false, "", map[string]string{"a": "1", "b": "2", "c": "3"}},
+		{testRecord{headers: []string{"a", "1", "b", "3", "d", "3"}}, false, "", map[string]string{"a": "1", "b": "3", "d": "3"}},
 		{testRecord{headers: []string{"cdcd.message.id", "1", "cdcd.message.id", "2"}}, false, "", map[string]string{"cdcd.message.id": "1"}},
 	} {
-		to := Target{Config: Config{NullKey: "default"}, BinaryKeys: c.binary}
-		if to.setMetadata(&m, batchOf(c.record), 0); m.Key != c.key || !maps.Equal(m.Properties, c.properties) {
+		to := sink{Target: Target{Config: Config{NullKey: "default"}, BinaryKeys: c.binary}}
+		if to.setMetadata(&m, batchOf(c.record), 0, &cache); m.Key != c.key || !maps.Equal(m.Properties, c.properties) {
 			t.Errorf("%q: got %q %q, want %q %q", c.record, m.Key, m.Properties, c.key, c.properties)
 		}
+	}
+}
+
+func BenchmarkSetMetadata(b *testing.B) {
+	record := change(`{"id":1}`, 1000)
+	for _, name := range []string{"connectorLogicalName", "taskId", "connectorName", "runId"} {
+		record.headers = append(record.headers, "__debezium.context."+name, "inventory")
+	}
+	to, m, batch, cache := new(sink), new(pulsar.ProducerMessage), batchOf(record), new(headerCache)
+	b.ReportAllocs()
+	for b.Loop() {
+		to.setMetadata(m, batch, 0, cache)
 	}
 }
 

@@ -47,6 +47,7 @@ type sink struct {
 	producerCount atomic.Int64
 
 	topics   map[string]*topic // used only by Append and Commit
+	headers  headerCache       // used only by Append
 	recovery recovery
 	settled  atomic.Pointer[commit] // the last reported commit, unless messages follow it
 	queue    queue
@@ -185,7 +186,7 @@ func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, t *topi
 		return err
 	}
 	r, p := &b.Records[i], s.newPending()
-	key := s.setMetadata(&p.message, b, i)
+	key := s.setMetadata(&p.message, b, i, &s.headers)
 	n, ok := choosePartition(*r, key, len(t.partitions), s.Config.Murmur3)
 	if !ok {
 		return &target.PartitionError{Topic: r.Topic.Name, Partition: n, Count: len(t.partitions), Index: i}

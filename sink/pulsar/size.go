@@ -65,7 +65,7 @@ func (s *sink) safeSize() int { return min(s.limits.entry, s.limits.total)/4 - l
 // measure returns the size of record i as a message, and the limit that applies.
 func (s *sink) measure(b *format.Batch, i int) (size, limit int) {
 	var m pulsar.ProducerMessage
-	size = len(s.setMetadata(&m, b, i))
+	size = len(s.setMetadata(&m, b, i, new(headerCache)))
 	for name, value := range m.Properties {
 		size += len(name) + len(value) + propertyOverhead
 	}
