@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/registry"
 )
@@ -31,8 +32,10 @@ func (s *suite) testFeatures(t *testing.T, version mysqltest.Version) {
 	r := &replayRig{node: n, t: t}
 	features := map[string]feature{
 		"snapshots": checkSnapshots, "metadata": checkMetadata, "transforms": checkTransforms,
-		"avro": checkAvro, "protobuf": checkProtobuf, "contracts": checkContracts,
-		"letters": checkDeadLetters, "store": checkStore, "chunks": checkChunks, "compression": checkCompression,
+		"avro": checkAvro, "protobuf": checkProtobuf, "contracts": checkContracts, "compression": checkCompression,
+	}
+	if daemontest.Everything() { // their oversized rows slow down all connectors
+		features["letters"], features["store"], features["chunks"] = checkDeadLetters, checkStore, checkChunks
 	}
 	for _, name := range slices.Sorted(maps.Keys(features)) {
 		c := n.newDatabase(t, name)
