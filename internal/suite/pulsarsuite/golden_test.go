@@ -16,7 +16,7 @@ import (
 
 // testGolden compares the messages with the records that Debezium wrote to Kafka. A case needs a
 // server for itself, so the cases run in sequence within each group.
-func (s *suite) testGolden(t *testing.T) {
+func (s *suite) testGolden(t *testing.T) { //nolint:thelper // the body of a subtest
 	names, err := golden.Names()
 	must(t, err)
 	groups := map[string][]string{}

@@ -10,7 +10,7 @@ import (
 
 // testRouting checks each key's partition against Java's router, and that one consumer of a
 // Key_Shared subscription receives all of the key's changes in order.
-func (s *suite) testRouting(t *testing.T) {
+func (s *suite) testRouting(t *testing.T) { //nolint:thelper // the body of a subtest
 	const keys, updatedKeys, updates, partitions = 10_000, 100, 10, 3
 	n := s.startNode(t, mysqltest.Start(t, mysqltest.MariaDB1011))
 	for _, scheme := range []string{"JavaStringHash", "Murmur3_32Hash"} {
