@@ -8,27 +8,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Command types of Pulsar's binary protocol (PulsarApi.proto). Each is also the number of the
-// field of BaseCommand that contains the command.
-const (
-	commandConnect          protowire.Number = 2
-	commandConnected        protowire.Number = 3
-	commandSubscribe        protowire.Number = 4
-	commandMessage          protowire.Number = 9
-	commandFlow             protowire.Number = 11
-	commandSuccess          protowire.Number = 13
-	commandError            protowire.Number = 14
-	commandCloseConsumer    protowire.Number = 16
-	commandPing             protowire.Number = 18
-	commandPong             protowire.Number = 19
-	commandMetadata         protowire.Number = 21
-	commandMetadataResponse protowire.Number = 22
-	commandLookup           protowire.Number = 23
-	commandLookupResponse   protowire.Number = 24
-	commandLastID           protowire.Number = 29
-	commandLastIDResponse   protowire.Number = 30
-)
-
 var errProtocol = errors.New("the response is not in Pulsar's binary protocol")
 
 // protoMessage is an encoded Protocol Buffers message. The library does not export its types.
@@ -73,7 +52,7 @@ func (m protoMessage) bytes(field protowire.Number) protoMessage {
 }
 
 func writeCommand(w io.Writer, kind protowire.Number, body protoMessage) error {
-	frame := make(protoMessage, 8).withNumber(1, uint64(kind)).withString(kind, string(body))
+	frame := make(protoMessage, 8).withNumber(baseType, uint64(kind)).withString(kind, string(body))
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	binary.BigEndian.PutUint32(frame[4:], uint32(len(frame)-8))
 	_, err := w.Write(frame)
@@ -95,7 +74,7 @@ func readCommand(r io.Reader) (kind protowire.Number, body protoMessage, payload
 	if _, err := io.ReadFull(r, base); err != nil {
 		return 0, nil, 0, err
 	}
-	kind, payloadSize = protowire.Number(base.number(1)), int(total)-int(size+4)
+	kind, payloadSize = protowire.Number(base.number(baseType)), int(total)-int(size+4)
 	if payloadSize > 0 && kind != commandMessage {
 		return 0, nil, 0, errProtocol
 	}

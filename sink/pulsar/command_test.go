@@ -16,13 +16,13 @@ func TestFieldWithPaddedTag(t *testing.T) {
 
 func FuzzReadCommand(f *testing.F) {
 	var seed bytes.Buffer
-	if err := writeCommand(&seed, commandError, protoMessage{}.withNumber(2, 3).withString(3, "denied")); err != nil {
+	if err := writeCommand(&seed, commandError, protoMessage{}.withNumber(failureError, 3).withString(failureError+1, "denied")); err != nil {
 		f.Fatal(err)
 	}
 	fuzztest.Run(f, func(t *testing.T, frame string) {
 		t.Helper()
 		_, body, _, _ := readCommand(strings.NewReader(frame))
-		if err := responseError(body, 2); err != nil && errorCode(err) != errorName(body.number(2)) {
+		if err := responseError(body, failureError); err != nil && errorCode(err) != errorName(body.number(failureError)) {
 			t.Errorf("%v has the code %q", err, errorCode(err))
 		}
 	}, seed.String())

@@ -17,24 +17,10 @@ import (
 	"cdcd/sink/format"
 )
 
-// Fields of MessageMetadata (PulsarApi.proto).
-const (
-	fieldProducer         = 1
-	fieldSequence         = 2
-	fieldPublishTime      = 3
-	fieldProperties       = 4
-	fieldKey              = 6
-	fieldCompression      = 8
-	fieldUncompressedSize = 9
-	fieldBatchSize        = 11
-	fieldChunks           = 27
-	fieldChunkIndex       = 29
-)
-
 // entryID locates an entry in a partition.
 type entryID struct{ ledger, entry int64 }
 
-func parseEntryID(m protoMessage) entryID { return entryID{m.long(1), m.long(2)} }
+func parseEntryID(m protoMessage) entryID { return entryID{m.long(idLedger), m.long(idEntry)} }
 
 func (e entryID) String() string { return fmt.Sprintf("%d:%d", e.ledger, e.entry) }
 
@@ -81,8 +67,8 @@ func findMessageID(m protoMessage, properties protowire.Number) string {
 		if size < 0 {
 			return ""
 		}
-		if pair := m[:size].bytes(properties); string(pair.bytes(1)) == format.MessageIDHeader {
-			return string(pair.bytes(2))
+		if pair := m[:size].bytes(properties); string(pair.bytes(pairKey)) == format.MessageIDHeader {
+			return string(pair.bytes(pairValue))
 		}
 		m = m[size:]
 	}
@@ -116,14 +102,13 @@ func (d *entryDecoder) decode(e *entry, visit func(key, id string)) error {
 	if err != nil {
 		return fmt.Errorf("decompress entry %s: %w", e.id, err)
 	}
-	const propertiesField, keyField, sizeField = 1, 2, 3 // fields of SingleMessageMetadata
 	for range count {
 		m, rest, ok := cutMetadata(data)
-		size := uint32(m.number(sizeField))
+		size := uint32(m.number(singlePayloadSize))
 		if !ok || size > uint32(len(rest)) {
 			return fmt.Errorf("the batch in entry %s is truncated", e.id)
 		}
-		visit(string(m.bytes(keyField)), findMessageID(m, propertiesField))
+		visit(string(m.bytes(singleKey)), findMessageID(m, singleProperties))
 		data = rest[size:]
 	}
 	return nil

@@ -18,24 +18,23 @@ type route struct {
 
 // lookUp returns the route to the broker that would serve a topic. The topic need not exist.
 func (p *probe) lookUp(ctx context.Context, topic, listener string, authoritative bool) (route, error) {
-	request := protoMessage{}.withString(1, topic).withNumber(2, 0).withString(7, listener)
+	request := protoMessage{}.withString(lookupTopic, topic).withNumber(lookupRequestID, 0).withString(lookupListener, listener)
 	if authoritative {
-		request = request.withNumber(3, 1)
+		request = request.withNumber(lookupAuthoritative, 1)
 	}
 	response, err := p.roundTrip(ctx, commandLookup, request, commandLookupResponse)
 	if err != nil {
 		return route{}, err
 	}
-	const urlField, tlsURLField, kindField, authoritativeField, errorField, proxyField = 1, 2, 3, 5, 6, 8
-	url := response.bytes(urlField)
+	url := response.bytes(routeURL)
 	if p.tls != nil {
-		url = response.bytes(tlsURLField)
+		url = response.bytes(routeTLSURL)
 	}
 	_, broker, _ := strings.Cut(string(url), "://")
 	return route{
-		broker: broker, proxied: response.number(proxyField) == 1,
-		redirect: response.number(kindField) == 0, authoritative: response.number(authoritativeField) == 1,
-	}, responseError(response, errorField)
+		broker: broker, proxied: response.number(routeProxied) == 1,
+		redirect: response.number(routeType) == routeTypeRedirect, authoritative: response.number(routeAuthoritative) == 1,
+	}, responseError(response, routeError)
 }
 
 // dialTopic connects to the broker that serves a topic.

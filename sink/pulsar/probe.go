@@ -88,6 +88,8 @@ func (p *probe) connect(ctx context.Context, tokens *tokenSource) (err error) {
 	return err
 }
 
+// authenticate announces no features, so the broker strips its own metadata from entries, and closes
+// the connection when the token expires instead of sending a challenge.
 func (p *probe) authenticate(ctx context.Context, tokens *tokenSource) error {
 	token, err := tokens.token(ctx)
 	if err != nil {
@@ -95,22 +97,22 @@ func (p *probe) authenticate(ctx context.Context, tokens *tokenSource) error {
 	}
 	const protocolVersion = 20
 	request := protoMessage{}.
-		withString(1, "cdcd").                // client_version
-		withString(3, token).                 // auth_data
-		withNumber(4, protocolVersion).       // protocol_version
-		withString(5, tokens.settings.method) // auth_method_name
+		withString(connectClientVersion, "cdcd").
+		withString(connectAuthData, token).
+		withNumber(connectProtocolVersion, protocolVersion).
+		withString(connectAuthMethod, tokens.settings.method)
 	if p.proxyTarget != "" {
-		request = request.withString(6, p.proxyTarget) // proxy_to_broker_url
+		request = request.withString(connectProxyTarget, p.proxyTarget)
 	}
 	response, err := p.roundTrip(ctx, commandConnect, request, commandConnected)
 	if err != nil {
 		return err
 	}
-	p.version = string(response.bytes(1))
-	if p.maxMessageSize = int(response.number(3)); p.maxMessageSize <= 0 {
+	p.version = string(response.bytes(connectedServerVersion))
+	if p.maxMessageSize = int(response.number(connectedMaxMessageSize)); p.maxMessageSize <= 0 {
 		p.maxMessageSize = 5 << 20 // the library's default
 	}
-	p.readOnlyMetadata = response.bytes(4).number(5) == 1 // a feature flag
+	p.readOnlyMetadata = response.bytes(connectedFeatures).number(featureReadOnlyMetadata) == 1
 	return nil
 }
 
@@ -144,7 +146,7 @@ func (p *probe) receive(want protowire.Number) (protoMessage, []byte, error) {
 			_, err = io.ReadFull(p.in, payload)
 			return body, payload, err
 		case kind == commandError:
-			err = cmp.Or(responseError(body, 2), errProtocol)
+			err = cmp.Or(responseError(body, failureError), errProtocol)
 		case kind == commandPing:
 			err = writeCommand(p.conn, commandPong, nil)
 		case kind == commandMessage:
@@ -170,11 +172,10 @@ func responseError(response protoMessage, field protowire.Number) error {
 
 // countPartitions returns 0 for an unpartitioned topic. It requires p.readOnlyMetadata.
 func (p *probe) countPartitions(ctx context.Context, topic string) (int, error) {
-	const autoCreationField = 6
-	request := protoMessage{}.withString(1, topic).withNumber(2, 0).withNumber(autoCreationField, 0)
+	request := protoMessage{}.withString(metadataTopic, topic).withNumber(metadataRequestID, 0).withNumber(metadataAutoCreation, 0)
 	response, err := p.roundTrip(ctx, commandMetadata, request, commandMetadataResponse)
 	if err != nil {
 		return 0, err
 	}
-	return int(response.number(1)), responseError(response, 4)
+	return int(response.number(metadataPartitions)), responseError(response, metadataError)
 }

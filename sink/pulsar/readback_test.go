@@ -158,8 +158,8 @@ func FuzzEntry(f *testing.F) {
 	sized := func(m protoMessage) string {
 		return string(binary.BigEndian.AppendUint32(nil, uint32(len(m)))) + string(m)
 	}
-	id := protoMessage{}.withString(1, format.MessageIDHeader).withString(2, "1")
-	message := sized(protoMessage{}.withString(1, string(id)).withString(2, "k").withNumber(3, 1)) + "v"
+	id := protoMessage{}.withString(pairKey, format.MessageIDHeader).withString(pairValue, "1")
+	message := sized(protoMessage{}.withString(singleProperties, string(id)).withString(singleKey, "k").withNumber(singlePayloadSize, 1)) + "v"
 	var seeds []string
 	for codec := range uint64(5) {
 		seeds = append(seeds, sized(protoMessage{}.withNumber(fieldBatchSize, 2).withNumber(fieldCompression, codec).withNumber(fieldUncompressedSize, 99))+message+message)
@@ -171,7 +171,8 @@ func FuzzEntry(f *testing.F) {
 	}, seeds...)
 }
 
-// A standalone broker neither redirects nor acts as a proxy, so two mocks do.
+// A standalone broker neither redirects nor acts as a proxy, so two mocks do. They use the literal
+// field numbers of PulsarApi.proto, because no other test checks these constants.
 func TestDialTopic_RedirectAndProxy(t *testing.T) {
 	requests := make(chan string, 2*maxRedirects)
 	serve := func(name string, lookup protoMessage) string {

@@ -16,47 +16,55 @@ type reader struct {
 	topic, name string
 	consumer    uint64 // the id of the open subscription, or 0
 
-	end    entryID // the last entry; -1:-1 in an empty partition
+	end    entryID // the last entry that is not a marker; -1:-1 in an empty partition
 	cursor entryID // the entry before the start of the subscription, even if it was deleted
 }
 
 // seek returns the first entry at or after from, or nil. The broker sends more entries, for
 // [reader.next], until it has sent limit messages.
 func (r *reader) seek(ctx context.Context, from entryID, limit uint64) (*entry, error) {
-	request := func() protoMessage { return protoMessage{}.withNumber(1, r.consumer).withNumber(2, 0) }
 	if r.consumer > 0 {
-		if _, err := r.roundTrip(ctx, commandCloseConsumer, request(), commandSuccess); err != nil {
+		if _, err := r.roundTrip(ctx, commandCloseConsumer, r.newRequest(), commandSuccess); err != nil {
 			return nil, err
 		}
 	}
 	r.consumer++
-	start := protoMessage{}.withNumber(1, uint64(from.ledger)).withNumber(2, uint64(from.entry))
+	start := protoMessage{}.withNumber(idLedger, uint64(from.ledger)).withNumber(idEntry, uint64(from.entry))
 	subscribe := protoMessage{}.
-		withString(1, r.topic).
-		withString(2, "reader-"+rand.Text()). // subscription
-		withNumber(3, 0).                     // subType: Exclusive
-		withNumber(4, r.consumer).
-		withNumber(5, 0). // request_id
-		withString(6, r.name).
-		withNumber(8, 0). // durable
-		withString(9, string(start))
+		withString(subscribeTopic, r.topic).
+		withString(subscribeSubscription, "reader-"+rand.Text()).
+		withNumber(subscribeType, subscribeTypeExclusive).
+		withNumber(subscribeConsumerID, r.consumer).
+		withNumber(subscribeRequestID, 0).
+		withString(subscribeConsumerName, r.name).
+		withNumber(subscribeDurable, 0).
+		withString(subscribeStart, string(start))
 	if _, err := r.roundTrip(ctx, commandSubscribe, subscribe, commandSuccess); err != nil {
 		return nil, err
 	}
-	last, err := r.roundTrip(ctx, commandLastID, request(), commandLastIDResponse)
-	if err != nil {
+	if err := r.refreshPositions(ctx); err != nil {
 		return nil, err
 	}
-	const endField, cursorField = 1, 3
-	r.end = parseEntryID(last.bytes(endField))
-	r.cursor = parseEntryID(last.bytes(cursorField))
 	if r.end.entry < 0 || r.end.before(from) {
 		return nil, nil
 	}
-	if err := writeCommand(r.conn, commandFlow, protoMessage{}.withNumber(1, r.consumer).withNumber(2, limit)); err != nil {
+	if err := writeCommand(r.conn, commandFlow, protoMessage{}.withNumber(flowConsumerID, r.consumer).withNumber(flowPermits, limit)); err != nil {
 		return nil, err
 	}
 	return r.next()
+}
+
+func (r *reader) newRequest() protoMessage {
+	return protoMessage{}.withNumber(consumerID, r.consumer).withNumber(consumerRequestID, 0)
+}
+
+// refreshPositions updates r.end and r.cursor. It discards the entries that are in transit.
+func (r *reader) refreshPositions(ctx context.Context) error {
+	last, err := r.roundTrip(ctx, commandLastID, r.newRequest(), commandLastIDResponse)
+	if err == nil {
+		r.end, r.cursor = parseEntryID(last.bytes(lastIDEntry)), parseEntryID(last.bytes(lastIDCursor))
+	}
+	return err
 }
 
 // next returns the following entry, which must exist. Closing the reader interrupts it.
@@ -69,8 +77,8 @@ func (r *reader) next() (*entry, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read back up to entry %s: %w", r.end, err)
 		}
-		if uint64(body.long(1)) == r.consumer {
-			return parseEntry(parseEntryID(body.bytes(2)), payload)
+		if uint64(body.long(messageConsumerID)) == r.consumer {
+			return parseEntry(parseEntryID(body.bytes(messageEntry)), payload)
 		}
 	}
 }
