@@ -51,7 +51,7 @@ const requestTimeout = 10 * time.Second
 // never contain the token or the secret.
 func (o *OAuth) Token(ctx context.Context) (string, error) {
 	if path, ok := strings.CutPrefix(o.URL, "file:"); ok {
-		return readTokenFile("/" + strings.TrimLeft(path, "/"))
+		return ReadTokenFile("/" + strings.TrimLeft(path, "/"))
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -70,7 +70,8 @@ func (o *OAuth) Token(ctx context.Context) (string, error) {
 	return o.token, nil
 }
 
-func readTokenFile(path string) (string, error) {
+// ReadTokenFile returns the only token in a file. Errors never contain the file's content.
+func ReadTokenFile(path string) (string, error) {
 	text, err := textfile.ReadReferenced(path)
 	if err != nil {
 		return "", err

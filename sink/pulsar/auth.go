@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	"cdcd/internal/redact"
@@ -30,27 +29,19 @@ type clientKey struct {
 	Secret string `json:"client_secret"`
 }
 
-func (a *authSettings) readSecret() ([]byte, error) {
-	if a.file.path == "" {
-		return []byte(a.inline.Reveal()), nil
-	}
-	return a.file.read()
-}
-
 func (a *authSettings) readToken() (string, error) {
-	text, err := a.readSecret()
-	if err != nil {
-		return "", err
+	if a.file.path == "" {
+		return a.inline.Reveal(), nil
 	}
-	words := strings.Fields(string(text))
-	if len(words) != 1 {
-		return "", a.file.annotate(fmt.Errorf("%s must contain exactly one token", a.file.path))
-	}
-	return words[0], nil
+	token, err := login.ReadTokenFile(a.file.path)
+	return token, a.file.annotate(err)
 }
 
 func (a *authSettings) readClientKey() (key clientKey, err error) {
-	text, err := a.readSecret()
+	text := []byte(a.inline.Reveal())
+	if a.file.path != "" {
+		text, err = a.file.read()
+	}
 	if err == nil && (json.Unmarshal(text, &key) != nil || key.ID == "" || key.Secret == "") {
 		err = a.file.annotate(fmt.Errorf("%s must contain valid JSON with a non-empty client_id and client_secret", a.file.path))
 	}

@@ -75,6 +75,7 @@ func (p *parser) useCertificate(path, keyPath, password string) {
 func (p *parser) parseToken() {
 	a := &p.config.auth
 	a.method = "token"
+	var token string
 	switch text := p.text(authParams); {
 	case strings.HasPrefix(text, "file:"):
 		a.file = p.parseFileURL(text)
@@ -84,11 +85,12 @@ func (p *parser) parseToken() {
 		if params == nil {
 			return
 		}
-		a.inline = redact.NewSecret(params["token"])
+		token = params["token"]
 	case !strings.HasPrefix(text, "/"): // a path without file: is rejected below
-		a.inline = redact.NewSecret(strings.TrimPrefix(text, "token:"))
+		token = strings.TrimPrefix(text, "token:")
 	}
-	if _, err := a.readToken(); err != nil {
+	a.inline = redact.NewSecret(strings.TrimSpace(token))
+	if len(strings.Fields(token)) != 1 {
 		p.failf(authParams, "want token:TOKEN or file:///path")
 	}
 }
