@@ -109,6 +109,8 @@ func chooseRemedy(err error) remedy {
 		return remedy{fix: "repair the file, or correct the property"}
 	case errors.Is(err, errCredentials):
 		return remedy{fix: "check client.authParams and the OAuth2 issuer"}
+	case errors.Is(err, errScanGap):
+		return remedy{fix: "if this repeats, raise the namespace's retention and message TTL"}
 	case code == "IncompatibleSchema" && strings.Contains(err.Error(), "auto updating is disabled"):
 		return remedy{true, "upload a STRING schema with pulsar-admin schemas upload, or run pulsar-admin namespaces set-is-allow-auto-update-schema --enable"}
 	case code == "NotAllowedError" && strings.Contains(err.Error(), "maximum message size"):

@@ -8,6 +8,8 @@ import (
 	"strings"
 )
 
+var errScanGap = errors.New("the broker deleted messages during read-back")
+
 // readBack collects the changes that earlier sessions published to p after the resumed position.
 // The session must hold p's exclusive producer, so that the end of the partition is fixed.
 func (s *sink) readBack(ctx context.Context, p *partition) error {
@@ -135,10 +137,21 @@ func (s *sink) scan(ctx context.Context, r *reader, first *entry, found *replay)
 	if err != nil {
 		return err
 	}
-	// A broker deletes the oldest ledgers first, and moves readers past them. The scan therefore has
-	// no gap if its first entry still exists.
-	if e, err = r.seek(ctx, first.id, 1); err == nil && (e == nil || e.id != first.id) {
-		err = errors.New("the broker deleted messages during read-back")
+	return checkNoGap(ctx, r, first.id)
+}
+
+// checkNoGap returns an error if the broker may have skipped entries since r started at first.
+// A TTL moves the cursor, even if retention keeps the entries. Retention deletes the oldest first.
+func checkNoGap(ctx context.Context, r *reader, first entryID) error {
+	if err := r.refreshPositions(ctx); err != nil {
+		return err
+	}
+	if !r.cursor.before(first) {
+		return errScanGap
+	}
+	e, err := r.seek(ctx, first, 1)
+	if err == nil && (e == nil || e.id != first) {
+		return errScanGap
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package pulsar
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -118,6 +119,27 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 			c.runSession(40, 40)
 			c.expectWarnings()
 		})
+	}
+}
+
+// Clearing the backlog moves the cursor and keeps the entries, as a TTL does.
+func TestReadBack_CursorMovedDuringScan(t *testing.T) {
+	c := newSinkTest(t, sharedBroker(t))
+	c.runSession(10, 20)
+	s := c.open()
+	passed, seen := s.recovery.passed, 0
+	s.recovery.passed = func(id string) bool {
+		if !passed(id) {
+			if seen++; seen == 10 { // the last entry has arrived
+				c.broker.Admin(c, "POST", "namespaces/"+c.path("clearBacklog"), "")
+			}
+		}
+		return passed(id)
+	}
+	partitions, err := s.listPartitions("t")
+	c.must(err)
+	if err := s.readBack(t.Context(), partitions[0]); !errors.Is(err, errScanGap) {
+		t.Errorf("got %v, want %v", err, errScanGap)
 	}
 }
 

@@ -17,7 +17,7 @@ type reader struct {
 	consumer    uint64 // the id of the open subscription, or 0
 
 	end    entryID // the last entry that is not a marker; -1:-1 in an empty partition
-	cursor entryID // the entry before the start of the subscription, even if it was deleted
+	cursor entryID // the entry before the subscription's backlog, even if it was deleted
 }
 
 // seek returns the first entry at or after from, or nil. The broker sends more entries, for
