@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/zap"
@@ -24,6 +25,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/offsets"
+	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 	"cdcd/snapshot"
@@ -209,6 +211,20 @@ func TestRaftOnly_SignalWaitsForRaft(t *testing.T) {
 	if r.expect(hasFinishedSignal, nil, "r2 r3 r4"); !errors.Is(r.sent, ErrUnavailable) {
 		t.Errorf("the signal returned %v", r.sent)
 	}
+}
+
+// electingStore takes a minute to flush.
+type electingStore struct{ *Memory }
+
+func (electingStore) Flush(ctx context.Context) error { return retry.Sleep(ctx, time.Minute) }
+
+func TestRaftOnly_SignalOutlastsElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Connector{deps: Deps{Store: electingStore{}}}
+		if err := c.flushSignal(t.Context()); err != nil {
+			t.Errorf("the file channel would resend the signal: %v", err)
+		}
+	})
 }
 
 func TestRaftOnly_RollbackRemedy(t *testing.T) {

@@ -164,14 +164,18 @@ func (c *Connector) Name() string { return c.cfg.Name }
 // Signal sends a signal to the connector; see [incremental.Inbox.Send].
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
-// flushSignal waits until raft has a committed signal, unless the sink has stored it. It outlasts ctx,
-// which a blocking snapshot ends, because the file channel would otherwise resend the signal.
+// flushSignal waits until raft has a committed signal, unless the sink has stored it. The file
+// channel resends the signal after an error, so the wait lasts as long as ctx. It also lasts at least
+// drainTimeout, because a blocking snapshot ends ctx.
 func (c *Connector) flushSignal(ctx context.Context) error {
 	if c.isTransactional() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	minimum, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
+	if err := c.deps.Store.Flush(minimum); err == nil || minimum.Err() == nil {
+		return err
+	}
 	return c.deps.Store.Flush(ctx)
 }
 
