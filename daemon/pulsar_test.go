@@ -58,14 +58,14 @@ func TestPulsar_HidesSecrets(t *testing.T) {
 
 func TestPulsar_ResolvesNodeReferencesForEachSession(t *testing.T) {
 	node := pulsarNode()
-	node.Pulsar["null.key"] = "${env:CDCD_TEST_NULL_KEY}"
-	if _, err := NewSettings(node, nil, zap.NewNop()); !strings.Contains(fmt.Sprint(err), "pulsar.null.key") {
+	node.Pulsar["client.serviceUrl"] = "${env:CDCD_TEST_SERVICE_URL}"
+	if _, err := NewSettings(node, nil, zap.NewNop()); !strings.Contains(fmt.Sprint(err), "pulsar.client.serviceUrl") {
 		t.Errorf("unresolved reference: %v", err)
 	}
-	for _, want := range []string{"old", "new"} {
-		t.Setenv("CDCD_TEST_NULL_KEY", want)
-		if got, err := (pulsarTarget{node: node}).resolve(); err != nil || got.Config.NullKey != want {
-			t.Errorf("null.key = %q, %v; want %q", got.Config.NullKey, err, want)
+	for _, want := range []string{"pulsar://127.0.0.1:1", "pulsar://127.0.0.1:2"} {
+		t.Setenv("CDCD_TEST_SERVICE_URL", want)
+		if got, err := (pulsarTarget{node: node}).resolve(); err != nil || got.Config.ServiceURL != want {
+			t.Errorf("client.serviceUrl = %q, %v; want %q", got.Config.ServiceURL, err, want)
 		}
 	}
 }

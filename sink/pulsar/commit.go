@@ -8,7 +8,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 )
 
-// timeoutChecks is the number of checks for progress within Config.Timeout.
+// timeoutChecks is the number of checks for progress within Config.timeout.
 const timeoutChecks = 10
 
 var (
@@ -32,7 +32,7 @@ func (s *sink) acknowledge(p *pending, id pulsar.MessageID, err error) {
 
 // reportCommits drains the queue and calls the hooks until the session ends.
 func (s *sink) reportCommits() {
-	ticker := time.NewTicker((s.Config.Timeout + s.batchDelay) / timeoutChecks)
+	ticker := time.NewTicker((s.Config.timeout + s.batchDelay) / timeoutChecks)
 	defer ticker.Stop()
 	var done []*pending
 	stalls := 0 // consecutive checks without progress
@@ -66,7 +66,7 @@ func (s *sink) reportCommits() {
 func (s *sink) reportStall(p *partition, stalls int) {
 	switch {
 	case stalls > timeoutChecks:
-		s.fail(classify(p.name, fmt.Errorf("%w after %s", errTimeout, s.Config.Timeout)))
+		s.fail(classify(p.name, fmt.Errorf("%w after %s", errTimeout, s.Config.timeout)))
 	case stalls > 1:
 		s.reportHealth(classify(p.name, errors.New("the broker is slow to acknowledge messages")))
 	}
@@ -98,13 +98,13 @@ func (s *sink) complete(done []*pending) {
 func (s *sink) report(c *commit) {
 	s.commits++
 	c.state.N, c.state.Marks = s.commits, ""
-	if !s.Config.Shared {
+	if !s.Config.shared {
 		c.state.Marks = s.marks.checkpoint(time.Now(), c.since, s.queue.acknowledged)
 	}
 	if s.hooks.Committed != nil {
 		s.hooks.Committed(c.state)
 	}
-	if c.replaying || s.Config.Shared {
+	if c.replaying || s.Config.shared {
 		c = nil
 	}
 	s.settled.Store(c)

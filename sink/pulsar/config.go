@@ -15,16 +15,16 @@ import (
 // Config holds a connector's Pulsar settings. Create it with [ParseProperties]. Printing a
 // Config reveals no secret.
 type Config struct { //nolint:recvcheck // Format must also apply to a value
-	ServiceURL        string // empty if client.serviceUrl is not set
-	Tenant, Namespace string
-	NullKey           string        // the message key of a record without a key
-	Timeout           time.Duration // the longest wait for an acknowledgement; 0 selects the default
-	BufferBytes       int           // limits unacknowledged messages; 0 selects the default
-	Shared            bool          // other producers may write to the topics
-	Chunking          bool          // large messages are split into Pulsar's chunks
-	Murmur3           bool          // partitions follow Murmur3_32Hash instead of JavaStringHash
+	ServiceURL string           // empty if client.serviceUrl is not set
+	Warnings   []*PropertyError // the properties that have no effect
 
-	Warnings []*PropertyError // the properties that have no effect
+	tenant, namespace string
+	nullKey           string        // the message key of a record without a key
+	timeout           time.Duration // the longest wait for an acknowledgement; 0 selects the default
+	bufferBytes       int           // limits unacknowledged messages; 0 selects the default
+	shared            bool          // other producers may write to the topics
+	chunking          bool          // large messages are split into Pulsar's chunks
+	murmur3           bool          // partitions follow Murmur3_32Hash instead of JavaStringHash
 
 	addresses   []string // host:port of each host in ServiceURL
 	proxyTarget string   // the broker to which a probe asks a proxy to connect; see dialTopic
@@ -36,7 +36,7 @@ type Config struct { //nolint:recvcheck // Format must also apply to a value
 
 // Format prints only the destination, because fmt cannot redact a secret in an unexported field.
 func (c Config) Format(f fmt.State, _ rune) {
-	_, _ = fmt.Fprintf(f, "%s %s/%s", c.ServiceURL, c.Tenant, c.Namespace)
+	_, _ = fmt.Fprintf(f, "%s %s/%s", c.ServiceURL, c.tenant, c.namespace)
 }
 
 // propertyFile is a file that a property refers to.
@@ -68,9 +68,9 @@ func (c *Config) CheckFiles() error {
 func (c *Config) producerOptions() pulsar.ProducerOptions {
 	o := c.producer
 	o.SendTimeout = -1 // later messages could overtake one that timed out
-	o.EnableChunking = c.Chunking
-	o.DisableBatching = o.DisableBatching || c.Chunking
-	if !c.Shared {
+	o.EnableChunking = c.chunking
+	o.DisableBatching = o.DisableBatching || c.chunking
+	if !c.shared {
 		o.ProducerAccessMode = pulsar.ProducerAccessModeExclusive
 	}
 	return o
@@ -87,7 +87,7 @@ func (c *Config) topicName(name string) (string, error) {
 	case strings.Contains(name, partitionInfix):
 		reason = "Pulsar reserves " + partitionInfix + " for partitions"
 	default:
-		return "persistent://" + c.Tenant + "/" + c.Namespace + "/" + name, nil
+		return "persistent://" + c.tenant + "/" + c.namespace + "/" + name, nil
 	}
 	return "", target.Permanent(fmt.Errorf("invalid Pulsar topic name %q: %s; change topic.prefix, or rename the topic with a transform", name, reason))
 }

@@ -15,11 +15,11 @@ func TestConformance(t *testing.T) {
 		c := mustParse(t, map[string]string{
 			serviceURL: b.ServiceURL, "namespace": b.Namespace(t), "client.memoryLimitBytes": strconv.Itoa(sinktest.BufferBytes),
 		})
-		topic := "public/" + c.Namespace + "/t"
+		topic := "public/" + c.namespace + "/t"
 		b.CreateTopic(t, topic, partitions)
 		return sinktest.Fixture{
 			Topic: "t", Open: Target{Config: c, Connector: "c", Cluster: "test"}.Open,
-			MaxRecord: 5 << 20, Partitions: partitions, NullKey: &c.NullKey,
+			MaxRecord: 5 << 20, Partitions: partitions, NullKey: &c.nullKey,
 			Read: func() (all []sinktest.Record) {
 				for _, m := range b.Consume(t, topic) {
 					r := sinktest.Record{Key: new(m.Key())}

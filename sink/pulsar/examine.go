@@ -56,7 +56,7 @@ func (e *examination) addFatal(err error) {
 // checkNamespace reports whether the namespace may exist. It ignores the broker's other errors,
 // because the role may have permissions only for the connector's topics.
 func (e *examination) checkNamespace(ctx context.Context) bool {
-	namespace := e.config.Tenant + "/" + e.config.Namespace
+	namespace := e.config.tenant + "/" + e.config.namespace
 	switch _, err := e.probe.lookUp(ctx, "persistent://"+namespace+"/cdcd", e.config.client.ListenerName, false); {
 	case err == nil:
 	case errorCode(err) == "":
@@ -66,14 +66,14 @@ func (e *examination) checkNamespace(ctx context.Context) bool {
 		e.Found = append(e.Found, event.Finding{
 			Fatal: true,
 			Text:  "the Pulsar namespace " + namespace + " does not exist",
-			Fix:   "pulsar-admin namespaces create " + namespace + " (if the tenant is also missing, first run pulsar-admin tenants create " + e.config.Tenant + ")",
+			Fix:   "pulsar-admin namespaces create " + namespace + " (if the tenant is also missing, first run pulsar-admin tenants create " + e.config.tenant + ")",
 		})
 	}
 	return len(e.Found) == 0
 }
 
 func (e *examination) checkTopics(ctx context.Context, topics []target.Destination) {
-	namespace := e.config.Tenant + "/" + e.config.Namespace
+	namespace := e.config.tenant + "/" + e.config.namespace
 	var denied []string
 	for _, d := range topics {
 		topic, err := e.config.topicName(d.Name)

@@ -30,7 +30,7 @@ func TestExamine_CreatesNoTopic(t *testing.T) {
 	b := sharedBroker(t)
 	for _, kind := range []string{`"non-partitioned"`, `"partitioned","defaultNumPartitions":2`} {
 		c := mustParse(t, map[string]string{serviceURL: b.ServiceURL, "namespace": b.Namespace(t)})
-		namespace := "public/" + c.Namespace
+		namespace := "public/" + c.namespace
 		b.Admin(t, http.MethodPost, "namespaces/"+namespace+"/autoTopicCreation", `{"allowAutoTopicCreation":true,"topicType":`+kind+"}")
 		b.CreateTopic(t, namespace+"/plain", 0)
 		b.CreateTopic(t, namespace+"/split", 3)
@@ -71,5 +71,5 @@ func TestDial_AvoidsUnresponsiveHost(t *testing.T) {
 	c := mustParse(t, map[string]string{
 		serviceURL: b.ServiceURL + "," + silent.Addr().String(), "namespace": b.Namespace(t), "client.operationTimeoutMs": "20000",
 	})
-	sendOneMessage(t, openTestProducer(t, c, "public/"+c.Namespace+"/t"))
+	sendOneMessage(t, openTestProducer(t, c, "public/"+c.namespace+"/t"))
 }

@@ -29,7 +29,7 @@ func (s *sink) setMetadata(m *pulsar.ProducerMessage, b *format.Batch, i int, ca
 	key := b.Key(i)
 	switch {
 	case key == nil:
-		key = []byte(s.Config.NullKey)
+		key = []byte(s.Config.nullKey)
 	case s.BinaryKeys || !utf8.Valid(key):
 		key = base64.StdEncoding.AppendEncode(nil, key)
 		m.Properties[keyEncoding] = "base64"

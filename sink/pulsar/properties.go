@@ -39,10 +39,10 @@ func ParseProperties(prefix string, props map[string]string) (Config, error) {
 		p.add(name, props[name])
 	}
 	c := &p.config
-	c.Tenant = p.namespacePart("tenant", "public")
-	c.Namespace = p.namespacePart("namespace", "default")
-	c.NullKey = cmp.Or(p.values["null.key"], "default")
-	c.Timeout = cmp.Or(p.duration("timeout", time.Millisecond), p.duration("producer.sendTimeoutMs", time.Millisecond))
+	c.tenant = p.namespacePart("tenant", "public")
+	c.namespace = p.namespacePart("namespace", "default")
+	c.nullKey = cmp.Or(p.values["null.key"], "default")
+	c.timeout = cmp.Or(p.duration("timeout", time.Millisecond), p.duration("producer.sendTimeoutMs", time.Millisecond))
 	p.parseServiceURL()
 	p.parseClient()
 	p.parseProducer()
@@ -193,7 +193,7 @@ func parseAddress(host, defaultPort string) (address string, ok bool) {
 }
 
 func (p *parser) parseClient() {
-	p.config.BufferBytes = int(p.number("client.memoryLimitBytes"))
+	p.config.bufferBytes = int(p.number("client.memoryLimitBytes"))
 	p.config.client = pulsar.ClientOptions{
 		ConnectionTimeout:       cmp.Or(p.duration("client.connectionTimeoutMs", time.Millisecond), 10*time.Second),
 		OperationTimeout:        cmp.Or(p.duration("client.operationTimeoutMs", time.Millisecond), 30*time.Second),
@@ -209,9 +209,9 @@ func (p *parser) parseClient() {
 
 func (p *parser) parseProducer() {
 	c := &p.config
-	c.Shared = p.choice("producer.accessMode", "Exclusive", "Shared", "WaitForExclusive") == 1
-	c.Chunking = p.isTrue("producer.chunkingEnabled")
-	c.Murmur3 = p.choice("producer.hashingScheme", "JavaStringHash", "Murmur3_32Hash") == 1
+	c.shared = p.choice("producer.accessMode", "Exclusive", "Shared", "WaitForExclusive") == 1
+	c.chunking = p.isTrue("producer.chunkingEnabled")
+	c.murmur3 = p.choice("producer.hashingScheme", "JavaStringHash", "Murmur3_32Hash") == 1
 	// Every message has a key, so both routing modes choose the partition by its hash.
 	p.choice("producer.messageRoutingMode", "RoundRobinPartition", "SinglePartition")
 	codecs := []pulsar.CompressionType{pulsar.NoCompression, pulsar.LZ4, pulsar.ZLib, pulsar.ZSTD, pulsar.SNAPPY}
@@ -228,7 +228,7 @@ func (p *parser) parseProducer() {
 	if p.text("producer.chunkMaxMessageSize") != "-1" { // Java's default
 		c.producer.ChunkMaxMessageSize = uint(p.number("producer.chunkMaxMessageSize"))
 	}
-	if c.Chunking && strings.EqualFold(p.text("producer.batchingEnabled"), "true") {
+	if c.chunking && strings.EqualFold(p.text("producer.batchingEnabled"), "true") {
 		p.failf("producer.batchingEnabled", "cannot be combined with producer.chunkingEnabled; remove one of them")
 	}
 	if p.text("producer.producerName") != "" {

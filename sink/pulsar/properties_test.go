@@ -72,8 +72,8 @@ func TestJavaTuningCausesWarnings(t *testing.T) {
 
 func TestConnectorTimeoutOverridesItsAlias(t *testing.T) {
 	c := mustParse(t, MergeProperties(map[string]string{"timeout": "1"}, map[string]string{"producer.sendTimeoutMs": "2"}))
-	if c.Timeout.Milliseconds() != 2 {
-		t.Errorf("got %v, want 2ms", c.Timeout)
+	if c.timeout.Milliseconds() != 2 {
+		t.Errorf("got %v, want 2ms", c.timeout)
 	}
 }
 

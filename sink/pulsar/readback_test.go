@@ -156,7 +156,7 @@ func TestReadBack_Warnings(t *testing.T) {
 	c.must(err, s.Append(t.Context(), batchOf(testRecord{topic: "t", key: "4"})), s.Flush(t.Context()), c.append(s, 11, 12))
 	c.expectWarnings(reasonLate, reasonOrder)
 
-	c.to.Config.Namespace += "2"
+	c.to.Config.namespace += "2"
 	if c.open(); c.logs.FilterMessageSnippet("namespace has changed").Len() != 1 {
 		t.Errorf("warnings for another namespace: %v", c.logs.All())
 	}

@@ -45,7 +45,7 @@ type recovery struct {
 // Resume implements [target.Deduplicator].
 func (s *sink) Resume(_ context.Context, from target.Replay) error {
 	s.marks.destination = hashName(fmt.Sprint(s.Config))
-	if from.Fresh || s.Config.Shared {
+	if from.Fresh || s.Config.shared {
 		return nil
 	}
 	stored, ok := parseMarks(from.State.Marks)
@@ -129,7 +129,7 @@ func (s *sink) checkFirstEntry(p *pending) {
 // is missing, so recovery ends after this one has published clearly more.
 func (s *sink) advanceRecovery() timeMark {
 	if r := &s.recovery; r.active {
-		if r.newBytes/2 <= s.Config.BufferBytes {
+		if r.newBytes/2 <= s.Config.bufferBytes {
 			return r.stored.since
 		}
 		r.active = false

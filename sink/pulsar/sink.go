@@ -187,7 +187,7 @@ func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, t *topi
 	}
 	r, p := &b.Records[i], s.newPending()
 	key := s.setMetadata(&p.message, b, i, &s.headers)
-	n, ok := choosePartition(*r, key, len(t.partitions), s.Config.Murmur3)
+	n, ok := choosePartition(*r, key, len(t.partitions), s.Config.murmur3)
 	if !ok {
 		return &target.PartitionError{Topic: r.Topic.Name, Partition: n, Count: len(t.partitions), Index: i}
 	}
@@ -203,7 +203,7 @@ func (s *sink) appendRecord(ctx context.Context, b *format.Batch, i int, t *topi
 	p.bytes = pendingOverhead + len(key) + len(r.Headers) + cap(p.buffer)
 	p.slots = s.limits.countChunks(len(p.message.Payload))
 	p.large = r.Size() > int(s.options.BatchingMaxSize)
-	for !s.queue.tryPush(p, s.Config.BufferBytes) {
+	for !s.queue.tryPush(p, s.Config.bufferBytes) {
 		if err := s.await(ctx, s.queue.space); err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func (t *sinkTest) must(errs ...error) {
 	}
 }
 
-func (t *sinkTest) path(topic string) string { return "public/" + t.to.Config.Namespace + "/" + topic }
+func (t *sinkTest) path(topic string) string { return "public/" + t.to.Config.namespace + "/" + topic }
 
 func (t *sinkTest) open() *sink {
 	t.Helper()
@@ -342,7 +342,7 @@ func TestSink_LargestMessage(t *testing.T) {
 			if m, _ := s.Measure(t.Context(), batchOf(testRecord{value: string(noise)}), 0); !m.TooLarge || m.Limit > size {
 				t.Errorf("measured %+v, but the limit is %d", m, size)
 			}
-			if limit := s.client.maxMessageSize; size < limit*9/10 || (size > limit) != s.Config.Chunking {
+			if limit := s.client.maxMessageSize; size < limit*9/10 || (size > limit) != s.Config.chunking {
 				t.Errorf("the largest value has %d bytes, and the broker accepts %d", size, limit)
 			}
 			b.Records[0].ValueLen = int32(size)

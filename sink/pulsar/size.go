@@ -60,7 +60,7 @@ func (l sizeLimits) countChunks(size int) int {
 }
 
 // safeSize returns the [format.Record.Size] that fits even if it consists of binary metadata.
-func (s *sink) safeSize() int { return min(s.limits.entry, s.limits.total)/4 - len(s.Config.NullKey) }
+func (s *sink) safeSize() int { return min(s.limits.entry, s.limits.total)/4 - len(s.Config.nullKey) }
 
 // measure returns the size of record i as a message, and the limit that applies.
 func (s *sink) measure(b *format.Batch, i int) (size, limit int) {

@@ -38,8 +38,8 @@ func (Target) Peek(context.Context) (target.Peeked, error) { return target.Peeke
 // Open connects to a broker. A topic's producers are opened for its first record.
 func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	t.Logger = cmp.Or(t.Logger, zap.NewNop())
-	t.Config.BufferBytes = cmp.Or(t.Config.BufferBytes, defaultBufferBytes)
-	t.Config.Timeout = cmp.Or(t.Config.Timeout, defaultTimeout)
+	t.Config.bufferBytes = cmp.Or(t.Config.bufferBytes, defaultBufferBytes)
+	t.Config.timeout = cmp.Or(t.Config.timeout, defaultTimeout)
 	s := newSink(ctx, t, h)
 	c, err := dial(ctx, t.Config, t.Logger, func(err error) { s.fail(s.explainRejection(err)) })
 	s.reportHealth(err)
