@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	pendingOverhead = 1 << 10  // estimated memory for a message's bookkeeping, here and in the library
+	pendingOverhead = 4 << 10  // estimated memory for a message's bookkeeping, here and in the library
 	maxReusedBytes  = 16 << 10 // larger payload buffers are not pooled
 )
 
