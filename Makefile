@@ -103,6 +103,7 @@ lint: ## run the format, vet, lint, API compatibility and dead code checks
 	$(TOOL) golangci-lint fmt --diff
 	$(GO) vet ./...
 	$(TOOL) golangci-lint run ./...
+	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/*; do (cd $$module && "$$linter" run) || exit 1; done
 	$(GO) run ./internal/tools/api
 	@scripts=$$(git ls-files '*.py' ':!clients'); for check in 'ruff check --quiet' 'ruff format --quiet --diff' 'mypy --no-error-summary'; do \
 		$(PYTHON) -m $$check $$scripts || exit 1; done

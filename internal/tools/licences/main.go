@@ -49,6 +49,7 @@ type pkg struct {
 	Module   *struct {
 		Path, Version, Dir string
 		Main               bool
+		Replace            struct{ Path string }
 	}
 }
 
@@ -69,7 +70,7 @@ func listLinkedPackages(ctx context.Context) ([]pkg, error) {
 			return all, nil
 		case err != nil:
 			return nil, fmt.Errorf("parse the output of go list: %w", err)
-		case !p.Standard && !p.Module.Main:
+		case !p.Standard && !p.Module.Main && !strings.HasPrefix(p.Module.Replace.Path, "./internal/unlinked/"):
 			all = append(all, p)
 		}
 	}
