@@ -10,7 +10,7 @@ import (
 )
 
 // quarkusConfig holds the active properties of an application.properties file. It records which
-// of them were read, so that unused properties can be reported.
+// ones were read, so that unused properties can be reported.
 type quarkusConfig struct {
 	entries  map[string]entry // by name without profile
 	used     map[string]bool

@@ -69,7 +69,7 @@ func kafkaFixture(t *testing.T, cluster *kafkatest.Cluster, atLeastOnce bool) si
 		Read: func() (all []sinktest.Record) {
 			cluster.Settle(t)
 			for _, r := range cluster.Consume(t, name) {
-				all = append(all, sinktest.Record{text(r.Key), text(r.Value)})
+				all = append(all, sinktest.Record{Key: text(r.Key), Value: text(r.Value)})
 			}
 			return all
 		},
