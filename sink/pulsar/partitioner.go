@@ -22,7 +22,8 @@ func choosePartition(r format.Record, key []byte, count int, murmur3 bool) (int,
 	return r.Partition(count)
 }
 
-// murmur32 returns the 32-bit MurmurHash3 with seed 0.
+// murmur32 returns the 32-bit MurmurHash3 with seed 0. The library that the client uses fails
+// the race detector's pointer checks.
 func murmur32(data []byte) (h uint32) {
 	scramble := func(block []byte) uint32 {
 		return bits.RotateLeft32(binary.LittleEndian.Uint32(block)*0xcc9e2d51, 15) * 0x1b873593

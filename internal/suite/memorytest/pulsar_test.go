@@ -17,7 +17,7 @@ import (
 
 const (
 	outageMinutes = 5
-	outageLimit   = 350 * megabyte // with full queues, the memory levels off near 270 MB
+	outageLimit   = 280 * megabyte // with full queues, the memory levels off near 210 MB
 	maxExtraFiles = 8              // a connection leaked by each retry would exceed this
 
 	// insertRows adds 200 kB. An outage accumulates 600 MB.
