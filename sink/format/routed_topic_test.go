@@ -15,12 +15,12 @@ func TestChain_InvalidTopic(t *testing.T) {
 		wantOutcome(t, b, err, want)
 	}
 	const byContent = "ContentBasedRouter language=jsr223.groovy topic.expression=value.after.aggregatetype"
-	f("Order Item", "EventRouter", `error: encode d.t: transforms.EventRouter: invalid topic name for this row: Kafka`)
-	f("größe", "ExtractNewRecordState route.by.field=aggregatetype", `invalid topic name for this row: Kafka`)
+	f("Order Item", "EventRouter", `error: encode d.t: transforms.EventRouter: invalid topic name for this row: a name must`)
+	f("größe", "ExtractNewRecordState route.by.field=aggregatetype", `invalid topic name for this row: a name must`)
 	f("a", "RegexRouter regex=.* replacement=a/b", `invalid topic name "a/b"`)
 	f("a", "ByLogicalTableRouter topic.regex=.* topic.replacement=a:b", `invalid topic name "a:b"`)
-	f("", byContent, `invalid topic name for this row: Kafka`)
-	f("..", byContent, `invalid topic name for this row: Kafka`)
+	f("", byContent, `invalid topic name for this row: a name must`)
+	f("..", byContent, `invalid topic name for this row: a name must`)
 	f(strings.Repeat("a", 250), byContent, "invalid topic name")
 	f(strings.Repeat("a", 249), byContent, "topic=aaa")
 
