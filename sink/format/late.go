@@ -179,6 +179,6 @@ func (s *scratch) fillHeaders(headers []byte, l *lateRecord, block *shape.Value)
 // skipBytes returns the index after the length-prefixed header name or value that starts at
 // headers[at].
 func skipBytes(headers []byte, at int) int {
-	length, n := binary.Varint(headers[at:])
-	return at + n + max(int(length), 0)
+	_, rest := cutBytes(headers[at:])
+	return len(headers) - len(rest)
 }
