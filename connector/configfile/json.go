@@ -129,9 +129,7 @@ func extractName(text []byte) string {
 func duplicateKeys(text []byte) []string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	names := appendDuplicateKeys(nil, d)
-	slices.Sort(names)
-	return slices.Compact(names)
+	return removeDuplicates(appendDuplicateKeys(nil, d))
 }
 
 // appendDuplicateKeys consumes one JSON value and appends its duplicate keys to names. It

@@ -59,8 +59,13 @@ func repeatedNames(entries []entry) (repeated []string) {
 		}
 		seen[e.name] = true
 	}
-	slices.Sort(repeated)
-	return slices.Compact(repeated)
+	return removeDuplicates(repeated)
+}
+
+// removeDuplicates sorts list in place, and returns its distinct items.
+func removeDuplicates(list []string) []string {
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // publicName is like [property.PublicName] for a name that may have a prefix.

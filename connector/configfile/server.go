@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"cdcd/connector/property"
@@ -65,11 +64,6 @@ func (f *file) addServer(entries []entry) {
 		}
 		c.origins[public] = origin
 	}
-}
-
-func removeDuplicates(messages []string) []string {
-	slices.Sort(messages)
-	return slices.Compact(messages)
 }
 
 // chooseName returns the connector name. Neither the file name nor Debezium Server's choice, the
