@@ -42,10 +42,11 @@ func (s *Sealer) Seal(signals *event.Signals) *event.Signals {
 		if text == "" {
 			return "", number
 		}
-		if !slices.Contains(texts, text) {
-			texts = append(texts, text)
+		if i := slices.Index(texts, text); i >= 0 {
+			return "", i + 1
 		}
-		return "", slices.Index(texts, text) + 1
+		texts = append(texts, text)
+		return "", len(texts)
 	})
 	if finalized := s.Finalized(); finalized != s.finalized || !slices.Equal(texts, s.texts) {
 		var err error
