@@ -32,6 +32,7 @@ type ChunkReader struct {
 	outputs *Outputs
 	order   keyCodec // the columns by which rows are ordered
 	unique  bool     // the ORDER BY columns identify a row uniquely
+	keys    *KeySet  // nil unless the reader is from NewLookup
 }
 
 // NewIncrement prepares an incremental snapshot of the rows of t that match filter. Rows are
@@ -63,12 +64,15 @@ func NewIncrement(t *schema.Table, surrogate, filter string) (*ChunkReader, erro
 // digits that the server prints.
 func (i *ChunkReader) WithFloats() (*ChunkReader, error) {
 	all := *i
-	exact := make([]int, len(i.order.parts))
-	for n, p := range i.order.parts {
-		exact[n] = p.column
+	exact := i.order.columns
+	if len(exact) == 0 {
+		exact = i.table.Key
 	}
 	var err error
 	all.decoder, err = newDecoder(i.table, withFloats(i.table, exact))
+	if err == nil && len(i.decoder.unrounded) > 0 {
+		all.decoder = all.decoder.withUnrounded(i.table)
+	}
 	return &all, err
 }
 
@@ -82,8 +86,9 @@ func (i *ChunkReader) WithOutputs(outputs *Outputs) *ChunkReader {
 // Chunk holds consecutive rows of a table. It is not safe for concurrent use.
 type Chunk struct {
 	increment *ChunkReader
-	packets   [][]byte // length-prefixed row packets; nil for a row removed by Drop
-	keys      []string // each row's key, to find rows that changed in the binlog
+	packets   [][]byte     // length-prefixed row packets; nil for a row removed by Drop
+	keys      []string     // each row's key, to find rows that changed in the binlog
+	found     map[int]bool // the positions in ChunkReader.keys for which a row was read
 	last      Key
 	full      bool // the chunk reached its row or byte limit
 	size      int
@@ -104,8 +109,11 @@ func (c *Chunk) Full() bool { return c.full }
 // removed.
 func (c *Chunk) Read() int { return len(c.packets) }
 
-// LastKey returns the table's greatest key, or nil if the table is empty.
+// LastKey returns the table's greatest key, or nil if the table is empty or i is from [NewLookup].
 func (i *ChunkReader) LastKey(ctx context.Context, s Session) (Key, error) {
+	if i.keys != nil {
+		return nil, nil
+	}
 	rows, err := s.Query(ctx, i.addWhere(i.order.selectKeys(nil, nil), nil, nil)+" "+i.order.orderByDescending()+" LIMIT 1")
 	if err != nil || len(rows) == 0 {
 		return nil, redactError(err)
@@ -126,14 +134,13 @@ func (i *ChunkReader) Count(ctx context.Context, s Session, to Key, limit int) (
 // Chunk reads the next rows of the key range (after, to]. The rows and bytes arguments limit
 // the chunk's size, but the first row is included however large it is.
 func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
-	if after != nil && len(after) != len(i.order.parts) {
-		return nil, fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
+	query, err := i.selectRange(after, to, rows)
+	if err != nil {
+		return nil, err
 	}
-	c := &Chunk{increment: i}
-	query := i.addWhere("SELECT "+i.decoder.selectList()+" FROM "+i.order.fromClause(), after, to) +
-		" " + i.order.orderBy() + " LIMIT " + strconv.Itoa(rows)
+	c := &Chunk{increment: i, found: map[int]bool{}}
 	values, spare := make([]event.Value, len(i.table.Columns)), []byte(nil)
-	err := s.Stream(ctx, query, func(packet []byte) error {
+	err = s.Stream(ctx, query, func(packet []byte) error {
 		c.usage.Rows++
 		c.usage.Bytes += len(packet)
 		// Returning an error would close the connection, so read and discard the remaining
@@ -153,6 +160,23 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 	return c, err
 }
 
+// selectRange returns the query for the first rows of the key range (after, to].
+func (i *ChunkReader) selectRange(after, to Key, rows int) (string, error) {
+	ordered := len(i.order.parts) > 0
+	if after != nil && (!ordered || len(after) != len(i.order.parts)) {
+		return "", fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
+	}
+	from := schema.Backquoted(i.table.ID)
+	if ordered && (i.keys == nil || slices.Equal(i.keys.columns, i.order.columns)) { // other columns need another index
+		from = i.order.fromClause()
+	}
+	query := i.addWhere("SELECT "+i.decoder.selectList()+" FROM "+from, after, to)
+	if ordered {
+		query += " " + i.order.orderBy()
+	}
+	return query + " LIMIT " + strconv.Itoa(rows), nil
+}
+
 // addWhere appends the key range and the filter to a query as a WHERE clause.
 func (i *ChunkReader) addWhere(query string, after, to Key) string {
 	var conditions []string
@@ -170,12 +194,20 @@ func (i *ChunkReader) addWhere(query string, after, to Key) string {
 
 func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error {
 	i := c.increment
-	if err := i.decoder.decodeRow(packet, spare, values); err != nil {
+	defer clear(values) // they would keep a large packet in memory
+	if err := i.decoder.decodeRowAs(packet, spare, values, true); err != nil {
 		return fmt.Errorf("table %s: %w", i.table.ID, err)
 	}
 	var err error
 	if c.last, err = i.order.keyOf(values); err != nil {
 		return err
+	}
+	if i.keys != nil {
+		n := i.keys.Index(values)
+		if n < 0 {
+			return nil
+		}
+		c.found[n] = true
 	}
 	identity := c.last
 	if keys, keyed := newKeyCodec(i.table); keyed {
@@ -186,7 +218,6 @@ func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error
 	c.keys = append(c.keys, identity.mapKey())
 	c.packets = append(c.packets, appendPacket(nil, packet))
 	c.size += len(packet)
-	clear(values) // they would keep a large packet in memory
 	return nil
 }
 

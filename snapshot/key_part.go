@@ -64,6 +64,7 @@ func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 		// An index on a TEXT column holds only a prefix of each value. If the collation ignores
 		// some characters, equal strings can have different prefixes, so a range scan would
 		// miss rows.
+		p.initString(def)
 		return p, false
 	case schema.TypeChar, schema.TypeVarchar:
 		p.initString(def)

@@ -54,6 +54,11 @@ func (d *decoder) forOutputs(t *schema.Table, outputs *Outputs) *decoder {
 	if outputs == nil {
 		return d
 	}
+	return d.withUnrounded(t)
+}
+
+// withUnrounded returns a decoder that also selects the exact values of floating-point columns.
+func (d *decoder) withUnrounded(t *schema.Table) *decoder {
 	next := &decoder{columns: d.columns, scratch: sync.Pool{New: d.scratch.New}}
 	for i, c := range d.columns {
 		if def := &t.Columns[i]; def.Type == schema.TypeFloat || def.Type == schema.TypeReal || def.Type == schema.TypeDouble && def.Scale >= 0 {

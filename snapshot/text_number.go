@@ -162,11 +162,15 @@ func decodeBit(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 // may then be wrong, because SHOW CREATE TABLE prints "?" for characters outside the Basic
 // Multilingual Plane.
 func (c *textColumn) compileMembers(def *schema.Column) {
-	if slices.ContainsFunc(def.Members, func(label string) bool { return strings.Contains(label, "?") }) {
+	if hasUncertainLabels(def) {
 		c.decode, c.kind = decodeBytes, event.String
 		return
 	}
 	c.selectMemberNumber(def)
+}
+
+func hasUncertainLabels(def *schema.Column) bool {
+	return slices.ContainsFunc(def.Members, func(label string) bool { return strings.Contains(label, "?") })
 }
 
 // selectMemberNumber selects the numeric value of an ENUM or SET.

@@ -1,0 +1,185 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// ErrInvalidKey means that rows cannot be selected by the given columns or values.
+var ErrInvalidKey = errors.New("invalid row key")
+
+const nullLiteral = "NULL"
+
+// KeySet identifies rows by the exact values of some columns, regardless of their collation. It
+// is immutable.
+type KeySet struct {
+	table   *schema.Table
+	columns []int
+	parts   []keyPart
+	keys    []Key
+	index   map[string]int // the first position of each key in keys
+}
+
+// NewKeySet validates keys, which may come from an untrusted source. Each has one value for each
+// of the given columns of t. An error wraps ErrInvalidKey, and contains no value.
+func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, error) {
+	if len(columns) == 0 {
+		return nil, fmt.Errorf("%w: table %s: no key columns", ErrInvalidKey, t.ID)
+	}
+	s := &KeySet{table: t, columns: columns, index: make(map[string]int, len(keys))}
+	for n, i := range columns {
+		if i < 0 || i >= len(t.Columns) || slices.Contains(columns[:n], i) {
+			return nil, fmt.Errorf("%w: table %s: unknown or repeated key column", ErrInvalidKey, t.ID)
+		}
+		p, ordered := newKeyPart(t, i)
+		if p.literal == nil {
+			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s of type %s", ErrInvalidKey, t.ID, t.Columns[i].Name, t.Columns[i].TypeText)
+		}
+		if hasUncertainLabels(&t.Columns[i]) && !slices.Contains(t.Key, i) { // rows contain its labels, not its numbers
+			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s, because a label contains '?'", ErrInvalidKey, t.ID, t.Columns[i].Name)
+		}
+		if !ordered && p.compare != nil { // the server compares the bare number inexactly
+			p.name = p.selectExpr
+		}
+		s.parts = append(s.parts, p)
+	}
+	for _, values := range keys {
+		if err := s.addKey(values); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *KeySet) addKey(values []event.Value) error {
+	if len(values) != len(s.parts) {
+		return fmt.Errorf("%w: table %s: %d values for %d key columns", ErrInvalidKey, s.table.ID, len(values), len(s.parts))
+	}
+	key := make(Key, len(values))
+	for n := range values {
+		def := &s.table.Columns[s.columns[n]]
+		var ok bool
+		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || !isValidKeyValue(def, &values[n]) {
+			return fmt.Errorf("%w: table %s: a value does not fit column %s", ErrInvalidKey, s.table.ID, def.Name)
+		}
+	}
+	if _, repeated := s.index[key.mapKey()]; !repeated {
+		s.index[key.mapKey()] = len(s.keys)
+	}
+	s.keys = append(s.keys, key)
+	return nil
+}
+
+func (s *KeySet) formatLiteral(part int, v *event.Value) (string, bool) {
+	if v.Kind == event.Null {
+		return nullLiteral, true
+	}
+	return s.parts[part].literal(v)
+}
+
+// isValidKeyValue checks what keyPart.literal assumes of a value from the server.
+func isValidKeyValue(def *schema.Column, v *event.Value) bool {
+	switch v.Kind {
+	case event.Date, event.Datetime, event.Timestamp:
+		t, _ := civilOf(v)
+		return t.Year >= 0 && t.Year <= 9999 && t.Month <= 12 && t.Hour < 24 && t.Minute < 60 && t.Second < 60 && t.Us < microsPerSecond
+	case event.Time:
+		limit := ((maxTimeHours + 1) * time.Hour).Microseconds()
+		return -limit < v.Int64() && v.Int64() < limit
+	case event.String:
+		if def.Type == schema.TypeInet4 || def.Type == schema.TypeInet6 { // these literals are not escaped
+			address, err := netip.ParseAddr(string(v.Bytes))
+			return err == nil && address.Zone() == ""
+		}
+	}
+	return true
+}
+
+// Index returns the position of the first key that a snapshot or binlog row has, or -1.
+func (s *KeySet) Index(row []event.Value) int {
+	key := make(Key, len(s.parts))
+	for n, i := range s.columns {
+		var ok bool
+		if key[n], ok = s.formatLiteral(n, &row[i]); !ok {
+			return -1
+		}
+	}
+	if i, ok := s.index[key.mapKey()]; ok {
+		return i
+	}
+	return -1
+}
+
+// condition returns an SQL condition for the rows of the set. It also selects the rows that are
+// equal only in a column's collation.
+func (s *KeySet) condition() string {
+	var alternatives, list []string
+	for _, key := range s.keys {
+		if len(key) == 1 && key[0] != nullLiteral {
+			list = append(list, s.convertLiteral(0, key[0]))
+			continue
+		}
+		terms := make([]string, len(key))
+		for n, literal := range key {
+			terms[n] = s.parts[n].name + " <=> " + s.convertLiteral(n, literal)
+		}
+		alternatives = append(alternatives, strings.Join(terms, " AND "))
+	}
+	if len(list) > 0 {
+		alternatives = append(alternatives, s.parts[0].name+" IN ("+strings.Join(list, ",")+")")
+	}
+	if len(alternatives) == 0 {
+		return "FALSE"
+	}
+	return strings.Join(alternatives, " OR ")
+}
+
+// convertLiteral converts a string to its column's character set. The server's implicit
+// conversion would fail the whole query if that set lacks one of the characters.
+func (s *KeySet) convertLiteral(part int, literal string) string {
+	def := &s.table.Columns[s.columns[part]]
+	if def.Charset == "" || def.Charset == "utf8mb4" || !strings.ContainsFunc(Key{literal}.Plain(), func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return literal
+	}
+	literal = "CONVERT(" + literal + " USING " + def.Charset + ")"
+	if def.Collation != "" {
+		literal += " COLLATE " + def.Collation
+	}
+	return literal
+}
+
+// NewLookup returns a reader of the rows that have one of the keys. If the table has no key that
+// can order its rows, [Chunk.Last] is empty, and a full chunk cannot be continued.
+func NewLookup(keys *KeySet) (*ChunkReader, error) {
+	i, err := newFullReader(keys.table)
+	if err != nil {
+		return nil, err
+	}
+	i.keys, i.filter = keys, keys.condition()
+	return i, nil
+}
+
+// newFullReader returns a reader of all rows of t, in key order if t has a usable key.
+func newFullReader(t *schema.Table) (*ChunkReader, error) {
+	order, _ := newKeyCodec(t)
+	d, err := newDecoder(t, t.Key)
+	if err != nil {
+		return nil, err
+	}
+	return &ChunkReader{table: t, order: order, unique: true, decoder: d.withUnrounded(t)}, nil
+}
+
+// Found reports whether the chunk's query returned a row with key i of the set that was passed to
+// [NewLookup].
+func (c *Chunk) Found(i int) bool {
+	s := c.increment.keys
+	return c.found[s.index[s.keys[i].mapKey()]]
+}
