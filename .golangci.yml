@@ -81,9 +81,9 @@ linters:
             - {pkg: math/rand$, desc: use math/rand/v2}
         product:
           list-mode: lax
-          files: ["!$test", "!**/internal/{testenv,oracle,suite,lint,tools}/**", "!**/cmd/**"]
+          files: ["!$test", "!**/internal/{testenv,oracle,suite,lint,tools}/**", "!**/cmd/**", "!**/internal/verify/topic/**"]
           deny:
-            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumer in tests}
+            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumers of tests and cdcd verify}
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: use the registry that is passed in}
     errcheck:
       exclude-functions:

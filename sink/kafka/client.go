@@ -51,7 +51,7 @@ func (c *client) supportedVersion(key kmsg.Key, wanted int16) int16 {
 const minResetInterval = 500 * time.Millisecond
 
 func newClient(c Config) (*client, error) {
-	mechanism, err := c.SASL.newMechanism()
+	mechanism, err := c.SASL.NewMechanism()
 	if err != nil {
 		return nil, err
 	}

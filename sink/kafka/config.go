@@ -131,7 +131,8 @@ type SASL struct {
 	AWS       *login.AWS   // used by AWS_MSK_IAM
 }
 
-func (s SASL) newMechanism() (sasl.Mechanism, error) {
+// NewMechanism returns the configured mechanism, or nil if SASL is disabled.
+func (s SASL) NewMechanism() (sasl.Mechanism, error) {
 	switch s.Mechanism {
 	case "":
 		return nil, nil

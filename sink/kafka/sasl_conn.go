@@ -30,27 +30,36 @@ type saslConn struct {
 // newDialer returns a dial function that performs the TLS handshake itself, so that
 // saslConn sees the plaintext.
 func (c Config) newDialer() func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := c.DialBroker(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &saslConn{Conn: conn}, nil
+	}
+}
+
+// DialBroker connects to a broker and completes the TLS handshake, if any. It does not log in.
+func (c Config) DialBroker(ctx context.Context, network, address string) (net.Conn, error) {
 	dial := c.Dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: 3 * time.Second}).DialContext
 	}
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err != nil || c.TLS == nil {
-			return &saslConn{Conn: conn}, err
-		}
-		config, err := c.tlsFor(address)
-		if err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-		secure := tls.Client(conn, config)
-		if err := secure.HandshakeContext(ctx); err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-		return &saslConn{Conn: secure}, nil
+	conn, err := dial(ctx, network, address)
+	if err != nil || c.TLS == nil {
+		return conn, err
 	}
+	config, err := c.tlsFor(address)
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return secure, nil
 }
 
 func (c Config) tlsFor(address string) (t *tls.Config, err error) {

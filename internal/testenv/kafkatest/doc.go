@@ -1,5 +1,5 @@
 // Package kafkatest starts Kafka brokers for tests and benchmarks. It reads their records with
-// franz-go, a client that cdcd does not use.
+// franz-go, a client that the sink does not use.
 //
 // It uses the first available provider:
 //

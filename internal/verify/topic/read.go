@@ -1,0 +1,108 @@
+package topic
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"cdcd/internal/largevalue"
+)
+
+// Header is a header of a [Record].
+type Header = kgo.RecordHeader
+
+// Record is a committed record. It is valid only during the call that receives it.
+type Record struct {
+	Partition  int32
+	Offset     int64 // of the first part, if the value has several
+	Time       time.Time
+	Key, Value []byte
+	Headers    []Header
+	// Unresolved is the reason why a large value is unavailable. If it is set, Value is nil but
+	// the record is not a tombstone.
+	Unresolved string
+}
+
+// Read calls visit for each committed record in [from, to), one partition after another and in
+// offset order. It waits for the transactions that are open in that range. It skips offsets that
+// retention has deleted, and reports whether there were any.
+//
+// A range may end between the parts of a value. The value belongs to the range of its first part.
+func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit func(*Record) error) (expired bool, err error) {
+	r := c.newReader(name, scanBytes, visit)
+	defer c.decoders.Put(r.decoder)
+	for partition, end := range to {
+		r.partition = int32(partition)
+		r.origin = from.At(r.partition)
+		r.seek(r.origin)
+		if err := r.readRange(ctx, r.origin, end); err != nil {
+			return false, err
+		}
+	}
+	return r.expired, nil
+}
+
+// ReadAt calls visit for the records at the given offsets, which must be ascending and come from
+// an earlier Read. It skips records that have since been compacted or have expired.
+func (c *Client) ReadAt(ctx context.Context, name string, partition int32, offsets []int64, visit func(*Record) error) error {
+	r := c.newReader(name, lookupBytes, visit)
+	defer c.decoders.Put(r.decoder)
+	r.partition = partition
+	for _, offset := range offsets {
+		if err := r.readRange(ctx, offset, offset+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reader resolves the large values among a cursor's records.
+type reader struct {
+	cursor
+	visit  func(*Record) error
+	record Record
+	origin int64 // values that start before this offset belong to an earlier read
+	// visited contains the IDs of visited values whose parts the cursor will return again.
+	visited map[string]bool
+}
+
+func (c *Client) newReader(name string, fetchBytes int64, visit func(*Record) error) *reader {
+	if limit := c.config.BytesPerSecond; limit > 0 {
+		fetchBytes = min(fetchBytes, limit)
+	}
+	return &reader{
+		cursor: cursor{client: c, decoder: c.decoders.Get().(*batchDecoder), topic: name, fetchBytes: int32(fetchBytes)},
+		visit:  visit, visited: map[string]bool{},
+	}
+}
+
+func (r *reader) readRange(ctx context.Context, from, end int64) error {
+	for {
+		raw, err := r.next(ctx, from, end)
+		if raw == nil {
+			return err
+		}
+		r.record = Record{Partition: r.partition, Offset: raw.Offset, Time: raw.Timestamp, Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
+		switch {
+		case findHeader(raw.Headers, largevalue.IDHeader) != nil:
+			err = r.visitPart(ctx)
+		case raw.Value != nil && string(findHeader(raw.Headers, largevalue.BackedHeader)) == "\x01":
+			err = r.visitReference(ctx)
+		default:
+			err = r.visit(&r.record)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func findHeader(headers []Header, name string) []byte {
+	for _, h := range headers {
+		if h.Key == name {
+			return h.Value
+		}
+	}
+	return nil
+}
