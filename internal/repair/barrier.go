@@ -1,0 +1,32 @@
+package repair
+
+import (
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// BarrierRequest queries a connector's server and snapshots.
+type BarrierRequest struct {
+	// Wait delays the response, for a few seconds at most, until the connector has committed every
+	// transaction before Position.
+	Wait bool `json:"wait,omitempty"`
+	// Position is a file and offset. If it is zero or belongs to another server, the current end of
+	// the binlog replaces it.
+	Position event.Position `json:"position,omitzero"`
+}
+
+// BarrierResponse describes a connector after the wait.
+type BarrierResponse struct {
+	Reached bool `json:"reached"`
+	// Position is the awaited position. A retry sends it again, so that the target does not move.
+	Position  event.Position `json:"position,omitzero"`
+	Streaming bool           `json:"streaming"`
+	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
+	Snapshots []Snapshot     `json:"snapshots,omitempty"`
+}
+
+// Snapshot is a table whose snapshot is pending or running.
+type Snapshot struct {
+	Table    schema.ID `json:"table"`
+	Contract string    `json:"contract,omitempty"` // set if only this contract's topic receives the rows
+}

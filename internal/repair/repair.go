@@ -1,0 +1,68 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+
+	"cdcd/schema"
+)
+
+// The limits of one [Request].
+const (
+	MaxKeys  = 1000
+	MaxBytes = 2 << 20 // as JSON
+)
+
+// ErrRejected means that a request wrote nothing, and that a retry would fail too.
+var ErrRejected = errors.New("the connector rejected the request")
+
+// Request makes a connector reread rows and publish their state to one topic. It contains row
+// values, so it must not be logged or stored.
+type Request struct {
+	Table schema.ID `json:"table"`
+	Topic string    `json:"topic"` // the change topic after transforms, or a contract's topic
+	Keys  []Key     `json:"keys"`
+}
+
+// Key identifies a row.
+type Key struct {
+	// Columns is the table's key as a snapshot.Key. The connector parses and validates it.
+	Columns []string `json:"columns"`
+	// Record is deleted if the row is absent. It may be nil.
+	Record *Record `json:"record,omitempty"`
+}
+
+// Record identifies a key in the topic.
+type Record struct {
+	Key       []byte `json:"key"`
+	Partition int32  `json:"partition"`
+}
+
+// Response accounts for each key of a [Request] once.
+type Response struct {
+	Published int `json:"published"`
+	Deleted   int `json:"deleted"`
+	Absent    int `json:"absent"` // keys with neither a row nor a Record
+	// Retry holds the indexes of the keys that were skipped, because their rows changed during the
+	// request or exceeded its memory limit.
+	Retry []int `json:"retry,omitempty"`
+	// Failed counts the keys whose records cannot be written, and Reason explains the first.
+	Failed int    `json:"failed"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// Validate checks the parts of r that do not depend on the connector.
+func (r *Request) Validate() error {
+	if r.Table.Name == "" || r.Topic == "" {
+		return errors.New("table and topic are required")
+	}
+	if len(r.Keys) == 0 || len(r.Keys) > MaxKeys {
+		return fmt.Errorf("got %d keys, expected 1 to %d", len(r.Keys), MaxKeys)
+	}
+	for i, k := range r.Keys {
+		if k.Record != nil && (k.Record.Key == nil || k.Record.Partition < 0) {
+			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)
+		}
+	}
+	return nil
+}
