@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -21,14 +22,17 @@ var ErrRejected = errors.New("the connector rejected the request")
 type Request struct {
 	Table schema.ID `json:"table"`
 	Topic string    `json:"topic"` // the change topic after transforms, or a contract's topic
-	Keys  []Key     `json:"keys"`
+	// Columns names the columns that select rows. For a delete, they must be those of the record key.
+	Columns []string `json:"columns"`
+	Keys    []Key    `json:"keys"`
 }
 
 // Key identifies a row.
 type Key struct {
-	// Columns is the table's key as a snapshot.Key. The connector parses and validates it.
-	Columns []string `json:"columns"`
-	// Record is deleted if the row is absent. It may be nil.
+	// Tuples holds values for Request.Columns. There are several tuples if a conversion maps them
+	// to the same record key.
+	Tuples [][]event.Value `json:"tuples"`
+	// Record is deleted if no tuple has a row. It may be nil.
 	Record *Record `json:"record,omitempty"`
 }
 
@@ -60,6 +64,9 @@ func (r *Request) Validate() error {
 		return fmt.Errorf("got %d keys, expected 1 to %d", len(r.Keys), MaxKeys)
 	}
 	for i, k := range r.Keys {
+		if len(k.Tuples) == 0 {
+			return fmt.Errorf("keys[%d] has no tuples", i)
+		}
 		if k.Record != nil && (k.Record.Key == nil || k.Record.Partition < 0) {
 			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)
 		}
