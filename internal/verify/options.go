@@ -1,0 +1,71 @@
+package verify
+
+import (
+	"context"
+	"time"
+
+	"cdcd/connector/config"
+	"cdcd/internal/repair"
+	"cdcd/internal/throttle"
+	"cdcd/internal/verify/topic"
+	"cdcd/schema"
+)
+
+// Options configures the verification of one connector.
+type Options struct {
+	// Config is the connector's configuration, with the Format that it currently uses.
+	Config *config.Config
+	// Identity must change with the connector's properties and with the version of cdcd. A run
+	// resumes only if it is unchanged. Only a hash of it is stored.
+	Identity string
+	Daemon   Daemon
+	Topics   *topic.Client
+	// Tables contains names in the form database.table. If it is empty, all tables are compared.
+	Tables []string
+
+	// WorkDir receives a subdirectory for the connector, which a complete run removes.
+	WorkDir string
+	Restart bool // discard the checkpoints of an interrupted run
+	Limits  throttle.Limits
+	// Timeout limits each wait for the connector or the database. Zero selects five minutes.
+	Timeout time.Duration
+
+	Values      bool // include column values in findings
+	MaxFindings int  // for each output and outcome
+
+	// Progress, unless nil, is called once per second.
+	Progress func(Progress)
+	// Confirm, unless nil, is called once if there are repairable findings, and starts the repair
+	// by returning true. It never runs concurrently with Progress.
+	Confirm func(context.Context, *Report) (bool, error)
+}
+
+// Daemon sends requests to the cluster that runs the connector.
+type Daemon interface {
+	// Tables returns the connector's current table definitions, and all stored versions.
+	Tables(ctx context.Context) (current, history []*schema.Table, err error)
+	Barrier(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error)
+	Repair(ctx context.Context, r repair.Request) (repair.Response, error)
+}
+
+// Step is a stage in the verification of an output.
+type Step string
+
+// The steps, in order.
+const (
+	Reading    Step = "reading"
+	Waiting    Step = "waiting for the connector"
+	Comparing  Step = "comparing"
+	Rechecking Step = "rechecking"
+	Repairing  Step = "repairing"
+)
+
+// Progress describes the current step.
+type Progress struct {
+	Table, Topic    string // empty before the first output
+	Output, Outputs int    // Output counts from 1
+	Step            Step
+	// Done and Total count rows and records, or keys. Total is an estimate, and 0 while Waiting.
+	Done, Total int64
+	Left        time.Duration // for this step; 0 if unknown
+}

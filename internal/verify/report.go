@@ -1,0 +1,138 @@
+package verify
+
+// Outcome is the result of comparing one key.
+type Outcome string
+
+// The outcomes of a key that is not equal.
+const (
+	Missing   Outcome = "missing"   // a row without a live record
+	Extra     Outcome = "extra"     // a live record without a row
+	Different Outcome = "different" // the last record differs from the row
+	Duplicate Outcome = "duplicate" // live under two encodings or on two partitions
+	Outdated  Outcome = "outdated"  // the last record was written before an ALTER
+	Unknown   Outcome = "unknown"   // Finding.Reason explains why the key cannot be compared
+)
+
+// The exit codes of cdcd verify.
+const (
+	ExitEqual     = 0
+	ExitDifferent = 1
+	ExitFailed    = 2
+	ExitOutdated  = 3
+	ExitUnknown   = 4
+)
+
+// Report is the result for one connector.
+type Report struct {
+	Connector string    `json:"connector"`
+	Results   []*Result `json:"results"`
+}
+
+// Result is the result for one output: a table's change topic or one of its contracts.
+// After a repair, Counts and Findings describe the remaining findings.
+type Result struct {
+	Table string `json:"table"`
+	Topic string `json:"topic,omitempty"`
+	// Skipped is the reason why the output was not compared.
+	Skipped string `json:"skipped,omitempty"`
+	// Ignored marks a skipped output that does not affect the exit code, such as an outbox.
+	Ignored bool `json:"ignored,omitempty"`
+	// Named is true if the table is in Options.Tables.
+	Named bool `json:"-"`
+	// Resumed is true if an interrupted run had read some of the rows or records.
+	Resumed bool   `json:"resumed,omitempty"`
+	Rows    int64  `json:"rows"`
+	Records int64  `json:"records"`
+	Counts  Counts `json:"counts"`
+	// Findings contains at most Options.MaxFindings of each outcome.
+	Findings []Finding `json:"findings,omitempty"`
+	// Repairable counts the findings that a repair would fix, and Repaired those that it fixed.
+	Repairable int64 `json:"repairable"`
+	Repaired   int64 `json:"repaired"`
+	// RepairRefused is the reason why the findings cannot be repaired.
+	RepairRefused string `json:"repair_refused,omitempty"`
+}
+
+// Counts contains the number of keys with each outcome.
+type Counts struct {
+	Missing   int64 `json:"missing"`
+	Extra     int64 `json:"extra"`
+	Different int64 `json:"different"`
+	Duplicate int64 `json:"duplicate"`
+	Outdated  int64 `json:"outdated"`
+	Unknown   int64 `json:"unknown"`
+}
+
+// Total returns the number of findings.
+func (c *Counts) Total() int64 {
+	return c.Missing + c.Extra + c.Different + c.Duplicate + c.Outdated + c.Unknown
+}
+
+func (c *Counts) counter(o Outcome) *int64 {
+	switch o {
+	case Missing:
+		return &c.Missing
+	case Extra:
+		return &c.Extra
+	case Different:
+		return &c.Different
+	case Duplicate:
+		return &c.Duplicate
+	case Outdated:
+		return &c.Outdated
+	case Unknown:
+	}
+	return &c.Unknown
+}
+
+// Finding describes a key that is not equal.
+type Finding struct {
+	Outcome Outcome `json:"outcome"`
+	// Key is empty if the finding is about records whose keys cannot be decoded.
+	Key string `json:"key"`
+	// Reason explains an unknown outcome, or names the likely cause of another one.
+	Reason  string     `json:"reason,omitempty"`
+	Columns []Column   `json:"columns,omitempty"`
+	Records []Location `json:"records,omitempty"`
+}
+
+// Column is a column that differs. Its values are set only with Options.Values.
+type Column struct {
+	Name  string `json:"name"`
+	Table string `json:"table,omitempty"`
+	Topic string `json:"topic,omitempty"`
+}
+
+// Location identifies a record in its topic.
+type Location struct {
+	Partition int32 `json:"partition"`
+	Offset    int64 `json:"offset"`
+}
+
+// ExitCode returns the exit code for the reports of one command.
+func ExitCode(reports ...*Report) int {
+	var compared, different, unknown, outdated bool
+	for _, report := range reports {
+		for _, r := range report.Results {
+			if r.Skipped != "" && r.Named {
+				return ExitFailed
+			}
+			c := r.Counts
+			compared = compared || r.Skipped == ""
+			different = different || c.Missing+c.Extra+c.Different+c.Duplicate > 0
+			unknown = unknown || c.Unknown > 0 || r.Skipped != "" && !r.Ignored
+			outdated = outdated || c.Outdated > 0
+		}
+	}
+	switch {
+	case !compared:
+		return ExitFailed
+	case different:
+		return ExitDifferent
+	case unknown:
+		return ExitUnknown
+	case outdated:
+		return ExitOutdated
+	}
+	return ExitEqual
+}
