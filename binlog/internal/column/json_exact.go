@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 )
 
@@ -59,15 +61,14 @@ func (j *jsonPrinter) printExactTemporal(t byte, packed int64) {
 	if packed < 0 {
 		j.dst, packed = append(j.dst, '-'), -packed
 	}
-	n := int(packed >> 24)
-	hour := n >> 12 & 1023
+	clock := packed & (1<<46 - 1)
 	if t != schema.WireTime && t != schema.WireTime2 {
-		if j.printDate(int64(n)); t == schema.WireDate {
+		if j.dst = java.AppendJSONDate(j.dst, packed); t == schema.WireDate {
 			return
 		}
-		j.dst, hour = append(j.dst, ' '), hour&31
+		j.dst, clock = append(j.dst, ' '), packed&(1<<41-1)
 	}
-	j.printTime(hour, n>>6&63, n&63, 0)
-	j.dst = append(j.dst, '.')
-	j.printPadded(int(packed&(1<<24-1)), 6)
+	const fraction = 1<<24 - 1
+	j.dst = java.AppendJSONTime(j.dst, clock&^fraction, false)
+	j.dst = event.Civil{Us: int(packed & fraction)}.AppendFraction(j.dst, 6)
 }

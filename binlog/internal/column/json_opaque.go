@@ -3,7 +3,6 @@ package column
 import (
 	"encoding/base64"
 	"encoding/binary"
-	"strconv"
 
 	"cdcd/internal/decimal"
 	"cdcd/internal/java"
@@ -60,76 +59,21 @@ func (j *jsonPrinter) printDecimal(p []byte) error {
 	return nil
 }
 
-// printTemporal prints a date or time that is stored in MySQL's packed form: 17 bits of
-// year*13+month, 5 of day, 5 of hour (10 in a time), 6 of minute, 6 of second and 24 of
-// microseconds. A negative time is negated as a whole.
-//
-// The mix of 32-bit and 64-bit arithmetic deliberately follows the Java code, to reproduce
-// Debezium's incorrect output for negative times and far-future years. Source:
-// mysql-binlog-connector-java, JsonBinary and JsonStringFormatter.
+// printTemporal prints a date or time that is stored in MySQL's packed form.
 func (j *jsonPrinter) printTemporal(t byte, p []byte) error {
 	if len(p) < 8 {
 		return errJSON
 	}
-	raw := int64(binary.LittleEndian.Uint64(p))
-	n, micros := raw>>24, int(raw%(1<<24))
+	packed := int64(binary.LittleEndian.Uint64(p))
 	j.dst = j.mark.append(j.dst)
 	switch {
 	case j.exact:
-		j.printExactTemporal(t, raw)
-	case t == schema.WireTime || t == schema.WireTime2:
-		hour := int(int32(n>>12) % (1 << 10))
-		j.printTime(max(hour, -hour), int(int32(n>>6)%(1<<6)), int(int32(n)%(1<<6)), micros)
+		j.printExactTemporal(t, packed)
+	case t == schema.WireDate:
+		j.dst = java.AppendJSONDate(j.dst, packed)
 	default:
-		j.printDate(n)
-		if t != schema.WireDate {
-			j.dst = append(j.dst, ' ')
-			j.printTime(int(int32(n>>12)%(1<<5)), int(int32(n>>6)%(1<<6)), int(n%(1<<6)), micros)
-		}
+		j.dst = java.AppendJSONTime(j.dst, packed, t != schema.WireTime && t != schema.WireTime2)
 	}
 	j.dst = j.mark.append(j.dst)
 	return nil
-}
-
-func (j *jsonPrinter) printDate(n int64) {
-	ym := int(int32(n>>22) % (1 << 17))
-	j.printPadded(ym/13, 4)
-	j.dst = append(j.dst, '-')
-	j.printPadded(ym%13, 2)
-	j.dst = append(j.dst, '-')
-	j.printPadded(int(int32(n>>17)%(1<<5)), 2)
-}
-
-func (j *jsonPrinter) printTime(hour, minute, second, micros int) {
-	j.printPadded(hour, 2)
-	j.dst = append(j.dst, ':')
-	j.printPadded(minute, 2)
-	j.dst = append(j.dst, ':')
-	j.printPadded(second, 2)
-	if micros != 0 {
-		j.dst = append(j.dst, '.')
-		j.printFraction(micros)
-	}
-}
-
-// printPadded prints n zero-padded to the given width. A negative number gets width-1 zeros
-// before its minus sign, to match Debezium's output.
-func (j *jsonPrinter) printPadded(n, width int) {
-	for limit := int(decimal.Powers[width-1]); n < limit && limit > 1; limit /= 10 {
-		j.dst = append(j.dst, '0')
-	}
-	j.printInt(int64(n))
-}
-
-// printFraction prints microseconds without trailing zeros.
-func (j *jsonPrinter) printFraction(micros int) {
-	zeros := 0
-	for limit := 100_000; micros < limit && limit > 1; limit /= 10 {
-		zeros++
-	}
-	for micros%10 == 0 {
-		micros /= 10
-	}
-	j.dst = append(j.dst, "00000"[:zeros]...)
-	j.dst = strconv.AppendInt(j.dst, int64(micros), 10)
 }
