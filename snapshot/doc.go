@@ -19,6 +19,8 @@
 //	notices.go        notifications
 //	status.go         progress statistics
 //	increment.go      chunks of an incremental snapshot
+//	scan.go           the same queries, streamed in batches
+//	key_set.go        selecting rows by key values
 //	window.go         keys that changed while a view was opened or a chunk was read
 //	held.go           filtering streamed changes that a view already contains
 //	key*.go           keys as SQL literals, and their order

@@ -86,9 +86,8 @@ func (i *ChunkReader) WithOutputs(outputs *Outputs) *ChunkReader {
 // Chunk holds consecutive rows of a table. It is not safe for concurrent use.
 type Chunk struct {
 	increment *ChunkReader
-	packets   [][]byte     // length-prefixed row packets; nil for a row removed by Drop
-	keys      []string     // each row's key, to find rows that changed in the binlog
-	found     map[int]bool // the positions in ChunkReader.keys for which a row was read
+	packets   [][]byte // length-prefixed row packets; nil for a row removed by Drop
+	keys      []string // each row's key, to find rows that changed in the binlog
 	last      Key
 	full      bool // the chunk reached its row or byte limit
 	size      int
@@ -109,11 +108,8 @@ func (c *Chunk) Full() bool { return c.full }
 // removed.
 func (c *Chunk) Read() int { return len(c.packets) }
 
-// LastKey returns the table's greatest key, or nil if the table is empty or i is from [NewLookup].
+// LastKey returns the table's greatest key, or nil if the table is empty.
 func (i *ChunkReader) LastKey(ctx context.Context, s Session) (Key, error) {
-	if i.keys != nil {
-		return nil, nil
-	}
 	rows, err := s.Query(ctx, i.addWhere(i.order.selectKeys(nil, nil), nil, nil)+" "+i.order.orderByDescending()+" LIMIT 1")
 	if err != nil || len(rows) == 0 {
 		return nil, redactError(err)
@@ -138,7 +134,7 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 	if err != nil {
 		return nil, err
 	}
-	c := &Chunk{increment: i, found: map[int]bool{}}
+	c := &Chunk{increment: i}
 	values, spare := make([]event.Value, len(i.table.Columns)), []byte(nil)
 	err = s.Stream(ctx, query, func(packet []byte) error {
 		c.usage.Rows++
@@ -162,7 +158,7 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 
 // selectRange returns the query for the first rows of the key range (after, to].
 func (i *ChunkReader) selectRange(after, to Key, rows int) (string, error) {
-	ordered := len(i.order.parts) > 0
+	ordered := i.Ordered()
 	if after != nil && (!ordered || len(after) != len(i.order.parts)) {
 		return "", fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
 	}
@@ -194,20 +190,12 @@ func (i *ChunkReader) addWhere(query string, after, to Key) string {
 
 func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error {
 	i := c.increment
-	defer clear(values) // they would keep a large packet in memory
-	if err := i.decoder.decodeRowAs(packet, spare, values, true); err != nil {
+	if err := i.decoder.decodeRow(packet, spare, values); err != nil {
 		return fmt.Errorf("table %s: %w", i.table.ID, err)
 	}
 	var err error
 	if c.last, err = i.order.keyOf(values); err != nil {
 		return err
-	}
-	if i.keys != nil {
-		n := i.keys.Index(values)
-		if n < 0 {
-			return nil
-		}
-		c.found[n] = true
 	}
 	identity := c.last
 	if keys, keyed := newKeyCodec(i.table); keyed {
@@ -218,6 +206,7 @@ func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error
 	c.keys = append(c.keys, identity.mapKey())
 	c.packets = append(c.packets, appendPacket(nil, packet))
 	c.size += len(packet)
+	clear(values) // they would keep a large packet in memory
 	return nil
 }
 

@@ -156,30 +156,12 @@ func (s *KeySet) convertLiteral(part int, literal string) string {
 	return literal
 }
 
-// NewLookup returns a reader of the rows that have one of the keys. If the table has no key that
-// can order its rows, [Chunk.Last] is empty, and a full chunk cannot be continued.
+// NewLookup returns a reader of the rows that have one of the keys, for [ChunkReader.Scan].
 func NewLookup(keys *KeySet) (*ChunkReader, error) {
-	i, err := newFullReader(keys.table)
+	i, err := NewScan(keys.table)
 	if err != nil {
 		return nil, err
 	}
 	i.keys, i.filter = keys, keys.condition()
 	return i, nil
-}
-
-// newFullReader returns a reader of all rows of t, in key order if t has a usable key.
-func newFullReader(t *schema.Table) (*ChunkReader, error) {
-	order, _ := newKeyCodec(t)
-	d, err := newDecoder(t, t.Key)
-	if err != nil {
-		return nil, err
-	}
-	return &ChunkReader{table: t, order: order, unique: true, decoder: d.withUnrounded(t)}, nil
-}
-
-// Found reports whether the chunk's query returned a row with key i of the set that was passed to
-// [NewLookup].
-func (c *Chunk) Found(i int) bool {
-	s := c.increment.keys
-	return c.found[s.index[s.keys[i].mapKey()]]
 }

@@ -319,7 +319,7 @@ func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 			return err
 		}
 		if slices.Equal(key, c.after) {
-			return fmt.Errorf("%w: a row was returned twice, because the server compares and sorts its key inconsistently", event.ErrDamaged)
+			return errRepeatedRow
 		}
 		c.after = key
 		if t.Window.contains(key) {

@@ -1,0 +1,128 @@
+package rows
+
+import (
+	"bytes"
+	"fmt"
+
+	"cdcd/event"
+	"cdcd/internal/largebuf"
+	"cdcd/schema"
+	"cdcd/snapshot"
+)
+
+// Batch holds about 64 KiB of rows, or ends with one larger row. The batch and the results of its
+// methods are valid until the function that received it returns.
+type Batch struct {
+	def     *schema.Table
+	scanned *snapshot.ScanBatch
+
+	twoReadings      bool
+	uuids, documents []int // the columns that streamReader converts
+
+	row      []event.Value
+	keys     []Key
+	keyBytes []byte
+}
+
+func newBatch(def *schema.Table, binaryJSON bool) Batch {
+	b := Batch{def: def, row: make([]event.Value, len(def.Columns))}
+	for i := range def.Columns {
+		switch c := &def.Columns[i]; {
+		case c.Type == schema.TypeUUID:
+			b.uuids, b.twoReadings = append(b.uuids, i), true
+		case c.Type == schema.TypeJSON && binaryJSON:
+			b.documents, b.twoReadings = append(b.documents, i), true
+		case mayDifferInStream(c):
+			b.twoReadings = true
+		}
+	}
+	return b
+}
+
+// mayDifferInStream reports whether the server rounds a column in a snapshot, or whether package
+// format can have two conversions for it.
+func mayDifferInStream(c *schema.Column) bool {
+	switch c.Type {
+	case schema.TypeFloat, schema.TypeReal, schema.TypeYear, schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp:
+		return true
+	case schema.TypeDouble:
+		return c.Scale >= 0
+	case schema.TypeTinyInt, schema.TypeBool:
+		return c.Unsigned || c.Zerofill
+	}
+	return false
+}
+
+// Len returns the number of rows.
+func (b *Batch) Len() int { return b.scanned.Len }
+
+// Snapshot returns the rows as a snapshot delivers them to the change topic.
+func (b *Batch) Snapshot() *event.Rows {
+	return b.newRows(event.Read, event.ChangeTopicOnly, b.scanned.Reader(false))
+}
+
+// Streamed returns the rows as the stream delivers their inserts to the change topic. It returns
+// nil if they would be encoded like those of [Batch.Snapshot]. MySQL's JSON is not always exact;
+// see [AppendCanonicalJSON].
+func (b *Batch) Streamed() *event.Rows {
+	if !b.twoReadings {
+		return nil
+	}
+	return b.newRows(event.Create, event.ChangeTopicOnly, &streamReader{exact: b.scanned.Reader(true), batch: b})
+}
+
+// Contract returns the rows for a contract, which receives the same values from snapshots and
+// from the stream.
+func (b *Batch) Contract(topic string) *event.Rows {
+	return b.newRows(event.Read, topic, b.scanned.Reader(true))
+}
+
+func (b *Batch) newRows(op event.Op, output string, r event.RowReader) *event.Rows {
+	return &event.Rows{Table: b.def, Op: op, Size: b.scanned.Usage.Bytes, Reader: r, Output: output}
+}
+
+// Keys returns the given columns of each row. It overwrites the result of the previous call.
+func (b *Batch) Keys(columns []int) ([]Key, error) {
+	defer clear(b.row) // the values would keep a large row in memory
+	b.keys, b.keyBytes = b.keys[:0], b.keyBytes[:0]
+	for r := b.scanned.Reader(true); ; {
+		if more, err := r.Next(nil, b.row); err != nil {
+			return nil, fmt.Errorf("table %s: %w", b.def.ID, err)
+		} else if !more {
+			return b.keys, nil
+		}
+		start := len(b.keyBytes)
+		for _, i := range columns {
+			b.keyBytes = appendKeyValue(b.keyBytes, i, &b.row[i])
+		}
+		b.keys = append(b.keys, b.keyBytes[start:len(b.keyBytes):len(b.keyBytes)])
+	}
+}
+
+// streamReader converts exact snapshot values to those of the binlog.
+type streamReader struct {
+	exact event.RowReader
+	batch *Batch
+	text  []byte
+}
+
+func (r *streamReader) Next(before, after []event.Value) (bool, error) {
+	if more, err := r.exact.Next(before, after); !more || err != nil {
+		return false, err
+	}
+	for _, i := range r.batch.uuids {
+		after[i].Bytes = bytes.TrimRight(after[i].Bytes, "\x00")
+	}
+	r.text = r.text[:0]
+	for _, i := range r.batch.documents {
+		if v, start := &after[i], len(r.text); v.Kind == event.JSON {
+			r.text = AppendCanonicalJSON(largebuf.Grow(r.text, len(v.Bytes)), v.Bytes)
+			v.Bytes = r.text[start:]
+		}
+	}
+	return true, nil
+}
+
+func (r *streamReader) Again() event.RowReader {
+	return &streamReader{exact: r.exact.Again(), batch: r.batch}
+}

@@ -1,0 +1,107 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/connector/incremental"
+	"cdcd/event"
+	"cdcd/internal/throttle"
+	"cdcd/retry"
+	"cdcd/source"
+)
+
+// reconnectTimeout limits the retries of one query.
+const reconnectTimeout = time.Minute
+
+// DB is a connection to one server. It reconnects after a transient error, and fails with
+// binlog.ErrMoved if it then reaches another server. It is not safe for concurrent use.
+type DB struct {
+	cfg     source.Config
+	info    source.ServerInfo
+	limiter *throttle.Limiter
+	conn    *source.Server // nil until the next query
+}
+
+// Open inspects the server. The limits apply to all tables together.
+func Open(ctx context.Context, cfg source.Config, limits throttle.Limits) (*DB, error) {
+	cfg, err := cfg.Choose(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	conn, err := source.Dial(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Quit() }()
+	info, err := conn.Inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &DB{cfg: cfg, info: info, limiter: throttle.New(limits)}, nil
+}
+
+// Close closes the connection.
+func (db *DB) Close() error {
+	if db.conn == nil {
+		return nil
+	}
+	return db.conn.Quit()
+}
+
+// Info describes the server at the time of [Open].
+func (db *DB) Info() source.ServerInfo { return db.info }
+
+// Position returns the end of the binlog. No earlier read has seen a change after it.
+func (db *DB) Position(ctx context.Context) (event.Position, error) {
+	info := db.info
+	err := db.retryQuery(ctx, func(conn *source.Server) error { return source.InspectBinlogEnd(ctx, conn, &info) })
+	if err == nil && info.Position.File == "" {
+		err = errors.New("the binlog is disabled, or the account lacks REPLICATION CLIENT")
+	}
+	if err != nil {
+		return event.Position{}, fmt.Errorf("read the binlog position of %s: %w", db.cfg.Address(), err)
+	}
+	return info.Position, nil
+}
+
+// finalError marks an error that retryQuery must not retry.
+type finalError struct{ error }
+
+func (e finalError) Unwrap() error { return e.error }
+
+// retryQuery calls query until it succeeds or fails permanently. Every error closes the
+// connection, which ends its transaction.
+func (db *DB) retryQuery(ctx context.Context, query func(*source.Server) error) error {
+	var firstFailure time.Time
+	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Second}
+	return backoff.Do(ctx, func() (again bool, err error) {
+		if db.conn == nil {
+			db.conn, err = incremental.Dial(ctx, db.cfg, db.info)
+		}
+		if err == nil {
+			if err = query(db.conn); err == nil {
+				return false, nil
+			}
+			_ = db.conn.Close()
+			db.conn = nil
+		}
+		if firstFailure.IsZero() {
+			firstFailure = time.Now()
+		}
+		_, final := errors.AsType[finalError](err)
+		return !final && isTransient(err) && time.Since(firstFailure) < reconnectTimeout, err
+	})
+}
+
+func isTransient(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	return network || source.IsTransient(err) || errors.Is(err, source.ErrTimeout) ||
+		errors.Is(err, mysql.ErrBadConn) || errors.Is(err, io.ErrUnexpectedEOF)
+}

@@ -1,0 +1,6 @@
+// Package rows reads the rows of a table for cdcd verify, by key range or by key.
+//
+// Each query runs in its own short transaction, which first checks the table's definition. Rows
+// arrive in batches that can be read as a snapshot, the stream or a contract would deliver them.
+// A [KeyMapper] converts a record's key back to column values.
+package rows

@@ -1,0 +1,129 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"cdcd/event"
+	"cdcd/internal/throttle"
+	"cdcd/schema"
+	"cdcd/snapshot"
+	"cdcd/source"
+)
+
+// DefinitionError means that a table was altered or dropped, or that the connector's definition
+// differs from the server's.
+type DefinitionError struct{ Table schema.ID }
+
+func (e *DefinitionError) Error() string {
+	return fmt.Sprintf("the definition of table %s has changed or differs from the connector's; retry when the connector has caught up", e.Table)
+}
+
+// Table reads one version of a table.
+type Table struct {
+	db          *DB
+	def         *schema.Table
+	wholeFloats bool
+	reader      *snapshot.ChunkReader
+	batch       Batch
+	previous    throttle.Usage // the size of the last result
+
+	create   string        // the last result of SHOW CREATE TABLE
+	onServer *schema.Table // parsed from create
+}
+
+// Table prepares reads with the connector's definition of a table. If wholeFloats is set, the
+// connector's snapshots do not round FLOAT columns.
+func (db *DB) Table(def *schema.Table, wholeFloats bool) (*Table, error) {
+	t := &Table{db: db, def: def, wholeFloats: wholeFloats, batch: newBatch(def, db.info.Flavor == event.MySQL)}
+	var err error
+	if t.reader, err = snapshot.NewScan(def); err == nil && wholeFloats {
+		t.reader, err = t.reader.WithFloats()
+	}
+	return t, err
+}
+
+// Estimate returns the server's estimate of the number of rows, or 0 if it has none.
+func (t *Table) Estimate(ctx context.Context) (n int64, err error) {
+	err = t.db.retryQuery(ctx, func(conn *source.Server) (err error) {
+		n, err = source.EstimateRows(ctx, conn, t.def.ID)
+		return err
+	})
+	return n, t.wrapError(err)
+}
+
+// CheckDefinition returns a [DefinitionError] if the table has changed. Every read does so too.
+func (t *Table) CheckDefinition(ctx context.Context) error {
+	return t.wrapError(t.db.retryQuery(ctx, func(conn *source.Server) error {
+		return t.compareDefinition(ctx, source.SnapshotSession{Server: conn})
+	}))
+}
+
+var partitionClause = regexp.MustCompile(`\n(/\*!\d+)? PARTITION BY `)
+
+// ExtraKeyCauses describes the features of the table that remove rows without row events.
+func (t *Table) ExtraKeyCauses(ctx context.Context) (causes []string, err error) {
+	if err := t.CheckDefinition(ctx); err != nil {
+		return nil, err
+	}
+	for _, key := range schema.CascadingKeys(t.create) {
+		causes = append(causes, "changes that cascade through the foreign key "+key)
+	}
+	if partitionClause.MatchString(t.create) {
+		causes = append(causes, "a dropped, truncated or exchanged partition")
+	}
+	return causes, nil
+}
+
+// withMetadataLock checks the definition and calls read, in one transaction.
+func (t *Table) withMetadataLock(ctx context.Context, conn *source.Server, read func(snapshot.Session) error) error {
+	s := source.SnapshotSession{Server: conn}
+	for _, statement := range []string{"START TRANSACTION READ ONLY", "SELECT 1 FROM " + schema.Backquoted(t.def.ID) + " LIMIT 0"} {
+		if _, err := s.Query(ctx, statement); err != nil {
+			return err
+		}
+	}
+	if err := t.compareDefinition(ctx, s); err != nil {
+		return err
+	}
+	if err := read(s); err != nil {
+		return err
+	}
+	return conn.Commit(ctx)
+}
+
+// compareDefinition returns [snapshot.ErrChanged] if the server's columns differ from the
+// connector's, or if the key order has changed since the last call.
+func (t *Table) compareDefinition(ctx context.Context, s snapshot.Session) error {
+	result, err := s.Query(ctx, schema.ShowCreateTable(t.def.ID))
+	if err != nil {
+		return err
+	}
+	create, err := snapshot.Definition(result)
+	if err != nil || create == t.create {
+		return err
+	}
+	info := &t.db.info
+	tracker := schema.New(schema.WithFlavor(info.Flavor.Dialect()), schema.WithRelease(info.Release.Major, info.Release.Minor, info.Release.Patch))
+	found, err := tracker.Define(t.def.ID, create)
+	if err != nil {
+		return fmt.Errorf("parse the table definition: %w", err)
+	}
+	if !found.ReadsAs(t.def) || t.onServer != nil && t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found) {
+		return snapshot.ErrChanged
+	}
+	t.create, t.onServer = create, found
+	return nil
+}
+
+func (t *Table) wrapError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, snapshot.ErrChanged):
+		return &DefinitionError{t.def.ID}
+	}
+	return fmt.Errorf("read table %s: %w", t.def.ID, err)
+}
