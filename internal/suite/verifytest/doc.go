@@ -1,0 +1,2 @@
+// Package verifytest runs cdcd verify against a real daemon, database and Kafka broker.
+package verifytest
