@@ -31,7 +31,11 @@ func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
 
 // artifactsPath returns the path of the artifacts in a schema's group.
 func (c *Client) artifactsPath(s Schema) string {
-	return "/groups/" + url.PathEscape(cmp.Or(c.cfg.Group, s.Group, "default")) + "/artifacts"
+	return groupPath(cmp.Or(c.cfg.Group, s.Group))
+}
+
+func groupPath(group string) string {
+	return "/groups/" + url.PathEscape(cmp.Or(group, "default")) + "/artifacts"
 }
 
 // versionMetadata holds the IDs of an artifact version.

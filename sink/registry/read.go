@@ -57,8 +57,8 @@ func (r *Reader) JSON(ctx context.Context, data []byte) ([]byte, error) {
 
 // fetchSchema returns the schema with the given ID, or nil if it is not Avro.
 func (c *Client) fetchSchema(ctx context.Context, id uint32) (*avro.Schema, error) {
-	var result struct{ SchemaType, Schema string }
-	if err := c.get(ctx, Schema{Subject: fmt.Sprintf("with the id %d", id)}, fmt.Sprintf("/schemas/ids/%d", id), &result); err != nil {
+	result, err := c.fetchConfluent(ctx, int64(id))
+	if err != nil {
 		return nil, err
 	}
 	if !slices.Contains([]string{"", "AVRO"}, result.SchemaType) {

@@ -84,7 +84,8 @@ func (c Converter) splitName(s *shape.Schema) (namespace, name string) {
 	return strings.Join(parts, "."), scrubName(name)
 }
 
-func (c Converter) fieldName(name string) string {
+// FieldName returns the name that a Kafka Connect field has in the registered schema.
+func (c Converter) FieldName(name string) string {
 	if c.Scrub {
 		return scrubName(name)
 	}
@@ -199,7 +200,7 @@ func (w *schemaWriter) writeRecord(s *shape.Schema, namespace string) {
 		if i > 0 {
 			w.write(",")
 		}
-		field := w.fieldName(f.Name)
+		field := w.FieldName(f.Name)
 		if other, ok := original[field]; ok {
 			w.err = fmt.Errorf("fields %s and %s have the same Avro name %s; rename or exclude one of them", other, f.Name, field)
 		}
@@ -297,7 +298,7 @@ func (w *schemaWriter) writeDefault(s *shape.Schema, v *shape.Value) {
 			}
 			items := s.Items
 			if v.Kind == shape.Struct {
-				w.writeQuoted(w.fieldName(s.Fields[i].Name))
+				w.writeQuoted(w.FieldName(s.Fields[i].Name))
 				w.write(":")
 				items = s.Fields[i].Schema
 			}

@@ -15,10 +15,10 @@ func stringNode(s string) *shape.Node {
 	return &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Constant{Value: shape.Text(s)}}
 }
 
-// extensionName returns the name of a Debezium extension attribute, which contains only letters
+// ExtensionName returns the name of a Debezium extension attribute, which contains only letters
 // and digits.
 // Source: CloudEventsConverter.adjustExtensionName.
-func extensionName(name string) string {
+func ExtensionName(name string) string {
 	return "iodebezium" + strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
 			return r

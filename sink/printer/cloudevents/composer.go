@@ -134,9 +134,9 @@ func (e *composer) addCoreAttributes() {
 
 // addExtensions adds op, and the fields of source and transaction, as extension attributes.
 func (e *composer) addExtensions() {
-	e.addAttribute(extensionName("op"), &shape.Node{Schema: shape.Plain(shape.String), Source: e.op.Source})
+	e.addAttribute(ExtensionName("op"), &shape.Node{Schema: shape.Plain(shape.String), Source: e.op.Source})
 	for _, f := range e.source.Schema.Fields {
-		e.addAttribute(extensionName(f.Name), e.convertAttribute("source."+f.Name, e.sourceField(f.Name)))
+		e.addAttribute(ExtensionName(f.Name), e.convertAttribute("source."+f.Name, e.sourceField(f.Name)))
 	}
 	var block []*shape.Node // fields of the transaction metadata; empty if it is null
 	if e.transaction != nil {
@@ -147,7 +147,7 @@ func (e *composer) addExtensions() {
 		if n.Source = (shape.Constant{}); i < len(block) {
 			n = e.convertAttribute("transaction."+name, block[i])
 		}
-		e.addAttribute(extensionName("tx"+name), &shape.Node{Schema: n.Schema.Maybe(), Source: n.Source})
+		e.addAttribute(ExtensionName("tx"+name), &shape.Node{Schema: n.Schema.Maybe(), Source: n.Source})
 	}
 }
 

@@ -45,6 +45,9 @@ func (n *namer) adjustName(name string) string {
 	return name
 }
 
+// FieldName returns the name that a Kafka Connect field has in the registered schema.
+func (c Converter) FieldName(name string) string { return (&namer{scrub: c.Scrub}).adjustName(name) }
+
 // scrubName converts a name to a valid Protobuf identifier (scrub.invalid.names).
 // Source: ProtobufData.doScrubName.
 func scrubName(name string) string {

@@ -1,0 +1,110 @@
+package decode
+
+import (
+	"encoding/binary"
+
+	"cdcd/sink/shape"
+)
+
+func (d *Decoder) readAvro(t *dataType, sel *selection) Value {
+	switch t = d.readBranch(t); t.kind {
+	case shape.Int64:
+		return d.newInteger(d.readVarint())
+	case shape.String:
+		return Value{String, d.take(d.readVarint())}
+	case shape.Bytes:
+		return d.newBytes(t, d.take(d.readVarint()))
+	case shape.Boolean:
+		return d.newBoolean(d.readLittleEndian(1) != 0)
+	case shape.Float32, shape.Float64:
+		return d.newFloatBits(t.kind, d.readLittleEndian(fixedSize(t.kind)))
+	case shape.Struct:
+		start := d.beginNested()
+		for i := 0; i < len(t.members) && !d.done(); i++ {
+			d.readAvroMember(sel, t.members[i])
+		}
+		return d.endStruct(sel, start)
+	case shape.Map:
+		start := d.beginNested()
+		d.readBlocks(func() { d.readAvroMember(sel, d.findMember(t, 0, d.take(d.readVarint()))) })
+		return d.endStruct(sel, start)
+	case shape.Array:
+		start := d.beginNested()
+		d.readBlocks(func() { d.addItem(d.readAvro(t.items, nil)) })
+		return d.endArray(start)
+	}
+	return Value{}
+}
+
+func (d *Decoder) readAvroMember(sel *selection, m member) {
+	if child, needed := sel.member(m.name); needed {
+		d.addMember(sel, child, m, d.readAvro(m.dataType, child))
+	} else {
+		d.skipAvro(m.dataType)
+	}
+}
+
+func (d *Decoder) skipAvro(t *dataType) {
+	switch t = d.readBranch(t); t.kind {
+	case shape.Int64:
+		d.readVarint()
+	case shape.String, shape.Bytes:
+		d.take(d.readVarint())
+	case shape.Struct:
+		for _, m := range t.members {
+			d.skipAvro(m.dataType)
+		}
+	default:
+		d.readAvro(t, nil)
+	}
+}
+
+// readBranch returns the type of the next value, which is t unless t is a union.
+func (d *Decoder) readBranch(t *dataType) *dataType {
+	if t.branches == nil {
+		return t
+	}
+	if i := uint64(d.readVarint()); i < uint64(len(t.branches)) {
+		return t.branches[i]
+	}
+	d.fail("it selects a type that its schema lacks")
+	return &d.unknown
+}
+
+// readBlocks calls readItem for each item of an array or map. It rejects items without bytes, because
+// the input would not limit their number.
+func (d *Decoder) readBlocks(readItem func()) {
+	for !d.done() {
+		count := d.readVarint()
+		if count == 0 {
+			return
+		}
+		if count < 0 {
+			count = -count
+			d.readVarint() // the size of the block
+		}
+		for ; count > 0 && !d.done(); count-- {
+			unread := len(d.data)
+			if readItem(); len(d.data) == unread {
+				d.fail("an Avro array has items without content")
+			}
+		}
+	}
+}
+
+// readVarint reads a zigzag varint.
+func (d *Decoder) readVarint() int64 {
+	n, size := binary.Varint(d.data)
+	if size <= 0 {
+		d.fail("a varint is truncated or too long")
+		return 0
+	}
+	d.data = d.data[size:]
+	return n
+}
+
+func (d *Decoder) readLittleEndian(size int64) uint64 {
+	var b [8]byte
+	copy(b[:], d.take(size))
+	return binary.LittleEndian.Uint64(b[:])
+}
