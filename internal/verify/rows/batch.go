@@ -43,14 +43,17 @@ func newBatch(def *schema.Table, binaryJSON bool) Batch {
 // format can have two conversions for it.
 func mayDifferInStream(c *schema.Column) bool {
 	switch c.Type {
-	case schema.TypeFloat, schema.TypeReal, schema.TypeYear, schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp:
+	case schema.TypeYear, schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp:
 		return true
-	case schema.TypeDouble:
-		return c.Scale >= 0
 	case schema.TypeTinyInt, schema.TypeBool:
 		return c.Unsigned || c.Zerofill
 	}
-	return false
+	return isRounded(c)
+}
+
+// isRounded reports whether a plain SELECT rounds the values of a column.
+func isRounded(c *schema.Column) bool {
+	return c.Type == schema.TypeFloat || c.Type == schema.TypeReal || c.Type == schema.TypeDouble && c.Scale >= 0
 }
 
 // Len returns the number of rows.

@@ -1,0 +1,128 @@
+package rows
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"cdcd/event"
+	"cdcd/internal/verify/decode"
+	"cdcd/schema"
+	"cdcd/sink/shape"
+	"cdcd/snapshot"
+)
+
+// maxKeyTuples limits the combinations of column values that one record key may stand for.
+const maxKeyTuples = 64
+
+// KeyField is a field of a record key that comes from a column.
+type KeyField struct {
+	Column int
+	Schema *shape.Schema
+	// Sources holds the connector's conversions for snapshots and for the stream. It is empty if a
+	// transform converts the value.
+	Sources []*shape.Column
+}
+
+// KeyMapper converts record keys to column values. It guesses values, and keeps those that the
+// connector's own conversions turn into the key. It is not safe for concurrent use.
+type KeyMapper struct {
+	def    *schema.Table
+	fields []KeyField
+	row    []event.Value
+}
+
+// NewKeyMapper returns an error with the reason if no key with these fields can be mapped.
+func NewKeyMapper(def *schema.Table, fields []KeyField) (*KeyMapper, error) {
+	hidesValue := func(p shape.Param) bool { return p.Key == "masked" || p.Key == "truncateLength" }
+	var columns []int
+	for _, f := range fields {
+		if len(f.Sources) == 0 || slices.ContainsFunc(f.Schema.Params, hidesValue) {
+			return nil, fmt.Errorf("key column %s of table %s is transformed, masked or truncated", def.Columns[f.Column].Name, def.ID)
+		}
+		if isRounded(&def.Columns[f.Column]) && !slices.Contains(def.Key, f.Column) {
+			return nil, fmt.Errorf("snapshots may round key column %s of table %s", def.Columns[f.Column].Name, def.ID)
+		}
+		columns = append(columns, f.Column)
+	}
+	if _, err := snapshot.NewKeySet(def, columns, nil); err != nil {
+		return nil, err
+	}
+	return &KeyMapper{def: def, fields: fields, row: make([]event.Value, len(def.Columns))}, nil
+}
+
+// Map returns all column values that produce a key, given as one value for each field. It returns
+// false if there are none or too many, as for a DATETIME(6) that is published in milliseconds.
+func (m *KeyMapper) Map(values []decode.Value) (Key, bool) {
+	var key Key
+	tuples := 1
+	for i := range m.fields {
+		f := &m.fields[i]
+		found := m.mapField(f, values[i])
+		if tuples *= len(found); tuples == 0 || tuples > maxKeyTuples {
+			return nil, false
+		}
+		for n := range found {
+			key = appendKeyValue(key, f.Column, &found[n])
+		}
+	}
+	return key, true
+}
+
+func (m *KeyMapper) mapField(f *KeyField, decoded decode.Value) (found []event.Value) {
+	published, ok := connectValue(decoded, f.Schema)
+	if !ok {
+		return nil
+	}
+	c := &m.def.Columns[f.Column]
+	g := guessValues(c, f.Schema, &published)
+	isNew := func(v event.Value) bool {
+		return m.produces(f, v, &published) && !slices.ContainsFunc(found, func(o event.Value) bool { return o.Same(&v) })
+	}
+	for _, v := range g.candidates {
+		if isNew(v) && m.isSelectable(f.Column, v) {
+			found = append(found, v)
+		}
+	}
+	if slices.ContainsFunc(g.probes, isNew) {
+		return nil
+	}
+	return found
+}
+
+func (m *KeyMapper) isSelectable(column int, v event.Value) bool {
+	_, err := snapshot.NewKeySet(m.def, []int{column}, [][]event.Value{{v}})
+	return err == nil
+}
+
+// produces reports whether the connector can publish v as the given value of f.
+func (m *KeyMapper) produces(f *KeyField, v event.Value, published *shape.Value) bool {
+	m.row[f.Column] = v
+	return slices.ContainsFunc(f.Sources, func(source *shape.Column) bool {
+		got, err := source.Value(m.row, new(shape.Arena))
+		return err == nil && (got.Equal(published) || f.Schema.Or(&got).Equal(published))
+	})
+}
+
+// connectValue is like [decode.Value.Connect], and also converts the structs of
+// time.precision.mode=structured.
+func connectValue(v decode.Value, s *shape.Schema) (shape.Value, bool) {
+	if v.Kind == decode.Null {
+		return shape.Value{}, true
+	}
+	if s.Kind != shape.Struct {
+		return v.Connect(s)
+	}
+	var members map[string]any
+	err := json.Unmarshal(v.Bytes, &members)
+	fields := make([]shape.Value, len(s.Fields))
+	for i, f := range s.Fields {
+		switch member := members[f.Name].(type) {
+		case float64:
+			fields[i] = shape.Integer(f.Schema.Kind, int64(member))
+		case string:
+			fields[i] = shape.Text(member)
+		}
+	}
+	return shape.Fields(fields...), err == nil
+}
