@@ -45,6 +45,11 @@ func newRouter(cfg Config, g *access.Guard) http.Handler {
 	}
 	s := signalHandler{cfg.Connectors, g, cfg.auditLogger()}
 	routes.Handle(http.MethodPost, "/connectors/{name}/signals", g.Require(access.Operate, s.serveSignal))
+	if connectors, ok := cfg.Connectors.(repairer); ok {
+		h := repairHandler{connectors, g, cfg.auditLogger()}
+		routes.Handle(http.MethodPost, "/connectors/{name}/barrier", g.Require(access.Operate, h.serveBarrier))
+		routes.Handle(http.MethodPost, "/connectors/{name}/repair", g.Require(access.Administer, h.serveRepair))
+	}
 	if worker, ok := cfg.Connectors.(connect.Worker); ok {
 		connect.Register(routes, connect.Config{
 			Worker: worker, Access: g, Loggers: cmp.Or(cfg.Loggers, &connect.Loggers{}), Commit: cfg.Version, Logger: cfg.auditLogger(),

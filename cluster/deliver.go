@@ -38,35 +38,50 @@ type delivery struct {
 // ErrBusy, the message had no effect. After [ErrOutcomeUnknown], it may have been processed. If
 // the connector rejects the message, Deliver returns the connector's error.
 func (n *Node) Deliver(ctx context.Context, connector string, message []byte) error {
-	v, err := n.LeaderView(ctx)
-	if err != nil {
-		// Nothing was sent, so the error must not be an ErrOutcomeUnknown.
-		return &remoteError{text: "the signal was not sent: cannot reach the cluster's leader: " + err.Error(), sentinel: ErrBusy}
-	}
-	c, known := v.Connectors[connector]
-	d := delivery{connector, message}
-	switch {
-	case !known:
-		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, connector)
-	case c.Node == "":
-		return fmt.Errorf("%w: %s is not placed on any node", ErrNotStreaming, connector)
-	case c.Node == n.cfg.NodeID:
+	owner, err := n.findOwner(ctx, connector, "signal")
+	switch d := (delivery{connector, message}); {
+	case err != nil:
+	case owner == n.cfg.NodeID:
 		_, err = n.serveDeliver(ctx, d)
 	default:
-		_, err = call[delivery, nothing](ctx, n.calls, c.Node, "deliver", d)
+		_, err = call[delivery, nothing](ctx, n.calls, owner, "deliver", d)
 	}
 	return err
 }
 
+// findOwner returns the node on which a connector is placed. kind names the message in an error.
+func (n *Node) findOwner(ctx context.Context, connector, kind string) (string, error) {
+	v, err := n.LeaderView(ctx)
+	if err != nil {
+		// Nothing was sent, so the error must not be an ErrOutcomeUnknown.
+		return "", &remoteError{text: "the " + kind + " was not sent: cannot reach the cluster's leader: " + err.Error(), sentinel: ErrBusy}
+	}
+	c, known := v.Connectors[connector]
+	switch {
+	case !known:
+		return "", fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, connector)
+	case c.Node == "":
+		return "", fmt.Errorf("%w: %s is not placed on any node", ErrNotStreaming, connector)
+	}
+	return c.Node, nil
+}
+
 // serveDeliver passes a message to a connector that runs on this node.
 func (n *Node) serveDeliver(ctx context.Context, d delivery) (nothing, error) {
-	r := n.runner.Load()
-	if r == nil {
-		return nothing{}, fmt.Errorf("%w: node %s has just started", ErrNotStreaming, n.cfg.NodeID)
+	r, err := n.startedRunner()
+	if err != nil {
+		return nothing{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, deliverTimeout)
 	defer cancel()
-	return nothing{}, (*r).Deliver(ctx, d.Connector, d.Message)
+	return nothing{}, r.Deliver(ctx, d.Connector, d.Message)
+}
+
+func (n *Node) startedRunner() (Runner, error) {
+	if r := n.runner.Load(); r != nil {
+		return *r, nil
+	}
+	return nil, fmt.Errorf("%w: node %s has just started", ErrNotStreaming, n.cfg.NodeID)
 }
 
 // serveSend forwards a client's message to the connector's node.

@@ -46,6 +46,7 @@
 //	            member.go        join, rejoin, remove, transfer, drain
 //	            removed.go       detecting that this node was removed
 //	            deliver.go       routing signals to a connector's node
+//	            request.go       the same for requests that have a response
 //	            probe.go         checking that nodes share a directory
 //	            client.go        the command line's client
 //	            recover.go       replacing the membership after losing the majority

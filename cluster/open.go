@@ -118,6 +118,8 @@ func (n *Node) newHandler() http.Handler {
 	handleCall(mux, n, "look", (*Node).serveLook)
 	handleCall(mux, n, "send", (*Node).serveSend)
 	handleCall(mux, n, "deliver", (*Node).serveDeliver)
+	handleCall(mux, n, "request", (*Node).serveRequest)
+	handleCall(mux, n, "respond", (*Node).serveRespond)
 	handleCall(mux, n, "hear", (*Node).serveHear)
 	handleCall(mux, n, "probe", (*Node).serveProbe)
 	return mux

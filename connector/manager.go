@@ -10,6 +10,8 @@ import (
 
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
+	"cdcd/event"
+	"cdcd/internal/repair"
 )
 
 // ErrRevoked is the cancellation cause for all connectors of a node that the cluster no longer
@@ -190,14 +192,39 @@ func (m *Manager) Close() {
 // Signal sends a signal to a connector; see [Connector.Signal]. It returns ErrNotStreaming if
 // the connector is not streaming.
 func (m *Manager) Signal(ctx context.Context, name string, s signal.Signal) error {
-	m.mu.Lock()
-	slot, ok := m.slots[name]
-	streams := ok && slot.connector != nil && !slot.done && slot.connector.inbox.IsOpen()
-	m.mu.Unlock()
-	if !streams {
+	c := m.findRunning(name)
+	if c == nil || !c.inbox.IsOpen() {
 		return incremental.ErrNotStreaming
 	}
-	return slot.connector.Signal(ctx, s)
+	return c.Signal(ctx, s)
+}
+
+// Barrier sends a barrier request to a connector; see [incremental.Inbox.Barrier].
+func (m *Manager) Barrier(ctx context.Context, name string, r repair.BarrierRequest) (repair.BarrierResponse, error) {
+	c := m.findRunning(name)
+	if c == nil {
+		return repair.BarrierResponse{}, incremental.ErrNotStreaming
+	}
+	return c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
+}
+
+// Repair sends a repair request to a connector; see [incremental.Inbox.Repair].
+func (m *Manager) Repair(ctx context.Context, name string, r repair.Request) (repair.Response, error) {
+	c := m.findRunning(name)
+	if c == nil {
+		return repair.Response{}, incremental.ErrNotStreaming
+	}
+	return c.inbox.Repair(ctx, r)
+}
+
+// findRunning returns a connector that has started and not ended, or nil.
+func (m *Manager) findRunning(name string) *Connector {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if slot, ok := m.slots[name]; ok && !slot.done {
+		return slot.connector
+	}
+	return nil
 }
 
 // Runs returns the status of every job, sorted by name.

@@ -23,6 +23,7 @@ type leaderClient interface {
 	LeaderView(ctx context.Context) (cluster.View, error)
 	Apply(ctx context.Context, c offsets.Command) error
 	Deliver(ctx context.Context, connector string, message []byte) error
+	Request(ctx context.Context, connector string, request []byte) ([]byte, error)
 }
 
 // SetTarget sets a connector's target state. It fails if the connector does not exist. Setting

@@ -113,6 +113,31 @@ paths:
       summary: Send a Debezium signal
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [type], properties: {id: {type: string}, type: {type: string}, data: {type: object}}}}}}
       responses: {"202": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}
+  /connectors/{name}/barrier:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      summary: Get the connector's server and snapshots, and wait until it has committed a position
+      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}}}}}}
+      responses:
+        "200": {description: The state after the wait, content: {application/json: {schema: {$ref: "#/components/schemas/Barrier"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+        "504": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/repair:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      summary: Republish rows and delete extra keys, for cdcd verify
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Repair"}}}}
+      responses:
+        "200": {description: The records are durable, content: {application/json: {schema: {$ref: "#/components/schemas/Repaired"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+        "504": {$ref: "#/components/responses/Error"}
   /connectors/{name}/added-tables:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -157,6 +182,41 @@ components:
     Error: {description: The error, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
   schemas:
     Config: {type: object, additionalProperties: {type: [string, number, boolean, "null"]}}
+    Table: {type: object, required: [db, name], properties: {db: {type: string}, name: {type: string}}}
+    Barrier:
+      type: object
+      properties:
+        reached: {type: boolean}
+        position: {type: object}
+        streaming: {type: boolean}
+        server: {type: string, description: "host:port"}
+        snapshots: {type: array, items: {type: object, properties: {table: {$ref: "#/components/schemas/Table"}, contract: {type: string}}}}
+    Repair:
+      type: object
+      required: [table, topic, columns, keys]
+      properties:
+        table: {$ref: "#/components/schemas/Table"}
+        topic: {type: string}
+        columns: {type: array, items: {type: string}}
+        keys:
+          type: array
+          minItems: 1
+          maxItems: 1000
+          items:
+            type: object
+            required: [tuples]
+            properties:
+              tuples: {type: array, description: "Alternative values of the columns, as Go's event.Value", items: {type: array, items: {type: object}}}
+              record: {type: object, description: The record to delete if no tuple has a row, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
+    Repaired:
+      type: object
+      properties:
+        published: {type: integer}
+        deleted: {type: integer}
+        absent: {type: integer, description: Keys with neither a row nor a record}
+        retry: {type: array, items: {type: integer}, description: The indexes of the keys to send again}
+        failed: {type: integer}
+        reason: {type: string, description: The cause of the first failure}
     Creation:
       type: object
       required: [name, config]

@@ -7,7 +7,7 @@ import (
 	"cdcd/schema"
 )
 
-// Item is one element of a source's stream. Its only implementations are Begin, *Rows, DDL,
+// Item is one element of a source's stream. A binlog stream contains only Begin, *Rows, DDL,
 // Commit, Rollback, Heartbeat, Notification and, from a [Poller], *Transaction.
 type Item interface{ isItem() }
 

@@ -32,6 +32,9 @@ func (e *Stream) handleRows(r *event.Rows) error {
 	if err := e.trackMoves(r); err != nil {
 		return err
 	}
+	for _, b := range e.barriers {
+		b.repair.trackRows(r)
+	}
 	return e.trackRows(r)
 }
 

@@ -24,7 +24,7 @@ type pendingChunk struct {
 	increment *snapshot.ChunkReader
 	watermark string // the ID of the chunk's watermarks; "" without watermarks
 	closed    bool   // the stream has read the closing watermark
-	stale     bool   // DDL has changed the table since the chunk started
+	stale     bool   // DDL or a repair has affected the table since the chunk started
 	txns      []txnKeys
 	keyCount  int // the approximate number of keys in txns
 	result    *chunkResult

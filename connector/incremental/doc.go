@@ -1,4 +1,4 @@
-// Package incremental processes signals and takes incremental snapshots.
+// Package incremental processes signals, takes incremental snapshots and repairs keys.
 //
 // A [Stream] wraps the binlog stream. Between two transactions it applies signals and emits
 // the snapshot chunks that were read meanwhile. Signals arrive as rows of the signal table, or through
@@ -13,6 +13,8 @@
 //	moved_rows.go  rows whose key changes without a record for a contract
 //	chunk.go     a chunk, from its query until its rows are emitted
 //	reader.go    the queries; watermarks.go for servers without GTIDs
+//	barrier.go   requests that wait until a binlog position is committed
+//	repair.go    repair requests; repair_job.go rereads their keys
 //	inbox.go     the delivery of signals to the stream
 //	channel*.go  the Kafka and file channels; signal_row.go for the signal table
 //

@@ -32,6 +32,8 @@ type Inbox struct {
 	requests chan Request // unbuffered, so that a completed send means the stream received it
 	open     atomic.Bool  // a stream is receiving requests
 
+	handler atomic.Pointer[requestHandler] // nil unless a stream is open
+
 	mu      sync.Mutex // guards pending
 	pending map[uint64]func()
 }
@@ -110,13 +112,18 @@ func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
 	}
 	select {
 	case <-durable: // even if ctx has ended too
-		if b.Flush != nil {
-			if err := b.Flush(ctx); err != nil {
-				return fmt.Errorf("%w: %w", ErrUnsettled, err)
-			}
+		if err := b.flush(ctx); err != nil {
+			return fmt.Errorf("%w: %w", ErrUnsettled, err)
 		}
 		return applyErr
 	default:
 		return fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))
 	}
+}
+
+func (b *Inbox) flush(ctx context.Context) error {
+	if b.Flush == nil {
+		return nil
+	}
+	return b.Flush(ctx)
 }

@@ -269,24 +269,11 @@ func asConditionError(err error) error {
 	return fmt.Errorf("%w (error %d, SQL state %s)", errCondition, my.Code, my.State)
 }
 
-// queryRows verifies the table definition and reads the chunk's rows. The metadata lock keeps
-// the definition stable until the transaction ends.
+// queryRows verifies the table definition and reads the chunk's rows.
 func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJob, result *chunkResult) (err error) {
 	view := source.SnapshotSession{Server: s}
-	name := schema.Backquoted(j.table.ID)
-	if _, err := view.Query(ctx, "SELECT 1 FROM "+name+" LIMIT 0"); err != nil {
+	if err := lockDefinition(ctx, view, j.table, j.sameTable); err != nil {
 		return err
-	}
-	rows, err := view.Query(ctx, schema.ShowCreate+name)
-	if err != nil {
-		return err
-	}
-	create, err := snapshot.Definition(rows)
-	if err != nil {
-		return err
-	}
-	if same, err := j.sameTable(j.table, create); err != nil || !same {
-		return errors.Join(err, snapshot.ErrChanged)
 	}
 	if j.filtered {
 		defer func() { err = asConditionError(err) }()
@@ -301,4 +288,25 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 	}
 	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
 	return err
+}
+
+// lockDefinition returns [snapshot.ErrChanged] unless the server's definition matches t. The metadata
+// lock keeps the definition stable until the transaction ends.
+func lockDefinition(ctx context.Context, view source.SnapshotSession, t *schema.Table, sameTable func(*schema.Table, string) (bool, error)) error {
+	name := schema.Backquoted(t.ID)
+	if _, err := view.Query(ctx, "SELECT 1 FROM "+name+" LIMIT 0"); err != nil {
+		return err
+	}
+	rows, err := view.Query(ctx, schema.ShowCreate+name)
+	if err != nil {
+		return err
+	}
+	create, err := snapshot.Definition(rows)
+	if err != nil {
+		return err
+	}
+	if same, err := sameTable(t, create); err != nil || !same {
+		return errors.Join(err, snapshot.ErrChanged)
+	}
+	return nil
 }

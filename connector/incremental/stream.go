@@ -80,6 +80,9 @@ type Stream struct {
 	ready         []event.Item
 	stopReceiving func() // stops receiveRequests and watchThrottle
 
+	barriers   []*pendingBarrier
+	afterClose func(func()) (stop func() bool) // like [context.AfterFunc], for the end of the stream
+
 	throttled     bool                         // no chunk may start until watchThrottle clears this
 	throttleWaits chan struct{}                // requests to watchThrottle
 	lastChunks    map[schema.ID]throttle.Usage // the size of each table's last chunk
@@ -113,7 +116,7 @@ type Session struct {
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
 	Backfill  *Backfill       // may be nil
-	Encoder   *format.Encoder // needed only with contracts
+	Encoder   *format.Encoder // needed only for contracts and repairs
 	Logger    *zap.Logger
 	Throttle  *throttle.Limiter // nil for no rate limit
 }
@@ -128,7 +131,9 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Outputs: publish.NewOutputs(&cfg, s.Encoder),
 	}
 	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
-	return newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
+	e := newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
+	s.Inbox.handler.Store(&requestHandler{stream: e, login: r.cfg, server: s.Server, repair: repairOptions{&cfg, s.Encoder, make(chan struct{}, 1)}})
+	return e
 }
 
 // newStream adds signals and incremental snapshots to a binlog stream that starts at
@@ -164,6 +169,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 		defer panics.Recover(ctx, nil)
 		e.watchThrottle(ctx)
 	})
+	e.afterClose = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
 	e.stopReceiving = func() { cancel(); listening.Wait() }
 	return e
 }
@@ -270,7 +276,7 @@ func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) 
 
 // needsUnpacking reports whether a transaction's items must be handled individually.
 func (e *Stream) needsUnpacking(t *event.Transaction) bool {
-	return len(e.chunks) > 0 || e.emitted != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) || e.mayMoveRows(r) })
+	return len(e.chunks) > 0 || e.isRepairing() || e.emitted != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) || e.mayMoveRows(r) })
 }
 
 // forwardItem handles an item and returns it. If other items must precede it, it queues the
@@ -312,6 +318,8 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 			return e.moved
 		case len(e.signals.Blocking) > e.initialBlocking, e.needsDefinitions():
 			return ErrBlocking
+		case len(e.barriers) > 0 && len(e.ready) == 0:
+			e.emitBarriers()
 		}
 		return nil
 	}
@@ -334,6 +342,9 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		e.retryBackfills(i)
 		for _, ch := range i.Changes {
 			e.handleTableChange(ch)
+			for _, b := range e.barriers {
+				b.repair.trackDDL(ch)
+			}
 		}
 	case *event.Rows:
 		if err := e.handleRows(i); err != nil {
@@ -396,6 +407,7 @@ func (e *Stream) updateSignals(f func(*event.Signals)) {
 
 // Close cancels the chunk queries and closes the source.
 func (e *Stream) Close() error {
+	e.inbox.handler.Store(nil)
 	e.stopReceiving()
 	for _, c := range e.chunks {
 		c.cancel()

@@ -286,13 +286,9 @@ func (p *plan) explainRowError(err error) error {
 // ContractWrites returns a function that reports whether a change of t produces an event for the
 // contract with the given topic. The function is not safe for concurrent use.
 func (enc *Encoder) ContractWrites(t *schema.Table, topic string) (func(op event.Op, before, after []event.Value) (bool, error), error) {
-	contracts, err := enc.bindContracts(t)
+	c, err := enc.bindContract(t, topic)
 	if err != nil {
 		return nil, err
-	}
-	i := slices.IndexFunc(contracts, func(c *contractPlan) bool { return c.Topic == topic })
-	if i < 0 {
-		return nil, fmt.Errorf("contract %s does not publish table %s", topic, t.ID)
 	}
 	w := writer{plan: &plan{encoder: enc}, Row: &shape.Row{Room: new(shape.Arena)}}
 	return func(op event.Op, before, after []event.Value) (bool, error) {
@@ -301,13 +297,26 @@ func (enc *Encoder) ContractWrites(t *schema.Table, topic string) (func(op event
 		}
 		w.op = op
 		w.setChange(before, after)
-		err := contracts[i].checkImages(t, w.Row)
+		err := c.checkImages(t, w.Row)
 		if err == nil {
-			op, err = contracts[i].publishedOp(op, w.Row)
+			op, err = c.publishedOp(op, w.Row)
 		}
 		if err != nil {
 			return false, w.explainRowError(fmt.Errorf("contract %s: %w", topic, err))
 		}
 		return op != 0, nil
 	}, nil
+}
+
+// bindContract is like bindContracts for the contract with the given topic.
+func (enc *Encoder) bindContract(t *schema.Table, topic string) (*contractPlan, error) {
+	contracts, err := enc.bindContracts(t)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(contracts, func(c *contractPlan) bool { return c.Topic == topic })
+	if i < 0 {
+		return nil, fmt.Errorf("contract %s does not publish table %s", topic, t.ID)
+	}
+	return contracts[i], nil
 }

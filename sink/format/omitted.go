@@ -7,6 +7,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/shape"
 )
 
@@ -140,4 +141,35 @@ func (p *plan) addRowImageHint(err error) error {
 			"choose other columns in message.key.columns, or set binlog_row_image=FULL on an older server", err)
 	}
 	return fmt.Errorf("%w: set binlog_row_image=FULL for all sessions", err)
+}
+
+// ContractDeletePlan compiles a contract for deletes whose before image contains only the contract's
+// key. Other fields are null, or zero if they are required. The plan ignores the contract's
+// where condition, and its event rules that have a condition.
+func (enc *Encoder) ContractDeletePlan(t *schema.Table, topic string) (Plan, error) {
+	c, err := enc.bindContract(t, topic)
+	if err != nil {
+		return nil, err
+	}
+	c.source = new(*c.source)
+	c.source.Events = slices.DeleteFunc(slices.Clone(c.source.Events), func(e contract.Event) bool { return e.When != nil })
+	c.reads, c.checks, c.whereBefore, c.whereAfter = c.key, nil, nil, nil
+	for i, column := range c.columns {
+		if column != nil && !slices.Contains(c.key, column) {
+			column.Lost = new(unknownFieldValue(&c.source.Fields[i]))
+		}
+	}
+	return &contractsPlan{plan: &plan{encoder: enc, table: t}, contracts: []*contractPlan{c}}, c.compile(enc)
+}
+
+func unknownFieldValue(f *contract.Field) shape.Value {
+	switch {
+	case f.Optional:
+		return shape.Value{}
+	case f.Type.Kind == contract.Decimal:
+		return shape.Raw([]byte{0})
+	case f.Type.Kind == contract.JSON:
+		return shape.Text("null")
+	}
+	return shape.Value{Kind: f.Schema().Kind}
 }

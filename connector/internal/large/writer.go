@@ -132,6 +132,11 @@ func (w *writer) CheckSize(ctx context.Context, b *format.Batch, i int) error {
 	return s.CheckSize(ctx, b, i)
 }
 
+// Measure implements [target.Measurer].
+func (w *writer) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
+	return target.Measure(ctx, w.sink, b, i)
+}
+
 // appendRange appends b.Records[from:to] unchanged.
 func (w *writer) appendRange(ctx context.Context, b *format.Batch, from, to int) error {
 	w.view.Data, w.view.Records = b.Data, b.Records[from:to]

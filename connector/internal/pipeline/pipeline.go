@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/schema"
+	"cdcd/sink/target"
 )
 
 // pipeline moves items from a source to a sink. One goroutine reads, workers encode, and one
@@ -36,11 +38,12 @@ type pipeline struct {
 	// publishedByTable holds the rows of state.Split.ContractRows that remain to be skipped.
 	publishedByTable []event.TableCount
 	afterChange      bool // the last row event was not from a snapshot; see separateSnapshotRows
+	repairing        bool // the only uncommitted records are those of a repair
 
 	lastBeat time.Time     // the time of the last heartbeat, or zero
 	beatDue  chan struct{} // triggers Heartbeats.Action
 
-	// Only the orderLoop goroutine uses these fields.
+	// Only the orderLoop goroutine uses these fields, and writeRepair while the queue is empty.
 	numbering
 	committed   event.State // the last state that was committed to the sink
 	revisions   revisions
@@ -123,6 +126,9 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	}
 	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
+	if p.repairing { // the next session does not repeat the repair, so it can continue
+		err = target.Retryable("sink", fmt.Errorf("write a repair: %w", err))
+	}
 	p.copyCounters(&p.state)
 	return Result{State: p.state, LastTxn: p.lastTxn, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }

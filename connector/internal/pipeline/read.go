@@ -129,6 +129,8 @@ func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
 		p.reportPosition(i.File, i.Offset)
 		p.handleRotation(i.Position)
 		p.addIdleHeartbeat()
+	case *Barrier:
+		return p.acceptBarrier(ctx, i)
 	default:
 		return fmt.Errorf("unknown item type %T", item)
 	}

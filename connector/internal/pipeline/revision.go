@@ -1,6 +1,9 @@
 package pipeline
 
-import "cdcd/event"
+import (
+	"cdcd/event"
+	"cdcd/sink/format"
+)
 
 // Revisions configures the revision header, an increasing number that shows which of two
 // records of a row is newer. The zero value disables revisions.
@@ -38,4 +41,20 @@ func (r *revisions) next(rows *event.Rows, records int) int64 {
 		r.last++
 	}
 	return r.last + 1
+}
+
+// identifyRepair adds revisions to b.Records[from:], which belong to one output. They exceed all earlier
+// revisions, even those of snapshot rows, so that consumers apply the records.
+func (r *revisions) identifyRepair(b *format.Batch, from int) {
+	records := len(b.Records) - from
+	if r.Stream == "" || records == 0 {
+		return
+	}
+	change, id := &event.Rows{Op: event.Update}, format.Identity{Stream: r.Stream}
+	if b.Records[from].Contract {
+		id.Revision = r.contracts.next(change, int64(records))
+	} else {
+		id.Revision = r.next(change, records)
+	}
+	b.Identify(from, len(b.Records), id)
 }

@@ -1,0 +1,158 @@
+package incremental
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/connector/internal/pipeline"
+	"cdcd/event"
+	"cdcd/internal/repair"
+	"cdcd/source"
+)
+
+// requestTimeout limits a barrier or a repair. It is shorter than the cluster's timeout, and longer than
+// the server's heartbeat period: only a heartbeat moves an idle stream into a new binlog file.
+const requestTimeout = 7 * time.Second
+
+// requestError adds one of the errors of [Inbox.Send] to an error, but not its text, which is about
+// signals.
+type requestError struct {
+	error
+	sentinel error
+}
+
+func (e requestError) Is(target error) bool { return target == e.sentinel }
+
+// requestHandler executes barriers and repairs for one [Stream], on the callers' goroutines.
+type requestHandler struct {
+	stream *Stream
+	login  source.Config
+	server source.ServerInfo
+	repair repairOptions
+}
+
+// pendingBarrier is a request that waits for the stream. Only the stream's goroutine modifies it.
+type pendingBarrier struct {
+	item      pipeline.Barrier
+	position  event.Position // zero until it is known
+	abandoned <-chan struct{}
+	repair    *repairJob // nil for a plain barrier
+}
+
+// Barrier executes a barrier request. The last argument returns the connector's committed state.
+func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed func() event.State) (response repair.BarrierResponse, err error) {
+	response.Position = r.Position
+	h := b.handler.Load()
+	if h != nil && r.Wait {
+		response.Position, response.Reached, err = h.awaitPosition(ctx, r.Position)
+	}
+	if response.Streaming = response.Reached || h != nil && h == b.handler.Load(); response.Streaming {
+		response.Server = net.JoinHostPort(h.login.Host, strconv.Itoa(int(h.login.Port)))
+	}
+	response.Snapshots = unfinishedSnapshots(committed())
+	return response, err
+}
+
+func unfinishedSnapshots(s event.State) (all []repair.Snapshot) {
+	if s.Snapshot != nil {
+		for _, t := range s.Snapshot.Tables {
+			if !t.Copied() {
+				all = append(all, repair.Snapshot{Table: t.ID})
+			}
+		}
+	}
+	if s.Signals == nil {
+		return all
+	}
+	for _, t := range s.Signals.Tables {
+		all = append(all, repair.Snapshot{Table: t.ID, Contract: t.Contract})
+	}
+	for _, b := range s.Signals.Blocking {
+		for _, t := range b.Tables {
+			all = append(all, repair.Snapshot{Table: t.ID, Contract: b.Contract})
+		}
+	}
+	for _, b := range s.Signals.Backfill {
+		all = append(all, repair.Snapshot{Table: b.Table, Contract: b.Contract})
+	}
+	return all
+}
+
+func (h *requestHandler) awaitPosition(ctx context.Context, position event.Position) (_ event.Position, reached bool, err error) {
+	ctx, cancel := h.requestContext(ctx)
+	defer cancel()
+	if position.File == "" || position.Server != h.server.ServerID {
+		if position, err = h.queryEndAfter(ctx, func(*source.Server) error { return nil }); err != nil {
+			return position, false, requestError{fmt.Errorf("query the end of the binlog: %w", err), ErrBusy}
+		}
+	}
+	b := newPendingBarrier(ctx, nil)
+	h.stream.postTask(ctx, func() { h.stream.barriers = append(h.stream.barriers, b) })
+	return position, h.awaitCommit(ctx, b, position) == nil, nil
+}
+
+// requestContext returns a context that ends after requestTimeout, or with the stream.
+func (h *requestHandler) requestContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	stop := h.stream.afterClose(cancel)
+	return ctx, func() { stop(); cancel() }
+}
+
+// queryEndAfter calls read with a new connection, and then returns the end of the binlog.
+func (h *requestHandler) queryEndAfter(ctx context.Context, read func(*source.Server) error) (event.Position, error) {
+	s, err := Dial(ctx, h.login, h.server)
+	if err != nil {
+		return event.Position{}, err
+	}
+	defer s.Close()
+	info := h.server
+	info.Position = event.Position{}
+	if err := read(s); err != nil {
+		return info.Position, err
+	}
+	if err = source.InspectBinlogEnd(ctx, s, &info); err == nil && info.Position.File == "" {
+		err = errors.New("the server reports no binlog position")
+	}
+	return info.Position, err
+}
+
+func newPendingBarrier(ctx context.Context, job *repairJob) *pendingBarrier {
+	return &pendingBarrier{item: pipeline.Barrier{Done: make(chan struct{})}, abandoned: ctx.Done(), repair: job}
+}
+
+// awaitCommit sets the position of a registered barrier, and waits until the barrier is durable.
+func (h *requestHandler) awaitCommit(ctx context.Context, b *pendingBarrier, position event.Position) error {
+	h.stream.postTask(ctx, func() { b.position = position })
+	select {
+	case <-b.item.Done:
+		return h.stream.inbox.flush(ctx)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// emitBarriers queues the barriers whose position the stream has reached, and drops abandoned ones.
+// The last emitted item must have ended a transaction.
+func (e *Stream) emitBarriers() {
+	e.barriers = slices.DeleteFunc(e.barriers, func(b *pendingBarrier) bool {
+		select {
+		case <-b.abandoned:
+			return true
+		default:
+		}
+		if b.position.File == "" || !binlog.Reached(e.filePos.File, e.filePos.Offset, b.position) {
+			return false
+		}
+		if b.repair != nil {
+			b.item.Repair = e.finishRepair(b.repair)
+		}
+		e.ready = append(e.ready, &b.item)
+		return true
+	})
+}

@@ -1,0 +1,200 @@
+package incremental
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"cdcd/connector/internal/pipeline"
+	"cdcd/event"
+	"cdcd/internal/repair"
+	"cdcd/schema"
+	"cdcd/sink/format"
+	"cdcd/snapshot"
+	"cdcd/source"
+)
+
+// maxRepairRows limits the rows of one repair. A key has several rows if its columns are not unique.
+const maxRepairRows = 4 * repair.MaxKeys
+
+// repairJob determines the state of some keys at a position of the stream:
+//
+//  1. The stream starts to record which of the keys change.
+//  2. The rows are read twice: first with uncommitted changes, and then without.
+//  3. The stream passes the end of the binlog as of after the reads.
+//  4. The stream emits the keys that have not changed, and whose two reads are equal.
+//
+// The server sends a transaction to the stream before queries can see it, so the second read may
+// lack a change that was published before step 1. Such a transaction still holds its row locks, so
+// the first read contains its change. Unlike a chunk, a repair therefore needs no GTIDs or watermarks,
+// and a prepared XA transaction delays only its own keys.
+type repairJob struct {
+	request repair.Request
+	table   *schema.Table
+	output  string
+	encoder *format.Encoder
+	columns []int
+	keys    *snapshot.KeySet
+	lookup  *snapshot.ChunkReader
+	indexes [][]int // for each key of the request, the KeySet.Index of its distinct tuples
+
+	// The stream reads these fields after step 3.
+	uncommitted, committed *snapshot.KeyedRows
+
+	// Only the stream uses these fields.
+	changed []bool // by KeySet.Index
+	stale   bool   // any key may have changed
+}
+
+func (j *repairJob) parseKeys(wholeFloats bool) (err error) {
+	for _, name := range j.request.Columns {
+		j.columns = append(j.columns, j.table.Column(name))
+	}
+	var tuples [][]event.Value
+	for _, k := range j.request.Keys {
+		tuples = append(tuples, k.Tuples...)
+	}
+	if j.keys, err = snapshot.NewKeySet(j.table, j.columns, tuples); err != nil {
+		return err
+	}
+	j.changed = make([]bool, len(tuples))
+	row := make([]event.Value, len(j.table.Columns))
+	for _, k := range j.request.Keys {
+		var indexes []int
+		for _, tuple := range k.Tuples {
+			fillKey(row, j.columns, tuple)
+			indexes = append(indexes, j.keys.Index(row))
+		}
+		slices.Sort(indexes)
+		j.indexes = append(j.indexes, slices.Compact(indexes))
+	}
+	if j.lookup, err = snapshot.NewLookup(j.keys); err == nil && wholeFloats {
+		j.lookup, err = j.lookup.WithFloats()
+	}
+	return err
+}
+
+func (j *repairJob) readRows(ctx context.Context, s *source.Server, sameTable func(*schema.Table, string) (bool, error)) (err error) {
+	read := func(isolation string) (*snapshot.KeyedRows, error) {
+		for _, statement := range []string{"SET TRANSACTION ISOLATION LEVEL " + isolation, "START TRANSACTION READ ONLY"} {
+			if _, err := s.Query(ctx, statement); err != nil {
+				return nil, err
+			}
+		}
+		view := source.SnapshotSession{Server: s}
+		if err := lockDefinition(ctx, view, j.table, sameTable); err != nil {
+			return nil, err
+		}
+		rows, err := j.lookup.ReadKeyed(ctx, view, maxRepairRows, maxChunkBytes)
+		if err != nil {
+			return nil, err
+		}
+		return rows, s.Commit(ctx)
+	}
+	if j.uncommitted, err = read("READ UNCOMMITTED"); err == nil {
+		j.committed, err = read("READ COMMITTED")
+	}
+	return err
+}
+
+func (e *Stream) isRepairing() bool {
+	return slices.ContainsFunc(e.barriers, func(b *pendingBarrier) bool { return b.repair != nil })
+}
+
+// trackRows records the keys that a row event changes. j may be nil.
+func (j *repairJob) trackRows(r *event.Rows) {
+	if j == nil || j.stale || r.Table.ID != j.table.ID {
+		return
+	}
+	if j.stale = r.Table != j.table; j.stale {
+		return
+	}
+	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
+	for r = r.Again(); !j.stale; {
+		if more, err := r.Next(before, after); !more || err != nil {
+			j.stale = err != nil // the pipeline reports the error
+			return
+		}
+		if r.Op != event.Create {
+			j.trackImage(before)
+		}
+		if r.Op != event.Delete {
+			j.trackImage(after)
+		}
+	}
+}
+
+func (j *repairJob) trackImage(row []event.Value) {
+	if i := j.keys.Index(row); i >= 0 {
+		j.changed[i] = true
+	} else if slices.ContainsFunc(j.columns, func(c int) bool { return row[c].Kind == event.Absent || row[c].Kind == event.Default }) {
+		j.stale = true
+	}
+}
+
+// trackDDL marks all keys as changed if a statement affects the table. j may be nil.
+func (j *repairJob) trackDDL(ch schema.Change) {
+	if j != nil && (ch.ID == j.table.ID || ch.Previous == j.table.ID) {
+		j.stale = true
+	}
+}
+
+// finishRepair returns the state of the unchanged keys.
+func (e *Stream) finishRepair(j *repairJob) *pipeline.Repair {
+	// A snapshot that read its rows earlier could restore a row whose delete is not in the binlog.
+	for _, c := range e.chunks {
+		c.stale = c.stale || c.table.ID == j.table.ID
+	}
+	stale := j.stale || len(e.signals.Blocking) > 0 || e.cfg.Current(j.table.ID) != j.table
+	out := &pipeline.Repair{Topic: j.request.Topic, FlushState: e.inbox.flush}
+	out.RowPlan = sync.OnceValues(func() (format.Plan, error) { return j.encoder.Plan(j.table) })
+	if out.DeletePlan = out.RowPlan; j.output != event.ChangeTopicOnly {
+		out.DeletePlan = sync.OnceValues(func() (format.Plan, error) { return j.encoder.ContractDeletePlan(j.table, j.output) })
+	}
+	meta, published := e.sourceMeta(), map[int]bool{}
+	for n, k := range j.request.Keys {
+		indexes := j.indexes[n]
+		if stale || slices.ContainsFunc(indexes, func(i int) bool { return j.changed[i] || published[i] || !j.committed.Equal(j.uncommitted, i) }) {
+			out.Response.Retry = append(out.Response.Retry, n)
+			continue
+		}
+		rows := j.committed.Rows(indexes, j.output, meta)
+		for _, i := range indexes {
+			published[i] = rows != nil // a repeated key would bypass the memory limit
+		}
+		out.Keys = append(out.Keys, pipeline.RepairKey{Rows: rows, Record: k.Record, Delete: j.newDelete(k.Tuples[0], meta)})
+	}
+	return out
+}
+
+// newDelete returns a delete whose before image contains only the key. A change topic publishes it
+// like a delete with binlog_row_image=MINIMAL.
+func (j *repairJob) newDelete(tuple []event.Value, meta event.Meta) *event.Rows {
+	meta.Snapshot = ""
+	return &event.Rows{Table: j.table, Op: event.Delete, Meta: meta, Partial: true, Output: j.output, Reader: &keyReader{j.columns, tuple}}
+}
+
+// keyReader is the [event.RowReader] of one deleted key.
+type keyReader struct {
+	columns []int
+	tuple   []event.Value // nil after the row was read
+}
+
+func (r *keyReader) Next(before, _ []event.Value) (bool, error) {
+	if r.tuple == nil {
+		return false, nil
+	}
+	fillKey(before, r.columns, r.tuple)
+	r.tuple = nil
+	return true, nil
+}
+
+func (r *keyReader) Again() event.RowReader { return new(*r) }
+
+// fillKey sets the given columns of a row image, and marks the others as absent.
+func fillKey(row []event.Value, columns []int, tuple []event.Value) {
+	clear(row)
+	for n, i := range columns {
+		row[i] = tuple[n]
+	}
+}

@@ -1,0 +1,34 @@
+package pipeline
+
+import (
+	"context"
+
+	"cdcd/event"
+)
+
+// Barrier is an item that a source may emit between transactions. The pipeline stops reading
+// until the sink has committed all earlier items.
+type Barrier struct {
+	event.Item // always nil; it makes Barrier an item
+
+	Repair *Repair       // written after the earlier items; may be nil
+	Done   chan struct{} // closed after the commit
+}
+
+func (p *pipeline) acceptBarrier(ctx context.Context, b *Barrier) error {
+	if err := p.flushAndWait(ctx, 0); err != nil {
+		return err
+	}
+	if err := p.Sink.Flush(ctx); err != nil {
+		return err
+	}
+	if b.Repair != nil {
+		p.repairing = true
+		if err := p.writeRepair(ctx, b.Repair); err != nil {
+			return err
+		}
+		p.repairing = false
+	}
+	close(b.Done)
+	return nil
+}

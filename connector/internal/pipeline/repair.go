@@ -1,0 +1,157 @@
+package pipeline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/internal/repair"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
+)
+
+// Repair holds the current state of some keys of one topic. Its records belong to no source
+// transaction. A key that cannot be written does not stop the pipeline.
+type Repair struct {
+	Topic string
+	Keys  []RepairKey
+	// RowPlan and DeletePlan are called for each key, so they should cache their results.
+	RowPlan, DeletePlan func() (format.Plan, error)
+	// FlushState waits until the last committed state survives a crash.
+	FlushState func(context.Context) error
+	// Response is complete when [Barrier.Done] is closed.
+	Response repair.Response
+}
+
+// RepairKey is the state of one key.
+type RepairKey struct {
+	Rows   []*event.Rows  // snapshot rows; nil if the key is absent
+	Record *repair.Record // the record to delete if the key is absent; may be nil
+	Delete *event.Rows    // the delete for Record
+}
+
+// writeRepair commits the records of r at the current position. The queue must be empty, because it
+// uses the sink and the fields of orderLoop.
+func (p *pipeline) writeRepair(ctx context.Context, r *Repair) error {
+	c := &chunk{}
+	for _, k := range r.Keys {
+		p.addRepairKey(ctx, c, r, k)
+	}
+	if len(c.batch.Records) == 0 {
+		return nil
+	}
+	p.copyCounters(&p.committed)
+	if !p.Atomic && p.Revisions.Stream != "" { // store the revisions before they are used; see [revisions]
+		if err := p.recommit(ctx); err != nil {
+			return err
+		}
+		if err := r.FlushState(ctx); err != nil {
+			return err
+		}
+	}
+	p.Metrics.Encoded(&c.batch)
+	if err := p.Sink.Append(ctx, &c.batch); err != nil {
+		return err
+	}
+	return p.recommit(ctx)
+}
+
+func (p *pipeline) recommit(ctx context.Context) error {
+	if err := p.Sink.Commit(ctx, p.committed); err != nil {
+		return err
+	}
+	return p.Sink.Flush(ctx)
+}
+
+// addRepairKey adds all records of a key to c, or none, and counts the outcome.
+func (p *pipeline) addRepairKey(ctx context.Context, c *chunk, r *Repair, k RepairKey) {
+	b := &c.batch
+	records, data := len(b.Records), len(b.Data)
+	var counter *int
+	var err error
+	if panicked := panics.Catch(func() { counter, err = r.encodeKey(b, k) }); panicked != nil {
+		err = panicked
+	}
+	if err == nil {
+		p.revisions.identifyRepair(b, records)
+	}
+	for i := records; i < len(b.Records) && err == nil; i++ {
+		err = p.checkRepairRecord(ctx, c, i, r.Topic)
+	}
+	if err != nil {
+		b.Records, b.Data = b.Records[:records], b.Data[:data]
+		counter, r.Response.Reason = &r.Response.Failed, cmp.Or(r.Response.Reason, err.Error())
+	}
+	*counter++
+}
+
+// encodeKey appends the records of a key, and returns the counter for its outcome. A row that does not
+// meet a contract's condition is absent. A row that a transform drops is not, because the transform
+// may drop only snapshot rows.
+func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err error) {
+	from := len(b.Records)
+	for _, rows := range k.Rows {
+		if err := appendRows(b, r.RowPlan, rows); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case len(b.Records) > from:
+		return &r.Response.Published, nil
+	case k.Rows != nil && !isForOneContract(k.Rows[0]):
+		return nil, errors.New("the row exists, but the connector's transforms drop its snapshot record")
+	case k.Record == nil:
+		return &r.Response.Absent, nil
+	}
+	if err := appendRows(b, r.DeletePlan, k.Delete); err != nil {
+		return nil, err
+	}
+	if len(b.Records) == from {
+		return nil, errors.New("skipped.operations or the connector's transforms drop the delete")
+	}
+	for i := from; i < len(b.Records); i++ {
+		replaceKey(b, i, k.Record)
+	}
+	return &r.Response.Deleted, nil
+}
+
+func appendRows(b *format.Batch, compile func() (format.Plan, error), rows *event.Rows) error {
+	plan, err := compile()
+	if err == nil {
+		_, err = plan.Append(b, rows)
+	}
+	return err
+}
+
+// replaceKey sets the key and the partition of record i. Compaction matches keys by their bytes, which
+// change with the key's schema.
+func replaceKey(b *format.Batch, i int, to *repair.Record) {
+	r, start := &b.Records[i], len(b.Data)
+	b.Data = append(append(b.Data, to.Key...), b.Value(i)...)
+	r.Start, r.KeyLen, r.Pinned, r.PinnedTo = int32(start), int32(len(to.Key)), true, to.Partition
+}
+
+// checkRepairRecord returns an error if record i is not for the topic, or if the sink would reject it.
+func (p *pipeline) checkRepairRecord(ctx context.Context, c *chunk, i int, topic string) error {
+	r := &c.batch.Records[i]
+	if r.Rejection != 0 {
+		return errors.New(parseLetter(c, i).Reason)
+	}
+	if r.Topic.Name != topic { // the other name may contain a row value
+		return fmt.Errorf("the connector does not write the record to topic %.249s", topic)
+	}
+	m, err := target.Measure(ctx, p.Sink, &c.batch, i)
+	if err != nil {
+		return err
+	}
+	if n, ok := r.Partition(max(m.Partitions, 1)); !ok {
+		return fmt.Errorf("topic %s has no partition %d", topic, n)
+	}
+	if sink, ok := p.Sink.(target.SizeChecker); ok {
+		return sink.CheckSize(ctx, &c.batch, i)
+	}
+	return nil
+}

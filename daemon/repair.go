@@ -1,0 +1,77 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"cdcd/cluster"
+	"cdcd/internal/repair"
+)
+
+// connectorRequest is the message that a connector's node receives. One field is set.
+type connectorRequest struct {
+	Barrier *repair.BarrierRequest `json:"barrier,omitempty"`
+	Repair  *repair.Request        `json:"repair,omitempty"`
+}
+
+// maxConnectorRequest leaves room for the field name around a repair request.
+const maxConnectorRequest = repair.MaxBytes + len(`{"repair":}`)
+
+// Barrier reports a connector's server and snapshots, and can wait until it has committed a
+// position. Its errors are those of [cluster.Node.Deliver].
+func (a Admin) Barrier(ctx context.Context, name string, r repair.BarrierRequest) (response repair.BarrierResponse, err error) {
+	err = a.sendRequest(ctx, name, connectorRequest{Barrier: &r}, &response)
+	return response, err
+}
+
+// Repair makes a connector republish or delete keys, and waits until the records are durable. Its
+// errors are [repair.ErrRejected] and those of [cluster.Node.Deliver]. A retry is always safe.
+func (a Admin) Repair(ctx context.Context, name string, r repair.Request) (response repair.Response, err error) {
+	err = a.sendRequest(ctx, name, connectorRequest{Repair: &r}, &response)
+	return response, err
+}
+
+func (a Admin) sendRequest(ctx context.Context, name string, r connectorRequest, response any) error {
+	message, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if len(message) > maxConnectorRequest {
+		return translateRequestError(fmt.Errorf("%w: it exceeds %d bytes; send fewer keys", repair.ErrRejected, repair.MaxBytes))
+	}
+	if message, err = a.cluster.Request(ctx, name, message); err != nil {
+		return translateRequestError(err)
+	}
+	return json.Unmarshal(message, response)
+}
+
+var _ cluster.Responder = (*runner)(nil)
+
+// Respond passes a barrier or a repair to a connector on this node.
+func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []byte, err error) {
+	var request connectorRequest
+	var response any
+	switch {
+	case json.Unmarshal(message, &request) != nil, request == connectorRequest{}: // the parser's error may quote a key
+		err = fmt.Errorf("%w: cannot parse it; use the same cdcd version on all nodes", repair.ErrRejected)
+	case request.Barrier != nil:
+		response, err = r.manager.Barrier(ctx, name, *request.Barrier)
+	default:
+		response, err = r.manager.Repair(ctx, name, *request.Repair)
+	}
+	if err != nil {
+		return nil, translateRequestError(err)
+	}
+	return json.Marshal(response)
+}
+
+// translateRequestError is like translateSignalError, and also carries [repair.ErrRejected]
+// between nodes.
+func translateRequestError(err error) error {
+	if errors.Is(err, repair.ErrRejected) || errors.Is(err, cluster.ErrUseless) {
+		err = &translatedError{err, [2]error{cluster.ErrUseless, repair.ErrRejected}}
+	}
+	return translateSignalError(err)
+}

@@ -1,0 +1,61 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"cdcd/event"
+)
+
+// ErrTooManyRows means that the rows of a [KeySet] exceed the caller's limits.
+var ErrTooManyRows = errors.New("the rows of the keys exceed the memory limit")
+
+// KeyedRows holds the rows of a [KeySet], by their [KeySet.Index].
+type KeyedRows struct {
+	lookup  *ChunkReader
+	packets [][]byte // the length-prefixed row packets of each key
+}
+
+// ReadKeyed reads all rows of a reader from [NewLookup]. If several rows exceed a limit, it returns
+// ErrTooManyRows, and the session is no longer usable.
+func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxBytes int) (*KeyedRows, error) {
+	query, err := i.selectRange(nil, nil, math.MaxInt32)
+	if err != nil {
+		return nil, err
+	}
+	k := &KeyedRows{lookup: i, packets: make([][]byte, len(i.keys.keys))}
+	values, spare, rows, size := make([]event.Value, len(i.table.Columns)), []byte(nil), 0, 0
+	err = s.Stream(ctx, query, func(packet []byte) error {
+		if rows, size = rows+1, size+len(packet); rows > maxRows || rows > 1 && size > maxBytes {
+			return ErrTooManyRows
+		}
+		if err := i.decoder.decodeRowAs(packet, &spare, values, true); err != nil {
+			return fmt.Errorf("table %s: %w", i.table.ID, err)
+		}
+		if n := i.keys.Index(values); n >= 0 {
+			k.packets[n] = appendPacket(k.packets[n], packet)
+		}
+		return nil
+	})
+	return k, redactError(err)
+}
+
+// Equal reports whether two reads returned the same rows for a key.
+func (k *KeyedRows) Equal(other *KeyedRows, key int) bool {
+	return slices.Equal(k.packets[key], other.packets[key])
+}
+
+// Rows returns the rows of some keys for one [event.Rows.Output], or nil if there are none.
+func (k *KeyedRows) Rows(keys []int, output string, meta event.Meta) (out []*event.Rows) {
+	for _, key := range keys {
+		if packets := k.packets[key]; packets != nil {
+			reader := newPacketReader(k.lookup.decoder, packets)
+			reader.exact = output != event.ChangeTopicOnly
+			out = append(out, &event.Rows{Table: k.lookup.table, Op: event.Read, Meta: meta, Size: len(packets), Reader: reader, Output: output})
+		}
+	}
+	return out
+}
