@@ -122,7 +122,7 @@ func (d *Describer) Describe(t *schema.Table) (*Records, error) {
 	}
 	d.Key.ids.requested, d.Value.ids.requested = nil, nil
 	r := &Records{Insert: templates[0].Record, Kinds: make([]transform.Exploration, len(templates))}
-	r.sample = sampleRow(t, r.Insert)
+	r.sample = SampleRow(t, r.Insert)
 	for i, template := range templates {
 		if !template.Skipped {
 			r.Kinds[i] = d.transforms.Explore(template.Record, r.sample, template.Compile)

@@ -10,8 +10,8 @@ import (
 	"cdcd/sink/transform"
 )
 
-// sampleRow returns a row with a valid value, other than NULL, in each column that r reads.
-func sampleRow(t *schema.Table, r transform.Record) *shape.Row {
+// SampleRow returns a row with a valid value, other than NULL, in each column that r reads.
+func SampleRow(t *schema.Table, r transform.Record) *shape.Row {
 	const point = "\x00\x00\x00\x00\x01\x01\x00\x00\x00" // the SRID and the WKB header
 	samples := []event.Value{
 		{Kind: event.Year, Num: 2001},

@@ -170,6 +170,35 @@ func (c *contractPlan) dataNode(s *shape.Schema, row *shape.Node) *shape.Node {
 	return n
 }
 
+// ContractTemplate returns the record that contract c publishes for a snapshot row of t, without
+// headers or an event type. It does not call the converters.
+func (enc *Encoder) ContractTemplate(c *contract.Contract, t *schema.Table) (transform.Record, error) {
+	p, err := enc.bindContract(t, c.Topic)
+	if err != nil {
+		return transform.Record{}, err
+	}
+	key, value := enc.ContractSchemas(c)
+	data := value.Field("data")
+	return transform.Record{
+		Topic: c.Topic,
+		Key:   selectFields(key, p.rowNode(shape.Key)),
+		Value: eventNode(value, "", p.dataNode(data, p.rowNode(shape.After)), nullNode(data)),
+	}, nil
+}
+
+// bindContract is like bindContracts, for the contract with the given topic.
+func (enc *Encoder) bindContract(t *schema.Table, topic string) (*contractPlan, error) {
+	contracts, err := enc.bindContracts(t)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(contracts, func(c *contractPlan) bool { return c.Topic == topic })
+	if i < 0 {
+		return nil, fmt.Errorf("contract %s does not publish table %s", topic, t.ID)
+	}
+	return contracts[i], nil
+}
+
 // compile builds a form for each event type and for the tombstone.
 func (c *contractPlan) compile(enc *Encoder) (err error) {
 	comp, headers := enc.newContractCompiler(c.Contract), slices.Concat(enc.context, enc.tags)

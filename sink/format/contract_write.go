@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"slices"
 
 	"cdcd/event"
 	"cdcd/internal/largebuf"

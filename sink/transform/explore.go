@@ -18,6 +18,12 @@ type Exploration struct {
 	Errors []error
 	// Incomplete is true if the chain has too many branches to follow.
 	Incomplete bool
+	// Drops is true if a branch produces no record.
+	Drops bool
+	// Conditions lists the values that select a branch.
+	Conditions []*shape.Node
+	// Outbox and Shortens are true if EventRouter and EnforceRecordSize apply, respectively.
+	Outbox, Shortens bool
 }
 
 // Branch is one possible result of a chain.
@@ -67,6 +73,9 @@ func (e *explorer) follow(answers []shape.Value, sampled bool) {
 	r, c := e.input, Context{Answers: answers}
 	r.Headers = slices.Clone(r.Headers)
 	c.observe = func(s *Step, r *Record, applies bool) {
+		if applies {
+			e.noteStep(s, r)
+		}
 		// A predicate may match the topics of other rows.
 		if e.step = s; applies || sampled && c.RowTopic != nil {
 			if err := e.noteFields(s, r); err != nil && applies {
@@ -77,12 +86,14 @@ func (e *explorer) follow(answers []shape.Value, sampled bool) {
 	keep, err := e.chain.Apply(&c, &r)
 	e.noteError(err)
 	if c.Asked != nil {
+		e.Conditions = append(e.Conditions, &shape.Node{Source: c.Asked})
 		choices, fixed := e.chooseAnswers(c.Asked)
 		for i, answer := range choices {
 			e.follow(append(slices.Clip(answers), answer), sampled || i >= fixed && answer.Kind == shape.String)
 		}
 	}
 	if !keep {
+		e.Drops = e.Drops || c.Asked == nil
 		return
 	}
 	e.noteError(e.compile(answers))
@@ -91,6 +102,20 @@ func (e *explorer) follow(answers []shape.Value, sampled bool) {
 		e.evaluate(h.Value)
 	}
 	e.Branches = append(e.Branches, Branch{r, sampled && c.RowTopic != nil})
+}
+
+// noteStep records the effects of a step that the sample row may not reveal.
+func (e *explorer) noteStep(s *Step, r *Record) {
+	switch t := s.currentTransform().(type) {
+	case *outbox:
+		e.Outbox = e.Outbox || r.IsEnvelope()
+	case *recordSize:
+		e.Shortens = true
+	case *filter:
+		if applies, _, _ := t.shouldEvaluate(r); applies { // noteFields reports the error
+			e.Conditions = append(e.Conditions, t.expression.Reads(scriptInput(r))...)
+		}
+	}
 }
 
 // chooseAnswers returns the answers to explore. The first fixed of them are independent of the sample.

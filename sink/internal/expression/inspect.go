@@ -1,6 +1,10 @@
 package expression
 
-import "errors"
+import (
+	"errors"
+
+	"cdcd/sink/shape"
+)
 
 // Inspect calls visit for each struct field that the expression names in a branch that some row
 // can reach. It returns the error of a branch that fails because a field is missing.
@@ -17,6 +21,13 @@ func (e *Expression) Inspect(r *Record, visit func(field string, exists bool)) (
 	}
 	p.plan(e.root)
 	return err
+}
+
+// Reads returns the variable fields of r that the expression names in any reachable branch.
+func (e *Expression) Reads(r *Record) []*shape.Node {
+	p := newPlanner(e, r)
+	p.plan(e.root)
+	return p.reads
 }
 
 // LiteralResults returns the string literals that the expression may return.

@@ -57,6 +57,7 @@ type planner struct {
 	unsupported error
 	// observe, if set, receives each operation whose operands are constant.
 	observe func(operands []planned, err error)
+	reads   []*shape.Node // the fields that the plan reads for each row
 }
 
 func newPlanner(e *Expression, r *Record) *planner {

@@ -44,6 +44,7 @@ func (p *planner) planBinding(name string) planned {
 
 // planRead returns an evaluator that reads the record field n from each row.
 func (p *planner) planRead(n *shape.Node) planned {
+	p.reads = append(p.reads, n)
 	t := typeOf(n.Schema)
 	return planned{evaluate: func(f *frame) (value, error) {
 		if f.row == nil {
