@@ -1,0 +1,145 @@
+package compare
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/topic"
+	"cdcd/schema"
+	"cdcd/sink/shape"
+)
+
+// Outcome is the result of a comparison. A record has the highest outcome of its fields.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Equal    Outcome = iota
+	Outdated         // the record was written before an ALTER that explains the difference
+	Unknown
+	Different
+)
+
+// Result is the comparison of a record with its row.
+type Result struct {
+	Outcome Outcome
+	Reason  string       // for Outdated and Unknown; contains no row values
+	Columns []Difference // the columns with this outcome
+}
+
+// Difference holds the values of a column as JSON. A value is empty if that side lacks the column.
+type Difference struct{ Column, Table, Topic string }
+
+// verdict is the comparison of one field.
+type verdict struct {
+	outcome Outcome
+	reason  string
+}
+
+const (
+	reasonColumns  = "the record was written before a column was added, dropped or renamed"
+	reasonModified = "the record was written before a column was modified"
+)
+
+// Compare compares a record with the readings of its row. Each field may match any reading. If there
+// are no readings, the row does not exist. An error is a failure of the schema registry.
+func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Record) (result Result, err error) {
+	switch kind, err := c.readRecord(ctx, r); {
+	case errors.Is(err, decode.ErrUndecodable):
+		return Result{Outcome: Unknown, Reason: err.Error()}, nil
+	case err != nil:
+		return result, err
+	case kind == Unreadable:
+		return Result{Outcome: Unknown, Reason: cmp.Or(r.Unresolved, "the record lacks the expected fields; other transforms or converters may have written it")}, nil
+	case (kind == Live) != (len(readings) > 0):
+		return Result{Outcome: Different}, nil
+	case kind != Live:
+		return result, nil
+	}
+	wanted, found := readings[0].value, c.topicValue.cells
+	for i := range wanted {
+		want, got, v := &wanted[i], findCell(found, wanted[i].fieldID), verdict{Outdated, reasonColumns}
+		if got != nil {
+			if slices.ContainsFunc(readings, func(e Expected) bool { return c.isEquivalent(findCell(e.value, want.fieldID), got) }) {
+				continue
+			}
+			v = c.explain(ctx, want, got, r)
+		}
+		result.add(v, Difference{c.columnName(want), formatCell(want), formatCell(got)})
+	}
+	for i := range found {
+		if got := &found[i]; findCell(wanted, got.fieldID) == nil {
+			result.add(verdict{Outdated, reasonColumns}, Difference{Column: c.columnName(got), Topic: formatCell(got)})
+		}
+	}
+	return result, nil
+}
+
+func (r *Result) add(v verdict, d Difference) {
+	if v.outcome > r.Outcome {
+		*r = Result{Outcome: v.outcome, Reason: v.reason}
+	}
+	if v.outcome == r.Outcome {
+		r.Columns = append(r.Columns, d)
+	}
+}
+
+func formatCell(c *cell) string {
+	if c == nil {
+		return ""
+	}
+	return c.value.String()
+}
+
+// isEquivalent reports whether got is the expected value, or a spelling of it that Debezium uses.
+func (c *Comparer) isEquivalent(want, got *cell) bool {
+	if want == nil {
+		return false
+	}
+	a, b := c.rowValue.normalize(want), c.topicValue.normalize(got)
+	if same := a.Equal(b); same || a.Kind != b.Kind || want.field == nil || want.field.column < 0 || c.output.contract != nil {
+		return same
+	}
+	switch c.output.Table.Columns[want.field.column].Type {
+	case schema.TypeEnum, schema.TypeSet: // streamed labels are escaped
+		return string(a.Bytes) == strings.NewReplacer(`\,`, `,`, `\\`, `\`).Replace(string(b.Bytes))
+	case schema.TypeBool, schema.TypeTinyInt: // true stands for every value but 0
+		return want.value.Kind != got.value.Kind && string(a.Bytes) != "0" && string(b.Bytes) != "0"
+	case schema.TypeTimestamp, schema.TypeFloat: // releases differ in the number of digits
+		return isSameQuantity(a, b, want.field.schema)
+	}
+	return false
+}
+
+// explain classifies a field whose values differ.
+func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record) verdict {
+	f := want.field
+	switch {
+	case f == nil:
+		return verdict{outcome: Different}
+	case c.isUnavailable(got):
+		return verdict{Unknown, "the row image lacked a column, so the record has a placeholder"}
+	case c.output.current.shortens && (isPrefix(got.value, want.value) || isPrefix(want.value, got.value)):
+		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
+	case c.output.hasOverride() && c.topicValue.unmatched&snapshotRow == 0:
+		return verdict{Unknown, "snapshot.select.statement.overrides may have omitted or changed a column"}
+	}
+	return c.explainByAlter(ctx, want, got, r)
+}
+
+// isUnavailable reports whether a field of the last record replaces a value that was not logged.
+func (c *Comparer) isUnavailable(got *cell) bool {
+	f := got.field
+	for _, h := range c.headers {
+		if h.Name == "cdcd.unavailable" && f.column >= 0 {
+			name := shape.AdjustFieldName(string(c.output.cfg.Format.FieldNames), c.columnName(got))
+			return strings.Contains(","+string(h.Value)+",", ","+name+",")
+		}
+	}
+	return len(f.placeholder.Bytes) > 0 && bytes.Equal(got.value.Bytes, f.placeholder.Bytes) // Debezium adds no header
+}

@@ -1,0 +1,14 @@
+// Package compare decides whether a record matches a row.
+//
+// [Outputs] runs the connector's transforms on each table's record templates, and traces the inputs
+// of every resulting field. Only the fields that depend on nothing but the row are compared. An
+// output is refused if the last record of a key is not determined by the row.
+//
+// A [Comparer] encodes rows with the connector's own plan, and decodes the result like a record of
+// the topic. It reduces both sides to a [Digest]. If the digests differ, [Comparer.Compare]
+// classifies each field.
+//
+// Table versions have no binlog position, so the age of a record is inferred from its content. A
+// value is outdated if the record fits an older version, and the ALTER would have converted that
+// value to the current one.
+package compare

@@ -1,0 +1,106 @@
+package compare
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/topic"
+	"cdcd/sink/shape"
+)
+
+// maxFormerKeyNames limits how many former names of key fields are remembered.
+const maxFormerKeyNames = 64
+
+// readKey decodes the key of a record into c.topicKey. If it has the fields of the current key, under
+// their current or former names, it puts them in the current order and returns true.
+func (c *Comparer) readKey(ctx context.Context, r *topic.Record) (current bool, err error) {
+	c.headers = c.headers[:0]
+	for _, h := range r.Headers {
+		c.headers = append(c.headers, shape.Label{Name: h.Key, Value: h.Value})
+	}
+	if err = c.topicKey.read(ctx, r.Key, c.headers); err == nil && c.learnRenamedKey() {
+		err = c.topicKey.read(ctx, r.Key, c.headers)
+	}
+	return err == nil && c.topicKey.orderKey(), err
+}
+
+// learnRenamedKey treats an unknown key field as a former name of the field at its position, unless
+// the table still has a column of that name. It reports whether the key must be decoded again, which
+// gives a field without a schema its type.
+func (c *Comparer) learnRenamedKey() (learned bool) {
+	k := c.topicKey
+	if len(k.cells) != len(k.selection.fields) || k.unmatched != 0 || len(k.selection.members) > maxFormerKeyNames {
+		return false
+	}
+	s := k.selection
+	for i := range k.cells {
+		old, f := &k.cells[i], s.fields[i]
+		if old.field != nil || old.name == "" || len(f.path) != 1 || findCell(k.cells, f.fieldID) != nil {
+			continue
+		}
+		if column := c.output.Table.Column(old.name); column < 0 || column == f.column {
+			s, learned = s.withAlias(old.fieldID, f), true
+		}
+	}
+	if learned {
+		c.topicKey = newReader(c.output.keys, decode.Topic, s)
+	}
+	return learned
+}
+
+// orderKey sorts the cells like the selected fields, and reports whether these are all the cells.
+func (r *reader) orderKey() bool {
+	if len(r.cells) != len(r.selection.fields) {
+		return false
+	}
+	for i, f := range r.selection.fields {
+		rest := r.cells[i:]
+		j := slices.IndexFunc(rest, func(c cell) bool { return c.field == f })
+		if j < 0 {
+			return false
+		}
+		rest[0], rest[j] = rest[j], rest[0]
+	}
+	return true
+}
+
+// KeyValues returns the value of each field of [Output.Key] in a record that [Comparer.Record] has
+// accepted. It returns false if the record's key has other fields.
+func (c *Comparer) KeyValues(ctx context.Context, r *topic.Record) (values []decode.Value, ok bool) {
+	if current, _ := c.readKey(ctx, r); !current {
+		return nil, false
+	}
+	for _, cell := range c.topicKey.cells {
+		values = append(values, cell.value.Clone())
+	}
+	return values, true
+}
+
+// RecordKey returns the printable key of a record, or "" if it has no decodable key.
+func (c *Comparer) RecordKey(ctx context.Context, r *topic.Record) string {
+	if _, err := c.readKey(ctx, r); err != nil {
+		return ""
+	}
+	return c.formatKey(c.topicKey.cells)
+}
+
+// RowKey returns the printable key of an expected record.
+func (c *Comparer) RowKey(e Expected) string { return c.formatKey(e.key) }
+
+func (c *Comparer) formatKey(cells []cell) string {
+	parts := make([]string, len(cells))
+	for i := range cells {
+		parts[i] = c.columnName(&cells[i]) + "=" + cells[i].value.String()
+	}
+	return strings.Join(parts, ", ")
+}
+
+// columnName returns the name of a cell's column, or of its field if it has no current column.
+func (c *Comparer) columnName(of *cell) string {
+	if of.field == nil || of.field.column < 0 {
+		return of.name
+	}
+	return c.output.Table.Columns[of.field.column].Name
+}

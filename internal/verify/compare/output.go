@@ -1,0 +1,187 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/rows"
+	"cdcd/schema"
+	"cdcd/sink/contract"
+	"cdcd/sink/format"
+	"cdcd/sink/shape"
+)
+
+// Output is a table's change topic or one of its contracts. It is safe for concurrent use.
+type Output struct {
+	Table *schema.Table
+	Topic string // empty if the output has no single topic
+	Name  string // the value for [event.Rows.Output]
+
+	// Refusal is the reason why the output cannot be compared, or "".
+	Refusal string
+	// Eventful is true if it is refused because it holds events by design, as an outbox does.
+	Eventful bool
+	// RepairRefusal is the reason why it cannot be repaired, or "".
+	RepairRefusal string
+	// MissingUnknown and ExtraUnknown are the reasons, if any, why a row without a record and a
+	// record without a row do not prove a fault.
+	MissingUnknown, ExtraUnknown string
+
+	Key []rows.KeyField // the fields of the record key that come from columns
+
+	cfg          *config.Config
+	contract     *contract.Contract // nil for a change topic
+	encoder      *format.Encoder    // writes only this kind of output, with offline schema ids
+	keys, values *decode.Converter
+	lineage      lineage
+	current      *structure
+	shared       bool // another table writes to the topic
+	sharesKeys   bool // the keys of that table are indistinguishable
+}
+
+// rejectedTopic receives the rows that cannot be encoded. It is not a valid topic name.
+const rejectedTopic = "(rejected)"
+
+// Outputs returns the outputs of a connector. tables holds all current definitions, and versions
+// the stored schema history. The connections to schema registries are closed when ctx ends.
+func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema.Table) ([]*Output, error) {
+	offline := cfg.Format
+	offline.Skip, offline.Counted, offline.DeadLetterTopic = nil, false, rejectedTopic
+	keys, values, err := decode.Open(ctx, &offline)
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, keys.Close)
+	context.AfterFunc(ctx, values.Close)
+	var outputs []*Output
+	past := indexHistory(versions)
+	for _, c := range append([]*contract.Contract{nil}, cfg.Format.Contracts...) {
+		base := Output{Name: event.ChangeTopicOnly, cfg: cfg, contract: c, keys: keys, values: values}
+		offline.Contracts, offline.HasChangeTopic = nil, func(schema.ID) bool { return c == nil }
+		if c != nil {
+			base.Name, offline.Contracts = c.Topic, []*contract.Contract{c}
+		}
+		if base.encoder, err = format.NewEncoder(offline); err != nil {
+			return nil, err
+		}
+		for _, t := range tables {
+			if o := base; t.IsTable() && o.publishes(t.ID) {
+				o.Table, o.lineage = t, past.lineage(t.ID)
+				o.analyze()
+				outputs = append(outputs, &o)
+			}
+		}
+	}
+	separateSharedTopics(outputs)
+	return outputs, nil
+}
+
+func (o *Output) publishes(id schema.ID) bool {
+	if o.contract == nil {
+		return o.cfg.Filter.Table(id) && o.cfg.Filter.HasChangeTopic(id)
+	}
+	return slices.ContainsFunc(o.contract.Sources, func(s *contract.Source) bool { return s.Matches(id) })
+}
+
+func (o *Output) hasOverride() bool { return o.cfg.Snapshot.Select(o.Table.ID) != "" }
+
+// analyze sets the fields that do not depend on other outputs.
+func (o *Output) analyze() {
+	s, err := o.describe(o.Table)
+	if o.current = s; len(s.topics) == 1 {
+		o.Topic = s.topics[0]
+	}
+	switch {
+	case o.cfg.Filter.Signals(o.Table.ID):
+		err = errSignal
+	case err != nil:
+	case !o.cfg.Snapshot.Streams():
+		err = fmt.Errorf("the connector publishes no changes with snapshot.mode=%s", o.cfg.Snapshot.Mode)
+	case o.keys.LosesData(s.key.schema):
+		err = errors.New("several rows can have the same record key, because key.converter omits a part of its value")
+	}
+	if err != nil {
+		o.Refusal, o.Eventful = err.Error(), errors.Is(err, errOutbox) || errors.Is(err, errSignal) || errors.Is(err, errStream)
+		return
+	}
+	for _, f := range s.key.fields {
+		k := rows.KeyField{Column: f.column, Schema: f.schema}
+		if inSnapshot := copiedColumn(nodeAt(s.snapshotKey, f.path)); inSnapshot != nil && f.source != nil {
+			k.Sources = []*shape.Column{inSnapshot, f.source}
+		}
+		o.Key = append(o.Key, k)
+	}
+	o.MissingUnknown = o.explainMissing()
+	switch {
+	case !s.tombstones && !s.deleteRecords:
+		o.ExtraUnknown = "the connector does not publish deletes for this key"
+	case s.filtered:
+		o.ExtraUnknown = "a filter may have dropped the last change of this key"
+	}
+	if o.hasOverride() {
+		o.RepairRefusal = "a repair would publish rows or values that snapshot.select.statement.overrides omits"
+	}
+}
+
+func (o *Output) explainMissing() string {
+	switch snapshot := o.cfg.Snapshot; {
+	case o.hasOverride():
+		return "snapshot.select.statement.overrides may have omitted the row"
+	case o.contract != nil && !o.contract.Backfill:
+		return "the contract does not publish existing rows"
+	case o.contract != nil:
+		return ""
+	case !snapshot.EverCopies():
+		return fmt.Sprintf("snapshot.mode=%s does not publish existing rows", snapshot.Mode)
+	case !snapshot.Table(o.Table.ID):
+		return "snapshot.include.collection.list omits the table"
+	case len(o.lineage.formerNames) > 0:
+		return fmt.Sprintf("the row may not have changed since the table was renamed from %s", o.lineage.formerNames[0])
+	}
+	return ""
+}
+
+// separateSharedTopics makes each output ignore the records of other tables in its topic, and
+// refuses it if these are not recognizable.
+func separateSharedTopics(outputs []*Output) {
+	type identity struct{ topic, key, value string }
+	tables, sameKeys, sameRecords := map[string]int{}, map[identity]int{}, map[identity]int{}
+	identities := make([]identity, len(outputs))
+	for i, o := range outputs {
+		if s := o.current; o.Refusal == "" {
+			identities[i] = identity{o.Topic, tableIdentity(s.key.markers), tableIdentity(s.tableMarkers)}
+		}
+		for _, topic := range o.current.topics {
+			tables[topic]++
+			sameKeys[identity{topic, identities[i].key, ""}]++
+			sameRecords[identity{topic, identities[i].key, identities[i].value}]++
+		}
+	}
+	for i, o := range outputs {
+		if o.Refusal != "" {
+			continue
+		}
+		id, s := identities[i], o.current
+		o.shared = tables[o.Topic] > 1
+		// A routed topic may also hold the records of a dropped table or of another connector.
+		if o.shared || o.cfg.Format.Naming.Rename != nil || !o.encoder.Feeds(o.Table, o.Topic) {
+			s.value.markers = append(s.value.markers, s.tableMarkers...)
+		}
+		if !o.shared {
+			continue
+		}
+		o.RepairRefusal = fmt.Sprintf("other tables also write to topic %s", o.Topic)
+		o.sharesKeys = id.key == "" || sameKeys[identity{id.topic, id.key, ""}] > 1
+		if o.sharesKeys && (id.value == "" || sameRecords[id] > 1) {
+			o.Refusal = o.RepairRefusal + ", and neither the key nor the value names the table"
+		} else if o.sharesKeys && !s.deleteRecords {
+			o.ExtraUnknown = cmp.Or(o.ExtraUnknown, "the tombstones in the shared topic do not name their table")
+		}
+	}
+}

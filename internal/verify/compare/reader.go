@@ -1,0 +1,187 @@
+package compare
+
+import (
+	"context"
+	"encoding/binary"
+	"math/bits"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/rows"
+	"cdcd/sink/shape"
+)
+
+// reader decodes and hashes the selected fields of keys or values.
+type reader struct {
+	selection       *selection
+	decoder         *decode.Decoder
+	markerAt        []int  // the path index of each marker
+	slots           []slot // by position in the latest record, which avoids a map lookup for each field
+	normalized, buf []byte
+
+	// The result of the last read.
+	cells              []cell
+	matched, unmatched meaning // of the markers that the record contains
+	isNull             bool    // the record has null in place of the row
+}
+
+// slot caches the meaning of a decoded member.
+type slot struct {
+	fieldID
+
+	field    *field // nil if the current records lack the member
+	compared bool
+	nameHash uint64
+}
+
+// cell is the value of a compared field.
+type cell struct {
+	slot
+
+	value    decode.Value
+	typeHash uint64 // see [decode.Field.Type]
+}
+
+func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader {
+	r, paths := &reader{selection: s}, slices.Clone(s.structs)
+	for _, m := range s.markers {
+		r.markerAt = append(r.markerAt, addPath(&paths, m.path))
+	}
+	r.decoder = c.NewDecoder(origin, s.schema, paths...)
+	return r
+}
+
+// addPath returns the index of path, which it appends to paths if necessary.
+func addPath(paths *[][]string, path []string) int {
+	i := slices.IndexFunc(*paths, func(p []string) bool { return slices.Equal(p, path) })
+	if i < 0 {
+		i, *paths = len(*paths), append(*paths, path)
+	}
+	return i
+}
+
+func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) error {
+	fields, err := r.decoder.Decode(ctx, data, headers)
+	r.cells, r.matched, r.unmatched, r.isNull = r.cells[:0], 0, 0, data == nil
+	for i := range fields {
+		f := &fields[i]
+		if i == len(r.slots) {
+			r.slots = append(r.slots, slot{fieldID: fieldID{parent: -1}})
+		}
+		if f.Path >= len(r.selection.structs) {
+			r.readMarker(f)
+			continue
+		}
+		s := &r.slots[i]
+		if id := (fieldID{f.Path, f.Name}); s.fieldID != id {
+			*s = r.newSlot(id)
+		}
+		switch {
+		case f.Name == "" && f.Value.Kind == decode.Null:
+			r.isNull = true
+		case s.compared:
+			r.cells = append(r.cells, cell{*s, f.Value, f.Type})
+		case f.Name == "__deleted" && string(f.Value.Bytes) == "true": // from a former delete mode
+			r.matched |= deleted
+		}
+	}
+	return err
+}
+
+func (r *reader) newSlot(id fieldID) slot {
+	s := slot{fieldID: id}
+	if s.field, s.compared = r.selection.lookup(id); s.field != nil {
+		id = s.field.fieldID // an alias has the hash of the current name
+	}
+	s.nameHash = xxhash.Sum64String(id.name) + uint64(id.parent)<<8
+	return s
+}
+
+func (r *reader) readMarker(f *decode.Field) {
+	for i, m := range r.selection.markers {
+		if r.markerAt[i] != f.Path {
+			continue
+		}
+		if v, ok := f.Value.Connect(m.schema); ok && slices.ContainsFunc(m.values, func(w shape.Value) bool { return v.Equal(&w) }) {
+			r.matched |= m.meaning
+		} else {
+			r.unmatched |= m.meaning
+		}
+	}
+}
+
+// normalize removes the differences between the snapshot, the stream and former column types that
+// affect every row. The result is valid until the next call.
+func (r *reader) normalize(c *cell) decode.Value {
+	switch v := c.value; {
+	case v.Kind == decode.Boolean: // only the DDL distinguishes BOOL from TINYINT(1)
+		if r.normalized = append(r.normalized[:0], '0'); v.Bytes[0] == 't' {
+			r.normalized[0] = '1'
+		}
+		return decode.Value{Kind: decode.Number, Bytes: r.normalized}
+	case v.Kind == decode.String && c.field != nil && c.field.isJSON:
+		r.normalized = rows.AppendCanonicalJSON(r.normalized[:0], v.Bytes)
+		return decode.Value{Kind: decode.String, Bytes: r.normalized}
+	}
+	return c.value
+}
+
+// hashValue returns a hash of the cells that does not depend on their order.
+func (r *reader) hashValue() (sum uint64) {
+	for i := range r.cells {
+		c := &r.cells[i]
+		v := r.normalize(c)
+		high, low := bits.Mul64(xxhash.Sum64(v.Bytes), (c.nameHash+uint64(v.Kind)<<1)|1)
+		sum += high ^ low
+	}
+	return sum
+}
+
+// hashKey returns a hash of the cells' names and values. It omits their types, so that it survives
+// a change from INT to VARCHAR.
+func (r *reader) hashKey() (hash [16]byte) {
+	b := append(r.buf[:0], 0)
+	for i := range r.cells {
+		c := &r.cells[i]
+		v := r.normalize(c)
+		length := int64(len(v.Bytes))
+		if v.Kind == decode.Null {
+			length = -1
+		}
+		b = append(binary.AppendVarint(binary.LittleEndian.AppendUint64(b, c.nameHash), length), v.Bytes...)
+	}
+	binary.BigEndian.PutUint64(hash[:], xxhash.Sum64(b))
+	binary.BigEndian.PutUint64(hash[8:], xxhash.Sum64(b[1:]))
+	r.buf = b
+	return hash
+}
+
+func findCell(cells []cell, id fieldID) *cell {
+	for i := range cells {
+		if cells[i].fieldID == id {
+			return &cells[i]
+		}
+	}
+	return nil
+}
+
+func cloneCells(cells []cell) []cell {
+	cells = slices.Clone(cells)
+	for i := range cells {
+		cells[i].value = cells[i].value.Clone()
+	}
+	return cells
+}
+
+// hasKnownField reports whether the last record has anything in common with the current ones.
+func (r *reader) hasKnownField() bool {
+	for i := range r.cells {
+		if r.cells[i].field != nil {
+			return true
+		}
+	}
+	// The members are not known if the whole value is one column, such as a POINT.
+	return len(r.cells) > 0 && r.selection.fields[0].name == ""
+}

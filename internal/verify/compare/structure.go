@@ -1,0 +1,249 @@
+package compare
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"cdcd/connector/layout"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// Reasons for which an output holds events instead of the state of rows.
+var (
+	errOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
+	errSignal = errors.New("the table is the connector's signal table")
+	errStream = errors.New("the contract is an event stream, in which a key does not identify a row")
+)
+
+var errRoutedByValue = errors.New("a transform chooses the topic for each record, so a row's records can be in several topics")
+
+// structure describes the records that an output has for one table version.
+type structure struct {
+	table       *schema.Table
+	topics      []string // all known topics; one if the output is comparable
+	key, value  *selection
+	snapshotKey *shape.Node
+	// tableMarkers are the fields of the value that hold source.db and source.table.
+	tableMarkers []marker
+
+	filtered      bool // a filter reads a column outside the key
+	tombstones    bool // every delete produces a null value
+	deleteRecords bool // every delete produces a value that is recognizable as a delete
+	shortens      bool // EnforceRecordSize applies
+}
+
+// change holds the results of the transforms for one kind of record.
+type change struct {
+	transform.Exploration
+
+	op      event.Op
+	skipped bool
+	hasRow  bool // the record has an after image before the transforms
+}
+
+// describe returns the structure of o's records for version t of its table. An error is the reason
+// why they cannot be compared; the result then has only the topics.
+func (o *Output) describe(t *schema.Table) (*structure, error) {
+	s := &structure{table: t}
+	if o.contract != nil {
+		return s, o.describeContract(s)
+	}
+	return s, o.describeChangeTopic(s)
+}
+
+func (o *Output) describeContract(s *structure) error {
+	s.topics, s.tombstones = []string{o.contract.Topic}, true
+	if o.contract.Stream {
+		return errStream
+	}
+	r, err := o.encoder.ContractTemplate(o.contract, s.table)
+	if err != nil {
+		return err
+	}
+	t := &tracer{sample: layout.SampleRow(s.table, r)}
+	r = t.instrumentRecord(r)
+	s.key, s.value, s.snapshotKey = t.selectFields(r.Key), t.selectFields(r.Value), r.Key
+	s.value.selectConstants(r.Value)
+	return nil
+}
+
+func (o *Output) describeChangeTopic(s *structure) error {
+	templates, err := o.encoder.Templates(s.table)
+	if err != nil {
+		return err
+	}
+	t := &tracer{sample: layout.SampleRow(s.table, templates[0].Record)}
+	changes := make([]change, len(templates))
+	for i, template := range templates {
+		changes[i] = change{
+			Exploration: o.cfg.Format.Transforms.Explore(t.instrumentRecord(template.Record), t.sample, func([]shape.Value) error { return nil }),
+			op:          template.Op,
+			skipped:     template.Skipped || slices.Contains(o.cfg.Format.Skip, template.Op),
+			hasRow:      template.Value != nil && !template.Value.Field("after").IsNull(),
+		}
+	}
+	upserts := slices.DeleteFunc(slices.Clone(changes), func(k change) bool { return !k.hasRow })
+	if err := s.findTopic(upserts); err != nil {
+		return err
+	}
+	insert := upserts[0].Branches[0]
+	s.key, s.value, s.shortens = t.selectFields(insert.Key), t.selectFields(insert.Value), upserts[0].Shortens
+	if err := s.checkKey(); err != nil {
+		return err
+	}
+	if len(s.value.fields) == 0 {
+		return errors.New("the record value contains no column")
+	}
+	for _, k := range upserts {
+		if err := s.checkUpsert(t, k, upserts[0]); err != nil {
+			return err
+		}
+		if k.op == event.Read {
+			s.snapshotKey = k.Branches[0].Key
+		}
+	}
+	for _, f := range slices.Concat(s.key.fields, s.value.fields) {
+		f.isJSON = s.table.Columns[f.column].Type == schema.TypeJSON && o.cfg.Format.Connector == "mysql"
+	}
+	s.markOperations(t, changes, o.hasOverride())
+	s.markTable(insert.Record, templates[0].Value.Field("source"), o.lineage.formerNames)
+	return nil
+}
+
+// findTopic returns an error unless inserts, updates and snapshot rows all reach one topic.
+func (s *structure) findTopic(upserts []change) error {
+	routedByValue := false
+	for _, k := range upserts {
+		for _, b := range k.Branches {
+			if routedByValue = routedByValue || b.RowTopic; !b.RowTopic && !slices.Contains(s.topics, b.Topic) {
+				s.topics = append(s.topics, b.Topic)
+			}
+		}
+	}
+	for _, k := range upserts {
+		switch {
+		case k.Outbox:
+			return errOutbox
+		case len(k.Errors) > 0:
+			return k.Errors[0]
+		case k.Incomplete:
+			return errors.New("the transforms have too many conditions to analyze")
+		case routedByValue || len(s.topics) > 1:
+			return errRoutedByValue
+		case len(k.Branches) == 0:
+			return fmt.Errorf("a transform drops the records with op=%c", k.op)
+		}
+	}
+	return nil
+}
+
+// checkKey returns an error unless the record key identifies one row.
+func (s *structure) checkKey() error {
+	t := s.table
+	if len(s.key.fields) == 0 {
+		return errors.New("the records have no key; add a primary key to the table")
+	}
+	isMissing := func(i int) bool {
+		if i >= 0 && t.Columns[i].Implicit { // the same in all current rows
+			return false
+		}
+		return i < 0 || t.Columns[i].Nullable || !slices.ContainsFunc(s.key.fields, func(f *field) bool { return f.column == i && f.distinct })
+	}
+	isCovered := func(ix schema.Index) bool {
+		return ix.Unique && !ix.Expression && !slices.ContainsFunc(ix.Columns, func(name string) bool { return isMissing(t.Column(name)) })
+	}
+	if len(t.Key) > 0 && !slices.ContainsFunc(t.Key, isMissing) || slices.ContainsFunc(t.Indexes, isCovered) {
+		return nil
+	}
+	return errors.New("several rows can have the same record key, because it does not preserve the primary key or a unique index of NOT NULL columns")
+}
+
+// checkUpsert returns an error unless k publishes a row in the same way as an insert does.
+func (s *structure) checkUpsert(t *tracer, k, insert change) error {
+	if k.skipped {
+		return fmt.Errorf("skipped.operations contains %c, so the topic lacks changes", k.op)
+	}
+	if k.Drops || insert.Drops {
+		in := t.trace(k.Conditions...)
+		if k.Drops != insert.Drops || !in.onlyRow() || !slices.Equal(in.columns, t.trace(insert.Conditions...).columns) {
+			return errors.New("a filter depends on the operation, the old row or the source metadata, so the topic lacks changes")
+		}
+		s.filtered = s.filtered || !s.readsOnlyKey(in)
+	}
+	for _, b := range k.Branches {
+		if in := t.trace(b.Partition); !in.onlyRow() || !s.readsOnlyKey(in) {
+			return errors.New("a transform chooses the partition by a value outside the key, so a row's records have no order")
+		}
+		if !t.trace(b.Key).onlyRow() || !s.key.hasFields(t, b.Key, false) || !b.IsTombstone() && !s.value.hasFields(t, b.Value, false) {
+			return errors.New("the transforms produce a key or fields that depend on the change, and not only on the row")
+		}
+	}
+	return nil
+}
+
+func (s *structure) readsOnlyKey(in inputs) bool {
+	return !in.event && !slices.ContainsFunc(in.columns, func(i int) bool {
+		return !slices.ContainsFunc(s.key.fields, func(f *field) bool { return f.column == i })
+	})
+}
+
+// markOperations determines how to recognize deletes, truncates and, if requested, snapshot rows.
+func (s *structure) markOperations(t *tracer, changes []change, markSnapshots bool) {
+	values := map[event.Op][]*shape.Node{}
+	for _, k := range changes {
+		for _, b := range k.Branches {
+			if k.hasRow && !b.IsTombstone() {
+				values[k.op] = append(values[k.op], b.Value)
+			}
+		}
+	}
+	streamed := slices.Concat(values[event.Create], values[event.Update])
+	live := slices.Concat(streamed, values[event.Read])
+	for _, k := range changes {
+		if len(k.Branches) == 0 {
+			continue
+		}
+		switch b := k.Branches[0]; {
+		case k.op == event.Read && markSnapshots:
+			s.value.markOperation(snapshotRow, b.Value, streamed)
+		case k.op == event.Truncate && !s.value.lacksRow(b.Value):
+			s.value.markOperation(truncated, b.Value, live)
+		case k.op == event.Delete && b.IsTombstone():
+			s.tombstones = s.tombstones || s.reachesKey(t, k)
+		case k.op == event.Delete && (s.value.lacksRow(b.Value) || s.value.markOperation(deleted, b.Value, live)):
+			s.deleteRecords = s.reachesKey(t, k)
+		}
+	}
+}
+
+// reachesKey reports whether every record of kind k is published with the topic and key of its row.
+func (s *structure) reachesKey(t *tracer, k change) bool {
+	return !k.skipped && !k.Drops && len(k.Errors) == 0 && !slices.ContainsFunc(k.Branches, func(b transform.Branch) bool {
+		return b.Topic != s.topics[0] || !s.key.hasFields(t, b.Key, true)
+	})
+}
+
+// markTable finds the fields of r that distinguish it from the records of other tables. source is
+// the source block before the transforms.
+func (s *structure) markTable(r transform.Record, source *shape.Node, formerNames []schema.ID) {
+	visitConstants(r.Key, func(path []string, leaf *shape.Node, v shape.Value) {
+		s.key.markers = append(s.key.markers, marker{ownTable, path, leaf.Schema, []shape.Value{v}})
+	})
+	for i, name := range []string{"db", "table"} {
+		original, _ := source.Field(name).Known()
+		values := []shape.Value{original}
+		for _, id := range formerNames {
+			values = append(values, shape.Text([]string{id.Database, id.Name}[i]))
+		}
+		visitConstants(r.Value, func(path []string, leaf *shape.Node, v shape.Value) {
+			// A field that was moved or renamed still shares the original's memory.
+			if len(v.Bytes) > 0 && &v.Bytes[0] == &original.Bytes[0] {
+				s.tableMarkers = append(s.tableMarkers, marker{ownTable, path, leaf.Schema, values})
+			}
+		})
+	}
+}
