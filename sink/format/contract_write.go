@@ -306,16 +306,3 @@ func (enc *Encoder) ContractWrites(t *schema.Table, topic string) (func(op event
 		return op != 0, nil
 	}, nil
 }
-
-// bindContract is like bindContracts for the contract with the given topic.
-func (enc *Encoder) bindContract(t *schema.Table, topic string) (*contractPlan, error) {
-	contracts, err := enc.bindContracts(t)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(contracts, func(c *contractPlan) bool { return c.Topic == topic })
-	if i < 0 {
-		return nil, fmt.Errorf("contract %s does not publish table %s", topic, t.ID)
-	}
-	return contracts[i], nil
-}
