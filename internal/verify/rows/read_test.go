@@ -1,0 +1,196 @@
+package rows
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"cdcd/event"
+	"cdcd/internal/redact"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/throttle"
+	"cdcd/schema"
+	"cdcd/snapshot"
+	"cdcd/source"
+)
+
+func TestMain(m *testing.M) { mysqltest.Main(m) }
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+type fixture struct {
+	t        *testing.T
+	server   *mysqltest.Server
+	proxy    *proxy.Proxy
+	database string
+	db       *DB
+}
+
+func newFixture(t *testing.T, version mysqltest.Version, limits throttle.Limits) *fixture {
+	t.Helper()
+	s := mysqltest.Shared(t, version)
+	f := &fixture{t: t, server: s, database: s.Database(t), proxy: proxy.Start(t, s.Addr())}
+	address := netip.MustParseAddrPort(f.proxy.Addr())
+	cfg := source.Config{Host: address.Addr().String(), Port: address.Port(), User: s.User, Password: redact.NewSecret(s.Password), KeyInClear: true}
+	var err error
+	f.db, err = Open(t.Context(), cfg, limits)
+	check(t, err)
+	t.Cleanup(func() { _ = f.db.Close() })
+	return f
+}
+
+func forEachFlavor(t *testing.T, test func(*fixture)) {
+	t.Helper()
+	for _, version := range []mysqltest.Version{mysqltest.MySQL80, mysqltest.MariaDB1011} {
+		t.Run(string(version), func(t *testing.T) { test(newFixture(t, version, throttle.Limits{})) })
+	}
+}
+
+func (f *fixture) exec(statements ...string) {
+	f.server.Exec(f.t, append([]string{"USE " + f.database, "SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+00:00', sql_log_bin = 0"}, statements...)...)
+}
+
+// createTable replaces the table t, and runs further statements.
+func (f *fixture) createTable(definition string, statements ...string) *Table {
+	create := "CREATE TABLE t " + definition
+	f.exec(append([]string{"DROP TABLE IF EXISTS t", create}, statements...)...)
+	def, err := schema.New(schema.WithFlavor(f.db.info.Flavor.Dialect())).Define(schema.ID{Database: f.database, Name: "t"}, create)
+	check(f.t, err)
+	table, err := f.db.Table(def, false)
+	check(f.t, err)
+	return table
+}
+
+// collectKeys returns a visitor that appends the given columns of each row to keys.
+func collectKeys(keys *[]Key, columns ...int) func(*Batch) error {
+	return func(b *Batch) error {
+		batch, err := b.Keys(columns)
+		for _, key := range batch {
+			*keys = append(*keys, slices.Clone(key))
+		}
+		return err
+	}
+}
+
+func (f *fixture) readAll(table *Table, visit func(*Batch) error) (queries int) {
+	for after := snapshot.Key(nil); after != nil || queries == 0; queries++ {
+		var err error
+		after, err = table.ReadRange(f.t.Context(), after, visit)
+		check(f.t, err)
+	}
+	return queries
+}
+
+func wantSequence(t *testing.T, keys []Key, n int) {
+	t.Helper()
+	for i, key := range keys {
+		if _, tuples := key.Values(); tuples[0][0].Num != uint64(i+1) {
+			t.Fatalf("row %d has the key %v", i+1, tuples)
+		}
+	}
+	if len(keys) != n {
+		t.Fatalf("got %d rows, want %d", len(keys), n)
+	}
+}
+
+func TestRead_EachRowOnce(t *testing.T) {
+	for _, c := range []struct {
+		name, key            string
+		rows, bytes, queries int
+		limits               throttle.Limits
+	}{
+		{"small rows", "PRIMARY KEY", 2500, 100, 2, throttle.Limits{}},
+		{"no key", "", 2500, 100, 1, throttle.Limits{}},
+		{"large rows", "PRIMARY KEY", 6, 15 << 20, 2, throttle.Limits{}},
+		{"throttled", "PRIMARY KEY", 2, 100, 2, throttle.Limits{Bytes: 1 << 20}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t, mysqltest.MariaDB1011, c.limits)
+			table := f.createTable(fmt.Sprintf("(id INT %s, v LONGBLOB AS (REPEAT('x', %d)))", c.key, c.bytes), fmt.Sprint("INSERT INTO t (id) SELECT seq FROM seq_1_to_", c.rows))
+			var keys, again []Key
+			queries := f.readAll(table, func(b *Batch) error {
+				if (b.Len()-1)*c.bytes > 64<<10 {
+					t.Errorf("a batch has %d rows", b.Len())
+				}
+				return collectKeys(&keys, 0)(b)
+			})
+			if wantSequence(t, keys, c.rows); queries != c.queries {
+				t.Errorf("got %d queries, want %d", queries, c.queries)
+			}
+			check(t, table.ReadKeys(t.Context(), keys, collectKeys(&again, 0)))
+			wantSequence(t, again, c.rows)
+		})
+	}
+}
+
+func TestRead_Reconnects(t *testing.T) {
+	f := newFixture(t, mysqltest.MariaDB1011, throttle.Limits{})
+	table := f.createTable("(id INT PRIMARY KEY, v BLOB AS (REPEAT('x', 30000)))", "INSERT INTO t (id) SELECT seq FROM seq_1_to_1000")
+	disconnect := func() {
+		f.proxy.Cut()
+		f.proxy.Heal()
+	}
+	var keys []Key
+	f.readAll(table, func(b *Batch) error {
+		if keys == nil {
+			disconnect()
+		}
+		return collectKeys(&keys, 0)(b)
+	})
+	wantSequence(t, keys, 1000)
+	disconnect()
+	_, err := f.db.Position(t.Context())
+	check(t, err)
+}
+
+func TestRead_DefinitionChanges(t *testing.T) {
+	forEachFlavor(t, func(f *fixture) {
+		for _, ddl := range []string{"ALTER TABLE t ADD v INT", "ALTER TABLE t MODIFY id CHAR(1) COLLATE utf8mb4_bin", "DROP TABLE t"} {
+			table := f.createTable("(id CHAR(1) PRIMARY KEY)")
+			check(f.t, table.CheckDefinition(f.t.Context()))
+			f.exec(ddl)
+			_, err := table.ReadRange(f.t.Context(), nil, nil)
+			if _, ok := errors.AsType[*DefinitionError](err); !ok {
+				f.t.Errorf("%s: got %v", ddl, err)
+			}
+		}
+	})
+}
+
+func TestReadKeys_IgnoresCollation(t *testing.T) {
+	forEachFlavor(t, func(f *fixture) {
+		table := f.createTable("(id INT PRIMARY KEY, s VARCHAR(9) COLLATE latin1_german1_ci, KEY (s))",
+			"INSERT INTO t VALUES (1, 'a'), (2, 'é'), (3, NULL), (4, 'A'), (5, 'a '), (6, '?'), (7, 'e')")
+		keys := []Key{appendKeyValue(nil, 1, &event.Value{Kind: event.Null})}
+		for _, s := range []string{"a", "é", "😀"} {
+			keys = append(keys, appendKeyValue(nil, 1, &event.Value{Kind: event.String, Bytes: []byte(s)}))
+		}
+		var found []Key
+		check(f.t, table.ReadKeys(f.t.Context(), keys, collectKeys(&found, 0)))
+		wantSequence(f.t, found, 3)
+	})
+}
+
+func TestExtraKeyCauses(t *testing.T) {
+	forEachFlavor(t, func(f *fixture) {
+		for definition, want := range map[string]string{
+			"(id INT PRIMARY KEY) COMMENT ' PARTITION BY '":                                    "",
+			"(id INT PRIMARY KEY) PARTITION BY HASH (id)":                                      "partition",
+			"(id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE)": "t_ibfk_1",
+		} {
+			causes, err := f.createTable(definition).ExtraKeyCauses(f.t.Context())
+			if got := strings.Join(causes, ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+				f.t.Errorf("%s: got %q, %v", definition, causes, err)
+			}
+		}
+	})
+}
