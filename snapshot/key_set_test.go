@@ -11,7 +11,7 @@ import (
 )
 
 func TestKeySet_RejectsInvalidInput(t *testing.T) {
-	table, err := schema.New(schema.WithFlavor(schema.MariaDB)).Define(schema.ID{Database: "d", Name: "t"},
+	table, err := schema.New(schema.WithFlavor(event.MariaDB.Dialect())).Define(schema.ID{Database: "d", Name: "t"},
 		"CREATE TABLE t (n INT, ip INET6, s VARCHAR(9), at DATETIME, d TIME, f DOUBLE, big DECIMAL(30), u UUID, p POINT)")
 	if err != nil {
 		t.Fatal(err)
