@@ -22,7 +22,7 @@ var ErrRejected = errors.New("the connector rejected the request")
 type Request struct {
 	Table schema.ID `json:"table"`
 	Topic string    `json:"topic"` // the change topic after transforms, or a contract's topic
-	// Columns names the columns that select rows. For a delete, they must be those of the record key.
+	// Columns names the columns that select rows. With a [Record], they must be those of its key.
 	Columns []string `json:"columns"`
 	Keys    []Key    `json:"keys"`
 }
@@ -32,7 +32,7 @@ type Key struct {
 	// Tuples holds values for Request.Columns. There are several tuples if a conversion maps them
 	// to the same record key.
 	Tuples [][]event.Value `json:"tuples"`
-	// Record is deleted if no tuple has a row. It may be nil.
+	// Record is overwritten with the row, or deleted if no tuple has a row. It may be nil.
 	Record *Record `json:"record,omitempty"`
 }
 

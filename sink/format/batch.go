@@ -1,7 +1,9 @@
 package format
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"strconv"
 
 	"cdcd/event"
@@ -55,6 +57,7 @@ const (
 	flagDelete    recordFlags = 1 << iota // a delete before transforms, or its dead letter
 	flagTombstone                         // a tombstone before transforms
 	flagSharedKey                         // a tombstone that reuses the previous record's key bytes
+	flagKeyLabels                         // the headers identify the key's schema
 )
 
 // Role distinguishes the records that one row change produces for one output. It returns 'd' for a
@@ -231,6 +234,19 @@ func (b *Batch) Key(i int) []byte {
 func (b *Batch) Value(i int) []byte {
 	r := &b.Records[i]
 	return b.slice(r.Start+max(r.KeyLen, 0), r.ValueLen)
+}
+
+// ReplaceKey sets the key bytes and the partition of record i. It fails if the new bytes may not match
+// the key schema in the record's headers.
+func (b *Batch) ReplaceKey(i int, key []byte, partition int32) error {
+	r, start := &b.Records[i], len(b.Data)
+	if r.flags&flagKeyLabels != 0 && !bytes.Equal(key, b.Key(i)) {
+		return errors.New("cannot write a key in an earlier encoding, because the key converter puts the schema id in a header")
+	}
+	b.Data = append(append(b.Data, key...), b.Value(i)...)
+	r.Start, r.KeyLen, r.Pinned, r.PinnedTo = int32(start), int32(len(key)), true, partition
+	r.flags &^= flagSharedKey
+	return nil
 }
 
 // slice returns a key or value from b.Data. It returns nil for a Kafka null (a negative

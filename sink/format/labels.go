@@ -35,6 +35,8 @@ func compileLabels(p shape.Printer, topic string, s *shape.Schema) (l *converter
 func (s *scratch) appendLabels(r *Record, key, value *converterHeaders) {
 	if key == nil || r.KeyLen < 0 {
 		key = &converterHeaders{}
+	} else {
+		r.flags |= flagKeyLabels
 	}
 	if value == nil || r.ValueLen < 0 {
 		value = &converterHeaders{}

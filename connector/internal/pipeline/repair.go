@@ -29,7 +29,7 @@ type Repair struct {
 // RepairKey is the state of one key.
 type RepairKey struct {
 	Rows   []*event.Rows  // snapshot rows; nil if the key is absent
-	Record *repair.Record // the record to delete if the key is absent; may be nil
+	Record *repair.Record // the record to overwrite or delete; may be nil
 	Delete *event.Rows    // the delete for Record
 }
 
@@ -100,7 +100,7 @@ func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err erro
 	}
 	switch {
 	case len(b.Records) > from:
-		return &r.Response.Published, nil
+		return &r.Response.Published, replaceKeys(b, from, k.Record)
 	case k.Rows != nil && !isForOneContract(k.Rows[0]):
 		return nil, errors.New("the row exists, but the connector's transforms drop its snapshot record")
 	case k.Record == nil:
@@ -112,10 +112,7 @@ func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err erro
 	if len(b.Records) == from {
 		return nil, errors.New("skipped.operations or the connector's transforms drop the delete")
 	}
-	for i := from; i < len(b.Records); i++ {
-		replaceKey(b, i, k.Record)
-	}
-	return &r.Response.Deleted, nil
+	return &r.Response.Deleted, replaceKeys(b, from, k.Record)
 }
 
 func appendRows(b *format.Batch, compile func() (format.Plan, error), rows *event.Rows) error {
@@ -126,12 +123,15 @@ func appendRows(b *format.Batch, compile func() (format.Plan, error), rows *even
 	return err
 }
 
-// replaceKey sets the key and the partition of record i. Compaction matches keys by their bytes, which
-// change with the key's schema.
-func replaceKey(b *format.Batch, i int, to *repair.Record) {
-	r, start := &b.Records[i], len(b.Data)
-	b.Data = append(append(b.Data, to.Key...), b.Value(i)...)
-	r.Start, r.KeyLen, r.Pinned, r.PinnedTo = int32(start), int32(len(to.Key)), true, to.Partition
+// replaceKeys makes b.Records[from:] supersede a record, which may be nil. Compaction matches keys by
+// their bytes, which change with the key's schema, and can differ between a snapshot and the stream.
+func replaceKeys(b *format.Batch, from int, old *repair.Record) error {
+	for i := from; old != nil && i < len(b.Records); i++ {
+		if err := b.ReplaceKey(i, old.Key, old.Partition); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkRepairRecord returns an error if record i is not for the topic, or if the sink would reject it.
