@@ -21,14 +21,21 @@ func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Co
 	if d.Published, err = connector.PublishedContracts(history); err != nil {
 		return d, err
 	}
+	c.node.Read(func(st *offsets.State) { d.Keys = cmp.Or(st.Offset(name).Keys, event.LegacyKeys) }) // unset before level 3
+	d.Tables, err = latestTables(history)
+	return d, err
+}
+
+// latestTables returns the definitions at the end of a nonempty history. A table whose definition
+// is unknown has Dropped and Unread set.
+func latestTables(history []*schema.Table) ([]*schema.Table, error) {
 	tracker := schema.New()
 	if err := tracker.Restore(history, history[len(history)-1].Version); err != nil {
-		return d, err
+		return nil, err
 	}
-	c.node.Read(func(st *offsets.State) { d.Keys = cmp.Or(st.Offset(name).Keys, event.LegacyKeys) }) // unset before level 3
-	d.Tables = tracker.Versions()
+	tables := tracker.Versions()
 	for id, reason := range tracker.Unread() {
-		d.Tables = append(d.Tables, &schema.Table{ID: id, Dropped: true, Unread: reason})
+		tables = append(tables, &schema.Table{ID: id, Dropped: true, Unread: reason})
 	}
-	return d, nil
+	return tables, nil
 }

@@ -34,6 +34,10 @@ func FindConnector(ctx context.Context, path, name, file string) (config.Config,
 		return config.Config{}, kafka.Target{}, err
 	}
 	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
+	return resolveConnector(cfg, found)
+}
+
+func resolveConnector(cfg Config, found configfile.Connector) (config.Config, kafka.Target, error) {
 	s, err := parseSettings(cfg, cfg.ConnectorWorker(), []configfile.Connector{found}, zap.NewNop())
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
@@ -56,11 +60,16 @@ func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (config
 	if stored.Config == nil {
 		return found, fmt.Errorf("--connector: unknown connector %q; for a deleted connector, use --file", name)
 	}
+	return unsealConnector(cfg, name, stored.Config)
+}
+
+func unsealConnector(cfg Config, name string, sealed []byte) (configfile.Connector, error) {
 	key, keyErr := secretKey(cfg, nil) // needed only if the configuration contains secrets
-	if found.Config, err = openConfig(key, name, stored.Config); err != nil {
-		return found, cmp.Or(keyErr, err)
+	props, err := openConfig(key, name, sealed)
+	if err != nil {
+		return configfile.Connector{}, cmp.Or(keyErr, err)
 	}
-	return found, nil
+	return configfile.Connector{Name: name, Config: props}, nil
 }
 
 // FetchPosition returns a connector's stored position from the running cluster, or zero if it has

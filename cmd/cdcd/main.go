@@ -25,8 +25,19 @@ func main() {
 	}
 }
 
-// exitCode returns 2 for a [usageError], and 1 otherwise.
+// exitError is an error with its own exit code. It hides a wrapped cancellation, which would count
+// as success.
+type exitError struct {
+	error
+
+	code int
+}
+
+// exitCode returns the code of an [exitError], 2 for a [usageError], and 1 otherwise.
 func exitCode(err error) int {
+	if exit, ok := errors.AsType[exitError](err); ok {
+		return exit.code
+	}
 	if _, misused := errors.AsType[usageError](err); misused {
 		return 2
 	}
@@ -57,7 +68,7 @@ func rootCommand() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), contractCommand(), storeCommand(), archiveCommand(), versionCommand(), manCommand())
+	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), contractCommand(), verifyCommand(), storeCommand(), archiveCommand(), versionCommand(), manCommand())
 	// Cobra's own flag would need a template, which makes the linker keep every exported method.
 	version := root.Flags().BoolP("version", "v", false, "print the version")
 	root.RunE = func(cmd *cobra.Command, _ []string) error {

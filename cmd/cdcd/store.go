@@ -135,7 +135,10 @@ type stepProgress struct {
 	printed time.Time
 }
 
-func (p *stepProgress) report(step string, done, total int64) {
+func (p *stepProgress) report(step string, done, total int64) { p.reportLeft(step, done, total, 0) }
+
+// reportLeft also shows the time left, unless that is zero.
+func (p *stepProgress) reportLeft(step string, done, total int64, left time.Duration) {
 	interval := 30 * time.Second
 	if p.footer.screen != nil {
 		interval = 200 * time.Millisecond
@@ -150,6 +153,9 @@ func (p *stepProgress) report(step string, done, total int64) {
 		if total > 0 {
 			line += fmt.Sprintf(" of %s (%d%%)", formatCount(total), done*100/total)
 		}
+	}
+	if left > 0 {
+		line += ", " + formatSeconds(left.Seconds()) + " left"
 	}
 	if p.footer.screen == nil {
 		_, _ = fmt.Fprintln(p.w, line)

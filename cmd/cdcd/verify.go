@@ -1,0 +1,218 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cdcd/cluster"
+	"cdcd/daemon"
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/internal/verify"
+	"cdcd/internal/verify/topic"
+)
+
+const verifyHelp = `Compare each table with the last committed record of each key in its Kafka
+topics. The connector must be running, and the tables may keep changing. TABLE
+is database.table. Without arguments, all connectors are verified.
+
+Run the command on any node, as the daemon's user and with its environment. It
+writes to Kafka only with --repair. After an interruption, run it again to resume.
+
+Exit codes:
+  0  the topics match the tables
+  1  keys are missing, extra, different or duplicate
+  2  the command failed, was refused or was interrupted
+  3  the only findings are records written before an ALTER TABLE
+  4  no difference was found, but some keys or tables cannot be compared`
+
+// verifyMemoryLimit is the default for GOMEMLIMIT. It keeps the whole process below 256 MB.
+const verifyMemoryLimit = 170 << 20
+
+// verifier holds the flags and the state of one cdcd verify.
+type verifier struct {
+	config              string
+	asJSON, repair, yes bool
+	options             verify.Options
+
+	cmd      *cobra.Command
+	progress stepProgress
+	answers  *answerReader
+	document verifyDocument
+	declined bool // the current connector's repair, so its printed report is final
+}
+
+func verifyCommand() *cobra.Command {
+	var v verifier
+	cmd := &cobra.Command{
+		Use:   "verify [CONNECTOR [TABLE...]]",
+		Short: "Compare tables with their topics",
+		Long:  verifyHelp,
+		Example: `  cdcd verify shop
+  cdcd verify shop shop.orders --values
+  cdcd verify shop shop.orders --repair
+  cdcd verify --rows-per-second 20000 --json`,
+		Args: cobra.ArbitraryArgs,
+		RunE: v.run,
+	}
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	flags, o := cmd.Flags(), &v.options
+	addConfigFlag(flags, &v.config)
+	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
+	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ")
+	flags.IntVar(&o.MaxFindings, "max-findings", 20, "findings to print for each topic and outcome; all are counted and repaired")
+	flags.Int64Var(&o.Limits.Rows, "rows-per-second", 0, "limit the rows read from the database (default: unlimited)")
+	flags.Int64Var(&o.Limits.Bytes, "bytes-per-second", 0, "limit the bytes read from the database, and separately from Kafka (default: unlimited)")
+	flags.StringVar(&o.WorkDir, "work-dir", "", "`directory` for temporary files and checkpoints (default: cdcd-verify in the user's cache directory)")
+	flags.BoolVar(&o.Restart, "restart", false, "discard the checkpoints of an interrupted run")
+	flags.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "limit each wait for the connector, the database or Kafka")
+	flags.BoolVar(&v.repair, "repair", false, "make the connector republish rows that differ and delete extra keys")
+	flags.BoolVar(&v.yes, "yes", false, "skip the confirmation of --repair")
+	return cmd
+}
+
+func (v *verifier) run(cmd *cobra.Command, args []string) error {
+	v.cmd, v.answers = cmd, newAnswerReader(cmd.InOrStdin())
+	v.progress = stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
+	v.document.Connectors = []connectorReport{}
+	if os.Getenv("GOMEMLIMIT") == "" {
+		defer debug.SetMemoryLimit(debug.SetMemoryLimit(verifyMemoryLimit))
+	}
+	err := v.verifyAll(cmd.Context(), args)
+	if cmd.Context().Err() != nil {
+		err = errors.New("interrupted; run the command again to resume")
+	}
+	err = v.document.conclude(err)
+	if v.asJSON {
+		if err := printJSON(cmd.OutOrStdout(), v.document); err != nil {
+			return exitError{err, verify.ExitFailed}
+		}
+	}
+	return err
+}
+
+func (v *verifier) validateFlags(ctx context.Context) error {
+	switch o := v.options; {
+	case o.MaxFindings < 0 || o.Limits.Rows < 0 || o.Limits.Bytes < 0:
+		return errors.New("--max-findings, --rows-per-second and --bytes-per-second must not be negative")
+	case o.Timeout <= 0:
+		return errors.New("--timeout must be positive")
+	case v.yes && !v.repair:
+		return errors.New("--yes requires --repair")
+	case v.repair && !v.yes && !v.answers.available(ctx):
+		return errors.New("--repair needs a confirmation, but standard input is empty and not a terminal; pass --yes")
+	}
+	return nil
+}
+
+// verifyAll verifies the connectors in turn. A connector's failure does not stop the others.
+func (v *verifier) verifyAll(ctx context.Context, args []string) error {
+	if err := v.validateFlags(ctx); err != nil {
+		return err
+	}
+	cfg, err := daemon.LoadConfig(v.config)
+	if err != nil {
+		return err
+	}
+	client, err := cluster.Dial(ctx, cfg.ClusterConfig())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	names, err := v.selectConnectors(ctx, client, args)
+	if err != nil {
+		return err
+	}
+	if err := v.createWorkDir(cfg.Cluster.Name); err != nil {
+		return fmt.Errorf("create the work directory: %w; choose another with --work-dir", err)
+	}
+	var errs []error
+	for _, name := range names {
+		v.declined = false
+		report, err := v.verifyConnector(ctx, cfg, client, name)
+		v.progress.erase()
+		report = v.document.add(name, report, err)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("connector %s: %w", name, err))
+		}
+		if !v.asJSON && !v.declined && (err == nil || len(report.Results) > 0) {
+			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair)))
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client, args []string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, min(clusterTimeout, v.options.Timeout))
+	defer cancel()
+	view, err := client.LeaderView(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the connectors: %w; the daemon must be running", err)
+	}
+	names := slices.Sorted(maps.Keys(view.Connectors))
+	switch {
+	case len(names) == 0:
+		return nil, errors.New("the cluster has no connectors")
+	case len(args) == 0:
+		return names, nil
+	case !slices.Contains(names, args[0]):
+		return nil, fmt.Errorf("unknown connector %q; available connectors: %s", args[0], strings.Join(names, ", "))
+	}
+	v.options.Tables = args[1:]
+	return args[:1], nil
+}
+
+// createWorkDir does not default to the temporary directory, which is often in memory.
+func (v *verifier) createWorkDir(clusterName string) error {
+	if v.options.WorkDir == "" {
+		cache, err := os.UserCacheDir()
+		if err != nil {
+			return err
+		}
+		v.options.WorkDir = filepath.Join(cache, "cdcd-verify", clusterName)
+	}
+	return os.MkdirAll(v.options.WorkDir, 0o700)
+}
+
+func (v *verifier) verifyConnector(ctx context.Context, cfg daemon.Config, client *cluster.Client, name string) (_ *verify.Report, err error) {
+	defer panics.RecoverAbort(&err)
+	remote, err := daemon.FetchConnector(ctx, cfg, client, name)
+	if err != nil {
+		return nil, err
+	}
+	if remote.Config.SinkType != "" {
+		return nil, fmt.Errorf("it writes to %s, and cdcd verify reads only Kafka", remote.Config.SinkType)
+	}
+	o := v.options
+	o.Topics, err = topic.Open(ctx, topic.Config{Kafka: remote.Kafka, Store: remote.Config.Large.Store, Timeout: o.Timeout, BytesPerSecond: o.Limits.Bytes})
+	if err != nil {
+		return nil, err
+	}
+	defer o.Topics.Close()
+	o.Config, o.Identity, o.Daemon, o.Progress = &remote.Config, remote.Identity, remote, v.showProgress
+	if v.repair {
+		o.Confirm = v.confirmRepair
+	}
+	return verify.Run(ctx, o)
+}
+
+func (v *verifier) showProgress(p verify.Progress) {
+	step := string(p.Step)
+	if p.Table != "" {
+		step = fmt.Sprintf("[%d/%d] %s: %s", p.Output, p.Outputs, event.Printable(p.Table), p.Step)
+	}
+	v.progress.reportLeft(step, p.Done, max(p.Done, p.Total), p.Left)
+}

@@ -1,0 +1,165 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"cdcd/internal/verify"
+)
+
+// verifyDocument is the output of cdcd verify --json.
+type verifyDocument struct {
+	ExitCode   int               `json:"exit_code"`
+	Error      string            `json:"error,omitempty"`
+	Connectors []connectorReport `json:"connectors"`
+}
+
+type connectorReport struct {
+	*verify.Report
+
+	Error string `json:"error,omitempty"`
+}
+
+// add appends and returns a connector's report. If partial is nil, that report is empty.
+func (d *verifyDocument) add(name string, partial *verify.Report, err error) *verify.Report {
+	c := connectorReport{Report: &verify.Report{Connector: name, Results: []*verify.Result{}}}
+	if partial != nil {
+		c.Results = append(c.Results, partial.Results...)
+	}
+	if err != nil {
+		c.Error = err.Error()
+	}
+	d.Connectors = append(d.Connectors, c)
+	return c.Report
+}
+
+// conclude sets the exit code from the reports and an optional failure, and returns the command's
+// error.
+func (d *verifyDocument) conclude(failure error) error {
+	var reports []*verify.Report
+	for _, c := range d.Connectors {
+		reports = append(reports, c.Report)
+	}
+	if d.ExitCode = verify.ExitCode(reports...); d.ExitCode == verify.ExitFailed {
+		failure = cmp.Or(failure, errors.New("a requested table was skipped, or there was nothing to compare"))
+	}
+	switch {
+	case failure != nil:
+		d.ExitCode, d.Error = verify.ExitFailed, failure.Error()
+	case d.ExitCode == verify.ExitDifferent:
+		failure = errors.New("the topics differ from the tables")
+	case d.ExitCode == verify.ExitUnknown:
+		failure = errors.New("no difference was found, but some keys or tables cannot be compared")
+	case d.ExitCode == verify.ExitOutdated:
+		failure = errors.New("some records were written before an ALTER TABLE; all others match")
+	default:
+		return nil
+	}
+	return exitError{failure, d.ExitCode}
+}
+
+func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
+	lines := []string{"connector " + report.Connector}
+	for _, r := range report.Results {
+		lines = append(lines, "  "+summarizeResult(r))
+		for _, f := range r.Findings {
+			lines = appendKeyFinding(lines, f)
+		}
+		if hidden := r.Counts.Total() - int64(len(r.Findings)); hidden > 0 {
+			lines = append(lines, "    "+formatCount(hidden)+" not shown; see --max-findings")
+		}
+		if r.RepairRefused != "" && r.Counts.Total() > 0 {
+			lines = append(lines, "    cannot repair: "+r.RepairRefused)
+		}
+	}
+	if len(report.Results) == 0 {
+		lines = append(lines, "  no captured tables")
+	}
+	if n := countRepairable(report); n > 0 && suggestRepair {
+		lines = append(lines, "  --repair can fix "+plural(n, "key"))
+	}
+	var b strings.Builder
+	for _, line := range lines {
+		b.WriteString(escapeUnprintable(line) + "\n")
+	}
+	return b.String()
+}
+
+func countRepairable(report *verify.Report) (n int) {
+	for _, r := range report.Results {
+		n += int(r.Repairable)
+	}
+	return n
+}
+
+func summarizeResult(r *verify.Result) string {
+	name := r.Table
+	if r.Topic != "" {
+		name += " -> " + r.Topic
+	}
+	if r.Skipped != "" {
+		return name + ": skipped: " + r.Skipped
+	}
+	var counts []string
+	add := func(n int64, outcome verify.Outcome) {
+		if n > 0 {
+			counts = append(counts, formatCount(n)+" "+string(outcome))
+		}
+	}
+	add(r.Counts.Missing, verify.Missing)
+	add(r.Counts.Extra, verify.Extra)
+	add(r.Counts.Different, verify.Different)
+	add(r.Counts.Duplicate, verify.Duplicate)
+	add(r.Counts.Outdated, verify.Outdated)
+	add(r.Counts.Unknown, verify.Unknown)
+	summary := cmp.Or(strings.Join(counts, ", "), "equal")
+	if r.Repaired > 0 {
+		summary += " after repairing " + plural(int(r.Repaired), "key")
+	}
+	read := plural(int(r.Rows), "row") + ", " + plural(int(r.Records), "record")
+	if r.Resumed {
+		read += ", resumed"
+	}
+	return fmt.Sprintf("%s: %s (%s)", name, summary, read)
+}
+
+func appendKeyFinding(lines []string, f verify.Finding) []string {
+	const indent, maxValueWidth = "               ", 200
+	line := fmt.Sprintf("    %-9s  %s", f.Outcome, cmp.Or(f.Key, "(no key)"))
+	var names, details []string
+	if f.Reason != "" {
+		details = append(details, indent+f.Reason)
+	}
+	for _, c := range f.Columns {
+		names = append(names, c.Name)
+		if c.Table != "" || c.Topic != "" {
+			details = append(details, fmt.Sprintf("%s%s: table %s, topic %s", indent, c.Name,
+				truncateLine(cmp.Or(c.Table, "(absent)"), maxValueWidth), truncateLine(cmp.Or(c.Topic, "(absent)"), maxValueWidth)))
+		}
+	}
+	if len(names) > 0 {
+		line += "  columns: " + strings.Join(names, ", ")
+	}
+	for _, l := range f.Records {
+		line += fmt.Sprintf("  (partition %d, offset %d)", l.Partition, l.Offset)
+	}
+	return append(append(lines, line), details...)
+}
+
+// escapeUnprintable uses Go's escapes, so that two keys never look alike because of a replacement
+// character.
+func escapeUnprintable(s string) string {
+	var b strings.Builder
+	for _, r := range s {
+		if unicode.IsPrint(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
+}
