@@ -1,9 +1,200 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"cdcd/internal/repair"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/rows"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/source"
 )
 
-// Run compares a connector's tables with their topics.
-func Run(context.Context, Options) (*Report, error) { return nil, errors.ErrUnsupported }
+const (
+	defaultTimeout = 5 * time.Minute
+	// maxAttempts limits the attempts for a table whose definition or server keeps changing.
+	maxAttempts = 5
+	retryDelay  = 100 * time.Millisecond
+)
+
+// verifier verifies the outputs of one connector, one after another.
+type verifier struct {
+	Options
+	dir     string
+	meter   meter
+	status  repair.BarrierResponse // of the last barrier
+	db      *rows.DB
+	address string // of db
+	outputs map[outputID]*compare.Output
+	tasks   []task
+	report  Report
+}
+
+// outputID identifies an output across changes of its table's definition.
+type outputID struct {
+	table schema.ID
+	name  string
+}
+
+// task is a selected output and its result.
+type task struct {
+	outputID
+	result *Result
+}
+
+// Run compares a connector's tables with their topics, and repairs them if Options.Confirm agrees.
+// After an error, the report contains the finished outputs, and the next run resumes.
+func Run(ctx context.Context, options Options) (*Report, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // closes the outputs' registry clients
+	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}}}
+	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
+	// A connector that is already paused or failed is not worth the timeout.
+	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); err != nil {
+		return &v.report, err
+	}
+	dir, err := lockWorkDir(v.WorkDir, v.Config.Name, v.Restart)
+	if err != nil {
+		return &v.report, err
+	}
+	defer dir.Close()
+	defer v.disconnect()
+	v.dir = dir.Name()
+	if err := v.run(ctx); err != nil {
+		_ = os.Remove(v.dir) // succeeds if there is no checkpoint
+		return &v.report, err
+	}
+	return &v.report, os.RemoveAll(v.dir)
+}
+
+func (v *verifier) run(ctx context.Context) error {
+	if err := v.meter.reportDuring(ctx, v.Progress, v.verifyAll); err != nil {
+		return err
+	}
+	v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return t.result.Repairable == 0 })
+	if v.Confirm == nil || len(v.tasks) == 0 {
+		return nil
+	}
+	if confirmed, err := v.Confirm(ctx, &v.report); err != nil || !confirmed {
+		return err
+	}
+	return v.meter.reportDuring(ctx, v.Progress, v.repairAll)
+}
+
+func (v *verifier) verifyAll(ctx context.Context) error {
+	if err := v.connect(ctx); err != nil {
+		return err
+	}
+	v.tasks = selectTasks(v.outputs, v.Tables)
+	for i, t := range v.tasks {
+		v.meter.startOutput(t.result, i+1, len(v.tasks))
+		if err := v.runTask(ctx, t, nil); err != nil {
+			return err
+		}
+		v.report.Results = append(v.report.Results, t.result)
+	}
+	return nil
+}
+
+// selectTasks returns the tasks for the named tables, or for all if there are no names.
+func selectTasks(outputs map[outputID]*compare.Output, names []string) []task {
+	var tasks []task
+	for id, output := range outputs {
+		table := id.table.String()
+		if named := slices.Contains(names, table); named || len(names) == 0 {
+			tasks = append(tasks, task{id, &Result{Table: table, Topic: output.Topic, Named: named}})
+		}
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(tasks, func(t task) bool { return t.result.Table == name }) {
+			tasks = append(tasks, task{result: &Result{Table: name, Named: true}})
+		}
+	}
+	slices.SortFunc(tasks, func(a, b task) int {
+		return cmp.Or(cmp.Compare(a.result.Table, b.result.Table), cmp.Compare(a.result.Topic, b.result.Topic))
+	})
+	return tasks
+}
+
+// runTask verifies an output and sets its result. It passes the findings to repairs unless that is
+// nil. After DDL or a failover, it reconnects and retries.
+func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) error {
+	for attempt := 1; ; attempt++ {
+		output := v.outputs[t.outputID]
+		if output == nil {
+			t.result.Skipped = "the table does not exist or is not captured; names have the form database.table"
+			return nil
+		}
+		if output.Refusal != "" {
+			t.result.Skipped, t.result.Ignored = output.Refusal, output.Eventful
+			return nil
+		}
+		err := v.verifyOutput(ctx, output, t.result, repairs)
+		if err == nil {
+			return nil
+		}
+		if _, local := errors.AsType[tableError](err); !local || ctx.Err() != nil {
+			return fmt.Errorf("table %s: %w", t.table, err)
+		}
+		if attempt == maxAttempts || source.IsDenied(err) {
+			t.result.Skipped = err.Error()
+			return nil
+		}
+		if err := retry.Sleep(ctx, retryDelay<<(attempt-1)); err != nil {
+			return err
+		}
+		if err := v.connect(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// connect waits for the connector, and adopts its current server and table definitions.
+func (v *verifier) connect(ctx context.Context) error {
+	v.disconnect()
+	if err := v.awaitConnector(ctx); err != nil {
+		return err
+	}
+	var current, history []*schema.Table
+	err := v.retryRequest(ctx, func(ctx context.Context) (err error) {
+		current, history, err = v.Daemon.Tables(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	outputs, err := compare.Outputs(ctx, v.Config, current, history)
+	if err != nil {
+		return err
+	}
+	v.outputs = make(map[outputID]*compare.Output, len(outputs))
+	for _, o := range outputs {
+		v.outputs[outputID{o.Table.ID, o.Name}] = o
+	}
+	v.address = v.status.Server
+	server := v.Config.Source()
+	if list := server.List; list != nil {
+		if i := slices.IndexFunc(list.Endpoints, func(e source.Endpoint) bool { return e.String() == v.address }); i >= 0 {
+			server = server.At(list.Endpoints[i])
+		}
+	}
+	if server.Address() != v.address {
+		return fmt.Errorf("the connector streams from %s, but its configuration resolves to %s here; run the command again on the connector's node", v.address, server.Address())
+	}
+	v.db, err = rows.Open(ctx, server, v.Limits)
+	return err
+}
+
+func (v *verifier) disconnect() {
+	if v.db != nil {
+		_ = v.db.Close() // nothing was written
+		v.db = nil
+	}
+}

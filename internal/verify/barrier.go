@@ -1,0 +1,64 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"cdcd/internal/repair"
+	"cdcd/retry"
+)
+
+var errServerChanged = errors.New("the connector changed its database server")
+
+// barrier waits for the connector, and checks that it still streams from the server of v.db.
+func (v *verifier) barrier(ctx context.Context) error {
+	if err := v.awaitConnector(ctx); err != nil {
+		return err
+	}
+	if v.status.Server != v.address {
+		return tableError{errServerChanged}
+	}
+	return nil
+}
+
+// awaitConnector waits until the connector has committed its server's current binlog.
+func (v *verifier) awaitConnector(ctx context.Context) error {
+	v.meter.startStep(Waiting, 0, 0)
+	request := repair.BarrierRequest{Wait: true}
+	return v.retryRequest(ctx, func(ctx context.Context) error {
+		status, err := v.Daemon.Barrier(ctx, request)
+		switch {
+		case err != nil:
+			return err
+		case !status.Streaming:
+			return errors.New("it is starting, retrying or taking a snapshot")
+		case !status.Reached:
+			request.Position = status.Position
+			return fmt.Errorf("it has not reached position %s", status.Position)
+		}
+		v.status = status
+		return nil
+	})
+}
+
+// retryRequest retries a request to the daemon, so that a run survives a restart, a pause or a
+// new owner of the connector.
+func (v *verifier) retryRequest(ctx context.Context, request func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, v.Timeout)
+	defer cancel()
+	cause := errors.New("it has not responded")
+	backoff := retry.Backoff{Min: 20 * time.Millisecond, Max: time.Second}
+	err := backoff.Do(limited, func() (bool, error) {
+		err := request(limited)
+		if limited.Err() == nil {
+			cause = err
+		}
+		return err != nil && !errors.Is(err, repair.ErrRejected), err
+	})
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("timed out after %s waiting for the connector: %w; check cdcd status, or increase --timeout", v.Timeout, cause)
+	}
+	return err
+}

@@ -1,0 +1,90 @@
+package verify
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/topic"
+)
+
+// equal reports whether the row and the records agree after all.
+func (o *observation) equal() bool {
+	if o.row == nil {
+		return len(o.live) == 0
+	}
+	return len(o.live) == 1 && o.before.countLive() == 1 && o.result.Outcome == compare.Equal
+}
+
+// unchanged reports whether the row and the records are those of the previous join.
+func (o *observation) unchanged() bool {
+	return len(o.live) == o.before.countLive() && o.before.hasRow == (o.row != nil) &&
+		(o.row == nil || o.row.values == o.before.row.values)
+}
+
+// confirmed reports whether concurrent changes cannot explain the difference.
+func (o *observation) confirmed() bool { return o.before.settled && o.unchanged() }
+
+// circumstances contains the facts about an output that affect the outcome of its findings.
+type circumstances struct {
+	missingUnknown, extraUnknown string // see compare.Output
+	missingCause, extraCause     string
+	expired                      bool // retention may have deleted the last record of a key
+	snapshotting                 bool
+}
+
+// verdict is the outcome of an observation.
+type verdict struct {
+	outcome    Outcome
+	reason     string
+	repairable bool
+}
+
+func (c circumstances) classify(o *observation) verdict {
+	switch {
+	case !o.confirmed():
+		return verdict{Unknown, "the key changed during every recheck; run the command again", false}
+	case o.row == nil && c.extraUnknown != "":
+		return verdict{Unknown, c.extraUnknown, false}
+	case o.row == nil:
+		return verdict{Extra, c.extraCause, true}
+	case len(o.live) > 1:
+		if slices.ContainsFunc(o.live, func(r *record) bool { return r.Partition != o.live[0].Partition }) {
+			return verdict{Duplicate, "the key is live on several partitions", false}
+		}
+		return verdict{Duplicate, "the key is live in several encodings", false}
+	case c.snapshotting:
+		return verdict{Unknown, "a snapshot of the table is pending or running", false}
+	case len(o.live) == 1:
+		return classifyDifference(o)
+	case c.missingUnknown != "":
+		return verdict{Unknown, c.missingUnknown, false}
+	case len(o.before.last) > 0:
+		return verdict{Missing, "the key's last record is a delete", true}
+	case c.expired:
+		return verdict{Unknown, "retention may have deleted the key's record", true}
+	}
+	return verdict{Missing, c.missingCause, true}
+}
+
+func classifyDifference(o *observation) verdict {
+	// A repair publishes the snapshot's key, which would duplicate a streamed key that differs.
+	v := verdict{Different, o.result.Reason, o.live[0].key == o.row.snapshotKey}
+	switch o.result.Outcome {
+	case compare.Outdated:
+		v.outcome = Outdated
+	case compare.Unknown:
+		v.outcome = Unknown
+	case compare.Equal, compare.Different:
+	}
+	return v
+}
+
+// mayHaveExpired reports whether retention may have deleted records. Compaction also advances the
+// start offsets, but it keeps the last record of each key.
+func mayHaveExpired(info topic.Info) bool {
+	unlimited := !strings.Contains(info.Policy, "delete") || info.Retention < 0 && info.RetentionBytes < 0
+	onlyCompacted := strings.Contains(info.Policy, "compact") && unlimited
+	return cmp.Or(info.Start...) > 0 && !onlyCompacted
+}

@@ -1,0 +1,122 @@
+package verify
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/rows"
+	"cdcd/internal/verify/spill"
+	"cdcd/internal/verify/topic"
+	"cdcd/snapshot"
+)
+
+// comparison runs the scan, the join and the recheck of one output.
+type comparison struct {
+	table tableReader
+	topic topicReader
+	// barrier waits until the connector has committed all changes that earlier reads have seen.
+	barrier func(context.Context) error
+	meter   *meter
+
+	path        string // the prefix of the checkpoints' file names
+	identity    string
+	bufferBytes int           // for each sorter
+	retryDelay  time.Duration // before the first retry of keys that changed
+}
+
+func (c *comparison) newSorter() *spill.Sorter {
+	return spill.New(filepath.Dir(c.path), c.bufferBytes)
+}
+
+// tableReader reads an output's rows. A row is valid only during the call that receives it.
+type tableReader interface {
+	estimateRows(ctx context.Context) (int64, error)
+	// readRange reads the range after a key, and returns its last key, or nil at the table's end.
+	readRange(ctx context.Context, after snapshot.Key, visit func(*row) error) (snapshot.Key, error)
+	readKeys(ctx context.Context, keys []rows.Key, visit func(*row) error) error
+	// lookupKey returns the key of the record's row, or nil if it cannot be mapped to columns.
+	lookupKey(ctx context.Context, r *record) rows.Key
+	// compareRow returns the printable key of a row from readKeys, and compares the row with the
+	// record unless that is nil.
+	compareRow(ctx context.Context, r *row, with *record) (string, compare.Result, error)
+}
+
+// topicReader reads an output's records. A record is valid only during the call that receives it.
+type topicReader interface {
+	startOffsets() topic.Offsets
+	endOffsets(ctx context.Context) (topic.Offsets, error)
+	read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error
+	// readAt skips the offsets whose records no longer exist.
+	readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error
+}
+
+// row is a row of the table, encoded as the connector would publish it.
+type row struct {
+	rowDigest
+	key, snapshotKey keyHash            // in the stream's and the snapshot's reading
+	keyless          bool               // the connector cannot encode the row
+	readings         []compare.Expected // set only by readKeys
+}
+
+func (r *row) hasAlias() bool { return r.key != r.snapshotKey }
+
+// record is a record of the topic.
+type record struct {
+	recordDigest
+	key keyHash
+	raw *topic.Record
+}
+
+// hasKey reports whether the record describes a row of this output.
+func (r *record) hasKey() bool {
+	return r.kind == compare.Live || r.kind == compare.Deleted || r.kind == compare.Unreadable
+}
+
+// readToEnd reads from a position to the topic's current end. It advances the position after each
+// record, so a checkpoint is valid at any time.
+func (c *comparison) readToEnd(ctx context.Context, position *topic.Offsets, visit func(*record) error) error {
+	end, err := c.topic.endOffsets(ctx)
+	if err != nil {
+		return err
+	}
+	from := *position
+	next := make(topic.Offsets, max(len(from), len(end)))
+	copy(next, from)
+	*position = next
+	c.meter.total.Add(countOffsets(from, end))
+	err = c.topic.read(ctx, from, end, func(r *record) error {
+		if err := visit(r); err != nil {
+			return err
+		}
+		c.meter.done.Add(r.Offset + 1 - next[r.Partition])
+		next[r.Partition] = r.Offset + 1
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	c.meter.done.Add(countOffsets(next, end))
+	for p, offset := range end {
+		next[p] = max(next[p], offset)
+	}
+	return nil
+}
+
+// catchUp reads the records of all changes that earlier reads of the table have seen.
+func (c *comparison) catchUp(ctx context.Context, position *topic.Offsets, visit func(*record) error) error {
+	if err := c.barrier(ctx); err != nil {
+		return err
+	}
+	c.meter.startStep(Reading, 0, 0)
+	return c.readToEnd(ctx, position, visit)
+}
+
+// countOffsets returns the number of offsets in [from, to).
+func countOffsets(from, to topic.Offsets) (n int64) {
+	for p, offset := range to {
+		n += max(0, offset-from.At(int32(p)))
+	}
+	return n
+}

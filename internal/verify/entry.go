@@ -1,0 +1,145 @@
+package verify
+
+import (
+	"encoding/binary"
+	"math"
+
+	"cdcd/internal/verify/compare"
+)
+
+// keyHash is the hash of a decoded key.
+type keyHash = [keySize]byte
+
+const keySize = 16
+
+// An entry of the join is a keyHash, a tag and a body. The tags define the order within a key.
+const (
+	tagRow     = iota // a rowDigest
+	tagAlias          // the keyHash under which this key's records are compared
+	tagRecheck        // marks a candidate; the body is 1 if it was unchanged when reread
+	tagRecord         // a recordDigest
+)
+
+func startEntry(buf []byte, key keyHash, tag byte) []byte {
+	return append(append(buf[:0], key[:]...), tag)
+}
+
+func splitEntry(entry []byte) (key keyHash, tag byte, body []byte) {
+	return keyHash(entry), entry[keySize], entry[keySize+1:]
+}
+
+// rowDigest is the spilled form of a row.
+type rowDigest struct {
+	mark   uint32    // index of the end offsets that were noted before the read
+	values [2]uint64 // in the snapshot's and the stream's reading
+	lookup []byte    // a rows.Key
+}
+
+func (r *rowDigest) append(b []byte) []byte {
+	b = binary.BigEndian.AppendUint32(b, r.mark)
+	b = binary.BigEndian.AppendUint64(b, r.values[0])
+	b = binary.BigEndian.AppendUint64(b, r.values[1])
+	return append(b, r.lookup...)
+}
+
+func (r *rowDigest) parse(b []byte) {
+	r.mark = binary.BigEndian.Uint32(b)
+	r.values = [2]uint64{binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[12:])}
+	r.lookup = append(r.lookup[:0], b[20:]...)
+}
+
+// recordDigest is the spilled form of a record. Its encoding sorts by location.
+type recordDigest struct {
+	Location
+	encoding, value uint64
+	size            uint32
+	kind            compare.Kind
+}
+
+const (
+	locationSize = 12
+	recordSize   = locationSize + 21
+)
+
+func (r *recordDigest) live() bool { return r.kind != compare.Deleted }
+
+func appendLocation(b []byte, l Location) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, uint32(l.Partition)), uint64(l.Offset))
+}
+
+func (r *recordDigest) append(b []byte) []byte {
+	b = appendLocation(b, r.Location)
+	b = binary.BigEndian.AppendUint64(b, r.encoding)
+	b = binary.BigEndian.AppendUint64(b, r.value)
+	b = binary.BigEndian.AppendUint32(b, r.size)
+	return append(b, byte(r.kind))
+}
+
+func (r *recordDigest) parse(b []byte) {
+	r.Partition, r.Offset = int32(binary.BigEndian.Uint32(b)), int64(binary.BigEndian.Uint64(b[4:]))
+	r.encoding, r.value = binary.BigEndian.Uint64(b[12:]), binary.BigEndian.Uint64(b[20:])
+	r.size, r.kind = binary.BigEndian.Uint32(b[28:]), compare.Kind(b[32])
+}
+
+// candidate is a key that a join did not find correct.
+type candidate struct {
+	key     keyHash
+	settled bool // nothing changed during a recheck
+	hasRow  bool
+	row     rowDigest
+	last    []recordDigest // for each partition and encoding
+}
+
+func (c *candidate) countLive() int {
+	live := 0
+	for _, r := range c.last {
+		if r.live() {
+			live++
+		}
+	}
+	return live
+}
+
+// append encodes c so that a recheck reads the topic once, in order. Candidates without a live
+// record follow in the order of their lookup keys.
+func (c *candidate) append(b []byte) []byte {
+	order := Location{Partition: math.MaxInt32}
+	for _, r := range c.last {
+		if r.live() {
+			order = r.Location
+			break
+		}
+	}
+	b = appendLocation(b, order)
+	b = append(binary.BigEndian.AppendUint32(b, uint32(len(c.row.lookup))), c.row.lookup...)
+	b = append(append(b, c.key[:]...), boolByte(c.settled), boolByte(c.hasRow))
+	b = binary.BigEndian.AppendUint64(b, c.row.values[0])
+	b = binary.BigEndian.AppendUint64(b, c.row.values[1])
+	for _, r := range c.last {
+		b = r.append(b)
+	}
+	return b
+}
+
+func (c *candidate) parse(b []byte) {
+	next := func(n int) []byte {
+		field := b[:n]
+		b = b[n:]
+		return field
+	}
+	next(locationSize)
+	c.row.lookup = append(c.row.lookup[:0], next(int(binary.BigEndian.Uint32(next(4))))...)
+	c.key, c.settled, c.hasRow = keyHash(next(keySize)), next(1)[0] == 1, next(1)[0] == 1
+	c.row.values = [2]uint64{binary.BigEndian.Uint64(next(8)), binary.BigEndian.Uint64(next(8))}
+	c.last = make([]recordDigest, len(b)/recordSize)
+	for i := range c.last {
+		c.last[i].parse(next(recordSize))
+	}
+}
+
+func boolByte(b bool) byte {
+	if b {
+		return 1
+	}
+	return 0
+}

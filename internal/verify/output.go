@@ -1,0 +1,142 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"cdcd/internal/repair"
+	"cdcd/internal/verify/compare"
+)
+
+// sorterBytes is the buffer of each sorter. At most three are full at the same time.
+const sorterBytes = 12 << 20
+
+// outputRun is one attempt to verify an output. It turns observations into a result.
+type outputRun struct {
+	*verifier
+	output  *compare.Output
+	table   *databaseTable
+	topic   *kafkaTopic
+	repairs *repairQueue
+	scanned scanState
+	facts   *circumstances // nil until the first finding after each barrier
+	result  Result
+}
+
+// verifyOutput replaces the result if it succeeds. A later call rechecks the same candidates.
+func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, result *Result, repairs *repairQueue) (err error) {
+	r := &outputRun{verifier: v, output: output, repairs: repairs}
+	if r.table, err = openTable(v.db, output, v.Config.WholeFloats()); err != nil {
+		return err
+	}
+	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
+		return err
+	}
+	c := &comparison{
+		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay,
+		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
+		barrier: func(ctx context.Context) error {
+			r.facts = nil
+			return v.barrier(ctx)
+		},
+	}
+	candidates, err := c.findCandidates(ctx, &r.scanned)
+	if err != nil {
+		return err
+	}
+	defer candidates.Close()
+	r.result = Result{
+		Table: result.Table, Topic: output.Topic, Named: result.Named,
+		Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
+	}
+	r.addKeyless(r.scanned.Table.Keyless, "rows that the connector cannot encode")
+	r.addKeyless(r.scanned.Topic.Keyless, "records whose key is null or cannot be decoded", r.scanned.Topic.LastKeyless)
+	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
+		return err
+	}
+	*result = r.result
+	return nil
+}
+
+// addKeyless adds one finding for all rows, or all records, that have no key.
+func (r *outputRun) addKeyless(count int64, what string, example ...Location) {
+	if count > 0 {
+		r.result.Counts.Unknown += count
+		r.result.Findings = append(r.result.Findings, Finding{Outcome: Unknown, Reason: fmt.Sprintf("%s: %d", what, count), Records: example})
+	}
+}
+
+func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
+	if r.facts == nil {
+		if err := r.loadCircumstances(ctx); err != nil {
+			return err
+		}
+	}
+	v := r.facts.classify(o)
+	count := r.result.Counts.counter(v.outcome)
+	if *count++; *count <= int64(r.MaxFindings) {
+		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
+	}
+	switch {
+	case !v.repairable:
+	case r.output.RepairRefusal != "" || o.lookup == nil:
+		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
+	default:
+		r.result.Repairable++
+		if r.repairs != nil {
+			return r.repairs.add(ctx, r.output, o)
+		}
+	}
+	return nil
+}
+
+func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdict) Finding {
+	f := Finding{Outcome: v.outcome, Key: o.rowKey, Reason: v.reason}
+	if o.row == nil {
+		f.Key = r.topic.comparer.RecordKey(ctx, o.live[0].raw)
+	}
+	for _, last := range o.before.last {
+		if last.live() || len(o.live) == 0 {
+			f.Records = append(f.Records, last.Location)
+		}
+	}
+	for _, d := range o.result.Columns {
+		column := Column{Name: d.Column}
+		if r.Values {
+			column.Table, column.Topic = d.Table, d.Topic
+		}
+		f.Columns = append(f.Columns, column)
+	}
+	return f
+}
+
+func (r *outputRun) loadCircumstances(ctx context.Context) error {
+	causes, err := r.table.ExtraKeyCauses(ctx)
+	if err != nil {
+		return tableError{err}
+	}
+	if err := r.topic.refreshInfo(ctx); err != nil {
+		return err
+	}
+	r.facts = &circumstances{
+		missingUnknown: r.output.MissingUnknown, extraUnknown: r.output.ExtraUnknown, expired: mayHaveExpired(r.topic.info),
+		snapshotting: slices.ContainsFunc(r.status.Snapshots, func(s repair.Snapshot) bool {
+			return s.Table == r.output.Table.ID && (s.Contract == "" || s.Contract == r.output.Name)
+		}),
+	}
+	if r.scanned.Topic.Truncated || r.scanned.Table.Rows == 0 {
+		causes = append(causes, "TRUNCATE TABLE")
+	}
+	if len(causes) > 0 {
+		r.facts.extraCause = "likely cause: " + strings.Join(causes, ", or ")
+	}
+	if len(r.topic.info.End) == 0 {
+		r.facts.missingCause = "the topic does not exist"
+	}
+	return nil
+}

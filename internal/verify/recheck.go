@@ -1,0 +1,204 @@
+package verify
+
+import (
+	"context"
+	"encoding/binary"
+
+	"cdcd/internal/verify/spill"
+	"cdcd/internal/verify/topic"
+	"cdcd/retry"
+	"cdcd/snapshot"
+)
+
+const (
+	// A finding needs two rounds. Further rounds retry the keys that changed.
+	minRounds = 2
+	maxRounds = 8
+
+	maxBatchKeys  = 2000
+	maxBatchBytes = 4 << 20
+)
+
+// recheck calls report once for each candidate that is still not correct. The candidates reflect
+// the topic up to position. It closes their sorter to release its memory.
+func (c *comparison) recheck(ctx context.Context, candidates *spill.Sorter, position topic.Offsets, report func(*observation) error) error {
+	for n := 1; candidates.Len() > 0; n++ {
+		if n > minRounds {
+			if err := retry.Sleep(ctx, c.retryDelay<<(n-minRounds-1)); err != nil {
+				return err
+			}
+		}
+		r := round{comparison: c, report: report, final: n == maxRounds, filter: newKeyFilter(candidates.Len())}
+		remaining := c.newSorter()
+		defer remaining.Close() //nolint:gocritic // at most maxRounds
+		if err := r.run(ctx, candidates, &position, remaining); err != nil {
+			return err
+		}
+		candidates.Close()
+		candidates = remaining
+	}
+	return nil
+}
+
+// round rereads the candidates. It reports those that the previous round has settled, and joins
+// the others with the topic's new records.
+type round struct {
+	*comparison
+	report func(*observation) error
+	final  bool
+
+	entries   entryWriter
+	filter    keyFilter
+	aliases   bool
+	needsScan bool
+}
+
+func (r *round) run(ctx context.Context, candidates *spill.Sorter, position *topic.Offsets, remaining *spill.Sorter) error {
+	r.entries.Sorter = r.newSorter()
+	defer r.entries.Close()
+	mark, err := r.topic.endOffsets(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.observeAll(ctx, candidates); err != nil || r.entries.Len() == 0 {
+		return err
+	}
+	if r.needsScan {
+		if err := r.scanForCandidates(ctx); err != nil {
+			return err
+		}
+	}
+	if err := r.catchUp(ctx, position, r.addRecord); err != nil {
+		return err
+	}
+	// During a long read, compaction can replace a key's records with one beyond the read's end.
+	if err := r.readToEnd(ctx, position, r.addRecord); err != nil {
+		return err
+	}
+	in := joinInput{sorters: []*spill.Sorter{r.entries.Sorter}, marks: []topic.Offsets{mark}, aliases: r.aliases, recheck: true}
+	return r.join(ctx, in, remaining)
+}
+
+func (r *round) observeAll(ctx context.Context, candidates *spill.Sorter) error {
+	var batch []*observation
+	var size int
+	err := r.merge(ctx, Rechecking, func(entry []byte) error {
+		o := &observation{}
+		o.before.parse(entry)
+		batch = append(batch, o)
+		size += len(entry)
+		for _, last := range o.before.last {
+			size += int(last.size)
+		}
+		if len(batch) < maxBatchKeys && size < maxBatchBytes {
+			return nil
+		}
+		full := batch
+		batch, size = nil, 0
+		return r.decideBatch(ctx, full)
+	}, candidates)
+	if err != nil {
+		return err
+	}
+	return r.decideBatch(ctx, batch)
+}
+
+func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
+	err := r.observe(ctx, batch)
+	for _, o := range batch {
+		switch {
+		case err != nil:
+			return err
+		case o.equal():
+		case o.confirmed() || r.final:
+			err = r.report(o)
+		default:
+			err = r.addCandidate(o)
+		}
+	}
+	return err
+}
+
+// addCandidate adds the entries of a candidate to this round's join.
+func (r *round) addCandidate(o *observation) error {
+	r.needsScan = r.needsScan || o.lookup == nil
+	if o.row != nil {
+		if err := r.addRow(o.row); err != nil {
+			return err
+		}
+	}
+	for _, last := range o.before.last {
+		if last.live() {
+			continue
+		}
+		if err := r.entries.writeRecord(o.before.key, &last); err != nil {
+			return err
+		}
+	}
+	for _, live := range o.live {
+		// The record's own key differs from the candidate's if the join has resolved an alias.
+		if live.key != o.before.key {
+			if err := r.markKey(live.key, o); err != nil {
+				return err
+			}
+		}
+		if err := r.entries.writeRecord(live.key, &live.recordDigest); err != nil {
+			return err
+		}
+	}
+	return r.markKey(o.before.key, o)
+}
+
+func (r *round) markKey(key keyHash, o *observation) error {
+	r.filter.add(key)
+	return r.entries.write(append(startEntry(r.entries.buf, key, tagRecheck), boolByte(o.unchanged())))
+}
+
+func (r *round) addRow(found *row) error {
+	r.filter.add(found.key)
+	r.filter.add(found.snapshotKey)
+	r.aliases = r.aliases || found.hasAlias()
+	return r.entries.writeRow(found)
+}
+
+func (r *round) addRecord(found *record) error {
+	if !found.hasKey() || !r.filter.mayContain(found.key) {
+		return nil
+	}
+	return r.entries.writeRecord(found.key, &found.recordDigest)
+}
+
+// scanForCandidates searches the whole table for keys that cannot be mapped to columns.
+func (r *round) scanForCandidates(ctx context.Context) error {
+	estimate, err := r.table.estimateRows(ctx)
+	if err != nil {
+		return err
+	}
+	r.meter.startStep(Rechecking, 0, estimate)
+	var after snapshot.Key
+	for {
+		after, err = r.table.readRange(ctx, after, func(found *row) error {
+			r.meter.done.Add(1)
+			if found.keyless || !r.filter.mayContain(found.key) && !r.filter.mayContain(found.snapshotKey) {
+				return nil
+			}
+			return r.addRow(found)
+		})
+		if err != nil || after == nil {
+			return err
+		}
+	}
+}
+
+// keyFilter is a Bloom filter with one hash function. It keeps most other keys out of a round.
+type keyFilter []uint64
+
+func newKeyFilter(keys int64) keyFilter { return make(keyFilter, min(keys+1<<8, 1<<19)) }
+
+func (f keyFilter) word(key keyHash) *uint64 {
+	return &f[binary.LittleEndian.Uint64(key[:])%uint64(len(f))]
+}
+
+func (f keyFilter) add(key keyHash) { *f.word(key) |= 1 << (key[8] % 64) }
+
+func (f keyFilter) mayContain(key keyHash) bool { return *f.word(key)&(1<<(key[8]%64)) != 0 }

@@ -1,0 +1,137 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"cdcd/internal/repair"
+	"cdcd/internal/verify/compare"
+)
+
+// requestOverhead exceeds the size of a repair request without its keys.
+const requestOverhead = 64 << 10
+
+// repairAll rechecks each task's candidates twice: to repair the findings, which were not stored,
+// and to report those that remain.
+func (v *verifier) repairAll(ctx context.Context) error {
+	for i, t := range v.tasks {
+		v.meter.startOutput(t.result, i+1, len(v.tasks))
+		before := *t.result
+		queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
+		if err := v.runTask(ctx, t, queue); err != nil {
+			return err
+		}
+		if err := queue.flush(ctx); err != nil {
+			return err
+		}
+		found := t.result.Counts.Total()
+		if err := v.runTask(ctx, t, nil); err != nil {
+			return err
+		}
+		t.result.Resumed = before.Resumed
+		t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
+		t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)
+	}
+	return nil
+}
+
+func (v *verifier) sendRepair(ctx context.Context, request repair.Request) (response repair.Response, err error) {
+	v.meter.renameStep(Repairing)
+	err = v.retryRequest(ctx, func(ctx context.Context) (err error) {
+		response, err = v.Daemon.Repair(ctx, request)
+		return err
+	})
+	return response, err
+}
+
+// repairQueue sends the findings of one output to the connector, in batches.
+type repairQueue struct {
+	send func(context.Context, repair.Request) (repair.Response, error)
+	// limit is the remaining number of confirmed findings. DDL after the confirmation could
+	// otherwise republish the whole table.
+	limit int64
+
+	// pending has a request for each list of columns. Extra keys are selected by the record key's
+	// columns, and other rows by the table's key.
+	pending     []repair.Request
+	keys, bytes int
+
+	written int64
+	refusal string
+}
+
+func (q *repairQueue) add(ctx context.Context, output *compare.Output, o *observation) error {
+	if q.limit--; q.limit < 0 {
+		return nil
+	}
+	request := repair.Request{Table: output.Table.ID, Topic: output.Topic}
+	columns, tuples := o.lookup.Values()
+	for _, i := range columns {
+		request.Columns = append(request.Columns, output.Table.Columns[i].Name)
+	}
+	if o.row != nil {
+		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
+	}
+	for _, r := range o.live {
+		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key repair.Key) error {
+	encoded, err := json.Marshal(key)
+	if err != nil {
+		return err
+	}
+	if q.keys == repair.MaxKeys || q.bytes+len(encoded) > repair.MaxBytes-requestOverhead {
+		if err := q.flush(ctx); err != nil {
+			return err
+		}
+	}
+	i := slices.IndexFunc(q.pending, func(r repair.Request) bool { return slices.Equal(r.Columns, request.Columns) })
+	if i < 0 {
+		i, q.pending = len(q.pending), append(q.pending, request)
+	}
+	q.pending[i].Keys = append(q.pending[i].Keys, key)
+	q.keys++
+	q.bytes += len(encoded)
+	return nil
+}
+
+func (q *repairQueue) flush(ctx context.Context) error {
+	for _, request := range q.pending {
+		if err := q.sendKeys(ctx, request); errors.Is(err, repair.ErrRejected) {
+			q.refusal = err.Error()
+		} else if err != nil {
+			return err
+		}
+	}
+	q.pending, q.keys, q.bytes = nil, 0, 0
+	return nil
+}
+
+// sendKeys resends the keys that the connector skips. The last recheck reports any that remain.
+func (q *repairQueue) sendKeys(ctx context.Context, request repair.Request) error {
+	for stalls := 0; len(request.Keys) > 0 && stalls < maxAttempts; {
+		response, err := q.send(ctx, request)
+		if err != nil {
+			return err
+		}
+		q.written += int64(response.Published + response.Deleted)
+		q.refusal = cmp.Or(q.refusal, response.Reason)
+		var skipped []repair.Key
+		for _, i := range response.Retry {
+			skipped = append(skipped, request.Keys[i])
+		}
+		if len(skipped) == len(request.Keys) {
+			stalls++
+		}
+		request.Keys = skipped
+	}
+	return nil
+}

@@ -1,0 +1,209 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cdcd/internal/panics"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/spill"
+	"cdcd/internal/verify/topic"
+	"cdcd/snapshot"
+)
+
+const (
+	// markInterval is multiplied by the number of marks, so that a day's scan needs about 1,300. An
+	// old mark is safe: it only makes more records acceptable.
+	markInterval = 100 * time.Millisecond
+
+	minCheckpointInterval = 500 * time.Millisecond
+	maxCheckpointInterval = 10 * time.Second
+)
+
+// tableState is the checkpointed state of the table's scan.
+type tableState struct {
+	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
+	Done          bool
+	Marks         []topic.Offsets
+	Aliases       bool
+	Rows, Keyless int64
+}
+
+// topicState is the checkpointed state of the topic's scan.
+type topicState struct {
+	Position         topic.Offsets
+	Records, Keyless int64
+	LastKeyless      Location
+	Truncated        bool
+}
+
+// scanState is the state of both scans.
+type scanState struct {
+	Table   tableState
+	Topic   topicState
+	resumed bool
+}
+
+// findCandidates scans and joins, or resumes from a checkpoint. The caller closes the sorter.
+func (c *comparison) findCandidates(ctx context.Context, state *scanState) (*spill.Sorter, error) {
+	candidates, complete, err := spill.Open(c.path+"-candidates", c.identity, c.bufferBytes, state)
+	if state.resumed = complete; err == nil && !complete {
+		err = c.scanAndJoin(ctx, state, candidates)
+	}
+	if err != nil {
+		candidates.Close()
+		return nil, err
+	}
+	return candidates, nil
+}
+
+func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidates *spill.Sorter) error {
+	rows, err := c.openScanWriter("-rows", &state.Table)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	records, err := c.openScanWriter("-records", &state.Topic)
+	if err != nil {
+		return err
+	}
+	defer records.Close()
+	state.resumed = rows.Len()+records.Len() > 0
+
+	err = c.scan(ctx, state, rows, records)
+	if err != nil || rows.saved || records.saved {
+		// Small tables skip these writes.
+		if err := cmp.Or(err, rows.Checkpoint(rows.state), records.Checkpoint(records.state)); err != nil {
+			return err
+		}
+	}
+	in := joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: state.Table.Marks, aliases: state.Table.Aliases}
+	if err := c.join(ctx, in, candidates); err != nil {
+		return err
+	}
+	if err := candidates.Checkpoint(state); err != nil {
+		return err
+	}
+	return cmp.Or(rows.Reset(), records.Reset())
+}
+
+func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *scanWriter) error {
+	estimate, err := c.table.estimateRows(ctx)
+	if err != nil {
+		return err
+	}
+	if state.Topic.Position == nil {
+		state.Topic.Position = c.topic.startOffsets()
+	}
+	c.meter.startStep(Reading, state.Table.Rows+state.Topic.Records, max(estimate, state.Table.Rows)+state.Topic.Records)
+	addRecord := func(r *record) error { return state.Topic.addRecord(r, records) }
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		defer panics.Recover(groupCtx, &err)
+		return c.scanTable(groupCtx, &state.Table, rows)
+	})
+	group.Go(func() (err error) {
+		defer panics.Recover(groupCtx, &err)
+		return c.readToEnd(groupCtx, &state.Topic.Position, addRecord)
+	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return c.catchUp(ctx, &state.Topic.Position, addRecord)
+}
+
+func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scanWriter) error {
+	var marked time.Time
+	for !state.Done {
+		if time.Since(marked) >= markInterval*time.Duration(len(state.Marks)) {
+			end, err := c.topic.endOffsets(ctx)
+			if err != nil {
+				return err
+			}
+			state.Marks, marked = append(state.Marks, end), time.Now()
+		}
+		if err := c.scanRange(ctx, state, out); err != nil {
+			return err
+		}
+		if err := out.checkpointIfDue(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scanWriter) error {
+	var after snapshot.Key
+	for _, literal := range state.After {
+		after = append(after, string(literal))
+	}
+	var count, keyless int64
+	next, err := c.table.readRange(ctx, after, func(r *row) error {
+		count++
+		if r.keyless {
+			keyless++
+			return nil
+		}
+		r.mark = uint32(len(state.Marks) - 1)
+		if r.hasAlias() {
+			state.Aliases = true
+		}
+		return out.writeRow(r)
+	})
+	if err != nil {
+		return err
+	}
+	state.After, state.Done = nil, next == nil
+	for _, literal := range next {
+		state.After = append(state.After, []byte(literal))
+	}
+	state.Rows += count
+	state.Keyless += keyless
+	c.meter.done.Add(count)
+	return nil
+}
+
+func (s *topicState) addRecord(r *record, out *scanWriter) error {
+	if err := out.checkpointIfDue(); err != nil {
+		return err
+	}
+	switch {
+	case r.hasKey():
+		if err := out.writeRecord(r.key, &r.recordDigest); err != nil {
+			return err
+		}
+	case r.kind == compare.Truncate:
+		s.Truncated = true
+	case r.kind == compare.Keyless:
+		s.Keyless++
+		s.LastKeyless = r.Location
+	}
+	s.Records++
+	return nil
+}
+
+// scanWriter spills one side of the scan. The sides' checkpoints are independent of each other.
+type scanWriter struct {
+	entryWriter
+	state  any
+	opened time.Time
+	due    time.Duration // of the next checkpoint, since opened
+	saved  bool
+}
+
+func (c *comparison) openScanWriter(suffix string, state any) (*scanWriter, error) {
+	sorter, _, err := spill.Open(c.path+suffix, c.identity, c.bufferBytes, state)
+	return &scanWriter{entryWriter: entryWriter{Sorter: sorter}, state: state, opened: time.Now(), due: minCheckpointInterval}, err
+}
+
+func (w *scanWriter) checkpointIfDue() error {
+	elapsed := time.Since(w.opened)
+	if elapsed < w.due {
+		return nil
+	}
+	w.due, w.saved = elapsed+min(elapsed, maxCheckpointInterval), true
+	return w.Checkpoint(w.state)
+}

@@ -1,0 +1,146 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"cdcd/event"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/rows"
+	"cdcd/snapshot"
+)
+
+// tableError is a failure to read one table. It does not stop the verification of the others.
+type tableError struct{ error }
+
+func (e tableError) Unwrap() error { return e.error }
+
+func wrapTableError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return tableError{err}
+}
+
+// databaseTable is the tableReader of a table on the connector's server.
+type databaseTable struct {
+	*rows.Table
+	output        *compare.Output
+	comparer      *compare.Comparer
+	lookupColumns []int
+	mapper        *rows.KeyMapper // nil if rows cannot be read by record key
+	unmappable    string          // the reason why lookupKey returns nil
+
+	batch     []row
+	published []bool // false for a row of the batch that a filter drops
+}
+
+func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*databaseTable, error) {
+	table, err := db.Table(output.Table, wholeFloats)
+	if err != nil {
+		return nil, tableError{err}
+	}
+	t := &databaseTable{Table: table, output: output, lookupColumns: output.Table.Key, unmappable: "an extra key cannot be mapped to column values"}
+	var keyColumns []int
+	for _, field := range output.Key {
+		if !slices.Contains(keyColumns, field.Column) {
+			keyColumns = append(keyColumns, field.Column)
+		}
+	}
+	if !table.CanReadKeys(t.lookupColumns) {
+		t.lookupColumns = keyColumns
+	}
+	if !table.CanReadKeys(keyColumns) {
+		t.unmappable = "the columns of the record key have no usable index"
+	} else if t.mapper, err = rows.NewKeyMapper(output.Table, output.Key); err != nil {
+		t.unmappable = err.Error()
+	}
+	t.comparer, err = output.NewComparer()
+	return t, wrapTableError(err)
+}
+
+func (t *databaseTable) estimateRows(ctx context.Context) (int64, error) {
+	n, err := t.Estimate(ctx)
+	return n, wrapTableError(err)
+}
+
+func (t *databaseTable) readRange(ctx context.Context, after snapshot.Key, visit func(*row) error) (snapshot.Key, error) {
+	var visitErr error
+	next, err := t.ReadRange(ctx, after, func(b *rows.Batch) error {
+		visitErr = t.visitBatch(ctx, b, false, visit)
+		return visitErr
+	})
+	return next, cmp.Or(visitErr, wrapTableError(err))
+}
+
+func (t *databaseTable) readKeys(ctx context.Context, keys []rows.Key, visit func(*row) error) error {
+	var visitErr error
+	err := t.ReadKeys(ctx, keys, func(b *rows.Batch) error {
+		visitErr = t.visitBatch(ctx, b, true, visit)
+		return visitErr
+	})
+	return cmp.Or(visitErr, wrapTableError(err))
+}
+
+func (t *databaseTable) visitBatch(ctx context.Context, b *rows.Batch, keepReadings bool, visit func(*row) error) error {
+	t.batch = append(t.batch[:0], make([]row, b.Len())...)
+	t.published = append(t.published[:0], make([]bool, b.Len())...)
+	defer clear(t.batch) // releases the readings of large rows
+	var err error
+	if t.output.Name != event.ChangeTopicOnly {
+		err = t.digestReading(ctx, b.Contract(t.output.Name), keepReadings)
+	} else if err = t.digestReading(ctx, b.Snapshot(), keepReadings); err == nil {
+		err = t.digestReading(ctx, b.Streamed(), keepReadings)
+	}
+	if err != nil {
+		return tableError{err}
+	}
+	keys, err := b.Keys(t.lookupColumns)
+	if err != nil {
+		return tableError{err}
+	}
+	for i, key := range keys {
+		if t.published[i] {
+			t.batch[i].lookup = key
+			if err := visit(&t.batch[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// digestReading adds one reading, which may be nil, to the batch. The snapshot's comes first.
+func (t *databaseTable) digestReading(ctx context.Context, reading *event.Rows, keep bool) error {
+	if reading == nil {
+		return nil
+	}
+	return t.comparer.Rows(ctx, reading, func(i int, d compare.Digest, e compare.Expected) error {
+		r := &t.batch[i]
+		if !t.published[i] {
+			t.published[i], r.snapshotKey, r.values[0] = true, d.Key, d.Value
+		}
+		r.key, r.values[1], r.keyless = d.Key, d.Value, r.keyless || d.Kind == compare.Keyless
+		if keep {
+			r.readings = append(r.readings, e.Clone())
+		}
+		return nil
+	})
+}
+
+func (t *databaseTable) lookupKey(ctx context.Context, r *record) rows.Key {
+	if values, ok := t.comparer.KeyValues(ctx, r.raw); ok && t.mapper != nil {
+		if key, ok := t.mapper.Map(values); ok {
+			return key
+		}
+	}
+	return nil
+}
+
+func (t *databaseTable) compareRow(ctx context.Context, r *row, with *record) (key string, result compare.Result, err error) {
+	if with != nil {
+		result, err = t.comparer.Compare(ctx, r.readings, with.raw)
+	}
+	return t.comparer.RowKey(r.readings[len(r.readings)-1]), result, err
+}

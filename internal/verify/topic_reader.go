@@ -1,0 +1,71 @@
+package verify
+
+import (
+	"context"
+	"errors"
+
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/topic"
+)
+
+// kafkaTopic is the topicReader of a Kafka topic. A topic that does not exist has no partitions,
+// because the connector creates it only for the first record.
+type kafkaTopic struct {
+	client   *topic.Client
+	name     string
+	info     topic.Info
+	comparer *compare.Comparer
+}
+
+func openTopic(ctx context.Context, client *topic.Client, output *compare.Output) (*kafkaTopic, error) {
+	comparer, err := output.NewComparer()
+	if err != nil {
+		return nil, tableError{err}
+	}
+	t := &kafkaTopic{client: client, name: output.Topic, comparer: comparer}
+	return t, t.refreshInfo(ctx)
+}
+
+func (t *kafkaTopic) refreshInfo(ctx context.Context) (err error) {
+	if t.info, err = t.client.Describe(ctx, t.name); errors.Is(err, topic.ErrMissing) {
+		return nil
+	}
+	return err
+}
+
+func (t *kafkaTopic) startOffsets() topic.Offsets { return t.info.Start }
+
+func (t *kafkaTopic) endOffsets(ctx context.Context) (topic.Offsets, error) {
+	end, err := t.client.EndOffsets(ctx, t.name)
+	if errors.Is(err, topic.ErrMissing) {
+		return nil, nil
+	}
+	return end, err
+}
+
+func (t *kafkaTopic) read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error {
+	_, err := t.client.Read(ctx, t.name, from, to, t.digestRecords(ctx, visit))
+	return err
+}
+
+func (t *kafkaTopic) readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error {
+	return t.client.ReadAt(ctx, t.name, partition, offsets, t.digestRecords(ctx, visit))
+}
+
+func (t *kafkaTopic) digestRecords(ctx context.Context, visit func(*record) error) func(*topic.Record) error {
+	var r record
+	return func(raw *topic.Record) error {
+		d, err := t.comparer.Record(ctx, raw)
+		if err != nil {
+			return err
+		}
+		size := len(raw.Key) + len(raw.Value)
+		for _, h := range raw.Headers {
+			size += len(h.Value)
+		}
+		r = record{key: d.Key, raw: raw, recordDigest: recordDigest{
+			Location: Location{raw.Partition, raw.Offset}, encoding: d.Encoding, value: d.Value, size: uint32(size), kind: d.Kind,
+		}}
+		return visit(&r)
+	}
+}

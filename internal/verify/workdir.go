@@ -1,0 +1,68 @@
+package verify
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// Older checkpoints are discarded, because their results no longer describe the topic.
+const (
+	maxIdleTime = 6 * time.Hour  // since the newest file was written
+	maxRunTime  = 72 * time.Hour // since the oldest file was written
+)
+
+// lockWorkDir creates and locks a connector's directory. Closing the file releases the lock.
+func lockWorkDir(parent, connector string, restart bool) (*os.File, error) {
+	path := filepath.Join(parent, "connector-"+hashStrings(connector))
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return nil, fmt.Errorf("cannot create the work directory: %w; set --work-dir", err)
+	}
+	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
+	if err != nil {
+		return nil, fmt.Errorf("cannot open the work directory: %w; set --work-dir", err)
+	}
+	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		err = errors.New("another cdcd verify is using it; wait for that command, or set --work-dir")
+	}
+	if err == nil {
+		err = discardOldFiles(dir, restart)
+	}
+	if err != nil {
+		_ = dir.Close()
+		return nil, fmt.Errorf("work directory %s: %w", path, err)
+	}
+	return dir, nil
+}
+
+func discardOldFiles(dir *os.File, restart bool) error {
+	files, err := dir.Readdir(0)
+	if err != nil {
+		return err
+	}
+	idle := true
+	for _, f := range files {
+		age := time.Since(f.ModTime())
+		idle, restart = idle && age > maxIdleTime, restart || age > maxRunTime
+	}
+	if !idle && !restart {
+		return nil
+	}
+	for _, f := range files {
+		if err := os.Remove(filepath.Join(dir.Name(), f.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hashStrings(parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
+	return hex.EncodeToString(sum[:12])
+}
