@@ -3,6 +3,8 @@ package rows
 import (
 	"bytes"
 	"fmt"
+	"math"
+	"slices"
 
 	"cdcd/event"
 	"cdcd/internal/largebuf"
@@ -16,7 +18,8 @@ type Batch struct {
 	def     *schema.Table
 	scanned *snapshot.ScanBatch
 
-	twoReadings      bool
+	twoReadings      bool  // many values of some column differ in the stream
+	rare             []int // the columns to check with isRareValue
 	uuids, documents []int // the columns that streamReader converts
 
 	row      []event.Value
@@ -32,23 +35,40 @@ func newBatch(def *schema.Table, binaryJSON bool) Batch {
 			b.uuids, b.twoReadings = append(b.uuids, i), true
 		case c.Type == schema.TypeJSON && binaryJSON:
 			b.documents, b.twoReadings = append(b.documents, i), true
-		case mayDifferInStream(c):
+		case isRounded(c), c.Type == schema.TypeTimestamp && c.Scale > 0:
 			b.twoReadings = true
+		case c.Type == schema.TypeYear, c.Type == schema.TypeDate, c.Type == schema.TypeDatetime, c.Type == schema.TypeTinyInt && (c.Unsigned || c.Zerofill):
+			b.rare = append(b.rare, i)
 		}
 	}
 	return b
 }
 
-// mayDifferInStream reports whether the server rounds a column in a snapshot, or whether package
-// format can have two conversions for it.
-func mayDifferInStream(c *schema.Column) bool {
-	switch c.Type {
-	case schema.TypeYear, schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp:
-		return true
-	case schema.TypeTinyInt, schema.TypeBool:
-		return c.Unsigned || c.Zerofill
+// isRareValue reports whether package format may convert a YEAR, DATE, DATETIME or TINYINT
+// differently in snapshots and in the stream.
+func isRareValue(v *event.Value) bool {
+	switch v.Kind {
+	case event.Year:
+		return v.Num == 0
+	case event.Date, event.Datetime:
+		const gregorianReform = 1582
+		return event.UnpackCivil(v.Num).Year <= gregorianReform
 	}
-	return isRounded(c)
+	return v.Num > math.MaxInt8
+}
+
+// hasRareValue inspects the rows, which costs much less than encoding them twice.
+func (b *Batch) hasRareValue() bool {
+	defer clear(b.row)
+	for r := b.scanned.Reader(false); len(b.rare) > 0; {
+		if more, err := r.Next(nil, b.row); !more {
+			return err != nil // the caller's reader reports the error
+		}
+		if slices.ContainsFunc(b.rare, func(i int) bool { return isRareValue(&b.row[i]) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isRounded reports whether a plain SELECT rounds the values of a column.
@@ -68,7 +88,7 @@ func (b *Batch) Snapshot() *event.Rows {
 // nil if they would be encoded like those of [Batch.Snapshot]. MySQL's JSON is not always exact;
 // see [AppendCanonicalJSON].
 func (b *Batch) Streamed() *event.Rows {
-	if !b.twoReadings {
+	if !b.twoReadings && !b.hasRareValue() {
 		return nil
 	}
 	return b.newRows(event.Create, event.ChangeTopicOnly, &streamReader{exact: b.scanned.Reader(true), batch: b})
