@@ -22,6 +22,8 @@ type Exploration struct {
 	Drops bool
 	// Conditions lists the values that select a branch.
 	Conditions []*shape.Node
+	// Routes is true if ContentBasedRouter reads a value that varies between records.
+	Routes bool
 	// Outbox and Shortens are true if EventRouter and EnforceRecordSize apply, respectively.
 	Outbox, Shortens bool
 }
@@ -112,9 +114,9 @@ func (e *explorer) noteStep(s *Step, r *Record) {
 	case *recordSize:
 		e.Shortens = true
 	case *filter:
-		if applies, _, _ := t.shouldEvaluate(r); applies { // noteFields reports the error
-			e.Conditions = append(e.Conditions, t.expression.Reads(scriptInput(r))...)
-		}
+		e.Conditions = append(e.Conditions, t.reads(r)...)
+	case *contentRouter:
+		e.Routes = e.Routes || len(t.reads(r)) > 0
 	}
 }
 
@@ -239,4 +241,12 @@ func (t *script) inspect(r *Record, visit func(field string, exists bool)) error
 		return err
 	}
 	return t.annotateError(t.expression.Inspect(scriptInput(r), visit))
+}
+
+// reads returns the variable fields of r that the script may read.
+func (t *script) reads(r *Record) []*shape.Node {
+	if applies, _, _ := t.shouldEvaluate(r); !applies { // inspect reports the error
+		return nil
+	}
+	return t.expression.Reads(scriptInput(r))
 }

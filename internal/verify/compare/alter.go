@@ -73,7 +73,7 @@ func (c *Comparer) checkConversion(t *schema.Table, was, want *cell) Outcome {
 	}
 	from, to := &t.Columns[was.field.column], &c.output.Table.Columns[want.field.column]
 	switch wasNull := from.Nullable && mayBeNull(was); {
-	case wasNull && !to.Nullable, wasNull && mayBeNull(want) && from.Default != to.Default:
+	case wasNull && !to.Nullable && mayReplaceNull(want), wasNull && mayBeNull(want) && from.Default != to.Default:
 		return Outdated
 	case to.Generated && !from.Generated:
 		return Unknown
@@ -94,11 +94,13 @@ func (c *Comparer) checkConversion(t *schema.Table, was, want *cell) Outcome {
 // history can explain a difference. Only the record's value is known, not its unit.
 func fitsUnrecordedChange(want, got *cell) bool {
 	s := want.field.schema
-	if s.Optional && mayBeNull(want) || got.value.Kind == decode.Null && (!s.Optional || mayBeNull(want)) || timeUnit(s) != nil {
+	switch {
+	case s.Optional && mayBeNull(want):
 		return true
-	}
-	if got.value.Kind == decode.Null {
-		return false
+	case got.value.Kind == decode.Null:
+		return !s.Optional && mayReplaceNull(want)
+	case timeUnit(s) != nil:
+		return true
 	}
 	matches, known := isConverted(got.value, s, want.value, s, &schema.Column{Scale: s.Scale()}, !isNumeric(want.value))
 	return matches || !known && haveOtherKinds(want, got)
@@ -115,6 +117,13 @@ func outdatedIf(explained bool) Outcome {
 func mayBeNull(c *cell) bool {
 	v, ok := c.value.Connect(c.field.schema)
 	return ok && (v.Null() || v.Equal(c.field.schema.Or(new(shape.Value))))
+}
+
+// mayReplaceNull reports whether a server can store a cell's value in place of NULL when its column
+// becomes NOT NULL. A TIMESTAMP gets the current time.
+func mayReplaceNull(c *cell) bool {
+	n := quantity(c.value, c.field.schema)
+	return n != nil && n.Sign() == 0 || len(c.value.Bytes) == 0 || mayBeNull(c) || timeUnit(c.field.schema) != nil
 }
 
 func haveOtherKinds(a, b *cell) bool {

@@ -59,6 +59,7 @@ type Comparer struct {
 	plan                                   format.Plan
 	batch                                  format.Batch
 	rowKey, rowValue, topicKey, topicValue *reader
+	operation                              *reader // nil if no record can be a truncate
 	headers, rowHeaders                    []shape.Label
 	versions                               func() []version
 }
@@ -70,11 +71,15 @@ func (o *Output) NewComparer() (*Comparer, error) {
 		return nil, err
 	}
 	key, value := o.current.key, o.current.value
-	return &Comparer{
+	c := &Comparer{
 		output: o, plan: plan, versions: sync.OnceValue(o.olderVersions),
 		rowKey: newReader(o.keys, decode.Expected, key), rowValue: newReader(o.values, decode.Expected, value),
 		topicKey: newReader(o.keys, decode.Topic, key), topicValue: newReader(o.values, decode.Topic, value),
-	}, nil
+	}
+	if s := &o.current.truncate; len(s.markers) > 0 {
+		c.operation = newReader(o.values, decode.Topic, s)
+	}
+	return c, nil
 }
 
 // Rows calls visit for each row of r that has a record, with the row's index. r.Op is [event.Read] or
@@ -172,7 +177,7 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 	switch {
 	case value.unmatched&ownTable != 0:
 		return Foreign, nil
-	case key.isNull && r.Value != nil && !unattributed && (value.isNull || value.matched&truncated != 0):
+	case key.isNull && r.Value != nil && !unattributed && c.isTruncate(ctx, r):
 		return Truncate, nil
 	case key.isNull:
 		return Keyless, err
@@ -188,4 +193,11 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 		return Unreadable, nil
 	}
 	return Live, nil
+}
+
+// isTruncate reports whether the last record, which has no key, is a truncate. A CloudEvent may lack
+// the operation.
+func (c *Comparer) isTruncate(ctx context.Context, r *topic.Record) bool {
+	op := c.operation
+	return op != nil && op.read(ctx, r.Value, c.headers) == nil && (op.matched != 0 || op.unmatched == 0 && c.topicValue.isNull)
 }

@@ -22,10 +22,10 @@ type lineage struct {
 func indexHistory(tables []*schema.Table) history {
 	h := history{map[schema.ID][]*schema.Table{}, map[schema.Version]schema.ID{}}
 	for _, t := range slices.SortedFunc(slices.Values(tables), func(a, b *schema.Table) int { return cmp.Compare(b.Version, a.Version) }) {
-		if t.IsTable() {
-			h.versions[t.ID] = append(h.versions[t.ID], t)
-		} else if t.Dropped {
+		if t.Dropped {
 			h.removed[t.Version] = t.ID
+		} else {
+			h.versions[t.ID] = append(h.versions[t.ID], t)
 		}
 	}
 	return h

@@ -75,27 +75,36 @@ func (t *tracer) selectFields(n *shape.Node) *selection {
 		if last := len(path) - 1; last >= 0 {
 			path, f.name = path[:last], path[last]
 		}
-		known := len(s.structs)
-		if f.parent = addPath(&s.structs, path); f.parent == known {
-			parent := nodeAt(n, path)
-			for i := range parent.Parts {
-				s.members[fieldID{f.parent, parent.Schema.Fields[i].Name}] = nil
-			}
-		}
+		f.parent = s.addStruct(n, path)
 		s.fields, s.members[f.fieldID] = append(s.fields, f), f
 	})
 	return s
 }
 
-// selectConstants also selects the members that read no column. In a contract, these are fields
-// whose column does not exist.
+// addStruct selects the struct of n at path, and returns its index. It also selects the enclosing
+// structs, because a delete may have null in place of any of them.
+func (s *selection) addStruct(n *shape.Node, path []string) int {
+	known := len(s.structs)
+	index := addPath(&s.structs, path)
+	if index < known {
+		return index
+	}
+	parent := nodeAt(n, path)
+	for i := range parent.Parts {
+		s.members[fieldID{index, parent.Schema.Fields[i].Name}] = nil
+	}
+	if len(path) > 1 {
+		s.addStruct(n, path[:len(path)-1])
+	}
+	return index
+}
+
+// selectConstants also selects the fields of a contract whose column does not exist.
 func (s *selection) selectConstants(n *shape.Node) {
-	for parent, path := range s.structs {
-		for _, member := range nodeAt(n, path).Schema.Fields {
-			if id := (fieldID{parent, member.Name}); s.members[id] == nil {
-				f := &field{fieldID: id, schema: member.Schema, column: -1}
-				s.fields, s.members[id] = append(s.fields, f), f
-			}
+	for _, member := range nodeAt(n, s.structs[0]).Schema.Fields {
+		if id := (fieldID{0, member.Name}); s.members[id] == nil {
+			f := &field{fieldID: id, schema: member.Schema, column: -1}
+			s.fields, s.members[id] = append(s.fields, f), f
 		}
 	}
 }

@@ -26,6 +26,7 @@ type structure struct {
 	table       *schema.Table
 	topics      []string // all known topics; one if the output is comparable
 	key, value  *selection
+	truncate    selection // has only markers; it is decoded for records without a key
 	snapshotKey *shape.Node
 	// tableMarkers are the fields of the value that hold source.db and source.table.
 	tableMarkers []marker
@@ -49,6 +50,9 @@ type change struct {
 // why they cannot be compared; the result then has only the topics.
 func (o *Output) describe(t *schema.Table) (*structure, error) {
 	s := &structure{table: t}
+	if t.Dropped {
+		return s, schema.ErrUnknownTable
+	}
 	if o.contract != nil {
 		return s, o.describeContract(s)
 	}
@@ -92,6 +96,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 	}
 	insert := upserts[0].Branches[0]
 	s.key, s.value, s.shortens = t.selectFields(insert.Key), t.selectFields(insert.Value), upserts[0].Shortens
+	s.key.markers = keyMarkers(insert.Key)
 	if err := s.checkKey(); err != nil {
 		return err
 	}
@@ -110,7 +115,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 		f.isJSON = s.table.Columns[f.column].Type == schema.TypeJSON && o.cfg.Format.Connector == "mysql"
 	}
 	s.markOperations(t, changes, o.hasOverride())
-	s.markTable(insert.Record, templates[0].Value.Field("source"), o.lineage.formerNames)
+	s.markTable(insert.Value, templates[0].Value.Field("source"), o.lineage.formerNames)
 	return nil
 }
 
@@ -132,7 +137,7 @@ func (s *structure) findTopic(upserts []change) error {
 			return k.Errors[0]
 		case k.Incomplete:
 			return errors.New("the transforms have too many conditions to analyze")
-		case routedByValue || len(s.topics) > 1:
+		case routedByValue || k.Routes || len(s.topics) > 1:
 			return errRoutedByValue
 		case len(k.Branches) == 0:
 			return fmt.Errorf("a transform drops the records with op=%c", k.op)
@@ -178,7 +183,7 @@ func (s *structure) checkUpsert(t *tracer, k, insert change) error {
 		if in := t.trace(b.Partition); !in.onlyRow() || !s.readsOnlyKey(in) {
 			return errors.New("a transform chooses the partition by a value outside the key, so a row's records have no order")
 		}
-		if !t.trace(b.Key).onlyRow() || !s.key.hasFields(t, b.Key, false) || !b.IsTombstone() && !s.value.hasFields(t, b.Value, false) {
+		if t.trace(b.Key).before || !s.hasKey(t, b.Key) || !b.IsTombstone() && !s.value.hasFields(t, b.Value, false) {
 			return errors.New("the transforms produce a key or fields that depend on the change, and not only on the row")
 		}
 	}
@@ -210,12 +215,13 @@ func (s *structure) markOperations(t *tracer, changes []change, markSnapshots bo
 		switch b := k.Branches[0]; {
 		case k.op == event.Read && markSnapshots:
 			s.value.markOperation(snapshotRow, b.Value, streamed)
-		case k.op == event.Truncate && !s.value.lacksRow(b.Value):
-			s.value.markOperation(truncated, b.Value, live)
+		case k.op == event.Truncate:
+			s.truncate.schema = s.value.schema
+			s.truncate.markOperation(truncated, b.Value, live)
 		case k.op == event.Delete && b.IsTombstone():
 			s.tombstones = s.tombstones || s.reachesKey(t, k)
 		case k.op == event.Delete && (s.value.lacksRow(b.Value) || s.value.markOperation(deleted, b.Value, live)):
-			s.deleteRecords = s.reachesKey(t, k)
+			s.deleteRecords = s.deleteRecords || s.reachesKey(t, k)
 		}
 	}
 }
@@ -223,23 +229,33 @@ func (s *structure) markOperations(t *tracer, changes []change, markSnapshots bo
 // reachesKey reports whether every record of kind k is published with the topic and key of its row.
 func (s *structure) reachesKey(t *tracer, k change) bool {
 	return !k.skipped && !k.Drops && len(k.Errors) == 0 && !slices.ContainsFunc(k.Branches, func(b transform.Branch) bool {
-		return b.Topic != s.topics[0] || !s.key.hasFields(t, b.Key, true)
+		return b.Topic != s.topics[0] || !s.hasKey(t, b.Key)
 	})
 }
 
-// markTable finds the fields of r that distinguish it from the records of other tables. source is
-// the source block before the transforms.
-func (s *structure) markTable(r transform.Record, source *shape.Node, formerNames []schema.ID) {
-	visitConstants(r.Key, func(path []string, leaf *shape.Node, v shape.Value) {
-		s.key.markers = append(s.key.markers, marker{ownTable, path, leaf.Schema, []shape.Value{v}})
+// hasKey reports whether key is built like the key of an insert.
+func (s *structure) hasKey(t *tracer, key *shape.Node) bool {
+	return !t.trace(key).event && s.key.hasFields(t, key, true) && tableIdentity(keyMarkers(key)) == tableIdentity(s.key.markers)
+}
+
+// keyMarkers returns the constants of a key, such as the field that ByLogicalTableRouter adds.
+func keyMarkers(key *shape.Node) (markers []marker) {
+	visitConstants(key, func(path []string, leaf *shape.Node, v shape.Value) {
+		markers = append(markers, marker{ownTable, path, leaf.Schema, []shape.Value{v}})
 	})
+	return markers
+}
+
+// markTable finds the fields of a value that name its table. source is the source block before the
+// transforms.
+func (s *structure) markTable(value, source *shape.Node, formerNames []schema.ID) {
 	for i, name := range []string{"db", "table"} {
 		original, _ := source.Field(name).Known()
 		values := []shape.Value{original}
 		for _, id := range formerNames {
 			values = append(values, shape.Text([]string{id.Database, id.Name}[i]))
 		}
-		visitConstants(r.Value, func(path []string, leaf *shape.Node, v shape.Value) {
+		visitConstants(value, func(path []string, leaf *shape.Node, v shape.Value) {
 			// A field that was moved or renamed still shares the original's memory.
 			if len(v.Bytes) > 0 && &v.Bytes[0] == &original.Bytes[0] {
 				s.tableMarkers = append(s.tableMarkers, marker{ownTable, path, leaf.Schema, values})

@@ -1,0 +1,155 @@
+package compare
+
+import (
+	"strings"
+	"testing"
+
+	"cdcd/event"
+	"cdcd/internal/verify/topic"
+)
+
+func decimal(unscaled uint64) event.Value { return event.Value{Kind: event.Decimal, Num: unscaled} }
+
+func day(n int) event.Value {
+	return event.Value{Kind: event.Datetime, Num: event.Civil{Year: 2020, Month: 1, Day: n}.Pack()}
+}
+
+func TestCompare_Modify(t *testing.T) {
+	for _, c := range []struct {
+		from, to                  string
+		old, converted, unrelated any
+		needsHistory              bool
+	}{
+		{"DECIMAL(9,3)", "DECIMAL(9,1)", decimal(1260), decimal(13), decimal(20), false},
+		{"DATETIME", "DATETIME(6)", day(1), day(1), day(2), false},
+		{"DATE", "DATETIME", day(1), day(1), day(2), false},
+		{"INT", "VARCHAR(9)", 5, "5", "6", false},
+		{"VARCHAR(9)", "INT", "05", 5, 6, false},
+		{"VARCHAR(9)", "VARBINARY(9)", "abcd", "abcd", "x", false},
+		{"VARCHAR(9)", "VARCHAR(2)", "abc", "ab", "a", true},
+		{"DOUBLE", "INT", 1.6, 2, 3, false},
+		{"INT DEFAULT 1", "INT DEFAULT 2", nil, nil, 3, false},
+		{"INT", "INT NOT NULL", nil, 0, 3, false},
+	} {
+		for name, converter := range map[string]string{"json": "", "schemas": withSchemas, "avro": avro} {
+			t.Run(name+"/"+c.from+" to "+c.to, func(t *testing.T) {
+				f := newFixture(t, converter, "CREATE TABLE t (id INT PRIMARY KEY, v "+c.from+", n INT)")
+				before := f.write("t", event.Create, 1, c.old, 1)[0]
+				f.apply("ALTER TABLE t MODIFY v " + c.to)
+				f.wantResult("outdated v", before, 1, c.converted, 1)
+				f.wantResult("different n", before, 1, c.converted, 2)
+				f.wantResult("different v", before, 1, c.unrelated, 1)
+				f.wantResult("different v", f.write("t", event.Create, 1, c.unrelated, 1)[0], 1, c.converted, 1)
+				if f.history = nil; converter != "" && !c.needsHistory {
+					f.wantResult("outdated v", before, 1, c.converted, 1)
+				}
+			})
+		}
+	}
+}
+
+func TestCompare_Alter(t *testing.T) {
+	for _, c := range []struct {
+		changes, want string
+		row           []any
+	}{
+		{"ADD c INT", "outdated c", []any{1, "a", 2, nil}},
+		{"ADD c INT", "different qty", []any{1, "a", 3, nil}},
+		{"DROP name", "outdated name", []any{1, 2}},
+		{"RENAME COLUMN name TO title", "outdated title name", []any{1, "a", 2}},
+		{"MODIFY name VARCHAR(40) FIRST", "equal", []any{"a", 1, 2}},
+		{"MODIFY qty BIGINT", "different qty", []any{1, "a", 3}},
+		{"DROP qty;ADD qty INT DEFAULT 7", "unknown qty", []any{1, "a", 7}},
+		{"RENAME COLUMN qty TO old;ADD qty INT", "outdated old qty", []any{1, "a", 2, 0}},
+		{"MODIFY id BIGINT", "equal", []any{1, "a", 2}},
+		{"MODIFY id VARCHAR(9)", "outdated id", []any{"1", "a", 2}},
+		{"RENAME COLUMN id TO k", "outdated k id", []any{1, "a", 2}},
+	} {
+		for name, properties := range map[string]string{"json": "", "avro": avro, "unwrapped": withSchemas + unwrap + "u:add.fields=op"} {
+			t.Run(name+"/"+c.changes, func(t *testing.T) {
+				f := newFixture(t, properties, orders)
+				r := f.write("t", event.Update, 1, "a", 2)[0]
+				for change := range strings.SplitSeq(c.changes, ";") {
+					f.apply("ALTER TABLE t " + change)
+				}
+				f.wantResult(c.want, r, c.row...)
+			})
+		}
+	}
+}
+
+func TestKey_AfterAlter(t *testing.T) {
+	for change, want := range map[string]string{
+		"RENAME COLUMN a TO x":                     `x="YWI=", b=1`,
+		"DROP PRIMARY KEY, ADD PRIMARY KEY (b, a)": `b=1, a="YWI="`,
+		"DROP PRIMARY KEY, ADD PRIMARY KEY (a, c)": "",
+		"DROP PRIMARY KEY, ADD PRIMARY KEY (a)":    "",
+	} {
+		f := newFixture(t, "", "CREATE TABLE t (a BINARY(2), b INT, c INT, PRIMARY KEY (a, b))")
+		r := f.write("t", event.Create, "ab", 1, 1)[0]
+		f.apply("ALTER TABLE t " + change)
+		c := f.comparer()
+		old, current := f.digest(c, r), f.digest(c, f.write("t", event.Create, "ab", 1, 1)[0])
+		_, mapped := c.KeyValues(t.Context(), r)
+		if key := c.RecordKey(t.Context(), r); mapped != (want != "") || mapped != (old.Key == current.Key) || mapped && key != want || old.Encoding == current.Encoding {
+			t.Errorf("%s: key %s has digests %v and %v; mapped is %v", change, key, old, current, mapped)
+		}
+	}
+}
+
+func TestCompare_ContractColumnAdded(t *testing.T) {
+	f := newFixture(t, strings.Replace(entity, "optional", "from: [name, null], optional", 1)+"}", "CREATE TABLE t (id INT PRIMARY KEY)")
+	r := f.write("t", event.Create, 1)[0]
+	f.apply("ALTER TABLE t ADD name TEXT")
+	f.wantResult("outdated name", r, 1, "a")
+	f.wantResult("different name", f.write("t", event.Create, 1, "b")[0], 1, "a")
+}
+
+func TestCompare_IncompleteRecords(t *testing.T) {
+	absent := event.Value{Kind: event.Absent}
+	f := newFixture(t, "column.mask.hash.SHA-256.with.salt.x=d.t.name;"+unwrap+"r:type=ReplaceField$Value;r:renames=qty:n", orders)
+	f.wantResult("unknown name qty", f.write("t", event.Update, 1, absent, absent)[0], 1, "a", 2)
+	r := f.write("t", event.Update, 1, absent, 2)[0]
+	f.wantResult("different qty", r, 1, "a", 3)
+	r.Headers = nil
+	f.wantResult("unknown name", r, 1, "a", 2)
+
+	f = newFixture(t, override, orders)
+	f.wantResult("unknown name", f.write("t", event.Read, 1, nil, 2)[0], 1, "a", 2)
+	f.wantResult("different name", f.write("t", event.Create, 1, nil, 2)[0], 1, "a", 2)
+
+	f = newFixture(t, "s:type=EnforceRecordSize;s:max.bytes=6000;s:min.field.size=9", orders)
+	long := strings.Repeat("a", 9000)
+	f.wantResult("unknown name", f.write("t", event.Update, 1, long, 2)[0], 1, long, 2)
+}
+
+func TestCompare_DebeziumSpellings(t *testing.T) {
+	for _, c := range []struct {
+		column           string
+		value            any
+		equal, different string
+	}{
+		{"ENUM('a,b','c')", "a,b", `"a\\,b"`, `"c"`},
+		{"TINYINT(1)", 5, "true", "1"},
+		{"BOOL", 0, "0", "true"},
+		{"FLOAT", 5.61, "5.610000133514404", "5.62"},
+		{"TIMESTAMP(6)", event.Value{Kind: event.Timestamp, Num: 1.5e6}, `"1970-01-01T00:00:01.5Z"`, `"1970-01-01T00:00:01.6Z"`},
+		{"JSON", `[1, "a b"]`, `"[1,\"a b\"]"`, `"[1,\"ab\"]"`},
+	} {
+		t.Run(c.column, func(t *testing.T) {
+			f := newFixture(t, "", "CREATE TABLE t (id INT PRIMARY KEY, v "+c.column+")")
+			for want, text := range map[string]string{"equal": c.equal, "different v": c.different} {
+				value := `{"before":null,"after":{"id":1,"v":` + text + `},"source":{"version":"1.9.7.Final"},"op":"c","ts_ms":1,"transaction":null}`
+				f.wantResult(want, &topic.Record{Key: []byte(`{"id":1}`), Value: []byte(value)}, 1, c.value)
+			}
+		})
+	}
+}
+
+func TestCompare_FormerDeleteMode(t *testing.T) {
+	old, f := newFixture(t, deleteMode+"rewrite;u:add.fields=op", orders), newFixture(t, unwrap, orders)
+	f.wantResult("equal", old.write("t", event.Create, 1, "a", 2)[0], 1, "a", 2)
+	if got := f.digest(f.comparer(), old.write("t", event.Delete, 1, "a", 2)[0]).Kind; got != Deleted {
+		t.Errorf("the delete is of kind %d", got)
+	}
+}

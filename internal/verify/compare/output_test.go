@@ -1,0 +1,91 @@
+package compare
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"cdcd/schema"
+)
+
+func TestOutputs_Limits(t *testing.T) {
+	const (
+		outbox    = "CREATE TABLE t (id INT PRIMARY KEY, aggregatetype TEXT, aggregateid TEXT, payload TEXT)"
+		unique    = "CREATE TABLE t (id INT PRIMARY KEY, a CHAR(9) NOT NULL UNIQUE, b INT UNIQUE)"
+		twoTables = orders + ";CREATE TABLE u LIKE t"
+		partition = "p:type=PartitionRouting;p:partition.topic.num=3;p:partition.payload.fields="
+		keyFromA  = deleteMode + "rewrite;k:type=ValueToKey;k:fields=a;"
+	)
+	for name, c := range map[string]struct {
+		properties, ddl                 string
+		refusal, repair, missing, extra string
+		eventful                        bool
+	}{
+		"plain":               {},
+		"outbox":              {properties: "o:type=EventRouter", ddl: outbox, refusal: "outbox", eventful: true},
+		"beside an outbox":    {properties: "o:type=EventRouter;o:predicate=p;predicates=p;predicates.p.type=TopicNameMatches;predicates.p.pattern=.*outbox"},
+		"signal table":        {properties: "signal.data.collection=d.t", refusal: "signal", eventful: true},
+		"stream":              {properties: entity + ", kind: stream}", refusal: "event stream", eventful: true},
+		"broken contract":     {properties: entity + "}", ddl: unique, refusal: "name"},
+		"no backfill":         {properties: entity + ", backfill: false}", missing: "existing rows"},
+		"keyless":             {ddl: "CREATE TABLE t (id INT)", refusal: "no key"},
+		"ambiguous key":       {properties: "message.key.columns=d.t:name", refusal: "same record key"},
+		"unique key":          {properties: "message.key.columns=d.t:a", ddl: unique},
+		"nullable key":        {properties: "message.key.columns=d.t:b", ddl: unique, refusal: "same record key"},
+		"masked key":          {properties: "m:type=MaskField$Key;m:fields=id", refusal: "same record key"},
+		"key from value":      {properties: keyFromA, ddl: unique},
+		"key from mask":       {properties: keyFromA + "column.mask.with.3.chars=d.t.a", ddl: unique, refusal: "same record key"},
+		"truncated key":       {properties: keyFromA + "column.truncate.to.3.chars=d.t.a", ddl: unique, refusal: "same record key"},
+		"time in key":         {properties: unwrap + "u:add.fields=ts_ms;k:type=ValueToKey;k:fields=id,__ts_ms", refusal: "depend on the change"},
+		"operation in key":    {properties: unwrap + "u:add.fields=op;k:type=ValueToKey;k:fields=id,__op", refusal: "depend on the change"},
+		"bytes as string key": {properties: "key.converter=org.apache.kafka.connect.storage.StringConverter", ddl: "CREATE TABLE t (id BINARY(4) PRIMARY KEY)", refusal: "key.converter"},
+		"route by field":      {properties: unwrap + "u:route.by.field=name", refusal: "several topics"},
+		"route by script":     {properties: "c:type=ContentBasedRouter;c:language=jsr223.groovy;c:topic.expression=value.after.qty > 5 ? 'big' : null", refusal: "several topics"},
+		"route by rare value": {properties: "c:type=ContentBasedRouter;c:language=jsr223.groovy;c:topic.expression=value.after.qty > 5 ? value.after.name : null", refusal: "several topics"},
+		"partition by key":    {properties: partition + "change.id"},
+		"partition by value":  {properties: partition + "change.name", refusal: "partition"},
+		"skipped updates":     {properties: "skipped.operations=u", refusal: "skipped.operations"},
+		"skipped deletes":     {properties: "skipped.operations=d", extra: "deletes"},
+		"dropped deletes":     {properties: deleteMode + "drop", extra: "deletes"},
+		"unmarked deletes":    {properties: deleteMode + "rewrite;x:type=ReplaceField$Value;x:exclude=__deleted", extra: "deletes"},
+		"filter by key":       {properties: filter + "key.id > 5"},
+		"filter by value":     {properties: filter + "value.op == 'd' || key.id == 1 || value.after.qty > 5", extra: "filter"},
+		"filter by operation": {properties: filter + "value.op != 'u'", refusal: "op=u"},
+		"filter by old row":   {properties: filter + "value.after.qty == 1 || value.before?.qty == 2", refusal: "a filter depends"},
+		"filter by time":      {properties: filter + "key.id == 1 || value.source.ts_ms > 5", refusal: "a filter depends"},
+		"only changes":        {properties: "c:type=ExtractChangedRecordState;c:header.unchanged.name=h;" + unwrap + "u:drop.fields.header.name=h", refusal: "depend on the change"},
+		"no columns":          {properties: "x:type=ExtractField$Value;x:field=source", refusal: "no column"},
+		"no stream":           {properties: "snapshot.mode=initial_only", refusal: "no changes"},
+		"no snapshot":         {properties: "snapshot.mode=no_data", missing: "snapshot.mode"},
+		"override":            {properties: override, repair: "overrides", missing: "overrides"},
+		"renamed":             {ddl: "CREATE TABLE u (id INT PRIMARY KEY);RENAME TABLE u TO t", missing: "renamed from d.u"},
+		"replaced":            {ddl: twoTables + ";RENAME TABLE t TO old, u TO t"},
+		"shared":              {properties: mergeTopics, ddl: twoTables, repair: "other tables"},
+		"shared tombstones":   {properties: mergeTopics + unwrap + "u:add.fields=table", ddl: twoTables, repair: "other tables", extra: "tombstones"},
+		"shared anonymously":  {properties: mergeTopics + unwrap, ddl: twoTables, refusal: "names the table", repair: "other tables"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newFixture(t, c.properties, strings.Split(cmp.Or(c.ddl, orders), ";")...).output()
+			for field, pair := range map[string][2]string{
+				"Refusal": {o.Refusal, c.refusal}, "RepairRefusal": {o.RepairRefusal, c.repair},
+				"MissingUnknown": {o.MissingUnknown, c.missing}, "ExtraUnknown": {o.ExtraUnknown, c.extra},
+			} {
+				if got, want := pair[0], pair[1]; !strings.Contains(got, want) || want == "" && got != "" {
+					t.Errorf("%s is %q, want %q", field, got, want)
+				}
+			}
+			if o.Eventful != c.eventful {
+				t.Errorf("Eventful is %v", o.Eventful)
+			}
+		})
+	}
+}
+
+func TestOutputs_UnknownDefinition(t *testing.T) {
+	f := newFixture(t, "table.include.list=d.t", "CREATE TABLE uncaptured (id INT)")
+	tables := append(f.tracker.Versions(), &schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Dropped: true, Unread: "unsupported"})
+	outputs, err := Outputs(t.Context(), &f.cfg, tables, nil)
+	if err != nil || len(outputs) != 1 || outputs[0].Refusal != schema.ErrUnknownTable.Error() {
+		t.Fatalf("got %v, %v", outputs, err)
+	}
+}
