@@ -21,10 +21,7 @@ const removeQuotes = "remove the quotation marks around values: a Java propertie
 
 // addProperties adds the connector that a properties file defines, if any.
 func (f *file) addProperties(entries []entry) {
-	props := property.Map{}
-	for _, e := range entries {
-		props[e.name] = e.value
-	}
+	props := entryMap(entries)
 	if props["connector.class"] == "" && slices.ContainsFunc(entries, identifiesServer) {
 		f.addServer(entries)
 		return
@@ -42,6 +39,27 @@ func (f *file) addProperties(entries []entry) {
 	}
 	f.add(name, props)
 	f.found[len(f.found)-1].Repeated = repeatedNames(entries)
+}
+
+// ReadProperties reads a Java properties file. The last value of a repeated name is used.
+func ReadProperties(path string) (property.Map, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := parseProperties(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return entryMap(entries), nil
+}
+
+func entryMap(entries []entry) property.Map {
+	props := property.Map{}
+	for _, e := range entries {
+		props[e.name] = e.value
+	}
+	return props
 }
 
 // entry is one property of a Java properties file.

@@ -84,12 +84,6 @@ func (c checker) program(name string) func([]string) error {
 		return c.localPaths
 	case "apt-get", "install", "kcat", "rpm", "sed", "systemctl", "systemd-sysusers", "tar": // internal/suite/packaging runs them
 		return syntaxOnly
-	case "on_connect", "on_cdcd": // functions of docs/guides/moving.md that take a method and a path
-		return func(args []string) error { return c.route(args[0], args[1]) }
-	case "request", "require", "wait_for", "stop_connector", "resume_connector", "create_stopped", "read_offset", "1": // internal/suite/rest runs them; 1 is "$1"
-		return syntaxOnly
-	case ":", "return", "seq", "set", "shift", "umask":
-		return syntaxOnly
 	case "cat", "cd", "echo", "git", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
 		return syntaxOnly
 	}

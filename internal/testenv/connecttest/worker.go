@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,6 +35,8 @@ type Config struct {
 	Tracing bool
 	// JVM replaces the default JVM options, which favor a small heap and a fast startup.
 	JVM []string
+	// Properties override the worker's settings.
+	Properties map[string]string
 }
 
 // Worker is a Kafka Connect worker that runs until the test ends.
@@ -195,7 +198,7 @@ func (w *Worker) logFile() string { return filepath.Join(w.dir.Path, "log") }
 // workerProperties returns the worker's configuration. Its internal topics have one replica.
 func (w *Worker) workerProperties(kafka *kafkatest.Cluster) string {
 	group := fmt.Sprintf("connect-%d", w.port.Number)
-	return kafkatest.Format(map[string]string{
+	props := map[string]string{
 		"bootstrap.servers":                 kafka.Bootstrap(),
 		"group.id":                          group,
 		"listeners":                         "http://" + w.port.Addr(),
@@ -214,7 +217,9 @@ func (w *Worker) workerProperties(kafka *kafkatest.Cluster) string {
 		"offset.flush.interval.ms":          "1000",
 		"scheduled.rebalance.max.delay.ms":  "0",
 		"exactly.once.source.support":       "disabled",
-	})
+	}
+	maps.Copy(props, w.config.Properties)
+	return kafkatest.Format(props)
 }
 
 // PID is the worker's process id.

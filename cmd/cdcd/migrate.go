@@ -1,0 +1,161 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cdcd/cluster"
+	"cdcd/connector/configfile"
+	"cdcd/connector/property"
+	"cdcd/daemon"
+	"cdcd/event"
+	"cdcd/internal/migrate"
+)
+
+const migrateHelp = `Move Debezium's MySQL and MariaDB connectors from Kafka Connect to cdcd, or back.
+Run it on a cdcd node. Without names, it selects all such connectors.
+
+By default it prints what carries over, what differs and what blocks the move, and
+changes nothing. With --apply it stops each connector and continues it on the other
+side, at the same offset and on the same topics. If a step fails before the new side
+can publish, the old side is resumed. After an interruption, run it again.
+
+The exit code is 0 if all connectors can move or have moved, 1 if one is blocked or
+a step failed, and 2 if the command line is invalid.`
+
+func migrateCommand() *cobra.Command {
+	var f migrateFlags
+	cmd := &cobra.Command{
+		Use:   "migrate {--from URL | --to URL} [NAME...]",
+		Short: "Move connectors from Debezium, or back",
+		Long:  migrateHelp,
+		Example: `  cdcd migrate --from http://connect.example:8083
+  cdcd migrate --from http://connect.example:8083 --worker connect-distributed.properties --apply shop
+  cdcd migrate --to http://connect.example:8083 --apply shop`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, names []string) error {
+			m, err := f.newMigration(cmd)
+			if err != nil {
+				return usageError{err}
+			}
+			err = m.Run(cmd.Context(), names)
+			if err != nil && cmd.Context().Err() != nil {
+				return exitError{fmt.Errorf("interrupted: %w", err), 1}
+			}
+			return err
+		},
+	}
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	flags := cmd.Flags()
+	flags.StringVar(&f.from, "from", "", "URL of the Kafka Connect cluster to move from")
+	flags.StringVar(&f.to, "to", "", "URL of the Kafka Connect cluster to move to")
+	flags.BoolVar(&f.apply, "apply", false, "move the connectors")
+	flags.StringVar(&f.worker, "worker", "", "properties file of the Kafka Connect worker, for connectors that name no converters")
+	flags.StringArrayVar(&f.set, "set", nil, "set a property on the new side, as NAME=VALUE; NAME= removes it; repeatable")
+	flags.DurationVar(&f.timeout, "timeout", 5*time.Minute, "time limit for each request and each wait")
+	flags.StringVar(&f.auth, "connect-auth", "", "USER:PASSWORD for Kafka Connect, or a reference such as '${env:NAME}'")
+	flags.StringVar(&f.ca, "connect-ca", "", "PEM file with the CA of Kafka Connect's certificate (default: the system's CAs)")
+	flags.StringVar(&f.cert, "connect-cert", "", "PEM file with a client certificate and its key for Kafka Connect")
+	addConfigFlag(flags, &f.node.config)
+	f.node.register(cmd)
+	return cmd
+}
+
+func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, error) {
+	m := &migrate.Migration{ToDebezium: f.to != "", Apply: f.apply, Timeout: f.timeout, Report: newMigrationReport(cmd.OutOrStdout())}
+	if err := f.parse(m); err != nil {
+		return nil, err
+	}
+	connect, publicURL, err := f.newConnectClient()
+	if err != nil {
+		return nil, err
+	}
+	m.ReverseCommand = f.reverseCommand(cmd.Flags(), publicURL)
+	settings, err := settingsFor(f.node.config)
+	if err != nil {
+		return nil, err
+	}
+	node, err := f.node.newClient()
+	if err != nil {
+		return nil, err
+	}
+	node.noTimeout = true
+	m.Connect, m.Cdcd, m.Worker, m.Brokers = connect.do, node.do, settings.Config.ConnectorWorker(), settings.Kafka.Brokers
+	m.State = func(ctx context.Context, name string) (event.State, error) {
+		return fetchConnectorState(ctx, settings.Config, name)
+	}
+	m.Check = func(ctx context.Context, name string, props property.Map) error {
+		ctx, cancel := context.WithTimeout(ctx, f.timeout)
+		defer cancel()
+		c := configfile.Connector{Name: name, Config: props}
+		if m.ToDebezium {
+			return connect.validateConnector(ctx, c)
+		}
+		return errors.Join(node.validateConnector(ctx, c), checkForMigration(ctx, m, settings, c))
+	}
+	return m, nil
+}
+
+func fetchConnectorState(ctx context.Context, cfg daemon.Config, name string) (event.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
+	defer cancel()
+	client, err := cluster.Dial(ctx, cfg.ClusterConfig())
+	if err != nil {
+		return event.State{}, err
+	}
+	defer client.Close()
+	stored, err := client.Store(name).Load(ctx)
+	return stored.Offset, err
+}
+
+// checkForMigration runs cdcd check --connect. It reports the warnings and returns the errors.
+func checkForMigration(ctx context.Context, m *migrate.Migration, s daemon.Settings, c configfile.Connector) error {
+	if s.Config.PinDestination(c.Config)["cdcd.sink.type"] == "pulsar" {
+		return errors.New("cdcd would write to Pulsar, not to the connector's Kafka topics; configure Kafka in cdcd.yaml")
+	}
+	result := checkConnector(m.Worker, c)
+	errs := []error{result.checkServers(ctx, s)}
+	for _, text := range result.Errors {
+		errs = append(errs, errors.New(text))
+	}
+	for _, text := range result.Differences {
+		m.Report(c.Name, migrate.Differs, text)
+	}
+	for _, text := range result.Warnings {
+		m.Report(c.Name, migrate.Warning, text)
+	}
+	for _, found := range result.Findings {
+		text := fmt.Sprintf("%s: %s", found.Part, found.Text)
+		if found.Fix != "" {
+			text += "; fix: " + found.Fix
+		}
+		switch found.Level {
+		case levelError:
+			errs = append(errs, errors.New(text))
+		case levelWarning:
+			m.Report(c.Name, migrate.Warning, text)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// newMigrationReport prints each distinct line once, below the name of its connector.
+func newMigrationReport(w io.Writer) func(name string, kind migrate.Kind, text string) {
+	printf, current, printed := printfTo(w), "", map[string]bool{}
+	return func(name string, kind migrate.Kind, text string) {
+		if name != current {
+			current = name
+			clear(printed)
+			printf("%s\n", name)
+		}
+		if !printed[text] {
+			printed[text] = true
+			printf("  %-10s  %s\n", kind, text)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package migrate
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/binlog"
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// database is a connection to a connector's server.
+type database struct {
+	*source.Server
+
+	config config.Config
+	login  source.Config
+}
+
+func dialDatabase(ctx context.Context, cfg config.Config) (*database, error) {
+	login, err := cfg.Source().Choose(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	server, err := source.Dial(ctx, login)
+	if err != nil {
+		return nil, err
+	}
+	return &database{server, cfg, login}, nil
+}
+
+// lock excludes other moves of the connector until the connection closes. Some Galera versions do
+// not support it.
+func (d *database) lock(ctx context.Context) (supported bool, err error) {
+	name := fmt.Sprintf("cdcd-migrate-%.16x", sha256.Sum256([]byte(d.config.Name)))
+	rows, err := d.Query(ctx, "SELECT 1 FROM DUAL WHERE GET_LOCK('"+name+"', 2)")
+	if source.HasCode(err, mysql.ER_NOT_SUPPORTED_YET, mysql.ER_UNKNOWN_ERROR) {
+		return false, nil
+	}
+	if err == nil && len(rows) == 0 {
+		err = fmt.Errorf("another cdcd migrate is moving this connector and holds the lock %s on %s; wait for it", name, d.login.Address())
+	}
+	return true, err
+}
+
+// backlog summarizes the binlog between an offset and its current end.
+type backlog struct {
+	end      event.Position
+	last     *event.Txn // the last transaction that changes a captured table, or nil
+	repeated *event.Txn // the transaction that the offset points into, or nil
+	// repeatedEnd is the position of the next transaction, or of the end of the binlog.
+	repeatedEnd event.Position
+	ddl         string // describes the first statement that may change a table definition
+	resolvesXA  bool   // an XA transaction was prepared before the offset and ends after it
+}
+
+func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err error) {
+	start, err := source.Locate(ctx, d.login, from.String())
+	if err != nil {
+		return b, err
+	}
+	info, err := d.Inspect(ctx)
+	if err != nil {
+		return b, err
+	}
+	cfg := d.BinlogConfig(d.login, info)
+	cfg.Start, cfg.Capture, cfg.Sources = start, d.config.Filter.Table, d.config.Sources.Published()
+	b.end, b.repeatedEnd = info.Position, info.Position
+	groups, prepared := 0, map[string]bool{}
+	_, err = binlog.SurveyFrom(ctx, cfg, b.end, func(g *binlog.Group) error {
+		switch groups++; {
+		case groups == 1 && (from.Row > 0 || from.Event > 1 || g.Txn.File == from.File && g.Txn.Pos < from.Pos):
+			b.repeated = new(*g.Txn)
+		case groups == 2:
+			b.repeatedEnd = event.Position{File: g.Txn.File, Offset: g.Txn.Pos}
+		}
+		if len(g.Tables) > 0 {
+			b.last = new(*g.Txn)
+		}
+		for _, ddl := range g.DDL {
+			if b.ddl == "" && schema.TouchesAny(ddl, info.Flavor.Dialect()) {
+				b.ddl = schema.Describe(ddl, info.Flavor.Dialect()) + " at " + g.Txn.ID()
+			}
+		}
+		prepared[g.Prepares] = true
+		b.resolvesXA = b.resolvesXA || g.Resolves != "" && !prepared[g.Resolves]
+		delete(prepared, g.Resolves)
+		return nil
+	})
+	if err != nil {
+		return b, fmt.Errorf("read the binlog after %s: %w", from, err)
+	}
+	return b, nil
+}
+
+// countPrepared returns the number of prepared XA transactions, if the account may list them.
+func (d *database) countPrepared(ctx context.Context) (n int, allowed bool, err error) {
+	rows, err := d.Query(ctx, "XA RECOVER")
+	if _, denied := errors.AsType[*mysql.MyError](err); denied {
+		return 0, false, nil
+	}
+	return len(rows), true, err
+}
+
+func (b backlog) describeDuplicates() string {
+	if b.repeated == nil {
+		return "none"
+	}
+	text := fmt.Sprintf("one transaction, from %s:%d to %s:%d", b.repeated.File, b.repeated.Pos, b.repeatedEnd.File, b.repeatedEnd.Offset)
+	if b.repeated.GTID != "" {
+		text += ", with the GTID " + b.repeated.GTID
+	}
+	return text
+}

@@ -1,0 +1,164 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"cdcd/connector/config"
+	"cdcd/connector/property"
+	"cdcd/event"
+)
+
+// Kind classifies a line of the report.
+type Kind string
+
+// The kinds of report lines.
+const (
+	Carries    Kind = "carries"
+	Differs    Kind = "differs"
+	Warning    Kind = "warning"
+	Blocks     Kind = "blocks"
+	Skipped    Kind = "skipped"
+	Step       Kind = "step"
+	Duplicates Kind = "duplicates"
+	Result     Kind = "result"
+)
+
+// Migration describes the move of connectors between a Kafka Connect cluster and a cdcd cluster.
+type Migration struct {
+	Connect, Cdcd API
+	ToDebezium    bool
+	Apply         bool          // if false, nothing is changed
+	Timeout       time.Duration // limits each request and each wait
+	Set           property.Map  // overrides the target's properties; an empty value removes one
+	ConnectWorker property.Map  // the Kafka Connect worker's properties, or nil if unknown
+
+	Worker  config.Worker // cdcd's connector defaults
+	Brokers []string      // cdcd's Kafka brokers
+
+	// State returns the state that cdcd stores for a connector.
+	State func(ctx context.Context, name string) (event.State, error)
+	// Check validates a configuration for the target. The error lists the problems.
+	Check func(ctx context.Context, name string, props property.Map) error
+	// Report prints a line about a connector.
+	Report func(name string, kind Kind, text string)
+	// ReverseCommand returns the command line that moves a connector in the other direction.
+	ReverseCommand func(name string) string
+}
+
+// direction contains the steps that depend on the target.
+type direction interface {
+	// convert changes the source's configuration into the target's final one.
+	convert(props property.Map) error
+	// disableStreaming changes a final configuration into a loading one.
+	disableStreaming(props property.Map)
+	// hasLoaded reports whether the target has stored the table definitions.
+	hasLoaded(ctx context.Context) (bool, error)
+	// finishLoading prepares the stopped target to stream from the offset.
+	finishLoading(ctx context.Context, at offset) error
+	// hasPublished reports whether the target's offset has reached a transaction.
+	hasPublished(at offset, txn *event.Txn) (bool, error)
+}
+
+// move is the migration of one connector.
+type move struct {
+	*Migration
+
+	direction                direction
+	source, target           *side
+	connect, cdcd            *side // the same two sides
+	connectRelease, debezium release
+	prefix                   string       // topic.prefix
+	config                   property.Map // the target's final configuration
+	db                       *database
+	exclusive                bool // both sides were observed under the lock
+}
+
+func (g *Migration) newMove(name string) *move {
+	m := &move{
+		Migration: g,
+		connect:   &side{client: client{"Kafka Connect", g.Connect, g.Timeout}, name: name},
+		cdcd:      &side{client: client{"cdcd", g.Cdcd, g.Timeout}, name: name},
+	}
+	m.direction, m.source, m.target = toCdcd{m}, m.connect, m.cdcd
+	if g.ToDebezium {
+		m.direction, m.source, m.target = toDebezium{m}, m.cdcd, m.connect
+	}
+	return m
+}
+
+// Run checks or moves the named connectors in turn, or all MySQL and MariaDB connectors if there
+// are no names. It continues after a blocked connector, but not after a failed move.
+func (g *Migration) Run(ctx context.Context, names []string) (err error) {
+	if len(names) == 0 {
+		if names, err = g.listSupported(ctx); err != nil {
+			return err
+		}
+	}
+	blocked := 0
+	for _, name := range names {
+		isBlocked, err := g.newMove(name).run(ctx)
+		if err != nil {
+			return fmt.Errorf("connector %s: %w", name, err)
+		}
+		if isBlocked {
+			blocked++
+		}
+	}
+	if blocked > 0 {
+		return fmt.Errorf("%d of %d connectors cannot move", blocked, len(names))
+	}
+	return nil
+}
+
+func (g *Migration) listSupported(ctx context.Context) (names []string, err error) {
+	source := g.newMove("").source
+	all, err := source.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if err := checkClass(all[name].Info.Config); err != nil {
+			g.Report(name, Skipped, err.Error())
+		} else {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil, fmt.Errorf("%s has no MySQL or MariaDB connector", source.label)
+	}
+	return names, nil
+}
+
+func (m *move) note(kind Kind, format string, args ...any) {
+	m.Report(m.source.name, kind, fmt.Sprintf(format, args...))
+}
+
+func (m *move) run(ctx context.Context) (blocked bool, err error) {
+	next, err := m.plan(ctx)
+	if m.db != nil {
+		defer m.db.Close()
+	}
+	switch {
+	case err != nil:
+		for line := range strings.Lines(err.Error()) {
+			m.note(Blocks, "%s", strings.TrimSpace(line))
+		}
+		if m.exclusive && m.target.isLoading() && !m.source.mayPublish() { // an interrupted move has stopped the source
+			return true, errors.Join(ctx.Err(), m.rollBack(ctx, m.originalState()))
+		}
+		return true, ctx.Err()
+	case m.Apply:
+		return false, m.apply(ctx, next)
+	case next == catchUpStage:
+		m.note(Result, "already moved to %s", m.target.label)
+	default:
+		m.note(Result, "can move to %s; add --apply to move it", m.target.label)
+	}
+	return false, nil
+}

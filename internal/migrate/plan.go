@@ -1,0 +1,281 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"cdcd/connector/property"
+	"cdcd/event"
+)
+
+// stage is the point at which a move begins or continues.
+type stage int
+
+const (
+	loadStage stage = iota
+	resumeStage
+	catchUpStage
+)
+
+// plan reports the differences and returns the next stage, or the reasons that block the move. It
+// changes neither side.
+func (m *move) plan(ctx context.Context) (stage, error) {
+	for _, step := range []func(context.Context) error{m.observe, m.inspectClusters, m.convertConfig, m.openDatabase, m.checkStates} {
+		if err := step(ctx); err != nil {
+			return 0, err
+		}
+	}
+	if m.target.mayPublish() {
+		return catchUpStage, nil
+	}
+	at, err := m.source.readOffset(ctx, m.prefix)
+	if err != nil {
+		return 0, err
+	}
+	if m.isReadyToResume(at) {
+		return resumeStage, nil
+	}
+	m.reportSource()
+	if err := m.checkTargetOffset(ctx, at); err != nil {
+		return 0, err
+	}
+	if _, err = m.checkOffset(ctx, at); err == nil {
+		m.note(Carries, "the offset, currently %s", at)
+	}
+	return loadStage, errors.Join(err, redactError(m.Check(ctx, m.target.name, m.config), m.config))
+}
+
+func (m *move) observe(ctx context.Context) error {
+	if err := errors.Join(m.source.observe(ctx), m.target.observe(ctx)); err != nil {
+		return err
+	}
+	switch m.prefix = property.TopicPrefix(m.source.config); {
+	case m.source.config == nil:
+		return fmt.Errorf("%s has no connector with this name", m.source.label)
+	case m.source.isLoading():
+		return fmt.Errorf("the move to %s is unfinished and has published nothing; finish it, or resume the connector on %s", m.source.label, m.target.label)
+	}
+	return checkClass(m.source.config)
+}
+
+// inspectClusters reads the versions, and checks that both sides write to one Kafka cluster.
+func (m *move) inspectClusters(ctx context.Context) error {
+	var connect, cdcd serverInfo
+	var plugins []struct{ Class, Version string }
+	if err := errors.Join(
+		m.connect.call(ctx, http.MethodGet, "/", nil, &connect),
+		m.cdcd.call(ctx, http.MethodGet, "/", nil, &cdcd),
+		m.connect.call(ctx, http.MethodGet, "/connector-plugins", nil, &plugins),
+	); err != nil {
+		return err
+	}
+	m.connectRelease = parseRelease(connect.Version)
+	for _, p := range plugins {
+		if r := parseRelease(p.Version); connectorType(p.Class) == connectorType(m.source.config["connector.class"]) && r.atLeast(m.debezium[0], m.debezium[1]) {
+			m.debezium = r
+		}
+	}
+	m.debezium = cmp.Or(parseRelease(m.source.config["connector.plugin.version"]), m.debezium)
+	if !m.ToDebezium {
+		m.debezium = cmp.Or(parseRelease(m.connect.status.Connector.Version), m.debezium)
+	}
+	const brokers = "producer.override.bootstrap.servers"
+	if connect.Kafka != "" && cdcd.Kafka != "" && connect.Kafka != cdcd.Kafka && m.source.config[brokers]+m.Set[brokers] == "" {
+		return fmt.Errorf("cdcd uses the Kafka cluster %s, but Kafka Connect uses %s; correct the brokers in cdcd.yaml, or pass --set %s=BROKERS", cdcd.Kafka, connect.Kafka, brokers)
+	}
+	return nil
+}
+
+func (m *move) convertConfig(context.Context) error {
+	m.config = maps.Clone(m.source.config)
+	for name, value := range m.Set {
+		if m.config[name] = value; value == "" {
+			delete(m.config, name)
+		}
+	}
+	if property.TopicPrefix(m.config) != m.prefix {
+		return errors.New("--set cannot change topic.prefix, because the offset belongs to it")
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.config)) {
+		if value := m.config[name]; len(value) >= len(mask) && strings.Trim(value, "*") == "" && !strings.HasSuffix(name, ".replacement") || value == "[hidden]" {
+			return fmt.Errorf("%s masks %s; use an administrator's credentials, or pass the value with --set", m.source.label, property.PublicName(name))
+		}
+	}
+	if strings.Contains(strings.ToLower(m.config[snapshotMode]), "recovery") {
+		m.config[snapshotMode] = "no_data" // recovery would reload the definitions at every start
+	}
+	if err := m.direction.convert(m.config); err != nil {
+		return err
+	}
+	public := property.Mask(m.config)
+	m.note(Carries, "the topics with the prefix %s, keys from %s and values from %s", m.prefix, simpleName(public[keyConverter]), simpleName(public[valueConverter]))
+	for _, name := range property.Changes(m.source.config, m.config) {
+		if value, set := public[name]; set {
+			m.note(Differs, "sets %s=%s", name, value)
+		} else if name != offsetProperty {
+			m.note(Differs, "removes %s", name)
+		}
+	}
+	return nil
+}
+
+// openDatabase logs in with cdcd's configuration. For a real move it also takes the lock.
+func (m *move) openDatabase(ctx context.Context) error {
+	props := m.config
+	if m.ToDebezium {
+		props = m.source.config
+	}
+	cfg, _, err := m.Worker.ParseConfig(m.source.name, props)
+	if err != nil {
+		return cmp.Or(errors.Unwrap(err), err)
+	}
+	if !cfg.Snapshot.Streams() {
+		return errors.New("this snapshot.mode does not stream, so there is no position to move")
+	}
+	if m.db, err = dialDatabase(ctx, cfg); err != nil || !m.Apply {
+		return err
+	}
+	supported, err := m.db.lock(ctx)
+	if err != nil {
+		return err
+	}
+	if !supported {
+		m.note(Warning, "the server does not support GET_LOCK; do not run another cdcd migrate for this connector")
+	}
+	err = m.observeAgain(ctx) // another move may have ended meanwhile
+	m.exclusive = err == nil
+	return err
+}
+
+func (m *move) observeAgain(ctx context.Context) error {
+	before := m.source.config
+	err := m.observe(ctx)
+	if err == nil && !maps.Equal(before, m.source.config) {
+		err = fmt.Errorf("the configuration on %s has changed; run the command again", m.source.label)
+	}
+	return err
+}
+
+func (m *move) checkStates(ctx context.Context) error {
+	switch {
+	case m.target.config != nil && property.TopicPrefix(m.target.config) != m.prefix:
+		return fmt.Errorf("%s has a connector with this name and another topic.prefix; delete or rename it", m.target.label)
+	case m.target.mayPublish() && m.source.mayPublish():
+		return errors.New("the connector is stopped on neither side, which can duplicate every change; stop one of them")
+	case m.target.mayPublish() && m.target.status.Connector.State == paused:
+		return fmt.Errorf("the connector is already on %s, but paused; resume it there", m.target.label)
+	}
+	all, err := m.target.list(ctx)
+	for name, other := range all {
+		const id = "database.server.id"
+		if name != m.target.name && !other.Status.isStopped() && property.TopicPrefix(other.Info.Config) == m.prefix && other.Info.Config[id] == m.config[id] {
+			return fmt.Errorf("connector %s on %s has the same topic.prefix and %s; stop it", name, m.target.label, id)
+		}
+	}
+	return err
+}
+
+// isReadyToResume reports whether an earlier run has prepared Debezium for this offset. That run
+// may have resumed it, because Kafka Connect's status lags, so the offset must not be set again.
+func (m *move) isReadyToResume(at offset) bool {
+	want := maps.Clone(m.config)
+	want[offsetProperty], want[historyTopic] = at.String(), m.target.config[historyTopic]
+	return m.source.status.isStopped() && maps.Equal(m.target.config, want)
+}
+
+// reportSource reports how the current states and settings affect the move.
+func (m *move) reportSource() {
+	if state := m.originalState(); state != running {
+		m.note(Warning, "the connector is %s on %s, and will run after the move", strings.ToLower(state), m.source.label)
+	}
+	if m.source.status.hasFailed() {
+		m.note(Duplicates, "the task on %s has failed; any records that it published after its last offset are repeated", m.source.label)
+	}
+	if m.db.config.Snapshot.Copies(true, false) {
+		m.note(Duplicates, "this snapshot.mode takes a snapshot at every start, including the move; to avoid it, pass --set snapshot.mode=initial")
+	}
+	if strings.Contains(m.config["signal.enabled.channels"], "kafka") {
+		m.note(Warning, "the position in the signal topic does not move, so old signals may run again; pass --set signal.kafka.topic=NEW_TOPIC")
+	}
+	if changed := property.Changes(m.target.config, m.config); m.target.config != nil && !m.target.isLoading() && len(changed) > 0 {
+		m.note(Differs, "replaces the stopped connector on %s, which differs in %s", m.target.label, strings.Join(changed, ", "))
+	}
+}
+
+// checkTargetOffset refuses to rewind a stopped target that ran after the source.
+func (m *move) checkTargetOffset(ctx context.Context, at offset) error {
+	if at.isZero() || m.target.config == nil || m.target.isLoading() {
+		return nil
+	}
+	other, err := m.target.readOffset(ctx, m.prefix)
+	if err != nil || other.isZero() {
+		return err
+	}
+	if covered, err := at.covers(other, m.db.config.Flavor); covered || err != nil {
+		return err
+	}
+	return fmt.Errorf("the stopped connector on %s has a later offset, %s; resume it instead of the one on %s, or delete it to publish those changes again", m.target.label, other, m.source.label)
+}
+
+const (
+	snapshotProblem = "a snapshot is unfinished; let it finish, or stop an incremental one and request it again after the move"
+	xaProblem       = "an XA transaction is prepared; retry after its commit or rollback, and after the connector has published a later change"
+)
+
+// checkOffset returns an error unless the target can continue at the source's offset with table
+// definitions that it has read since then.
+func (m *move) checkOffset(ctx context.Context, at offset) (b backlog, err error) {
+	switch {
+	case at.isZero():
+		return b, fmt.Errorf("the connector has no offset on %s; wait until it has published a change and committed its offset", m.source.label)
+	case at.inSnapshot():
+		return b, errors.New(snapshotProblem)
+	case m.ToDebezium:
+		if err := m.checkStoredState(ctx); err != nil {
+			return b, err
+		}
+	}
+	// In this order, a transaction that was prepared at the offset appears in one of the results.
+	prepared, allowed, err := m.db.countPrepared(ctx)
+	if err != nil {
+		return b, err
+	}
+	if !allowed && !m.ToDebezium {
+		m.note(Warning, "cannot list prepared XA transactions; if you use XA, grant XA_RECOVER_ADMIN")
+	}
+	switch b, err = m.db.readBacklog(ctx, at); {
+	case err != nil:
+		return b, err
+	case prepared > 0 || b.resolvesXA:
+		return b, errors.New(xaProblem)
+	case b.ddl != "":
+		return b, fmt.Errorf("%s follows the offset, so older rows could get wrong column names; retry after %s has published a later row change and committed its offset", b.ddl, m.source.label)
+	}
+	return b, nil
+}
+
+// checkStoredState checks the parts of cdcd's state that an offset cannot express.
+func (m *move) checkStoredState(ctx context.Context) error {
+	state, err := m.State(ctx, m.source.name)
+	signals := cmp.Or(state.Signals, &event.Signals{})
+	switch {
+	case err != nil:
+		return err
+	case len(signals.Tables)+len(signals.Blocking)+len(signals.Backfill) > 0, state.Snapshot != nil && len(state.Snapshot.Views) > 1:
+		return errors.New(snapshotProblem)
+	case len(state.Position.Prepared) > 0:
+		return errors.New(xaProblem)
+	case state.Split != nil:
+		return errors.New("a large transaction is partly published; let it finish")
+	}
+	if cmp.Or(m.db.config.Keys, state.Keys, event.LegacyKeys) == event.LegacyKeys {
+		m.note(Differs, `the connector encodes keys like cdcd 0.2; "cdcd check" lists the settings with which Debezium's differ`)
+	}
+	return nil
+}

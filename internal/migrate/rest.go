@@ -1,0 +1,221 @@
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"cdcd/api/connect"
+	"cdcd/connector/property"
+	"cdcd/retry"
+)
+
+// API sends a request to a Kafka Connect REST API, and returns the response body. If the server
+// responds with an error message, the error wraps a [connect.Problem].
+type API func(ctx context.Context, method, path string, body any) ([]byte, error)
+
+// Kafka Connect's states of connectors and tasks.
+const (
+	running = "RUNNING"
+	paused  = "PAUSED"
+	stopped = "STOPPED"
+	failed  = "FAILED"
+)
+
+const (
+	pollInterval = 100 * time.Millisecond
+	// failureGrace is how long a task may report FAILED. cdcd reports it while it waits to retry.
+	failureGrace = 10 * time.Second
+)
+
+// client calls one side's REST API.
+type client struct {
+	label   string // "cdcd" or "Kafka Connect"
+	api     API
+	timeout time.Duration
+}
+
+// call decodes the response into result, unless that is nil. It retries during a rebalance.
+func (c client) call(ctx context.Context, method, path string, body, result any) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	for {
+		text, err := c.api(ctx, method, path, body)
+		switch {
+		case isRebalancing(err) && retry.Sleep(ctx, pollInterval) == nil:
+		case err != nil || result == nil:
+			return err
+		case json.Unmarshal(text, result) != nil:
+			return fmt.Errorf("cannot parse the response of %s to %s %s; check the URL", c.label, method, path)
+		default:
+			return nil
+		}
+	}
+}
+
+func isRebalancing(err error) bool {
+	p, ok := errors.AsType[*connect.Problem](err)
+	return ok && (p.Code == http.StatusConflict && !strings.Contains(p.Message, "already exists") ||
+		p.Code == http.StatusServiceUnavailable ||
+		p.Code == http.StatusInternalServerError && strings.Contains(p.Message, "rebalance"))
+}
+
+func hasCode(err error, code int) bool {
+	p, ok := errors.AsType[*connect.Problem](err)
+	return ok && p.Code == code
+}
+
+// serverInfo is the response to GET /.
+type serverInfo struct {
+	Version string
+	Kafka   string `json:"kafka_cluster_id"`
+}
+
+// listEntry is one connector in the response to GET /connectors.
+type listEntry struct {
+	Info   struct{ Config property.Map }
+	Status status
+}
+
+func (c client) list(ctx context.Context) (all map[string]listEntry, err error) {
+	err = c.call(ctx, http.MethodGet, "/connectors?expand=info&expand=status", nil, &all)
+	return all, err
+}
+
+type status struct {
+	Connector struct{ State, Version string }
+	Tasks     []struct{ State, Trace string }
+}
+
+// isStopped reports whether the task has ended too. Only then is the offset final.
+func (s status) isStopped() bool { return s.Connector.State == stopped && len(s.Tasks) == 0 }
+
+func (s status) hasTask(state string) bool { return len(s.Tasks) > 0 && s.Tasks[0].State == state }
+
+func (s status) hasFailed() bool { return s.Connector.State == failed || s.hasTask(failed) }
+
+// side is a connector on Kafka Connect or on cdcd.
+type side struct {
+	client
+
+	name string
+
+	// The results of the last call of observe. config is nil if the connector does not exist.
+	config property.Map
+	status status
+}
+
+func (s *side) path(resource string) string {
+	return "/connectors/" + url.PathEscape(s.name) + "/" + resource
+}
+
+// isLoading reports whether the connector had a loading configuration when it was observed.
+func (s *side) isLoading() bool { return s.config[sourceStateProperty] != "" }
+
+// mayPublish reports whether the connector was running or paused with a final configuration.
+func (s *side) mayPublish() bool {
+	return s.config != nil && !s.isLoading() && s.status.Connector.State != stopped
+}
+
+func (s *side) observe(ctx context.Context) error {
+	var config property.Map
+	err := s.call(ctx, http.MethodGet, s.path("config"), nil, &config)
+	if hasCode(err, http.StatusNotFound) {
+		s.config = nil
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.config = config
+	return s.waitFor(ctx, "report its status", func(st status) (bool, error) {
+		s.status = st
+		return true, nil
+	})
+}
+
+// waitFor polls the status until done returns true or an error. It retries failed status
+// requests, because a new connector has no status and a worker may restart.
+func (s *side) waitFor(ctx context.Context, goal string, done func(status) (bool, error)) error {
+	for deadline := time.Now().Add(s.timeout); ; {
+		var st status
+		err := s.call(ctx, http.MethodGet, s.path("status"), nil, &st)
+		if err == nil {
+			if ok, err := done(st); ok || err != nil {
+				return err
+			}
+		}
+		if time.Now().After(deadline) {
+			return errors.Join(fmt.Errorf("the connector on %s did not %s within %s (--timeout)", s.label, goal, s.timeout), err)
+		}
+		if err := retry.Sleep(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// waitForTask is like waitFor, but returns an error if the task fails. The error omits the trace,
+// in which Debezium may print rows.
+func (s *side) waitForTask(ctx context.Context, goal string, done func(status) (bool, error)) error {
+	healthy := time.Now()
+	return s.waitFor(ctx, goal, func(st status) (bool, error) {
+		if !st.hasFailed() {
+			healthy = time.Now()
+		} else if time.Since(healthy) > failureGrace {
+			return false, fmt.Errorf("the task failed before it could %s; the log of %s has the reason", goal, s.label)
+		}
+		return done(st)
+	})
+}
+
+// request sends stop, pause or resume.
+func (s *side) request(ctx context.Context, action string) error {
+	return s.call(ctx, http.MethodPut, s.path(action), nil, nil)
+}
+
+func (s *side) stop(ctx context.Context) error {
+	if err := s.request(ctx, "stop"); err != nil {
+		return err
+	}
+	return s.waitStopped(ctx)
+}
+
+func (s *side) waitStopped(ctx context.Context) error {
+	return s.waitFor(ctx, "stop", func(st status) (bool, error) { return st.isStopped(), nil })
+}
+
+// configureStopped creates a stopped connector, or stops and then updates the existing one.
+func (s *side) configureStopped(ctx context.Context, config property.Map) error {
+	if s.config != nil {
+		if err := s.stop(ctx); err != nil {
+			return err
+		}
+		return redactError(s.call(ctx, http.MethodPut, s.path("config"), config, nil), config)
+	}
+	body := map[string]any{"name": s.name, "config": config, "initial_state": stopped}
+	if err := s.call(ctx, http.MethodPost, "/connectors", body, nil); err != nil {
+		return redactError(err, config)
+	}
+	s.config = config
+	return s.waitStopped(ctx)
+}
+
+// redactError removes the secrets of config from err, because Kafka Connect quotes invalid values.
+func redactError(err error, config property.Map) error {
+	if err == nil {
+		return nil
+	}
+	text, public := err.Error(), property.Mask(config)
+	for name, value := range config {
+		text = strings.ReplaceAll(text, name, property.PublicName(name))
+		if value != "" && public[name] == mask {
+			text = strings.ReplaceAll(text, value, mask)
+		}
+	}
+	return errors.New(text)
+}

@@ -1,0 +1,86 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"cdcd/binlog"
+	"cdcd/connector/property"
+	"cdcd/event"
+)
+
+// toCdcd is the direction from Kafka Connect to cdcd.
+type toCdcd struct{ *move }
+
+func (m toCdcd) convert(props property.Map) error {
+	switch {
+	case !m.connectRelease.atLeast(3, 5):
+		return errors.New("stopping a connector and reading its offset requires Kafka Connect 3.5; upgrade it, or see the migration guide")
+	case m.debezium == release{} && m.Set[debeziumVersion] == "":
+		return errors.New("cannot determine the Debezium version; pass --set debezium.version=3.6 or 3.7")
+	}
+	if err := m.convertWorker(props); err != nil {
+		return err
+	}
+	if m.Set[debeziumVersion] == "" {
+		props[debeziumVersion] = m.debezium.recordFormat()
+	}
+	if m.debezium.atLeast(3, 7) && props[offsetProperty]+props["cdcd.tinyint.int16.columns"] == "" {
+		m.note(Warning, "if this connector first ran before Debezium 3.7, list its older TINYINT columns with --set cdcd.tinyint.int16.columns=...")
+	}
+	delete(props, offsetProperty)
+	for name, class := range props {
+		if alias, ok := strings.CutSuffix(name, ".type"); ok && simpleName(class) == "ExtractNewRecordState" && m.debezium.atLeast(3, 2) {
+			deletePrefixes(props, alias+".drop.tombstones", alias+".delete.handling.mode") // Debezium ignored them, but cdcd would not
+		}
+	}
+	if !strings.EqualFold(props["exactly.once.support"], "disabled") {
+		m.note(Warning, "cdcd writes Kafka transactions; consumers with isolation.level=read_uncommitted, the Java default, also see aborted records. Set read_committed first")
+	}
+	m.note(Differs, "alerts on Debezium's streaming metrics stop firing; the migration guide lists the replacements")
+	return nil
+}
+
+func (m toCdcd) convertWorker(props property.Map) error {
+	for _, name := range []string{keyConverter, valueConverter, headerConverter} {
+		if strings.TrimSpace(props[name]) != "" {
+			continue
+		}
+		deletePrefixes(props, name) // Kafka Connect ignored these options
+		switch {
+		case m.ConnectWorker != nil:
+		case name == headerConverter:
+			m.note(Warning, "header.converter is assumed to be Kafka Connect's default; if the worker sets it, pass --worker FILE")
+		default:
+			return errors.New(name + " comes from the Kafka Connect worker, whose settings the REST API does not show; pass --worker FILE")
+		}
+	}
+	inheritConverters(props, m.ConnectWorker)
+	if names := namesWithPrefix(m.ConnectWorker, "producer."); len(names) > 0 {
+		m.note(Differs, "these worker settings are not copied: %s; if needed, use cdcd.yaml or --set producer.override.NAME=VALUE", strings.Join(names, ", "))
+	}
+	return nil
+}
+
+func (toCdcd) disableStreaming(props property.Map) {
+	deletePrefixes(props, "notification.")
+	props[snapshotMode] = "initial_only" // takes no snapshot, because the offset is set
+}
+
+func (m toCdcd) hasLoaded(ctx context.Context) (bool, error) {
+	state, err := m.State(ctx, m.target.name)
+	return state.Schema != 0, err // setting the offset cleared it
+}
+
+func (m toCdcd) finishLoading(ctx context.Context, _ offset) error {
+	return m.target.configureStopped(ctx, m.config)
+}
+
+func (m toCdcd) hasPublished(at offset, txn *event.Txn) (bool, error) {
+	published, err := binlog.NewCover(at.position(m.db.config.Flavor))
+	if err != nil {
+		return false, err
+	}
+	return published.HasTxn(txn)
+}
