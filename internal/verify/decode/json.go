@@ -17,16 +17,14 @@ func (d *Decoder) readJSONRecord(ctx context.Context, p json.Converter, sel *sel
 	record := d.data
 	if p.Schemas || p.Registry != nil || bytes.HasPrefix(record, []byte(`{"schema":{"type":`)) {
 		if t := d.findPayload(ctx, p); t != nil {
-			v := d.readJSON(t, sel)
-			d.data = nil
-			return t, v
+			return t, d.readJSON(t, sel)
 		}
 		d.data = record
 	}
 	return d.current, d.readJSON(d.current, sel)
 }
 
-// findPayload advances to the payload of an object that consists of a schema and a payload, and
+// findPayload limits the input to the payload of an object that consists of a schema and a payload, and
 // returns its type. For any other value it returns nil.
 func (d *Decoder) findPayload(ctx context.Context, p json.Converter) (t *dataType) {
 	if !d.accept('{') {
@@ -45,13 +43,14 @@ func (d *Decoder) findPayload(ctx context.Context, p json.Converter) (t *dataTyp
 			t = d.resolveID(ctx, d.printer, id)
 		case string(name) != "payload":
 			return nil
-		case t != nil:
+		case t != nil && bytes.HasSuffix(d.data, []byte("}")):
+			d.data = bytes.TrimSpace(d.data[:len(d.data)-1])
 			return t
 		default:
 			payload = d.skipJSON()
 		}
 	}
-	if payload == nil {
+	if payload == nil || len(d.data) > 0 {
 		return nil
 	}
 	d.data = payload

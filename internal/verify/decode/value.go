@@ -5,9 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"math"
-	"math/big"
 	"strconv"
-	"strings"
 
 	"cdcd/internal/java"
 	"cdcd/sink/shape"
@@ -92,15 +90,12 @@ func (v Value) Connect(s *shape.Schema) (shape.Value, bool) {
 }
 
 func connectDecimal(text string, scale int) (shape.Value, bool) {
-	whole, fraction, _ := strings.Cut(text, ".")
-	if len(fraction) > scale {
-		return shape.Value{}, false
+	if d, ok := java.ParseDecimal(text); ok {
+		if d, exact := d.Rescale(scale); exact {
+			return shape.Raw(d.Bytes()), true
+		}
 	}
-	n, ok := new(big.Int).SetString(whole+fraction+strings.Repeat("0", scale-len(fraction)), 10)
-	if !ok {
-		return shape.Value{}, false
-	}
-	return shape.Raw(java.Decimal{Unscaled: n}.Bytes()), true
+	return shape.Value{}, false
 }
 
 func isInteger(k shape.Kind) bool { return shape.Int8 <= k && k <= shape.Int64 }

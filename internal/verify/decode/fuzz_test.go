@@ -1,0 +1,80 @@
+package decode
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"cdcd/internal/testenv/fuzztest"
+)
+
+func checkDecode(t *testing.T, d *Decoder, data []byte) {
+	t.Helper()
+	fields, err := d.Decode(t.Context(), data, nil)
+	if err != nil && !errors.Is(err, ErrUndecodable) {
+		t.Fatal(err)
+	}
+	for _, f := range fields {
+		if f.Path < 0 || !json.Valid([]byte(f.Value.String())) {
+			t.Fatalf("invalid field %v", f)
+		}
+	}
+}
+
+func FuzzRecord(f *testing.F) {
+	row := update(append(scalars(), composites()...)...)
+	decoders := []*Decoder{openOffline(f, "io.debezium.converters.CloudEventsConverter").NewDecoder(Expected, row.schema, paths("after", "op")...)}
+	seeds := []string{`{"iodebeziumop":"c","data":{"schema":{},"payload":{"after":{"big":1}}}}`}
+	for _, converter := range []string{withSchemas, lossless["numeric"], lossless["extjson"], confluentAvro, lossless["protobuf wrappers"], javaString} {
+		c := openOffline(f, converter)
+		decoders = append(decoders, c.NewDecoder(Expected, row.schema, paths("after", "op")...))
+		seeds = append(seeds, string(encode(f, c.printer, row.schema, row.value).data))
+	}
+	fuzztest.Run(f, func(t *testing.T, input string) {
+		for _, d := range decoders {
+			checkDecode(t, d, []byte(input))
+		}
+	}, seeds...)
+}
+
+func FuzzSchema(f *testing.F) {
+	row := update(composites()...)
+	records := map[*Converter][]byte{}
+	var seeds []string
+	for _, converter := range []string{confluentAvro, lossless["protobuf wrappers"], lossless["jsonschema"]} {
+		c := openOffline(f, converter)
+		records[c] = encode(f, c.printer, row.schema, row.value).data
+		seeds = append(seeds, c.offline.texts...)
+	}
+	fuzztest.Run(f, func(t *testing.T, input string) {
+		for c, data := range records {
+			c.offline.texts[len(c.offline.texts)-1] = input
+			checkDecode(t, c.NewDecoder(Expected, row.schema, paths("after")...), data)
+		}
+	}, seeds...)
+}
+
+// FuzzJSON compares skipping and reading with encoding/json.
+func FuzzJSON(f *testing.F) {
+	d := openOffline(f, schemaless).NewDecoder(Topic, nil, paths("read")...)
+	fuzztest.Run(f, func(t *testing.T, input string) {
+		var want, got any
+		if !json.Valid([]byte(input)) || json.Unmarshal([]byte("["+input+"]"), &want) != nil {
+			return
+		}
+		fields, err := d.Decode(t.Context(), []byte(`{"skip":`+input+`,"read":[`+input+`]}`), nil)
+		if err != nil {
+			if !strings.Contains(err.Error(), "out of range") && len(input) < maxDepth {
+				t.Fatal(err)
+			}
+			return
+		}
+		// encoding/json replaces invalid UTF-8 and unpaired surrogates.
+		if text := fields[0].Value.Bytes; utf8.Valid(text) && (json.Unmarshal(text, &got) != nil || !reflect.DeepEqual(got, want)) {
+			t.Fatalf("got %s", text)
+		}
+	}, `{"b":[1,-0.50,1.2E+3,true,null],"a":{"]":"\\"}}`, `"a long string \" with \ud83d\ude00 and \u00e9\n"`)
+}
