@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -139,7 +140,8 @@ func (f *fixture) awaitStreaming(name string) {
 		if c.Phase == "failed" {
 			f.t.Fatalf("%s failed: %s", name, c.Error)
 		}
-		return c.Phase == "streaming"
+		_, body := f.Post("/connectors/"+name+"/barrier", "")
+		return strings.Contains(body, `"streaming":true`)
 	})
 }
 
