@@ -146,11 +146,7 @@ func (e *Stream) finishRepair(j *repairJob) *pipeline.Repair {
 		c.stale = c.stale || c.table.ID == j.table.ID
 	}
 	stale := j.stale || len(e.signals.Blocking) > 0 || e.cfg.Current(j.table.ID) != j.table
-	out := &pipeline.Repair{Topic: j.request.Topic, FlushState: e.inbox.flush}
-	out.RowPlan = sync.OnceValues(func() (format.Plan, error) { return j.encoder.Plan(j.table) })
-	if out.DeletePlan = out.RowPlan; j.output != event.ChangeTopicOnly {
-		out.DeletePlan = sync.OnceValues(func() (format.Plan, error) { return j.encoder.ContractDeletePlan(j.table, j.output) })
-	}
+	out := &pipeline.Repair{Topic: j.request.Topic, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan), FlushState: e.inbox.flush}
 	meta, published := e.sourceMeta(), map[int]bool{}
 	for n, k := range j.request.Keys {
 		indexes := j.indexes[n]
@@ -165,6 +161,15 @@ func (e *Stream) finishRepair(j *repairJob) *pipeline.Repair {
 		out.Keys = append(out.Keys, pipeline.RepairKey{Rows: rows, Record: k.Record, Delete: j.newDelete(k.Tuples[0], meta)})
 	}
 	return out
+}
+
+func (j *repairJob) rowPlan() (format.Plan, error) { return j.encoder.Plan(j.table) }
+
+func (j *repairJob) deletePlan() (format.Plan, error) {
+	if j.output == event.ChangeTopicOnly {
+		return j.rowPlan()
+	}
+	return j.encoder.ContractDeletePlan(j.table, j.output)
 }
 
 // newDelete returns a delete whose before image contains only the key. A change topic publishes it
