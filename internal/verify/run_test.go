@@ -1,0 +1,107 @@
+package verify
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cdcd/event"
+	"cdcd/internal/repair"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// laggingDaemon fails every second barrier request, and reaches a position five requests later.
+type laggingDaemon struct {
+	Daemon
+	requests uint64
+}
+
+func (d *laggingDaemon) Barrier(_ context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error) {
+	if d.requests++; d.requests%2 == 0 {
+		return repair.BarrierResponse{}, errInterrupted
+	}
+	if r.Position.IsZero() {
+		r.Position = event.Position{File: "binlog.000001", Offset: d.requests}
+	}
+	return repair.BarrierResponse{Streaming: true, Server: "a", Position: r.Position, Reached: d.requests >= r.Position.Offset+5}, nil
+}
+
+func TestBarrier_KeepsItsPositionAcrossErrors(t *testing.T) {
+	for _, c := range []struct {
+		address string
+		timeout time.Duration
+		want    error
+	}{{"a", time.Minute, nil}, {"b", time.Minute, errServerChanged}, {"a", 30 * time.Millisecond, errInterrupted}} {
+		synctest.Test(t, func(t *testing.T) {
+			v := &verifier{Options: Options{Daemon: &laggingDaemon{}, Timeout: c.timeout}, address: c.address}
+			if err := v.barrier(t.Context()); !errors.Is(err, c.want) {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+		})
+	}
+}
+
+func TestRepairQueue_SplitsAndResends(t *testing.T) {
+	q := &repairQueue{send: func(_ context.Context, r repair.Request) (response repair.Response, err error) {
+		if body, _ := json.Marshal(r); len(body) > repair.MaxBytes || len(r.Keys) > repair.MaxKeys {
+			t.Errorf("a request has %d keys and %d bytes", len(r.Keys), len(body))
+		}
+		for i, key := range r.Keys {
+			if i >= 100 || len(key.Record.Key) == 0 {
+				response.Retry = append(response.Retry, i)
+			} else {
+				response.Deleted++
+			}
+		}
+		return response, nil
+	}}
+	for size := range 2500 {
+		check(t, q.addKey(t.Context(), repair.Request{}, repair.Key{Record: &repair.Record{Key: make([]byte, size*3/2)}}))
+	}
+	if check(t, q.flush(t.Context())); q.written != 2499 {
+		t.Errorf("wrote %d keys, want all but the one that is always skipped", q.written)
+	}
+}
+
+func TestLockWorkDir_DiscardsOldCheckpoints(t *testing.T) {
+	for _, c := range []struct {
+		hours   []time.Duration
+		restart bool
+		kept    int
+	}{{[]time.Duration{1, 30}, false, 2}, {[]time.Duration{1}, true, 0}, {[]time.Duration{7}, false, 0}, {[]time.Duration{1, 80}, false, 0}} {
+		parent := t.TempDir()
+		dir, err := lockWorkDir(parent, "shop", false)
+		check(t, err)
+		for _, age := range c.hours {
+			file := filepath.Join(dir.Name(), age.String())
+			check(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, time.Time{}, time.Now().Add(-age*time.Hour))))
+		}
+		check(t, dir.Close())
+		dir, err = lockWorkDir(parent, "shop", c.restart)
+		check(t, err)
+		if files, _ := os.ReadDir(dir.Name()); len(files) != c.kept {
+			t.Errorf("%+v: kept %v", c, files)
+		}
+		check(t, dir.Close())
+	}
+}
+
+func TestMeter_TimeLeftIgnoresResumedWork(t *testing.T) {
+	var m meter
+	m.startStep(Reading, 600, 1000)
+	m.done.Add(100)
+	if p := m.progress(m.started.Add(time.Minute)); p.Done != 700 || p.Left != 3*time.Minute {
+		t.Errorf("got %+v", p)
+	}
+}
