@@ -56,29 +56,20 @@ func (c circumstances) classify(o *observation) verdict {
 		return verdict{Duplicate, "the key is live in several encodings", false}
 	case c.snapshotting:
 		return verdict{Unknown, "a snapshot of the table is pending or running", false}
+	case len(o.live) == 1 && o.result.Outcome == compare.Outdated:
+		return verdict{Outdated, o.result.Reason, true}
+	case len(o.live) == 1 && o.result.Outcome == compare.Unknown:
+		return verdict{Unknown, o.result.Reason, true}
 	case len(o.live) == 1:
-		return classifyDifference(o)
-	case c.missingUnknown != "":
-		return verdict{Unknown, c.missingUnknown, false}
+		return verdict{Different, o.result.Reason, true}
 	case len(o.before.last) > 0:
 		return verdict{Missing, "the key's last record is a delete", true}
+	case c.missingUnknown != "":
+		return verdict{Unknown, c.missingUnknown, false}
 	case c.expired:
 		return verdict{Unknown, "retention may have deleted the key's record", true}
 	}
 	return verdict{Missing, c.missingCause, true}
-}
-
-func classifyDifference(o *observation) verdict {
-	// A repair publishes the snapshot's key, which would duplicate a streamed key that differs.
-	v := verdict{Different, o.result.Reason, o.live[0].key == o.row.snapshotKey}
-	switch o.result.Outcome {
-	case compare.Outdated:
-		v.outcome = Outdated
-	case compare.Unknown:
-		v.outcome = Unknown
-	case compare.Equal, compare.Different:
-	}
-	return v
 }
 
 // mayHaveExpired reports whether retention may have deleted records. Compaction also advances the

@@ -19,7 +19,7 @@ func TestClassify_Circumstances(t *testing.T) {
 		return o
 	}
 	live, tombstone := modelRecord(1, 1), modelRecord(1, 0)
-	present, aliased := &row{key: live.key, snapshotKey: live.key}, &row{key: live.key}
+	present := &row{}
 	for name, c := range map[string]struct {
 		facts      circumstances
 		o          *observation
@@ -34,7 +34,6 @@ func TestClassify_Circumstances(t *testing.T) {
 		"deletes are dropped":     {circumstances{extraUnknown: "x"}, observed(nil, 0, live), Unknown, false},
 		"duplicate":               {circumstances{}, observed(present, 0, live, live), Duplicate, false},
 		"placeholder":             {circumstances{}, observed(present, compare.Unknown, live), Unknown, true},
-		"streamed key":            {circumstances{}, observed(aliased, compare.Different, live), Different, false},
 	} {
 		if got := c.facts.classify(c.o); got.outcome != c.outcome || got.repairable != c.repairable {
 			t.Errorf("%s: got %+v, want %s and repairable %v", name, got, c.outcome, c.repairable)

@@ -97,9 +97,9 @@ func (m *model) verify(t *testing.T, path string, bufferBytes int) (map[int]Outc
 }
 
 func TestComparison_FindsExactlyTheFaults(t *testing.T) {
-	seeds := uint64(1000)
+	seeds := uint64(600)
 	if os.Getenv("CDCD_TEST_ALL") != "" {
-		seeds *= 30
+		seeds *= 50
 	}
 	dir := filepath.Join(t.TempDir(), "work")
 	for seed := range seeds {

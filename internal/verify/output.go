@@ -82,17 +82,22 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	if *count++; *count <= int64(r.MaxFindings) {
 		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
 	}
-	switch {
-	case !v.repairable:
-	case r.output.RepairRefusal != "" || o.lookup == nil:
-		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
-	default:
-		r.result.Repairable++
-		if r.repairs != nil {
-			return r.repairs.add(ctx, r.output, o)
-		}
+	if !v.repairable {
+		return nil
 	}
-	return nil
+	// The row can be deleted before the repair, so a record is always sent with its own key.
+	key := o.lookup
+	if len(o.live) > 0 {
+		key = r.table.lookupKey(ctx, o.live[0])
+	}
+	if r.output.RepairRefusal != "" || key == nil {
+		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
+		return nil
+	}
+	if r.result.Repairable++; r.repairs == nil {
+		return nil
+	}
+	return r.repairs.add(ctx, r.output, key, o.live)
 }
 
 func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdict) Finding {

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/internal/repair"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/rows"
 )
 
 // requestOverhead exceeds the size of a repair request without its keys.
@@ -54,8 +55,8 @@ type repairQueue struct {
 	// otherwise republish the whole table.
 	limit int64
 
-	// pending has a request for each list of columns. Extra keys are selected by the record key's
-	// columns, and other rows by the table's key.
+	// pending has a request for each list of columns. Missing rows are selected by the table's key,
+	// and the others by the columns of the record key.
 	pending     []repair.Request
 	keys, bytes int
 
@@ -63,19 +64,20 @@ type repairQueue struct {
 	refusal string
 }
 
-func (q *repairQueue) add(ctx context.Context, output *compare.Output, o *observation) error {
+// add queues a key. The connector overwrites or deletes its live records.
+func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record) error {
 	if q.limit--; q.limit < 0 {
 		return nil
 	}
 	request := repair.Request{Table: output.Table.ID, Topic: output.Topic}
-	columns, tuples := o.lookup.Values()
+	columns, tuples := key.Values()
 	for _, i := range columns {
 		request.Columns = append(request.Columns, output.Table.Columns[i].Name)
 	}
-	if o.row != nil {
+	if len(live) == 0 {
 		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
 	}
-	for _, r := range o.live {
+	for _, r := range live {
 		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}}); err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*database
 	if err != nil {
 		return nil, tableError{err}
 	}
-	t := &databaseTable{Table: table, output: output, lookupColumns: output.Table.Key, unmappable: "an extra key cannot be mapped to column values"}
+	t := &databaseTable{Table: table, output: output, lookupColumns: output.Table.Key, unmappable: "a record key cannot be mapped to column values"}
 	var keyColumns []int
 	for _, field := range output.Key {
 		if !slices.Contains(keyColumns, field.Column) {
