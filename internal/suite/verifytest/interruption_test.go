@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -18,25 +16,6 @@ func (f *fixture) workFiles(pattern string) []string {
 	files, err := filepath.Glob(filepath.Join(f.workDir, "*", pattern))
 	check(f.t, err)
 	return files
-}
-
-// startUntilCheckpoint starts cdcd verify, and returns when it has checkpointed some rows.
-func (f *fixture) startUntilCheckpoint(args ...string) *command {
-	f.t.Helper()
-	c := f.command(append(args, "--json")...)
-	check(f.t, c.Start())
-	f.Until(time.Minute, "verify has a checkpoint", func() bool { return len(f.workFiles("*-rows.checkpoint")) > 0 })
-	return c
-}
-
-// verifyAround suspends a run in the middle of a table of 1,000 rows, and calls disturb.
-func (f *fixture) verifyAround(disturb func(), args ...string) *command {
-	f.t.Helper()
-	c := f.startUntilCheckpoint(append(args, "--rows-per-second", "200")...)
-	check(f.t, c.Process.Signal(syscall.SIGSTOP))
-	disturb()
-	check(f.t, c.Process.Signal(syscall.SIGCONT))
-	return c.wait()
 }
 
 func TestInterruption_ResumesAfterKill(t *testing.T) {
@@ -47,7 +26,9 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 	f.start()
 	findings := f.damageItems()
 
-	killed := f.startUntilCheckpoint("--rows-per-second", "50", "--values")
+	killed := f.command("--rows-per-second", "50", "--values")
+	check(t, killed.Start())
+	f.Until(time.Minute, "verify has a checkpoint", func() bool { return len(f.workFiles("*-rows.checkpoint")) > 0 })
 	f.verify().want(2).wantOutput("another cdcd verify")
 	check(t, killed.Process.Kill())
 	killed.wait()
@@ -82,29 +63,64 @@ func TestInterruption_ExpiredRecordsAreUnknown(t *testing.T) {
 	f.verify("--repair", "--yes").want(0)
 }
 
-func TestInterruption_DuringTheScan(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("takes a minute; set CDCD_TEST_ALL")
+// startBlocked starts cdcd verify, and returns when its read of the table items waits for a lock
+// on the server. release runs statements under that lock, and then waits for the command.
+func (f *fixture) startBlocked(server *mysqltest.Server, args ...string) (release func(statements ...string) *command) {
+	f.t.Helper()
+	conn, err := server.DB(f.t).Conn(f.t.Context())
+	check(f.t, err)
+	ask := func(statements ...string) int {
+		rows, err := mysqltest.Ask(f.t.Context(), conn, statements...)
+		check(f.t, err)
+		return len(rows)
 	}
+	ask("USE "+f.db, "LOCK TABLES items WRITE")
+	c := f.command(append(args, "--json")...)
+	check(f.t, c.Start())
+	f.Until(time.Minute, "verify is blocked", func() bool {
+		return ask("SELECT 1 FROM information_schema.processlist WHERE state LIKE '%metadata lock'") > 0
+	})
+	return func(statements ...string) *command {
+		defer conn.Close()
+		for _, statement := range statements {
+			ask(statement)
+		}
+		_, _ = conn.ExecContext(f.t.Context(), "UNLOCK TABLES") // the server may have been killed
+		return c.wait()
+	}
+}
+
+func TestInterruption_DuringTheScan(t *testing.T) {
 	t.Parallel()
-	primary, replica := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own()), mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
+	primary := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
+	replica := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
 	replica.Follow(t, primary)
 	f := newFixture(t, setup{server: primary})
-	f.exec("CREATE TABLE items (id INT PRIMARY KEY, n INT)", "INSERT INTO items SELECT seq, 0 FROM seq_1_to_1000")
+	f.exec("CREATE TABLE items (id INT PRIMARY KEY, n INT)", "INSERT INTO items SELECT seq, 0 FROM seq_1_to_100")
 	replica.CatchUp(t, primary)
 	name := f.addConnector("a", map[string]string{"database.hostname": replica.Addr() + "," + primary.Addr(), "database.port": ""})
 	f.start()
 
-	f.verifyAround(func() { f.Kill(); f.exec("UPDATE items SET n = 1"); f.Start() }).want(0)
+	release := f.startBlocked(replica)
+	check(t, replica.Kill())
+	f.exec("UPDATE items SET n = 1")
+	release().want(0)
 
-	f.verifyAround(func() { f.Do("PUT", "/connectors/"+name+"/pause") }, "--timeout", "2s").want(2).wantOutput("paused")
+	release = f.startBlocked(primary)
+	f.Kill()
+	f.Start()
+	release("UPDATE items SET n = 2").want(0)
+
+	release = f.startBlocked(primary, "--timeout", "3s")
+	f.Do("PUT", "/connectors/"+name+"/pause")
+	f.Until(time.Minute, "the connector is paused", func() bool { return f.Part(name).Phase != "running" })
+	release("UPDATE items SET n = 3").want(2).wantOutput("timed out", "paused")
 	f.Do("PUT", "/connectors/"+name+"/resume")
 	f.awaitStreaming(name)
 	if !f.verify().want(0).results[0].Resumed {
 		t.Error("the run after the pause did not resume")
 	}
 
-	f.verifyAround(func() { check(t, replica.Kill()); f.exec("UPDATE items SET n = 2") }).want(0)
-	f.verifyAround(func() { f.exec("ALTER TABLE items ADD m INT DEFAULT 1", "UPDATE items SET n = 3 WHERE id > 1") }).want(3, "items outdated id=1")
-	f.verifyAround(func() { f.exec("DROP TABLE items") }).want(2).wantOutput("does not exist")
+	f.startBlocked(primary)("ALTER TABLE items ADD m INT DEFAULT 1", "UPDATE items SET n = 4 WHERE id > 1").want(3, "items outdated id=1")
+	f.startBlocked(primary)("DROP TABLE items").want(2).wantOutput("does not exist")
 }
