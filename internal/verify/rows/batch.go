@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"cdcd/event"
 	"cdcd/internal/largebuf"
@@ -18,9 +19,9 @@ type Batch struct {
 	def     *schema.Table
 	scanned *snapshot.ScanBatch
 
-	twoReadings      bool  // many values of some column differ in the stream
-	rare             []int // the columns to check with isRareValue
-	uuids, documents []int // the columns that streamReader converts
+	twoReadings              bool  // many values of some column differ in the stream
+	rare                     []int // the columns to check with isRareValue
+	uuids, documents, labels []int // the columns that streamReader converts
 
 	row      []event.Value
 	keys     []Key
@@ -35,6 +36,8 @@ func newBatch(def *schema.Table, binaryJSON bool) Batch {
 			b.uuids, b.twoReadings = append(b.uuids, i), true
 		case c.Type == schema.TypeJSON && binaryJSON:
 			b.documents, b.twoReadings = append(b.documents, i), true
+		case slices.ContainsFunc(c.Members, func(label string) bool { return strings.HasSuffix(label, " ") }):
+			b.labels, b.twoReadings = append(b.labels, i), true
 		case isRounded(c), c.Type == schema.TypeTimestamp && c.Scale > 0:
 			b.twoReadings = true
 		case c.Type == schema.TypeYear, c.Type == schema.TypeDate, c.Type == schema.TypeDatetime, c.Type == schema.TypeTinyInt && (c.Unsigned || c.Zerofill):
@@ -135,6 +138,13 @@ func (r *streamReader) Next(before, after []event.Value) (bool, error) {
 	}
 	for _, i := range r.batch.uuids {
 		after[i].Bytes = bytes.TrimRight(after[i].Bytes, "\x00")
+	}
+	for _, i := range r.batch.labels {
+		if v := &after[i]; v.Kind == event.String { // the stream keeps the spaces that DDL had after a label
+			var g guesses
+			g.addMembers(&r.batch.def.Columns[i], string(v.Bytes))
+			*v = g.candidates[0]
+		}
 	}
 	r.text = r.text[:0]
 	for _, i := range r.batch.documents {
