@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/topic"
+	"cdcd/offsets"
 )
 
 const verifyHelp = `Compare each table with the last committed record of each key in its Kafka
@@ -46,10 +47,11 @@ type verifier struct {
 	options             verify.Options
 
 	cmd      *cobra.Command
+	view     cluster.View // at the start of the command
 	progress stepProgress
 	answers  *answerReader
 	document verifyDocument
-	declined bool // the current connector's repair, so its printed report is final
+	declined bool // the user declined the current connector's repair, so its printed report is final
 }
 
 func verifyCommand() *cobra.Command {
@@ -158,11 +160,11 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client, args []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(clusterTimeout, v.options.Timeout))
 	defer cancel()
-	view, err := client.LeaderView(ctx)
-	if err != nil {
+	var err error
+	if v.view, err = client.LeaderView(ctx); err != nil {
 		return nil, fmt.Errorf("list the connectors: %w; the daemon must be running", err)
 	}
-	names := slices.Sorted(maps.Keys(view.Connectors))
+	names := slices.Sorted(maps.Keys(v.view.Connectors))
 	switch {
 	case len(names) == 0:
 		return nil, errors.New("the cluster has no connectors")
@@ -195,6 +197,9 @@ func (v *verifier) verifyConnector(ctx context.Context, cfg daemon.Config, clien
 	}
 	if remote.Config.SinkType != "" {
 		return nil, fmt.Errorf("it writes to %s, and cdcd verify reads only Kafka", remote.Config.SinkType)
+	}
+	if target := v.view.Connectors[name].Target; target != offsets.Running.String() {
+		return nil, fmt.Errorf("it is %s, so its topics may lack recent changes; run cdcd connectors resume %s", target, name)
 	}
 	o := v.options
 	o.Topics, err = topic.Open(ctx, topic.Config{Kafka: remote.Kafka, Store: remote.Config.Large.Store, Timeout: o.Timeout, BytesPerSecond: o.Limits.Bytes})

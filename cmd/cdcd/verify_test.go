@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cdcd/internal/verify"
+)
+
+func TestVerify_InvalidUsageIsNotADifference(t *testing.T) {
+	config := filepath.Join(t.TempDir(), "absent.yaml")
+	for line, want := range map[string]string{
+		"--unknown": "unknown flag", "--yes": "requires --repair", "--timeout 0": "positive", "--rows-per-second -1": "negative", "shop": "absent.yaml",
+	} {
+		err := run(t.Context(), append([]string{"verify", "--config", config}, strings.Fields(line)...), io.Discard, io.Discard)
+		if exitCode(err) != 2 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v and exit code %d", line, err, exitCode(err))
+		}
+	}
+}
+
+func TestVerify_ExitCodes(t *testing.T) {
+	for want, result := range map[int]verify.Result{
+		1: {Counts: verify.Counts{Extra: 1}}, 2: {Skipped: "no key"}, 3: {Counts: verify.Counts{Outdated: 1}}, 4: {Counts: verify.Counts{Unknown: 1}},
+	} {
+		var d verifyDocument
+		d.add("shop", &verify.Report{Results: []*verify.Result{&result}}, nil)
+		if err := d.conclude(nil); err == nil || exitCode(err) != want || d.ExitCode != want {
+			t.Errorf("got %v and exit code %d, want %d", err, d.ExitCode, want)
+		}
+		if err := d.conclude(context.Canceled); exitCode(err) != 2 || errors.Is(err, context.Canceled) {
+			t.Errorf("a cancellation would not exit with 2: %v", err)
+		}
+	}
+}
+
+func TestVerify_Progress(t *testing.T) {
+	var out strings.Builder
+	v := verifier{progress: stepProgress{w: &out}}
+	v.showProgress(verify.Progress{Table: "shop.t", Output: 1, Outputs: 2, Step: verify.Reading, Done: 500, Total: 2000, Left: 90 * time.Second})
+	if diff := cmp.Diff("[1/2] shop.t: reading: 500 of 2,000 (25%), 1m30s left\n", out.String()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestVerify_IdlePipeIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, w := io.Pipe()
+		defer w.Close()
+		if newAnswerReader(r).available(t.Context()) {
+			t.Error("an idle pipe was accepted")
+		}
+	})
+}
