@@ -18,7 +18,7 @@ type command struct {
 
 	t              *testing.T
 	stdout, stderr daemontest.Log
-	results        []*verify.Result // of all connectors; set by wait with --json
+	results        []*verify.Result // parsed by wait if --json is set
 }
 
 // command prepares cdcd verify with the daemon's configuration and the fixture's work directory.

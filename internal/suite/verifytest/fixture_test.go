@@ -71,7 +71,7 @@ type fixture struct {
 	kafka   *kafkatest.Cluster
 	db      string
 	workDir string
-	names   []string // of the connectors
+	names   []string // connector names
 }
 
 func newFixture(t *testing.T, s setup) *fixture {

@@ -40,7 +40,7 @@ type Client struct {
 	kafka    *kgo.Client
 	store    objectstore.Store // nil if none is configured
 	limiter  *throttle.Limiter
-	decoders sync.Pool // of *batchDecoder
+	decoders sync.Pool // contains *batchDecoder
 
 	mu      sync.Mutex
 	layouts map[string]layout // by topic name

@@ -48,7 +48,7 @@ type Info struct {
 	RetentionBytes int64         // negative if unlimited
 }
 
-// layout holds what a Fetch request needs from a topic's metadata.
+// layout holds the topic metadata for Fetch requests.
 type layout struct {
 	id      [16]byte
 	leaders []int32 // by partition

@@ -2,7 +2,6 @@ package topic
 
 import (
 	"context"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -15,8 +14,7 @@ type Header = kgo.RecordHeader
 // Record is a committed record. It is valid only during the call that receives it.
 type Record struct {
 	Partition  int32
-	Offset     int64 // of the first part, if the value has several
-	Time       time.Time
+	Offset     int64 // the first part's offset, if the value has several parts
 	Key, Value []byte
 	Headers    []Header
 	// Unresolved is the reason why a large value is unavailable. If it is set, Value is nil but
@@ -83,7 +81,7 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 		if raw == nil {
 			return err
 		}
-		r.record = Record{Partition: r.partition, Offset: raw.Offset, Time: raw.Timestamp, Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
+		r.record = Record{Partition: r.partition, Offset: raw.Offset, Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
 		switch {
 		case findHeader(raw.Headers, largevalue.IDHeader) != nil:
 			err = r.visitPart(ctx)
