@@ -20,6 +20,8 @@ func TestClassify_Circumstances(t *testing.T) {
 	}
 	live, tombstone := modelRecord(1, 1), modelRecord(1, 0)
 	present := &row{}
+	vanished := observed(present, 0, live)
+	vanished.live = nil
 	for name, c := range map[string]struct {
 		facts      circumstances
 		o          *observation
@@ -33,6 +35,7 @@ func TestClassify_Circumstances(t *testing.T) {
 		"extra during snapshot":   {circumstances{snapshotting: true}, observed(nil, 0, live), Extra, true},
 		"deletes are dropped":     {circumstances{extraUnknown: "x"}, observed(nil, 0, live), Unknown, false},
 		"duplicate":               {circumstances{}, observed(present, 0, live, live), Duplicate, false},
+		"record has vanished":     {circumstances{}, vanished, Unknown, false},
 		"placeholder":             {circumstances{}, observed(present, compare.Unknown, live), Unknown, true},
 	} {
 		if got := c.facts.classify(c.o); got.outcome != c.outcome || got.repairable != c.repairable {

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"time"
 
@@ -82,7 +83,10 @@ func (c *comparison) readToEnd(ctx context.Context, position *topic.Offsets, vis
 		return err
 	}
 	from := *position
-	next := make(topic.Offsets, max(len(from), len(end)))
+	if countOffsets(end, from) > 0 {
+		return errors.New("the topic has lost records that were already read; run the command again with --restart")
+	}
+	next := make(topic.Offsets, len(end))
 	copy(next, from)
 	*position = next
 	c.meter.total.Add(countOffsets(from, end))
@@ -98,9 +102,7 @@ func (c *comparison) readToEnd(ctx context.Context, position *topic.Offsets, vis
 		return err
 	}
 	c.meter.done.Add(countOffsets(next, end))
-	for p, offset := range end {
-		next[p] = max(next[p], offset)
-	}
+	copy(next, end)
 	return nil
 }
 

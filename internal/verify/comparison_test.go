@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"encoding/binary"
 	"errors"
 	"maps"
 	"math/rand/v2"
@@ -8,6 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"cdcd/internal/verify/spill"
+	"cdcd/internal/verify/topic"
 )
 
 // newModel returns a model after its snapshot, and the faults in the keys that do not change.
@@ -139,4 +143,21 @@ func TestComparison_ResumesWithoutRereading(t *testing.T) {
 			t.Fatalf("got %v and error %v after reading %d rows", found, err, m.rowsRead)
 		}
 	}
+}
+
+// BenchmarkJoin spills and joins a row and its record.
+func BenchmarkJoin(b *testing.B) {
+	c := &comparison{meter: &meter{}, path: filepath.Join(b.TempDir(), "t"), bufferBytes: sorterBytes}
+	rows, records, candidates := entryWriter{Sorter: c.newSorter()}, entryWriter{Sorter: c.newSorter()}, c.newSorter()
+	defer rows.Close()
+	defer records.Close()
+	r := row{rowDigest: rowDigest{lookup: make([]byte, 8)}}
+	for range b.N {
+		binary.BigEndian.PutUint64(r.key[:], rand.Uint64())
+		r.snapshotKey = r.key
+		if err := errors.Join(rows.writeRow(&r), records.writeRecord(r.key, &recordDigest{})); err != nil {
+			b.Fatal(err)
+		}
+	}
+	check(b, c.join(b.Context(), joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: []topic.Offsets{nil}}, candidates))
 }

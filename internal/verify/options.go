@@ -27,7 +27,7 @@ type Options struct {
 	WorkDir string
 	Restart bool // discard the checkpoints of an interrupted run
 	Limits  throttle.Limits
-	// Timeout limits each wait for the connector or the database. Zero selects five minutes.
+	// Timeout limits each wait for the connector. Zero selects five minutes.
 	Timeout time.Duration
 
 	Values      bool // include column values in findings

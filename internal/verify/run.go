@@ -56,7 +56,7 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	defer cancel() // closes the outputs' registry clients
 	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}}}
 	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
-	// A connector that is already paused or failed is not worth the timeout.
+	// This request is not retried, so a paused or failed connector is reported immediately.
 	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); err != nil {
 		return &v.report, err
 	}

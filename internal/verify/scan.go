@@ -74,8 +74,8 @@ func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidat
 	state.resumed = rows.Len()+records.Len() > 0
 
 	err = c.scan(ctx, state, rows, records)
+	// A scan that succeeds before its first checkpoint stays in memory.
 	if err != nil || rows.saved || records.saved {
-		// Small tables skip these writes.
 		if err := cmp.Or(err, rows.Checkpoint(rows.state), records.Checkpoint(records.state)); err != nil {
 			return err
 		}
@@ -141,13 +141,14 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 		after = append(after, string(literal))
 	}
 	var count, keyless int64
+	mark := uint32(len(state.Marks) - 1)
 	next, err := c.table.readRange(ctx, after, func(r *row) error {
 		count++
 		if r.keyless {
 			keyless++
 			return nil
 		}
-		r.mark = uint32(len(state.Marks) - 1)
+		r.mark = mark
 		if r.hasAlias() {
 			state.Aliases = true
 		}

@@ -114,7 +114,7 @@ func TestInterruption_DuringTheScan(t *testing.T) {
 	release = f.startBlocked(primary, "--timeout", "3s")
 	f.Do("PUT", "/connectors/"+name+"/pause")
 	f.Until(time.Minute, "the connector is paused", func() bool { return f.Part(name).Phase != "running" })
-	release("UPDATE items SET n = 3").want(2).wantOutput("timed out", "paused")
+	release("UPDATE items SET n = 3").want(2).wantOutput("timed out", "waiting for the connector")
 	f.Do("PUT", "/connectors/"+name+"/resume")
 	f.awaitStreaming(name)
 	if !f.verify().want(0).results[0].Resumed {
