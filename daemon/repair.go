@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cdcd/cluster"
 	"cdcd/internal/repair"
+	"cdcd/offsets"
 )
 
 // connectorRequest is the message that a connector's node receives. One field is set.
@@ -59,12 +61,28 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 	case request.Barrier != nil:
 		response, err = r.manager.Barrier(ctx, name, *request.Barrier)
 	default:
-		response, err = r.manager.Repair(ctx, name, *request.Repair)
+		response, err = r.repairKeys(ctx, name, *request.Repair)
 	}
 	if err != nil {
 		return nil, translateRequestError(err)
 	}
 	return json.Marshal(response)
+}
+
+// repairKeys rejects a topic that another connector writes to, because that connector's keys would appear
+// to be extra.
+func (r *runner) repairKeys(ctx context.Context, name string, request repair.Request) (response repair.Response, err error) {
+	r.node.Read(func(s *offsets.State) {
+		for _, other := range s.Connectors() {
+			if other != name && slices.Contains(s.Topics(other), request.Topic) {
+				err = fmt.Errorf("%w: connector %s also writes to topic %s; if it no longer does, send PUT /connectors/%[2]s/topics/reset", repair.ErrRejected, other, request.Topic)
+			}
+		}
+	})
+	if err != nil {
+		return response, err
+	}
+	return r.manager.Repair(ctx, name, request)
 }
 
 // translateRequestError is like translateSignalError, and also carries [repair.ErrRejected]

@@ -86,7 +86,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 		return response, classifyReadError(fmt.Errorf("read table %s: %w", r.Table, err))
 	}
 	if err := h.awaitCommit(ctx, b, end); err != nil {
-		return response, requestError{fmt.Errorf("the repair is not confirmed, because the connector lags or has stopped: %w; send it again", err), ErrUnsettled}
+		return response, requestError{fmt.Errorf("the repair is not confirmed, because the connector lags or restarts: %w; send it again", err), ErrUnsettled}
 	}
 	return b.item.Repair.Response, nil
 }

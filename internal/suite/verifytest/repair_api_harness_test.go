@@ -171,11 +171,3 @@ func (c repairClient) wantRows(where string) {
 		c.t.Fatalf("%s has %v, want %v", c.output, got, want)
 	}
 }
-
-func (f *fixture) startRepairClients() {
-	f.Start()
-	f.Ready()
-	for _, name := range f.names {
-		repairClient{fixture: f, name: name}.awaitBarrier()
-	}
-}

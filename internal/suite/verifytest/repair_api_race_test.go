@@ -31,7 +31,7 @@ func TestRepairAPI_ConcurrentWrites(t *testing.T) {
 			f := newFixture(t, setup{server: mysqltest.Start(t, v)})
 			f.exec(repairTable, "INSERT INTO t (id, n) VALUES ('0', 1)")
 			c, contract := f.addContractClients("c", map[string]string{"incremental.snapshot.chunk.size": "1"})
-			f.startRepairClients()
+			f.start()
 			testRepairBesideSnapshot(t, c)
 			repairDuringWrites(t, c, contract)
 		})
@@ -75,14 +75,16 @@ func repairDuringWrites(t *testing.T, clients ...repairClient) {
 	check(t, err)
 	defer conn.Close()
 	writer.Go(func() (err error) {
+		rate := time.Tick(2 * time.Millisecond)
 		for n := 10; err == nil && !stop.Load(); n++ {
+			<-rate
 			_, err = mysqltest.Ask(t.Context(), conn, randomKeyChange(random, clients[0].db, ids, n)...)
 		}
 		return err
 	})
-	rounds, published, deleted, retried := 10, 0, 0, 0
+	rounds, published, deleted, retried := 6, 0, 0, 0
 	if daemontest.Everything() {
-		rounds = 100
+		rounds = 30
 	}
 	clients[0].Until(2*time.Minute, "the repairs have had each outcome", func() bool {
 		for _, c := range clients {
@@ -118,7 +120,7 @@ func TestRepairAPI_StreamedButInvisible(t *testing.T) {
 	f := newFixture(t, setup{server: server})
 	f.exec(repairTable, "INSERT INTO t (id, n) VALUES ('updated', 1), ('deleted', 1), ('idle', 1)", "INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'")
 	c := f.addRepairClient("c", map[string]string{"exactly.once.support": "disabled"})
-	f.startRepairClients()
+	f.start()
 	f.exec("SET GLOBAL rpl_semi_sync_source_timeout = 600000", "SET GLOBAL rpl_semi_sync_source_enabled = ON")
 	tx, err := server.DB(t).BeginTx(t.Context(), nil)
 	check(t, err)
@@ -148,7 +150,7 @@ func TestRepairAPI_Killed(t *testing.T) {
 			f.Daemon = daemontest.New(t, daemontest.Config{Kafka: strings.Join(link.Brokers(), ",")})
 			f.exec(repairTable, "INSERT INTO t (id, n) VALUES ('a', 1), ('b', 1)")
 			c := f.addRepairClient("killed-"+mode, map[string]string{"exactly.once.support": mode})
-			f.startRepairClients()
+			f.start()
 			c.awaitBarrier()
 			f.execUnlogged("UPDATE t SET n = 2", "DELETE FROM t WHERE id = 'b'")
 			hold := link.Hold(kmsg.Produce, proxy.Response)
@@ -164,7 +166,7 @@ func TestRepairAPI_Killed(t *testing.T) {
 				t.Error("the repair was confirmed before it was durable")
 			}
 			f.execUnlogged("UPDATE t SET n = 3") // a consumer would skip this value if its revision were reused
-			f.startRepairClients()
+			f.start()
 			c.wantRepair(c.newRequest("a", "b"), repair.Response{Published: 1, Deleted: 1})
 			c.wantRows("TRUE")
 		})

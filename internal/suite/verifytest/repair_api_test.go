@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/event"
 	"cdcd/internal/repair"
@@ -23,7 +24,7 @@ func TestRepairAPI_Records(t *testing.T) {
 		"topic.creation.default.partitions": "2", "cdcd.large.values": "chunk",
 	})
 	unwrapped.partitions = 2
-	f.startRepairClients()
+	f.start()
 	f.execUnlogged("UPDATE t SET id = 'A' WHERE id = 'a'", "UPDATE t SET n = 2 WHERE id = 'changed'", "UPDATE t SET n = 0 WHERE id = 'hidden'")
 
 	for changes, contract := range map[repairClient]repairClient{exact: exactContract, once: onceContract} {
@@ -93,11 +94,16 @@ func TestRepairAPI_BadRequests(t *testing.T) {
 		"skipped.operations": "d", "snapshot.select.statement.overrides": f.db + ".filtered",
 		"snapshot.select.statement.overrides." + f.db + ".filtered": "SELECT * FROM " + f.db + ".filtered WHERE n > 0",
 	})
-	f.startRepairClients()
-	c.awaitBarrier()
+	other := f.addRepairClient("other", nil)
+	f.start()
+	f.Until(time.Minute, "the other connector lists its topic", func() bool {
+		_, body := f.Get("/connectors/" + other.name + "/topics")
+		return strings.Contains(body, other.output)
+	})
 	for want, damage := range map[string]func(*repair.Request){
 		"not captured":        func(r *repair.Request) { r.Table.Name = "unknown" },
 		"statement.overrides": func(r *repair.Request) { r.Table.Name = "filtered" },
+		"also writes":         func(r *repair.Request) { r.Topic = other.output },
 		"key column":          func(r *repair.Request) { r.Columns[0] = "unknown" },
 		"does not fit":        func(r *repair.Request) { r.Columns[0] = "n" },
 		"0 values":            func(r *repair.Request) { r.Keys[0].Tuples = [][]event.Value{nil} },
@@ -133,7 +139,7 @@ func TestRepairAPI_ReadOnlyReplica(t *testing.T) {
 	replica.Exec(t, "SET GLOBAL super_read_only = ON")
 	f.server = replica
 	c := f.addRepairClient("c", map[string]string{"snapshot.mode": "no_data"})
-	f.startRepairClients()
+	f.start()
 	replica.Exec(t, "FLUSH LOCAL BINARY LOGS") // only a heartbeat reports the new file
 	c.wantRepair(c.newRequest("a", "b"), repair.Response{Published: 1, Deleted: 1})
 	c.wantRows("TRUE")
