@@ -40,7 +40,7 @@ func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) 
 		r.serverDefault = write(nil, c.Given)
 	}
 	if c.Lost != nil {
-		r.placeholder = write(nil, c.Lost)
+		r.placeholder = write([]byte{}, c.Lost) // not nil, even if Protobuf writes nothing
 	}
 	return Cell{text: clonePadded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, fallback: r}
 }
