@@ -127,7 +127,7 @@ func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record
 	case c.output.current.shortens && (isPrefix(got.value, want.value) || isPrefix(want.value, got.value)):
 		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
 	case c.output.hasOverride() && c.topicValue.unmatched&snapshotRow == 0:
-		return verdict{Unknown, "snapshot.select.statement.overrides may have omitted or changed a column"}
+		return verdict{Unknown, "snapshot.select.statement.overrides may have changed a value"}
 	}
 	return c.explainByAlter(ctx, want, got, r)
 }

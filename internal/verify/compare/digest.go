@@ -30,9 +30,9 @@ const (
 
 // Digest summarizes a record. Its hashes are the same in every process.
 type Digest struct {
-	Key      [16]byte // of the decoded key
-	Encoding uint64   // of the key's bytes; 0 for an expected record
-	Value    uint64   // of the compared fields; 0 unless Kind is Live
+	Key      [16]byte // the hash of the decoded key
+	Encoding uint64   // the hash of the key's bytes; 0 for an expected record
+	Value    uint64   // the hash of the compared fields; 0 unless Kind is Live
 	Kind     Kind
 }
 

@@ -1,7 +1,7 @@
 // Package compare decides whether a record matches a row.
 //
-// [Outputs] runs the connector's transforms on each table's record templates, and traces the inputs
-// of every resulting field. Only the fields that depend on nothing but the row are compared. An
+// [Outputs] runs the connector's transforms on each table's record templates, and traces the
+// inputs of every resulting field. A field is compared if it depends only on the row. An
 // output is refused if the last record of a key is not determined by the row.
 //
 // A [Comparer] encodes rows with the connector's own plan, and decodes the result like a record of

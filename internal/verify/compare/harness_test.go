@@ -29,7 +29,7 @@ const (
 	deleteMode  = unwrap + "u:delete.tombstone.handling.mode="
 	filter      = "f:type=io.debezium.transforms.Filter;f:language=jsr223.groovy;f:condition="
 	mergeTopics = "r:type=RegexRouter;r:regex=.*;r:replacement=all;"
-	override    = "snapshot.select.statement.overrides=d.t;snapshot.select.statement.overrides.d.t=SELECT id, qty FROM d.t;"
+	override    = "snapshot.select.statement.overrides=d.t;snapshot.select.statement.overrides.d.t=SELECT id, NULL name, qty FROM d.t;"
 	entity      = "cdcd.contracts={topic: public, table: d.t, key: [key], fields: [{name: key, type: int64, from: id}, {name: name, type: string, optional: true}]"
 
 	withSchemas = "key.converter.schemas.enable=true;value.converter.schemas.enable=true;"

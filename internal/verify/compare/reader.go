@@ -23,7 +23,7 @@ type reader struct {
 
 	// The result of the last read.
 	cells              []cell
-	matched, unmatched meaning // of the markers that the record contains
+	matched, unmatched meaning // the meanings of the markers that the record contains
 	isNull             bool    // the record has null in place of the row
 }
 
