@@ -28,8 +28,8 @@ type KeySet struct {
 	index   map[string]int // the first position of each key in keys
 }
 
-// NewKeySet validates keys, which may come from an untrusted source. Each has one value for each
-// of the given columns of t. An error wraps ErrInvalidKey, and contains no value.
+// NewKeySet validates keys, which may come from an untrusted source. Each has one value for
+// each given column of t. An error wraps ErrInvalidKey, and contains no value.
 func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, error) {
 	if len(columns) == 0 {
 		return nil, fmt.Errorf("%w: table %s: no key columns", ErrInvalidKey, t.ID)

@@ -283,3 +283,18 @@ func compareTypedFindings(t *testing.T, result *verify.Result, want []string) {
 		t.Errorf("%s: not found: %q", result.Topic, want)
 	}
 }
+
+// MariaDB 11.8 logs generated columns only for inserts.
+func TestTypes_UnloggedGeneratedColumn(t *testing.T) {
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		t.Skip("runs only with CDCD_TEST_ALL=1")
+	}
+	t.Parallel()
+	f := newFixture(t, setup{version: mysqltest.MariaDB118})
+	f.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, g INT AS (v + 1) VIRTUAL)", "INSERT INTO t (id, v) VALUES (1, 1), (2, 1)")
+	f.addConnector("generated", nil)
+	f.start()
+	f.exec("UPDATE t SET v = 2")
+	f.execUnlogged("UPDATE t SET v = 3 WHERE id = 2")
+	f.verify().want(verify.ExitDifferent, "t unknown id=1", "t different id=2")
+}
