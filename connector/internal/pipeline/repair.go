@@ -101,7 +101,7 @@ func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err erro
 	switch {
 	case len(b.Records) > from:
 		return &r.Response.Published, replaceKeys(b, from, k.Record)
-	case k.Rows != nil && !isForOneContract(k.Rows[0]):
+	case len(k.Rows) > 0 && !isForOneContract(k.Rows[0]):
 		return nil, errors.New("the row exists, but the connector's transforms drop its snapshot record")
 	case k.Record == nil:
 		return &r.Response.Absent, nil

@@ -40,6 +40,7 @@ func TestRepairAPI_ConcurrentWrites(t *testing.T) {
 
 // testRepairBesideSnapshot leaves an incremental snapshot running.
 func testRepairBesideSnapshot(t *testing.T, c repairClient) {
+	t.Helper()
 	locker, err := c.server.DB(t).Conn(t.Context())
 	check(t, err)
 	defer locker.Close()
@@ -63,6 +64,7 @@ func testRepairBesideSnapshot(t *testing.T, c repairClient) {
 
 // repairDuringWrites repairs keys while they are inserted, updated and deleted.
 func repairDuringWrites(t *testing.T, clients ...repairClient) {
+	t.Helper()
 	ids := make([]string, 100)
 	for i := range ids {
 		ids[i] = strconv.Itoa(i)

@@ -60,6 +60,7 @@ func wantValueParts(t *testing.T, value []byte, parts ...string) {
 }
 
 func testRepairOldKeys(t *testing.T, c repairClient) {
+	t.Helper()
 	r := c.newRequest("a", "a", "changed", "a")
 	for i, partition := range []int32{0, 1, 1, 2} {
 		r.Keys[i].Record = &repair.Record{Key: []byte("old"), Partition: partition}
@@ -79,6 +80,7 @@ func testRepairOldKeys(t *testing.T, c repairClient) {
 }
 
 func testRepairLargeRows(t *testing.T, plain, chunked repairClient) {
+	t.Helper()
 	plain.execUnlogged("UPDATE t SET body = REPEAT('x', 2 << 20) WHERE id = 'A'", "UPDATE t SET body = REPEAT('x', 15 << 20) WHERE id = 'hidden'")
 	if got := plain.sendRepair(plain.newRequest("A", "changed")); got.Failed != 1 || got.Published != 1 {
 		t.Errorf("with an oversized row: %+v", got)
