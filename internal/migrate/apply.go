@@ -82,7 +82,7 @@ func (m *move) loadDefinitions(ctx context.Context, at offset) error {
 	if err := m.target.setOffset(ctx, m.prefix, at); err != nil {
 		return err
 	}
-	if err := m.target.request(ctx, "resume"); err != nil {
+	if err := m.target.leaveStopped(ctx, "resume"); err != nil {
 		return err
 	}
 	if err := m.target.waitForTask(ctx, "load the table definitions", func(status) (bool, error) { return m.direction.hasLoaded(ctx) }); err != nil {
@@ -106,17 +106,11 @@ func (m *move) checkSourceUnchanged(ctx context.Context, at offset) error {
 // rollBack restores the source, even after an interrupt. The target is stopped or has a loading
 // configuration, so this is safe even if the target is unreachable.
 func (m *move) rollBack(ctx context.Context, original string) error {
-	if original != stopped {
-		m.note(Step, "restoring the connector on %s", m.source.label)
-	}
+	m.note(Step, "rolling back")
 	ctx = context.WithoutCancel(ctx)
 	m.cleanUpTarget(ctx, m.target.stop)
 	if original != stopped {
-		err := m.source.request(ctx, map[string]string{running: "resume", paused: "pause"}[original])
-		if err == nil {
-			err = m.source.waitFor(ctx, "start", func(st status) (bool, error) { return st.Connector.State != stopped, nil })
-		}
-		if err != nil {
+		if err := m.source.leaveStopped(ctx, map[string]string{running: "resume", paused: "pause"}[original]); err != nil {
 			return fmt.Errorf("cannot restore the connector on %s; resume it there, or run this command again: %w", m.source.label, err)
 		}
 		// A later run must not mistake a deliberate stop of the source for its own.

@@ -52,7 +52,8 @@ func (m *move) plan(ctx context.Context) (stage, error) {
 }
 
 func (m *move) observe(ctx context.Context) error {
-	if err := errors.Join(m.source.observe(ctx), m.target.observe(ctx)); err != nil {
+	// During a rebalance, the status does not show whether the target is stopped.
+	if err := errors.Join(m.source.observe(ctx), m.target.observe(ctx, "UNASSIGNED", "RESTARTING")); err != nil {
 		return err
 	}
 	switch m.prefix = property.TopicPrefix(m.source.config); {

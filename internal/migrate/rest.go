@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +123,8 @@ func (s *side) mayPublish() bool {
 	return s.config != nil && !s.isLoading() && s.status.Connector.State != stopped
 }
 
-func (s *side) observe(ctx context.Context) error {
+// observe reads the configuration and status. It waits while the state is one of transient.
+func (s *side) observe(ctx context.Context, transient ...string) error {
 	var config property.Map
 	err := s.call(ctx, http.MethodGet, s.path("config"), nil, &config)
 	if hasCode(err, http.StatusNotFound) {
@@ -135,7 +137,7 @@ func (s *side) observe(ctx context.Context) error {
 	s.config = config
 	return s.waitFor(ctx, "report its status", func(st status) (bool, error) {
 		s.status = st
-		return true, nil
+		return !slices.Contains(transient, st.Connector.State), nil
 	})
 }
 
@@ -187,6 +189,16 @@ func (s *side) stop(ctx context.Context) error {
 
 func (s *side) waitStopped(ctx context.Context) error {
 	return s.waitFor(ctx, "stop", func(st status) (bool, error) { return st.isStopped(), nil })
+}
+
+// leaveStopped sends resume or pause, and waits until the status shows it. It ignores an interrupt,
+// because a following stop would mistake the old status for its own result.
+func (s *side) leaveStopped(ctx context.Context, action string) error {
+	ctx = context.WithoutCancel(ctx)
+	if err := s.request(ctx, action); err != nil {
+		return err
+	}
+	return s.waitFor(ctx, action, func(st status) (bool, error) { return len(st.Tasks) > 0 || st.Connector.State == paused || st.hasFailed(), nil })
 }
 
 // configureStopped creates a stopped connector, or stops and then updates the existing one.

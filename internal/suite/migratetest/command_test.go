@@ -138,7 +138,7 @@ func (p *pipeline) status(url string) (state string, tasks int) {
 
 func (p *pipeline) isIdle(url string) bool {
 	state, tasks := p.status(url)
-	return (state == "" || state == "STOPPED") && tasks == 0
+	return state != "RUNNING" && tasks == 0 // a stopped connector is UNASSIGNED while it is reconfigured
 }
 
 // wantOnly waits until one side has a state, and checks that the other side does not run.

@@ -174,7 +174,7 @@ func testRefusals(p *pipeline) {
 	for _, d := range bothDirections {
 		source, target := p.sides(d)
 		p.waitMovable(d)
-		p.mustNotMove(d, nil, "401", "--token", "mistyped")
+		p.mustNotMove(d, nil, "cannot move", "--token", "mistyped")
 		p.mustNotMove(d, nil, "administ", "--token", readerToken)
 		p.mustNotMove(d, nil, "Access denied", "--set", "database.password=wrong-"+password)
 
