@@ -89,8 +89,8 @@ func enableTopicCreation(props property.Map) {
 	setDefault(props, "topic.creation.default.partitions", "-1")
 }
 
-// disableStreaming makes Debezium recover its schema history and then wait. It reports the end
-// of the recovery with a heartbeat, even on an idle server, in a topic that is unique to this move.
+// disableStreaming makes Debezium recover its schema history and then wait. A heartbeat
+// follows the recovery, even on an idle server, in a topic that is unique to this move.
 func (toDebezium) disableStreaming(props property.Map) {
 	deletePrefixes(props, "notification.", "signal.", "heartbeat.", "topic.heartbeat.", "topic.naming.strategy", "transforms", "predicates", keyConverter, valueConverter)
 	maps.Copy(props, property.Map{

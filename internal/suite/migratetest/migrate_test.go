@@ -75,8 +75,10 @@ func kill(c change) int {
 func respond(code int) fault { return func(change) int { return code } }
 
 func testShort(p *pipeline) {
-	p.mustFail(toCdcd, once("target offsets", kill), "read_uncommitted")
 	p.move(toCdcd, nil)
+	if !strings.Contains(p.output, "read_uncommitted") {
+		p.t.Error("the move did not warn about consumers")
+	}
 	p.renameColumn()
 	p.waitMovable(toDebezium)
 	p.move(toDebezium, nil)
@@ -94,9 +96,10 @@ func testRoundTrips(p *pipeline) {
 		}
 	}
 	p.stopWriting() // an idle server must not stall a move
-	for _, d := range bothDirections {
-		p.move(d, nil)
-	}
+	p.move(toCdcd, nil)
+	p.verify("unaltered", 0)
+	p.verify("t", 3) // no differences, but records from before a rename
+	p.move(toDebezium, nil)
 }
 
 // testKills kills the command after each request that changes a side.

@@ -58,9 +58,9 @@ type pipeline struct {
 	clusters
 
 	t           *testing.T
-	name        string // of the connector, its topic prefix and its database
+	name        string // names the connector, its topic prefix and its database
 	server      *mysqltest.Server
-	output      string // of all moves
+	output      string // the output of all moves
 	stopWriting func()
 
 	mu      sync.Mutex // guards the fields below, and orders renames with inserts
@@ -73,6 +73,8 @@ func (c clusters) startPipeline(t *testing.T, name string, server *mysqltest.Ser
 	t.Helper()
 	p := &pipeline{clusters: c, t: t, name: name, server: server}
 	server.Exec(t, "CREATE DATABASE "+name, "CREATE TABLE "+name+".t (id INT PRIMARY KEY, c0 VARCHAR(20))",
+		"CREATE TABLE "+name+".unaltered (id INT PRIMARY KEY, n INT)",
+		"CREATE TRIGGER "+name+".copy AFTER INSERT ON "+name+".t FOR EACH ROW INSERT INTO unaltered VALUES (NEW.id DIV 5, 1) ON DUPLICATE KEY UPDATE n = n + 1",
 		"CREATE USER mover IDENTIFIED BY '"+password+"'", "GRANT ALL ON *.* TO mover")
 	props := daemontest.Capturing(server, name, 1)
 	maps.Copy(props, map[string]string{
@@ -190,6 +192,15 @@ func (p *pipeline) checkTopics() {
 		renames += strings.Count(r.DDL, "RENAME COLUMN")
 	}, func() bool { return renames >= p.renames })
 	p.t.Logf("%d rows, %d duplicates, %d renames", p.rows, duplicates, p.renames)
+}
+
+// verify runs cdcd verify on one table, and checks its exit code.
+func (p *pipeline) verify(table string, want int) {
+	p.t.Helper()
+	cmd := p.command(p.t.Context(), "verify", p.name, p.name + "." + table, "--max-findings", "3", "--work-dir", p.t.TempDir())
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
+		p.t.Errorf("verify %s: got %v, want the exit code %d:\n%s", table, err, want, out)
+	}
 }
 
 func (p *pipeline) wasAnnounced(r record) bool {
