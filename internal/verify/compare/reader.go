@@ -142,7 +142,8 @@ func (r *reader) hashValue() (sum uint64) {
 // hashKey returns a hash of the cells' names and values. It omits their types, so that it survives
 // a change from INT to VARCHAR.
 func (r *reader) hashKey() (hash [16]byte) {
-	b := append(r.buf[:0], 0)
+	b := r.buf[:0]
+	b = append(b, 0) // only the first half of the hash includes this byte
 	for i := range r.cells {
 		c := &r.cells[i]
 		v := r.normalize(c)
