@@ -29,9 +29,9 @@ type verifier struct {
 	Options
 	dir     string
 	meter   meter
-	status  repair.BarrierResponse // of the last barrier
+	status  repair.BarrierResponse // the response to the last barrier
 	db      *rows.DB
-	address string // of db
+	address string // the address of db
 	outputs map[outputID]*compare.Output
 	tasks   []task
 	report  Report

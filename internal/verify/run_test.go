@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -76,16 +77,16 @@ func TestRepairQueue_SplitsAndResends(t *testing.T) {
 
 func TestLockWorkDir_DiscardsOldCheckpoints(t *testing.T) {
 	for _, c := range []struct {
-		hours   []time.Duration
+		hours   []int
 		restart bool
 		kept    int
-	}{{[]time.Duration{1, 30}, false, 2}, {[]time.Duration{1}, true, 0}, {[]time.Duration{7}, false, 0}, {[]time.Duration{1, 80}, false, 0}} {
+	}{{[]int{1, 30}, false, 2}, {[]int{1}, true, 0}, {[]int{7}, false, 0}, {[]int{1, 80}, false, 0}} {
 		parent := t.TempDir()
 		dir, err := lockWorkDir(parent, "shop", false)
 		check(t, err)
 		for _, age := range c.hours {
-			file := filepath.Join(dir.Name(), age.String())
-			check(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, time.Time{}, time.Now().Add(-age*time.Hour))))
+			file := filepath.Join(dir.Name(), strconv.Itoa(age))
+			check(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, time.Time{}, time.Now().Add(-time.Duration(age)*time.Hour))))
 		}
 		check(t, dir.Close())
 		dir, err = lockWorkDir(parent, "shop", c.restart)

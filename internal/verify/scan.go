@@ -191,7 +191,7 @@ type scanWriter struct {
 	entryWriter
 	state  any
 	opened time.Time
-	due    time.Duration // of the next checkpoint, since opened
+	due    time.Duration // the time from opened to the next checkpoint
 	saved  bool
 }
 
