@@ -65,6 +65,16 @@ func (c *Comparer) explainByAlter(ctx context.Context, want, got *cell, r *topic
 	return best
 }
 
+// explainOmittedField classifies a field that a converter omitted, either because it was null or
+// because its column did not yet exist. It returns false if the column always existed.
+func (c *Comparer) explainOmittedField(want *cell) (verdict, bool) {
+	if !want.field.schema.Optional {
+		return verdict{Outdated, reasonColumns}, true
+	}
+	added := slices.ContainsFunc(c.versions(), func(old version) bool { return old.reader.selection.members[want.fieldID] == nil })
+	return verdict{Unknown, "a column was added, and StringConverter writes a missing column and NULL alike"}, added
+}
+
 // checkConversion returns Outdated if the change from version t converts the value was to want,
 // Different if it does not, and Unknown if the server's conversion is not known.
 func (c *Comparer) checkConversion(t *schema.Table, was, want *cell) Outcome {

@@ -128,6 +128,10 @@ func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record
 		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
 	case c.output.hasOverride() && c.topicValue.unmatched&snapshotRow == 0:
 		return verdict{Unknown, "snapshot.select.statement.overrides may have changed a value"}
+	case got.value.Kind == decode.Null && c.topicValue.decoder.OmitsNulls():
+		if v, ok := c.explainOmittedField(want); ok {
+			return v
+		}
 	}
 	return c.explainByAlter(ctx, want, got, r)
 }

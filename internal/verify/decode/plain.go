@@ -25,6 +25,13 @@ func losesData(s *shape.Schema) bool {
 		s.Items != nil && losesData(s.Items) || slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return losesData(f.Schema) })
 }
 
+// OmitsNulls reports whether a null field may instead have been absent from the record's struct, which
+// StringConverter writes alike.
+func (d *Decoder) OmitsNulls() bool {
+	_, ok := d.printer.(plain.String)
+	return ok
+}
+
 // fixedSize returns the size of a number or Boolean in bytes.
 func fixedSize(kind shape.Kind) int64 {
 	switch kind {

@@ -17,7 +17,7 @@ const (
 const maxDepth = 1000
 
 // selection is a node in the tree of paths. The members of a struct with a selection become fields
-// of the result. A struct with a nil selection becomes one Composite.
+// of the result. If its selection is nil, the struct becomes one Composite.
 type selection struct {
 	path     int // the index of the path that ends here
 	children map[string]*selection
