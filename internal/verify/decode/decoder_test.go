@@ -18,6 +18,7 @@ func wantConnect(t *testing.T, v Value, c column) {
 func TestDecode_Scalars(t *testing.T) {
 	reference := roundTrip(t, openOffline(t, withSchemas), update(scalars()...), "after")
 	eachLossless(t, func(t *testing.T, c *Converter) {
+		t.Helper()
 		fields := roundTrip(t, c, update(scalars()...), "after")
 		for i, want := range scalars() {
 			if f := fields[i]; f.Name != want.name || !f.Value.Equal(reference[i].Value) {
@@ -34,6 +35,7 @@ func TestDecode_Paths(t *testing.T) {
 	deleted := update(composites()...)
 	deleted.value.Items[1] = shape.Value{}
 	eachLossless(t, func(t *testing.T, c *Converter) {
+		t.Helper()
 		for selected, want := range map[string]string{
 			"before":                    `0.point={"x":1,"y":2} 0.tags=["b","a"] 0.vector=[0.5,0.0]`,
 			"op source.table none op.x": `0.="u" 1.="t"`,
@@ -124,6 +126,7 @@ func TestJSON_ColumnsNamedLikeTheFrame(t *testing.T) {
 func TestDecode_Undecodable(t *testing.T) {
 	row := structOf("row", integer("id", shape.Int32, 1), str("note", "secret"))
 	eachLossless(t, func(t *testing.T, c *Converter) {
+		t.Helper()
 		d, e := c.NewDecoder(Expected, row.schema), encode(t, c.printer, row.schema, row.value)
 		for _, data := range []string{"", "secret", string(e.data[:len(e.data)-1]), string(e.data) + "secret", strings.Repeat("[", 1e5)} {
 			if _, err := d.Decode(t.Context(), []byte(data), e.headers); !errors.Is(err, ErrUndecodable) || strings.Contains(err.Error(), "secret") {
@@ -186,6 +189,7 @@ func newDecodeLoop(t testing.TB, c *Converter, columns []column) func() {
 
 func TestDecode_AllocatesNothing(t *testing.T) {
 	eachLossless(t, func(t *testing.T, c *Converter) {
+		t.Helper()
 		if n := testing.AllocsPerRun(20, newDecodeLoop(t, c, append(scalars(), composites()...))); n != 0 {
 			t.Errorf("%v allocations for each record", n)
 		}

@@ -34,6 +34,7 @@ func FuzzRecord(f *testing.F) {
 		seeds = append(seeds, string(encode(f, c.printer, row.schema, row.value).data))
 	}
 	fuzztest.Run(f, func(t *testing.T, input string) {
+		t.Helper()
 		for _, d := range decoders {
 			checkDecode(t, d, []byte(input))
 		}
@@ -50,6 +51,7 @@ func FuzzSchema(f *testing.F) {
 		seeds = append(seeds, c.offline.texts...)
 	}
 	fuzztest.Run(f, func(t *testing.T, input string) {
+		t.Helper()
 		for c, data := range records {
 			c.offline.texts[len(c.offline.texts)-1] = input
 			checkDecode(t, c.NewDecoder(Expected, row.schema, paths("after")...), data)
@@ -61,6 +63,7 @@ func FuzzSchema(f *testing.F) {
 func FuzzJSON(f *testing.F) {
 	d := openOffline(f, schemaless).NewDecoder(Topic, nil, paths("read")...)
 	fuzztest.Run(f, func(t *testing.T, input string) {
+		t.Helper()
 		var want, got any
 		if !json.Valid([]byte(input)) || json.Unmarshal([]byte("["+input+"]"), &want) != nil {
 			return
