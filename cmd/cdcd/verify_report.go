@@ -129,7 +129,7 @@ func summarizeResult(r *verify.Result) string {
 
 func appendKeyFinding(lines []string, f verify.Finding) []string {
 	const indent, maxValueWidth = "               ", 200
-	line := fmt.Sprintf("    %-9s  %s", f.Outcome, cmp.Or(f.Key, "(no key)"))
+	fields := []string{fmt.Sprintf("    %-9s  %s", f.Outcome, cmp.Or(f.Key, "(no key)"))}
 	var names, details []string
 	if f.Reason != "" {
 		details = append(details, indent+f.Reason)
@@ -142,12 +142,12 @@ func appendKeyFinding(lines []string, f verify.Finding) []string {
 		}
 	}
 	if len(names) > 0 {
-		line += "  columns: " + strings.Join(names, ", ")
+		fields = append(fields, "columns: "+strings.Join(names, ", "))
 	}
 	for _, l := range f.Records {
-		line += fmt.Sprintf("  (partition %d, offset %d)", l.Partition, l.Offset)
+		fields = append(fields, fmt.Sprintf("(partition %d, offset %d)", l.Partition, l.Offset))
 	}
-	return append(append(lines, line), details...)
+	return append(append(lines, strings.Join(fields, "  ")), details...)
 }
 
 // escapeUnprintable uses Go's escapes, so that two keys never look alike because of a replacement

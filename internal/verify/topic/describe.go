@@ -186,6 +186,6 @@ func (c *Client) loadSettings(ctx context.Context, name string, info *Info) erro
 	info.Policy = settings["cleanup.policy"]
 	info.RetentionBytes, _ = strconv.ParseInt(settings["retention.bytes"], 10, 64) // zero if absent
 	millis, _ := strconv.ParseInt(settings["retention.ms"], 10, 64)
-	info.Retention = min(time.Duration(millis), math.MaxInt64/time.Millisecond) * time.Millisecond
+	info.Retention = time.Duration(min(millis, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 	return nil
 }
