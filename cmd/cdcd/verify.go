@@ -57,7 +57,7 @@ type verifier struct {
 func verifyCommand() *cobra.Command {
 	var v verifier
 	cmd := &cobra.Command{
-		Use:   "verify [CONNECTOR] [TABLE...]",
+		Use:   "verify [CONNECTOR [TABLE...]]",
 		Short: "Compare tables with their topics",
 		Long:  verifyHelp,
 		Example: `  cdcd verify shop
