@@ -3,7 +3,6 @@ package rows
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"time"
@@ -11,14 +10,14 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/connector/incremental"
-	"cdcd/event"
 	"cdcd/internal/throttle"
 	"cdcd/retry"
 	"cdcd/source"
 )
 
-// reconnectTimeout limits the retries of one query.
-const reconnectTimeout = time.Minute
+// reconnectTimeout limits the retries of one query. It is short, because the connector may move
+// to another server.
+const reconnectTimeout = 3 * time.Second
 
 // DB is a connection to one server. It reconnects after a transient error, and fails with
 // binlog.ErrMoved if it then reaches another server. It is not safe for concurrent use.
@@ -58,19 +57,6 @@ func (db *DB) Close() error {
 // Info describes the server at the time of [Open].
 func (db *DB) Info() source.ServerInfo { return db.info }
 
-// Position returns the end of the binlog. No earlier read has seen a change after it.
-func (db *DB) Position(ctx context.Context) (event.Position, error) {
-	info := db.info
-	err := db.retryQuery(ctx, func(conn *source.Server) error { return source.InspectBinlogEnd(ctx, conn, &info) })
-	if err == nil && info.Position.File == "" {
-		err = errors.New("the binlog is disabled, or the account lacks REPLICATION CLIENT")
-	}
-	if err != nil {
-		return event.Position{}, fmt.Errorf("read the binlog position of %s: %w", db.cfg.Address(), err)
-	}
-	return info.Position, nil
-}
-
 // finalError marks an error that retryQuery must not retry.
 type finalError struct{ error }
 
@@ -80,7 +66,7 @@ func (e finalError) Unwrap() error { return e.error }
 // connection, which ends its transaction.
 func (db *DB) retryQuery(ctx context.Context, query func(*source.Server) error) error {
 	var firstFailure time.Time
-	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Second}
+	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second}
 	return backoff.Do(ctx, func() (again bool, err error) {
 		if db.conn == nil {
 			db.conn, err = incremental.Dial(ctx, db.cfg, db.info)

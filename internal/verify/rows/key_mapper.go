@@ -56,9 +56,9 @@ func NewKeyMapper(def *schema.Table, fields []KeyField) (*KeyMapper, error) {
 func (m *KeyMapper) Map(values []decode.Value) (Key, bool) {
 	var key Key
 	tuples := 1
-	for i := range m.fields {
+	for i, value := range values {
 		f := &m.fields[i]
-		found := m.mapField(f, values[i])
+		found := m.mapField(f, value)
 		if tuples *= len(found); tuples == 0 || tuples > maxKeyTuples {
 			return nil, false
 		}
@@ -66,7 +66,7 @@ func (m *KeyMapper) Map(values []decode.Value) (Key, bool) {
 			key = appendKeyValue(key, f.Column, &found[n])
 		}
 	}
-	return key, true
+	return key, len(values) == len(m.fields)
 }
 
 func (m *KeyMapper) mapField(f *KeyField, decoded decode.Value) (found []event.Value) {

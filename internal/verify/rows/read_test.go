@@ -30,7 +30,6 @@ func check(t testing.TB, err error) {
 type fixture struct {
 	t        *testing.T
 	server   *mysqltest.Server
-	proxy    *proxy.Proxy
 	database string
 	db       *DB
 }
@@ -38,9 +37,8 @@ type fixture struct {
 func newFixture(t *testing.T, version mysqltest.Version, limits throttle.Limits) *fixture {
 	t.Helper()
 	s := mysqltest.Shared(t, version)
-	f := &fixture{t: t, server: s, database: s.Database(t), proxy: proxy.Start(t, s.Addr())}
-	address := netip.MustParseAddrPort(f.proxy.Addr())
-	cfg := source.Config{Host: address.Addr().String(), Port: address.Port(), User: s.User, Password: redact.NewSecret(s.Password), KeyInClear: true}
+	f := &fixture{t: t, server: s, database: s.Database(t)}
+	cfg := source.Config{Host: s.Host, Port: uint16(s.Port), User: s.User, Password: redact.NewSecret(s.Password), KeyInClear: true}
 	var err error
 	f.db, err = Open(t.Context(), cfg, limits)
 	check(t, err)
@@ -135,9 +133,12 @@ func TestRead_EachRowOnce(t *testing.T) {
 func TestRead_Reconnects(t *testing.T) {
 	f := newFixture(t, mysqltest.MariaDB1011, throttle.Limits{})
 	table := f.createTable("(id INT PRIMARY KEY, v BLOB AS (REPEAT('x', 30000)))", "INSERT INTO t (id) SELECT seq FROM seq_1_to_1000")
+	link := proxy.Start(t, f.server.Addr())
+	address := netip.MustParseAddrPort(link.Addr())
+	f.db.cfg.Host, f.db.cfg.Port = address.Addr().String(), address.Port()
 	disconnect := func() {
-		f.proxy.Cut()
-		f.proxy.Heal()
+		link.Cut()
+		link.Heal()
 	}
 	var keys []Key
 	f.readAll(table, func(b *Batch) error {
@@ -148,7 +149,7 @@ func TestRead_Reconnects(t *testing.T) {
 	})
 	wantSequence(t, keys, 1000)
 	disconnect()
-	_, err := f.db.Position(t.Context())
+	_, err := table.Estimate(t.Context())
 	check(t, err)
 }
 
