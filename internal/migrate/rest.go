@@ -198,7 +198,9 @@ func (s *side) leaveStopped(ctx context.Context, action string) error {
 	if err := s.request(ctx, action); err != nil {
 		return err
 	}
-	return s.waitFor(ctx, action, func(st status) (bool, error) { return len(st.Tasks) > 0 || st.Connector.State == paused || st.hasFailed(), nil })
+	return s.waitFor(ctx, action, func(st status) (bool, error) {
+		return len(st.Tasks) > 0 || st.Connector.State == paused || st.hasFailed(), nil
+	})
 }
 
 // configureStopped creates a stopped connector, or stops and then updates the existing one.

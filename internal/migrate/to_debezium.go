@@ -111,7 +111,7 @@ func (toDebezium) disableStreaming(props property.Map) {
 func (m toDebezium) hasLoaded(ctx context.Context) (bool, error) {
 	var active map[string]struct{ Topics []string }
 	err := m.target.call(ctx, http.MethodGet, m.target.path("topics"), nil, &active)
-	if hasCode(err, http.StatusForbidden) { // topic.tracking.enable=false
+	if hasCode(err, http.StatusForbidden) { // topic tracking is disabled
 		at, err := m.target.readOffset(ctx, m.prefix)
 		return at.Seconds != 0, err
 	}

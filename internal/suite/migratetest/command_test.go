@@ -84,7 +84,7 @@ func (p *pipeline) migrate(d direction, inject fault, args ...string) (string, e
 			w.WriteHeader(code)
 			_, _ = w.Write(body)
 		}))
-		defer proxy.Close()
+		defer proxy.Close() //nolint:gocritic // both proxies serve until the command exits
 		proxies[s.url] = proxy.URL
 	}
 	connect, node := p.sides(toCdcd)
@@ -169,10 +169,10 @@ func (p *pipeline) waitMovable(d direction) {
 }
 
 // move runs a command that must finish the move.
-func (p *pipeline) move(d direction, inject fault) {
+func (p *pipeline) move(d direction) {
 	p.t.Helper()
 	started := time.Now()
-	out, err := p.migrate(d, inject, "--apply")
+	out, err := p.migrate(d, nil, "--apply")
 	if err != nil {
 		p.t.Fatalf("%v\n%s", err, out)
 	}

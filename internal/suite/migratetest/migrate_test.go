@@ -75,13 +75,13 @@ func kill(c change) int {
 func respond(code int) fault { return func(change) int { return code } }
 
 func testShort(p *pipeline) {
-	p.move(toCdcd, nil)
+	p.move(toCdcd)
 	if !strings.Contains(p.output, "read_uncommitted") {
 		p.t.Error("the move did not warn about consumers")
 	}
 	p.renameColumn()
 	p.waitMovable(toDebezium)
-	p.move(toDebezium, nil)
+	p.move(toDebezium)
 }
 
 func testRoundTrips(p *pipeline) {
@@ -92,14 +92,14 @@ func testRoundTrips(p *pipeline) {
 			}
 			p.renameColumn()
 			p.waitMovable(d)
-			p.move(d, nil)
+			p.move(d)
 		}
 	}
 	p.stopWriting() // an idle server must not stall a move
-	p.move(toCdcd, nil)
+	p.move(toCdcd)
 	p.verify("unaltered", 0)
 	p.verify("t", 3) // no differences, but records from before a rename
-	p.move(toDebezium, nil)
+	p.move(toDebezium)
 }
 
 // testKills kills the command after each request that changes a side.
@@ -122,7 +122,7 @@ func testKills(p *pipeline) {
 					return kill(c)
 				}, "configuring")
 			}
-			p.move(d, nil)
+			p.move(d)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func testFaults(p *pipeline) {
 			}
 			return rebalance(c)
 		}, "or move back with")
-		p.move(d, nil)
+		p.move(d)
 	}
 }
 
@@ -192,7 +192,7 @@ func testRefusals(p *pipeline) {
 		request("PUT", source, "pause", "")
 		p.wantOnly(source, "PAUSED", target)
 		p.mustFail(d, once("target offsets", respond(http.StatusBadRequest)), "not moved; the connector is paused")
-		p.move(d, nil)
+		p.move(d)
 
 		// Repeating the move must not rewind a target that has run and was stopped.
 		p.renameColumn()

@@ -197,7 +197,7 @@ func (p *pipeline) checkTopics() {
 // verify runs cdcd verify on one table, and checks its exit code.
 func (p *pipeline) verify(table string, want int) {
 	p.t.Helper()
-	cmd := p.command(p.t.Context(), "verify", p.name, p.name + "." + table, "--max-findings", "3", "--work-dir", p.t.TempDir())
+	cmd := p.command(p.t.Context(), "verify", p.name, p.name+"."+table, "--max-findings", "3", "--work-dir", p.t.TempDir())
 	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
 		p.t.Errorf("verify %s: got %v, want the exit code %d:\n%s", table, err, want, out)
 	}
