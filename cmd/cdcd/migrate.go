@@ -31,7 +31,7 @@ a step failed, and 2 if the command line is invalid.`
 func migrateCommand() *cobra.Command {
 	var f migrateFlags
 	cmd := &cobra.Command{
-		Use:   "migrate {--from URL | --to URL} [NAME...]",
+		Use:   "migrate [NAME...]",
 		Short: "Move connectors from Debezium, or back",
 		Long:  migrateHelp,
 		Example: `  cdcd migrate --from http://connect.example:8083

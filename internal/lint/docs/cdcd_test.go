@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	usageLine = regexp.MustCompile(`Usage:\n  cdcd((?: [a-z][a-z-]*)*)(?: (\[?[A-Z]\S*))?`)
+	usageLine = regexp.MustCompile(`Usage:\n  cdcd((?: [a-z][a-z-]*)*)(?: (\[?[A-Z]\S*(?: \[?[A-Z]\S*)*))?`)
 	valueFlag = regexp.MustCompile(`(?m)^ +(?:-\w, )?(--[\w-]+) \w`)
 )
 
