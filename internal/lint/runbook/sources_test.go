@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -132,12 +133,7 @@ func receiverOf(d *ast.FuncDecl) string {
 	if d.Recv == nil {
 		return ""
 	}
-	t := d.Recv.List[0].Type
-	if p, ok := t.(*ast.StarExpr); ok {
-		t = p.X
-	}
-	name, _ := t.(*ast.Ident)
-	return name.Name
+	return strings.TrimPrefix(types.ExprString(d.Recv.List[0].Type), "*")
 }
 
 // values reads package-level variables.
