@@ -41,6 +41,7 @@ func TestContest(t *testing.T) {
 		c.runBacklog(t, s, variant{"Backlog/shape=" + s.name, job{props: s.props}})
 	}
 	c.run(c.snapshot(t))
+	c.run(c.verify(t))
 	// The other benchmarks do not measure encoding, and some use other tables.
 	c.entrants = c.selectEntrants(func(by string) bool { return by != contracts })
 	c.runNetwork(t)

@@ -10,6 +10,7 @@
 //
 //	Backlog/shape=S                 backlogs on loopback
 //	Snapshot                        one large table
+//	Verify                          cdcd verify on that table
 //	Network/kafka=RTT/partitions=N  a backlog with a round trip of 2ms, 20ms or 70ms to Kafka
 //	Network/database=20ms           the same backlog with a round trip to the database
 //	Steady/rate=N                   1000, 200 or 20 transactions per second

@@ -225,7 +225,13 @@ func (d *Daemon) newCommand(ctx context.Context, args ...string) *exec.Cmd {
 // out after ten seconds.
 func (d *Daemon) Command(args ...string) (out string, err error) {
 	d.t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.t.Context()), 10*time.Second)
+	return d.CommandWithin(10*time.Second, args...)
+}
+
+// CommandWithin is like Command, with the given timeout.
+func (d *Daemon) CommandWithin(timeout time.Duration, args ...string) (out string, err error) {
+	d.t.Helper()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.t.Context()), timeout)
 	defer cancel()
 	text, err := d.newCommand(ctx, args...).CombinedOutput()
 	return string(text), err
