@@ -36,11 +36,12 @@ type cellFallback struct {
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
 	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit, proportional: isProportional(c.Reading)}
 	r.uniform = c.Reading == StoredReading{Kind: Bytes}
+	// Protobuf writes no bytes for a zero, but the results must not be nil.
 	if c.Given != nil {
-		r.serverDefault = write(nil, c.Given)
+		r.serverDefault = write([]byte{}, c.Given)
 	}
 	if c.Lost != nil {
-		r.placeholder = write([]byte{}, c.Lost) // not nil, even if Protobuf writes nothing
+		r.placeholder = write([]byte{}, c.Lost)
 	}
 	return Cell{text: clonePadded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, fallback: r}
 }

@@ -126,6 +126,27 @@ func written(t *testing.T, c Converter, s *shape.Schema, v shape.Value) string {
 	return strings.TrimPrefix(record(t, c, n, shape.Fields(v)), "00")
 }
 
+// A zero has no bytes, which must not be mistaken for a missing default or placeholder.
+func TestColumn_ZeroSubstitute(t *testing.T) {
+	zero, placeholder := new(shape.Text("")), new(shape.Text("unavailable"))
+	for name, column := range map[string]*shape.Column{
+		"default": {Given: zero, Lost: placeholder}, "null default": {Given: new(shape.Value), Lost: placeholder},
+		"only a default": {Given: zero}, "only a placeholder": {Lost: zero},
+	} {
+		column.Reading = shape.StoredReading{Kind: shape.String}
+		n := &shape.Node{Schema: structOf("r", shape.Field{Name: "f", Schema: text}), Parts: []*shape.Node{{Schema: text, Source: column}}}
+		programs, err := Converter{}.Compile("t", n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		row := &shape.Row{Room: new(shape.Arena)}
+		row.Images[shape.After] = []event.Value{{Kind: event.Default}}
+		if got, _, err := programs[0].Append(nil, new(shape.EventCache), row); err != nil || len(bytes.Trim(got, "\x00")) > 0 {
+			t.Errorf("%s: got %q, %v; want an empty message", name, got, err)
+		}
+	}
+}
+
 // record is what a converter writes of a value, after the schema's id, and what it has
 // compiled for a row with that value.
 func record(t *testing.T, c Converter, n *shape.Node, v shape.Value) string {
