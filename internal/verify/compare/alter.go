@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
 
 	"cdcd/internal/verify/decode"
 	"cdcd/internal/verify/topic"
@@ -14,6 +15,7 @@ import (
 // version is an older definition of a table.
 type version struct {
 	table  *schema.Table
+	key    *selection
 	reader *reader // decodes a value without a schema by the types of this version
 }
 
@@ -25,44 +27,56 @@ func (o *Output) olderVersions() (versions []version) {
 			continue
 		}
 		if s, err := o.describe(t); err == nil { // otherwise it wrote no comparable records
-			versions = append(versions, version{t, newReader(o.values, decode.Topic, s.value)})
+			versions = append(versions, version{t, s.key, newReader(o.values, decode.Topic, s.value)})
 		}
 		next = t
 	}
 	return versions
 }
 
+// readAsVersion decodes r into old.reader, and reports whether it has the fields of that version.
+func (c *Comparer) readAsVersion(ctx context.Context, old version, r *topic.Record) bool {
+	return old.reader.read(ctx, r.Value, c.headers) == nil && old.reader.hasExactFields()
+}
+
 // explainByAlter returns the most favorable verdict of the versions that can have written r.
 func (c *Comparer) explainByAlter(ctx context.Context, want, got *cell, r *topic.Record) verdict {
-	best := verdict{outcome: Different}
-	retyped := want.typeHash != 0 && got.typeHash != 0 && want.typeHash != got.typeHash
-	isOlder := retyped || !c.topicValue.hasExactFields()
+	best := Different
+	retyped := want.written.Differs(got.written) || haveOtherKinds(want, got)
+	fitsNewer := c.topicValue.hasExactFields() // a version that does not explain the difference
 	wasAbsent, knownChange := false, false
 	for _, old := range c.versions() {
 		if old.reader.selection.members[want.fieldID] == nil {
 			wasAbsent = true
 			continue
 		}
-		if old.reader.read(ctx, r.Value, c.headers) != nil || !old.reader.hasExactFields() {
+		if !c.readAsVersion(ctx, old, r) {
 			continue
 		}
 		was := findCell(old.reader.cells, want.fieldID)
+		if hasOtherLogicalType(was) {
+			continue
+		}
 		knownChange = knownChange || !reflect.DeepEqual(was.field.schema, want.field.schema)
 		outcome := c.checkConversion(old.table, was, want)
 		if wasAbsent { // the current column only has the same name
 			outcome = Unknown
 		}
-		if outcome == Outdated || outcome == Unknown && (isOlder || haveOtherKinds(want, got)) {
-			return verdict{Outdated, reasonModified}
+		if outcome == Unknown && (retyped || !fitsNewer) {
+			outcome = Outdated
 		}
-		if outcome == Unknown {
-			best = verdict{Unknown, "a column was modified, and the record does not show whether it was written before that"}
-		}
+		best, fitsNewer = min(best, outcome), true
 	}
-	if !knownChange && (retyped || haveOtherKinds(want, got)) && fitsUnrecordedChange(want, got) {
-		return verdict{Outdated, reasonModified}
+	if retyped && !knownChange {
+		best = min(best, checkUnrecordedChange(want, got))
 	}
-	return best
+	return verdict{best, [...]string{Outdated: reasonModified, Unknown: reasonMaybeModified, Different: ""}[best]}
+}
+
+// hasOtherLogicalType reports whether a record's schema contradicts the definition of a field.
+func hasOtherLogicalType(c *cell) bool {
+	name := c.written.LogicalName()
+	return name != "" && name != c.field.schema.Name
 }
 
 // explainOmittedField classifies a field that a converter omitted, either because it was null or
@@ -100,20 +114,27 @@ func (c *Comparer) checkConversion(t *schema.Table, was, want *cell) Outcome {
 	return Unknown
 }
 
-// fitsUnrecordedChange reports whether a change of type or default that precedes the connector's
-// history can explain a difference. Only the record's value is known, not its unit.
-func fitsUnrecordedChange(want, got *cell) bool {
+// checkUnrecordedChange is like checkConversion, for a change of type or default that precedes the
+// connector's history. Only the record's own schema describes the old column.
+func checkUnrecordedChange(want, got *cell) Outcome {
 	s := want.field.schema
 	switch {
-	case s.Optional && mayBeNull(want):
-		return true
-	case got.value.Kind == decode.Null:
-		return !s.Optional && mayReplaceNull(want)
-	case timeUnit(s) != nil:
-		return true
+	case s.Optional && mayBeNull(want) && (got.value.Kind == decode.Null || got.written.MayBeDefault(got.value)):
+		return Outdated
+	case got.value.Kind == decode.Null || want.value.Kind == decode.Null:
+		return outdatedIf(!s.Optional && mayReplaceNull(want))
 	}
-	matches, known := isConverted(got.value, s, want.value, s, &schema.Column{Scale: s.Scale()}, !isNumeric(want.value))
-	return matches || !known && haveOtherKinds(want, got)
+	old, to := &shape.Schema{Kind: s.Kind, Name: got.written.LogicalName()}, &schema.Column{Scale: s.Scale()}
+	if strings.HasSuffix(s.Name, ".Date") {
+		to.Type = schema.TypeDate
+	}
+	if matches, known := isConverted(got.value, old, want.value, s, to, !isNumeric(want.value)); known {
+		return outdatedIf(matches)
+	}
+	if timeUnit(s) != nil || haveOtherKinds(want, got) {
+		return Unknown
+	}
+	return Different
 }
 
 func outdatedIf(explained bool) Outcome {
@@ -133,7 +154,7 @@ func mayBeNull(c *cell) bool {
 // becomes NOT NULL. A TIMESTAMP gets the current time.
 func mayReplaceNull(c *cell) bool {
 	n := quantity(c.value, c.field.schema)
-	return n != nil && n.Sign() == 0 || len(c.value.Bytes) == 0 || mayBeNull(c) || timeUnit(c.field.schema) != nil
+	return n != nil && n.Sign() == 0 || len(c.value.Bytes) == 0 || mayBeNull(c) || strings.HasSuffix(c.field.schema.Name, ".ZonedTimestamp")
 }
 
 func haveOtherKinds(a, b *cell) bool {

@@ -42,8 +42,9 @@ type verdict struct {
 }
 
 const (
-	reasonColumns  = "the record was written before a column was added, dropped or renamed"
-	reasonModified = "the record was written before a column was modified"
+	reasonColumns       = "the record was written before a column was added, dropped or renamed"
+	reasonModified      = "the record was written before a column was modified"
+	reasonMaybeModified = "the record may have been written before a column was modified, and the conversion of its value cannot be checked"
 )
 
 // Compare compares a record with the readings of its row. Each field may match any reading. If there
@@ -63,18 +64,21 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 	}
 	wanted, found := readings[0].value, c.topicValue.cells
 	for i := range wanted {
-		want, got, v := &wanted[i], findCell(found, wanted[i].fieldID), verdict{Outdated, reasonColumns}
-		if got != nil {
-			if slices.ContainsFunc(readings, func(e Expected) bool { return c.isEquivalent(findCell(e.value, want.fieldID), got) }) {
-				continue
-			}
+		want, got := &wanted[i], findCell(found, wanted[i].fieldID)
+		var v verdict
+		switch {
+		case got == nil:
+			v = c.explainAbsentField(ctx, readings, i, r)
+		case c.matchesAny(readings, want, got):
+			continue
+		default:
 			v = c.explain(ctx, want, got, r)
 		}
-		result.add(v, Difference{c.columnName(want), formatCell(want), formatCell(got)})
+		result.add(v, Difference{c.valueColumnName(want), formatCell(want), formatCell(got)})
 	}
 	for i := range found {
 		if got := &found[i]; findCell(wanted, got.fieldID) == nil {
-			result.add(verdict{Outdated, reasonColumns}, Difference{Column: c.columnName(got), Topic: formatCell(got)})
+			result.add(verdict{Outdated, reasonColumns}, Difference{Column: c.valueColumnName(got), Topic: formatCell(got)})
 		}
 	}
 	return result, nil
@@ -89,11 +93,26 @@ func (r *Result) add(v verdict, d Difference) {
 	}
 }
 
+// valueColumnName is like columnName, but hides a name that may be part of a string, because
+// StringConverter does not escape its delimiters.
+func (c *Comparer) valueColumnName(of *cell) string {
+	if of.field == nil && c.topicValue.decoder.OmitsNulls() &&
+		!slices.ContainsFunc(c.versions(), func(old version) bool { return old.reader.selection.members[of.fieldID] != nil }) {
+		return "(unknown)"
+	}
+	return c.columnName(of)
+}
+
 func formatCell(c *cell) string {
 	if c == nil {
 		return ""
 	}
 	return c.value.String()
+}
+
+// matchesAny reports whether got is equivalent to the field of want in any reading.
+func (c *Comparer) matchesAny(readings []Expected, want, got *cell) bool {
+	return slices.ContainsFunc(readings, func(e Expected) bool { return c.isEquivalent(findCell(e.value, want.fieldID), got) })
 }
 
 // isEquivalent reports whether got is the expected value, or a spelling of it that Debezium uses.
@@ -105,11 +124,12 @@ func (c *Comparer) isEquivalent(want, got *cell) bool {
 	if same := a.Equal(b); same || a.Kind != b.Kind || want.field == nil || want.field.column < 0 || c.output.contract != nil {
 		return same
 	}
-	switch c.output.Table.Columns[want.field.column].Type {
+	switch column := &c.output.Table.Columns[want.field.column]; column.Type {
 	case schema.TypeEnum, schema.TypeSet: // streamed labels are escaped
 		return string(a.Bytes) == strings.NewReplacer(`\,`, `,`, `\\`, `\`).Replace(string(b.Bytes))
 	case schema.TypeBool, schema.TypeTinyInt: // true stands for every value but 0
-		return want.value.Kind != got.value.Kind && string(a.Bytes) != "0" && string(b.Bytes) != "0"
+		mayBeBool := want.value.Kind == decode.Boolean || column.Type == schema.TypeBool || column.Length == 1
+		return mayBeBool && want.value.Kind != got.value.Kind && string(a.Bytes) != "0" && string(b.Bytes) != "0"
 	case schema.TypeTimestamp, schema.TypeFloat: // releases differ in the number of digits
 		return isSameQuantity(a, b, want.field.schema)
 	}
@@ -122,11 +142,11 @@ func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record
 	switch {
 	case f == nil:
 		return verdict{outcome: Different}
-	case c.isUnavailable(got):
+	case c.isUnavailable(c.output.Table, got):
 		return verdict{Unknown, "the row image lacked a column, so the record has a placeholder"}
 	case c.output.current.shortens && (isPrefix(got.value, want.value) || isPrefix(want.value, got.value)):
 		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
-	case c.output.hasOverride() && c.topicValue.unmatched&snapshotRow == 0:
+	case c.mayBeOverridden():
 		return verdict{Unknown, "snapshot.select.statement.overrides may have changed a value"}
 	case got.value.Kind == decode.Null && c.topicValue.decoder.OmitsNulls():
 		if v, ok := c.explainOmittedField(want); ok {
@@ -136,12 +156,18 @@ func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record
 	return c.explainByAlter(ctx, want, got, r)
 }
 
+// mayBeOverridden reports whether the last record can be a row of a snapshot override.
+func (c *Comparer) mayBeOverridden() bool {
+	return c.output.hasOverride() && c.topicValue.unmatched&snapshotRow == 0
+}
+
 // isUnavailable reports whether a field of the last record replaces a value that was not logged.
-func (c *Comparer) isUnavailable(got *cell) bool {
+// t is the version that defines the field.
+func (c *Comparer) isUnavailable(t *schema.Table, got *cell) bool {
 	f := got.field
 	for _, h := range c.headers {
 		if h.Name == "cdcd.unavailable" && f.column >= 0 {
-			name := shape.AdjustFieldName(string(c.output.cfg.Format.FieldNames), c.columnName(got))
+			name := shape.AdjustFieldName(string(c.output.cfg.Format.FieldNames), t.Columns[f.column].Name)
 			return strings.Contains(","+string(h.Value)+",", ","+name+",")
 		}
 	}

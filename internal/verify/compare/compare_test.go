@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -55,6 +56,23 @@ func TestCompare_Alter(t *testing.T) {
 	}{
 		{"ADD c INT", "outdated c", []any{1, "a", 2, nil}},
 		{"ADD c INT", "different qty", []any{1, "a", 3, nil}},
+		{"ADD c INT", "different c", []any{1, "a", 2, 5}},
+		{"ADD c INT NOT NULL", "outdated c", []any{1, "a", 2, 0}},
+		{"ADD c CHAR(3) DEFAULT 'x '", "outdated c", []any{1, "a", 2, "x"}},
+		{"ADD c INT DEFAULT 4;ADD d INT", "different c", []any{1, "a", 2, 5, nil}},
+		{"ADD c INT DEFAULT 5;ALTER c SET DEFAULT 4", "outdated c", []any{1, "a", 2, 5}},
+		{"ADD b INT DEFAULT 5;CHANGE b c INT", "outdated c", []any{1, "a", 2, 5}},
+		{"ADD c INT AS (qty + 3)", "outdated c", []any{1, "a", 2, 5}},
+		{"ADD c INT AUTO_INCREMENT UNIQUE", "outdated c", []any{1, "a", 2, 5}},
+		{"ADD c DATETIME DEFAULT NOW()", "outdated c", []any{1, "a", 2, day(1)}},
+		{"RENAME COLUMN name TO title", "different title", []any{1, "b", 2}},
+		{"RENAME COLUMN name TO title", "unknown title", []any{1, nil, 2}},
+		{"RENAME COLUMN name TO x;ADD c INT FIRST;RENAME COLUMN x TO title", "different title", []any{nil, 1, "b", 2}},
+		{"RENAME COLUMN name TO title, RENAME COLUMN qty TO n", "different n", []any{1, "a", 3}},
+		{"CHANGE qty n VARCHAR(9) FIRST", "outdated n qty", []any{"2", 1, "a"}},
+		{"CHANGE qty n VARCHAR(9) FIRST", "different n", []any{"3", 1, "a"}},
+		{"DROP qty, ADD n INT", "outdated n qty", []any{1, "a", nil}},
+		{"DROP qty;ADD n INT DEFAULT 7", "outdated n qty", []any{1, "a", 7}},
 		{"DROP name", "outdated name", []any{1, 2}},
 		{"RENAME COLUMN name TO title", "outdated title name", []any{1, "a", 2}},
 		{"MODIFY name VARCHAR(40) FIRST", "equal", []any{"a", 1, 2}},
@@ -69,11 +87,85 @@ func TestCompare_Alter(t *testing.T) {
 			t.Run(name+"/"+c.changes, func(t *testing.T) {
 				f := newFixture(t, properties, orders)
 				r := f.write("t", event.Update, 1, "a", 2)[0]
-				for change := range strings.SplitSeq(c.changes, ";") {
-					f.apply("ALTER TABLE t " + change)
-				}
+				f.alter(c.changes)
 				f.wantResult(c.want, r, c.row...)
 			})
+		}
+	}
+}
+
+// An ALTER must not excuse a difference that it cannot have caused.
+func TestCompare_UnrelatedAlter(t *testing.T) {
+	single := event.Value{Kind: event.Float32, Num: uint64(math.Float32bits(1000))}
+	for name, c := range map[string]struct {
+		converter, column string
+		before, after     string // the changes before and after the record
+		unrecorded        bool
+		record            any
+		row               []any
+		want              string
+	}{
+		"set to null":     {avro, "INT", "", "MODIFY v BIGINT", true, 5, []any{1, nil}, "different v"},
+		"not the default": {withSchemas, "INT DEFAULT 1", "", "MODIFY v INT DEFAULT 2", true, 5, []any{1, nil}, "different v"},
+		"another day":     {avro, "DATETIME", "", "MODIFY v DATETIME(6)", true, day(1), []any{1, day(2)}, "different v"},
+		"not a number":    {"", "VARCHAR(9)", "", "MODIFY v INT", true, "x", []any{1, 5}, "unknown v"},
+		"renamed":         {"", "INT", "", "RENAME COLUMN v TO w", true, 5, []any{1, 6}, "unknown w"},
+		"only renamed":    {"", "DECIMAL(4,1)", "", "RENAME COLUMN v TO w", true, decimal(5), []any{1, decimal(5)}, "outdated w v"},
+		"date not null":   {"", "DATETIME", "", "MODIFY v DATETIME NOT NULL", false, nil, []any{1, day(1)}, "different v"},
+		"float":           {"", "FLOAT", "", "MODIFY v DOUBLE", false, single, []any{1, 1000.009}, "different v"},
+		"newer type":      {avro, "VARCHAR(30)", "MODIFY v DATETIME", "ADD c INT", false, day(1), []any{1, day(2), nil}, "different v"},
+		"newer column":    {"", "INT", "DROP v;ADD v INT", "ADD c INT", false, 5, []any{1, 6, nil}, "unknown v"},
+		"delimiters":      {javaString, "TEXT, n INT", "", "", false, "a,n=1,secret=2", []any{1, "a,n=1,other=2", nil}, "different (unknown)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, c.converter, "CREATE TABLE t (id INT PRIMARY KEY, v "+c.column+")")
+			f.alter(c.before)
+			r := f.write("t", event.Create, 1, c.record, nil)[0]
+			if f.alter(c.after); c.unrecorded {
+				f.history = nil
+			}
+			f.wantResult(c.want, r, c.row...)
+		})
+	}
+}
+
+func TestCompare_AddedColumnInEachConverter(t *testing.T) {
+	for _, properties := range []string{
+		protobuf, protobuf + "value.converter.optional.for.nullables=true", avro, cloudEvents, "column.mask.with.3.chars=d.t.[a-d]",
+		"column.mask.hash.SHA-256.with.salt.x=d.t.[a-d]", "column.truncate.to.1.chars=d.t.[a-d]", "decimal.handling.mode=string", unwrap,
+	} {
+		f := newFixture(t, properties, orders)
+		r := f.write("t", event.Create, 1, "a", 2)[0]
+		f.alter("ADD (a TEXT, b TEXT NOT NULL, c VARCHAR(9) DEFAULT 'xy', d ENUM('a','b') NOT NULL, e BOOL, f BOOL DEFAULT 2, g DOUBLE, h POINT, " +
+			"i DECIMAL(4,1) DEFAULT 1.26, j DECIMAL(4,1) NOT NULL, k DATETIME, l JSON, m BLOB, n ENUM('a') DEFAULT 'A', o INT DEFAULT 1.5, p CHAR(1) DEFAULT 0x41)")
+		f.wantResult("outdated a b c d e f g h i j k l m n o p", r, 1, "a", 2, nil, "", "xy", "a", nil, 2, nil, nil, decimal(13), decimal(0), nil, nil, nil, "a", 2, "A")
+	}
+}
+
+// A repair deletes a key whose values select no row.
+func TestKeyValues_AmbiguousKey(t *testing.T) {
+	for name, c := range map[string]struct {
+		written, current, column, changes string
+		value                             any
+		mapped                            bool
+	}{
+		"widened":       {avro, avro, "INT", "MODIFY k BIGINT", 1, true},
+		"same unit":     {avro, avro, "DATETIME", "MODIFY k DATETIME(3)", day(1), true},
+		"unit":          {avro, avro, "DATETIME", "MODIFY k DATETIME(6)", day(1), false},
+		"unnamed unit":  {"", "", "DATETIME", "MODIFY k DATETIME(6)", day(1), false},
+		"unnamed scale": {"", "", "DECIMAL(9,1)", "MODIFY k DECIMAL(9,2)", decimal(1), false},
+		"time mode":     {withSchemas, withSchemas + "time.precision.mode=microseconds", "DATETIME", "", day(1), false},
+		"replaced":      {"", "", "INT", "DROP PRIMARY KEY, ADD PRIMARY KEY (n);DROP k", 1, false},
+		"null as zero":  {protobuf + "message.key.columns=d.t:k,n", protobuf + "message.key.columns=d.t:k,n", "INT", "", 1, false},
+		"zero":          {protobuf, protobuf, "INT", "", 0, true},
+	} {
+		create := "CREATE TABLE t (k " + c.column + " PRIMARY KEY, n INT)"
+		old, f := newFixture(t, c.written, create), newFixture(t, c.current, create)
+		r := old.write("t", event.Create, c.value, nil)[0]
+		f.schemas = old.schemas
+		f.alter(c.changes)
+		if values, mapped := f.comparer().KeyValues(t.Context(), r); mapped != c.mapped {
+			t.Errorf("%s: got %v, %t", name, values, mapped)
 		}
 	}
 }
@@ -131,6 +223,7 @@ func TestCompare_DebeziumSpellings(t *testing.T) {
 	}{
 		{"ENUM('a,b','c')", "a,b", `"a\\,b"`, `"c"`},
 		{"TINYINT(1)", 5, "true", "1"},
+		{"TINYINT", 5, "5", "true"},
 		{"BOOL", 0, "0", "true"},
 		{"FLOAT", 5.61, "5.610000133514404", "5.62"},
 		{"TIMESTAMP(6)", event.Value{Kind: event.Timestamp, Num: 1.5e6}, `"1970-01-01T00:00:01.5Z"`, `"1970-01-01T00:00:01.6Z"`},

@@ -2,7 +2,7 @@ package compare
 
 import (
 	"bytes"
-	"math"
+	"fmt"
 	"math/big"
 	"slices"
 	"strings"
@@ -35,7 +35,7 @@ func isConverted(old decode.Value, oldSchema *shape.Schema, current decode.Value
 	case oldSchema.Kind == shape.Float32 || s.Kind == shape.Float32:
 		x, _ := a.Float64()
 		y, _ := b.Float64()
-		if !lossless && math.Abs(x-y) <= math.Abs(y)*1e-5 { // a snapshot prints six digits
+		if !lossless && (float32(x) == float32(y) || fmt.Sprintf("%.6g", x) == fmt.Sprintf("%.6g", y)) { // a snapshot prints six digits
 			return true, true
 		}
 	}

@@ -35,6 +35,9 @@ const (
 	withSchemas = "key.converter.schemas.enable=true;value.converter.schemas.enable=true;"
 	avro        = "value.converter=io.confluent.connect.avro.AvroConverter;value.converter.schema.registry.url=URL;" +
 		"key.converter=io.confluent.connect.avro.AvroConverter;key.converter.schema.registry.url=URL;"
+	protobuf = "value.converter=io.confluent.connect.protobuf.ProtobufConverter;value.converter.schema.registry.url=URL;" +
+		"key.converter=io.confluent.connect.protobuf.ProtobufConverter;key.converter.schema.registry.url=URL;"
+	javaString  = "value.converter=org.apache.kafka.connect.storage.StringConverter;key.converter=org.apache.kafka.connect.storage.StringConverter;"
 	cloudEvents = "value.converter=io.debezium.converters.CloudEventsConverter;"
 )
 
@@ -116,6 +119,14 @@ func (f *fixture) apply(statements ...string) {
 		for _, c := range changes {
 			f.history = append(f.history, c.Stored()...)
 		}
+	}
+}
+
+// alter applies changes to table t. They are separated by semicolons.
+func (f *fixture) alter(changes string) {
+	f.Helper()
+	for change := range strings.FieldsFuncSeq(changes, func(r rune) bool { return r == ';' }) {
+		f.apply("ALTER TABLE t " + change)
 	}
 }
 

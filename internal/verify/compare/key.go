@@ -7,6 +7,7 @@ import (
 
 	"cdcd/internal/verify/decode"
 	"cdcd/internal/verify/topic"
+	"cdcd/schema"
 	"cdcd/sink/shape"
 )
 
@@ -27,7 +28,7 @@ func (c *Comparer) readKey(ctx context.Context, r *topic.Record) (current bool, 
 }
 
 // learnRenamedKey treats an unknown key field as a former name of the field at its position, unless
-// the table still has a column of that name. It reports whether the key must be decoded again, which
+// the table has had both columns at once. It reports whether the key must be decoded again, which
 // gives a field without a schema its type.
 func (c *Comparer) learnRenamedKey() (learned bool) {
 	k := c.topicKey
@@ -40,7 +41,11 @@ func (c *Comparer) learnRenamedKey() (learned bool) {
 		if old.field != nil || old.name == "" || len(f.path) != 1 || findCell(k.cells, f.fieldID) != nil {
 			continue
 		}
-		if column := c.output.Table.Column(old.name); column < 0 || column == f.column {
+		hasBoth := func(t *schema.Table) bool {
+			a, b := t.Column(old.name), t.Column(c.output.Table.Columns[f.column].Name)
+			return a >= 0 && b >= 0 && a != b
+		}
+		if !hasBoth(c.output.Table) && !slices.ContainsFunc(c.output.lineage.versions, hasBoth) {
 			s, learned = s.withAlias(old.fieldID, f), true
 		}
 	}
@@ -67,15 +72,32 @@ func (r *reader) orderKey() bool {
 }
 
 // KeyValues returns the value of each field of [Output.Key] in a record that [Comparer.Record] has
-// accepted. It returns false if the record's key has other fields.
+// accepted. It returns false if the record's key has other fields, or if a value is ambiguous.
 func (c *Comparer) KeyValues(ctx context.Context, r *topic.Record) (values []decode.Value, ok bool) {
 	if current, _ := c.readKey(ctx, r); !current {
 		return nil, false
 	}
 	for _, cell := range c.topicKey.cells {
+		if mayBeNullAsZero(&cell) || c.mayHaveOtherUnit(&cell) {
+			return nil, false
+		}
 		values = append(values, cell.value.Clone())
 	}
 	return values, true
+}
+
+// mayHaveOtherUnit reports whether a field of a record's key may have been written with another time
+// unit or decimal scale. Its value would then select the wrong row, and a repair would delete the key
+// of a row that exists.
+func (c *Comparer) mayHaveOtherUnit(got *cell) bool {
+	s := got.field.schema
+	if got.written.LogicalName() != "" {
+		return hasOtherLogicalType(got)
+	}
+	return slices.ContainsFunc(c.versions(), func(old version) bool {
+		f := old.key.members[got.fieldID]
+		return f != nil && (f.schema.Name != s.Name || f.schema.Scale() != s.Scale())
+	})
 }
 
 // RecordKey returns the printable key of a record, or "" if it has no decodable key.

@@ -40,8 +40,8 @@ type slot struct {
 type cell struct {
 	slot
 
-	value    decode.Value
-	typeHash uint64 // see [decode.Field.Type]
+	value   decode.Value
+	written decode.Type
 }
 
 func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader {

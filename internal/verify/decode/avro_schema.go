@@ -43,6 +43,7 @@ func (p *avroParser) parseType(schema any, namespace string) *dataType {
 		for i, branch := range s {
 			t.branches[i] = p.parseType(branch, namespace)
 			t.fingerprint = fingerprint(t.fingerprint, t.branches[i].fingerprint)
+			t.logical = cmp.Or(t.logical, t.branches[i].logical)
 			p.invalid = p.invalid || t.branches[i].branches != nil
 		}
 		return t
@@ -74,7 +75,7 @@ func (p *avroParser) parseRecord(t *dataType, o object, namespace string) {
 	for _, f := range as[[]any](o["fields"]) {
 		field := as[object](f)
 		name, of := as[string](field["name"]), *p.parseType(field["type"], namespace)
-		of.fingerprint = fingerprint(of.fingerprint, field["default"])
+		of.fingerprint, of.defaultValue = fingerprint(of.fingerprint, field["default"]), field["default"]
 		t.addMember(cmp.Or(p.names[name], name), &of)
 	}
 	p.records[full] = t

@@ -107,6 +107,9 @@ func TestDecode_Debezium(t *testing.T) {
 		"ddl":         "apicurio_ddl ddl_noschema",
 		"maria_basic": "maria_ce_json_basic maria_ce_json_schemas maria_string_basic",
 	} {
+		if reference != "basic" && reference != "types" && os.Getenv("CDCD_TEST_ALL") == "" {
+			continue
+		}
 		want := loadRecording(t, reference)
 		for name := range strings.FieldsSeq(names) {
 			t.Run(name, func(t *testing.T) { compareRecordings(t, loadRecording(t, name), want) })

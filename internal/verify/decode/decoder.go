@@ -23,11 +23,9 @@ var ErrUndecodable = errors.New("cannot decode the record")
 // Field is a member of the struct at a selected path. If the value at that path is null or not a
 // struct, it is a single Field without a name.
 type Field struct {
-	Path int // the index of the path
-	Name string
-	// Type is a fingerprint of the field's type, optionality and default, as far as the record's
-	// schema contains them. It is 0 for a record without a schema.
-	Type  uint64
+	Path  int // the index of the path
+	Name  string
+	Type  Type
 	Value Value
 }
 

@@ -61,7 +61,7 @@ func TestDecode_OldSchema(t *testing.T) {
 		wantFields(t, d, encode(t, c.printer, current.schema, current.value), `0.id=7 0.note="a" 0.price=1.5`)
 		wantFields(t, d, encode(t, c.printer, old.schema, old.value), `0.dropped="b" 0.id=7 0.note="a" 0.price=1.5`)
 		before, after := roundTrip(t, c, old, "after"), roundTrip(t, c, current, "after")
-		if before[2].Type != after[0].Type || (before[0].Type == after[2].Type) != (name == "numeric") {
+		if before[2].Type.Differs(after[0].Type) || before[0].Type.Differs(after[2].Type) == (name == "numeric") {
 			t.Errorf("%s: fingerprints changed from %v to %v", name, before, after)
 		}
 	}

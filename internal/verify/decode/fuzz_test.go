@@ -42,7 +42,7 @@ func FuzzRecord(f *testing.F) {
 }
 
 func FuzzSchema(f *testing.F) {
-	row := update(composites()...)
+	row := structOf("envelope", structOf("after", decimal("x", "1.0"), str("s", "a"), composites()[1]))
 	records := map[*Converter][]byte{}
 	var seeds []string
 	for _, converter := range []string{confluentAvro, lossless["protobuf wrappers"], lossless["jsonschema"]} {

@@ -14,11 +14,12 @@ import (
 
 // dataType is a type in any of the formats.
 type dataType struct {
-	kind        shape.Kind // 0 for null, a union or an unknown type
-	logical     string     // the name of the logical type in Kafka Connect
-	scale       int
-	optional    bool // set only for Protobuf and the current schema
-	fingerprint uint64
+	kind         shape.Kind // 0 for null, a union or an unknown type
+	logical      string     // the name of the logical type in Kafka Connect
+	scale        int
+	optional     bool   // set only for Protobuf and the current schema
+	fingerprint  uint64 // 0 unless the type is from a record's schema
+	defaultValue any    // as JSON
 
 	members  []member
 	indexes  map[string]int // maps the name of a member to its index
@@ -146,6 +147,7 @@ func newType(kind, logical, parameters any, others ...any) *dataType {
 // connectType converts a schema of JsonConverter or ExtJsonConverter.
 func connectType(o object) *dataType {
 	t := newType(o["type"], o["name"], o["parameters"], o["optional"], o["default"])
+	t.defaultValue = o["default"]
 	for _, f := range as[[]any](o["fields"]) {
 		t.addMember(as[string](as[object](f)["field"]), connectType(as[object](f)))
 	}
@@ -165,6 +167,7 @@ func jsonSchemaType(o object) *dataType {
 		}
 	}
 	t := newType(o["connect.type"], o["title"], o["connect.parameters"], o["type"], o["default"])
+	t.defaultValue = o["default"]
 	for name, property := range as[object](o["properties"]) {
 		t.addMember(name, jsonSchemaType(as[object](property)))
 	}

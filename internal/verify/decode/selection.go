@@ -63,7 +63,7 @@ func (d *Decoder) addMember(sel, child *selection, m member, v Value) {
 	case child != nil:
 		d.finishPath(child, m.dataType, v)
 	case sel != nil:
-		d.fields = append(d.fields, Field{sel.path, m.name, m.fingerprint, v})
+		d.fields = append(d.fields, Field{sel.path, m.name, Type{m.dataType}, v})
 	default:
 		d.fields = append(d.fields, Field{Name: m.name, Value: v})
 	}
@@ -77,7 +77,7 @@ func (d *Decoder) finishPath(sel *selection, t *dataType, v Value) {
 		return
 	}
 	if v.Kind != Composite || v.Bytes != nil {
-		d.fields = append(d.fields, Field{Path: sel.path, Type: t.fingerprint, Value: v})
+		d.fields = append(d.fields, Field{Path: sel.path, Type: Type{t}, Value: v})
 	}
 	if sel.path != dataPath {
 		d.remaining--
