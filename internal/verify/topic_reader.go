@@ -44,8 +44,7 @@ func (t *kafkaTopic) endOffsets(ctx context.Context) (topic.Offsets, error) {
 }
 
 func (t *kafkaTopic) read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error {
-	_, err := t.client.Read(ctx, t.name, from, to, t.digestRecords(ctx, visit))
-	return err
+	return t.client.Read(ctx, t.name, from, to, t.digestRecords(ctx, visit))
 }
 
 func (t *kafkaTopic) readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error {

@@ -30,7 +30,6 @@ type cursor struct {
 	records  []*kgo.Record                    // the unread records of the current batch
 	offset   int64                            // the offset after the current batch
 	response kmsg.FetchResponseTopicPartition // contains the batches after the current one
-	expired  bool                             // retention has deleted offsets that the cursor needed
 }
 
 // seek discards the buffered records and moves to an offset.
@@ -134,6 +133,5 @@ func (c *cursor) skipExpired(ctx context.Context, l layout) error {
 		return errors.New("the partition was truncated before this offset; run the command with --restart")
 	}
 	c.seek(start[c.partition])
-	c.expired = true
 	return nil
 }

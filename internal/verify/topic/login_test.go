@@ -39,7 +39,7 @@ func TestLogin_PasswordsTLSAndACLs(t *testing.T) {
 		wantError(t, describe(t, config), "unknown authority")
 		config.Trusted = func() (*x509.CertPool, error) { return roots, nil }
 		check(t, describe(t, config))
-		_, err := open(t, Config{Kafka: config}).Read(t.Context(), "t", nil, Offsets{1}, nil)
+		err := open(t, Config{Kafka: config}).Read(t.Context(), "t", nil, Offsets{1}, nil)
 		wantError(t, err, "the ACL Read")
 	}
 }

@@ -24,10 +24,10 @@ type Record struct {
 
 // Read calls visit for each committed record in [from, to), one partition after another and in
 // offset order. It waits for the transactions that are open in that range. It skips offsets that
-// retention has deleted, and reports whether there were any.
+// retention has deleted.
 //
 // A range may end between the parts of a value. The value belongs to the range of its first part.
-func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit func(*Record) error) (expired bool, err error) {
+func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit func(*Record) error) error {
 	r := c.newReader(name, scanBytes, visit)
 	defer c.decoders.Put(r.decoder)
 	for partition, end := range to {
@@ -35,10 +35,10 @@ func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit 
 		r.origin = from.At(r.partition)
 		r.seek(r.origin)
 		if err := r.readRange(ctx, r.origin, end); err != nil {
-			return false, err
+			return err
 		}
 	}
-	return r.expired, nil
+	return nil
 }
 
 // ReadAt calls visit for the records at the given offsets, which must be ascending and come from

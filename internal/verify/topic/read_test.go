@@ -84,10 +84,7 @@ func (f fixture) wantRead(want string, bounds ...int64) {
 	f.t.Helper()
 	var got visits
 	for i := range bounds[1:] {
-		expired, err := f.Read(f.t.Context(), "t", Offsets{bounds[i]}, Offsets{bounds[i+1]}, got.add)
-		if check(f.t, err); expired {
-			got = append(got, "expired")
-		}
+		check(f.t, f.Read(f.t.Context(), "t", Offsets{bounds[i]}, Offsets{bounds[i+1]}, got.add))
 	}
 	if strings.Join(got, " ") != want {
 		f.t.Errorf("Read(%v): got %q, want %q", bounds, got, want)
@@ -151,10 +148,10 @@ func TestRead_RetentionAndLeaderChangeDuringRead(t *testing.T) {
 		check(t, fake.MoveTopicPartition("t", 0, 1-fake.LeaderFor("t", 0)))
 		return got.add(r)
 	})
-	if check(t, r.readRange(t.Context(), 0, 3)); fmt.Sprint(got) != "[0:a 2:c]" || !r.expired {
-		t.Errorf("got %v, expired %t", got, r.expired)
+	if check(t, r.readRange(t.Context(), 0, 3)); fmt.Sprint(got) != "[0:a 2:c]" {
+		t.Errorf("got %v", got)
 	}
-	f.wantRead("expired", 0, 1)
+	f.wantRead("", 0, 1)
 	f.wantReadAt("2:c", 0, 2)
 	info, err := f.Describe(t.Context(), "t")
 	check(t, err)
@@ -183,7 +180,7 @@ func TestRead_MissingOrRecreatedTopic(t *testing.T) {
 	check(t, err)
 	check(t, f.cluster.Fake().DeleteTopic("t"))
 	f.cluster.CreateTopic(t, "t", 1, nil)
-	_, err = f.Read(t.Context(), "t", nil, Offsets{1}, nil)
+	err = f.Read(t.Context(), "t", nil, Offsets{1}, nil)
 	wantError(t, err, "recreated")
 }
 
@@ -204,7 +201,7 @@ func TestRead_MemoryIsIndependentOfCompression(t *testing.T) {
 		return int64(stats.HeapAlloc)
 	}
 	before, growth, equal := liveBytes(), int64(0), 0
-	_, err := f.Read(t.Context(), "t", nil, Offsets{60, 60, 60, 60}, func(r *Record) error {
+	err := f.Read(t.Context(), "t", nil, Offsets{60, 60, 60, 60}, func(r *Record) error {
 		if bytes.Equal(r.Value, value) {
 			equal++
 		}
@@ -222,7 +219,7 @@ func TestRead_RateLimit(t *testing.T) {
 	f := newFixture(t, kafkatest.Fake(t), 1, Config{BytesPerSecond: 100_000})
 	f.produce(f.producer(kgo.ProducerBatchCompression(kgo.NoCompression())), record(strings.Repeat("a", 50_000)))
 	start := time.Now()
-	_, err := f.Read(t.Context(), "t", nil, Offsets{1}, new(visits).add)
+	err := f.Read(t.Context(), "t", nil, Offsets{1}, new(visits).add)
 	if check(t, err); time.Since(start) < 200*time.Millisecond {
 		t.Errorf("half a second's budget was read in %s", time.Since(start))
 	}
