@@ -162,7 +162,7 @@ func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client,
 	defer cancel()
 	var err error
 	if v.view, err = client.LeaderView(ctx); err != nil {
-		return nil, fmt.Errorf("list the connectors: %w; the daemon must be running", err)
+		return nil, fmt.Errorf("the daemon must be running: list the connectors: %w", err)
 	}
 	names := slices.Sorted(maps.Keys(v.view.Connectors))
 	switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -69,8 +70,8 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		for _, f := range r.Findings {
 			lines = appendKeyFinding(lines, f)
 		}
-		if hidden := r.Counts.Total() - int64(len(r.Findings)); hidden > 0 {
-			lines = append(lines, "    "+formatCount(hidden)+" not shown; see --max-findings")
+		if r.Unlisted > 0 {
+			lines = append(lines, "    "+formatCount(r.Unlisted)+" not shown; see --max-findings")
 		}
 		if r.RepairRefused != "" && r.Counts.Total() > 0 {
 			lines = append(lines, "    cannot repair: "+r.RepairRefused)
@@ -78,6 +79,9 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 	}
 	if len(report.Results) == 0 {
 		lines = append(lines, "  no captured tables")
+	}
+	if slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Resumed }) {
+		lines = append(lines, "  resumed results include rows that were read before the interruption")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
 		lines = append(lines, "  --repair can fix "+plural(n, "key"))

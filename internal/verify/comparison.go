@@ -25,6 +25,9 @@ type comparison struct {
 	identity    string
 	bufferBytes int           // for each sorter
 	retryDelay  time.Duration // before the first retry of keys that changed
+
+	maxValues  int // the number of findings of each outcome that keep their column values
+	keptValues [compare.Different + 1]int
 }
 
 func (c *comparison) newSorter() *spill.Sorter {

@@ -130,7 +130,8 @@ func TestComparison_FindsExactlyTheFaults(t *testing.T) {
 
 func TestComparison_ResumesWithoutRereading(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
-	m := &model{random: rand.New(rand.NewPCG(1, 1)), commit: func() {}, failAfter: 24}
+	m := newIdleModel()
+	m.failAfter = 24
 	for id := range modelKeys {
 		m.table[id] = m.newValue()
 		m.produce(modelRecord(id, m.table[id]))

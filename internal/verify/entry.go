@@ -67,6 +67,10 @@ func appendLocation(b []byte, l Location) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, uint32(l.Partition)), uint64(l.Offset))
 }
 
+func parseLocation(b []byte) Location {
+	return Location{int32(binary.BigEndian.Uint32(b)), int64(binary.BigEndian.Uint64(b[4:]))}
+}
+
 func (r *recordDigest) append(b []byte) []byte {
 	b = appendLocation(b, r.Location)
 	b = binary.BigEndian.AppendUint64(b, r.encoding)
@@ -76,7 +80,7 @@ func (r *recordDigest) append(b []byte) []byte {
 }
 
 func (r *recordDigest) parse(b []byte) {
-	r.Partition, r.Offset = int32(binary.BigEndian.Uint32(b)), int64(binary.BigEndian.Uint64(b[4:]))
+	r.Location = parseLocation(b)
 	r.encoding, r.value = binary.BigEndian.Uint64(b[12:]), binary.BigEndian.Uint64(b[20:])
 	r.size, r.kind = binary.BigEndian.Uint32(b[28:]), compare.Kind(b[32])
 }
@@ -100,16 +104,20 @@ func (c *candidate) countLive() int {
 	return live
 }
 
+// firstLive returns the location of the first live record, or false and a location that sorts last.
+func (c *candidate) firstLive() (Location, bool) {
+	for _, r := range c.last {
+		if r.live() {
+			return r.Location, true
+		}
+	}
+	return Location{Partition: math.MaxInt32}, false
+}
+
 // append encodes c so that a recheck reads the topic once, in order. Candidates without a live
 // record follow in the order of their lookup keys.
 func (c *candidate) append(b []byte) []byte {
-	order := Location{Partition: math.MaxInt32}
-	for _, r := range c.last {
-		if r.live() {
-			order = r.Location
-			break
-		}
-	}
+	order, _ := c.firstLive()
 	b = appendLocation(b, order)
 	b = append(binary.BigEndian.AppendUint32(b, uint32(len(c.row.lookup))), c.row.lookup...)
 	b = append(append(b, c.key[:]...), boolByte(c.settled), boolByte(c.hasRow))

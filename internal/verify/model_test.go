@@ -137,7 +137,7 @@ func (m *model) readRange(ctx context.Context, after snapshot.Key, visit func(*r
 
 func (m *model) readKeys(_ context.Context, keys []rows.Key, visit func(*row) error) error {
 	return m.step(func() (err error) {
-		for _, key := range keys {
+		for _, key := range slices.Backward(keys) { // the server chooses the order
 			if id := int(key[0]); m.table[id] != 0 && err == nil {
 				m.rowsRead++
 				digest := rowDigest{values: [2]uint64{^m.table[id], m.table[id]}, lookup: key}
@@ -159,7 +159,7 @@ func (m *model) compareRow(_ context.Context, r *row, with *record) (string, com
 	if with != nil && slices.Contains(r.values[:], with.value) {
 		return "", compare.Result{Outcome: compare.Equal}, nil
 	}
-	return "", compare.Result{Outcome: compare.Different}, nil
+	return "", compare.Result{Outcome: compare.Different, Columns: []compare.Difference{{Column: "v", Table: "value"}}}, nil
 }
 
 func (m *model) startOffsets() topic.Offsets { return nil }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/rows"
@@ -19,6 +18,8 @@ type observation struct {
 	row    *row      // nil if absent
 	rowKey string
 	result compare.Result // set if there is a row and exactly one live record
+
+	hasValues bool // result contains the values of its columns
 }
 
 // observe rereads the records of a batch, and then its rows.
@@ -61,31 +62,51 @@ func (c *comparison) observe(ctx context.Context, batch []*observation) error {
 func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (err error) {
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
 	var with *record
-	if len(o.live) == 1 {
+	if len(o.live) == 1 && o.before.countLive() == 1 {
 		with = o.live[0]
 	}
 	o.rowKey, o.result, err = c.table.compareRow(ctx, r, with)
+	c.limitValues(o)
 	return err
 }
 
-func (c *comparison) rereadRecords(ctx context.Context, batch []*observation) error {
-	offsets := map[int32][]int64{}
-	byLocation := make(map[Location]*observation, len(batch))
-	for _, o := range batch {
-		for _, r := range o.before.last {
-			if r.live() {
-				offsets[r.Partition], byLocation[r.Location] = append(offsets[r.Partition], r.Offset), o
-			}
+// limitValues drops the column values unless the report can list them. They would otherwise be
+// unbounded, because a batch is limited by the size of its records, and its rows can be far larger.
+func (c *comparison) limitValues(o *observation) {
+	if kept := &c.keptValues[o.result.Outcome]; !o.hasValues && len(o.result.Columns) > 0 && o.confirmed() && *kept < c.maxValues {
+		o.hasValues = true
+		*kept++
+	}
+	if !o.hasValues {
+		for i, d := range o.result.Columns {
+			o.result.Columns[i] = compare.Difference{Column: d.Column}
 		}
+	}
+}
+
+// rereadRecords rereads each candidate's first live record. See rereadDuplicates for the others.
+func (c *comparison) rereadRecords(ctx context.Context, batch []*observation) error {
+	wanted := make(map[Location]*observation, len(batch))
+	for _, o := range batch {
+		if first, ok := o.before.firstLive(); ok {
+			wanted[first] = o
+		}
+	}
+	return readLocations(ctx, c.topic, wanted, func(o *observation, r *record) error {
+		o.live = slices.Insert(o.live, 0, &record{recordDigest: r.recordDigest, key: r.key, raw: cloneRecord(r.raw)})
+		return nil
+	})
+}
+
+// readLocations calls visit for each wanted record that still exists.
+func readLocations[T any](ctx context.Context, t topicReader, wanted map[Location]T, visit func(T, *record) error) error {
+	offsets := map[int32][]int64{}
+	for l := range wanted {
+		offsets[l.Partition] = append(offsets[l.Partition], l.Offset)
 	}
 	for partition, list := range offsets {
 		slices.Sort(list)
-		err := c.topic.readAt(ctx, partition, list, func(r *record) error {
-			o := byLocation[r.Location]
-			o.live = append(o.live, &record{recordDigest: r.recordDigest, key: r.key, raw: cloneRecord(r.raw)})
-			return nil
-		})
-		if err != nil {
+		if err := t.readAt(ctx, partition, list, func(r *record) error { return visit(wanted[r.Location], r) }); err != nil {
 			return err
 		}
 	}
@@ -96,7 +117,7 @@ func cloneRecord(r *topic.Record) *topic.Record {
 	clone := *r
 	clone.Key, clone.Value, clone.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), nil
 	for _, h := range r.Headers {
-		clone.Headers = append(clone.Headers, topic.Header{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
+		clone.Headers = append(clone.Headers, topic.Header{Key: h.Key, Value: bytes.Clone(h.Value)})
 	}
 	return &clone
 }

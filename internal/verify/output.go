@@ -39,11 +39,14 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)
 		},
+	}
+	if v.Values {
+		c.maxValues = v.MaxFindings
 	}
 	candidates, err := c.findCandidates(ctx, &r.scanned)
 	if err != nil {
@@ -54,11 +57,11 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		Table: result.Table, Topic: output.Topic, Named: result.Named,
 		Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
 	}
-	r.addKeyless(r.scanned.Table.Keyless, "rows that the connector cannot encode")
-	r.addKeyless(r.scanned.Topic.Keyless, "records whose key is null or cannot be decoded", r.scanned.Topic.LastKeyless)
 	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
 		return err
 	}
+	r.addKeyless(r.scanned.Table.Keyless, "rows that the connector cannot encode")
+	r.addKeyless(r.scanned.Topic.Keyless, "records whose key is null or cannot be decoded", r.scanned.Topic.LastKeyless)
 	*result = r.result
 	return nil
 }
@@ -81,6 +84,8 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	count := r.result.Counts.counter(v.outcome)
 	if *count++; *count <= int64(r.MaxFindings) {
 		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
+	} else {
+		r.result.Unlisted++
 	}
 	if !v.repairable {
 		return nil
@@ -111,11 +116,7 @@ func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdi
 		}
 	}
 	for _, d := range o.result.Columns {
-		column := Column{Name: d.Column}
-		if r.Values {
-			column.Table, column.Topic = d.Table, d.Topic
-		}
-		f.Columns = append(f.Columns, column)
+		f.Columns = append(f.Columns, Column{Name: d.Column, Table: d.Table, Topic: d.Topic})
 	}
 	return f
 }
@@ -136,6 +137,9 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	}
 	if r.scanned.Topic.Truncated || r.scanned.Table.Rows == 0 {
 		causes = append(causes, "TRUNCATE TABLE")
+	}
+	if r.scanned.Table.Keyless > 0 {
+		causes = append(causes, "a row that exists but cannot be encoded")
 	}
 	if len(causes) > 0 {
 		r.facts.extraCause = "likely cause: " + strings.Join(causes, ", or ")

@@ -1,8 +1,11 @@
 package verify
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
+	"slices"
 
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"
@@ -80,23 +83,35 @@ func (r *round) run(ctx context.Context, candidates *spill.Sorter, position *top
 }
 
 func (r *round) observeAll(ctx context.Context, candidates *spill.Sorter) error {
+	duplicates := r.newSorter()
+	defer duplicates.Close()
+	if err := r.rereadDuplicates(ctx, candidates, duplicates); err != nil {
+		return err
+	}
 	var batch []*observation
+	var previous []byte // the entry of the batch's last candidate
 	var size int
 	err := r.merge(ctx, Rechecking, func(entry []byte) error {
+		if rest, ok := bytes.CutPrefix(entry, previous); ok && len(batch) > 0 {
+			o := batch[len(batch)-1]
+			o.live = append(o.live, parseDuplicate(rest))
+			return nil
+		}
+		if len(batch) >= maxBatchKeys || size >= maxBatchBytes {
+			if err := r.decideBatch(ctx, batch); err != nil {
+				return err
+			}
+			batch, size = nil, 0
+		}
 		o := &observation{}
 		o.before.parse(entry)
-		batch = append(batch, o)
+		batch, previous = append(batch, o), append(previous[:0], entry...)
 		size += len(entry)
 		for _, last := range o.before.last {
 			size += int(last.size)
 		}
-		if len(batch) < maxBatchKeys && size < maxBatchBytes {
-			return nil
-		}
-		full := batch
-		batch, size = nil, 0
-		return r.decideBatch(ctx, full)
-	}, candidates)
+		return nil
+	}, candidates, duplicates)
 	if err != nil {
 		return err
 	}
@@ -105,11 +120,14 @@ func (r *round) observeAll(ctx context.Context, candidates *spill.Sorter) error 
 
 func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
 	err := r.observe(ctx, batch)
+	// The report lists the first findings, so these must be the ones with values.
+	slices.SortStableFunc(batch, func(a, b *observation) int { return cmp.Compare(boolByte(b.hasValues), boolByte(a.hasValues)) })
 	for _, o := range batch {
 		switch {
 		case err != nil:
 			return err
-		case o.equal():
+		// If either side has changed, a newer record may have superseded the one that matches.
+		case o.equal() && (o.unchanged() || r.final):
 		case o.confirmed() || r.final:
 			err = r.report(o)
 		default:
@@ -121,7 +139,7 @@ func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
 
 // addCandidate adds the entries of a candidate to this round's join.
 func (r *round) addCandidate(o *observation) error {
-	r.needsScan = r.needsScan || o.lookup == nil
+	r.needsScan = r.needsScan || o.lookup == nil && len(o.live) > 0
 	if o.row != nil {
 		if err := r.addRow(o.row); err != nil {
 			return err

@@ -46,6 +46,8 @@ type Result struct {
 	Counts  Counts `json:"counts"`
 	// Findings contains at most Options.MaxFindings of each outcome.
 	Findings []Finding `json:"findings,omitempty"`
+	// Unlisted counts the findings beyond that limit.
+	Unlisted int64 `json:"-"`
 	// Repairable counts the findings that a repair would fix, and Repaired those that it fixed.
 	Repairable int64 `json:"repairable"`
 	Repaired   int64 `json:"repaired"`
