@@ -3,6 +3,6 @@
 //
 // franz-go's kgo connects to the brokers, decodes batches and drops aborted records. This package
 // sends the Fetch requests itself instead of polling, for two reasons. A poll decompresses a whole
-// response, which can grow fifty times. It also hides the position after an empty batch, so a read
-// could not detect its end.
+// response: with zstd and JSON schemas, fetches of 1 MiB held over 300 MiB. It also hides the
+// position after a batch that compaction has emptied, so a read could not detect its end.
 package topic
