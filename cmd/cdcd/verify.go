@@ -29,6 +29,7 @@ is database.table. Without arguments, all connectors are verified.
 
 Run the command on any node, as the daemon's user and with its environment. It
 writes to Kafka only with --repair. After an interruption, run it again to resume.
+After an offset reset or a restore, pass --restart to read every row again.
 
 Exit codes:
   0  the topics match the tables
@@ -77,7 +78,7 @@ func verifyCommand() *cobra.Command {
 	flags.Int64Var(&o.Limits.Bytes, "bytes-per-second", 0, "limit the bytes read from the database, and separately from Kafka (default: unlimited)")
 	flags.StringVar(&o.WorkDir, "work-dir", "", "`directory` for temporary files and checkpoints (default: cdcd-verify in the user's cache directory)")
 	flags.BoolVar(&o.Restart, "restart", false, "discard the checkpoints of an interrupted run")
-	flags.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "limit each wait for the connector, the database or Kafka")
+	flags.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "limit each wait for the connector or Kafka")
 	flags.BoolVar(&v.repair, "repair", false, "make the connector republish rows that differ and delete extra keys")
 	flags.BoolVar(&v.yes, "yes", false, "skip the confirmation of --repair")
 	return cmd

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"cdcd/internal/verify"
 )
@@ -74,14 +76,14 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 			lines = append(lines, "    "+formatCount(r.Unlisted)+" not shown; see --max-findings")
 		}
 		if r.RepairRefused != "" && r.Counts.Total() > 0 {
-			lines = append(lines, "    cannot repair: "+r.RepairRefused)
+			lines = append(lines, "    cannot repair every key: "+r.RepairRefused)
 		}
 	}
 	if len(report.Results) == 0 {
 		lines = append(lines, "  no captured tables")
 	}
 	if slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Resumed }) {
-		lines = append(lines, "  resumed results include rows that were read before the interruption")
+		lines = append(lines, "  a resumed result can omit differences that arose after its time; run the command again for a current one")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
 		lines = append(lines, "  --repair can fix "+plural(n, "key"))
@@ -126,13 +128,13 @@ func summarizeResult(r *verify.Result) string {
 	}
 	read := plural(int(r.Rows), "row") + ", " + plural(int(r.Records), "record")
 	if r.Resumed {
-		read += ", resumed"
+		read += ", resumed from " + r.Started.Format(time.RFC3339)
 	}
 	return fmt.Sprintf("%s: %s (%s)", name, summary, read)
 }
 
 func appendKeyFinding(lines []string, f verify.Finding) []string {
-	const indent, maxValueWidth = "               ", 200
+	const indent = "               "
 	fields := []string{fmt.Sprintf("    %-9s  %s", f.Outcome, cmp.Or(f.Key, "(no key)"))}
 	var names, details []string
 	if f.Reason != "" {
@@ -141,8 +143,7 @@ func appendKeyFinding(lines []string, f verify.Finding) []string {
 	for _, c := range f.Columns {
 		names = append(names, c.Name)
 		if c.Table != "" || c.Topic != "" {
-			details = append(details, fmt.Sprintf("%s%s: table %s, topic %s", indent, c.Name,
-				truncateLine(cmp.Or(c.Table, "(absent)"), maxValueWidth), truncateLine(cmp.Or(c.Topic, "(absent)"), maxValueWidth)))
+			details = append(details, indent+c.Name+": "+formatColumnValues(c))
 		}
 	}
 	if len(names) > 0 {
@@ -152,6 +153,24 @@ func appendKeyFinding(lines []string, f verify.Finding) []string {
 		fields = append(fields, fmt.Sprintf("(partition %d, offset %d)", l.Partition, l.Offset))
 	}
 	return append(append(lines, strings.Join(fields, "  ")), details...)
+}
+
+// formatColumnValues shortens long values to the part around their first difference.
+func formatColumnValues(c verify.Column) string {
+	const width, margin = 200, 40
+	table, topic := cmp.Or(c.Table, "(absent)"), cmp.Or(c.Topic, "(absent)")
+	common := 0
+	for common < min(len(table), len(topic)) && table[common] == topic[common] {
+		common++
+	}
+	if common > width-margin {
+		start := common - margin
+		for start < common && !utf8.RuneStart(table[start]) {
+			start++
+		}
+		table, topic = "..."+table[start:], "..."+topic[start:]
+	}
+	return "table " + truncateLine(table, width) + ", topic " + truncateLine(topic, width)
 }
 
 // escapeUnprintable uses Go's escapes, so that two keys never look alike because of a replacement

@@ -60,3 +60,11 @@ func TestVerify_IdlePipeIsRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestVerify_LongValuesShowTheirDifference(t *testing.T) {
+	common, shown := strings.Repeat("€", 500), "..."+strings.Repeat("€", 13)
+	got := formatColumnValues(verify.Column{Table: common + "a", Topic: common + "b"})
+	if diff := cmp.Diff("table "+shown+"a, topic "+shown+"b", got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -55,7 +55,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	defer candidates.Close()
 	r.result = Result{
 		Table: result.Table, Topic: output.Topic, Named: result.Named,
-		Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
+		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
 	}
 	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
 		return err

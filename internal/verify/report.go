@@ -1,5 +1,7 @@
 package verify
 
+import "time"
+
 // Outcome is the result of comparing one key.
 type Outcome string
 
@@ -39,6 +41,8 @@ type Result struct {
 	Ignored bool `json:"ignored,omitempty"`
 	// Named is true if the table is in Options.Tables.
 	Named bool `json:"-"`
+	// Started is the time of the first read. The result may omit differences that arose later.
+	Started time.Time `json:"started,omitzero"`
 	// Resumed is true if an interrupted run had read some of the rows or records.
 	Resumed bool   `json:"resumed,omitempty"`
 	Rows    int64  `json:"rows"`

@@ -25,6 +25,7 @@ const (
 
 // tableState is the checkpointed state of the table's scan.
 type tableState struct {
+	Started       time.Time
 	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
 	Done          bool
 	Marks         []topic.Offsets
@@ -116,6 +117,9 @@ func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *
 }
 
 func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scanWriter) error {
+	if state.Started.IsZero() {
+		state.Started = time.Now().UTC().Truncate(time.Second)
+	}
 	var marked time.Time
 	for !state.Done {
 		if time.Since(marked) >= markInterval*time.Duration(len(state.Marks)) {

@@ -41,7 +41,10 @@ func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*database
 	if err != nil {
 		return nil, tableError{err}
 	}
-	t := &databaseTable{Table: table, output: output, lookupColumns: output.Table.Key, unmappable: "a record key cannot be mapped to column values"}
+	t := &databaseTable{
+		Table: table, output: output, lookupColumns: output.Table.Key,
+		unmappable: "a record key cannot be mapped to column values; if the table's key has changed, take a snapshot into a new topic",
+	}
 	var keyColumns []int
 	for _, field := range output.Key {
 		if !slices.Contains(keyColumns, field.Column) {

@@ -32,6 +32,7 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 	f.verify().want(2).wantOutput("another cdcd verify")
 	check(t, killed.Process.Kill())
 	killed.wait()
+	interrupted := time.Now()
 	for _, file := range f.workFiles("*") {
 		if data, err := os.ReadFile(file); err != nil || bytes.Contains(data, []byte("confidential")) {
 			t.Errorf("%s contains a row value or is unreadable: %v", file, err)
@@ -39,7 +40,7 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 	}
 
 	f.exec("UPDATE items SET n = 1 WHERE id > 2", "UPDATE items SET id = 6000 WHERE id = 4999")
-	if r := f.verify().want(1, findings...).results[0]; !r.Resumed || r.Rows != 5000 {
+	if r := f.verify().want(1, findings...).results[0]; !r.Resumed || r.Started.IsZero() || r.Started.After(interrupted) || r.Rows != 5000 {
 		t.Errorf("got %+v, want a resumed run of 5000 rows", r)
 	}
 	if files := f.workFiles("*"); len(files) > 0 {

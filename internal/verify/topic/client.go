@@ -63,7 +63,8 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		kgo.BrokerMaxReadBytes(maxResponse),
 		kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(100*time.Millisecond),
-		kgo.RequestTimeoutOverhead(max(config.Kafka.RequestTimeout, 15*time.Second)),
+		// A connection's handshake ignores the request's context, so this must respect Timeout too.
+		kgo.RequestTimeoutOverhead(min(max(config.Kafka.RequestTimeout, 15*time.Second), max(config.Timeout, time.Second))),
 		kgo.RequestRetries(0), // retryRequest retries, and keeps the cause of a timeout
 	)...)
 	if err != nil {
