@@ -21,11 +21,12 @@ const nullLiteral = "NULL"
 // KeySet identifies rows by the exact values of some columns, regardless of their collation. It
 // is immutable.
 type KeySet struct {
-	table   *schema.Table
-	columns []int
-	parts   []keyPart
-	keys    []Key
-	index   map[string]int // the first position of each key in keys
+	table    *schema.Table
+	columns  []int
+	parts    []keyPart
+	charsets []string // the character set in which each part is compared
+	keys     []Key
+	index    map[string]int // the first position of each key in keys
 }
 
 // NewKeySet validates keys, which may come from an untrusted source. Each has one value for
@@ -56,7 +57,38 @@ func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, e
 			return nil, err
 		}
 	}
+	for n := range s.parts {
+		charset := t.Columns[columns[n]].Charset
+		// A scan fails on a value of t.Key that does not convert back, so only other columns need this.
+		if !slices.Contains(t.Key, columns[n]) && slices.ContainsFunc(s.keys, func(k Key) bool { return hasSeveralEncodings(charset, k[n]) }) {
+			s.parts[n].name, charset = "CONVERT("+s.parts[n].name+" USING utf8mb4)", "utf8mb4" // cannot use an index
+		}
+		s.charsets = append(s.charsets, charset)
+	}
 	return s, nil
+}
+
+// hasSeveralEncodings reports whether different strings of a character set may convert to a literal.
+// Converting the literal back would then select only one of them.
+func hasSeveralEncodings(charset, literal string) bool {
+	switch charset {
+	case "", "utf8mb4", "utf8mb3", "utf8", "ucs2", "utf16", "utf16le", "utf32", "latin1":
+		return false
+	}
+	text := Key{literal}.Plain()
+	switch charset {
+	case "cp932", "eucjpms":
+		if !isASCII(text) {
+			return true
+		}
+	case "armscii8":
+		return strings.ContainsAny(text, "'(),-.?")
+	}
+	return strings.ContainsAny(text, "?\\~\uFFFD") // unassigned codes, and the duplicates in sjis and ujis
+}
+
+func isASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
 func (s *KeySet) addKey(values []event.Value) error {
@@ -146,7 +178,7 @@ func (s *KeySet) condition() string {
 // conversion would fail the whole query if that set lacks one of the characters.
 func (s *KeySet) convertLiteral(part int, literal string) string {
 	def := &s.table.Columns[s.columns[part]]
-	if def.Charset == "" || def.Charset == "utf8mb4" || !strings.ContainsFunc(Key{literal}.Plain(), func(r rune) bool { return r >= utf8.RuneSelf }) {
+	if charset := s.charsets[part]; charset == "" || charset == "utf8mb4" || isASCII(Key{literal}.Plain()) {
 		return literal
 	}
 	literal = "CONVERT(" + literal + " USING " + def.Charset + ")"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"cdcd/event"
 )
@@ -26,6 +27,8 @@ func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxByte
 	if err != nil {
 		return nil, err
 	}
+	// The query cache ignores the isolation level, so it could return uncommitted rows.
+	query = strings.Replace(query, "SELECT", "SELECT SQL_NO_CACHE", 1)
 	k := &KeyedRows{lookup: i, packets: make([][]byte, len(i.keys.keys))}
 	values, spare, rows, size := make([]event.Value, len(i.table.Columns)), []byte(nil), 0, 0
 	err = s.Stream(ctx, query, func(packet []byte) error {

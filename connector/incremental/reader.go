@@ -294,7 +294,7 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 // lock keeps the definition stable until the transaction ends.
 func lockDefinition(ctx context.Context, view source.SnapshotSession, t *schema.Table, sameTable func(*schema.Table, string) (bool, error)) error {
 	name := schema.Backquoted(t.ID)
-	if _, err := view.Query(ctx, "SELECT 1 FROM "+name+" LIMIT 0"); err != nil {
+	if _, err := view.Query(ctx, "SELECT SQL_NO_CACHE 1 FROM "+name+" LIMIT 0"); err != nil { // a cached result takes no lock
 		return err
 	}
 	rows, err := view.Query(ctx, schema.ShowCreate+name)
