@@ -197,6 +197,7 @@ components:
       properties:
         table: {$ref: "#/components/schemas/Table"}
         topic: {type: string}
+        version: {type: integer, description: The expected version of the table in the schema history}
         columns: {type: array, items: {type: string}}
         keys:
           type: array
@@ -207,7 +208,7 @@ components:
             required: [tuples]
             properties:
               tuples: {type: array, description: "Alternative values of the columns, as Go's event.Value", items: {type: array, items: {type: object}}}
-              record: {type: object, description: The record to delete if no tuple has a row, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
+              record: {type: object, description: The record to overwrite or delete, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
     Repaired:
       type: object
       properties:

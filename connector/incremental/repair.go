@@ -78,12 +78,20 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 		return response, rejectRepair(fmt.Errorf("table %s: %w", truncateForLog(r.Table.String()), err))
 	}
 	b := newPendingBarrier(ctx, job)
-	if err := e.runTask(ctx, func() { e.barriers = append(e.barriers, b) }); err != nil {
+	var meta event.Meta
+	if err := e.runTask(ctx, func() { e.barriers, meta = append(e.barriers, b), e.sourceMeta() }); err != nil {
 		return response, err
 	}
-	end, err := h.queryEndAfter(ctx, func(s *source.Server) error { return job.readRows(ctx, s, e.cfg.Same) })
+	var uncommitted, committed *snapshot.KeyedRows
+	end, err := h.queryEndAfter(ctx, func(s *source.Server) (err error) {
+		uncommitted, committed, err = job.readRows(ctx, s, e.cfg.Same)
+		return err
+	})
 	if err != nil {
-		return response, classifyReadError(fmt.Errorf("read table %s: %w", r.Table, err))
+		return response, classifyReadError(r.Table, err)
+	}
+	if err := job.encodeKeys(ctx, uncommitted, committed, meta); err != nil {
+		return response, requestError{fmt.Errorf("encode the rows of table %s: %w", r.Table, err), ErrBusy}
 	}
 	if err := h.awaitCommit(ctx, b, end); err != nil {
 		return response, requestError{fmt.Errorf("the repair is not confirmed, because the connector lags or restarts: %w; send it again", err), ErrUnsettled}
@@ -91,7 +99,11 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 	return b.item.Repair.Response, nil
 }
 
-func classifyReadError(err error) error {
+func classifyReadError(table schema.ID, err error) error {
+	if errors.Is(err, errNotInnoDB) { // omit the ErrChanged that accompanies it
+		return rejectRepair(fmt.Errorf("table %s: %w", table, errNotInnoDB))
+	}
+	err = fmt.Errorf("read table %s: %w", table, err)
 	if errors.Is(err, snapshot.ErrTooManyRows) || isPermanent(err) && !errors.Is(err, snapshot.ErrChanged) {
 		return rejectRepair(err)
 	}
@@ -118,6 +130,8 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 		return nil, errors.New("a repair requires a Kafka sink")
 	case table == nil || table.ID != r.Table || !cfg.Filter.Table(r.Table):
 		return nil, errors.New("the table does not exist or is not captured")
+	case r.Version != 0 && r.Version != table.Version:
+		return nil, errors.New("its definition has changed; run the command again")
 	case cfg.Snapshot.Select(r.Table) != "":
 		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides")
 	}

@@ -2,7 +2,9 @@ package incremental
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"sync"
 
 	"cdcd/connector/internal/pipeline"
@@ -16,6 +18,10 @@ import (
 
 // maxRepairRows limits the rows of one repair. A key has several rows if its columns are not unique.
 const maxRepairRows = 4 * repair.MaxKeys
+
+// errNotInnoDB rejects the engines that READ UNCOMMITTED does not cover; see [repairJob]. For
+// example, MyISAM hides a concurrent insert from both reads.
+var errNotInnoDB = errors.New("a repair requires an InnoDB table")
 
 // repairJob determines the state of some keys at a position of the stream:
 //
@@ -39,7 +45,8 @@ type repairJob struct {
 	indexes [][]int // for each key of the request, the KeySet.Index of its distinct tuples
 
 	// The stream reads these fields after step 3.
-	uncommitted, committed *snapshot.KeyedRows
+	encoded *pipeline.Repair
+	skipped []bool // by index in the request
 
 	// Only the stream uses these fields.
 	changed []bool // by KeySet.Index
@@ -74,7 +81,13 @@ func (j *repairJob) parseKeys(wholeFloats bool) (err error) {
 	return err
 }
 
-func (j *repairJob) readRows(ctx context.Context, s *source.Server, sameTable func(*schema.Table, string) (bool, error)) (err error) {
+func (j *repairJob) readRows(ctx context.Context, s *source.Server, sameTable func(*schema.Table, string) (bool, error)) (uncommitted, committed *snapshot.KeyedRows, err error) {
+	checkTable := func(t *schema.Table, create string) (bool, error) {
+		if !strings.Contains(create, "\n) ENGINE=InnoDB") { // t.Engine may be an assumed default
+			return false, errNotInnoDB
+		}
+		return sameTable(t, create)
+	}
 	read := func(isolation string) (*snapshot.KeyedRows, error) {
 		for _, statement := range []string{"SET TRANSACTION ISOLATION LEVEL " + isolation, "START TRANSACTION READ ONLY"} {
 			if _, err := s.Query(ctx, statement); err != nil {
@@ -82,7 +95,7 @@ func (j *repairJob) readRows(ctx context.Context, s *source.Server, sameTable fu
 			}
 		}
 		view := source.SnapshotSession{Server: s}
-		if err := lockDefinition(ctx, view, j.table, sameTable); err != nil {
+		if err := lockDefinition(ctx, view, j.table, checkTable); err != nil {
 			return nil, err
 		}
 		rows, err := j.lookup.ReadKeyed(ctx, view, maxRepairRows, maxChunkBytes)
@@ -91,10 +104,31 @@ func (j *repairJob) readRows(ctx context.Context, s *source.Server, sameTable fu
 		}
 		return rows, s.Commit(ctx)
 	}
-	if j.uncommitted, err = read("READ UNCOMMITTED"); err == nil {
-		j.committed, err = read("READ COMMITTED")
+	if uncommitted, err = read("READ UNCOMMITTED"); err == nil {
+		committed, err = read("READ COMMITTED")
 	}
-	return err
+	return uncommitted, committed, err
+}
+
+// encodeKeys encodes the keys whose two reads are equal.
+func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snapshot.KeyedRows, meta event.Meta) error {
+	j.encoded = &pipeline.Repair{Topic: j.request.Topic, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan)}
+	published := map[int]bool{}
+	for n, k := range j.request.Keys {
+		var key pipeline.RepairKey
+		skip := slices.ContainsFunc(j.indexes[n], func(i int) bool { return published[i] || !committed.Equal(uncommitted, i) })
+		if !skip {
+			key = pipeline.RepairKey{Rows: committed.Rows(j.indexes[n], j.output, meta), Record: k.Record, Delete: j.newDelete(k.Tuples[0], meta)}
+			for _, i := range j.indexes[n] {
+				published[i] = key.Rows != nil // a repeated key would bypass the memory limit
+			}
+		}
+		j.skipped = append(j.skipped, skip)
+		if j.encoded.Add(key); ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }
 
 func (e *Stream) isRepairing() bool {
@@ -146,19 +180,12 @@ func (e *Stream) finishRepair(j *repairJob) *pipeline.Repair {
 		c.stale = c.stale || c.table.ID == j.table.ID
 	}
 	stale := j.stale || len(e.signals.Blocking) > 0 || e.cfg.Current(j.table.ID) != j.table
-	out := &pipeline.Repair{Topic: j.request.Topic, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan), FlushState: e.inbox.flush}
-	meta, published := e.sourceMeta(), map[int]bool{}
-	for n, k := range j.request.Keys {
-		indexes := j.indexes[n]
-		if stale || slices.ContainsFunc(indexes, func(i int) bool { return j.changed[i] || published[i] || !j.committed.Equal(j.uncommitted, i) }) {
+	out := j.encoded
+	out.FlushState = e.inbox.flush
+	for n, indexes := range j.indexes {
+		if stale || j.skipped[n] || slices.ContainsFunc(indexes, func(i int) bool { return j.changed[i] }) {
 			out.Response.Retry = append(out.Response.Retry, n)
-			continue
 		}
-		rows := j.committed.Rows(indexes, j.output, meta)
-		for _, i := range indexes {
-			published[i] = rows != nil // a repeated key would bypass the memory limit
-		}
-		out.Keys = append(out.Keys, pipeline.RepairKey{Rows: rows, Record: k.Record, Delete: j.newDelete(k.Tuples[0], meta)})
 	}
 	return out
 }

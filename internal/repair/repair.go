@@ -22,6 +22,9 @@ var ErrRejected = errors.New("the connector rejected the request")
 type Request struct {
 	Table schema.ID `json:"table"`
 	Topic string    `json:"topic"` // the change topic after transforms, or a contract's topic
+	// Version, if set, must be the table's current version. After DDL, a tuple can select another
+	// row, for example by the number of an ENUM member.
+	Version schema.Version `json:"version,omitempty"`
 	// Columns names the columns that select rows. With a [Record], they must be those of its key.
 	Columns []string `json:"columns"`
 	Keys    []Key    `json:"keys"`

@@ -39,12 +39,20 @@ func (v *verifier) repairAll(ctx context.Context) error {
 	return nil
 }
 
+// sendRepair sends fewer keys after each failure, because the request may be too large for the
+// connector's timeout. The response lists the other keys for a retry.
 func (v *verifier) sendRepair(ctx context.Context, request repair.Request) (response repair.Response, err error) {
 	v.meter.renameStep(Repairing)
+	total := len(request.Keys)
 	err = v.retryRequest(ctx, func(ctx context.Context) (err error) {
-		response, err = v.Daemon.Repair(ctx, request)
+		if response, err = v.Daemon.Repair(ctx, request); err != nil {
+			request.Keys = request.Keys[:(len(request.Keys)+3)/4]
+		}
 		return err
 	})
+	for i := len(request.Keys); i < total; i++ {
+		response.Retry = append(response.Retry, i)
+	}
 	return response, err
 }
 
@@ -69,7 +77,7 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	if q.limit--; q.limit < 0 {
 		return nil
 	}
-	request := repair.Request{Table: output.Table.ID, Topic: output.Topic}
+	request := repair.Request{Table: output.Table.ID, Version: output.Table.Version, Topic: output.Topic}
 	columns, tuples := key.Values()
 	for _, i := range columns {
 		request.Columns = append(request.Columns, output.Table.Columns[i].Name)

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -13,17 +15,33 @@ import (
 	"cdcd/sink/target"
 )
 
+// These timeouts limit the pause of the stream if only the repaired topic is unavailable.
+const (
+	repairCheckTimeout = 5 * time.Second // fails the keys
+	repairWriteTimeout = time.Minute     // ends the session
+)
+
 // Repair holds the current state of some keys of one topic. Its records belong to no source
 // transaction. A key that cannot be written does not stop the pipeline.
 type Repair struct {
 	Topic string
-	Keys  []RepairKey
 	// RowPlan and DeletePlan are called for each key, so they should cache their results.
 	RowPlan, DeletePlan func() (format.Plan, error)
 	// FlushState waits until the last committed state survives a crash.
 	FlushState func(context.Context) error
 	// Response is complete when [Barrier.Done] is closed.
+	// The keys that Response.Retry lists, in ascending order, are not written.
 	Response repair.Response
+
+	chunk chunk
+	keys  []encodedKey
+}
+
+// encodedKey is the result of [Repair.Add].
+type encodedKey struct {
+	from, to int  // the range of its records
+	counter  *int // the field of the response that counts its outcome
+	err      error
 }
 
 // RepairKey is the state of one key.
@@ -33,13 +51,25 @@ type RepairKey struct {
 	Delete *event.Rows    // the delete for Record
 }
 
+// Add encodes the next key. It may wait for a schema registry, so it must not run on the source's
+// goroutine.
+func (r *Repair) Add(k RepairKey) {
+	b := &r.chunk.batch
+	e := encodedKey{from: len(b.Records)}
+	if panicked := panics.Catch(func() { e.counter, e.err = r.encodeKey(b, k) }); panicked != nil {
+		e.err = panicked
+	}
+	e.to = len(b.Records)
+	r.keys = append(r.keys, e)
+}
+
 // writeRepair commits the records of r at the current position. The queue must be empty, because it
 // uses the sink and the fields of orderLoop.
 func (p *pipeline) writeRepair(ctx context.Context, r *Repair) error {
-	c := &chunk{}
-	for _, k := range r.Keys {
-		p.addRepairKey(ctx, c, r, k)
-	}
+	ctx, cancel := context.WithTimeout(ctx, repairWriteTimeout)
+	defer cancel()
+	p.selectRepairRecords(ctx, r)
+	c := &r.chunk
 	if len(c.batch.Records) == 0 {
 		return nil
 	}
@@ -66,26 +96,31 @@ func (p *pipeline) recommit(ctx context.Context) error {
 	return p.Sink.Flush(ctx)
 }
 
-// addRepairKey adds all records of a key to c, or none, and counts the outcome.
-func (p *pipeline) addRepairKey(ctx context.Context, c *chunk, r *Repair, k RepairKey) {
-	b := &c.batch
-	records, data := len(b.Records), len(b.Data)
-	var counter *int
-	var err error
-	if panicked := panics.Catch(func() { counter, err = r.encodeKey(b, k) }); panicked != nil {
-		err = panicked
+// selectRepairRecords keeps all records of a key or none, and counts the outcomes.
+func (p *pipeline) selectRepairRecords(ctx context.Context, r *Repair) {
+	ctx, cancel := context.WithTimeout(ctx, repairCheckTimeout)
+	defer cancel()
+	b := &r.chunk.batch
+	encoded := b.Records
+	b.Records = nil
+	for n, k := range r.keys {
+		if _, skipped := slices.BinarySearch(r.Response.Retry, n); skipped {
+			continue
+		}
+		from := len(b.Records)
+		if k.err == nil {
+			b.Records = append(b.Records, encoded[k.from:k.to]...)
+			p.revisions.identifyRepair(b, from)
+		}
+		for i := from; i < len(b.Records) && k.err == nil; i++ {
+			k.err = p.checkRepairRecord(ctx, &r.chunk, i, r.Topic)
+		}
+		if k.err != nil {
+			b.Records = b.Records[:from]
+			k.counter, r.Response.Reason = &r.Response.Failed, cmp.Or(r.Response.Reason, k.err.Error())
+		}
+		*k.counter++
 	}
-	if err == nil {
-		p.revisions.identifyRepair(b, records)
-	}
-	for i := records; i < len(b.Records) && err == nil; i++ {
-		err = p.checkRepairRecord(ctx, c, i, r.Topic)
-	}
-	if err != nil {
-		b.Records, b.Data = b.Records[:records], b.Data[:data]
-		counter, r.Response.Reason = &r.Response.Failed, cmp.Or(r.Response.Reason, err.Error())
-	}
-	*counter++
 }
 
 // encodeKey appends the records of a key, and returns the counter for its outcome. A row that does not
@@ -145,7 +180,7 @@ func (p *pipeline) checkRepairRecord(ctx context.Context, c *chunk, i int, topic
 	}
 	m, err := target.Measure(ctx, p.Sink, &c.batch, i)
 	if err != nil {
-		return err
+		return fmt.Errorf("describe topic %s: %w", topic, err)
 	}
 	if n, ok := r.Partition(max(m.Partitions, 1)); !ok {
 		return fmt.Errorf("topic %s has no partition %d", topic, n)

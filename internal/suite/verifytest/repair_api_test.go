@@ -106,6 +106,7 @@ func TestRepairAPI_BadRequests(t *testing.T) {
 		"not captured":        func(r *repair.Request) { r.Table.Name = "unknown" },
 		"statement.overrides": func(r *repair.Request) { r.Table.Name = "filtered" },
 		"also writes":         func(r *repair.Request) { r.Topic = other.output },
+		"has changed":         func(r *repair.Request) { r.Version = 1 << 40 },
 		"key column":          func(r *repair.Request) { r.Columns[0] = "unknown" },
 		"does not fit":        func(r *repair.Request) { r.Columns[0] = "n" },
 		"0 values":            func(r *repair.Request) { r.Keys[0].Tuples = [][]event.Value{nil} },
