@@ -26,9 +26,9 @@ type Client struct {
 	http     *http.Client
 	urlIndex atomic.Uint32 // selects the current URL; incremented after each failure
 
-	unavailable atomic.Pointer[UnavailableError] // once set, all uncached lookups fail with this error
-
-	lookupMu sync.Mutex // held during a lookup, so that concurrent callers share the result
+	lookupMu    sync.Mutex        // held during a lookup, so that concurrent callers share the result
+	unavailable *UnavailableError // the result of uncached lookups until retryAt; lookupMu guards both
+	retryAt     time.Time
 
 	mu    sync.Mutex
 	known map[Schema]int64 // cached schema IDs; guarded by mu
@@ -76,7 +76,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // ID returns the ID of s, resolved according to Config.Find. It blocks until the registry
 // responds, ctx is done or Config.Patience elapses. After an [UnavailableError] all uncached lookups
-// fail immediately, so that queued callers do not each wait for the timeout.
+// fail immediately for the same period, so that queued callers do not each wait for the timeout.
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	key := s
 	if c.cfg.API == Apicurio && c.cfg.Find != Latest {
@@ -92,8 +92,8 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	if id, ok := c.cachedID(key); ok {
 		return id, nil
 	}
-	if unavailable := c.unavailable.Load(); unavailable != nil {
-		return 0, unavailable
+	if time.Now().Before(c.retryAt) {
+		return 0, c.unavailable
 	}
 	id, err := c.resolveID(ctx, s)
 	if err == nil && id < 0 {
@@ -102,7 +102,7 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	if err != nil {
 		err = c.annotateConflict(ctx, s, err)
 		if unavailable, ok := errors.AsType[*UnavailableError](err); ok {
-			c.unavailable.Store(unavailable)
+			c.unavailable, c.retryAt = unavailable, time.Now().Add(c.cfg.Patience)
 		}
 		return 0, err
 	}

@@ -270,6 +270,19 @@ func TestAway(t *testing.T) {
 	f("429", server(t, answers(429, "")))
 }
 
+// A failed repair does not end the session, so its client must recover from an outage.
+func TestID_RetriesAfterOutage(t *testing.T) {
+	c := New(Config{URLs: []string{nobody(t)}, Patience: time.Millisecond})
+	if _, err := c.ID(t.Context(), key); err == nil {
+		t.Fatal("the lookup succeeded without a registry")
+	}
+	c.retryAt = c.retryAt.Add(-c.cfg.Patience)
+	c.cfg.URLs, c.cfg.Patience = []string{server(t, answers(200, `{"id":1}`))}, time.Minute
+	if id, err := c.ID(t.Context(), key); id != 1 || err != nil {
+		t.Errorf("got %d, %v", id, err)
+	}
+}
+
 // TestComesBack: errors for a while, and servers that stand for each other.
 func TestComesBack(t *testing.T) {
 	var asked atomic.Int32
