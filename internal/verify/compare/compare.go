@@ -28,7 +28,7 @@ const (
 // Result is the comparison of a record with its row.
 type Result struct {
 	Outcome Outcome
-	Reason  string       // for Outdated and Unknown; contains no row values
+	Reason  string       // optional for Different; contains no row values
 	Columns []Difference // the columns with this outcome
 }
 
@@ -78,7 +78,7 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 	}
 	for i := range found {
 		if got := &found[i]; findCell(wanted, got.fieldID) == nil {
-			result.add(verdict{Outdated, reasonColumns}, Difference{Column: c.valueColumnName(got), Topic: formatCell(got)})
+			result.add(c.explainExtraField(got), Difference{Column: c.valueColumnName(got), Topic: formatCell(got)})
 		}
 	}
 	return result, nil
@@ -96,8 +96,7 @@ func (r *Result) add(v verdict, d Difference) {
 // valueColumnName is like columnName, but hides a name that may be part of a string, because
 // StringConverter does not escape its delimiters.
 func (c *Comparer) valueColumnName(of *cell) string {
-	if of.field == nil && c.topicValue.decoder.OmitsNulls() &&
-		!slices.ContainsFunc(c.versions(), func(old version) bool { return old.reader.selection.members[of.fieldID] != nil }) {
+	if of.field == nil && c.topicValue.decoder.OmitsNulls() && !c.isFormerField(of) {
 		return "(unknown)"
 	}
 	return c.columnName(of)

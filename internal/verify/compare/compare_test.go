@@ -239,6 +239,11 @@ func TestCompare_DebeziumSpellings(t *testing.T) {
 	}
 }
 
+func TestCompare_ColumnExcludedLater(t *testing.T) {
+	r := newFixture(t, "", orders).write("t", event.Create, 1, "a", 2)[0]
+	newFixture(t, "column.exclude.list=d.t.name", orders).wantResult("different name", r, 1, "a", 2)
+}
+
 func TestCompare_FormerDeleteMode(t *testing.T) {
 	old, f := newFixture(t, deleteMode+"rewrite;u:add.fields=op", orders), newFixture(t, unwrap, orders)
 	f.wantResult("equal", old.write("t", event.Create, 1, "a", 2)[0], 1, "a", 2)

@@ -10,6 +10,6 @@
 //
 // Table versions have no binlog position, so the age of a record is inferred from its content. A
 // value is outdated if the record fits an older version, and the ALTER would have converted that
-// value to the current one. A column that the record lacks must hold its default, or the value
-// of a former column.
+// value to the current one. A column that the record lacks must hold its default, or
+// the value of a former column.
 package compare

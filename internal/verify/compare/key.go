@@ -87,8 +87,8 @@ func (c *Comparer) KeyValues(ctx context.Context, r *topic.Record) (values []dec
 }
 
 // mayHaveOtherUnit reports whether a field of a record's key may have been written with another time
-// unit or decimal scale. Its value would then select the wrong row, and a repair would delete the key
-// of a row that exists.
+// unit or decimal scale. Its value would then select the wrong row, and a repair would delete
+// the key of a row that exists.
 func (c *Comparer) mayHaveOtherUnit(got *cell) bool {
 	s := got.field.schema
 	if got.written.LogicalName() != "" {

@@ -124,6 +124,9 @@ func (o *Output) analyze() {
 	case s.filtered:
 		o.ExtraUnknown = "a filter may have dropped the last change of this key"
 	}
+	if o.Table.Engine != "" {
+		o.RepairRefusal = "a repair requires an InnoDB table"
+	}
 	if o.hasOverride() {
 		o.RepairRefusal = "a repair would publish rows or values that snapshot.select.statement.overrides omits"
 	}

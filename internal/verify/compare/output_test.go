@@ -58,6 +58,7 @@ func TestOutputs_Limits(t *testing.T) {
 		"no stream":           {properties: "snapshot.mode=initial_only", refusal: "no changes"},
 		"no snapshot":         {properties: "snapshot.mode=no_data", missing: "snapshot.mode"},
 		"override":            {properties: override, repair: "overrides", missing: "overrides"},
+		"MyISAM":              {ddl: orders + " ENGINE=MyISAM", repair: "InnoDB"},
 		"renamed":             {ddl: "CREATE TABLE u (id INT PRIMARY KEY);RENAME TABLE u TO t", missing: "renamed from d.u"},
 		"replaced":            {ddl: twoTables + ";RENAME TABLE t TO old, u TO t"},
 		"shared":              {properties: mergeTopics, ddl: twoTables, repair: "other tables"},

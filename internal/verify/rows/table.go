@@ -18,7 +18,7 @@ import (
 type DefinitionError struct{ Table schema.ID }
 
 func (e *DefinitionError) Error() string {
-	return fmt.Sprintf("the definition of table %s has changed or differs from the connector's; retry when the connector has caught up", e.Table)
+	return fmt.Sprintf("the definition of table %s has changed or differs from the connector's; retry when the connector has caught up, and check for DDL with sql_log_bin=0 if this persists", e.Table)
 }
 
 // Table reads one version of a table.

@@ -36,6 +36,20 @@ func (c *Comparer) explainAbsentField(ctx context.Context, readings []Expected, 
 	return verdict{outcome, [...]string{Outdated: reasonColumns, Unknown: reasonRenamed, Different: ""}[outcome]}
 }
 
+// explainExtraField classifies a field of a record that the row's record lacks.
+func (c *Comparer) explainExtraField(got *cell) verdict {
+	exists := slices.ContainsFunc(c.output.Table.Columns, func(column schema.Column) bool { return column.Name == got.name })
+	if exists && !c.isFormerField(got) {
+		return verdict{Different, "the record contains a column that the connector now omits or renames"}
+	}
+	return verdict{Outdated, reasonColumns}
+}
+
+// isFormerField reports whether the current configuration publishes a field for an older version.
+func (c *Comparer) isFormerField(got *cell) bool {
+	return slices.ContainsFunc(c.versions(), func(old version) bool { return old.reader.selection.members[got.fieldID] != nil })
+}
+
 // checkOrigin returns Outdated if the changes since version n, as which the record was last read, can
 // have produced the value of a field that this version lacks.
 func (c *Comparer) checkOrigin(readings []Expected, want *cell, n int) Outcome {
@@ -121,8 +135,8 @@ func (c *Comparer) mayBeInitialValue(readings []Expected, want *cell, n int) boo
 	})
 }
 
-// hasExactDefault reports whether a column's DEFAULT clause determines the published value, regardless
-// of time zones and floating-point formats.
+// hasExactDefault reports whether a column's DEFAULT clause determines the published value,
+// regardless of time zones and floating-point formats.
 func hasExactDefault(c *schema.Column) bool {
 	switch c.Type {
 	case schema.TypeBool, schema.TypeTinyInt, schema.TypeSmallInt, schema.TypeMediumInt, schema.TypeInt, schema.TypeBigInt, schema.TypeDecimal,
