@@ -77,10 +77,11 @@ func (t *Table) ExtraKeyCauses(ctx context.Context) (causes []string, err error)
 	return causes, nil
 }
 
-// withMetadataLock checks the definition and calls read, in one transaction.
+// withMetadataLock checks the definition and calls read, in one transaction. A result from the query
+// cache would acquire no lock.
 func (t *Table) withMetadataLock(ctx context.Context, conn *source.Server, read func(snapshot.Session) error) error {
 	s := source.SnapshotSession{Server: conn}
-	for _, statement := range []string{"START TRANSACTION READ ONLY", "SELECT 1 FROM " + schema.Backquoted(t.def.ID) + " LIMIT 0"} {
+	for _, statement := range []string{"START TRANSACTION READ ONLY", "SELECT SQL_NO_CACHE 1 FROM " + schema.Backquoted(t.def.ID) + " LIMIT 0"} {
 		if _, err := s.Query(ctx, statement); err != nil {
 			return err
 		}
