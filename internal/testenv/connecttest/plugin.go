@@ -33,6 +33,16 @@ func connectorPlugins(version string) []plugin {
 	return []plugin{{"mysql", version}, {"mariadb", version}}
 }
 
+// Fetch downloads the connectors of a Debezium version, unless they are cached.
+func Fetch(ctx context.Context, version string) error {
+	for _, p := range connectorPlugins(version) {
+		if _, err := p.cacheItem().Get(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // cacheItem returns the cache item with the plugin's jars.
 func (p plugin) cacheItem() fetch.Item {
 	recipe := strings.NewReplacer("DATABASE", p.database, "VERSION", p.version).Replace(pom)

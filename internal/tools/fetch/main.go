@@ -1,6 +1,6 @@
 // Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
 // no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
-// Debezium's classes and the Python deserializers. CDCD_TEST_ALL adds older and newer servers.
+// Debezium and the Python deserializers. CDCD_TEST_ALL adds older and newer servers.
 // Cached items are not downloaded again.
 package main
 
@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"time"
 
+	"cdcd/internal/testenv/connecttest"
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/javatest"
 	"cdcd/internal/testenv/kafkatest"
@@ -58,6 +59,9 @@ func run(ctx context.Context) error {
 		}
 	}
 	get("Kafka", func() (string, error) { return kafkatest.Fetch(ctx) })
+	for _, v := range []string{connecttest.Written, connecttest.Newest} {
+		get("Debezium", func() (string, error) { return v, connecttest.Fetch(ctx, v) })
+	}
 	get("Pulsar", func() (string, error) {
 		jars, err := pulsartest.Fetch(ctx)
 		return jars.Got, err
