@@ -57,6 +57,7 @@ func migrateCommand() *cobra.Command {
 	flags.BoolVar(&f.apply, "apply", false, "move the connectors")
 	flags.StringVar(&f.worker, "worker", "", "properties file of the Kafka Connect worker, for connectors that name no converters")
 	flags.StringArrayVar(&f.set, "set", nil, "set a property on the new side, as NAME=VALUE; NAME= removes it; repeatable")
+	flags.BoolVar(&f.references, "allow-references", false, "resolve references such as ${file:...} from Kafka Connect's configurations on this machine")
 	flags.DurationVar(&f.timeout, "timeout", 5*time.Minute, "time limit for each request and each wait")
 	flags.StringVar(&f.auth, "connect-auth", "", "USER:PASSWORD for Kafka Connect, or a reference such as '${env:NAME}'")
 	flags.StringVar(&f.ca, "connect-ca", "", "PEM file with the CA of Kafka Connect's certificate (default: the system's CAs)")
@@ -67,7 +68,7 @@ func migrateCommand() *cobra.Command {
 }
 
 func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, error) {
-	m := &migrate.Migration{ToDebezium: f.to != "", Apply: f.apply, Timeout: f.timeout, Report: newMigrationReport(cmd.OutOrStdout())}
+	m := &migrate.Migration{ToDebezium: f.to != "", Apply: f.apply, AllowReferences: f.references, Timeout: f.timeout, Report: newMigrationReport(cmd.OutOrStdout())}
 	if err := f.parse(m); err != nil {
 		return nil, err
 	}

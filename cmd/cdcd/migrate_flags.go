@@ -25,6 +25,7 @@ type migrateFlags struct {
 	auth, ca, cert string // for Kafka Connect
 	worker         string
 	set            []string
+	references     bool
 	apply          bool
 	timeout        time.Duration
 }

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -28,16 +31,21 @@ func TestMigrate_InvalidCommandLine(t *testing.T) {
 }
 
 func TestMigrate_ConnectCredentials(t *testing.T) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user != "u" || password != "hunter2:/@" {
 			t.Errorf("got the credentials %q and %q", user, password)
 		}
 		w.WriteHeader(http.StatusForbidden)
 	}))
+	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
+	server.StartTLS()
 	defer server.Close()
-	f := migrateFlags{from: server.URL, auth: "${env:CONNECT_AUTH}", ca: filepath.Join(t.TempDir(), "ca.pem")}
+	f := migrateFlags{from: server.URL, auth: "${env:CONNECT_AUTH}", ca: filepath.Join(t.TempDir(), "ca.pem"), cert: filepath.Join(t.TempDir(), "client.pem")}
 	t.Setenv("CONNECT_AUTH", "u:hunter2:/@")
-	if err := os.WriteFile(f.ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	identity := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), cert...)
+	if err := errors.Join(err, os.WriteFile(f.ca, cert, 0o600), os.WriteFile(f.cert, identity, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	client, publicURL, err := f.newConnectClient()

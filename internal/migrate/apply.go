@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"strings"
 	"time"
 
@@ -24,11 +25,20 @@ func (m *move) apply(ctx context.Context, next stage) error {
 	}
 	// Even a failed resume request may have taken effect, so the source must now stay stopped.
 	if err := m.startTarget(ctx, next); err != nil {
-		return fmt.Errorf("%w\n%s may have published records, so do not resume the connector on %s. Run this command again to finish, or move back with:\n  %s",
-			err, m.target.label, m.source.label, m.ReverseCommand(m.source.name))
+		return fmt.Errorf("%w\n%s may have published records, so do not resume the connector on %s. Fix the cause and run this command again, or move back with:\n  %s",
+			err, m.target.label, m.source.label, m.reverseCommand())
 	}
-	m.note(Result, "runs on %s, and is stopped on %s. To move back: %s", m.target.label, m.source.label, m.ReverseCommand(m.source.name))
+	m.note(Warning, "update your connector file from %s on %s; applying the old file would undo the differences above, which can corrupt keys and values", m.target.path("config"), m.target.label)
+	m.note(Result, "runs on %s, and is stopped on %s. To move back: %s", m.target.label, m.source.label, m.reverseCommand())
 	return nil
+}
+
+func (m *move) reverseCommand() string {
+	command := m.ReverseCommand(m.source.name)
+	if m.ToDebezium && len(namesWithReferences(m.config)) > 0 {
+		command += " --allow-references"
+	}
+	return command
 }
 
 // originalState returns the source's state before the move, which an earlier run may have begun.
@@ -51,6 +61,7 @@ func (m *move) loadingConfig(sourceState string) property.Map {
 
 // handOver stops the source, and leaves the target stopped and ready to continue at its offset.
 func (m *move) handOver(ctx context.Context, original string) error {
+	announced := m.source.status.hasFailed() // the plan has announced its duplicates
 	m.note(Step, "configuring the stopped connector on %s", m.target.label)
 	if err := m.target.configureStopped(ctx, m.loadingConfig(original)); err != nil {
 		return err
@@ -63,18 +74,32 @@ func (m *move) handOver(ctx context.Context, original string) error {
 	if err != nil {
 		return err
 	}
-	if err := m.loadDefinitions(ctx, at); err != nil {
-		return err
-	}
 	b, err := m.checkOffset(ctx, at)
 	if err != nil {
+		return err
+	}
+	start := b.start
+	later, err := m.readLaterOffset(ctx, start) // an offset outlives a deleted connector
+	if err != nil {
+		return err
+	}
+	if !later.isZero() {
+		announced = true
+		m.note(Duplicates, "every change up to %s, the offset of an earlier connector with this name on %s", later, m.target.label)
+	}
+	if err := m.loadDefinitions(ctx, start); err != nil {
+		return err
+	}
+	if b, err = m.checkOffset(ctx, at); err != nil { // DDL may have run during the load
 		return err
 	}
 	if err := m.checkSourceUnchanged(ctx, at); err != nil {
 		return err
 	}
-	m.note(Duplicates, "%s", b.describeDuplicates())
-	return m.direction.finishLoading(ctx, at)
+	if !announced || b.repeated != nil {
+		m.note(Duplicates, "%s", b.describeDuplicates())
+	}
+	return m.direction.finishLoading(ctx, start)
 }
 
 func (m *move) loadDefinitions(ctx context.Context, at offset) error {
@@ -116,6 +141,9 @@ func (m *move) rollBack(ctx context.Context, original string) error {
 		// A later run must not mistake a deliberate stop of the source for its own.
 		m.cleanUpTarget(ctx, func(ctx context.Context) error { return m.target.configureStopped(ctx, m.loadingConfig(stopped)) })
 	}
+	if m.target.config != nil {
+		m.note(Warning, "do not resume the connector on %s, whose configuration may be temporary; run this command again, or delete that connector", m.target.label)
+	}
 	m.note(Result, "not moved; the connector is %s on %s", strings.ToLower(original), m.source.label)
 	return nil
 }
@@ -137,6 +165,11 @@ func (m *move) startTarget(ctx context.Context, next stage) error {
 	if next != catchUpStage {
 		m.note(Step, "resuming the connector on %s", m.target.label)
 		if err := m.target.request(ctx, "resume"); err != nil {
+			return err
+		}
+	} else if m.target.status.hasFailed() {
+		m.note(Step, "restarting the failed connector on %s", m.target.label)
+		if err := m.target.call(ctx, http.MethodPost, m.target.path("restart?includeTasks=true&onlyFailed=true"), nil, nil); err != nil {
 			return err
 		}
 	}

@@ -51,6 +51,7 @@ func (d *database) lock(ctx context.Context) (supported bool, err error) {
 
 // backlog summarizes the binlog between an offset and its current end.
 type backlog struct {
+	start    offset // the offset for the target
 	end      event.Position
 	last     *event.Txn // the last transaction that changes a captured table, or nil
 	repeated *event.Txn // the transaction that the offset points into, or nil
@@ -71,10 +72,18 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 	}
 	cfg := d.BinlogConfig(d.login, info)
 	cfg.Start, cfg.Capture, cfg.Sources = start, d.config.Filter.Table, d.config.Sources.Published()
-	b.end, b.repeatedEnd = info.Position, info.Position
+	b.start, b.end, b.repeatedEnd = from, info.Position, info.Position
+	// Debezium rejects an offset without a file, which cdcd has until it has read a transaction.
+	needsStart := from.File == ""
 	groups, prepared := 0, map[string]bool{}
-	_, err = binlog.SurveyFrom(ctx, cfg, b.end, func(g *binlog.Group) error {
+	last, err := binlog.SurveyFrom(ctx, cfg, b.end, func(g *binlog.Group) error {
+		if needsStart {
+			b.start, needsStart = newOffset(g.Txn.File, g.Txn.Pos, g.Before.GTIDs), false
+		}
 		switch groups++; {
+		case groups == 1 && from.followsStatement(g):
+			needsStart = true
+			return nil
 		case groups == 1 && (from.Row > 0 || from.Event > 1 || g.Txn.File == from.File && g.Txn.Pos < from.Pos):
 			b.repeated = new(*g.Txn)
 		case groups == 2:
@@ -95,6 +104,9 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 	})
 	if err != nil {
 		return b, fmt.Errorf("read the binlog after %s: %w", from, err)
+	}
+	if needsStart {
+		b.start = newOffset(b.end.File, b.end.Offset, last.GTIDs)
 	}
 	return b, nil
 }

@@ -37,6 +37,8 @@ type Migration struct {
 	Timeout       time.Duration // limits each request and each wait
 	Set           property.Map  // overrides the target's properties; an empty value removes one
 	ConnectWorker property.Map  // the Kafka Connect worker's properties, or nil if unknown
+	// AllowReferences permits ${provider:…} in a configuration that comes from Kafka Connect.
+	AllowReferences bool
 
 	Worker  config.Worker // cdcd's connector defaults
 	Brokers []string      // cdcd's Kafka brokers
@@ -83,7 +85,7 @@ func (g *Migration) newMove(name string) *move {
 	m := &move{
 		Migration: g,
 		connect:   &side{client: client{"Kafka Connect", g.Connect, g.Timeout}, name: name},
-		cdcd:      &side{client: client{"cdcd", g.Cdcd, g.Timeout}, name: name},
+		cdcd:      &side{client: client{cdcdLabel, g.Cdcd, g.Timeout}, name: name},
 	}
 	m.direction, m.source, m.target = toCdcd{m}, m.connect, m.cdcd
 	if g.ToDebezium {
@@ -100,18 +102,18 @@ func (g *Migration) Run(ctx context.Context, names []string) (err error) {
 			return err
 		}
 	}
-	blocked := 0
+	var blocked []string
 	for _, name := range names {
 		isBlocked, err := g.newMove(name).run(ctx)
 		if err != nil {
 			return fmt.Errorf("connector %s: %w", name, err)
 		}
 		if isBlocked {
-			blocked++
+			blocked = append(blocked, name)
 		}
 	}
-	if blocked > 0 {
-		return fmt.Errorf("%d of %d connectors cannot move", blocked, len(names))
+	if len(blocked) > 0 {
+		return fmt.Errorf("%d of %d connectors cannot move: %s", len(blocked), len(names), strings.Join(blocked, ", "))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/api/connect"
+	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
 )
@@ -26,6 +27,21 @@ type offset struct {
 	Snapshot          any    // a boolean before Debezium 3.0, and the kind of snapshot since
 	SnapshotCompleted bool   `json:"snapshot_completed"`
 	Incremental       string `json:"incremental_snapshot_collections"`
+}
+
+func newOffset(file string, pos uint64, gtids event.GTIDSet) offset {
+	o := offset{File: file, Pos: pos}
+	if gtids != nil {
+		o.GTIDs = gtids.String()
+	}
+	return o
+}
+
+// followsStatement reports whether g is a DDL statement that Debezium has processed. Its GTID
+// enters the offset only with the next transaction, because no commit event follows it.
+// Source: BinlogOffsetContext.startGtid and setEventPosition.
+func (o offset) followsStatement(g *binlog.Group) bool {
+	return len(g.DDL) == 1 && len(g.Tables) == 0 && o.ServerID != 0 && o.File == g.Txn.File && o.Pos > g.Body
 }
 
 // String returns the position from which cdcd would resume.

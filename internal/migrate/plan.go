@@ -32,6 +32,7 @@ func (m *move) plan(ctx context.Context) (stage, error) {
 		}
 	}
 	if m.target.mayPublish() {
+		m.reportIgnoredOverrides()
 		return catchUpStage, nil
 	}
 	at, err := m.source.readOffset(ctx, m.prefix)
@@ -42,13 +43,38 @@ func (m *move) plan(ctx context.Context) (stage, error) {
 		return resumeStage, nil
 	}
 	m.reportSource()
-	if err := m.checkTargetOffset(ctx, at); err != nil {
+	b, err := m.checkOffset(ctx, at)
+	if err := m.checkTargetOffset(ctx, cmp.Or(b.start, at)); err != nil {
 		return 0, err
 	}
-	if _, err = m.checkOffset(ctx, at); err == nil {
-		m.note(Carries, "the offset, currently %s", at)
+	if err == nil {
+		m.note(Carries, "the offset, currently %s", b.start)
+	} else {
+		err = errors.Join(err, m.explainStalledSource())
+	}
+	if at.GTIDs == "" && m.Set[hostname]+m.Set[port] != "" {
+		m.note(Warning, "the offset has no GTIDs, so the new address must lead to the same server; on another one, changes would be lost or repeated")
 	}
 	return loadStage, errors.Join(err, redactError(m.Check(ctx, m.target.name, m.config), m.config))
+}
+
+func (m *move) reportIgnoredOverrides() {
+	for _, name := range slices.Sorted(maps.Keys(m.Set)) {
+		if m.Set[name] != m.target.config[name] {
+			m.note(Warning, "--set does not change %s, because the connector is already on %s; change it there", property.PublicName(name), m.target.label)
+		}
+	}
+}
+
+// explainStalledSource returns the remedy if waiting cannot advance the source's offset.
+func (m *move) explainStalledSource() error {
+	switch {
+	case m.source.status.hasFailed() && m.target.config != nil && !m.target.isLoading():
+		return fmt.Errorf("the connector on %s has failed; fix it, or stop it and resume the one on %s without changing its offset, which repeats every change since that one stopped", m.source.label, m.target.label)
+	case m.source.status.hasFailed() || m.originalState() != running:
+		return fmt.Errorf("the offset cannot advance, because the connector on %s is not running; resume or restart it first", m.source.label)
+	}
+	return nil
 }
 
 func (m *move) observe(ctx context.Context) error {
@@ -60,7 +86,7 @@ func (m *move) observe(ctx context.Context) error {
 	case m.source.config == nil:
 		return fmt.Errorf("%s has no connector with this name", m.source.label)
 	case m.source.isLoading():
-		return fmt.Errorf("the move to %s is unfinished and has published nothing; finish it, or resume the connector on %s", m.source.label, m.target.label)
+		return fmt.Errorf("the connector on %s has the temporary configuration of a move, and publishes nothing; repeat that move, or stop it and resume the one on %s", m.source.label, m.target.label)
 	}
 	return checkClass(m.source.config)
 }
@@ -75,6 +101,9 @@ func (m *move) inspectClusters(ctx context.Context) error {
 		m.connect.call(ctx, http.MethodGet, "/connector-plugins", nil, &plugins),
 	); err != nil {
 		return err
+	}
+	if connect == cdcd {
+		return errors.New("the URL leads to cdcd; pass the URL of Kafka Connect")
 	}
 	m.connectRelease = parseRelease(connect.Version)
 	for _, p := range plugins {
@@ -130,7 +159,10 @@ func (m *move) convertConfig(context.Context) error {
 func (m *move) openDatabase(ctx context.Context) error {
 	props := m.config
 	if m.ToDebezium {
-		props = m.source.config
+		props = maps.Clone(m.source.config)
+		if strings.Contains(props[hostname], ",") { // Debezium's offsets will name the chosen server's files
+			props[hostname], props[port] = m.config[hostname], cmp.Or(m.config[port], "3306")
+		}
 	}
 	cfg, _, err := m.Worker.ParseConfig(m.source.name, props)
 	if err != nil {
@@ -197,6 +229,8 @@ func (m *move) reportSource() {
 	}
 	if m.source.status.hasFailed() {
 		m.note(Duplicates, "the task on %s has failed; any records that it published after its last offset are repeated", m.source.label)
+	} else if !m.ToDebezium {
+		m.note(Warning, "if Debezium's task exceeds the worker's task.shutdown.graceful.timeout.ms when it stops, all records after its last offset commit are repeated")
 	}
 	if m.db.config.Snapshot.Copies(true, false) {
 		m.note(Duplicates, "this snapshot.mode takes a snapshot at every start, including the move; to avoid it, pass --set snapshot.mode=initial")
@@ -204,7 +238,8 @@ func (m *move) reportSource() {
 	if strings.Contains(m.config["signal.enabled.channels"], "kafka") {
 		m.note(Warning, "the position in the signal topic does not move, so old signals may run again; pass --set signal.kafka.topic=NEW_TOPIC")
 	}
-	if changed := property.Changes(m.target.config, m.config); m.target.config != nil && !m.target.isLoading() && len(changed) > 0 {
+	changed := slices.DeleteFunc(property.Changes(m.target.config, m.config), func(name string) bool { return name == offsetProperty })
+	if m.target.config != nil && !m.target.isLoading() && len(changed) > 0 {
 		m.note(Differs, "replaces the stopped connector on %s, which differs in %s", m.target.label, strings.Join(changed, ", "))
 	}
 }
@@ -214,14 +249,23 @@ func (m *move) checkTargetOffset(ctx context.Context, at offset) error {
 	if at.isZero() || m.target.config == nil || m.target.isLoading() {
 		return nil
 	}
-	other, err := m.target.readOffset(ctx, m.prefix)
+	other, err := m.readLaterOffset(ctx, at)
 	if err != nil || other.isZero() {
 		return err
 	}
-	if covered, err := at.covers(other, m.db.config.Flavor); covered || err != nil {
-		return err
-	}
 	return fmt.Errorf("the stopped connector on %s has a later offset, %s; resume it instead of the one on %s, or delete it to publish those changes again", m.target.label, other, m.source.label)
+}
+
+// readLaterOffset returns the target's offset if it follows at, and otherwise the zero offset.
+func (m *move) readLaterOffset(ctx context.Context, at offset) (offset, error) {
+	other, err := m.target.readOffset(ctx, m.prefix)
+	if err != nil || other.isZero() {
+		return offset{}, err
+	}
+	if covered, err := at.covers(other, m.db.config.Flavor); covered || err != nil {
+		return offset{}, err
+	}
+	return other, nil
 }
 
 const (
@@ -256,7 +300,7 @@ func (m *move) checkOffset(ctx context.Context, at offset) (b backlog, err error
 	case prepared > 0 || b.resolvesXA:
 		return b, errors.New(xaProblem)
 	case b.ddl != "":
-		return b, fmt.Errorf("%s follows the offset, so older rows could get wrong column names; retry after %s has published a later row change and committed its offset", b.ddl, m.source.label)
+		return b, fmt.Errorf("%s follows the offset, and would be applied to definitions that already include it; retry after %s has committed a later offset, for which an idle Debezium needs a row change or heartbeat.interval.ms", b.ddl, m.source.label)
 	}
 	return b, nil
 }

@@ -40,21 +40,25 @@ func readOnlyAPI(t *testing.T, info serverInfo, debezium string, config property
 func TestRun_Report(t *testing.T) {
 	unwrap := property.Map{"transforms.u.type": "io.debezium.transforms.ExtractNewRecordState", "transforms.u.drop.tombstones": "false"}
 	for _, c := range []struct {
-		want                     string
-		back                     bool
-		connect, debezium, kafka string
-		props, worker            property.Map
+		want                             string
+		back, allow                      bool
+		connect, debezium, kafka, commit string
+		props, worker                    property.Map
 	}{
 		{want: "pass --worker FILE", props: property.Map{valueConverter: ""}},
 		{want: "requires Kafka Connect 3.5", connect: "7.4.1-ccs"},
 		{want: "cannot determine the Debezium version", debezium: "undefined"},
 		{want: "but Kafka Connect uses other", kafka: "other"},
+		{want: "the URL leads to cdcd", kafka: "main", commit: "cdcd"},
 		{want: "is not Debezium's MySQL", props: property.Map{"connector.class": "PostgresConnector"}},
 		{want: "masks database.password", props: property.Map{"database.password": "****************"}},
-		{want: "is unfinished", props: property.Map{sourceStateProperty: running}},
+		{want: "pass --allow-references", props: property.Map{"database.password": "hunter2${env:MIGRATE_TEST_UNSET}"}},
+		{want: "MIGRATE_TEST_UNSET", allow: true, props: property.Map{"database.password": "hunter2${env:MIGRATE_TEST_UNSET}"}},
+		{want: "temporary configuration", props: property.Map{sourceStateProperty: running}},
 		{want: "sets debezium.version=3.6", debezium: "2.5.4.Final"},
 		{want: "sets snapshot.mode=no_data", props: property.Map{snapshotMode: "schema_only_recovery"}},
 		{want: "removes transforms.u.drop.tombstones", debezium: "3.2.0.Final", props: unwrap},
+		{want: "not copied: topic.creation.enable", worker: property.Map{"topic.creation.enable": "false"}},
 		{want: "not copied: producer.sasl.jaas.config", worker: property.Map{"producer.sasl.jaas.config": "hunter2"}},
 		{
 			want: "sets value.converter.basic.auth.user.info=" + mask, props: property.Map{valueConverter: ""},
@@ -74,7 +78,7 @@ func TestRun_Report(t *testing.T) {
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			var out strings.Builder
-			g := Migration{ToDebezium: c.back, Apply: true, Timeout: time.Minute, Brokers: []string{"a:1", "b:1"}, ConnectWorker: c.worker}
+			g := Migration{ToDebezium: c.back, AllowReferences: c.allow, Apply: true, Timeout: time.Minute, Brokers: []string{"a:1", "b:1"}, ConnectWorker: c.worker}
 			g.Report = func(_ string, _ Kind, text string) { out.WriteString(text + "\n") }
 			var onCdcd property.Map
 			onConnect := property.Map{"connector.class": "MySql", "topic.prefix": "p", keyConverter: jsonConverter, valueConverter: jsonConverter}
@@ -82,8 +86,8 @@ func TestRun_Report(t *testing.T) {
 			if c.back {
 				onCdcd, onConnect, g.Worker.Properties, g.ConnectWorker = onConnect, nil, c.worker, nil
 			}
-			g.Connect = readOnlyAPI(t, serverInfo{cmp.Or(c.connect, "4.3.1"), c.kafka}, cmp.Or(c.debezium, "3.7.1.Final"), onConnect)
-			g.Cdcd = readOnlyAPI(t, serverInfo{Kafka: "main"}, "", onCdcd)
+			g.Connect = readOnlyAPI(t, serverInfo{cmp.Or(c.connect, "4.3.1"), c.commit, c.kafka}, cmp.Or(c.debezium, "3.7.1.Final"), onConnect)
+			g.Cdcd = readOnlyAPI(t, serverInfo{"4.3.1", "cdcd", "main"}, "", onCdcd)
 			err := g.Run(t.Context(), []string{"shop"})
 			if err == nil || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "hunter2") {
 				t.Errorf("got %v:\n%s", err, &out)

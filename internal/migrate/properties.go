@@ -3,6 +3,7 @@ package migrate
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +15,8 @@ const (
 	// sourceStateProperty marks a loading configuration. Its value is the state to which a failed
 	// move restores the source.
 	sourceStateProperty = "migrate.source.state"
+	hostname            = "database.hostname"
+	port                = "database.port"
 	snapshotMode        = "snapshot.mode"
 	debeziumVersion     = "debezium.version"
 
@@ -61,6 +64,15 @@ func simpleName(class string) string {
 func namesWithPrefix(props property.Map, prefixes ...string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(props)), func(name string) bool {
 		return !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+	})
+}
+
+var referenceStart = regexp.MustCompile(`\$\{[\w-]+:`)
+
+// namesWithReferences returns the sorted names of the properties that contain ${provider:…}.
+func namesWithReferences(props property.Map) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(props)), func(name string) bool {
+		return !referenceStart.MatchString(name + "=" + props[name])
 	})
 }
 

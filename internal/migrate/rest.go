@@ -34,6 +34,8 @@ const (
 	failureGrace = 10 * time.Second
 )
 
+const cdcdLabel = "cdcd"
+
 // client calls one side's REST API.
 type client struct {
 	label   string // "cdcd" or "Kafka Connect"
@@ -73,8 +75,8 @@ func hasCode(err error, code int) bool {
 
 // serverInfo is the response to GET /.
 type serverInfo struct {
-	Version string
-	Kafka   string `json:"kafka_cluster_id"`
+	Version, Commit string
+	Kafka           string `json:"kafka_cluster_id"`
 }
 
 // listEntry is one connector in the response to GET /connectors.
@@ -161,15 +163,19 @@ func (s *side) waitFor(ctx context.Context, goal string, done func(status) (bool
 	}
 }
 
-// waitForTask is like waitFor, but returns an error if the task fails. The error omits the trace,
-// in which Debezium may print rows.
+// waitForTask is like waitFor, but returns an error if the task fails. The error omits Debezium's
+// trace, which may contain rows.
 func (s *side) waitForTask(ctx context.Context, goal string, done func(status) (bool, error)) error {
 	healthy := time.Now()
 	return s.waitFor(ctx, goal, func(st status) (bool, error) {
 		if !st.hasFailed() {
 			healthy = time.Now()
 		} else if time.Since(healthy) > failureGrace {
-			return false, fmt.Errorf("the task failed before it could %s; the log of %s has the reason", goal, s.label)
+			reason := "see " + s.path("status") + " on " + s.label
+			if s.label == cdcdLabel && st.hasTask(failed) {
+				reason = st.Tasks[0].Trace
+			}
+			return false, fmt.Errorf("the task failed before it could %s: %s", goal, reason)
 		}
 		return done(st)
 	})

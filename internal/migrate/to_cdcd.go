@@ -3,6 +3,7 @@ package migrate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"cdcd/binlog"
@@ -20,7 +21,7 @@ func (m toCdcd) convert(props property.Map) error {
 	case m.debezium == release{} && m.Set[debeziumVersion] == "":
 		return errors.New("cannot determine the Debezium version; pass --set debezium.version=3.6 or 3.7")
 	}
-	if err := m.convertWorker(props); err != nil {
+	if err := errors.Join(m.checkReferences(), m.convertWorker(props)); err != nil {
 		return err
 	}
 	if m.Set[debeziumVersion] == "" {
@@ -42,6 +43,23 @@ func (m toCdcd) convert(props property.Map) error {
 	return nil
 }
 
+// checkReferences requires consent before a remote configuration reads local secrets, because
+// even a dry run sends them to the servers that this configuration names.
+func (m toCdcd) checkReferences() error {
+	var found []string
+	for _, name := range namesWithReferences(m.source.config) {
+		if _, replaced := m.Set[name]; !replaced {
+			for public, value := range property.Mask(property.Map{name: m.source.config[name]}) {
+				found = append(found, public+"="+value)
+			}
+		}
+	}
+	if len(found) == 0 || m.AllowReferences {
+		return nil
+	}
+	return fmt.Errorf("the references %q would be resolved on this machine and sent to the connector's servers; review its configuration and pass --allow-references, or replace them with --set", found)
+}
+
 func (m toCdcd) convertWorker(props property.Map) error {
 	for _, name := range []string{keyConverter, valueConverter, headerConverter} {
 		if strings.TrimSpace(props[name]) != "" {
@@ -57,15 +75,16 @@ func (m toCdcd) convertWorker(props property.Map) error {
 		}
 	}
 	inheritConverters(props, m.ConnectWorker)
-	if names := namesWithPrefix(m.ConnectWorker, "producer."); len(names) > 0 {
+	if names := namesWithPrefix(m.ConnectWorker, "producer.", "topic.creation.enable"); len(names) > 0 {
 		m.note(Differs, "these worker settings are not copied: %s; if needed, use cdcd.yaml or --set producer.override.NAME=VALUE", strings.Join(names, ", "))
 	}
 	return nil
 }
 
+// disableStreaming also disables snapshots, in case the connector is resumed without an offset.
 func (toCdcd) disableStreaming(props property.Map) {
-	deletePrefixes(props, "notification.")
-	props[snapshotMode] = "initial_only" // takes no snapshot, because the offset is set
+	deletePrefixes(props, "notification.", snapshotMode)
+	props[snapshotMode], props["include.schema.changes"] = "configuration_based", "false"
 }
 
 func (m toCdcd) hasLoaded(ctx context.Context) (bool, error) {

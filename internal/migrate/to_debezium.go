@@ -44,10 +44,8 @@ func (m toDebezium) convert(props property.Map) error {
 	}
 	deletePrefixes(props, "cdcd.", debeziumVersion)
 	inheritConverters(props, m.Worker.Properties)
-	for _, name := range slices.Sorted(maps.Keys(props)) {
-		if strings.Contains(props[name], "${") && property.Resolves(name) {
-			m.note(Warning, "%s: a reference requires a matching entry in the worker's config.providers", property.PublicName(name))
-		}
+	for _, name := range namesWithReferences(props) {
+		m.note(Warning, "%s: a reference requires a matching entry in the worker's config.providers, and ${file:…} requires a key", property.PublicName(name))
 	}
 	// The old name remains a prefix, so that prefixed ACLs still apply.
 	base := historySuffix.ReplaceAllString(cmp.Or(props[historyTopic], "schema-history."+m.prefix), "")
@@ -74,7 +72,7 @@ func (m toDebezium) checkSupported(props property.Map) error {
 		{strings.EqualFold(m.source.config["cdcd.sink.type"], "pulsar"), "the connector writes to Pulsar, but Kafka Connect writes only to Kafka"},
 		{props[property.Contracts] != "", "Debezium would not publish the topics of contracts; to accept that, pass --set cdcd.contracts="},
 		{differs("cdcd.large.values", "fail"), "Debezium would fail at a large value; to accept that, pass --set cdcd.large.values="},
-		{strings.Contains(props["database.hostname"], ","), "Debezium does not support a list of servers; pass --set database.hostname=HOST"},
+		{strings.Contains(props[hostname], ","), "Debezium does not support a list of servers; pass --set database.hostname=HOST"},
 		{differs("schema.history.internal", "KafkaSchemaHistory"), "the new schema history must be in Kafka; pass --set schema.history.internal="},
 	} {
 		if c.blocks {
@@ -95,6 +93,7 @@ func (toDebezium) disableStreaming(props property.Map) {
 	deletePrefixes(props, "notification.", "signal.", "heartbeat.", "topic.heartbeat.", "topic.naming.strategy", "transforms", "predicates", keyConverter, valueConverter)
 	maps.Copy(props, property.Map{
 		snapshotMode:                   "recovery",
+		"snapshot.locking.mode":        "none",          // needs no RELOAD; the binlog search detects concurrent DDL
 		"include.schema.changes":       "false",         // recovery would publish DROP TABLE
 		"streaming.delay.ms":           "3000000000000", // 95 years
 		"executor.shutdown.timeout.ms": "100",           // interrupts the delay

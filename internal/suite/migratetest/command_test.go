@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,13 @@ const (
 	toCdcd     direction = "--from"
 	toDebezium direction = "--to"
 )
+
+func (d direction) reverse() direction {
+	if d == toCdcd {
+		return toDebezium
+	}
+	return toCdcd
+}
 
 // change is a request that has changed one side. The command has yet to receive the response.
 type change struct {
@@ -88,10 +96,10 @@ func (p *pipeline) migrate(d direction, inject fault, args ...string) (string, e
 		proxies[s.url] = proxy.URL
 	}
 	connect, node := p.sides(toCdcd)
-	cmd := p.command(ctx, append([]string{
+	cmd := p.command(ctx, slices.Concat([]string{
 		"migrate", string(d), proxies[connect], "--node", proxies[node], "--token", adminToken, "--timeout", "2m",
-		"--worker", filepath.Join(p.node.Dir, "worker.txt"), p.name,
-	}, args...)...)
+		"--worker", filepath.Join(p.node.Dir, "worker.txt"),
+	}, p.selection, args)...)
 	var out strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &out
 	mu.Lock()
@@ -121,6 +129,23 @@ func (p *pipeline) send(method, url string, header http.Header, body io.Reader) 
 	defer resp.Body.Close()
 	text, _ := io.ReadAll(resp.Body)
 	return resp.StatusCode, text
+}
+
+// request changes the connector on one side.
+func (p *pipeline) request(method, url, resource, body string) {
+	p.t.Helper()
+	if code, text := p.send(method, url+"/connectors/"+p.name+"/"+resource, nil, strings.NewReader(body)); code >= 300 {
+		p.t.Errorf("%s: %d %s", resource, code, text)
+	}
+}
+
+// waitForResponse waits until a resource of the connector contains text.
+func (p *pipeline) waitForResponse(url, resource, text string) {
+	p.t.Helper()
+	p.until(resource+" contains "+text, func() bool {
+		_, body := p.send(http.MethodGet, url+"/connectors/"+p.name+"/"+resource, nil, nil)
+		return strings.Contains(string(body), text)
+	})
 }
 
 // status returns the connector's state on one side, or "" if it is missing.
@@ -169,10 +194,10 @@ func (p *pipeline) waitMovable(d direction) {
 }
 
 // move runs a command that must finish the move.
-func (p *pipeline) move(d direction) {
+func (p *pipeline) move(d direction, args ...string) {
 	p.t.Helper()
 	started := time.Now()
-	out, err := p.migrate(d, nil, "--apply")
+	out, err := p.migrate(d, nil, append(args, "--apply")...)
 	if err != nil {
 		p.t.Fatalf("%v\n%s", err, out)
 	}

@@ -29,6 +29,11 @@ func TestMigrate(t *testing.T) {
 		{"gtids", testRoundTrips, mysqltest.MySQL97, nil},
 		{"files", testRoundTrips, mysqltest.MySQL97, []mysqltest.Option{noGTIDs}},
 		{"mariadb", testRoundTrips, mysqltest.MariaDB1011, nil},
+		{"idle", testIdle, mysqltest.MySQL97, nil},
+		{"idle_mariadb", testIdle, mysqltest.MariaDB1011, nil},
+		{"failed", testFailedTasks, mysqltest.MySQL97, nil},
+		{"snapshots", testSnapshots, mysqltest.MySQL97, nil},
+		{"deleted", testDeletedTarget, mysqltest.MySQL97, nil},
 		{"kills", testKills, mysqltest.MySQL97, nil},
 		{"faults", testFaults, mysqltest.MySQL97, nil},
 		{"refusals", testRefusals, mysqltest.MySQL97, []mysqltest.Option{noGTIDs}},
@@ -39,7 +44,6 @@ func TestMigrate(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			p := c.startPipeline(t, s.name, mysqltest.Start(t, s.version, append(s.flags, mysqltest.Own())...))
 			s.run(p)
-			p.checkTopics()
 		})
 	}
 }
@@ -53,7 +57,6 @@ func TestMigrate_OtherWorker(t *testing.T) {
 	c := startClusters(t, connecttest.Config{Properties: map[string]string{"exactly.once.source.support": "enabled", "topic.tracking.enable": "false"}})
 	p := c.startPipeline(t, "other", mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own()))
 	testShort(p)
-	p.checkTopics()
 }
 
 // once returns a fault that runs after the first change with the given name.
@@ -75,6 +78,7 @@ func kill(c change) int {
 func respond(code int) fault { return func(change) int { return code } }
 
 func testShort(p *pipeline) {
+	p.server.Exec(p.t, "REVOKE RELOAD, FLUSH_TABLES, LOCK TABLES ON *.* FROM mover")
 	p.move(toCdcd)
 	if !strings.Contains(p.output, "read_uncommitted") {
 		p.t.Error("the move did not warn about consumers")
@@ -82,6 +86,7 @@ func testShort(p *pipeline) {
 	p.renameColumn()
 	p.waitMovable(toDebezium)
 	p.move(toDebezium)
+	p.checkTopics()
 }
 
 func testRoundTrips(p *pipeline) {
@@ -97,9 +102,10 @@ func testRoundTrips(p *pipeline) {
 	}
 	p.stopWriting() // an idle server must not stall a move
 	p.move(toCdcd)
-	p.verify("unaltered", 0)
-	p.verify("t", 3) // no differences, but records from before a rename
-	p.move(toDebezium)
+	p.checkTopics() // before the repair, which could hide a loss
+	p.verify(3)     // the only findings are records from before a rename; any other has another code
+	p.verify(0, "--repair", "--yes")
+	p.verify(0)
 }
 
 // testKills kills the command after each request that changes a side.
@@ -125,9 +131,17 @@ func testKills(p *pipeline) {
 			p.move(d)
 		}
 	}
+	p.checkTopics()
 }
 
 func testFaults(p *pipeline) {
+	// The connector that a failed move leaves behind must publish nothing, even without an offset.
+	_, node := p.sides(toCdcd)
+	p.mustNotMove(toCdcd, once("source stop", respond(http.StatusBadRequest)), "may be temporary")
+	p.request("PUT", node, "resume", "")
+	p.waitForResponse(node, "offsets", "gtids")
+	p.request("PUT", node, "stop", "")
+
 	for _, d := range bothDirections {
 		p.waitMovable(d)
 		p.mustNotMove(d, once("target offsets", respond(http.StatusBadRequest)), "injected fault")
@@ -165,14 +179,10 @@ func testFaults(p *pipeline) {
 		}, "or move back with")
 		p.move(d)
 	}
+	p.checkTopics()
 }
 
 func testRefusals(p *pipeline) {
-	request := func(method, url, resource, body string) {
-		if code, text := p.send(method, url+"/connectors/"+p.name+"/"+resource, nil, strings.NewReader(body)); code >= 300 {
-			p.t.Fatalf("%s: %d %s", resource, code, text)
-		}
-	}
 	p.server.Exec(p.t, "CREATE TABLE refusals.xa (id INT AUTO_INCREMENT PRIMARY KEY)")
 	for _, d := range bothDirections {
 		source, target := p.sides(d)
@@ -189,18 +199,98 @@ func testRefusals(p *pipeline) {
 		p.renameColumn() // makes waitMovable wait for an offset after the commit
 		p.waitMovable(d)
 
-		request("PUT", source, "pause", "")
+		p.request("PUT", source, "pause", "")
 		p.wantOnly(source, "PAUSED", target)
 		p.mustFail(d, once("target offsets", respond(http.StatusBadRequest)), "not moved; the connector is paused")
 		p.move(d)
 
 		// Repeating the move must not rewind a target that has run and was stopped.
 		p.renameColumn()
-		p.waitMovable(map[direction]direction{toCdcd: toDebezium, toDebezium: toCdcd}[d])
-		request("PUT", target, "stop", "")
+		p.waitMovable(d.reverse())
+		p.request("PUT", target, "stop", "")
 		p.wantOnly(target, "STOPPED", source)
 		p.mustFail(d, nil, "has a later offset", "--set", "poll.interval.ms=51")
-		request("PUT", target, "resume", "")
+		p.request("PUT", target, "resume", "")
 		p.wantOnly(target, "RUNNING", source)
 	}
+	p.checkTopics()
+}
+
+// testIdle moves a connector, without naming it, on a server whose last transaction is DDL.
+func testIdle(p *pipeline) {
+	p.stopWriting()
+	p.selection = nil
+	for _, ddl := range []func(){p.renameColumn, func() { p.server.Exec(p.t, "CREATE DATABASE uncaptured", "CREATE TABLE uncaptured.t (id INT)") }} {
+		ddl()
+		p.waitMovable(toCdcd)
+		p.mustFail(toCdcd, once("target config", kill), "configuring")
+		p.move(toCdcd)
+		p.move(toDebezium)
+	}
+	p.checkTopics()
+}
+
+// testFailedTasks makes the new side fail at its first record, and takes each way out.
+func testFailedTasks(p *pipeline) {
+	fail := func(d direction) {
+		p.waitMovable(d)
+		p.mustFail(d, nil, "the task failed before it could catch up", "--set", "transforms=f",
+			"--set", "transforms.f.type=org.apache.kafka.connect.transforms.ExtractField$Value", "--set", "transforms.f.field=absent")
+	}
+	for _, d := range bothDirections {
+		source, target := p.sides(d)
+		fail(d)
+		restarted := false
+		p.mustFail(d, once("target restart", func(c change) int {
+			restarted = true
+			return kill(c)
+		}), "--set does not change", "--set", "transforms=")
+		if !restarted {
+			p.t.Error("the rerun did not restart the failed task")
+		}
+		p.waitForResponse(target, "status", "FAILED")
+		p.move(d.reverse(), "--set", "transforms=")
+
+		fail(d)
+		p.renameColumn()
+		p.mustFail(d.reverse(), nil, "without changing its offset", "--set", "transforms=")
+		p.request("PUT", target, "stop", "")
+		p.wantOnly(target, "STOPPED", source)
+		p.request("PUT", source, "resume", "")
+		p.wantOnly(source, "RUNNING", target)
+		p.waitMovable(d)
+		p.move(d)
+	}
+	p.checkTopics()
+}
+
+// testDeletedTarget repeats a move after the target has published and was deleted.
+func testDeletedTarget(p *pipeline) {
+	p.move(toCdcd)
+	_, node := p.sides(toCdcd)
+	p.send("DELETE", node+"/connectors/"+p.name, nil, nil)
+	p.move(toCdcd)
+	if !strings.Contains(p.output, "every change up to") {
+		p.t.Error("the move did not announce the duplicates")
+	}
+}
+
+// testSnapshots tries to move during a paused incremental snapshot.
+func testSnapshots(p *pipeline) {
+	p.server.Exec(p.t, "CREATE TABLE snapshots.signals (id VARCHAR(64) PRIMARY KEY, type VARCHAR(32), data TEXT)",
+		"CREATE TABLE snapshots.other (id INT PRIMARY KEY)", "INSERT INTO snapshots.other VALUES (1), (2), (3), (4)")
+	p.waitMovable(toCdcd)
+	for _, d := range bothDirections {
+		p.move(d, "--set", "signal.data.collection=snapshots.signals", "--set", "incremental.snapshot.chunk.size=1")
+		p.server.Exec(p.t, `INSERT INTO snapshots.signals VALUES
+			(UUID(), 'execute-snapshot', '{"data-collections": ["snapshots.other"]}'), (UUID(), 'pause-snapshot', '{}')`)
+		p.until("the snapshot blocks the move", func() bool {
+			out, _ := p.migrate(d.reverse(), nil)
+			return strings.Contains(out, "snapshot is unfinished")
+		})
+		p.mustNotMove(d.reverse(), nil, "snapshot is unfinished")
+		p.server.Exec(p.t, "INSERT INTO snapshots.signals VALUES (UUID(), 'resume-snapshot', '{}')")
+		p.waitMovable(d.reverse())
+	}
+	p.checkTopics()
 }

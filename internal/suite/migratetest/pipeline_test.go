@@ -47,6 +47,10 @@ func startClusters(t *testing.T, config connecttest.Config) clusters {
 	node.Write("cdcd.yaml", strings.Replace(node.Read("cdcd.yaml"), "http: {", access, 1))
 	node.Write("worker.txt", "key.converter=org.apache.kafka.connect.json.JsonConverter\nvalue.converter=org.apache.kafka.connect.json.JsonConverter\n")
 	node.Start()
+	// After either timeout, Kafka Connect would stop a task without committing its final offset.
+	props := map[string]string{"task.shutdown.graceful.timeout.ms": "60000", "offset.flush.timeout.ms": "60000"}
+	maps.Copy(props, config.Properties)
+	config.Properties = props
 	worker := connecttest.Start(t, kafka, config)
 	node.Ready()
 	return clusters{kafka, worker, node}
@@ -60,7 +64,8 @@ type pipeline struct {
 	t           *testing.T
 	name        string // names the connector, its topic prefix and its database
 	server      *mysqltest.Server
-	output      string // the output of all moves
+	selection   []string // the connector names on the command line
+	output      string   // the output of all moves
 	stopWriting func()
 
 	mu      sync.Mutex // guards the fields below, and orders renames with inserts
@@ -71,7 +76,7 @@ type pipeline struct {
 // startPipeline starts the connector on Debezium. Its key converter is the worker's.
 func (c clusters) startPipeline(t *testing.T, name string, server *mysqltest.Server) *pipeline {
 	t.Helper()
-	p := &pipeline{clusters: c, t: t, name: name, server: server}
+	p := &pipeline{clusters: c, t: t, name: name, server: server, selection: []string{name}}
 	server.Exec(t, "CREATE DATABASE "+name, "CREATE TABLE "+name+".t (id INT PRIMARY KEY, c0 VARCHAR(20))",
 		"CREATE TABLE "+name+".unaltered (id INT PRIMARY KEY, n INT)",
 		"CREATE TRIGGER "+name+".copy AFTER INSERT ON "+name+".t FOR EACH ROW INSERT INTO unaltered VALUES (NEW.id DIV 5, 1) ON DUPLICATE KEY UPDATE n = n + 1",
@@ -82,8 +87,10 @@ func (c clusters) startPipeline(t *testing.T, name string, server *mysqltest.Ser
 		"database.hostname": server.Host, "database.port": fmt.Sprint(server.Port), "database.server.id": "7900",
 		"snapshot.mode": "initial", "include.schema.changes": "true", "poll.interval.ms": "50", "producer.override.transaction.timeout.ms": "60000",
 		"schema.history.internal.kafka.bootstrap.servers": c.kafka.Bootstrap(), "schema.history.internal.kafka.topic": name + "-history",
+		"schema.history.internal.kafka.query.timeout.ms": "60000", "schema.history.internal.kafka.recovery.attempts": "600",
 	})
 	delete(props, "key.converter")
+	delete(props, "producer.override.request.timeout.ms") // Kafka Connect's retries would write duplicates
 	c.worker.Create(name, props)
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -194,13 +201,15 @@ func (p *pipeline) checkTopics() {
 	p.t.Logf("%d rows, %d duplicates, %d renames", p.rows, duplicates, p.renames)
 }
 
-// verify runs cdcd verify on one table, and checks its exit code.
-func (p *pipeline) verify(table string, want int) {
+// verify runs cdcd verify on both tables, and checks its exit code.
+func (p *pipeline) verify(want int, args ...string) {
 	p.t.Helper()
-	cmd := p.command(p.t.Context(), "verify", p.name, p.name+"."+table, "--max-findings", "3", "--work-dir", p.t.TempDir())
-	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
-		p.t.Errorf("verify %s: got %v, want the exit code %d:\n%s", table, err, want, out)
+	cmd := p.command(p.t.Context(), append([]string{"verify", p.name, "--max-findings", "1", "--work-dir", p.t.TempDir()}, args...)...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != want {
+		p.t.Fatalf("verify %v: got %v, want the exit code %d:\n%s", args, err, want, out)
 	}
+	p.t.Logf("verify %v:\n%s", args, out)
 }
 
 func (p *pipeline) wasAnnounced(r record) bool {
