@@ -50,7 +50,7 @@ func (m *move) plan(ctx context.Context) (stage, error) {
 	if err == nil {
 		m.note(Carries, "the offset, currently %s", b.start)
 	} else {
-		err = errors.Join(err, m.explainStalledSource())
+		err = errors.Join(err, m.explainStalledSource(ctx))
 	}
 	if at.GTIDs == "" && m.Set[hostname]+m.Set[port] != "" {
 		m.note(Warning, "the offset has no GTIDs, so the new address must lead to the same server; on another one, changes would be lost or repeated")
@@ -67,14 +67,24 @@ func (m *move) reportIgnoredOverrides() {
 }
 
 // explainStalledSource returns the remedy if waiting cannot advance the source's offset.
-func (m *move) explainStalledSource() error {
+func (m *move) explainStalledSource(ctx context.Context) error {
 	switch {
-	case m.source.status.hasFailed() && m.target.config != nil && !m.target.isLoading():
+	case m.source.status.hasFailed() && m.canResumeTarget(ctx):
 		return fmt.Errorf("the connector on %s has failed; fix it, or stop it and resume the one on %s without changing its offset, which repeats every change since that one stopped", m.source.label, m.target.label)
 	case m.source.status.hasFailed() || m.originalState() != running:
 		return fmt.Errorf("the offset cannot advance, because the connector on %s is not running; resume or restart it first", m.source.label)
 	}
 	return nil
+}
+
+// canResumeTarget reports whether the target has a final configuration and an offset. Without an
+// offset, it would skip the changes that the source has not published.
+func (m *move) canResumeTarget(ctx context.Context) bool {
+	if m.target.config == nil || m.target.isLoading() {
+		return false
+	}
+	at, err := m.target.readOffset(ctx, m.prefix)
+	return err == nil && !at.isZero()
 }
 
 func (m *move) observe(ctx context.Context) error {

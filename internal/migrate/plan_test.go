@@ -125,6 +125,20 @@ func TestCheckOffset_UnfinishedWorkOnCdcd(t *testing.T) {
 	}
 }
 
+func TestExplainStalledSource_RequiresTargetOffset(t *testing.T) {
+	for want, offsets := range map[string]string{
+		"resume the one on cdcd": `{"offsets": [{"partition": {"server": "p"}, "offset": {"file": "binlog.000001", "pos": 4}}]}`,
+		"restart it first":       `{"offsets": []}`,
+	} {
+		g := Migration{Timeout: time.Minute, Cdcd: func(context.Context, string, string, any) ([]byte, error) { return []byte(offsets), nil }}
+		m := g.newMove("shop")
+		m.prefix, m.target.config, m.source.status.Connector.State = "p", property.Map{}, failed
+		if err := m.explainStalledSource(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
 func TestStop_WaitsForTheTask(t *testing.T) {
 	responses := []string{"", `{"connector": {"state": "STOPPED"}, "tasks": [{"state": "RUNNING"}]}`, `{"connector": {"state": "STOPPED"}}`}
 	s := side{client: client{timeout: time.Minute, api: func(context.Context, string, string, any) (body []byte, _ error) {
