@@ -108,6 +108,10 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 	if needsStart {
 		b.start = newOffset(b.end.File, b.end.Offset, last.GTIDs)
 	}
+	// The offset is beyond the skipped statement, so its file may be that of another server.
+	if from.File == b.start.File && from.Pos > b.start.Pos {
+		return b, fmt.Errorf("the offset's position %s:%d does not match its GTIDs on this server; retry after the connector has committed a later offset", from.File, from.Pos)
+	}
 	return b, nil
 }
 
