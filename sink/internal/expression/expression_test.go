@@ -146,7 +146,8 @@ func TestEvaluate_DoesNotAllocate(t *testing.T) {
 		if strings.Contains(source, "value.before != ") { // reading a DECIMAL is not the expression's cost
 			row.Images[shape.Before][2], row.Images[shape.After][2] = event.Value{Kind: event.Null}, event.Value{Kind: event.Null}
 		}
-		if allocs := testing.AllocsPerRun(100, func() {
+		// With the race detector, sync.Pool drops frames at random. Many runs keep that average below 1.
+		if allocs := testing.AllocsPerRun(2000, func() {
 			row.Room.Reset()
 			if v, err := plan.Evaluate(row); err != nil || v.Num != 1 {
 				t.Fatal(source, v, err)
