@@ -131,10 +131,10 @@ func (p *pipeline) send(method, url string, header http.Header, body io.Reader) 
 	return resp.StatusCode, text
 }
 
-// request changes the connector on one side.
-func (p *pipeline) request(method, url, resource, body string) {
+// put changes the connector on one side.
+func (p *pipeline) put(url, resource string) {
 	p.t.Helper()
-	if code, text := p.send(method, url+"/connectors/"+p.name+"/"+resource, nil, strings.NewReader(body)); code >= 300 {
+	if code, text := p.send(http.MethodPut, url+"/connectors/"+p.name+"/"+resource, nil, http.NoBody); code >= 300 {
 		p.t.Errorf("%s: %d %s", resource, code, text)
 	}
 }

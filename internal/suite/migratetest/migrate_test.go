@@ -138,9 +138,9 @@ func testFaults(p *pipeline) {
 	// The connector that a failed move leaves behind must publish nothing, even without an offset.
 	_, node := p.sides(toCdcd)
 	p.mustNotMove(toCdcd, once("source stop", respond(http.StatusBadRequest)), "may be temporary")
-	p.request("PUT", node, "resume", "")
+	p.put(node, "resume")
 	p.waitForResponse(node, "offsets", "gtids")
-	p.request("PUT", node, "stop", "")
+	p.put(node, "stop")
 
 	for _, d := range bothDirections {
 		p.waitMovable(d)
@@ -199,7 +199,7 @@ func testRefusals(p *pipeline) {
 		p.renameColumn() // makes waitMovable wait for an offset after the commit
 		p.waitMovable(d)
 
-		p.request("PUT", source, "pause", "")
+		p.put(source, "pause")
 		p.wantOnly(source, "PAUSED", target)
 		p.mustFail(d, once("target offsets", respond(http.StatusBadRequest)), "not moved; the connector is paused")
 		p.move(d)
@@ -207,10 +207,10 @@ func testRefusals(p *pipeline) {
 		// Repeating the move must not rewind a target that has run and was stopped.
 		p.renameColumn()
 		p.waitMovable(d.reverse())
-		p.request("PUT", target, "stop", "")
+		p.put(target, "stop")
 		p.wantOnly(target, "STOPPED", source)
 		p.mustFail(d, nil, "has a later offset", "--set", "poll.interval.ms=51")
-		p.request("PUT", target, "resume", "")
+		p.put(target, "resume")
 		p.wantOnly(target, "RUNNING", source)
 	}
 	p.checkTopics()
@@ -254,9 +254,9 @@ func testFailedTasks(p *pipeline) {
 		fail(d)
 		p.renameColumn()
 		p.mustFail(d.reverse(), nil, "without changing its offset", "--set", "transforms=")
-		p.request("PUT", target, "stop", "")
+		p.put(target, "stop")
 		p.wantOnly(target, "STOPPED", source)
-		p.request("PUT", source, "resume", "")
+		p.put(source, "resume")
 		p.wantOnly(source, "RUNNING", target)
 		p.waitMovable(d)
 		p.move(d)
