@@ -46,8 +46,5 @@ func withArchive(cmd *cobra.Command, f archiveFlags, do func(*archive.Archive, c
 		defer a.Close()
 		err = do(a, cfg)
 	}
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("interrupted: %s", err.Error()) // a wrapped cancellation would count as success
-	}
-	return err
+	return markInterrupted(ctx, err)
 }

@@ -68,6 +68,8 @@ type checkResult struct {
 // usageError is an invalid command line. The exit code is 2.
 type usageError struct{ error }
 
+func wrapFlagError(_ *cobra.Command, err error) error { return usageError{err} }
+
 // Unwrap returns the underlying error.
 func (m usageError) Unwrap() error { return m.error }
 
@@ -105,7 +107,7 @@ func checkCommand() *cobra.Command {
 			return errors.Join(write(cmd.OutOrStdout(), all), refusedError(all))
 		},
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	cmd.SetFlagErrorFunc(wrapFlagError)
 	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the brokers")
 	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka or Pulsar, the schema registry and the object store")
 	jsonFlags(cmd, &asJSON, "print JSON")

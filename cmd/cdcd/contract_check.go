@@ -62,7 +62,7 @@ func contractCheckCommand() *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: f.run,
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	cmd.SetFlagErrorFunc(wrapFlagError)
 	f.register(cmd)
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.contracts, "contract", nil, "contract file or directory; repeatable")

@@ -33,6 +33,14 @@ type exitError struct {
 	code int
 }
 
+// markInterrupted ensures that a command that fails after ctx has ended exits with 1.
+func markInterrupted(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return exitError{fmt.Errorf("interrupted: %w", err), 1}
+	}
+	return err
+}
+
 // exitCode returns the code of an [exitError], 2 for a [usageError], and 1 otherwise.
 func exitCode(err error) int {
 	if exit, ok := errors.AsType[exitError](err); ok {

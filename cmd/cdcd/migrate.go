@@ -43,14 +43,10 @@ func migrateCommand() *cobra.Command {
 			if err != nil {
 				return usageError{err}
 			}
-			err = m.Run(cmd.Context(), names)
-			if err != nil && cmd.Context().Err() != nil {
-				return exitError{fmt.Errorf("interrupted: %w", err), 1}
-			}
-			return err
+			return markInterrupted(cmd.Context(), m.Run(cmd.Context(), names))
 		},
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	cmd.SetFlagErrorFunc(wrapFlagError)
 	flags := cmd.Flags()
 	flags.StringVar(&f.from, "from", "", "URL of the Kafka Connect cluster to move from")
 	flags.StringVar(&f.to, "to", "", "URL of the Kafka Connect cluster to move to")

@@ -91,11 +91,8 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	o.Now, o.Progress = time.Now(), progress.report
 	summary, err := storegc.Run(ctx, store, target, o)
 	progress.erase()
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("interrupted: %s", err.Error()) // a wrapped cancellation would count as success
-	}
 	if err != nil {
-		return err
+		return markInterrupted(ctx, err)
 	}
 	return printText(cmd.OutOrStdout(), formatGCSummary(summary, o.DryRun))
 }

@@ -68,7 +68,7 @@ func verifyCommand() *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: v.run,
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	cmd.SetFlagErrorFunc(wrapFlagError)
 	flags, o := cmd.Flags(), &v.options
 	addConfigFlag(flags, &v.config)
 	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
