@@ -13,6 +13,7 @@ import (
 	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/humanize"
 )
 
 func archiveListCommand() *cobra.Command {
@@ -74,7 +75,7 @@ func verifyArchive(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSO
 	case err != nil:
 		return err
 	case len(l.Unreadable)+len(l.Gaps) > 0:
-		return fmt.Errorf("the archive has %s and %s", plural(len(l.Unreadable), "unreadable segment"), plural(len(l.Gaps), "gap"))
+		return fmt.Errorf("the archive has %s and %s", humanize.Plural(len(l.Unreadable), "unreadable segment"), humanize.Plural(len(l.Gaps), "gap"))
 	case len(l.Ranges) == 0:
 		return fmt.Errorf("the archive at %s is empty", l.Location)
 	case f.file == "":
@@ -153,10 +154,10 @@ func (l archiveListing) print(w io.Writer, asJSON bool) error {
 		return printJSON(w, l)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "archive: %s\n%s, %s, %s\n", l.Location, plural(l.Segments, "segment"), formatBytes(l.Bytes), plural(len(l.Gaps), "gap"))
+	fmt.Fprintf(&b, "archive: %s\n%s, %s, %s\n", l.Location, humanize.Plural(l.Segments, "segment"), humanize.Bytes(l.Bytes), humanize.Plural(len(l.Gaps), "gap"))
 	for i, r := range l.Ranges {
 		oldest, newest := formatArchiveTimes(r.Oldest, r.Newest)
-		fmt.Fprintf(&b, "\nrange %d: %s, %s\n  from: %s  %s\n  to:   %s  %s\n  keys: %s\n", i+1, plural(r.Segments, "segment"), formatBytes(r.Bytes),
+		fmt.Fprintf(&b, "\nrange %d: %s, %s\n  from: %s  %s\n  to:   %s  %s\n  keys: %s\n", i+1, humanize.Plural(r.Segments, "segment"), humanize.Bytes(r.Bytes),
 			oldest, r.From, newest, r.To, strings.Join(r.KeyIDs, ", "))
 	}
 	for _, g := range l.Gaps {

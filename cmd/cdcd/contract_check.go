@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
+	"cdcd/internal/humanize"
 	"cdcd/internal/impact"
 	"cdcd/internal/migration"
 	"cdcd/internal/offline"
@@ -97,7 +98,7 @@ func (f *contractCheckFlags) run(cmd *cobra.Command, paths []string) error {
 		return usageError{err}
 	}
 	if r.Errors > 0 {
-		return fmt.Errorf("the check found %s", plural(r.Errors, "error"))
+		return fmt.Errorf("the check found %s", humanize.Plural(r.Errors, "error"))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/humanize"
 	"cdcd/internal/impact"
 	"cdcd/internal/message"
 )
@@ -54,8 +55,8 @@ func (r *contractReport) write(w io.Writer, output string) error {
 	for _, f := range r.Findings {
 		text.WriteString(format(f))
 	}
-	printfTo(&text)("%s, %s; checked %s, %s, %s\n", plural(r.Errors, "error"), plural(r.Warnings, "warning"),
-		plural(r.Statements, "statement"), plural(r.Tables, "table"), plural(len(r.Connectors), "connector"))
+	printfTo(&text)("%s, %s; checked %s, %s, %s\n", humanize.Plural(r.Errors, "error"), humanize.Plural(r.Warnings, "warning"),
+		humanize.Plural(r.Statements, "statement"), humanize.Plural(r.Tables, "table"), humanize.Plural(len(r.Connectors), "connector"))
 	_, err := io.WriteString(w, text.String())
 	return err
 }

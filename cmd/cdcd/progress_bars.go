@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/text/width"
 
 	"cdcd/daemon"
 	"cdcd/event"
+	"cdcd/internal/humanize"
 )
 
 // Limits of the progress display. Widths are in terminal columns.
@@ -59,9 +59,9 @@ type progressRow struct {
 }
 
 func newProgressRow(name string, p daemon.Progress) progressRow {
-	r := progressRow{name: name, share: p.Percent, rows: formatCount(p.Rows), left: "queued"}
+	r := progressRow{name: name, share: p.Percent, rows: humanize.Count(p.Rows), left: "queued"}
 	if p.Expected > 0 && !p.Complete {
-		r.of = " of " + formatCount(p.Expected)
+		r.of = " of " + humanize.Count(p.Expected)
 	}
 	if p.Expected > 0 || p.Complete {
 		r.percent = strconv.Itoa(p.Percent) + "%"
@@ -69,12 +69,12 @@ func newProgressRow(name string, p daemon.Progress) progressRow {
 	if !p.Begun() {
 		return r
 	}
-	r.bytes, r.speed, r.left = formatBytes(p.Bytes), formatCount(int64(p.RowsPerSecond))+"/s", ""
+	r.bytes, r.speed, r.left = humanize.Bytes(p.Bytes), humanize.Count(int64(p.RowsPerSecond))+"/s", ""
 	switch {
 	case p.Complete:
-		r.left = "in " + formatSeconds(p.Seconds)
+		r.left = "in " + humanize.Seconds(p.Seconds)
 	case p.SecondsLeft > 0:
-		r.left = formatSeconds(p.SecondsLeft) + " left"
+		r.left = humanize.Seconds(p.SecondsLeft) + " left"
 	}
 	return r
 }
@@ -153,46 +153,11 @@ func alignCells(cells []string, widths []int) string {
 
 // snapshotSummary returns the line that replaces the bars when a snapshot ends.
 func snapshotSummary(p *daemon.SnapshotProgress) string {
-	text := fmt.Sprintf("read %s from %s, %s, in %s (%s rows/s)", plural(int(p.Rows), "row"), plural(p.Tables, "table"), formatBytes(p.Bytes), formatSeconds(p.Seconds), formatCount(int64(p.RowsPerSecond)))
+	text := fmt.Sprintf("read %s from %s, %s, in %s (%s rows/s)", humanize.Plural(int(p.Rows), "row"), humanize.Plural(p.Tables, "table"), humanize.Bytes(p.Bytes), humanize.Seconds(p.Seconds), humanize.Count(int64(p.RowsPerSecond)))
 	if p.Complete {
 		return text
 	}
-	return fmt.Sprintf("interrupted with %s left: %s", plural(p.TablesLeft, "table"), text)
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return formatCount(int64(n)) + " " + what + "s"
-}
-
-// formatCount formats n with thousands separators: 1,234,567.
-func formatCount(n int64) string {
-	digits := strconv.FormatInt(n, 10)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
-}
-
-// formatBytes formats a size with a decimal unit, such as 1.5 MB.
-func formatBytes(n int64) string {
-	if n < 1000 {
-		return strconv.FormatInt(n, 10) + " B"
-	}
-	value, unit := float64(n), ""
-	for _, unit = range []string{"kB", "MB", "GB", "TB"} {
-		if value /= 1000; value < 999.95 {
-			break
-		}
-	}
-	return strconv.FormatFloat(value, 'f', 1, 64) + " " + unit
-}
-
-// formatSeconds formats a duration rounded to seconds.
-func formatSeconds(seconds float64) string {
-	return time.Duration(seconds * float64(time.Second)).Round(time.Second).String()
+	return fmt.Sprintf("interrupted with %s left: %s", humanize.Plural(p.TablesLeft, "table"), text)
 }
 
 // textWidth returns an upper bound of the terminal columns that text occupies.

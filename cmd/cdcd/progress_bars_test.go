@@ -131,23 +131,3 @@ func TestSummary(t *testing.T) {
 	p.Complete, p.Tables, p.Bytes = true, 1, 0
 	f(p, "read 1,134,567 rows from 1 table, 0 B, in 1m3s (17,952 rows/s)")
 }
-
-func TestNumbersAsPeopleReadThem(t *testing.T) {
-	f := func(got, want string) {
-		t.Helper()
-		if got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
-	}
-	f(formatCount(0), "0")
-	f(formatCount(999), "999")
-	f(formatCount(1000), "1,000")
-	f(formatCount(1234567), "1,234,567")
-	f(formatBytes(999), "999 B")
-	f(formatBytes(1000), "1.0 kB")
-	f(formatBytes(999_949), "999.9 kB")
-	f(formatBytes(999_951), "1.0 MB")
-	f(formatBytes(7_000_000_000_000_000), "7000.0 TB")
-	f(formatSeconds(0.4), "0s")
-	f(formatSeconds(3725), "1h2m5s")
-}

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/event"
+	"cdcd/internal/humanize"
 	"cdcd/internal/status"
 )
 
@@ -35,7 +36,7 @@ func (s nodeStatus) printArchives(t *tabwriter.Writer) {
 		if a.Server != "" {
 			name += " (" + event.Printable(a.Server) + ")"
 		}
-		size, gaps := formatBytes(a.Bytes), strconv.Itoa(a.Gaps)
+		size, gaps := humanize.Bytes(a.Bytes), strconv.Itoa(a.Gaps)
 		if a.Unlisted {
 			size, gaps = "unknown", "unknown"
 		}

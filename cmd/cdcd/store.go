@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/daemon"
+	"cdcd/internal/humanize"
 	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/storegc"
@@ -113,13 +114,13 @@ func parseGrace(s string) (time.Duration, error) {
 
 func formatGCSummary(s storegc.Summary, dryRun bool) string {
 	line := func(label string, c storegc.Count) string {
-		return fmt.Sprintf("%-20s%s, %s\n", label, plural(int(c.Objects), "object"), formatBytes(c.Bytes))
+		return fmt.Sprintf("%-20s%s, %s\n", label, humanize.Plural(int(c.Objects), "object"), humanize.Bytes(c.Bytes))
 	}
 	action := "deleted:"
 	if dryRun {
 		action = "would delete:"
 	}
-	return fmt.Sprintf("%-20s%s in %s\n", "scanned:", plural(int(s.Records), "record"), plural(int(s.Topics), "topic")) +
+	return fmt.Sprintf("%-20s%s in %s\n", "scanned:", humanize.Plural(int(s.Records), "record"), humanize.Plural(int(s.Topics), "topic")) +
 		line("kept, recent:", s.Recent) + line("kept, referenced:", s.Referenced) + line("kept, unrecognized:", s.Unrecognized) + line(action, s.Garbage)
 }
 
@@ -146,13 +147,13 @@ func (p *stepProgress) reportLeft(step string, done, total int64, left time.Dura
 	p.step, p.printed = step, time.Now()
 	line := step
 	if done > 0 {
-		line += ": " + formatCount(done)
+		line += ": " + humanize.Count(done)
 		if total > 0 {
-			line += fmt.Sprintf(" of %s (%d%%)", formatCount(total), done*100/total)
+			line += fmt.Sprintf(" of %s (%d%%)", humanize.Count(total), done*100/total)
 		}
 	}
 	if left > 0 {
-		line += ", " + formatSeconds(left.Seconds()) + " left"
+		line += ", " + humanize.Seconds(left.Seconds()) + " left"
 	}
 	if p.footer.screen == nil {
 		_, _ = fmt.Fprintln(p.w, line)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/humanize"
 	"cdcd/internal/verify"
 )
 
@@ -26,7 +27,7 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 		return false, err
 	}
 	v.cmd.PrintErrf("\nConnector %s will reread %s, republish the rows that exist and delete the other keys from the topics.\n",
-		event.Printable(report.Connector), plural(countRepairable(report), "key"))
+		event.Printable(report.Connector), humanize.Plural(countRepairable(report), "key"))
 	if !v.yes {
 		v.cmd.PrintErr("Type the connector's name to continue: ")
 		v.declined = v.answers.readLine(ctx) != report.Connector

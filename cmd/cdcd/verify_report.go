@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"cdcd/internal/humanize"
 	"cdcd/internal/verify"
 )
 
@@ -73,7 +74,7 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 			lines = appendKeyFinding(lines, f)
 		}
 		if r.Unlisted > 0 {
-			lines = append(lines, "    "+formatCount(r.Unlisted)+" not shown; see --max-findings")
+			lines = append(lines, "    "+humanize.Count(r.Unlisted)+" not shown; see --max-findings")
 		}
 		if r.RepairRefused != "" && r.Counts.Total() > 0 {
 			lines = append(lines, "    cannot repair every key: "+r.RepairRefused)
@@ -86,7 +87,7 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		lines = append(lines, "  a resumed result can omit differences that arose after its time; run the command again for a current one")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
-		lines = append(lines, "  --repair can fix "+plural(n, "key"))
+		lines = append(lines, "  --repair can fix "+humanize.Plural(n, "key"))
 	}
 	var b strings.Builder
 	for _, line := range lines {
@@ -113,7 +114,7 @@ func summarizeResult(r *verify.Result) string {
 	var counts []string
 	add := func(n int64, outcome verify.Outcome) {
 		if n > 0 {
-			counts = append(counts, formatCount(n)+" "+string(outcome))
+			counts = append(counts, humanize.Count(n)+" "+string(outcome))
 		}
 	}
 	add(r.Counts.Missing, verify.Missing)
@@ -124,9 +125,9 @@ func summarizeResult(r *verify.Result) string {
 	add(r.Counts.Unknown, verify.Unknown)
 	summary := cmp.Or(strings.Join(counts, ", "), "equal")
 	if r.Repaired > 0 {
-		summary += " after repairing " + plural(int(r.Repaired), "key")
+		summary += " after repairing " + humanize.Plural(int(r.Repaired), "key")
 	}
-	read := plural(int(r.Rows), "row") + ", " + plural(int(r.Records), "record")
+	read := humanize.Plural(int(r.Rows), "row") + ", " + humanize.Plural(int(r.Records), "record")
 	if r.Resumed {
 		read += ", resumed from " + r.Started.Format(time.RFC3339)
 	}
