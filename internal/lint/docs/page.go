@@ -2,14 +2,10 @@ package docs
 
 import (
 	"bytes"
-	"fmt"
-	"regexp"
-	"strings"
 
-	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+
+	"cdcd/internal/markdown"
 )
 
 // Page holds the parts of a Markdown page that can be checked.
@@ -18,7 +14,7 @@ type Page struct {
 	Spans      []Snippet // inline code
 	Links      []Snippet // link destinations
 	Paragraphs []Snippet
-	Anchors    map[string]bool
+	Anchors    markdown.Anchors
 }
 
 // Snippet is a piece of a page.
@@ -31,20 +27,19 @@ type Snippet struct {
 
 // Parse reads a page of GitHub Flavored Markdown.
 func Parse(source []byte) Page {
-	page := Page{Anchors: map[string]bool{}}
+	page := Page{Anchors: markdown.Anchors{}}
 	var here Snippet
 	add := func(to *[]Snippet, language, text []byte) {
 		here.Language, here.Text = string(language), string(text)
 		*to = append(*to, here)
 	}
-	document := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
-	walk(document, func(node ast.Node) {
+	markdown.Walk(markdown.Parse(source), func(node ast.Node) {
 		if node.Type() == ast.TypeBlock && node.Lines().Len() > 0 {
 			here.Line = 1 + bytes.Count(source[:node.Lines().At(0).Start], []byte("\n"))
 		}
 		switch n := node.(type) {
 		case *ast.Heading:
-			here.Section = page.addAnchor(string(plainText(n, source)))
+			here.Section = page.Anchors.Add(string(markdown.PlainText(n, source)))
 		case *ast.FencedCodeBlock:
 			add(&page.Blocks, n.Language(source), n.Lines().Value(source))
 		case *ast.CodeBlock:
@@ -52,7 +47,7 @@ func Parse(source []byte) Page {
 		case *ast.Paragraph:
 			add(&page.Paragraphs, nil, n.Lines().Value(source))
 		case *ast.CodeSpan:
-			add(&page.Spans, nil, plainText(n, source))
+			add(&page.Spans, nil, markdown.PlainText(n, source))
 		case *ast.Link:
 			add(&page.Links, nil, n.Destination)
 		case *ast.Image:
@@ -60,34 +55,4 @@ func Parse(source []byte) Page {
 		}
 	})
 	return page
-}
-
-var punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
-
-// addAnchor adds a heading's link anchor to the page and returns it. It derives the anchor as
-// GitHub does.
-func (p Page) addAnchor(heading string) string {
-	base := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
-	anchor := base
-	for n := 1; p.Anchors[anchor]; n++ {
-		anchor = fmt.Sprintf("%s-%d", base, n)
-	}
-	p.Anchors[anchor] = true
-	return anchor
-}
-
-func plainText(node ast.Node, source []byte) (plain []byte) {
-	walk(node, func(n ast.Node) {
-		if t, ok := n.(*ast.Text); ok {
-			plain = append(plain, t.Value(source)...)
-		}
-	})
-	return plain
-}
-
-func walk(node ast.Node, visit func(ast.Node)) {
-	visit(node)
-	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
-		walk(child, visit)
-	}
 }

@@ -1,11 +1,11 @@
 package runbook
 
 import (
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"cdcd/internal/runbook"
 )
 
 // unseen lists the named errors that are used only for control flow and are never shown.
@@ -19,15 +19,15 @@ var unseen = []string{
 // TestRunbook: docs/guides/runbook.md explains each message that an operator may look up, once,
 // and no message that cdcd does not have.
 func TestRunbook(t *testing.T) {
-	messages, rows := readMessages(t), readRows(t)
+	messages, rows := readMessages(t), runbook.Load().Rows()
 	for _, m := range messages {
 		if !m.needsEntry() || isUnseen(m) {
 			continue
 		}
 		var in []string
 		for _, r := range rows {
-			if r.explains(m) {
-				in = append(in, r.line)
+			if explains(r, m) {
+				in = append(in, strings.Join(r.Fragments, "; "))
 			}
 		}
 		switch len(in) {
@@ -39,7 +39,7 @@ func TestRunbook(t *testing.T) {
 		}
 	}
 	for _, r := range rows {
-		for _, quote := range r.quotes {
+		for _, quote := range r.Fragments {
 			if !slices.ContainsFunc(messages, func(m message) bool { return strings.Contains(m.text, quote) }) {
 				t.Errorf("docs/guides/runbook.md explains %q, which is not in any message", quote)
 			}
@@ -56,44 +56,6 @@ func isUnseen(m message) bool {
 	return slices.ContainsFunc(unseen, func(text string) bool { return strings.HasPrefix(m.text, text) })
 }
 
-// row is a row of the runbook's tables. Its first cell quotes parts of messages.
-type row struct {
-	line   string
-	quotes []string
-}
-
-func (r row) explains(m message) bool {
-	return slices.ContainsFunc(r.quotes, func(quote string) bool { return strings.Contains(m.text, quote) })
-}
-
-var quoted = regexp.MustCompile("`([^`]+)`")
-
-// readRows returns the rows of the tables whose first column is headed "message".
-func readRows(t *testing.T) (rows []row) {
-	t.Helper()
-	text, err := os.ReadFile("../../../docs/guides/runbook.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	quotes := false
-	for line := range strings.Lines(string(text)) {
-		cells := strings.Split(line, " | ")
-		first, isRow := strings.CutPrefix(cells[0], "| ")
-		switch {
-		case !strings.HasPrefix(line, "|"):
-			quotes = false
-		case first == "message":
-			quotes = true
-		case quotes && isRow:
-			r := row{line: strings.TrimSpace(line)}
-			for _, m := range quoted.FindAllStringSubmatch(first, -1) {
-				r.quotes = append(r.quotes, m[1])
-			}
-			rows = append(rows, r)
-		}
-	}
-	if len(rows) == 0 {
-		t.Fatal("docs/guides/runbook.md quotes no message")
-	}
-	return rows
+func explains(r runbook.Row, m message) bool {
+	return slices.ContainsFunc(r.Fragments, func(quote string) bool { return strings.Contains(m.text, quote) })
 }
