@@ -3,6 +3,7 @@ package connector
 import (
 	"errors"
 	"net"
+	"slices"
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/failover"
@@ -77,4 +78,46 @@ func classifyError(err error) (class string, retryable bool) {
 	default:
 		return "fatal", false
 	}
+}
+
+// isPlannedRestart reports whether errors of a class end a session by design.
+func isPlannedRestart(class string) bool {
+	return slices.Contains([]string{"schema", "snapshot", "signal", "rollback", "owner"}, class)
+}
+
+// The values of [Run.FailingLink].
+const (
+	binlogLink   = "Binlog"
+	registryLink = "Registry"
+	targetLink   = "Target"
+	archiveLink  = "Archive"
+)
+
+// classifyLink returns the system that caused the error of a session, or "".
+func classifyLink(err error) string {
+	switch class, _ := classifyError(err); {
+	case isPlannedRestart(class), class == "cluster", class == "store", errors.Is(err, errUnresolved):
+		return ""
+	case class == "registry", hasType[*registry.RefusedError](err):
+		return registryLink
+	case errors.Is(err, binlog.ErrArchive), errors.Is(err, binlog.ErrArchiveAhead):
+		return archiveLink
+	case hasType[target.Error](err), hasType[target.TopicError](err), hasType[*target.TooLargeError](err), hasType[*target.PartitionError](err):
+		return targetLink
+	case class == "source", class == "login", isFatalSourceError(err):
+		return binlogLink
+	}
+	return ""
+}
+
+func isFatalSourceError(err error) bool {
+	return isPositionLost(err) || hasType[*binlog.SchemaError](err) || slices.ContainsFunc([]error{
+		binlog.ErrServerID, binlog.ErrDump, binlog.ErrUnknownEvent, binlog.ErrIncident, binlog.ErrStatementDML, binlog.ErrStatementUnsure,
+		source.ErrInClear, source.ErrInitial, source.ErrLagging, source.ErrNoPlace,
+	}, func(known error) bool { return errors.Is(err, known) })
+}
+
+func hasType[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
 }

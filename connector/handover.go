@@ -135,12 +135,14 @@ func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 	if err != nil {
 		return err
 	}
-	for _, o := range outputs.All() {
+	all := outputs.All()
+	for i, o := range all {
 		rest, err := h.remainingRows(ctx, snapshot.ChangeFilter{Parts: parts, Views: h.inView}, r, o)
 		if err != nil {
 			return err
 		}
 		for _, r := range rest {
+			r.Secondary = r.Secondary || i < len(all)-1
 			h.ready = append(h.ready, r)
 		}
 	}

@@ -49,6 +49,10 @@ type Run struct {
 	LagSeconds       float64 // the age of the last event read; -1 unless running
 	CommitLagSeconds float64 // the age of the oldest uncommitted change; 0 if there is none
 	SourceBytes      uint64  // the size of the row events read by this process
+	Rows             uint64  // the rows delivered by this process, including snapshot rows
+	// FailingLink is the system that causes Status.Reason: "Binlog", "Registry", "Target" or
+	// "Archive". It is "" if there is no error, or the cause lies elsewhere.
+	FailingLink string
 	// Stable reports that the connector has caught up with the binlog or has kept committing
 	// for a while, which shows that starting it does not crash the process.
 	Stable bool
@@ -150,8 +154,7 @@ func (m *Manager) startNextLocked(s *slot) {
 	if s.next != nil && !m.closed {
 		m.startLocked(*s.next)
 	} else if s.connector != nil {
-		s.connector.deps.Metrics.commits.Reset()
-		s.connector.deps.Metrics.cascadingKeys.Set(0)
+		s.connector.deps.Metrics.resetGauges()
 	}
 }
 
@@ -240,6 +243,7 @@ func (m *Manager) Runs() []Run {
 		}
 		if c := s.connector; c != nil {
 			r.Status, r.SourceBytes = c.Status(), c.deps.Metrics.sourceBytes.Load()
+			r.Rows, r.FailingLink = c.deps.Metrics.activity.TotalRows(), r.findFailingLink()
 			r.CommitLagSeconds = c.deps.Metrics.commits.Seconds()
 			r.Stable = c.stability.IsStable(time.Now(), r.State, c.deps.Metrics.commits.HasPending())
 			if r.Phase == Running {

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"maps"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
 	"cdcd/event"
+	"cdcd/internal/activity"
+	"cdcd/internal/status"
 	"cdcd/sink/format"
 )
 
@@ -28,6 +31,11 @@ type Metrics struct {
 	large                                    large.Metrics
 	cascadingKeys                            prometheus.Gauge
 
+	activity               *activity.Recorder
+	latency                progress.Latency
+	tableDesc, latencyDesc *prometheus.Desc
+	lastEvent              prometheus.Gauge
+
 	sourceBytes atomic.Uint64 // the total size of the row events read
 	lagMicros   atomic.Int64  // the age of the last event when it was read
 	commits     progress.CommitLag
@@ -40,7 +48,7 @@ var _ prometheus.Collector = (*Metrics)(nil)
 
 // NewMetrics returns the metrics of a connector, labelled with its name and tags.
 func NewMetrics(connector string, tags map[string]string) *Metrics {
-	m := &Metrics{tags: tags}
+	m := &Metrics{tags: tags, activity: activity.NewRecorder(time.Now())}
 	labels := prometheus.Labels{"connector": connector}
 	maps.Copy(labels, tags)
 	opts := func(name, help string) prometheus.Opts {
@@ -79,9 +87,14 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
+	m.lastEvent = prometheus.NewGauge(prometheus.GaugeOpts(opts("last_event_timestamp_seconds", "Unix time at which this node last read a captured row, 0 before the first.")))
+	m.tableDesc = prometheus.NewDesc("cdcd_table_changes_total", "Rows of captured tables, by table and operation.",
+		[]string{"table", "operation"}, omitLabels(labels, "table", "operation"))
+	m.latencyDesc = prometheus.NewDesc("cdcd_end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement.",
+		nil, omitLabels(labels, "le"))
 	m.collectors = []prometheus.Collector{
 		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
-		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds,
+		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds, m.lastEvent,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
@@ -91,6 +104,19 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	}
 	return m
 }
+
+// omitLabels returns a copy of labels without the given names. A metric's own label, such as
+// "table", overrides a custom.metric.tags entry of the same name.
+func omitLabels(labels prometheus.Labels, names ...string) prometheus.Labels {
+	labels = maps.Clone(labels)
+	for _, name := range names {
+		delete(labels, name)
+	}
+	return labels
+}
+
+// Activity returns the connector's counts by table, and its recent schema changes and errors.
+func (m *Metrics) Activity() status.Activity { return m.activity.Activity(time.Now()) }
 
 // Tagged reports whether the metrics were created with exactly these tags.
 func (m *Metrics) Tagged(tags map[string]string) bool { return maps.Equal(m.tags, tags) }
@@ -106,6 +132,37 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 	if c := m.snapshot.Load(); c != nil {
 		c.Collect(to)
 	}
+	count, seconds, buckets := m.latency.Histogram()
+	to <- prometheus.MustNewConstHistogram(m.latencyDesc, count, seconds, buckets)
+	m.collectTables(to)
+}
+
+// otherTables labels the sum of the tables beyond the limit. A table's label always contains a dot.
+const otherTables = "(other)"
+
+func (m *Metrics) collectTables(to chan<- prometheus.Metric) {
+	for _, t := range m.activity.Tables() {
+		for operation, n := range map[string]uint64{"create": t.Creates, "update": t.Updates, "delete": t.Deletes, "read": t.Reads, "truncate": t.Truncates} {
+			if n > 0 {
+				to <- prometheus.MustNewConstMetric(m.tableDesc, prometheus.CounterValue, float64(n), cmp.Or(t.Table, otherTables), operation)
+			}
+		}
+	}
+}
+
+// endSession discards the measurements of a session whose sink is closed.
+func (m *Metrics) endSession() {
+	m.latency.DiscardPending()
+	m.queueBytes.Store(nil)
+	m.activity.SetStall(activity.Source, nil, time.Now())
+	m.activity.SetStall(activity.Sink, nil, time.Now())
+}
+
+// resetGauges is called when the connector is paused, stopped, deleted or moved to another node.
+func (m *Metrics) resetGauges() {
+	m.commits.Reset()
+	m.cascadingKeys.Set(0)
+	m.offset.Store(0)
 }
 
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
@@ -114,9 +171,16 @@ func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e
 func (m *Metrics) recordCommit(s event.State) {
 	m.offset.Store(s.Position.Offset)
 	m.commits.RecordCommit(s)
+	m.latency.RecordCommit(s.Boundary, time.Now())
 }
 
-func (m *Metrics) countError(class string) { m.errors.WithLabelValues(class).Inc() }
+// recordError records the error that ended a session.
+func (m *Metrics) recordError(class string, err error) {
+	m.errors.WithLabelValues(class).Inc()
+	if !isPlannedRestart(class) {
+		m.activity.RecordError(err, time.Now())
+	}
+}
 
 // countSkipped counts a row event whose changes are not published.
 func (m *Metrics) countSkipped(reason string) { m.skipped.WithLabelValues(reason).Inc() }
@@ -145,12 +209,14 @@ func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary ui
 		m.rows.Add(float64(t.Events))
 		m.sourceBytes.Add(uint64(t.Bytes))
 		m.lagMicros.Store(max(0, now.UnixMicro()-t.Newest))
+		m.lastEvent.Set(float64(now.UnixMilli()) / 1e3)
 	}
 	if t.Before.Known {
 		m.commits.RecordChange(t.Before.Micros)
 	}
 	if t.Bounded {
 		boundary = m.commits.NextBoundary()
+		m.latency.RecordRead(boundary, t.Commits)
 	}
 	if t.After.Known {
 		m.commits.RecordChange(t.After.Micros)
@@ -167,5 +233,7 @@ func (m pipelineMetrics) Encoded(b *format.Batch) {
 	m.records.Add(float64(len(b.Records)))
 	m.recordBytes.Add(float64(len(b.Data)))
 }
+
+func (m pipelineMetrics) Delivered(rows []activity.Rows) { m.activity.CountRows(rows, time.Now()) }
 
 func (m pipelineMetrics) WatchQueue(bytes func() int64) { m.queueBytes.Store(&bytes) }

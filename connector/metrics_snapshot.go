@@ -2,14 +2,11 @@ package connector
 
 import (
 	"maps"
-	"strconv"
-	"strings"
-	"unicode"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/connector/config"
-	"cdcd/schema"
+	"cdcd/internal/activity"
 	"cdcd/snapshot"
 )
 
@@ -46,12 +43,7 @@ func newSnapshotMetrics(cfg config.Config, status func() snapshot.Status, locked
 	labels := prometheus.Labels{"context": "snapshot", "plugin": cfg.Format.Connector, "name": cfg.Format.TopicPrefix}
 	maps.Copy(labels, cfg.MetricTags)
 	desc := func(name, help string, more ...string) *prometheus.Desc {
-		fixed := maps.Clone(labels)
-		for _, label := range more {
-			// A label such as "table" overrides a custom.metric.tags entry of the same name.
-			delete(fixed, label)
-		}
-		return prometheus.NewDesc("debezium_metrics_"+name, help, more, fixed)
+		return prometheus.NewDesc("debezium_metrics_"+name, help, more, omitLabels(labels, more...))
 	}
 	m := &snapshotMetrics{status: status}
 	add := func(name, help string, value func(snapshot.Status) float64) {
@@ -87,16 +79,6 @@ func boolToFloat(set bool) float64 {
 	return 0
 }
 
-// tableLabel returns the table's name, quoted if it contains control characters. A name that
-// starts with a quote is quoted too, so that two names never have the same label.
-func tableLabel(id schema.ID) string {
-	name := id.String()
-	if strings.HasPrefix(name, `"`) || strings.ContainsFunc(name, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }) {
-		return strconv.Quote(name)
-	}
-	return name
-}
-
 // Collect sends the current values, as a [prometheus.Collector] does.
 func (m *snapshotMetrics) Collect(to chan<- prometheus.Metric) {
 	s := m.status()
@@ -106,7 +88,7 @@ func (m *snapshotMetrics) Collect(to chan<- prometheus.Metric) {
 	for _, t := range s.Of {
 		for _, g := range m.tables {
 			if !t.Began.IsZero() {
-				to <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(t), tableLabel(t.ID))
+				to <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(t), activity.TableLabel(t.ID))
 			}
 		}
 	}

@@ -198,6 +198,8 @@ const (
 // occurs. A panic in any of the connector's goroutines is a non-retryable error.
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.onPanic)
+	c.deps.Metrics.endSession() // a panic skips the call in runSession
+	c.deps.Metrics.lagMicros.Store(0)
 	if _, ok := errors.AsType[*panics.Error](err); ok {
 		// Set the phase last, because the session may have changed it while stopping.
 		c.setPhase(Failed, err)
@@ -213,7 +215,7 @@ func (c *Connector) onPanic(err *panics.Error) {
 	if err.Unwrap() != nil { // a deliberate panics.Abort, not a bug
 		class = "fatal"
 	}
-	c.deps.Metrics.countError(class)
+	c.deps.Metrics.recordError(class, err)
 	c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err),
 		zap.Stringer("position", c.Status().State.Position), zap.String("stack", err.Stack))
 }
@@ -235,6 +237,7 @@ func (c *Connector) runSessions(ctx context.Context) error {
 func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (retryable bool, err error) {
 	started, before := time.Now(), c.Status().State
 	err = (&session{Connector: c}).runWatched(ctx)
+	c.deps.Metrics.endSession()
 	progressed := madeProgress(before, c.Status().State)
 	err = c.large.EndSession(&c.cfg, err, progressed)
 	if ctx.Err() != nil {
@@ -257,7 +260,7 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 	if c.cfg.Snapshot.StartsOver() && isPositionLost(err) && !c.discardPosition {
 		c.discardPosition, retryable = true, true
 	}
-	c.deps.Metrics.countError(class)
+	c.deps.Metrics.recordError(class, err)
 	if !retryable {
 		c.setPhase(Failed, err)
 		c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err))

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/snapshot"
 )
 
@@ -66,10 +68,12 @@ func (c *Connector) setPhase(p Phase, err error) {
 
 func (c *Connector) setSourceHealth(err error) {
 	c.updateStatus(func(s *Status) { s.Source = err })
+	c.deps.Metrics.activity.SetStall(activity.Source, err, time.Now())
 }
 
 func (c *Connector) setSinkHealth(err error) {
 	c.updateStatus(func(s *Status) { s.Sink = err })
+	c.deps.Metrics.activity.SetStall(activity.Sink, err, time.Now())
 }
 
 // Reason returns the error that keeps the connector from making progress. It returns nil if the
@@ -84,6 +88,22 @@ func (s Status) Reason() error {
 		return nil
 	}
 	return s.Err
+}
+
+// findFailingLink returns the value of [Run.FailingLink].
+func (s Status) findFailingLink() string {
+	switch reason := s.Reason(); {
+	case reason == nil:
+		return ""
+	case errors.Is(reason, s.Source) && s.FromArchive:
+		return archiveLink
+	case errors.Is(reason, s.Source):
+		return binlogLink
+	case errors.Is(reason, s.Sink):
+		return targetLink
+	default:
+		return classifyLink(reason)
+	}
 }
 
 // Ready returns nil if the connector is running, its source and sink are healthy, and the

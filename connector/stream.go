@@ -113,7 +113,12 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	}
 	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.skipFunc(), s.at.server
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
-	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.RecordRead
+	p.OnRead = s.stability.RecordRead
+	watcher := s.deps.Metrics.activity.WatchSchema(s.at.tracker.Tables(), s.cfg.Filter.Table)
+	p.OnTableChange = func(d *event.DDL) {
+		compat.checkChanges(d.Changes)
+		watcher.RecordDDL(d)
+	}
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)
 	}

@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"maps"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/connector"
 	"cdcd/connector/config"
+	"cdcd/internal/status"
 )
 
 // connectorMetrics holds the metrics of every connector that has run on this node. A
@@ -34,14 +36,26 @@ func (t *connectorMetrics) forConnector(cfg config.Config) *connector.Metrics {
 	return m
 }
 
+// readActivity returns what a connector has done on this node. It is empty if it never ran here.
+func (t *connectorMetrics) readActivity(name string) status.Activity {
+	t.mu.Lock()
+	m := t.byName[name]
+	t.mu.Unlock()
+	if m == nil {
+		return status.Activity{}
+	}
+	return m.Activity()
+}
+
 // Describe sends nothing, which makes this an unchecked collector like [connector.Metrics].
 func (t *connectorMetrics) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements [prometheus.Collector].
 func (t *connectorMetrics) Collect(to chan<- prometheus.Metric) {
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, m := range t.byName {
+	all := maps.Clone(t.byName) // a slow scrape must not delay the start of a connector
+	t.mu.Unlock()
+	for _, m := range all {
 		m.Collect(to)
 	}
 }

@@ -72,6 +72,9 @@ type Rows struct {
 	Meta    Meta
 	Size    int  // size of the event in bytes, for buffer limits
 	Partial bool // row images may omit columns (kinds Absent and Default)
+	// Secondary marks rows for one Output that metrics must not count, because another item
+	// represents them.
+	Secondary bool
 	// Period identifies the row start and row end columns of a MariaDB system-versioned table,
 	// for [Rows.Shown]. It is nil for other tables.
 	Period *Period

@@ -246,7 +246,8 @@ func (c *Chunk) Drop(t *ChangedKeys) error {
 // UnchangedRows returns the chunk's rows for each output, except the changed rows that the stream has
 // published to that output. It fails like [Chunk.Drop].
 func (c *Chunk) UnchangedRows(changed *ChangedKeys, meta event.Meta) (out []*event.Rows, err error) {
-	for _, o := range c.increment.outputs.All() {
+	outputs := c.increment.outputs.All()
+	for i, o := range outputs {
 		own := *c
 		own.packets = slices.Clone(c.packets)
 		if err := own.Drop(changed.forOutput(o.Name)); err != nil {
@@ -254,6 +255,7 @@ func (c *Chunk) UnchangedRows(changed *ChangedKeys, meta event.Meta) (out []*eve
 		}
 		for _, r := range own.Rows(meta) {
 			r.Output, r.Reader.(*packetReader).exact = o.Name, o.IsContract()
+			r.Secondary = i < len(outputs)-1
 			out = append(out, r)
 		}
 	}

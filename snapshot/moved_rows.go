@@ -42,7 +42,7 @@ func (m *MovedRows) Add(r *event.Rows, o Output) error {
 			err = m.removeRow(keys, before)
 		}
 		if effect == moved && err == nil {
-			m.template = event.Rows{Table: r.Table, Op: event.Read, Meta: r.Meta, Partial: r.Partial || m.template.Partial, Output: o.Name}
+			m.template = event.Rows{Table: r.Table, Op: event.Read, Meta: r.Meta, Partial: r.Partial || m.template.Partial, Output: o.Name, Secondary: true}
 			err = m.addRow(keys, after)
 		}
 		if err != nil {

@@ -149,7 +149,7 @@ func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
 	outputs := t.Outputs.All()
 	for i, o := range outputs {
 		if i < len(outputs)-1 {
-			r.emitPackets(t, data, o, event.AnyRow)
+			r.emitSecondary(t, data, o)
 			continue
 		}
 		rows := r.emitPackets(t, data, o, marker)
@@ -157,6 +157,11 @@ func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
 			rows.buffer, rows.buffers = data, &r.buffers
 		}
 	}
+}
+
+func (r *Reader) emitSecondary(t *table, data []byte, o Output) {
+	r.emitPackets(t, data, o, event.AnyRow)
+	r.ready[len(r.ready)-1].(*event.Rows).Secondary = true
 }
 
 func (r *Reader) emitPackets(t *table, data []byte, o Output, marker event.Snapshot) *packetReader {

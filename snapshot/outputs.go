@@ -96,7 +96,7 @@ func (b *batch) keepChangedRow(key Key, packet []byte) {
 
 func (r *Reader) emitKeptRows(b *batch) {
 	for _, row := range b.kept {
-		r.emitPackets(b.part.table, row.packet, row.output, event.AnyRow)
+		r.emitSecondary(b.part.table, row.packet, row.output)
 	}
 }
 

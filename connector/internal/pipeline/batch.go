@@ -41,7 +41,7 @@ func (b *batch) isFull(queueBytes int64) bool {
 // addRows adds a row event to the batch. Pass first=true for a transaction's first row event.
 func (b *batch) addRows(r *event.Rows, plan tablePlan, first bool) *entry {
 	e := b.addEntry(r.Size)
-	e.rows, e.plan, e.first = r, plan.Plan, first
+	e.rows, e.plan, e.counters, e.first = r, plan.Plan, plan.counters, first
 	e.contractOnly = plan.contractOnly || isForOneContract(r)
 	if r.Meta.Snapshot == event.LastOfTable {
 		e.planCost = planCost(len(r.Table.Columns))

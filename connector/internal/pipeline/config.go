@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -42,7 +43,7 @@ type Config struct {
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
-	OnTableChange func([]schema.Change)
+	OnTableChange func(*event.DDL)
 	// VerifySplits makes the pipeline store event.Split.Checksum.
 	VerifySplits bool
 	// OnRead is called with the binlog position read so far. The last argument is the sequence
@@ -76,6 +77,8 @@ type Metrics interface {
 	// Encoded adds an encoded batch to the metrics. It is called before the batch is appended
 	// to the sink.
 	Encoded(b *format.Batch)
+	// Delivered counts rows whose records, if any, were appended to the sink.
+	Delivered(rows []activity.Rows)
 	// WatchQueue registers a function that returns the size of the pipeline's queue in bytes.
 	WatchQueue(bytes func() int64)
 }

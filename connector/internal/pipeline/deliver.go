@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
@@ -65,6 +66,7 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	if err := p.Sink.Append(ctx, &c.batch); err != nil {
 		return annotateRejected(c, err)
 	}
+	p.countDelivered(c)
 	if c.commit == nil {
 		p.copyCounters(&p.base)
 		p.base.Position.Server = cmp.Or(p.Server, p.base.Position.Server)
@@ -75,6 +77,19 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	p.copyCounters(&state)
 	p.numbering, p.committed = newNumbering(state, p.VerifySplits), state
 	return p.commit(ctx, state, c.commit.more)
+}
+
+// countDelivered adds the rows of a chunk to the counters of their tables.
+func (p *pipeline) countDelivered(c *chunk) {
+	p.delivered = p.delivered[:0]
+	for i := range c.tasks {
+		if t := &c.tasks[i]; t.count > 0 && !t.rows.Secondary {
+			p.delivered = append(p.delivered, activity.Rows{Table: t.counters, Op: t.rows.Op, Count: uint64(t.count)})
+		}
+	}
+	if len(p.delivered) > 0 {
+		p.Metrics.Delivered(p.delivered)
+	}
 }
 
 // copyCounters sets the fields of s that depend on the delivered records.

@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"cdcd/internal/activity"
 	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -32,6 +33,7 @@ func runToEnd(ctx context.Context, c Config) error {
 
 type noMetrics struct{}
 
+func (noMetrics) Delivered([]activity.Rows)         {}
 func (noMetrics) Accepted(*Tally, time.Time) uint64 { return 0 }
 func (noMetrics) Idle()                             {}
 func (noMetrics) Encoded(*format.Batch)             {}

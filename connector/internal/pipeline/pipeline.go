@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/internal/panics"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -29,6 +30,7 @@ type pipeline struct {
 	batchStart time.Time   // the arrival time of the batch's first item
 	state      event.State // the state at the last transaction boundary
 	rows       int         // captured row events in the open transaction
+	hasChanges bool        // at least one of those events is not from a snapshot
 	published  int64       // rows of state.Split that remain to be skipped
 	skipped    uint32      // the checksum of the published rows that were skipped
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
@@ -49,7 +51,8 @@ type pipeline struct {
 	revisions   revisions
 	letters     letterRuns
 	ids         messageIDs
-	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
+	delivered   []activity.Rows // the buffer of countDelivered
+	txnMetadata *txnMetadata    // nil unless provide.transaction.metadata is set
 }
 
 // Run moves items from the source to the sink until the source ends, an error occurs or ctx is

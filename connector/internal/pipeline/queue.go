@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/internal/largebuf"
 	"cdcd/sink/format"
 )
@@ -16,6 +17,7 @@ import (
 type task struct {
 	rows     *event.Rows
 	plan     format.Plan
+	counters *activity.Table
 	metadata metadataRecord // a non-row record; nil if rows is set
 	decided  string         // the event.Begin.Decided of rows
 	// first is set for the first captured row event of a transaction.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
 	"cdcd/schema"
@@ -99,7 +100,7 @@ func (p *pipeline) updateMetrics() {
 	if boundary := p.Metrics.Accepted(&p.batch.tally, p.batchStart); boundary > 0 {
 		p.state.Boundary = boundary
 	}
-	p.batch.tally = Tally{}
+	p.batch.tally = Tally{Commits: p.batch.tally.Commits[:0]}
 }
 
 // acceptItem adds one item to the batch.
@@ -151,7 +152,7 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	}
 	p.evictPlans(d.Changes)
 	if p.OnTableChange != nil {
-		p.OnTableChange(d.Changes)
+		p.OnTableChange(&d)
 	}
 	var tables []*schema.Table
 	for _, ch := range d.Changes {
@@ -200,6 +201,7 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 		}
 	}
 	p.rows++
+	p.hasChanges = p.hasChanges || r.Op != event.Read
 	resumed := p.state.Split != nil
 	if resumed && (r.Op != event.Read || p.rows == 1) { // a backfill may add rows to a transaction
 		if done, err := p.skipPublished(r); done || err != nil {
@@ -215,6 +217,7 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 // tablePlan is the row encoder of a table version.
 type tablePlan struct {
 	format.Plan
+	counters     *activity.Table
 	contractOnly bool // the table has no change topic
 }
 
@@ -232,7 +235,7 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan table
 	if err := p.flush(ctx, true); err != nil {
 		return plan, err
 	}
-	plan.contractOnly = !p.Contracts.hasChangeTopic(t.ID)
+	plan.contractOnly, plan.counters = !p.Contracts.hasChangeTopic(t.ID), &activity.Table{ID: t.ID}
 	plan.Plan, err = p.Encoder.Plan(t)
 	if err == nil {
 		p.plans[t] = plan
@@ -262,7 +265,10 @@ func (p *pipeline) endTransaction(c *event.Commit) error {
 		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
 		p.txn = nil
 	}
-	p.rows, p.decided = 0, ""
+	if p.hasChanges {
+		p.batch.tally.Commits = append(p.batch.tally.Commits, c.Micros)
+	}
+	p.rows, p.decided, p.hasChanges = 0, "", false
 	p.state.Snapshot = c.Snapshot
 	if c.Signals != nil {
 		p.state.Signals = c.Signals

@@ -7,6 +7,9 @@ import "cdcd/event"
 type Tally struct {
 	Events, Bytes, Transactions int
 	Newest                      int64 // the time of the last row event, in microseconds
+	// Commits holds the commit times of the complete transactions that changed captured rows. The
+	// next batch reuses it.
+	Commits []int64
 
 	Bounded bool
 	// The end of the last complete transaction splits the batch in two. Before is the time of

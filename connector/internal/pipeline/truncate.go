@@ -4,13 +4,18 @@ import (
 	"context"
 
 	"cdcd/event"
+	"cdcd/internal/activity"
 	"cdcd/schema"
 )
 
 // addTruncates queues a record for each truncated table that has a change topic.
 func (p *pipeline) addTruncates(ctx context.Context, d event.DDL) error {
 	for _, ch := range d.Changes {
-		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) || !p.Contracts.hasChangeTopic(ch.ID) {
+		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) {
+			continue
+		}
+		if !p.Contracts.hasChangeTopic(ch.ID) {
+			p.Metrics.Delivered([]activity.Rows{{Table: &activity.Table{ID: ch.ID}, Op: event.Truncate, Count: 1}})
 			continue
 		}
 		if err := p.acceptRows(ctx, &event.Rows{Table: ch.Table, Op: event.Truncate, Meta: statementMeta(d.Meta)}); err != nil {
