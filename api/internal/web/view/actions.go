@@ -1,0 +1,88 @@
+package view
+
+import (
+	"net/url"
+	"strings"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"cdcd/internal/status"
+)
+
+// Action is an operation on a connector.
+type Action string
+
+// The values of the form field action.
+const (
+	Pause    Action = "pause"
+	Resume   Action = "resume"
+	Restart  Action = "restart"
+	Stop     Action = "stop"
+	Snapshot Action = "snapshot"
+)
+
+// label returns "" for an unknown action.
+func (a Action) label() string {
+	switch a {
+	case Pause, Resume, Restart, Stop, Snapshot:
+		return strings.ToUpper(string(a[:1])) + string(a[1:])
+	}
+	return ""
+}
+
+func (a Action) consequence() string {
+	switch a {
+	case Pause:
+		return "The connector publishes no changes until you resume it. It keeps its position."
+	case Resume:
+		return "The connector resumes from its last committed position."
+	case Restart:
+		return "Publishing is interrupted while the connector restarts from its last committed position. " +
+			"Without exactly-once delivery, consumers may receive some records again."
+	case Stop:
+		return "The connector publishes no changes until you resume it, and keeps its position. " +
+			"Unlike pausing, stopping also ends binlog archiving. If the server purges the binlog before you resume, changes are lost."
+	case Snapshot:
+		return "A snapshot publishes the existing rows of these tables again. It adds load to the database and to consumers."
+	}
+	return ""
+}
+
+func actionURL(name string, a Action) string {
+	return "/ui/action?name=" + url.QueryEscape(name) + "&action=" + url.QueryEscape(string(a))
+}
+
+func availableActions(c status.Summary) []Action {
+	switch {
+	case c.Target == "stopped":
+		return []Action{Resume}
+	case c.Target == "paused":
+		return []Action{Resume, Stop}
+	case c.State == "running" || c.State == "snapshot":
+		return []Action{Pause, Restart, Snapshot, Stop}
+	}
+	return []Action{Pause, Restart, Stop}
+}
+
+func actions(p Page, c status.Summary) g.Node {
+	switch {
+	case p.CanOperate:
+		return g.Map(availableActions(c), func(a Action) g.Node { return actionControl(c.Name, a) })
+	case p.CanLogin || p.CanLogout:
+		return h.P(h.Class("hint"), link(p.loginURL(), "Log in"), g.Text(" with the operate role to control this connector."))
+	}
+	return h.P(h.Class("hint"), g.Text("To control this connector, set "), code("http.token"), g.Text(" in cdcd.yaml and log in."))
+}
+
+// actionControl renders a button, or a link if the action requires confirmation.
+func actionControl(name string, a Action) g.Node {
+	if a == Pause || a == Resume {
+		return actionForm(name, a, h.Button(h.ID(string(a)), g.If(a == Resume, h.Class("primary")), g.Text(a.label())))
+	}
+	return h.A(h.ID(string(a)), h.Class("button"), h.Href(actionURL(name, a)), g.Text(a.label()+"…"))
+}
+
+func actionForm(name string, a Action, children ...g.Node) g.Node {
+	return postForm(actionURL(name, a), hiddenField("name", name), hiddenField("action", string(a)), g.Group(children))
+}

@@ -1,0 +1,77 @@
+package view
+
+import (
+	"net/url"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"cdcd/internal/humanize"
+	"cdcd/internal/status"
+)
+
+// ConnectorURL returns the path and query of a connector's page.
+func ConnectorURL(name string) string { return "/ui/connector?name=" + url.QueryEscape(name) }
+
+// Connector renders a connector's page. If done is a known action, the page acknowledges it.
+func (r *Renderer) Connector(p Page, d status.Detail, done Action) []byte {
+	title := shorten(d.Name, 60) + ": " + d.State
+	if d.Stale != "" {
+		title += " (out of date)"
+	} else if d.Health == status.Warning {
+		title += " (warning)"
+	}
+	return r.renderPage(p, liveLayout, title,
+		h.Div(h.Class("heading"),
+			h.Div(
+				h.Div(h.Class("line"), h.H1(text(d.Name)), badge(d.Health, stateLabel(&d.Summary), h.ID("state"))),
+				h.P(h.Class("facts"), fact("Node", d.Node), fact("File", d.File), updatedAt(d.Time)),
+			),
+			h.Div(h.ID("actions"), actions(p, d.Summary)),
+		),
+		g.If(done.label() != "", h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", done))),
+		staleBanner(d.Stale),
+		r.currentProblem(d.Summary),
+		figures(d.Summary),
+		linkChain(d.Links, d.Position),
+		h.Div(h.Class("charts"), rateChart().render(d.History, d.Time), lagChart().render(d.History, d.Time)),
+		snapshots(d.Snapshots),
+		r.recentErrors(d.Errors, d.Time),
+		tableCounts(d.Activity),
+		schemaChanges(d.Activity),
+		contracts(d.Contracts),
+	)
+}
+
+func (r *Renderer) currentProblem(c status.Summary) g.Node {
+	if c.Problem == "" {
+		return nil
+	}
+	return h.Section(h.Class("callout diagnosis"), healthAttr(c.Health),
+		h.Div(h.ID("problem"), h.H2(g.Text("Problem")), message(c.Problem)),
+		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Problem, c.Node, fallbackSection(c))),
+	)
+}
+
+func figures(c status.Summary) g.Node {
+	item := func(label string, value g.Node, meaning string) g.Node {
+		return h.Div(h.Dt(g.Text(label)), h.Dd(h.B(value), hint(meaning)))
+	}
+	return h.Dl(h.ID("figures"), h.Class("card"),
+		item("Lag", figure(c.LagSeconds, humanize.Lag), "behind the database"),
+		item("Rate", figure(c.RowsPerSecond, humanize.Rate), "rows per second"),
+		item("Data loss in", figure(c.SecondsUntilLoss, humanize.UntilLoss), "until needed binlog may be purged"),
+	)
+}
+
+func linkChain(links []status.Link, position string) g.Node {
+	return g.If(len(links) > 0 || position != "", card("links", "Data flow",
+		h.Ol(g.Map(links, func(l status.Link) g.Node {
+			return h.Li(key(l.Name), healthAttr(l.Health),
+				h.P(h.Class("line"), h.B(text(l.Name)), badge(l.Health, string(l.Health))),
+				abbreviate(l.Text, 100, hint),
+			)
+		})),
+		g.If(position != "", abbreviate("Position "+position, problemLength, hint)),
+	))
+}

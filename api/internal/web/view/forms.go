@@ -1,0 +1,117 @@
+package view
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"cdcd/event"
+	"cdcd/internal/status"
+)
+
+// ActionForm is the content of a confirmation.
+type ActionForm struct {
+	Name   string // the connector
+	Action Action
+	Tables string // the tables of a snapshot, one per line
+	Type   string // the type of a snapshot: incremental (the default) or blocking
+	Error  string // why the previous submission was rejected
+}
+
+// Confirm renders the confirmation of an action, with the options of a snapshot.
+func (r *Renderer) Confirm(p Page, f ActionForm) []byte {
+	title, submit, class := f.Action.label()+" "+f.Name+"?", f.Action.label()+" connector", "primary"
+	if f.Action == Snapshot {
+		title, submit = "Start a snapshot of "+f.Name+"?", "Start snapshot"
+	}
+	if f.Action == Stop {
+		class = "danger"
+	}
+	return r.renderPage(p, formLayout, title,
+		h.H1(text(title)),
+		h.P(g.Text(f.Action.consequence())),
+		errorCallout(f.Error),
+		actionForm(f.Name, f.Action,
+			g.If(f.Action == Snapshot, snapshotFields(f)),
+			h.Div(h.Class("line"),
+				h.Button(h.ID("confirm"), h.Class(class), g.Text(submit)),
+				h.A(h.ID("cancel"), h.Class("button"), h.Href(ConnectorURL(f.Name)), g.Text("Cancel")),
+			),
+		),
+	)
+}
+
+func snapshotFields(f ActionForm) g.Node {
+	option := func(value, label, effect string) g.Node {
+		return h.Label(
+			h.Input(h.ID("type-"+value), h.Type("radio"), h.Name("type"), h.Value(value), h.Required(),
+				g.If(value == cmp.Or(f.Type, "incremental"), h.Checked())),
+			h.Span(h.B(g.Text(label)), g.Text(" "+effect)),
+		)
+	}
+	return g.Group{
+		field("tables", "Tables", "One per line: database.table, or a regular expression.",
+			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
+		h.FieldSet(h.Legend(g.Text("Type")),
+			option("incremental", "Incremental.", "Streaming continues. Each table needs a key."),
+			option("blocking", "Blocking.", "Streaming waits until the snapshot is complete. You cannot cancel it."),
+		),
+	}
+}
+
+// field renders a required form control with its label and help.
+func field(name, label, help string, control func(...g.Node) g.Node, children ...g.Node) g.Node {
+	return h.Div(h.Class("field"),
+		h.Label(h.For(name), g.Text(label)),
+		control(h.ID(name), h.Name(name), h.Required(), h.Aria("describedby", name+"-help"), verbatimInput(), g.Group(children)),
+		h.P(h.ID(name+"-help"), h.Class("hint"), g.Text(help)),
+	)
+}
+
+// verbatimInput keeps a phone's keyboard from correcting names.
+func verbatimInput() g.Node {
+	return g.Group{g.Attr("autocapitalize", "none"), g.Attr("spellcheck", "false")}
+}
+
+func errorCallout(problem string) g.Node {
+	return g.If(problem != "", h.P(h.ID("error"), h.Class("callout"), healthAttr(status.Failing), h.Role("alert"), text(problem)))
+}
+
+// Login renders the login form. The problem, if any, explains why the previous attempt failed.
+func (r *Renderer) Login(p Page, next, problem string) []byte {
+	p.CanLogin = false // The header would link to this page.
+	return r.renderPage(p, formLayout, "Log in",
+		h.H1(g.Text("Log in")),
+		errorCallout(problem),
+		postForm("/ui/login", hiddenField("next", next),
+			field("token", "Token", "Your token from http.users in cdcd.yaml, or http.token.",
+				h.Input, h.Type("password"), h.AutoComplete("current-password"), h.AutoFocus()),
+			h.Button(h.ID("submit"), h.Class("primary"), g.Text("Log in")),
+		),
+	)
+}
+
+// Failure is the content of an error page.
+type Failure struct {
+	Status    int // the HTTP status code
+	Message   string
+	Connector string // the connector to link to, if any
+}
+
+// Error renders the page of a failed request.
+func (r *Renderer) Error(p Page, f Failure) []byte {
+	title := cmp.Or(http.StatusText(f.Status), "Error")
+	denied := f.Status == http.StatusUnauthorized || f.Status == http.StatusForbidden
+	return r.renderPage(p, formLayout, title,
+		h.H1(g.Text(title)),
+		errorCallout(f.Message),
+		h.P(h.Class("line"),
+			g.If(denied && p.CanLogin, link(p.loginURL(), "Log in")),
+			g.If(f.Connector != "", link(ConnectorURL(f.Connector), "Back to "+f.Connector)),
+			link("/ui", "Go to the overview"),
+		),
+	)
+}

@@ -1,0 +1,60 @@
+package view
+
+import (
+	"cmp"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"cdcd/internal/status"
+)
+
+const runbookPath = "/ui/runbook"
+
+// Runbook anchors for problems without an entry of their own.
+const (
+	failuresSection = "connector-failures"
+	retriesSection  = "retried-errors"
+	warningsSection = "warnings"
+	clusterSection  = "cluster-problems"
+)
+
+func runbookURL(anchor string) string { return runbookPath + "#" + anchor }
+
+// Runbook renders the embedded runbook.
+func (r *Renderer) Runbook(p Page) []byte {
+	return r.renderPage(p, proseLayout, "Runbook", g.Raw(r.runbook().HTML()))
+}
+
+// remedy renders the runbook's entry for a problem, or general advice and a link to the fallback
+// section. The node is the one that reported the problem, if known.
+func (r *Renderer) remedy(problem, node, fallback string) g.Node {
+	if found, ok := r.runbook().Find(problem); ok {
+		return g.Group{h.Div(g.Raw(found.HTML)), h.P(link(runbookURL(found.Anchor), "Runbook: "+found.Section))}
+	}
+	log := "the logs of the nodes"
+	if node != "" {
+		log = "the log of node " + node
+	}
+	return g.Group{
+		h.P(text("The runbook has no entry for this message. If the message includes no fix, check " + log + ".")),
+		h.P(link(runbookURL(fallback), "Runbook: similar problems")),
+	}
+}
+
+func (r *Renderer) nodeRemedyLink(problem string) g.Node {
+	found, _ := r.runbook().Find(problem)
+	return link(runbookURL(cmp.Or(found.Anchor, clusterSection)), "What to do")
+}
+
+func fallbackSection(c status.Summary) string {
+	switch {
+	case c.State == "failed":
+		return failuresSection
+	case c.State == "unassigned" || c.State == "unknown":
+		return clusterSection
+	case c.Health == status.Failing:
+		return retriesSection
+	}
+	return warningsSection
+}
