@@ -1,7 +1,8 @@
 // Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
 // no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
-// Debezium and the Python deserializers. CDCD_TEST_ALL adds older and newer servers.
-// Cached items are not downloaded again.
+// Debezium, the Python deserializers and npm packages. CDCD_TEST_ALL adds older and newer servers.
+// Cached items are not downloaded again. As root, it also installs Java, Maven, Chromium and npm
+// if they are missing.
 package main
 
 import (
@@ -11,8 +12,10 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"strings"
 	"time"
 
+	"cdcd/internal/testenv/browsertest"
 	"cdcd/internal/testenv/connecttest"
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/javatest"
@@ -37,7 +40,7 @@ func main() {
 // run downloads every test dependency. One that is unavailable on this machine is reported but
 // is not an error, because the tests that need it are skipped.
 func run(ctx context.Context) error {
-	if err := installJava(ctx); err != nil {
+	if err := installPackages(ctx, missingPackages()); err != nil {
 		return err
 	}
 	var failed error
@@ -80,19 +83,35 @@ func run(ctx context.Context) error {
 		_, err := pythontest.Fetch(ctx, fetch.Announce)
 		return "with Confluent's deserializers", err
 	})
+	get("Chromium", browsertest.FindChromium)
+	get("npm packages", func() (string, error) { return browsertest.FetchModules(ctx) })
 	return failed
 }
 
-// installJava installs Java and Maven with apt-get if they are missing. Without root or apt-get
-// it does nothing, and the later Kafka download reports the missing prerequisite.
-func installJava(ctx context.Context) error {
-	if hasCommand("java") && hasCommand("mvn") || !hasCommand("apt-get") || os.Getuid() != 0 {
+// missingPackages returns the Debian packages of the missing programs that cannot run from the cache.
+func missingPackages() (packages []string) {
+	if !hasCommand("java") || !hasCommand("mvn") {
+		packages = append(packages, "default-jre-headless", "maven")
+	}
+	if _, err := browsertest.FindChromium(); errors.Is(err, fetch.ErrUnavailable) {
+		packages = append(packages, "chromium", "fonts-dejavu-core")
+	}
+	if !hasCommand("npm") {
+		packages = append(packages, "npm")
+	}
+	return packages
+}
+
+// installPackages installs packages with apt-get. Without root or apt-get it does nothing, and
+// the later downloads report the missing prerequisites.
+func installPackages(ctx context.Context, packages []string) error {
+	if len(packages) == 0 || !hasCommand("apt-get") || os.Getuid() != 0 {
 		return nil
 	}
-	fmt.Println("installing Java and Maven, for Kafka ...")
+	fmt.Println("installing", strings.Join(packages, ", "), "...")
 	for _, args := range [][]string{
 		{"-q", "update"},
-		{"-q", "-y", "install", "--no-install-recommends", "default-jre-headless", "maven"},
+		append([]string{"-q", "-y", "install", "--no-install-recommends"}, packages...),
 	} {
 		cmd := exec.CommandContext(ctx, "apt-get", args...)
 		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
