@@ -63,6 +63,9 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	gauge := func(name, help string, f func() float64) prometheus.GaugeFunc {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts(name, help)), f)
 	}
+	desc := func(name, help string, fixed prometheus.Labels, variable ...string) *prometheus.Desc {
+		return prometheus.NewDesc("cdcd_"+name, help, variable, fixed)
+	}
 	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog.")
 	m.records = counter("records_total", "Records passed to the producer, tombstones included.")
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the producer.")
@@ -88,10 +91,8 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.lastEvent = prometheus.NewGauge(prometheus.GaugeOpts(opts("last_event_timestamp_seconds", "Unix time at which this node last read a captured row, 0 before the first.")))
-	m.tableDesc = prometheus.NewDesc("cdcd_table_changes_total", "Rows of captured tables, by table and operation.",
-		[]string{"table", "operation"}, omitLabels(labels, "table", "operation"))
-	m.latencyDesc = prometheus.NewDesc("cdcd_end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement.",
-		nil, omitLabels(labels, "le"))
+	m.tableDesc = desc("table_changes_total", "Rows of captured tables, by table and operation.", omitLabels(labels, "table", "operation"), "table", "operation")
+	m.latencyDesc = desc("end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement.", omitLabels(labels, "le"))
 	m.collectors = []prometheus.Collector{
 		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
 		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds, m.lastEvent,

@@ -140,6 +140,9 @@ func New(cfg config.Config, deps Deps) *Connector {
 	if deps.Logger == nil {
 		deps.Logger = zap.NewNop()
 	}
+	if deps.Metrics == nil {
+		deps.Metrics = NewMetrics(cfg.Name, nil)
+	}
 	c := &Connector{
 		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
