@@ -26,7 +26,14 @@ put share/man/man1/cdcd.1 "$bin/cdcd" man
 gzip -9nf "$target/share/man/man1/cdcd.1"
 put $doc/licences.txt cat "$bin/licences.txt"
 for name in LICENSE ./*.md docs/*.* docs/*/*; do
-  put "$doc/$name" cat "$name"
+  case $name in
+  *.go) ;; # embeds the runbook in the binary
+  *) put "$doc/$name" cat "$name" ;;
+  esac
+done
+# These are not in share/doc, which minimal systems exclude, because other programs load them.
+for name in prometheus/alerts.yaml grafana/cdcd.json; do
+  put share/cdcd/$name cat deploy/$name
 done
 # The packaged cdcd.yaml mentions this path. Changing that file would make dpkg prompt during
 # the upgrade of every edited copy.

@@ -22,6 +22,7 @@ contents:
   - {src: "${STAGE}/usr/share/zsh/site-functions/_cdcd", dst: /usr/share/zsh/vendor-completions/, expand: true, packager: deb}
   - {src: "${STAGE}/usr/share/zsh/site-functions/_cdcd", dst: /usr/share/zsh/site-functions/, expand: true, packager: rpm}
   - {src: "${STAGE}/usr/share/doc/cdcd", dst: /usr/share/doc/cdcd, type: tree, expand: true}
+  - {src: "${STAGE}/usr/share/cdcd", dst: /usr/share/cdcd, type: tree, expand: true}
   - {src: LICENSE, dst: /usr/share/doc/cdcd/copyright, packager: deb, file_info: {mode: 0644}}
   # Connector files may hold passwords, so other users cannot enter /etc/cdcd.
   - {dst: /etc/cdcd, type: dir, file_info: {group: cdcd, mode: 0750}}

@@ -47,7 +47,7 @@ groups:
           summary: Connector {{ $labels.connector }} has uncommitted changes older than a minute.
           runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdcommitlaghigh'
 
-      # The rate excludes a previous owner, which keeps reporting its last lag.
+      # The rate excludes a node that no longer reads but still reports its last lag.
       - alert: CdcdReadLagHigh
         expr: max by (job, connector) (cdcd_lag_seconds > 60 and rate(cdcd_row_events_total[5m]) > 0)
         for: 10m

@@ -41,11 +41,9 @@ func (c checker) debianTool(pkg, program string, args ...string) error {
 		dir := c.download(pkg, suite, func(ctx context.Context, dir string) (string, error) {
 			return fetch.Debian(ctx, dir, suite, pkg, "libc6")
 		})
-		loaders, err := filepath.Glob(filepath.Join(dir, "usr", "lib", "*-linux-gnu", "ld-linux*"))
-		if len(loaders) == 0 {
-			c.Fatalf("%s has no dynamic loader: %v", dir, err)
-		}
-		_, err = c.run(loaders[0], append([]string{"--library-path", filepath.Dir(loaders[0]), filepath.Join(dir, "usr", "bin", program)}, args...)...)
+		line, err := fetch.DebianProgram(dir, program, args...)
+		c.must(err)
+		_, err = c.run(line[0], line[1:]...)
 		return err
 	})
 }

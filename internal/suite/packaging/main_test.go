@@ -56,6 +56,8 @@ func checkFiles(t *testing.T, root, prefix string) {
 		"share/fish/vendor_completions.d/cdcd.fish":      "complete -c cdcd",
 		"share/zsh/*/_cdcd":                              "#compdef cdcd",
 		"share/man/man1/cdcd.1.gz":                       ".TH ",
+		"share/cdcd/prometheus/alerts.yaml":              "alert: CdcdConnectorFailed",
+		"share/cdcd/grafana/cdcd.json":                   `"uid": "cdcd"`,
 		"share/doc/cdcd/LICENSE":                         "Apache License",
 		"share/doc/cdcd/licences.txt":                    "github.com/hashicorp/raft ",
 		"share/doc/cdcd/docs/reference/configuration.md": "node.data",
@@ -64,6 +66,9 @@ func checkFiles(t *testing.T, root, prefix string) {
 		if !strings.Contains(run(t, root, "gzip", "-dcf", only(t, root, prefix, pattern)), want) {
 			t.Errorf("%s lacks %q", pattern, want)
 		}
+	}
+	if found := run(t, root, "find", filepath.Join(root, prefix, "share/doc/cdcd"), "-name", "*.go"); found != "" {
+		t.Errorf("the manual contains Go sources: %s", found)
 	}
 }
 
