@@ -16,9 +16,10 @@ type fsm struct {
 	fail    func(error)
 	changed broadcast // notified after a command is applied or a snapshot is restored
 
-	mu     sync.RWMutex // guards the fields below
-	state  *offsets.State
-	halted error // a fatal error, after which no commands are applied
+	mu       sync.RWMutex // guards the fields below
+	state    *offsets.State
+	onDelete func(connector string) // may be nil
+	halted   error                  // a fatal error, after which no commands are applied
 }
 
 var _ raft.FSM = (*fsm)(nil)
@@ -42,6 +43,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 	if err := f.state.Apply(l.Index, c); err != nil {
 		return err
+	}
+	if deletion, ok := c.(offsets.DeleteConnector); ok && f.onDelete != nil {
+		f.onDelete(deletion.Connector)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/status"
 	"cdcd/offsets"
 )
 
@@ -30,6 +31,8 @@ type heartbeat struct {
 	// Sources holds the status of each connector's database server, keyed by connector name. It
 	// is sent whenever Reports is. Earlier releases omit and ignore it.
 	Sources map[string]*SourceReport `json:"sources,omitempty"`
+	// Self is sent whenever Reports is. Earlier releases omit and ignore it.
+	Self *status.NodeReport `json:"self,omitempty"`
 	Release
 }
 
@@ -61,6 +64,8 @@ type Report struct {
 	Unresolved bool `json:"unresolved,omitempty"`
 	// FromArchive means that the connector reads the binlog archive instead of the server.
 	FromArchive bool `json:"fromArchive,omitempty"`
+	// Run is nil if the node or the leader runs an earlier release.
+	Run *status.RunReport `json:"run,omitempty"`
 
 	age time.Duration // the time since the leader received the report
 }
@@ -76,6 +81,8 @@ type SourceReport struct {
 	SecondsUntilPurge *float64 `json:"secondsUntilPurge,omitempty"`
 	NeverPurged       bool     `json:"neverPurged,omitempty"`
 	Warnings          []string `json:"warnings,omitempty"`
+	// Impacts has one entry for each warning.
+	Impacts []status.Impact `json:"impacts,omitempty"`
 	// Archive is nil unless the connector's binlog is archived.
 	Archive *ArchiveReport `json:"archive,omitempty"`
 }
@@ -191,6 +198,7 @@ func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 	}
 	if report {
 		msg.Reports = (*n.runner.Load()).Reports()
+		msg.Self = n.selfReport()
 	}
 	if report && n.cfg.SourceReports != nil {
 		msg.Sources = n.cfg.SourceReports()

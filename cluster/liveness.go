@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cdcd/internal/status"
 	"cdcd/offsets"
 )
 
@@ -32,6 +33,7 @@ type nodeLiveness struct {
 
 	reports  map[string]Report
 	sources  map[string]*SourceReport
+	self     *status.NodeReport
 	reported time.Time
 }
 
@@ -66,7 +68,7 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	}
 	n.lastHeartbeat, n.leaving, n.cannotVote, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
 	if h.Reports != nil {
-		n.reports, n.sources, n.reported = h.Reports, h.Sources, now
+		n.reports, n.sources, n.self, n.reported = h.Reports, h.Sources, h.Self, now
 	}
 	return nil
 }
@@ -161,6 +163,19 @@ func (l *liveness) sourceReport(id, connector string, now time.Time) *SourceRepo
 		return n.sources[connector]
 	}
 	return nil
+}
+
+// nodeReports includes the nodes that are down, because their last problem may be the cause.
+func (l *liveness) nodeReports() map[string]*status.NodeReport {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := map[string]*status.NodeReport{}
+	for id, n := range l.nodes {
+		if n.self != nil {
+			all[id] = n.self
+		}
+	}
+	return all
 }
 
 // oldestReportAge returns the age of the stalest connector status report among live nodes. A

@@ -229,6 +229,7 @@ func (n *Node) electSingleVoter() {
 // ctx is cancelled. Call it only once.
 func (n *Node) Run(ctx context.Context, r Runner) {
 	n.runner.Store(&r)
+	n.observeDeletions()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	n.tasks.Go(func() { <-n.closing; cancel() })
 	n.tasks.Go(func() { n.heartbeater.run(ctx) })

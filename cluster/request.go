@@ -14,13 +14,18 @@ type Responder interface {
 // Request is like [Node.Deliver], but returns the connector's response.
 func (n *Node) Request(ctx context.Context, connector string, request []byte) ([]byte, error) {
 	owner, err := n.findOwner(ctx, connector, "request")
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case owner == n.cfg.NodeID:
+	}
+	return n.RequestNode(ctx, owner, connector, request)
+}
+
+// RequestNode sends a request to the [Responder] of the given node. It needs no leader.
+func (n *Node) RequestNode(ctx context.Context, node, connector string, request []byte) ([]byte, error) {
+	if node == n.cfg.NodeID {
 		return n.serveRespond(ctx, delivery{connector, request})
 	}
-	return call[delivery, []byte](ctx, n.calls, owner, "respond", delivery{connector, request})
+	return call[delivery, []byte](ctx, n.calls, node, "respond", delivery{connector, request})
 }
 
 // serveRespond passes a request to a connector that runs on this node.

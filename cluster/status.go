@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/status"
 	"cdcd/offsets"
 )
 
@@ -84,6 +85,8 @@ type View struct {
 	Release    string                   `json:"release"`
 	Members    []Member                 `json:"members"`
 	Connectors map[string]ConnectorView `json:"connectors"`
+	// NodeReports holds the last report of each node that has anything to report, even if it is down.
+	NodeReports map[string]*status.NodeReport `json:"nodeReports,omitempty"`
 }
 
 // Next returns the storage format level that the cluster would have after "cdcd cluster
@@ -147,6 +150,8 @@ type ConnectorView struct {
 	Source *SourceReport `json:"source,omitempty"`
 	// FromArchive means that the connector reads the binlog archive instead of the server.
 	FromArchive bool `json:"fromArchive,omitempty"`
+	// Run is nil if the node or the leader runs an earlier release.
+	Run *status.RunReport `json:"run,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
@@ -173,6 +178,13 @@ func (n *Node) View(ctx context.Context) View {
 	}
 	addReleases(ctx, &v, n.calls, n.cfg.Timing.Call)
 	v.Node = n.cfg.NodeID
+	// This node's problem, such as an expired certificate, may keep its report from the leader.
+	if self := n.selfReport(); self != nil {
+		if v.NodeReports == nil {
+			v.NodeReports = map[string]*status.NodeReport{}
+		}
+		v.NodeReports[v.Node] = self
+	}
 	return v
 }
 
@@ -197,6 +209,7 @@ func (n *Node) localView(l *liveness, now time.Time) View {
 	var oldest time.Duration
 	if l != nil {
 		reports, releases, oldest = l.connectorReports(now), l.liveReleases(now), l.oldestReportAge(now)
+		v.NodeReports = l.nodeReports()
 	}
 	n.Read(func(s *offsets.State) {
 		v.Level, v.Release = s.Level(), s.Level().Release()
@@ -253,7 +266,7 @@ func buildConnectorView(s *offsets.State, name string, r Report) ConnectorView {
 		return c
 	}
 	c.Phase, c.Error, c.Load, c.FromArchive = r.Phase, r.Error, r.Load, r.FromArchive
-	c.LagSeconds, c.CommitLagSeconds = r.LagSeconds, r.CommitLagSeconds
+	c.LagSeconds, c.CommitLagSeconds, c.Run = r.LagSeconds, r.CommitLagSeconds, r.Run
 	if r.N > c.N {
 		c.N, c.Position = r.N, r.Position
 	}

@@ -34,7 +34,7 @@ type Daemon struct {
 	loggers      connect.Loggers
 	topics       topicTracker
 	monitors     monitors
-	stopTracking context.CancelFunc // stops the goroutines of d.topics and d.monitors
+	stopTracking context.CancelFunc // stops the goroutines of d.topics, d.monitors and d.runner.board
 	tracking     sync.WaitGroup
 
 	rejected rejectedFiles
@@ -120,6 +120,7 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
+	d.tracking.Go(func() { d.runner.board.Run(trackingCtx) })
 	guard := openArchiverGuard(d.dataDir, d.runner.starter.hasUntestedSuspect, d.log)
 	// The monitors start after Sync, because they need an up-to-date raft state.
 	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, guard, d.log) })
@@ -156,10 +157,12 @@ func (d *Daemon) submitAndRelease(ctx context.Context, s submission, files []con
 }
 
 func (d *Daemon) startHTTP(ctx context.Context, s Settings, rules access.Rules, registry *prometheus.Registry) (err error) {
+	registry.MustRegister(newReadyMetric(d.Components))
+	worker := connectWorker{Admin{d.node}, d.node, d.runner.key, &kafkaCluster{config: s.Kafka}, s, d.log}
 	d.server, err = api.Open(ctx, api.Config{
 		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components,
 		Cluster:    func(ctx context.Context) any { return d.node.View(ctx) },
-		Connectors: connectWorker{Admin{d.node}, d.node, d.runner.key, &kafkaCluster{config: s.Kafka}, s, d.log}, Loggers: &d.loggers, Version: Version(),
+		Connectors: statusWorker{worker, d.runner.board}, Loggers: &d.loggers, Version: Version(),
 		Access: rules, TLS: access.TLS(s.Config.HTTP.TLS), Logger: d.log.Named("http"), AuditLogger: ignoringLevels(d.log).Named("http"), Registerer: registry,
 	})
 	if err != nil {

@@ -177,7 +177,7 @@ func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 		}
 		r.NeverPurged = s.Purge != nil && s.Purge.Never
 		for _, p := range s.Problems[:min(len(s.Problems), maxReportedWarnings)] {
-			r.Warnings = append(r.Warnings, p.String())
+			r.Warnings, r.Impacts = append(r.Warnings, p.String()), append(r.Impacts, p.Impact())
 		}
 		all[name] = r
 	})

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"cdcd/event"
+	"cdcd/internal/overview"
 	"cdcd/snapshot"
 )
 
@@ -79,11 +80,7 @@ func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
 	}
 	out := &IncrementalProgress{Paused: s.Paused}
 	for _, t := range s.Tables {
-		next := IncrementalTable{Table: t.ID.String(), Signal: t.Signal, Rows: t.Rows, Contract: t.Contract}
-		if t.Filter == "" {
-			next.Expected = t.Expected
-		}
-		out.Tables = append(out.Tables, next)
+		out.Tables = append(out.Tables, IncrementalTable{Table: t.ID.String(), Signal: t.Signal, Rows: t.Rows, Expected: overview.ExpectedRows(t), Contract: t.Contract})
 	}
 	for _, b := range s.Backfill {
 		out.Tables = append(out.Tables, IncrementalTable{Table: b.Table.String(), Signal: b.Signal(), Waiting: true, Contract: b.Contract})

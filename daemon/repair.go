@@ -14,8 +14,10 @@ import (
 
 // connectorRequest is the message that a connector's node receives. One field is set.
 type connectorRequest struct {
-	Barrier *repair.BarrierRequest `json:"barrier,omitempty"`
-	Repair  *repair.Request        `json:"repair,omitempty"`
+	Barrier   *repair.BarrierRequest `json:"barrier,omitempty"`
+	Repair    *repair.Request        `json:"repair,omitempty"`
+	Activity  bool                   `json:"activity,omitempty"`
+	Histories bool                   `json:"histories,omitempty"` // of all connectors
 }
 
 // maxConnectorRequest leaves room for the field name around a repair request.
@@ -51,13 +53,18 @@ func (a Admin) sendRequest(ctx context.Context, name string, r connectorRequest,
 
 var _ cluster.Responder = (*runner)(nil)
 
-// Respond passes a barrier or a repair to a connector on this node.
+// Respond passes a barrier or a repair to a connector on this node, or returns data for the status
+// page.
 func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []byte, err error) {
 	var request connectorRequest
 	var response any
 	switch {
 	case json.Unmarshal(message, &request) != nil, request == connectorRequest{}: // the parser's error may quote a key
 		err = fmt.Errorf("%w: cannot parse it; use the same cdcd version on all nodes", repair.ErrRejected)
+	case request.Activity:
+		response = r.reporter.Activity(name, r.metrics.readActivity(name))
+	case request.Histories:
+		response = r.board.Histories()
 	case request.Barrier != nil:
 		response, err = r.manager.Barrier(ctx, name, *request.Barrier)
 	default:

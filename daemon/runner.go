@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
@@ -14,6 +15,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
+	"cdcd/internal/overview"
 	"cdcd/offsets"
 )
 
@@ -34,6 +36,10 @@ type runner struct {
 	limiter connector.Limiter
 	metrics connectorMetrics
 	loads   map[string]*loadAverage // read rate by connector; used only by Reports
+
+	reporter     overview.Reporter
+	board        *overview.Board
+	nodeProblems func() []error
 }
 
 var _ cluster.Runner = (*runner)(nil)
@@ -41,8 +47,9 @@ var _ cluster.Runner = (*runner)(nil)
 func newRunner(ctx context.Context, d *Daemon, sinks connector.SinkOpener, topics incremental.TopicOpener, key property.Key, registry prometheus.Registerer) *runner {
 	r := &runner{
 		node: d.node, sinks: sinks, topics: topics, key: key, worker: d.worker, dataDir: d.dataDir, log: d.log, loggers: &d.loggers,
-		limiter: connector.NewLimiter(), loads: map[string]*loadAverage{},
+		limiter: connector.NewLimiter(), loads: map[string]*loadAverage{}, nodeProblems: d.listProblems,
 	}
+	r.board = overview.NewBoard(boardSource{r})
 	registry.MustRegister(&r.metrics)
 	r.manager = connector.NewManager(ctx, r.buildConnector)
 	r.starter = openStarter(ctx, r.manager, d.dataDir, r.wantedRevision, d.log)
@@ -116,9 +123,11 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 // Reports returns the status of the connectors on this node.
 func (r *runner) Reports() map[string]cluster.Report {
 	out := map[string]cluster.Report{}
-	for _, run := range r.starter.listRuns() {
+	runs := r.starter.listRuns()
+	details := r.reporter.Report(runs, time.Now())
+	for _, run := range runs {
 		report := cluster.Report{
-			Generation: offsets.Generation(run.Generation), Revision: run.Revision, Phase: string(run.Phase),
+			Generation: offsets.Generation(run.Generation), Revision: run.Revision, Phase: string(run.Phase), Run: details[run.Name],
 			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.measureLoad(run), FromArchive: run.FromArchive,
 		}
 		// Do not report errSuspectQueued. The leader would move the connector to another node,

@@ -2,12 +2,14 @@ package daemon
 
 import (
 	"context"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cdcd/api"
 	"cdcd/cluster"
-	"cdcd/connector"
-	"cdcd/offsets"
+	"cdcd/internal/overview"
+	"cdcd/internal/status"
 )
 
 // stateMetric reports the state of every connector of the cluster, wherever it runs.
@@ -38,7 +40,7 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 		if c.Source != nil && c.Source.Archive != nil {
 			to <- prometheus.MustNewConstMetric(m.fromArchive, prometheus.GaugeValue, map[bool]float64{true: 1}[c.FromArchive], name)
 		}
-		current := connectorState(c, view.Stale)
+		current := overview.BasicState(c, view.Stale)
 		for _, state := range []string{"running", "starting", "failed", "paused", "stopped", "unassigned", "unknown"} {
 			value := 0.0
 			if state == current {
@@ -49,18 +51,43 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// connectorState returns the value of the metric's "state" label. The stale argument is true if
-// the raft leader was unreachable. A connector that should run is then reported as "unknown".
-func connectorState(c cluster.ConnectorView, stale bool) string {
-	switch {
-	case c.Target != offsets.Running.String():
-		return c.Target
-	case stale:
-		return "unknown"
-	case c.Node == "":
-		return "unassigned"
-	case c.Phase == string(connector.Running), c.Phase == string(connector.Failed):
-		return c.Phase
+// readyMetric exports the checks of /readyz, except those of replication, which has its own
+// metrics.
+type readyMetric struct {
+	components      func() map[string]api.Component
+	node, connector *prometheus.Desc
+}
+
+func newReadyMetric(components func() map[string]api.Component) readyMetric {
+	return readyMetric{
+		components: components,
+		node:       prometheus.NewDesc("cdcd_node_ready", "1 if the node passes /readyz, apart from its connectors and their replicas.", nil, nil),
+		connector:  prometheus.NewDesc("cdcd_connector_ready", "1 if the connector passes /readyz on this node.", []string{"connector"}, nil),
 	}
-	return string(connector.Starting)
+}
+
+// Describe implements [prometheus.Collector].
+func (m readyMetric) Describe(to chan<- *prometheus.Desc) {
+	to <- m.node
+	to <- m.connector
+}
+
+// Collect implements [prometheus.Collector].
+func (m readyMetric) Collect(to chan<- prometheus.Metric) {
+	node, connectors := 1.0, map[string]float64{}
+	for key, c := range m.components() {
+		ready := 0.0
+		if c.Ready() == nil {
+			ready = 1
+		}
+		if name, ok := strings.CutPrefix(key, ConnectorPrefix); ok {
+			connectors[strings.ToValidUTF8(name, "\uFFFD")] = ready // a rejected file can have any name
+		} else if !strings.HasPrefix(key, status.ReplicationPrefix) {
+			node = min(node, ready)
+		}
+	}
+	to <- prometheus.MustNewConstMetric(m.node, prometheus.GaugeValue, node)
+	for name, ready := range connectors {
+		to <- prometheus.MustNewConstMetric(m.connector, prometheus.GaugeValue, ready, name)
+	}
 }

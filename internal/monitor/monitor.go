@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/internal/status"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -71,6 +73,21 @@ type Problem struct {
 	Blocking bool
 
 	key string // identifies the problem across checks, even if its text changes
+}
+
+// Impact returns the link that the problem affects, and the health of that link.
+func (p *Problem) Impact() status.Impact {
+	switch kind, _, _ := strings.Cut(p.key, " "); {
+	case kind == "purged", kind == "unreadable":
+		return status.Impact{Link: status.BinlogLink, Health: status.Failing}
+	case kind == "purge", kind == "size", kind == "rds":
+		return status.Impact{Link: status.BinlogLink, Health: status.Warning}
+	case kind == "failed":
+		return status.Impact{Link: status.ReplicaLink, Health: status.Unknown}
+	case kind == "unlogged", p.Blocking && kind != "lag":
+		return status.Impact{Link: status.ReplicaLink, Health: status.Failing}
+	}
+	return status.Impact{Link: status.ReplicaLink, Health: status.Warning}
 }
 
 func (p *Problem) withFix(text string) *Problem {

@@ -1,0 +1,34 @@
+package cluster
+
+import "cdcd/internal/status"
+
+// observer is implemented by a [Runner] that provides the data of the status page. Its methods must
+// not block.
+type observer interface {
+	// NodeReport returns nil if there is nothing to report.
+	NodeReport() *status.NodeReport
+	// Forget is called while the deletion of a connector is applied. It must not call [Node.Read].
+	Forget(connector string)
+}
+
+// findObserver returns nil before [Node.Run], or if the runner is no observer.
+func (n *Node) findObserver() observer {
+	r, _ := n.startedRunner()
+	o, _ := r.(observer)
+	return o
+}
+
+func (n *Node) selfReport() *status.NodeReport {
+	if o := n.findObserver(); o != nil {
+		return o.NodeReport()
+	}
+	return nil
+}
+
+func (n *Node) observeDeletions() {
+	if o := n.findObserver(); o != nil {
+		n.fsm.mu.Lock()
+		defer n.fsm.mu.Unlock()
+		n.fsm.onDelete = o.Forget
+	}
+}

@@ -1,0 +1,111 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"cdcd/cluster"
+	"cdcd/event"
+	"cdcd/internal/overview"
+	"cdcd/internal/status"
+	"cdcd/offsets"
+)
+
+// statusWorker adds the data of the status page to a connectWorker.
+type statusWorker struct {
+	connectWorker
+	*overview.Board
+}
+
+// SetTarget sets a connector's target state, which the next page then shows.
+func (w statusWorker) SetTarget(ctx context.Context, name string, t offsets.Target) error {
+	defer w.Invalidate()
+	return w.connectWorker.SetTarget(ctx, name, t)
+}
+
+// Restart restarts a connector, which the next page then shows.
+func (w statusWorker) Restart(ctx context.Context, name string) error {
+	defer w.Invalidate()
+	return w.connectWorker.Restart(ctx, name)
+}
+
+// boardSource implements [overview.Cluster].
+type boardSource struct{ *runner }
+
+func (s boardSource) View(ctx context.Context) cluster.View { return s.node.View(ctx) }
+
+func (s boardSource) Activity(ctx context.Context, node, name string) (a overview.NodeActivity, err error) {
+	err = s.requestNode(ctx, node, name, connectorRequest{Activity: true}, &a)
+	return a, err
+}
+
+func (s boardSource) Histories(ctx context.Context, node string) (all map[string]overview.History, err error) {
+	err = s.requestNode(ctx, node, "", connectorRequest{Histories: true}, &all)
+	return all, err
+}
+
+func (s boardSource) requestNode(ctx context.Context, node, name string, r connectorRequest, response any) error {
+	message, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if message, err = s.node.RequestNode(ctx, node, name, message); err != nil {
+		return err
+	}
+	return json.Unmarshal(message, response)
+}
+
+func (s boardSource) Definition(name string) (d overview.Definition, revision uint64) {
+	var sealed []byte
+	var file string
+	s.node.Read(func(state *offsets.State) {
+		sealed, revision, file = state.Config(name), state.Revision(name), state.File(name).Name
+	})
+	d = overview.ParseDefinition(openPublicConfig(s.key, name, sealed), s.worker.Properties)
+	d.File, d.HasArchive = file, mayArchive(s.node, s.key, name)
+	return d, revision
+}
+
+func (s boardSource) Signals(name string) (signals *event.Signals) {
+	s.node.Read(func(state *offsets.State) { signals = state.Offset(name).Signals })
+	return signals
+}
+
+// NodeReport returns the node's own part of its heartbeats.
+func (r *runner) NodeReport() *status.NodeReport {
+	return r.reporter.NodeReport(r.nodeProblems(), time.Now())
+}
+
+// Forget discards what this node has recorded about a deleted connector.
+func (r *runner) Forget(name string) {
+	r.metrics.remove(name)
+	r.reporter.Forget(name)
+	r.board.Forget(name)
+}
+
+// listProblems returns the node's problems that belong to no running connector.
+func (d *Daemon) listProblems() (problems []error) {
+	if err := d.node.CheckCertificate(); err != nil {
+		problems = append(problems, err)
+	}
+	if err := d.cordoned.Load(); err != nil {
+		problems = append(problems, *err)
+	}
+	for _, files := range []*rejectedFiles{&d.rejected, d.deferred.Load()} {
+		if files == nil {
+			continue
+		}
+		for _, f := range *files {
+			problems = append(problems, fmt.Errorf("connector file %s was rejected: %w", f.file, f.err))
+		}
+	}
+	return problems
+}
+
+func (t *connectorMetrics) remove(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byName, name)
+}

@@ -1,0 +1,40 @@
+package status
+
+// The names of the links, in the order of the data flow.
+const (
+	ReplicaLink  = "Replica"
+	BinlogLink   = "Binlog"
+	RegistryLink = "Registry"
+	TargetLink   = "Target"
+	ArchiveLink  = "Archive"
+)
+
+// RunReport is the part of a connector's heartbeat report that only the overview needs.
+type RunReport struct {
+	Counter       RowCounter `json:"counter"`
+	RowsPerSecond float64    `json:"rowsPerSecond,omitempty"`
+	FailedLink    string     `json:"failedLink,omitempty"` // the link of the connector's error, if known
+	Unlogged      string     `json:"unlogged,omitempty"`   // why the binlog lacks changes of captured tables
+	Snapshot      *Progress  `json:"snapshot,omitempty"`   // nil unless a snapshot is running
+	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
+}
+
+// RowCounter counts the rows of a connector since it was assigned to a node.
+type RowCounter struct {
+	ID     int64  `json:"id"` // changes whenever counting restarts
+	Rows   uint64 `json:"rows"`
+	Millis int64  `json:"millis"` // the time since counting started
+}
+
+// NodeReport is what a node's heartbeats report about the node itself.
+type NodeReport struct {
+	Problems []string `json:"problems,omitempty"`
+	// Ended holds the final counters of the connectors that recently left the node.
+	Ended map[string]RowCounter `json:"ended,omitempty"`
+}
+
+// Impact classifies a warning about a database server.
+type Impact struct {
+	Link   string `json:"link"`
+	Health Health `json:"health"`
+}
