@@ -61,7 +61,7 @@ func rowsRead(p status.Progress) string {
 	if p.Expected <= p.Rows || p.State == "complete" {
 		return formatCount(p.Rows)
 	}
-	return formatCount(p.Rows) + " of about " + formatCount(p.Expected)
+	return formatCount(p.Rows) + " of ~" + formatCount(p.Expected)
 }
 
 // timeLeft returns "" unless the snapshot is running.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"net/url"
+	"strings"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -33,7 +34,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, done Action) []byte {
 		staleBanner(d.Stale),
 		r.currentProblem(d.Summary),
 		figures(d.Summary),
-		linkChain(d.Links, d.Position),
+		r.linkChain(d),
 		h.Div(h.Class("charts"), rateChart().render(d.History, d.Time), lagChart().render(d.History, d.Time)),
 		snapshots(d.Snapshots),
 		r.recentErrors(d.Errors, d.Time),
@@ -60,18 +61,29 @@ func figures(c status.Summary) g.Node {
 	return h.Dl(h.ID("figures"), h.Class("card"),
 		item("Lag", figure(c.LagSeconds, humanize.Lag), "behind the database"),
 		item("Rate", figure(c.RowsPerSecond, humanize.Rate), "rows per second"),
-		item("Data loss in", figure(c.SecondsUntilLoss, humanize.UntilLoss), "until needed binlog may be purged"),
+		item("Until data loss", figure(c.SecondsUntilLoss, humanize.UntilLoss), "from a binlog purge"),
 	)
 }
 
-func linkChain(links []status.Link, position string) g.Node {
-	return g.If(len(links) > 0 || position != "", card("links", "Data flow",
-		h.Ol(g.Map(links, func(l status.Link) g.Node {
+func (r *Renderer) linkChain(d status.Detail) g.Node {
+	return g.If(len(d.Links) > 0 || d.Position != "", card("links", "Data flow",
+		h.Ol(g.Map(d.Links, func(l status.Link) g.Node {
 			return h.Li(key(l.Name), healthAttr(l.Health),
 				h.P(h.Class("line"), h.B(text(l.Name)), badge(l.Health, string(l.Health))),
-				abbreviate(l.Text, 100, hint),
+				r.describeLink(l, d.Problem),
 			)
 		})),
-		g.If(position != "", abbreviate("Position "+position, problemLength, hint)),
+		g.If(d.Position != "", abbreviate("Position "+d.Position, problemLength, hint)),
 	))
+}
+
+func (r *Renderer) describeLink(l status.Link, currentProblem string) g.Node {
+	description := abbreviate(l.Text, 100, hint)
+	switch {
+	case l.Text == "" || l.Health != status.Failing && l.Health != status.Warning:
+		return description
+	case strings.Contains(currentProblem, l.Text):
+		return hint("See the problem above.")
+	}
+	return h.Div(h.Class("advice"), description, r.remedyLink(l.Text, warningsSection))
 }

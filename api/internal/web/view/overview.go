@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -20,7 +21,7 @@ const (
 // Overview renders the cluster and one page of the connectors that match the query. Pages are
 // numbered from 1; a number that is out of range selects the nearest page.
 func (r *Renderer) Overview(p Page, o status.Overview, query string, page int) []byte {
-	health, summary := humanize.Verdict(o)
+	health, summary := headline(o)
 	title := summary
 	if o.Stale != "" {
 		title = "Out of date · " + title
@@ -45,6 +46,14 @@ func (r *Renderer) Overview(p Page, o status.Overview, query string, page int) [
 	)
 }
 
+// headline returns the two most urgent clauses of the verdict. The counts and the nodes below it
+// show the others.
+func headline(o status.Overview) (status.Health, string) {
+	health, verdict := humanize.Verdict(o)
+	clauses := strings.Split(verdict, ", ")
+	return health, strings.Join(clauses[:min(len(clauses), 2)], ", ")
+}
+
 func fact(label, value string) g.Node {
 	return g.If(value != "", h.Span(g.Text(label+" "), h.B(text(value)), g.Text(" ")))
 }
@@ -57,14 +66,14 @@ func (r *Renderer) nodes(nodes []status.Node) g.Node {
 }
 
 func (r *Renderer) node(n status.Node) g.Node {
-	return h.Li(key(n.ID),
+	return h.Li(key(n.ID), healthAttr(n.Health),
 		h.P(h.Class("line"), h.B(text(n.ID)), badge(n.Health, n.State), link(overviewURL(nodePrefix+n.ID, 1), humanize.Plural(n.Connectors, "connector"))),
 		h.P(h.Class("facts"), g.If(n.Address != "", h.Span(text(n.Address))), g.If(n.Release != "", h.Span(text("cdcd "+n.Release)))),
 		g.If(n.State == "down" && len(n.Problems) == 0,
 			h.P(h.Class("advice"), g.Text("Check its process and network. "), link(runbookURL(clusterSection), "What to do"))),
 		collapse(n.Problems, 1, func(problems []string) g.Node {
 			return g.Map(problems, func(problem string) g.Node {
-				return h.Div(h.Class("advice"), message(problem), r.nodeRemedyLink(problem))
+				return h.Div(h.Class("advice"), message(problem), r.remedyLink(problem, clusterSection))
 			})
 		}),
 	)
@@ -105,7 +114,7 @@ func connectorTable(connectors []*status.Summary) g.Node {
 		{"State", false, func(c row) g.Node { return badge(c.Health, stateLabel(c)) }},
 		{"Lag", true, func(c row) g.Node { return figure(c.LagSeconds, humanize.Lag) }},
 		{"Rows/s", true, func(c row) g.Node { return figure(c.RowsPerSecond, humanize.Rate) }},
-		{"Data loss in", true, func(c row) g.Node { return figure(c.SecondsUntilLoss, humanize.UntilLoss) }},
+		{"Until data loss", true, func(c row) g.Node { return figure(c.SecondsUntilLoss, humanize.UntilLoss) }},
 		{"Node", true, func(c row) g.Node { return text(cmp.Or(c.Node, "none")) }},
 	})
 }

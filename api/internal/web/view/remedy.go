@@ -42,9 +42,9 @@ func (r *Renderer) remedy(problem, node, fallback string) g.Node {
 	}
 }
 
-func (r *Renderer) nodeRemedyLink(problem string) g.Node {
+func (r *Renderer) remedyLink(problem, fallback string) g.Node {
 	found, _ := r.runbook().Find(problem)
-	return link(runbookURL(cmp.Or(found.Anchor, clusterSection)), "What to do")
+	return link(runbookURL(cmp.Or(found.Anchor, fallback)), "What to do")
 }
 
 func fallbackSection(c status.Summary) string {

@@ -1,0 +1,144 @@
+package view
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cdcd/internal/status"
+)
+
+func visibleText(page []byte) string {
+	return strings.Join(strings.Fields(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(page), " ")), " ")
+}
+
+func requireText(t *testing.T, page []byte, wants ...string) {
+	t.Helper()
+	got := visibleText(page)
+	for _, want := range wants {
+		if !strings.Contains(got, want) {
+			t.Errorf("missing %q in: %s", want, got)
+		}
+	}
+}
+
+func TestRenderer_UntrustedText(t *testing.T) {
+	for name, page := range pagesWithText("\" x=\"<marquee>\u202e\x1b\x00") {
+		if bytes.Contains(page, []byte("<marquee")) || bytes.Contains(page, []byte(`" x="`)) {
+			t.Errorf("%s contains unescaped markup", name)
+		}
+		if strings.ContainsAny(visibleText(page), "\u202e\x1b\x00") {
+			t.Errorf("%s shows control characters", name)
+		}
+		requireText(t, page, "&lt;marquee&gt;???")
+	}
+}
+
+func TestOverview_FilterAndPages(t *testing.T) {
+	r, o := New(), healthyOverview(1000)
+	o.Connectors[0] = failedDetail().Summary
+	for _, tc := range []struct {
+		query      string
+		page, rows int
+		want       string
+	}{
+		{"", math.MinInt, 50, "1–50 of 1,000 Next"},
+		{"", 2, 50, "51–100 of 1,000 Previous Next"},
+		{"", math.MaxInt, 50, "951–1,000 of 1,000 Previous"},
+		{"SHOP-0", 2, 49, "51–99 of 99"},
+		{"is:failing", 9, 1, "billing " + purgedError + " failed 6m 52s unknown now cdc2"},
+		{"node:cdc2 is:running shop-00", 1, 3, "shop-007"},
+		{"node:cdc", 1, 0, "No connector matches"},
+	} {
+		page := r.Overview(Page{}, o, tc.query, tc.page)
+		if got := bytes.Count(page, []byte("<tr data-key")); got != tc.rows {
+			t.Errorf("query %q, page %d: %d rows, want %d", tc.query, tc.page, got, tc.rows)
+		}
+		requireText(t, page, tc.want, "1 failing 999 healthy")
+	}
+}
+
+func TestOverview_StaleIsNotEmpty(t *testing.T) {
+	requireText(t, New().Overview(Page{}, status.Overview{Stale: "no leader"}, "", 1), "Out of date ·", "no leader", "cannot list")
+	requireText(t, New().Overview(Page{}, status.Overview{}, "", 1), "Create a connector")
+}
+
+func TestConnector_Content(t *testing.T) {
+	r, d := New(), failedDetail()
+	requireText(t, r.Connector(operator(), d, Pause),
+		"pause request was accepted", "What to do Reset --to now", "Runbook: Position errors",
+		"Time left 12m 34s", "2 more tables", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
+		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times")
+	if !reflect.DeepEqual(d, failedDetail()) {
+		t.Error("rendering modified the shared data")
+	}
+	d = status.Detail{Summary: status.Summary{Node: "cdc2", Problem: strings.Repeat("é", 700) + " cause"}}
+	requireText(t, r.Connector(Page{}, d, ""), "é… Full text", "é cause", "log of node cdc2", "Changes by table Unknown", "No samples")
+}
+
+func TestActions_FitStateAndRole(t *testing.T) {
+	for _, tc := range []struct {
+		page                Page
+		state, target, want string
+	}{
+		{operator(), "running", "running", "Pause Restart… Snapshot… Stop…"},
+		{operator(), "failed", "running", "Pause Restart… Stop…"},
+		{operator(), "running", "paused", "Resume Stop…"},
+		{operator(), "stopped", "stopped", "Resume"},
+		{Page{CanLogin: true}, "running", "running", "Log in with the operate role to control this connector."},
+		{Page{}, "running", "running", "To control this connector, set http.token in cdcd.yaml and log in."},
+	} {
+		if got := visibleText(fmt.Append(nil, actions(tc.page, status.Summary{State: tc.state, Target: tc.target}))); got != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
+		}
+	}
+}
+
+func TestRunbook_FallbackSectionsExist(t *testing.T) {
+	page := New().Runbook(Page{})
+	for _, anchor := range []string{failuresSection, retriesSection, warningsSection, clusterSection} {
+		if !bytes.Contains(page, []byte(`id="`+anchor+`"`)) {
+			t.Errorf("the runbook has no section %s", anchor)
+		}
+	}
+}
+
+func TestChart_Gaps(t *testing.T) {
+	now := fixtureTime()
+	sample := func(age int, lag float64) status.Sample {
+		return status.Sample{Time: now.Add(-time.Duration(age) * time.Second), LagSeconds: lag}
+	}
+	history := []status.Sample{sample(3610, 9), sample(50, 0), sample(40, 2), sample(30, math.NaN()), sample(20, 1), sample(0, 1)}
+	if got, want := linePath(lagChart().points(history, now), 2), "M710 200h0L712 0M716 100h0M720 100h0"; got != want {
+		t.Errorf("path = %s, want %s", got, want)
+	}
+}
+
+func TestChart_Ceiling(t *testing.T) {
+	for peak, want := range map[float64]float64{0: 1, 1.1: 2, 45: 60, 412: 480, 3601: 7200} {
+		if got := secondsCeiling(peak); got != want {
+			t.Errorf("secondsCeiling(%v) = %v, want %v", peak, got, want)
+		}
+	}
+}
+
+func BenchmarkOverview(b *testing.B) {
+	r, o := New(), healthyOverview(1000)
+	for b.Loop() {
+		r.Overview(operator(), o, "", 1)
+	}
+}
+
+func BenchmarkConnector(b *testing.B) {
+	r, d := New(), failedDetail()
+	d.Tables, d.Errors = slices.Repeat(d.Tables, 50), slices.Repeat(d.Errors, 10)
+	for b.Loop() {
+		r.Connector(operator(), d, "")
+	}
+}
