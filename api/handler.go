@@ -15,6 +15,7 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/connect"
+	"cdcd/api/internal/web"
 	"cdcd/event"
 	"cdcd/internal/status"
 )
@@ -24,11 +25,16 @@ import (
 func Handler(cfg Config, local bool) http.Handler {
 	rules := cfg.Access
 	rules.Token = cmp.Or(rules.Token, cfg.Token)
-	g, err := access.New(rules, local, newRefusalReporter(cfg).rejectRequest)
+	refusals := newRefusalReporter(cfg)
+	g, err := access.New(rules, local, refusals.rejectRequest)
 	if err != nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { connect.Refuse(w, err) }) // Open rejects invalid access rules before this point
 	}
-	return g.Pages(newRouter(cfg, g))
+	rest := g.Pages(newRouter(cfg, g))
+	if cluster, ok := cfg.Connectors.(web.Cluster); ok {
+		return web.New(web.Config{Cluster: cluster, Guard: g, REST: rest, ReportRefusal: refusals.report})
+	}
+	return rest
 }
 
 func newRouter(cfg Config, g *access.Guard) http.Handler {

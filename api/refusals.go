@@ -39,13 +39,18 @@ func newRefusalReporter(cfg Config) *refusalReporter {
 	return r
 }
 
-// rejectRequest responds to an unauthorized request and logs it. It counts the request if it
-// attempted a change. It never logs credentials or the body.
+// rejectRequest responds to an unauthorized request and reports it.
 func (f *refusalReporter) rejectRequest(w http.ResponseWriter, r *http.Request, refusal *access.Refusal) {
+	f.report(r, refusal)
+	connect.Refuse(w, refusal)
+}
+
+// report logs an unauthorized request, and counts it if it attempted a change or a login. It
+// never logs credentials or the body.
+func (f *refusalReporter) report(r *http.Request, refusal *access.Refusal) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		f.count.WithLabelValues(strconv.Itoa(refusal.Code)).Inc()
 	}
 	f.log.Warn("unauthorized HTTP request rejected", zap.String("method", r.Method), zap.String("path", fmt.Sprintf("%.200s", r.URL.Path)), zap.String("connector", r.PathValue("name")),
 		zap.Int("code", refusal.Code), zap.String("remote", r.RemoteAddr), zap.Error(refusal))
-	connect.Refuse(w, refusal)
 }

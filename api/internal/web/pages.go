@@ -1,0 +1,87 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"strconv"
+	"time"
+
+	"cdcd/api/access"
+	"cdcd/api/internal/web/view"
+)
+
+func (h *handler) serveOverview(w http.ResponseWriter, r *http.Request) {
+	number, _ := strconv.Atoi(parameter(r, "page")) // the renderer clamps it
+	writeHTML(w, http.StatusOK, h.view.Overview(h.newPage(r), h.Cluster.Overview(r.Context()), parameter(r, "q"), number))
+}
+
+func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
+	detail, found := h.Cluster.Detail(r.Context(), parameter(r, "name"))
+	if !found {
+		h.serveUnknownConnector(w, r)
+		return
+	}
+	writeHTML(w, http.StatusOK, h.view.Connector(h.newPage(r), detail, h.readResult(r).Done))
+}
+
+func (h *handler) serveRunbook(w http.ResponseWriter, r *http.Request) {
+	writeHTML(w, http.StatusOK, h.view.Runbook(h.newPage(r)))
+}
+
+// serveAsset allows caching only if the URL names this node's version of the file. During an
+// upgrade, a load balancer can send a new page's request to an old node.
+func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request) {
+	asset, found := h.view.Asset(r.PathValue("file"))
+	if !found {
+		h.serveNotFound(w, r)
+		return
+	}
+	if parameter(r, "v") == asset.Version {
+		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
+	}
+	w.Header().Set("Content-Type", asset.ContentType)
+	w.Header().Set("ETag", strconv.Quote(asset.Version))
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(asset.Body))
+}
+
+func (h *handler) serveNotFound(w http.ResponseWriter, r *http.Request) {
+	h.writeFailure(w, r, view.Failure{Status: http.StatusNotFound, Message: "This page does not exist."})
+}
+
+// serveUnknownConnector omits the name, so that a link cannot put its own text on the page.
+func (h *handler) serveUnknownConnector(w http.ResponseWriter, r *http.Request) {
+	h.writeFailure(w, r, view.Failure{Status: http.StatusNotFound, Message: "This connector does not exist. It may have been deleted."})
+}
+
+func (h *handler) newPage(r *http.Request) view.Page {
+	loggedIn := h.sessionToken(r) != ""
+	return view.Page{
+		User: h.Guard.Name(r), CanOperate: h.Guard.Check(r, access.Operate) == nil,
+		CanLogin: h.hasTokens() && !loggedIn, CanLogout: loggedIn, URL: r.URL.RequestURI(),
+	}
+}
+
+func (h *handler) writeFailure(w http.ResponseWriter, r *http.Request, f view.Failure) {
+	writeHTML(w, f.Status, h.view.Error(h.newPage(r), f))
+}
+
+func writeHTML(w http.ResponseWriter, code int, document []byte) {
+	if code == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="cdcd"`) // Basic would open a password prompt
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Length", strconv.Itoa(len(document)))
+	w.WriteHeader(code)
+	_, _ = w.Write(document) // fails only if the client disconnected
+}
+
+func redirect(w http.ResponseWriter, r *http.Request, location string) {
+	http.Redirect(w, r, location, http.StatusSeeOther)
+}
+
+// parameter returns a value of the query or of the parsed form. It prefers the query, because
+// browsers rewrite line breaks in form fields.
+func parameter(r *http.Request, name string) string {
+	return cmp.Or(r.URL.Query().Get(name), r.PostForm.Get(name))
+}
