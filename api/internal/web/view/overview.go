@@ -124,7 +124,7 @@ func nameAndProblem(c *status.Summary) g.Node {
 	if c.Problem == "" {
 		return name
 	}
-	return g.Group{name, h.P(h.Class("problem"), healthAttr(c.Health), text(shorten(c.Problem, problemLength)))}
+	return g.Group{name, h.P(h.Class("problem"), healthAttr(c.Health), text(shorten(humanize.Problem(c.Problem), problemLength)))}
 }
 
 func stateLabel(c *status.Summary) string {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -101,7 +102,7 @@ func offlineBanner() g.Node {
 
 func staleBanner(reason string) g.Node {
 	return g.If(reason != "", h.P(h.ID("stale"), h.Class("callout warning"),
-		h.Strong(g.Text("This data may be out of date: ")), text(reason), g.Text(" "),
+		h.Strong(g.Text("This data may be out of date: ")), text(strings.TrimSuffix(reason, ".")+". "),
 		link(runbookURL(clusterSection), "What to do"),
 	))
 }
