@@ -172,13 +172,17 @@ func BenchmarkPage(b *testing.B) {
 	for i := range 10 {
 		n.detail.Errors = append(n.detail.Errors, status.RecentError{Time: now, Count: 1, Message: fmt.Sprint(n.detail.Problem, i)})
 	}
-	for name, path := range map[string]string{"overview": "/ui", "filter": "/ui?q=shop-9", "connector": "/ui/connector?name=shop"} {
-		b.Run(name, func(b *testing.B) {
-			page := newBrowser(b, n).login(operatorToken)
-			for b.Loop() {
-				page.send(http.MethodGet, path, "", 200)
-			}
-			b.ReportMetric(float64(len(page.get(path, 200))), "bytes/page")
-		})
+	for name, path := range map[string]string{"overview": "/ui", "connector": "/ui/connector?name=shop"} {
+		for _, cached := range []bool{false, true} {
+			b.Run(fmt.Sprintf("%s/cached=%t", name, cached), func(b *testing.B) {
+				page := newBrowser(b, n).login(operatorToken)
+				for i := 0; b.Loop(); i++ {
+					if !cached {
+						n.overview.Stale, n.detail.Stale = fmt.Sprint(i), fmt.Sprint(i)
+					}
+					page.send(http.MethodGet, path, "", 200)
+				}
+			})
+		}
 	}
 }

@@ -5,6 +5,6 @@
 // token and passes the request to [access.Guard]. An action is an in-process call to the REST
 // API, so it has the same roles, timeouts and audit log. The REST API never reads cookies.
 //
-// Nodes store nothing about a browser. Sessions and the results of actions are signed cookies,
+// There is no session store. Sessions and the results of actions are signed cookies,
 // so any node can serve any request.
 package web

@@ -46,6 +46,7 @@ type handler struct {
 	Config
 
 	view            *view.Renderer
+	cache           pageCache
 	session, result signedCookie
 	routes          http.ServeMux
 	// crossOrigin is stricter than the Guard's check, which trusts http.origins.

@@ -9,11 +9,14 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/internal/web/view"
+	"cdcd/internal/status"
 )
 
 func (h *handler) serveOverview(w http.ResponseWriter, r *http.Request) {
 	number, _ := strconv.Atoi(parameter(r, "page")) // the renderer clamps it
-	writeHTML(w, http.StatusOK, h.view.Overview(h.newPage(r), h.Cluster.Overview(r.Context()), parameter(r, "q"), number))
+	page, overview := h.newPage(r), h.Cluster.Overview(r.Context())
+	state := pageState{stale: overview.Stale, nodes: overview.Nodes, connectors: overview.Connectors}
+	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Overview(page, overview, parameter(r, "q"), number) }))
 }
 
 func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
@@ -22,7 +25,9 @@ func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
 		h.serveUnknownConnector(w, r)
 		return
 	}
-	writeHTML(w, http.StatusOK, h.view.Connector(h.newPage(r), detail, h.readResult(r).Done))
+	page := h.newPage(r)
+	state := pageState{stale: detail.Stale, done: h.readResult(r).Done, connectors: []status.Summary{detail.Summary}}
+	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Connector(page, detail, state.done) }))
 }
 
 func (h *handler) serveRunbook(w http.ResponseWriter, r *http.Request) {
