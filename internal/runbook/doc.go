@@ -2,5 +2,6 @@
 // error in its tables.
 //
 // A table whose first column is headed "message" quotes fragments of messages in that column, with
-// … for a variable part. Its second column contains the remedy.
+// … for a variable part. Its second column contains the remedy. A fragment that ends in ": …"
+// matches only the start of a message, and only if no other fragment matches.
 package runbook

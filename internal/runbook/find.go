@@ -12,8 +12,8 @@ func (r *Runbook) Find(message string) (Remedy, bool) {
 	var present trigramSet
 	present.add(message)
 	for i := range r.patterns {
-		if p := &r.patterns[i]; present.mayContain(p.parts[0]) && p.matches(message) {
-			return *p.remedy, true
+		if p := &r.patterns[i]; present.mayContain(p.parts[0]) && p.matches(message) && appliesTo(p.row.chapter, message) {
+			return p.row.Remedy, true
 		}
 	}
 	return Remedy{}, false
@@ -24,18 +24,19 @@ type pattern struct {
 	parts    []string // the text between the wildcards
 	length   int
 	priority priority
-	remedy   *Remedy
+	row      *Row
 }
 
 func compilePatterns(rows []Row) (patterns []pattern) {
 	priorities := fragmentPriorities()
 	for i, row := range rows {
-		if row.chapter == "runbook" || row.chapter == "command-errors" {
-			continue
-		}
 		for _, fragment := range row.Fragments {
-			if p := priorities[fragment]; p != generic {
-				patterns = append(patterns, pattern{strings.Split(fragment, "…"), len(fragment), p, &rows[i].Remedy})
+			p := pattern{parts: strings.Split(fragment, "…"), length: len(fragment), priority: priorities[fragment], row: &rows[i]}
+			if strings.HasSuffix(fragment, ": …") {
+				p.priority = prefix
+			}
+			if p.priority != generic {
+				patterns = append(patterns, p)
 			}
 		}
 	}
@@ -45,13 +46,31 @@ func compilePatterns(rows []Row) (patterns []pattern) {
 	return patterns
 }
 
-func (p *pattern) matches(message string) (found bool) {
-	for _, part := range p.parts {
-		if _, message, found = strings.Cut(message, part); !found {
-			break
-		}
+func (p *pattern) matches(message string) bool {
+	if p.priority == prefix {
+		return strings.HasPrefix(message, p.parts[0])
 	}
-	return found
+	for message != "" {
+		_, rest, found := strings.Cut(message, p.parts[0])
+		if !found || containsInClause(rest, p.parts[1:]) {
+			return found
+		}
+		_, message, _ = strings.Cut(rest, ": ")
+	}
+	return false
+}
+
+// containsInClause reports whether text contains the parts in order. The text before a part must
+// not contain ": ", so that a wildcard never joins two wrapped errors.
+func containsInClause(text string, parts []string) bool {
+	for _, part := range parts {
+		skipped, rest, found := strings.Cut(text, part)
+		if !found || strings.Contains(skipped, ": ") {
+			return false
+		}
+		text = rest
+	}
+	return true
 }
 
 // trigramSet is a Bloom filter of a message's three-byte substrings. It rejects most patterns

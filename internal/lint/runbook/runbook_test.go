@@ -56,6 +56,9 @@ func isUnseen(m message) bool {
 	return slices.ContainsFunc(unseen, func(text string) bool { return strings.HasPrefix(m.text, text) })
 }
 
+// explains ignores prefixes such as "sink: …", whose advice is too general for a named error.
 func explains(r runbook.Row, m message) bool {
-	return slices.ContainsFunc(r.Fragments, func(quote string) bool { return strings.Contains(m.text, quote) })
+	return slices.ContainsFunc(r.Fragments, func(quote string) bool {
+		return !strings.HasSuffix(quote, ": …") && strings.Contains(m.text, quote)
+	})
 }

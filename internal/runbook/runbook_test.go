@@ -1,0 +1,95 @@
+package runbook
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// readMessages maps each test message to a part of its remedy, or to "none".
+func readMessages(t testing.TB) map[string]string {
+	t.Helper()
+	text, err := os.ReadFile("testdata/messages.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	messages := map[string]string{}
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if line != "" && line[0] != '#' {
+			want, message, _ := strings.Cut(line, " <= ")
+			messages[message] = want
+		}
+	}
+	return messages
+}
+
+func TestFind(t *testing.T) {
+	r := Load()
+	for message, want := range readMessages(t) {
+		if got, found := r.Find(message); found == (want == "none") || found && !strings.Contains(got.Text, want) {
+			t.Errorf("%s:\ngot %q, want %q", message, got.Text, want)
+		}
+		if n := testing.AllocsPerRun(100, func() { r.Find(message) }); n > 0 {
+			t.Errorf("%s: %v allocations", message, n)
+		}
+	}
+}
+
+func TestFind_NoFragmentIsShadowed(t *testing.T) {
+	r := Load()
+	for _, p := range r.patterns {
+		message := strings.Join(p.parts, "<script>")
+		if got, _ := r.Find(message); appliesTo(p.row.chapter, message) && got != p.row.Remedy {
+			t.Errorf("%s:\ngot %q, want %q", message, got.Text, p.row.Text)
+		}
+	}
+}
+
+// A reworded fragment must not silently lose its priority.
+func TestPriorities_NameExistingFragments(t *testing.T) {
+	unused := fragmentPriorities()
+	for _, row := range Load().Rows() {
+		for _, fragment := range row.Fragments {
+			delete(unused, fragment)
+		}
+	}
+	for fragment := range unused {
+		t.Errorf("the runbook no longer quotes %q; update priority.go", fragment)
+	}
+}
+
+func TestRemedy_Markup(t *testing.T) {
+	got, _ := Load().Find("not authorized to describe <b>")
+	want := Remedy{
+		HTML: `Grant <a href="/ui/runbook#kafka-acls"><code>DescribeConfigs</code></a>.`, Text: "Grant DescribeConfigs.",
+		Section: "Tables and records", Anchor: "tables-and-records",
+	}
+	if got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
+func TestHTML_LinksOnlyToItsHeadings(t *testing.T) {
+	html := Load().HTML()
+	for _, m := range regexp.MustCompile(`(?:href|src)="([^"]*)"`).FindAllStringSubmatch(html, -1) {
+		if anchor, ok := strings.CutPrefix(m[1], "/ui/runbook#"); !ok || !strings.Contains(html, ` id="`+anchor+`"`) {
+			t.Errorf("the link %s leads to no heading", m[1])
+		}
+	}
+	for _, want := range []string{`<h3 id="kafka-registry-and-cluster">`, "glossary (docs/reference/glossary.md)", "&lt;connector&gt;", "<table>"} {
+		if !strings.Contains(html, want) {
+			t.Errorf("the page lacks %s", want)
+		}
+	}
+}
+
+func BenchmarkFind(b *testing.B) {
+	r, messages := Load(), readMessages(b)
+	for b.Loop() {
+		for message := range messages {
+			r.Find(message)
+		}
+	}
+	b.ReportMetric(float64(b.Elapsed())/float64(b.N*len(messages)), "ns/message")
+}
