@@ -1,18 +1,13 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-
-	"cdcd/event"
 )
 
 // statusFlags are the flags of cdcd status.
@@ -32,6 +27,9 @@ func statusCommand() *cobra.Command {
 progress of snapshots on the queried node. Use this command first when you
 troubleshoot. For members and leadership, use "cdcd cluster status".
 
+With --watch, it shows the overview of the status page, with failing connectors
+first. Run it without --watch to read the complete errors.
+
 The command uses HTTP, so it also works remotely. It needs a token only if
 http.guests is none.`,
 		Example: `  cdcd status --watch
@@ -41,7 +39,7 @@ http.guests is none.`,
 	}
 	f.register(cmd)
 	addConfigFlag(cmd.Flags(), &f.config)
-	cmd.Flags().BoolVar(&f.watch, "watch", false, "refresh every second until interrupted")
+	cmd.Flags().BoolVar(&f.watch, "watch", false, "show an overview, and refresh it every second until interrupted")
 	jsonFlags(cmd, &f.asJSON, "print the node's JSON response")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json", "output")
 	cmd.MarkFlagsMutuallyExclusive("node", "config")
@@ -87,51 +85,4 @@ func parseStatus(body []byte) (nodeStatus, error) {
 		return s, errors.Join(errors.New("the response is not a cdcd /status document"), err)
 	}
 	return s, nil
-}
-
-const watchInterval = time.Second
-
-// watchStatus redraws the status until ctx is done, and then returns nil. While the node is
-// unreachable, for example during a restart, it keeps showing the last status.
-func watchStatus(ctx context.Context, terminal screen, node nodeClient, s nodeStatus) error {
-	f := &footer{screen: terminal}
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
-	var pollErr error
-	for {
-		columns, height := terminal.Size()
-		lines := s.renderLines(columns)
-		if pollErr != nil {
-			lines = append([]string{"showing the last known status: " + event.Printable(pollErr.Error())}, lines...)
-		}
-		if err := f.draw(fitToScreen(lines, columns, height)); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-		var now nodeStatus
-		body, err := node.do(ctx, http.MethodGet, "/status", nil)
-		if err == nil {
-			now, err = parseStatus(body)
-		}
-		if pollErr = err; err == nil {
-			s = now
-		}
-	}
-}
-
-// fitToScreen truncates lines to the terminal's size, leaving one line for the cursor.
-func fitToScreen(lines []string, columns, height int) []string {
-	if room := max(height-1, 1); len(lines) > room {
-		more := fmt.Sprintf("… and %d more lines; enlarge the terminal", len(lines)-room+1)
-		lines = append(lines[:room-1:room-1], more)
-	}
-	out := make([]string, len(lines))
-	for i, l := range lines {
-		out[i] = truncateLine(l, columns-1)
-	}
-	return out
 }

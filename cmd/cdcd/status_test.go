@@ -158,7 +158,7 @@ func TestStatus_WatchDrawsInPlace(t *testing.T) {
 	copies.Store(copyAt(time.Now().Add(-10*time.Second), 500))
 	p.shows(t, "500 of 1,000 rows")
 	s.Close()
-	p.shows(t, "showing the last known status: ")
+	p.shows(t, "STALE: updated ")
 	if n := strings.Count(p.seen(), "snapshot of shop"); n != 1 {
 		t.Errorf("it is drawn %d times:\n%s", n, p.seen())
 	}

@@ -29,7 +29,11 @@ type paper struct {
 	broken error
 }
 
-func (p *paper) Size() (columns, lines int) { return p.columns, p.height }
+func (p *paper) Size() (columns, lines int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.columns, p.height
+}
 
 var up = regexp.MustCompile(`^\r\x1b\[(\d+)A\x1b\[J`)
 
@@ -40,8 +44,8 @@ func (p *paper) Write(b []byte) (int, error) {
 	if p.broken != nil {
 		return 0, p.broken
 	}
-	text := string(b)
-	if len(p.lines) == 0 {
+	text, erased := strings.CutPrefix(string(b), eraseScreen)
+	if erased || len(p.lines) == 0 {
 		p.lines = []string{""}
 	}
 	if m := up.FindStringSubmatch(text); m != nil {

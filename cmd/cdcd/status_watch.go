@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"cdcd/event"
+	"cdcd/internal/humanize"
+	"cdcd/retry"
+)
+
+const (
+	watchInterval = time.Second
+	// watchStaleAfter is the age at which a status is stale although no request has failed yet.
+	watchStaleAfter = 5 * time.Second
+)
+
+// polledStatus is the last status that the node returned.
+type polledStatus struct {
+	status   nodeStatus
+	received time.Time
+	err      error // the error of a later request
+}
+
+// staleReason returns the age of an outdated status and the cause, or "".
+func (p polledStatus) staleReason(now time.Time) string {
+	age, cause := now.Sub(p.received), "the node is not responding"
+	if p.err != nil {
+		cause = p.err.Error()
+		if e, ok := errors.AsType[*url.Error](p.err); ok {
+			cause = e.Err.Error() // the URL would fill the line
+		}
+	} else if age < watchStaleAfter {
+		return ""
+	}
+	return "updated " + humanize.Duration(age.Seconds()) + " ago: " + cause
+}
+
+// watchStatus redraws the overview until ctx is done, and then returns nil. While the node is
+// unreachable, for example during a restart, it keeps showing the last status.
+func watchStatus(ctx context.Context, terminal screen, node nodeClient, first nodeStatus) error {
+	var poller sync.WaitGroup
+	defer poller.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	updates, initial := make(chan polledStatus), polledStatus{status: first, received: time.Now()}
+	poller.Go(func() { pollStatus(ctx, node, initial, updates) })
+	f, last := &footer{screen: terminal}, initial
+	columns, height := terminal.Size()
+	for ctx.Err() == nil {
+		if c, h := terminal.Size(); c != columns || h != height {
+			columns, height = c, h
+			if err := f.clearScreen(); err != nil {
+				return err
+			}
+		}
+		if err := f.draw(last.render(time.Now(), columns, height)); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case last = <-updates:
+		case <-time.After(watchInterval): // update the age while a request hangs
+		}
+	}
+	return nil
+}
+
+// pollStatus sends an update after each request, until ctx is done.
+func pollStatus(ctx context.Context, node nodeClient, last polledStatus, updates chan<- polledStatus) {
+	for retry.Sleep(ctx, watchInterval) == nil {
+		var s nodeStatus
+		body, err := node.do(ctx, http.MethodGet, "/status", nil)
+		if err == nil {
+			s, err = parseStatus(body)
+		}
+		if last.err = err; err == nil {
+			last.status, last.received = s, time.Now()
+		}
+		select {
+		case updates <- last:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// fitToScreen truncates lines to the terminal's size, leaving one line for the cursor. It replaces
+// control characters.
+func fitToScreen(lines []string, columns, height int) []string {
+	if room := max(height-1, 1); len(lines) > room {
+		more := fmt.Sprintf("… and %d more lines; enlarge the terminal", len(lines)-room+1)
+		lines = append(lines[:room-1:room-1], more)
+	}
+	out := make([]string, len(lines))
+	for i, l := range lines {
+		out[i] = truncateLine(event.Printable(l), columns-1)
+	}
+	return out
+}
