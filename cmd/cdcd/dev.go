@@ -34,7 +34,8 @@ func devCommand() *cobra.Command {
 		Use:   "dev --mysql URL --tables db.table,…",
 		Short: "Run a temporary node with an embedded Kafka broker",
 		Long: `Run a single node with an in-memory Kafka broker, to try out consumers. All data
-is deleted when the process exits. To only print changes, use "cdcd tail".
+is deleted when the process exits. It prints the addresses of the broker and the
+status page. To only print changes, use "cdcd tail".
 
 Unlike a connector under "cdcd run", it takes no snapshot and writes JSON without
 schemas by default. For the same row records as a default connector, pass
@@ -98,7 +99,8 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(cmd.OutOrStdout(), "kafka.bootstrap.servers=%s\nhttp=http://%s\n%s", bootstrap, d.Addr(), registry); err != nil {
+	if _, err := fmt.Fprintf(cmd.OutOrStdout(), "kafka.bootstrap.servers=%s\nhttp=http://%s\n%sstatus.page=http://%s/ui\n",
+		bootstrap, d.Addr(), registry, dialAddress(d.Addr())); err != nil {
 		return errors.Join(err, d.Stop(ctx))
 	}
 	return errors.Join(d.Wait(ctx), d.Stop(ctx))

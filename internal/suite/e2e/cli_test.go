@@ -294,11 +294,15 @@ func TestCLI_Dev(t *testing.T) {
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)
 	cmd, out := follower(t, "dev", "--mysql", url, "--tables", db+".t", "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0", "--prefix", "dev")
-	where := regexp.MustCompile(`kafka\.bootstrap\.servers=(\S+)\nhttp=http://(\S+)\n`)
+	where := regexp.MustCompile(`kafka\.bootstrap\.servers=(\S+)\nhttp=http://(\S+)\nstatus\.page=(\S+)\n`)
 	eventually(t, "the addresses", func() bool { return where.MatchString(out.String()) })
 	found := where.FindStringSubmatch(out.String())
 	d := &daemon{t: t, Daemon: daemontest.Attach(t, found[2])}
 	d.streams("dev")
+	eventually(t, "the connector on the status page, without a login", func() bool {
+		_, body := d.Get(strings.TrimPrefix(found[3], "http://"+found[2]))
+		return strings.Contains(body, "/ui/connector?name=dev")
+	})
 	server.Exec(t, "INSERT INTO "+db+".t VALUES (1, '"+secretRow+"')")
 	eventually(t, "the record", func() bool {
 		_, body := d.Get("/metrics")

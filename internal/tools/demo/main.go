@@ -107,28 +107,31 @@ func runDemo(ctx context.Context, binary string, server *mysqltest.Server, db *s
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		defer cancel()
-		bootstrap, err := waitForBroker(out)
+		bootstrap, page, err := readAddresses(out)
 		if err != nil {
 			return err
 		}
 		g.Go(func() error { return changeOrders(ctx, db) })
-		return printEvents(ctx, bootstrap)
+		return printEvents(ctx, bootstrap, page)
 	})
 	err = g.Wait()
 	return errors.Join(err, cmd.Wait())
 }
 
-// waitForBroker returns the broker address once cdcd prints it. It keeps draining the output so
-// that cdcd never blocks on a write.
-func waitForBroker(out io.Reader) (string, error) {
+// readAddresses returns the addresses of the broker and the status page once cdcd prints them. It
+// keeps draining the output so that cdcd never blocks on a write.
+func readAddresses(out io.Reader) (bootstrap, page string, err error) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
-		if bootstrap, ok := strings.CutPrefix(lines.Text(), "kafka.bootstrap.servers="); ok {
+		switch key, value, _ := strings.Cut(lines.Text(), "="); key {
+		case "kafka.bootstrap.servers":
+			bootstrap = value
+		case "status.page":
 			go func() { _, _ = io.Copy(io.Discard, out) }()
-			return bootstrap, nil
+			return bootstrap, value, nil
 		}
 	}
-	return "", errors.Join(errors.New("cdcd exited before it was ready"), lines.Err())
+	return "", "", errors.Join(errors.New("cdcd exited before it was ready"), lines.Err())
 }
 
 // changeOrders inserts, updates and deletes a few orders per second.
@@ -158,7 +161,7 @@ func changeOrders(ctx context.Context, db *sql.DB) error {
 }
 
 // printEvents consumes the demo's topics and prints their records.
-func printEvents(ctx context.Context, bootstrap string) error {
+func printEvents(ctx context.Context, bootstrap, page string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.ConsumeTopics(`^shop\.shop\..*`), kgo.ConsumeRegex(),
 		kgo.MetadataMaxAge(time.Second), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
@@ -166,8 +169,11 @@ func printEvents(ctx context.Context, bootstrap string) error {
 		return err
 	}
 	defer client.Close()
+	printStatus("status page: %s", page)
 	for seen := 0; ; {
+		erase := showFooter("# status page: " + page)
 		fetches := client.PollFetches(ctx)
+		erase()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -180,6 +186,16 @@ func printEvents(ctx context.Context, bootstrap string) error {
 			return nil
 		}
 	}
+}
+
+// showFooter shows a line below the events on a terminal, where earlier output scrolls away within
+// a second.
+func showFooter(line string) (erase func()) {
+	if info, err := os.Stdout.Stat(); err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return func() {}
+	}
+	fmt.Print(line)
+	return func() { fmt.Print("\r\x1b[K") }
 }
 
 func orTombstone(value []byte) string {
