@@ -53,7 +53,7 @@ func snapshotFields(f ActionForm) g.Node {
 		)
 	}
 	return g.Group{
-		field("tables", "Tables", "One per line: database.table, or a regular expression.",
+		field("tables", "Tables", "One per line, as database.table.",
 			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
 		h.FieldSet(h.Legend(g.Text("Type")),
 			option("incremental", "Incremental.", "Streaming continues. Each table needs a key."),
@@ -62,12 +62,12 @@ func snapshotFields(f ActionForm) g.Node {
 	}
 }
 
-// field renders a required form control with its label and help.
-func field(name, label, help string, control func(...g.Node) g.Node, children ...g.Node) g.Node {
+// field renders a required form control with its label and description.
+func field(name, label, description string, control func(...g.Node) g.Node, children ...g.Node) g.Node {
 	return h.Div(h.Class("field"),
 		h.Label(h.For(name), g.Text(label)),
 		control(h.ID(name), h.Name(name), h.Required(), h.Aria("describedby", name+"-help"), verbatimInput(), g.Group(children)),
-		h.P(h.ID(name+"-help"), h.Class("hint"), g.Text(help)),
+		h.P(h.ID(name+"-help"), h.Class("hint"), g.Text(description)),
 	)
 }
 
@@ -104,14 +104,14 @@ type Failure struct {
 // Error renders the page of a failed request.
 func (r *Renderer) Error(p Page, f Failure) []byte {
 	title := cmp.Or(http.StatusText(f.Status), "Error")
+	return r.renderPage(p, formLayout, title, h.H1(g.Text(title)), errorCallout(f.Message), recoveryLinks(p, f))
+}
+
+func recoveryLinks(p Page, f Failure) g.Node {
 	denied := f.Status == http.StatusUnauthorized || f.Status == http.StatusForbidden
-	return r.renderPage(p, formLayout, title,
-		h.H1(g.Text(title)),
-		errorCallout(f.Message),
-		h.P(h.Class("line"),
-			g.If(denied && p.CanLogin, link(p.loginURL(), "Log in")),
-			g.If(f.Connector != "", link(ConnectorURL(f.Connector), "Back to "+f.Connector)),
-			link("/ui", "Go to the overview"),
-		),
+	return h.P(h.Class("line"),
+		g.If(denied && p.CanLogin, link(p.loginURL(), "Log in")),
+		g.If(f.Connector != "", link(ConnectorURL(f.Connector), "Back to "+f.Connector)),
+		link("/ui", "Go to the overview"),
 	)
 }

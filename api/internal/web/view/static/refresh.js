@@ -152,7 +152,7 @@ function updateBanner() {
   const shown = failure ?? (overdue ? { reason: "Reconnecting." } : undefined);
   const fullTitle = shown ? "Out of date · cdcd" : title;
   if (document.title !== fullTitle) document.title = fullTitle;
-  byID("offline").hidden = !shown;
+  byID("offline").toggleAttribute("hidden", !shown);
   setText("announcement", failure ? `This page is out of date. ${failure.reason}` : "");
   if (!shown) return;
   setText("offline-reason", shown.reason);
