@@ -169,7 +169,8 @@ func (r *reader) resolveBranch(b *branch, commit bool) {
 	if r.txn != nil {
 		group = r.txn.ID()
 	}
-	last := event.Commit{Position: r.endGroupWithPosition()}
+	micros := r.txnMicros()
+	last := event.Commit{Position: r.endGroupWithPosition(), Micros: micros}
 	if b == nil {
 		r.yield(last)
 		return
