@@ -33,6 +33,7 @@ type live struct {
 	inbox func(*Connector) // called beside the connector; nil for nothing
 	limit time.Duration    // of a run; 0 for the default
 
+	metrics *Metrics                      // may be nil
 	reread  func() (config.Config, error) // see Deps
 	failure *error                        // receives the error of a run; if it is nil, an error fails the test
 	onLog   func(message string)          // may be nil
@@ -101,7 +102,7 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 			}
 		}
 	}
-	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: l.store, Metrics: l.metrics, Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		l.out.Truncate(l.committed()) // as a transaction of Kafka that is aborted
 		out := stdout.New(&l.out, stdout.Options{OnCommit: committed(h)})
 		if l.wrap != nil {

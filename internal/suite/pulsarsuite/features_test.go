@@ -131,6 +131,10 @@ func checkTransforms(c *connector) map[string]int {
 	})
 	c.exec("UPDATE t SET v = 'new'")
 	c.expectProperty(c.awaitMessage("routed", `{"id":1,"v":"new"}`), "__op", `{"schema":{"type":"string","optional":true},"payload":"u"}`)
+	c.await("one latency observation", func() bool {
+		_, body := c.Get("/metrics")
+		return strings.Contains(body, `cdcd_end_to_end_latency_seconds_count{connector="transforms"} 1`+"\n")
+	})
 	return map[string]int{"routed": 1}
 }
 

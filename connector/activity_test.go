@@ -1,0 +1,127 @@
+package connector
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/internal/activity"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/schema"
+	"cdcd/sink/registry"
+	"cdcd/sink/target"
+	"cdcd/snapshot"
+	"cdcd/source"
+)
+
+func TestLatency_AbortedSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewMetrics("c", nil)
+		sink := &stuck{metrics: m}
+		var items []event.Item
+		for _, ago := range []time.Duration{3 * time.Second, time.Second} {
+			items = append(append(items, changed(time.Hour)[:3]...), event.Commit{Micros: time.Now().Add(-ago).UnixMicro()}, event.Commit{}, event.Heartbeat{})
+		}
+		for range 2 {
+			m.endSession()
+			p := testConfig(&pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: slices.Clone(items)}}, sink, pipelinetest.Numbered{}, 1<<20)
+			p.Metrics, sink.Commits = pipelineMetrics{m}, nil
+			if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
+				t.Fatal(err)
+			}
+			time.Sleep(10 * time.Second)
+		}
+		sink.catchUp(len(sink.Commits))
+		if count, sum, _ := m.latency.Histogram(); count != 2 || sum != 23+21 {
+			t.Errorf("got %d observations with a sum of %v s", count, sum)
+		}
+	})
+}
+
+func TestMetrics_OddNames(t *testing.T) {
+	m := NewMetrics("c", map[string]string{"table": "x", "operation": "y", "le": "z"})
+	for _, name := range [][2]string{{"a.b", "c"}, {"a", "b.c"}, {"d", "\xff"}, {"d", "\n\"<b>"}} {
+		pipelineMetrics{m}.Delivered([]activity.Rows{{Table: &activity.Table{ID: schema.ID{Database: name[0], Name: name[1]}}, Op: event.Create, Count: 1}})
+	}
+	all := prometheus.NewPedanticRegistry()
+	all.MustRegister(m)
+	if _, err := all.Gather(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestActivity_Errors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewMetrics("c", nil)
+		c, unavailable := New(parsed(t), Deps{Metrics: m}), &registry.UnavailableError{Err: io.EOF}
+		c.setSourceHealth(io.EOF)
+		c.setSinkHealth(io.EOF)
+		time.Sleep(time.Minute)
+		m.endSession()
+		for _, err := range []error{snapshot.ErrOld, errDefinitionRead, errPositionSet, unavailable} {
+			class, _ := classifyError(err)
+			m.recordError(class, err)
+		}
+		var got []string
+		for _, e := range m.Activity().Errors {
+			got = append(got, e.Message)
+		}
+		if want := []string{unavailable.Error(), "sink: EOF", "source: EOF"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestStatus_FailingLink(t *testing.T) {
+	for want, statuses := range map[string][]Status{
+		"":           {{Phase: Running}, {Err: ErrUnavailable}, {Err: errUnresolved}, {Err: snapshot.ErrOld}},
+		binlogLink:   {{Phase: Running, Source: io.EOF}, {Err: source.ErrAccess}, {Phase: Failed, Err: binlog.ErrPurged, Sink: io.EOF}},
+		registryLink: {{Err: &registry.UnavailableError{}}, {Err: &registry.RefusedError{}}},
+		targetLink:   {{Phase: Starting, Sink: io.EOF}, {Err: target.Permanent(io.EOF)}, {Err: &target.TooLargeError{}}},
+		archiveLink:  {{Err: binlog.ErrArchive}, {Phase: Running, Source: io.EOF, FromArchive: true}},
+	} {
+		for i, s := range statuses {
+			if got := s.findFailingLink(); got != want {
+				t.Errorf("case %d: got %q, want %q", i, got, want)
+			}
+		}
+	}
+}
+
+func TestActivity_SchemaChanges(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MySQL97)
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY, a INT, b INT)")
+	cfg, m := liveConfig(t, server, `d\.[tu]`, "snapshot.mode", "no_data", "include.schema.changes", "false"), NewMetrics("c", nil)
+	runs := []*live{newLive(), newLive()} // the second one replays the first
+	for _, l := range runs {
+		l.metrics = m
+		l.run(t, cfg, 0, "", nil)
+	}
+	server.Exec(t, "USE d", "ALTER TABLE t ADD note CHAR(9) DEFAULT 'secret', MODIFY a BIGINT, DROP b, ADD INDEX by_a (a)",
+		"CREATE TABLE _t_gho LIKE t", "ALTER TABLE _t_gho ADD c INT", "RENAME TABLE t TO _t_del, _t_gho TO t", "DROP TABLE IF EXISTS _t_del, u",
+		"ALTER TABLE t COMMENT 'secret'", "CREATE TABLE u (id INT)", "DROP TABLE u", "INSERT INTO t (id) VALUES (1)")
+	want := []string{
+		"d.t: changed column a, added column note, removed column b, added index by_a",
+		"d.t: renamed to d._t_del", "d.t: renamed from d._t_gho, added column c", "d.t: altered table", "d.u: created table", "d.u: dropped table",
+	}
+	for _, l := range runs {
+		l.run(t, cfg, 1, "", nil)
+		var got []string
+		for _, c := range slices.Backward(m.Activity().SchemaChanges) {
+			got = append(got, fmt.Sprint(c.Table, ": ", c.Change))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
