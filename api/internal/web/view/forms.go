@@ -53,7 +53,7 @@ func snapshotFields(f ActionForm) g.Node {
 		)
 	}
 	return g.Group{
-		field("tables", "Tables", "One per line, as database.table.",
+		field("tables", "Tables", g.Text("One per line, as database.table."),
 			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
 		h.FieldSet(h.Legend(g.Text("Type")),
 			option("incremental", "Incremental.", "Streaming continues. Each table needs a key."),
@@ -63,11 +63,11 @@ func snapshotFields(f ActionForm) g.Node {
 }
 
 // field renders a required form control with its label and description.
-func field(name, label, description string, control func(...g.Node) g.Node, children ...g.Node) g.Node {
+func field(name, label string, description g.Node, control func(...g.Node) g.Node, children ...g.Node) g.Node {
 	return h.Div(h.Class("field"),
 		h.Label(h.For(name), g.Text(label)),
 		control(h.ID(name), h.Name(name), h.Required(), h.Aria("describedby", name+"-help"), verbatimInput(), g.Group(children)),
-		h.P(h.ID(name+"-help"), h.Class("hint"), g.Text(description)),
+		h.P(h.ID(name+"-help"), h.Class("hint"), description),
 	)
 }
 
@@ -87,7 +87,7 @@ func (r *Renderer) Login(p Page, next, problem string) []byte {
 		h.H1(g.Text("Log in")),
 		errorCallout(problem),
 		postForm("/ui/login", hiddenField("next", next),
-			field("token", "Token", "Your token from http.users in cdcd.yaml, or http.token.",
+			field("token", "Token", g.Group{g.Text("A token from "), code("http.users"), g.Text(" or "), code("http.token"), g.Text(" in cdcd.yaml.")},
 				h.Input, h.Type("password"), h.AutoComplete("current-password"), h.AutoFocus()),
 			h.Button(h.ID("submit"), h.Class("primary"), g.Text("Log in")),
 		),

@@ -71,8 +71,9 @@ func TestOverview_StaleIsNotEmpty(t *testing.T) {
 
 func TestConnector_Content(t *testing.T) {
 	r, d := New(), failedDetail()
+	remedy, _ := r.runbook().Find(purgedError)
 	requireText(t, r.Connector(operator(), d, Pause),
-		"pause request was accepted", "What to do Reset --to now", "Runbook: Position errors",
+		"pause request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
 		"Time left 12m 34s", "2 more tables", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
 		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times")
 	if !reflect.DeepEqual(d, failedDetail()) {
