@@ -1,0 +1,3 @@
+// Package monitoring tests the alert rules and the Grafana dashboard in deploy, with promtool
+// and with a Prometheus server that scrapes real nodes. It does not run Grafana.
+package monitoring
