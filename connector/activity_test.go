@@ -1,10 +1,12 @@
 package connector
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/binlog"
+	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/activity"
 	"cdcd/internal/testenv/mysqltest"
@@ -123,5 +126,48 @@ func TestActivity_SchemaChanges(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestStatus_Planned(t *testing.T) {
+	for want, statuses := range map[bool][]Status{
+		true:  {{Phase: Starting, Err: snapshot.ErrOld}, {Phase: Starting, Err: &DeferredBuildError{}}},
+		false: {{Phase: Running}, {Phase: Starting, Err: source.ErrAccess}, {Phase: Failed, Err: snapshot.ErrOld}, {Phase: Starting, Err: snapshot.ErrOld, Sink: io.EOF}},
+	} {
+		for i, s := range statuses {
+			if s.isPlanned() != want {
+				t.Errorf("case %d: want %v", i, want)
+			}
+		}
+	}
+}
+
+func TestActivity_SnapshotCannotStart(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF"))
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
+	request, err := signal.ParseMessage([]byte(`{"id": "1", "type": "execute-snapshot", "data": {"data-collections": ["d.t"]}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "cannot start the requested incremental snapshot"
+	l := newLive()
+	l.metrics, l.limit = NewMetrics("c", nil), 30*time.Second
+	ctx, cancel := context.WithTimeout(t.Context(), l.limit)
+	defer cancel()
+	l.onLog = func(message string) {
+		if message == want {
+			cancel()
+		}
+	}
+	l.inbox = func(c *Connector) {
+		for !c.inbox.IsOpen() && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		_ = c.Signal(ctx, request) // the connector may stop before it responds
+	}
+	l.run(t, liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, want, nil)
+	if got := l.metrics.Activity().Errors; len(got) != 1 || !strings.HasPrefix(got[0].Message, want) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -53,6 +53,8 @@ type Run struct {
 	// FailingLink is the system that causes Status.Reason: "Binlog", "Registry", "Target" or
 	// "Archive". It is "" if there is no error, or the cause lies elsewhere.
 	FailingLink string
+	// Planned reports that Status.Reason describes a normal step, such as a restart by design.
+	Planned bool
 	// Stable reports that the connector has caught up with the binlog or has kept committing
 	// for a while, which shows that starting it does not crash the process.
 	Stable bool
@@ -250,6 +252,7 @@ func (m *Manager) Runs() []Run {
 				r.LagSeconds = c.deps.Metrics.lagSeconds()
 			}
 		}
+		r.Planned = r.isPlanned()
 		all = append(all, r)
 	}
 	return all

@@ -106,6 +106,16 @@ func (s Status) findFailingLink() string {
 	}
 }
 
+// isPlanned returns the value of [Run.Planned].
+func (s Status) isPlanned() bool {
+	reason := s.Reason()
+	if reason == nil || s.Phase == Failed {
+		return false
+	}
+	class, _ := classifyError(reason)
+	return isPlannedRestart(class) || isOwnershipLost(reason) || hasType[*DeferredBuildError](reason)
+}
+
 // Ready returns nil if the connector is running, its source and sink are healthy, and the
 // server logs the captured tables.
 func (s Status) Ready() error {

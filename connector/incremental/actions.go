@@ -192,6 +192,9 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute) (missing error) {
 	}
 	if err := e.cfg.Marks.checkSupported(); err != nil {
 		e.log.Error("cannot start the requested incremental snapshot", zap.String("id", id), zap.Error(err))
+		if e.cfg.OnError != nil {
+			e.cfg.OnError(fmt.Errorf("cannot start the requested incremental snapshot: %w", err))
+		}
 		e.notify(id, event.Aborted, nil)
 		return missing
 	}

@@ -105,6 +105,7 @@ type options struct {
 	Throttle *throttle.Limiter
 	Backfill *Backfill // may be nil
 	Outputs  *publish.Outputs
+	OnError  func(error) // may be nil
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -119,6 +120,7 @@ type Session struct {
 	Encoder   *format.Encoder // needed only for contracts and repairs
 	Logger    *zap.Logger
 	Throttle  *throttle.Limiter // nil for no rate limit
+	OnError   func(error)       // called if a requested snapshot cannot start; may be nil
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
@@ -128,7 +130,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m, Backfill: s.Backfill,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
-		Outputs: publish.NewOutputs(&cfg, s.Encoder),
+		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError,
 	}
 	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
 	e := newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)

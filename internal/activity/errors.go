@@ -31,7 +31,7 @@ type stall struct {
 	counted bool   // message is in Recorder.errors
 }
 
-// RecordError records an error that stopped or restarted the connector.
+// RecordError records an error that ended a session or prevented a snapshot.
 func (r *Recorder) RecordError(err error, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
