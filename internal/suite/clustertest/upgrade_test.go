@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/cluster"
 	"cdcd/event"
+	"cdcd/internal/overview"
+	"cdcd/internal/status"
 	"cdcd/internal/suite/released"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
@@ -36,11 +39,13 @@ func testUpgrade(t *testing.T, release released.Release) {
 	}
 	for _, binary := range binaries {
 		r.exchange(r.Nodes[0], binary)
+		r.awaitOverview()
 		r.failover()
 		for _, n := range r.Nodes[1:] {
 			r.exchange(n, binary)
 		}
 	}
+	r.awaitOverview()
 	n := r.Nodes[0]
 	r.goesBackTo(string(release))
 	r.setNewProperty(n, http.StatusBadRequest)
@@ -60,6 +65,26 @@ func testUpgrade(t *testing.T, release released.Release) {
 	r.caughtUp()
 	stop()
 	r.judge().Check(t)
+}
+
+// awaitOverview waits until the connector is healthy in the first node's overview. Its rate must be
+// unknown, not 0, if it passes through a node of the old release.
+func (r *rig) awaitOverview() {
+	r.t.Helper()
+	r.Until(30*time.Second, "the overview is correct", func() bool {
+		var s status.Response[cluster.View, any]
+		if _, body := r.Nodes[0].Get("/status"); json.Unmarshal([]byte(body), &s) != nil || len(s.Cluster.Connectors) == 0 {
+			return false
+		}
+		v := s.Cluster
+		c := overview.Build(v, time.Now()).Connectors[0]
+		for _, m := range v.Members {
+			if m.Level < offsets.Newest && (m.ID == v.Node || m.ID == v.Leader || m.ID == c.Node) {
+				return c.Health == status.Healthy && c.RowsPerSecond == nil
+			}
+		}
+		return c.Health == status.Healthy && c.RowsPerSecond != nil && *c.RowsPerSecond > 0
+	})
 }
 
 // setNewProperty adds a property that every earlier release would ignore to the connector's

@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"cdcd/connector/property"
+	"cdcd/internal/status"
+	"cdcd/offsets"
+)
+
+func TestOverview_ConnectorLifecycle(t *testing.T) {
+	t.Parallel()
+	props := shopWith(property.Map{"database.port": silentPort(t), "connect.timeout.ms": "50"})
+	invalid := shopWith(property.Map{"database.port": "0"})
+	d, _, _ := startNode(t, singleYAML(t, t.TempDir()), map[string]property.Map{"shop": props, "bad": invalid})
+	ctx, admin := t.Context(), Admin{d.node}
+	awaitState := func(state string) (detail status.Detail) {
+		await(t, "the connector is "+state, func() bool {
+			detail, _ = d.runner.board.Detail(ctx, "shop")
+			return detail.State == state && detail.Stale == ""
+		})
+		return detail
+	}
+	first := awaitState("retrying")
+	if first.File != "shop.json" || first.Since.IsZero() || first.Links[1].Health != status.Failing || first.Links[2].Health != status.Unknown {
+		t.Errorf("without a database: %+v", first)
+	}
+	// Unlike View, LeaderView contains only what heartbeats have reported.
+	v, err := d.node.LeaderView(ctx)
+	if r := v.NodeReports["n1"]; err != nil || r == nil || !strings.Contains(r.Problems[0], "bad.json was rejected") {
+		t.Errorf("the node reports %+v: %v", r, err)
+	}
+	if all, err := (boardSource{d.runner}).Histories(ctx, "n1"); len(all["shop"].Errors) == 0 {
+		t.Errorf("the histories are %v: %v", all, err)
+	}
+
+	if err := admin.SetTarget(ctx, "shop", offsets.Paused); err != nil {
+		t.Fatal(err)
+	}
+	if got := awaitState("paused"); !got.Since.Equal(first.Since) || len(got.Errors) == 0 {
+		t.Errorf("paused: %+v", got)
+	}
+
+	config, err := sealConfig(d.runner.key, "shop", invalid)
+	if err := errors.Join(err, admin.Delete(ctx, "shop"), d.node.Apply(ctx, offsets.PutConnector{Connector: "shop", Config: config})); err != nil {
+		t.Fatal(err)
+	}
+	if got := awaitState("failed"); !got.Since.IsZero() || len(got.Errors) != 1 || !strings.Contains(got.Errors[0].Message, "database.port") {
+		t.Errorf("recreated with an invalid configuration: %+v", got)
+	}
+}

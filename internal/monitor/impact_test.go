@@ -1,0 +1,23 @@
+package monitor
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"cdcd/event"
+)
+
+func TestProblem_Impact(t *testing.T) {
+	c, running := &checker{status: &Status{}}, Thread{Running: true}
+	c.checkChannel(Channel{IO: running})
+	c.checkChannel(Channel{IO: running, SQL: running, Lag: time.Hour})
+	for _, c.status.Purge = range []*Purge{{file: "binlog.000001"}, {}} {
+		c.warnOfPurge(event.Position{}, nil)
+	}
+	for i, want := range []string{"{Replica failing}", "{Replica warning}", "{Binlog warning}", "{Binlog failing}"} {
+		if p := c.status.Problems[i]; fmt.Sprint(p.Impact()) != want {
+			t.Errorf("%s: got %v, want %s", p, p.Impact(), want)
+		}
+	}
+}
