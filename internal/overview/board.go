@@ -56,6 +56,11 @@ type reading struct {
 	overview status.Overview
 }
 
+// lifetime grows with the number of connectors, as does the cost of a view.
+func (r *reading) lifetime() time.Duration {
+	return viewLifetime + min(time.Duration(len(r.view.Connectors))*time.Millisecond, viewLifetime)
+}
+
 // NewBoard returns a board. It has no history unless [Board.Run] is called.
 func NewBoard(c Cluster) *Board {
 	return &Board{cluster: c, histories: map[string]*History{}, details: map[string]*detailCache{}}
@@ -87,7 +92,7 @@ func (b *Board) read(ctx context.Context) *reading {
 	b.mu.Lock()
 	r, version := b.current, b.version
 	b.mu.Unlock()
-	if r != nil && time.Since(r.time) < viewLifetime {
+	if r != nil && time.Since(r.time) < r.lifetime() {
 		return r
 	}
 	// Other readers share the result, so one that disconnects must not make it stale.

@@ -125,7 +125,7 @@ func observe(v cluster.View, name string) observation {
 	o.run, o.source = valueOrZero(o.Run), valueOrZero(o.Source)
 	switch {
 	case o.state != stateRunning && o.state != stateStarting:
-	case o.Error != "":
+	case o.Error != "" && !o.run.Planned:
 		o.state = stateRetrying
 	case o.run.Snapshot != nil:
 		o.state = stateSnapshot

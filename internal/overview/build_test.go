@@ -62,6 +62,7 @@ func TestBuild_Health(t *testing.T) {
 		"registry":        {"failing retrying ? hufuh", func(c *entry) { c.Phase, c.Error, c.Run.FailedLink = "starting", "x", status.RegistryLink }},
 		"archive read":    {"failing retrying ? huuuf", func(c *entry) { c.Error, c.Run.FailedLink = "source: x", status.ArchiveLink }},
 		"failed":          {"failing failed ? huuuh", func(c *entry) { c.Phase, c.Error = "failed", "x" }},
+		"planned restart": {"unknown starting ? huuuh", func(c *entry) { c.Phase, c.Error, c.Run.Planned = "starting", "x", true }},
 		"starting":        {"unknown starting ? huuuh", func(c *entry) { c.Phase = "" }},
 		"unassigned":      {"warning unassigned ? huuuh", func(c *entry) { c.Node = "" }},
 		"unlogged":        {"failing running 1 hfhhh", func(c *entry) { c.Run.Unlogged = "x" }},

@@ -14,6 +14,7 @@ type RunReport struct {
 	Counter       RowCounter `json:"counter"`
 	RowsPerSecond float64    `json:"rowsPerSecond,omitempty"`
 	FailedLink    string     `json:"failedLink,omitempty"` // the link of the connector's error, if known
+	Planned       bool       `json:"planned,omitempty"`    // the error describes a normal step, such as a restart by design
 	Unlogged      string     `json:"unlogged,omitempty"`   // why the binlog lacks changes of captured tables
 	Snapshot      *Progress  `json:"snapshot,omitempty"`   // nil unless a snapshot is running
 	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
