@@ -67,8 +67,8 @@ func checkFiles(t *testing.T, root, prefix string) {
 			t.Errorf("%s lacks %q", pattern, want)
 		}
 	}
-	if found := run(t, root, "find", filepath.Join(root, prefix, "share/doc/cdcd"), "-name", "*.go"); found != "" {
-		t.Errorf("the manual contains Go sources: %s", found)
+	if found := run(t, root, "find", filepath.Join(root, prefix, "share"), "-name", "*.go"); found != "" {
+		t.Errorf("Go sources are installed: %s", found)
 	}
 }
 
