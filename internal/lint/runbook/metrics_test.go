@@ -24,7 +24,9 @@ func TestMetrics(t *testing.T) {
 			if r.makes && len(names) == 0 {
 				t.Errorf("%s: %s makes metrics whose names this test does not find: write name and help as two texts, side by side", s.name, f.Name)
 			}
-			made = append(made, names...)
+			if r.makes {
+				made = append(made, names...)
+			}
 		}
 	}
 	rows := documentedMetrics(t)
