@@ -43,7 +43,9 @@ type Config struct {
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
-	OnTableChange func(*event.DDL)
+	OnTableChange func([]schema.Change)
+	// OnDDL is called for each statement that changes tables, even if it breaks a contract.
+	OnDDL func(*event.DDL)
 	// VerifySplits makes the pipeline store event.Split.Checksum.
 	VerifySplits bool
 	// OnRead is called with the binlog position read so far. The last argument is the sequence

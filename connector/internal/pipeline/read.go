@@ -144,6 +144,9 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	if len(d.Changes) == 0 {
 		return nil
 	}
+	if p.OnDDL != nil {
+		p.OnDDL(&d)
+	}
 	if err := p.checkContracts(ctx, &d); err != nil {
 		return err
 	}
@@ -152,7 +155,7 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	}
 	p.evictPlans(d.Changes)
 	if p.OnTableChange != nil {
-		p.OnTableChange(&d)
+		p.OnTableChange(d.Changes)
 	}
 	var tables []*schema.Table
 	for _, ch := range d.Changes {
