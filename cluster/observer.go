@@ -2,19 +2,19 @@ package cluster
 
 import "cdcd/internal/status"
 
-// observer is implemented by a [Runner] that provides the data of the status page. Its methods must
+// statusObserver is implemented by a [Runner] that provides the data of the status page. Its methods must
 // not block.
-type observer interface {
+type statusObserver interface {
 	// NodeReport returns nil if there is nothing to report.
 	NodeReport() *status.NodeReport
 	// Forget is called while the deletion of a connector is applied. It must not call [Node.Read].
 	Forget(connector string)
 }
 
-// findObserver returns nil before [Node.Run], or if the runner is no observer.
-func (n *Node) findObserver() observer {
+// findObserver returns nil before [Node.Run], or if the runner is no statusObserver.
+func (n *Node) findObserver() statusObserver {
 	r, _ := n.startedRunner()
-	o, _ := r.(observer)
+	o, _ := r.(statusObserver)
 	return o
 }
 
