@@ -95,6 +95,9 @@ failover-pulsar: fetch ## measure takeover times with Pulsar, from killed and fr
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
 	CDCD_SCALE=1 $(GO) test ./internal/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
 
+page-load: fetch ## measure a node's CPU with fifty open status pages (CDCD_PAGE_SECONDS per measurement)
+	CDCD_PAGE_LOAD=1 $(GO) test ./internal/suite/pagetest -run '^TestLoad$$' -count=1 -v -timeout=20m
+
 parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
 	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
 
@@ -108,6 +111,7 @@ lint: ## run the format, vet, lint, API compatibility and dead code checks
 	@scripts=$$(git ls-files '*.py' ':!clients'); for check in 'ruff check --quiet' 'ruff format --quiet --diff' 'mypy --no-error-summary'; do \
 		$(PYTHON) -m $$check $$scripts || exit 1; done
 	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
+	$(GO) run ./internal/tools/jslint
 	shellcheck deploy/package/*.sh
 	$(MAKE) -C clients lint
 
@@ -147,4 +151,4 @@ package: build ## build a tarball, a deb and an rpm in dist (FORMATS=deb builds 
 fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale parity lint fmt bench bench-quick build install package fetch
+.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package fetch
