@@ -111,7 +111,7 @@ func classifyLink(err error) string {
 }
 
 func isFatalSourceError(err error) bool {
-	return isPositionLost(err) || hasType[*binlog.SchemaError](err) || slices.ContainsFunc([]error{
+	return isPositionLost(err) || hasType[*binlog.SchemaError](err) || hasType[failover.SettingsError](err) || slices.ContainsFunc([]error{
 		binlog.ErrServerID, binlog.ErrDump, binlog.ErrUnknownEvent, binlog.ErrIncident, binlog.ErrStatementDML, binlog.ErrStatementUnsure,
 		source.ErrInClear, source.ErrInitial, source.ErrLagging, source.ErrNoPlace,
 	}, func(known error) bool { return errors.Is(err, known) })

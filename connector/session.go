@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -123,7 +124,7 @@ func (s *session) connect(ctx context.Context) (err error) {
 		return err
 	}
 	if err := source.Check(s.info, s.cfg.Source()); err != nil {
-		return err
+		return failover.SettingsError{Err: err}
 	}
 	if s.backfill, err = incremental.NewBackfill(s.cfg, s.info, s.deps.Logger); err != nil {
 		return err

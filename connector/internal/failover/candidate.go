@@ -23,11 +23,13 @@ var errUnlogged = errors.New("the server does not log all captured tables")
 
 var errMissing = errors.New("missing GTIDs")
 
-// settingsError is a problem with a server's settings or privileges, which only an operator can
+// SettingsError is a problem with a server's settings or privileges, which only an operator can
 // resolve.
-type settingsError struct{ error }
+type SettingsError struct{ Err error }
 
-func (e settingsError) Unwrap() error { return e.error }
+func (e SettingsError) Error() string { return e.Err.Error() }
+
+func (e SettingsError) Unwrap() error { return e.Err }
 
 // gtids describes the transactions in a server's binlog.
 type gtids struct {
@@ -73,10 +75,10 @@ func inspect(ctx context.Context, srv *source.Server, cfg *config.Config) (s *se
 		}
 	}
 	if err := source.Check(s.info, cfg.Source()); err != nil {
-		return nil, settingsError{err}
+		return nil, SettingsError{err}
 	}
 	if s.info.Flavor == event.MySQL && s.info.GTIDMode != "ON" {
-		return nil, settingsError{fmt.Errorf("%w, but gtid_mode is %s", errNoGTIDs, s.info.GTIDMode)}
+		return nil, SettingsError{fmt.Errorf("%w, but gtid_mode is %s", errNoGTIDs, s.info.GTIDMode)}
 	}
 	s.replication = monitor.CheckReplication(ctx, srv, s.info, &monitor.Config{Filter: cfg.Filter})
 	s.gtids, err = queryGTIDs(ctx, srv, s.info.Flavor)

@@ -230,7 +230,7 @@ func (p *pair) testErrant() {
 }
 
 func TestNoCandidateError(t *testing.T) {
-	invalid, down := settingsError{errNoGTIDs}, source.ErrTimeout
+	invalid, down := SettingsError{errNoGTIDs}, source.ErrTimeout
 	for _, c := range []struct {
 		errs       []error
 		startsOver bool

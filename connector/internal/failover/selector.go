@@ -102,7 +102,7 @@ func noCandidateError(errs []error, startsOver bool) error {
 	invalid, purged := true, startsOver
 	var reasons []string
 	for _, err := range errs {
-		_, settings := errors.AsType[settingsError](err)
+		_, settings := errors.AsType[SettingsError](err)
 		login := isRejection(err) || errors.Is(err, source.ErrInitial) || errors.Is(err, source.ErrInClear)
 		invalid, purged = invalid && (settings || login), purged && errors.Is(err, binlog.ErrPurged)
 		reasons = append(reasons, err.Error())
