@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/contractcheck"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/activity"
@@ -169,5 +170,31 @@ func TestActivity_SnapshotCannotStart(t *testing.T) {
 	l.run(t, liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, want, nil)
 	if got := l.metrics.Activity().Errors; len(got) != 1 || !strings.HasPrefix(got[0].Message, want) {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestActivity_FailedConnector(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MariaDB1011)
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (code INT PRIMARY KEY, v INT NOT NULL, f FLOAT NOT NULL)")
+	cfg := liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false", "cdcd.contracts", foldContract("v1", "d.t", "backfill: false"))
+	var err error
+	l := newLive()
+	l.metrics, l.failure = NewMetrics("c", nil), &err
+	l.run(t, cfg, 0, "", nil)
+
+	server.Exec(t, "INSERT INTO d.t VALUES (1, 1, 1)", "ALTER TABLE d.t DROP f")
+	l.run(t, cfg, 99, "", nil)
+	if got := l.metrics.Activity().SchemaChanges; !errors.Is(err, contractcheck.ErrBroken) || len(got) != 1 || got[0].Change != "removed column f" {
+		t.Errorf("got %v and the schema changes %v, want a broken contract and its statement", err, got)
+	}
+	if l.metrics.lagSeconds() == 0 {
+		t.Error("the lag is 0, which means that the server is idle")
+	}
+
+	server.Exec(t, "SET GLOBAL binlog_format = STATEMENT")
+	l.run(t, cfg, 99, "", nil)
+	if got := classifyLink(err); got != binlogLink || !strings.Contains(err.Error(), "binlog_format") {
+		t.Errorf("got the link %q for %v", got, err)
 	}
 }

@@ -156,7 +156,8 @@ func (m *Manager) startNextLocked(s *slot) {
 	if s.next != nil && !m.closed {
 		m.startLocked(*s.next)
 	} else if s.connector != nil {
-		s.connector.deps.Metrics.resetGauges()
+		s.connector.deps.Metrics.commits.Reset()
+		s.connector.deps.Metrics.cascadingKeys.Set(0)
 	}
 }
 

@@ -159,13 +159,6 @@ func (m *Metrics) endSession() {
 	m.activity.SetStall(activity.Sink, nil, time.Now())
 }
 
-// resetGauges is called when the connector is paused, stopped, deleted or moved to another node.
-func (m *Metrics) resetGauges() {
-	m.commits.Reset()
-	m.cascadingKeys.Set(0)
-	m.offset.Store(0)
-}
-
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
 
 // recordCommit updates the metrics after the source position in s has been stored durably.

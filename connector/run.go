@@ -202,7 +202,6 @@ const (
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.onPanic)
 	c.deps.Metrics.endSession() // a panic skips the call in runSession
-	c.deps.Metrics.lagMicros.Store(0)
 	if _, ok := errors.AsType[*panics.Error](err); ok {
 		// Set the phase last, because the session may have changed it while stopping.
 		c.setPhase(Failed, err)

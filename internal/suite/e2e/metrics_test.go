@@ -59,7 +59,13 @@ func TestMetrics_ExactCounts(t *testing.T) {
 			f.awaitTableCounts("create order_lines 1, create orders 2, delete order_lines 3, read order_lines 2, read orders 6, truncate plain 1, update orders 5")
 			f.Until(30*time.Second, "committed", func() bool { return f.Metric("cdcd_commit_lag_seconds") == 0 })
 			f.Do(http.MethodPut, "/connectors/"+f.name+"/stop")
-			f.Until(30*time.Second, "gauges reset", func() bool { return f.Metric("cdcd_lag_seconds")+f.Metric("cdcd_position_offset") == 0 })
+			f.Until(30*time.Second, "stopped", func() bool {
+				_, body := f.Get("/metrics")
+				return !strings.Contains(body, "cdcd_connector_ready{")
+			})
+			if f.Metric("cdcd_position_offset") == 0 {
+				t.Error("a stopped connector must keep its position")
+			}
 
 			count, sum := f.Metric("cdcd_end_to_end_latency_seconds_count"), f.Metric("cdcd_end_to_end_latency_seconds_sum")
 			if count != 4 || sum <= 0 || sum > 4*time.Since(start).Seconds() {
