@@ -118,3 +118,38 @@ func counted(t *testing.T, c prometheus.Counter) float64 {
 	}
 	return families[0].GetMetric()[0].GetCounter().GetValue()
 }
+
+func TestCommitLag_LongSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, items := NewMetrics("c", nil), changed(time.Hour)[2:]
+		rows := items[0].(*event.Rows)
+		rows.Op, rows.Meta.Snapshot = event.Read, event.AnyRow
+		p := testConfig(&pipelinetest.Scripted{Items: items}, &stuck{}, pipelinetest.Numbered{}, 1)
+		p.Metrics = pipelineMetrics{m}
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		if read, commit := m.lagSeconds(), m.commits.Seconds(); read != 0 || commit != 5 {
+			t.Errorf("got a read lag of %v s and a commit lag of %v s, want 0 and 5", read, commit)
+		}
+	})
+}
+
+func TestLag_OnlyOtherTablesChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, recent := NewMetrics("c", nil), event.Commit{Micros: time.Now().Add(-time.Second).UnixMicro()}
+		var got []float64
+		for _, items := range [][]event.Item{changed(time.Minute), {event.Commit{}}, {recent}} {
+			p := testConfig(&pipelinetest.Scripted{Items: items}, &stuck{}, pipelinetest.Numbered{}, 1)
+			p.Metrics = pipelineMetrics{m}
+			if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
+				t.Fatal(err)
+			}
+			got = append(got, m.lagSeconds())
+		}
+		if want := []float64{60, 60, 1}; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}

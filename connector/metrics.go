@@ -204,6 +204,9 @@ func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary ui
 		m.sourceBytes.Add(uint64(t.Bytes))
 		m.lagMicros.Store(max(0, now.UnixMicro()-t.Newest))
 		m.lastEvent.Set(float64(now.UnixMilli()) / 1e3)
+	} else if age := max(0, now.UnixMicro()-t.LastCommit); t.LastCommit > 0 && age < m.lagMicros.Load() {
+		// A server that writes only to other tables sends no heartbeat to reset the lag.
+		m.lagMicros.Store(age)
 	}
 	if t.Before.Known {
 		m.commits.RecordChange(t.Before.Micros)

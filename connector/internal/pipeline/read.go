@@ -190,7 +190,7 @@ func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	// Record the change first, so that the commit lag grows while planFor waits for a schema
 	// registry.
-	p.batch.tally.addChange(r.Meta.Micros)
+	p.batch.tally.addChange(lagStartMicros(&r.Meta))
 	plan, err := p.planFor(ctx, r.Table)
 	if err != nil {
 		return err // the error already names the table
@@ -277,6 +277,7 @@ func (p *pipeline) endTransaction(c *event.Commit) error {
 		p.state.Signals = c.Signals
 	}
 	p.batch.tally.Transactions++
+	p.batch.tally.LastCommit = c.Micros
 	p.addHeartbeat()
 	p.addState(&c.Position)
 	return nil
