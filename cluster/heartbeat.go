@@ -197,7 +197,7 @@ func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 		Release: n.cfg.localRelease(),
 	}
 	if report {
-		msg.Reports = (*n.runner.Load()).Reports()
+		msg.Reports = shortenErrors((*n.runner.Load()).Reports())
 		msg.Self = n.selfReport()
 	}
 	if report && n.cfg.SourceReports != nil {
@@ -212,6 +212,27 @@ func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 		h.grant.extendTo(sent.Add(n.cfg.Timing.Grant))
 	}
 	return err
+}
+
+// shortenErrors limits the total size of the errors in a heartbeat. The leader would reject a
+// heartbeat above maxRequestSize, and then show none of the node's connectors as failed.
+func shortenErrors(reports map[string]Report) map[string]Report {
+	const maxTotal, minEach = maxRequestSize / 4, 256
+	total, failing := 0, 0
+	for _, r := range reports {
+		if r.Error != "" {
+			total, failing = total+len(r.Error), failing+1
+		}
+	}
+	if total <= maxTotal {
+		return reports
+	}
+	short := make(map[string]Report, len(reports))
+	for name, r := range reports {
+		r.Error = status.Shorten(r.Error, max(maxTotal/failing, minEach))
+		short[name] = r
+	}
+	return short
 }
 
 // checkDuplicateID fails the node if another process with the same node id stays alive beyond a

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -20,4 +22,19 @@ func TestHeartbeat_NoneIsNoSilence(t *testing.T) {
 	}
 	f(nil)
 	f(map[string]Report{})
+}
+
+func TestHeartbeat_FitsManyLongErrors(t *testing.T) {
+	long, reports := strings.Repeat("table ", 1000)+"the fix", map[string]Report{}
+	for i := range 1000 {
+		reports[strconv.Itoa(i)] = Report{Phase: phaseFailed, Error: long}
+		if i == 100 && shortenErrors(reports)["0"].Error != long {
+			t.Error("errors that fit were shortened")
+		}
+	}
+	reports = shortenErrors(reports)
+	body, err := json.Marshal(heartbeat{Reports: reports})
+	if err != nil || len(body) > maxRequestSize/2 || !strings.HasSuffix(reports["0"].Error, "the fix") {
+		t.Errorf("%d bytes with the error %q: %v", len(body), reports["0"].Error, err)
+	}
 }

@@ -34,7 +34,7 @@ type Daemon struct {
 	loggers      connect.Loggers
 	topics       topicTracker
 	monitors     monitors
-	stopTracking context.CancelFunc // stops the goroutines of d.topics, d.monitors and d.runner.board
+	stopTracking context.CancelFunc // stops the goroutines of d.topics, d.monitors and the status page
 	tracking     sync.WaitGroup
 
 	rejected rejectedFiles
@@ -110,9 +110,10 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 		return err
 	}
 	d.runner.starter.setHeld(changed)
-	d.node.Run(ctx, d.runner)
 	trackingCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	d.stopTracking = cancel
+	d.tracking.Go(func() { d.runner.reporter.WatchProblems(trackingCtx, d.listProblems) })
+	d.node.Run(ctx, d.runner)
 	d.tracking.Go(func() { d.topics.run(trackingCtx, d.node, d.log) })
 	if err := d.node.WaitLeader(ctx); err != nil {
 		return fmt.Errorf("wait for a leader: %w", err)

@@ -176,7 +176,7 @@ func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 			r.SecondsUntilPurge = new(math.Floor(s.Purge.Seconds()))
 		}
 		r.NeverPurged = s.Purge != nil && s.Purge.Never
-		for _, p := range s.Problems[:min(len(s.Problems), maxReportedWarnings)] {
+		for _, p := range s.SelectProblems(maxReportedWarnings) {
 			r.Warnings, r.Impacts = append(r.Warnings, p.String()), append(r.Impacts, p.Impact())
 		}
 		all[name] = r

@@ -74,9 +74,7 @@ func (s boardSource) Signals(name string) (signals *event.Signals) {
 }
 
 // NodeReport returns the node's own part of its heartbeats.
-func (r *runner) NodeReport() *status.NodeReport {
-	return r.reporter.NodeReport(r.nodeProblems(), time.Now())
-}
+func (r *runner) NodeReport() *status.NodeReport { return r.reporter.NodeReport(time.Now()) }
 
 // Forget discards what this node has recorded about a deleted connector.
 func (r *runner) Forget(name string) {
@@ -85,7 +83,8 @@ func (r *runner) Forget(name string) {
 	r.board.Forget(name)
 }
 
-// listProblems returns the node's problems that belong to no running connector.
+// listProblems returns the node's problems that belong to no running connector. It may read the
+// certificate files.
 func (d *Daemon) listProblems() (problems []error) {
 	if err := d.node.CheckCertificate(); err != nil {
 		problems = append(problems, err)

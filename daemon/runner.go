@@ -37,9 +37,8 @@ type runner struct {
 	metrics connectorMetrics
 	loads   map[string]*loadAverage // read rate by connector; used only by Reports
 
-	reporter     overview.Reporter
-	board        *overview.Board
-	nodeProblems func() []error
+	reporter overview.Reporter
+	board    *overview.Board
 }
 
 var _ cluster.Runner = (*runner)(nil)
@@ -47,7 +46,7 @@ var _ cluster.Runner = (*runner)(nil)
 func newRunner(ctx context.Context, d *Daemon, sinks connector.SinkOpener, topics incremental.TopicOpener, key property.Key, registry prometheus.Registerer) *runner {
 	r := &runner{
 		node: d.node, sinks: sinks, topics: topics, key: key, worker: d.worker, dataDir: d.dataDir, log: d.log, loggers: &d.loggers,
-		limiter: connector.NewLimiter(), loads: map[string]*loadAverage{}, nodeProblems: d.listProblems,
+		limiter: connector.NewLimiter(), loads: map[string]*loadAverage{},
 	}
 	r.board = overview.NewBoard(boardSource{r})
 	registry.MustRegister(&r.metrics)

@@ -21,3 +21,10 @@ func TestProblem_Impact(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectProblems_KeepsFailures(t *testing.T) {
+	s := Status{Problems: []*Problem{{key: "delay a"}, {key: "delay b"}, {key: "stopped c", Blocking: true}, {key: "purged"}}}
+	if got := s.SelectProblems(2); len(got) != 2 || got[0].key != "purged" || got[1].key != "stopped c" {
+		t.Errorf("selected %#v and %#v", got[0], got[1])
+	}
+}

@@ -65,6 +65,26 @@ func (s *Status) Replication() string {
 	return "unknown"
 }
 
+// SelectProblems returns at most limit problems. It first omits replication warnings, because a
+// server with many channels has many of them.
+func (s *Status) SelectProblems(limit int) []*Problem {
+	if len(s.Problems) <= limit {
+		return s.Problems
+	}
+	var binlog, failing, others []*Problem
+	for _, p := range s.Problems {
+		switch impact := p.Impact(); {
+		case impact.Link == status.BinlogLink:
+			binlog = append(binlog, p)
+		case impact.Health == status.Failing:
+			failing = append(failing, p)
+		default:
+			others = append(others, p)
+		}
+	}
+	return slices.Concat(binlog, failing, others)[:limit]
+}
+
 // Problem is a condition of the database server that needs an operator's attention, such as
 // stopped replication.
 type Problem struct {

@@ -3,8 +3,8 @@ package overview
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cdcd/cluster"
@@ -16,7 +16,9 @@ import (
 const (
 	viewLifetime   = time.Second
 	viewTimeout    = 1500 * time.Millisecond
-	historyTimeout = 3 * time.Second
+	historyTimeout = 10 * time.Second
+	// maxCopiedErrorBytes limits the errors of all connectors that a starting node copies.
+	maxCopiedErrorBytes = 2 << 20
 )
 
 // Cluster is the source of a [Board].
@@ -40,11 +42,12 @@ type Board struct {
 
 	// refreshing is held while the view is read, so that concurrent readers share one request.
 	refreshing sync.Mutex
+	current    *reading        // nil at first; guarded by refreshing
 	lastKnown  status.Overview // from the last view that was not stale; guarded by refreshing
 
+	version atomic.Uint64 // counts the invalidations
+
 	mu        sync.Mutex // guards the fields below; never held during a call to cluster
-	current   *reading   // nil if invalidated
-	version   uint64     // counts the deletions
 	histories map[string]*History
 	details   map[string]*detailCache
 }
@@ -52,6 +55,7 @@ type Board struct {
 // reading is a view with its overview. It is immutable.
 type reading struct {
 	time     time.Time
+	version  uint64 // of the board when the view was requested
 	view     cluster.View
 	overview status.Overview
 }
@@ -70,46 +74,37 @@ func NewBoard(c Cluster) *Board {
 func (b *Board) Overview(ctx context.Context) status.Overview { return b.read(ctx).overview }
 
 // Invalidate makes the next reader fetch the view, so that it sees the effect of an action.
-func (b *Board) Invalidate() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.current = nil
-}
+func (b *Board) Invalidate() { b.version.Add(1) }
 
 // Forget discards the data of a deleted connector. It does not block.
 func (b *Board) Forget(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.current = nil
-	b.version++
+	b.Invalidate()
 	delete(b.histories, name)
 	delete(b.details, name)
 }
 
 func (b *Board) read(ctx context.Context) *reading {
+	required := b.version.Load()
 	b.refreshing.Lock()
 	defer b.refreshing.Unlock()
-	b.mu.Lock()
-	r, version := b.current, b.version
-	b.mu.Unlock()
-	if r != nil && time.Since(r.time) < r.lifetime() {
+	if r := b.current; r != nil && r.version >= required && time.Since(r.time) < r.lifetime() {
 		return r
 	}
 	// Other readers share the result, so one that disconnects must not make it stale.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), viewTimeout)
 	defer cancel()
-	r = &reading{view: b.cluster.View(ctx), time: time.Now()}
+	r := &reading{version: b.version.Load(), view: b.cluster.View(ctx), time: time.Now()}
 	r.overview = Build(r.view, r.time)
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.current = r
-	switch {
-	case r.view.Stale:
+	if r.view.Stale {
 		b.addLastKnownLocked(&r.overview)
-	case version == b.version: // otherwise the view may contain a deleted connector
-		b.lastKnown = r.overview
-		b.noteFailuresLocked(r)
+	} else {
+		b.recordLocked(r)
 	}
 	return r
 }
@@ -140,7 +135,12 @@ func (b *Board) addLastKnownLocked(o *status.Overview) {
 	o.Time = b.lastKnown.Time
 }
 
-func (b *Board) noteFailuresLocked(r *reading) {
+// recordLocked keeps one history for each connector of a reading, and adds the failures to them.
+func (b *Board) recordLocked(r *reading) {
+	isCurrent := r.version == b.version.Load() // otherwise the view may contain a deleted connector
+	if isCurrent {
+		b.lastKnown = r.overview
+	}
 	maps.DeleteFunc(b.histories, func(name string, _ *History) bool {
 		_, exists := r.view.Connectors[name]
 		return !exists
@@ -149,7 +149,10 @@ func (b *Board) noteFailuresLocked(r *reading) {
 		if b.histories[s.Name] == nil {
 			b.histories[s.Name] = &History{}
 		}
-		b.histories[s.Name].noteFailure(s, r.time)
+		// A new leader has no reports at first, which does not end a failure.
+		if isCurrent && (s.State != stateStarting || r.view.Connectors[s.Name].Phase != "") {
+			b.histories[s.Name].noteFailure(s, r.time)
+		}
 	}
 }
 
@@ -195,12 +198,17 @@ func (b *Board) copyHistories(ctx context.Context, v cluster.View) {
 		ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 		others, _ := b.cluster.Histories(ctx, node)
 		cancel()
-		b.mu.Lock()
 		for name, h := range own {
-			h.fillFrom(others[name], slotOf(time.Now()))
+			b.fillHistory(h, others[name])
 		}
-		b.mu.Unlock()
 	}
+}
+
+// fillHistory locks the board for only one connector, because raft waits for [Board.Forget].
+func (b *Board) fillHistory(h *History, other History) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h.fillFrom(other, slotOf(time.Now()))
 }
 
 func liveNodes(v cluster.View) (nodes []string) {
@@ -218,7 +226,7 @@ func (b *Board) Histories() map[string]History {
 	defer b.mu.Unlock()
 	all := make(map[string]History, len(b.histories))
 	for name, h := range b.histories {
-		all[name] = History{End: h.End, Points: slices.Clone(h.Points), Errors: h.Errors}
+		all[name] = h.clone(maxCopiedErrorBytes / len(b.histories))
 	}
 	return all
 }

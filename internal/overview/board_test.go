@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -21,10 +22,11 @@ type fakeCluster struct {
 	views, activities atomic.Int64
 	hangs             atomic.Bool
 	histories         map[string]History
+	onCall            func() // runs before a view or an activity is returned
 }
 
 func newFake(v cluster.View) (*fakeCluster, *Board) {
-	f := &fakeCluster{}
+	f := &fakeCluster{onCall: func() {}}
 	f.view.Store(&v)
 	return f, NewBoard(f)
 }
@@ -33,11 +35,13 @@ func (f *fakeCluster) View(ctx context.Context) cluster.View {
 	f.views.Add(1)
 	v := *f.view.Load()
 	v.Stale = v.Stale || ctx.Err() != nil
+	f.onCall()
 	return v
 }
 
 func (f *fakeCluster) Activity(ctx context.Context, node, _ string) (a NodeActivity, err error) {
 	f.activities.Add(1)
+	f.onCall()
 	if f.hangs.Load() {
 		<-ctx.Done()
 		return a, errors.New("no response")
@@ -125,4 +129,54 @@ func TestBoard_History(t *testing.T) {
 			expect(t, "[] []", d.History, d.Errors)
 		}
 	})
+}
+
+func TestBoard_ActionDuringRequest(t *testing.T) {
+	c := healthyEntry()
+	f, b := newFake(viewOf(c))
+	f.onCall = sync.OnceFunc(func() {
+		pause(&c)
+		f.view.Store(new(viewOf(c)))
+		b.Invalidate()
+	})
+	expect(t, "running paused", b.Overview(t.Context()).Connectors[0].State, b.Overview(t.Context()).Connectors[0].State)
+}
+
+func TestBoard_ActivityPanics(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, b := newFake(viewOf(healthyEntry()))
+		b.Overview(t.Context())
+		f.onCall = func() { panic("bug") }
+		d, _ := b.Detail(t.Context(), "shop")
+		expect(t, "true", strings.Contains(d.Stale, "internal error"))
+	})
+}
+
+// An election or a restart of the observing node is not another occurrence of an error.
+func TestBoard_PersistentError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		failed := entry{Target: "running", Node: "n2", Phase: "failed", Error: strings.Repeat("table ", 1000) + "the fix"}
+		f, b := newFake(viewOf(failed))
+		for _, c := range []entry{failed, {Target: "running", Node: "n2"}, failed} {
+			f.view.Store(new(viewOf(c)))
+			b.Overview(t.Context())
+			time.Sleep(time.Minute)
+		}
+		peer, restarted := newFake(viewOf(failed))
+		peer.histories = b.Histories()
+		go restarted.Run(t.Context())
+		synctest.Wait()
+		e := restarted.Histories()["shop"].Errors[0]
+		expect(t, "1 3m0s true", e.Count, time.Since(e.Time), strings.HasSuffix(e.Message, "the fix"))
+	})
+}
+
+func TestBoard_BoundsCopiedErrors(t *testing.T) {
+	h, b := &History{}, NewBoard(nil)
+	for i := range 1000 {
+		h.noteFailure(status.Summary{Health: status.Failing, Problem: strconv.Itoa(i) + strings.Repeat("x", 1000)}, time.Unix(int64(i), 0))
+		b.histories[strconv.Itoa(i)] = h
+	}
+	copied := b.Histories()["0"].Errors
+	expect(t, "20 2 999", len(h.Errors), len(copied), copied[0].Time.Unix())
 }

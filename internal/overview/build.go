@@ -120,13 +120,15 @@ func observe(v cluster.View, name string) observation {
 		o.Run, o.Error, o.CommitLagSeconds = nil, "", 0
 	}
 	o.isAssignable = slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
-		return m.Live && !m.Drained && len(valueOrZero(v.NodeReports[m.ID]).Problems) == 0
+		return m.Live && !m.Drained && !valueOrZero(v.NodeReports[m.ID]).Cordoned
 	})
 	o.run, o.source = valueOrZero(o.Run), valueOrZero(o.Source)
 	switch {
 	case o.state != stateRunning && o.state != stateStarting:
 	case o.Error != "" && !o.run.Planned:
 		o.state = stateRetrying
+	case o.Error != "":
+		o.state = stateStarting
 	case o.run.Snapshot != nil:
 		o.state = stateSnapshot
 	}

@@ -63,6 +63,9 @@ func TestBuild_Health(t *testing.T) {
 		"archive read":    {"failing retrying ? huuuf", func(c *entry) { c.Error, c.Run.FailedLink = "source: x", status.ArchiveLink }},
 		"failed":          {"failing failed ? huuuh", func(c *entry) { c.Phase, c.Error = "failed", "x" }},
 		"planned restart": {"unknown starting ? huuuh", func(c *entry) { c.Phase, c.Error, c.Run.Planned = "starting", "x", true }},
+		"planned stall":   {"unknown starting ? huuuh", func(c *entry) { c.Error, c.Run.Planned = "sink: x", true }},
+		"hung target":     {"warning running 70 hhhwh", func(c *entry) { c.CommitLagSeconds, c.Run.RowsPerSecond = 70, 0 }},
+		"catching up":     {"warning running 70 hhhhh", func(c *entry) { c.CommitLagSeconds = 70 }},
 		"starting":        {"unknown starting ? huuuh", func(c *entry) { c.Phase = "" }},
 		"unassigned":      {"warning unassigned ? huuuh", func(c *entry) { c.Node = "" }},
 		"unlogged":        {"failing running 1 hfhhh", func(c *entry) { c.Run.Unlogged = "x" }},
@@ -98,6 +101,8 @@ func TestBuild_NoUsableNode(t *testing.T) {
 	v := viewOf(healthyEntry())
 	v.Connectors["waiting"], v.Members[1].Drained = entry{Target: "running"}, true
 	v.NodeReports = map[string]*status.NodeReport{"n1": {Problems: []string{"disk"}}, "n3": {Problems: []string{"expired"}}}
+	expect(t, "warning", Build(v, time.Now()).Connectors[0].Health)
+	v.NodeReports["n1"].Cordoned = true
 	o := Build(v, time.Now())
 	expect(t, "waiting failing", o.Connectors[0].Name, o.Connectors[0].Health)
 	expect(t, "[{n1  0.3 warning leader 0 [disk]} {n2  0.3 inactive drained 1 []} {n3   failing down 0 [expired]}]", o.Nodes)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"cdcd/internal/panics"
 	"cdcd/internal/status"
 )
 
@@ -87,7 +88,10 @@ func (b *Board) fetchActivity(ctx context.Context, c *detailCache, o observation
 	responses, errs := make([]NodeActivity, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
-		wg.Go(func() { responses[i], errs[i] = b.cluster.Activity(ctx, node, o.name) })
+		wg.Go(func() {
+			defer panics.Recover(ctx, &errs[i]) // the local node responds in this goroutine
+			responses[i], errs[i] = b.cluster.Activity(ctx, node, o.name)
+		})
 	}
 	wg.Wait()
 	c.fetched, c.node, c.state, c.failure = time.Now(), o.Node, o.state, ""

@@ -67,9 +67,15 @@ func (o observation) listFindings() (all []finding) {
 	}
 	all = append(append(all, serverFindings(o.source)...), archiveFindings(o.source.Archive)...)
 	if lag := valueOrZero(o.lag()); lag > maxLag.Seconds() {
-		all = append(all, finding{health: status.Warning, text: "the lag is high: the target is " + humanize.Duration(lag) + " behind the database"})
+		all = append(all, finding{link: textIf(o.isTargetStalled(), status.TargetLink), health: status.Warning, text: "the lag is high: the target is " + humanize.Duration(lag) + " behind the database"})
 	}
 	return all
+}
+
+// isTargetStalled reports whether changes were read long ago and are still uncommitted. The commit
+// lag alone is also high while a connector catches up.
+func (o observation) isTargetStalled() bool {
+	return o.state == stateRunning && o.Run != nil && o.run.RowsPerSecond == 0 && o.CommitLagSeconds-o.LagSeconds > maxLag.Seconds()
 }
 
 // failedLink falls back to the error's prefix, because earlier releases report no link.

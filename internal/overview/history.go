@@ -135,7 +135,18 @@ func (h *History) fillFrom(other History, slot int64) {
 			*own = *p
 		}
 	}
-	h.Errors = mergeErrors(h.Errors, other.Errors)
+	h.Errors = mergeErrors(other.Errors, h.Errors) // only the other node saw a current error begin
+}
+
+// clone returns a copy with the newest errors that fit into the given size, and at least one.
+func (h *History) clone(errorBytes int) History {
+	n := 0
+	for ; n < len(h.Errors); n++ {
+		if errorBytes -= len(h.Errors[n].Message); errorBytes < 0 && n > 0 {
+			break
+		}
+	}
+	return History{End: h.End, Points: slices.Clone(h.Points), Errors: h.Errors[:n]}
 }
 
 // noteFailure records the problem of a failing connector. A problem that persists counts once.
@@ -166,20 +177,15 @@ func mergeErrors(preferred, others []status.RecentError) []status.RecentError {
 	return all[:min(len(all), maxErrors)]
 }
 
-// indexError ignores the prefix that a heartbeat adds to a message, and an end that may be cut off.
+// indexError ignores the prefix that a heartbeat adds to a message, and the part that may be shortened.
 func indexError(all []status.RecentError, e status.RecentError) int {
 	key := func(message string) string {
 		message = strings.TrimPrefix(strings.TrimPrefix(message, "source: "), "sink: ")
-		return message[:min(len(message), maxTextBytes/2)]
+		return message[:min(len(message), maxTextBytes/3)]
 	}
 	return slices.IndexFunc(all, func(other status.RecentError) bool {
 		return other.Node == e.Node && key(other.Message) == key(e.Message)
 	})
 }
 
-func clip(text string) string {
-	if len(text) <= maxTextBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
-}
+func clip(text string) string { return status.Shorten(text, maxTextBytes) }

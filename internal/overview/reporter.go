@@ -1,12 +1,14 @@
 package overview
 
 import (
+	"context"
 	"fmt"
 	"sync"
 	"time"
 
 	"cdcd/connector"
 	"cdcd/internal/status"
+	"cdcd/retry"
 )
 
 // maxNodeProblems limits the problems in a node's heartbeat.
@@ -15,8 +17,9 @@ const maxNodeProblems = 20
 // Reporter describes the connectors that run or last ran on this node. The zero value is ready to
 // use, and the methods may be called concurrently.
 type Reporter struct {
-	mu     sync.Mutex // guards meters and their fields
-	meters map[string]*meter
+	mu       sync.Mutex // guards the fields below, and those of the meters
+	meters   map[string]*meter
+	problems []string // never modified in place
 }
 
 // meter follows one connector from report to report.
@@ -123,17 +126,36 @@ func (r *Reporter) Activity(name string, recorded status.Activity) NodeActivity 
 	return a
 }
 
-// NodeReport returns the report of a node with the given problems, or nil if it would be empty.
-func (r *Reporter) NodeReport(problems []error, now time.Time) *status.NodeReport {
-	report := &status.NodeReport{Ended: map[string]status.RowCounter{}}
+// WatchProblems lists the node's problems every second until ctx ends. Heartbeats use the last
+// result, because list may block on a file system.
+func (r *Reporter) WatchProblems(ctx context.Context, list func() []error) {
+	for {
+		r.setProblems(list())
+		// Waking at a full second shares the wake-up with the heartbeat.
+		if retry.Sleep(ctx, time.Second-time.Duration(time.Now().Nanosecond())) != nil {
+			return
+		}
+	}
+}
+
+func (r *Reporter) setProblems(problems []error) {
+	var texts []string
 	for _, err := range problems[:min(len(problems), maxNodeProblems)] {
-		report.Problems = append(report.Problems, clip(err.Error()))
+		texts = append(texts, clip(err.Error()))
 	}
 	if more := len(problems) - maxNodeProblems; more > 0 {
-		report.Problems = append(report.Problems, fmt.Sprintf("and %d more; see the node's /readyz", more))
+		texts = append(texts, fmt.Sprintf("and %d more; see the node's /readyz", more))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.problems = texts
+}
+
+// NodeReport returns the node's report, or nil if it would be empty.
+func (r *Reporter) NodeReport(now time.Time) *status.NodeReport {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	report := &status.NodeReport{Problems: r.problems, Ended: map[string]status.RowCounter{}}
 	for name, m := range r.meters {
 		if m.ended && m.counter().Rows > 0 && now.Sub(m.seen) < 3*status.SampleInterval {
 			report.Ended[name] = m.counter()

@@ -42,7 +42,7 @@ func TestRates_CountEachRowOnce(t *testing.T) {
 			} else {
 				nodes[i].Report(nil, now)
 			}
-			reports[id] = nodes[i].NodeReport(nil, now)
+			reports[id] = nodes[i].NodeReport(now)
 		}
 		if owner < 0 {
 			pause(&c)
@@ -101,8 +101,23 @@ func TestReporter_BoundsHeartbeats(t *testing.T) {
 	runs := shopRun(1 << 60)
 	runs[0].Unlogged = errors.New(strings.Repeat("€", 100_000))
 	run, _ := json.Marshal(r.Report(runs, time.Now()))
-	node, _ := json.Marshal(r.NodeReport(slices.Repeat([]error{runs[0].Unlogged}, 1000), time.Now()))
+	r.setProblems(slices.Repeat([]error{runs[0].Unlogged}, 1000))
+	node, _ := json.Marshal(r.NodeReport(time.Now()))
 	if len(run) == 0 || len(run) > 1300 || len(node) > 32<<10 {
 		t.Errorf("a connector adds %d bytes, and a node %d", len(run), len(node))
 	}
+}
+
+func TestReporter_DoesNotWaitForProblems(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r Reporter
+		problems := make(chan []error)
+		defer close(problems)
+		go r.WatchProblems(t.Context(), func() []error { return <-problems })
+		for _, text := range []string{"rejected", "expired"} {
+			problems <- []error{errors.New(text)}
+			time.Sleep(time.Minute)
+			expect(t, text, r.NodeReport(time.Now()).Problems[0])
+		}
+	})
 }

@@ -1,5 +1,7 @@
 package status
 
+import "strings"
+
 // The names of the links, in the order of the data flow.
 const (
 	ReplicaLink  = "Replica"
@@ -30,6 +32,7 @@ type RowCounter struct {
 // NodeReport is what a node's heartbeats report about the node itself.
 type NodeReport struct {
 	Problems []string `json:"problems,omitempty"`
+	Cordoned bool     `json:"cordoned,omitempty"` // the node accepts no connectors
 	// Ended holds the final counters of the connectors that recently left the node.
 	Ended map[string]RowCounter `json:"ended,omitempty"`
 }
@@ -38,4 +41,15 @@ type NodeReport struct {
 type Impact struct {
 	Link   string `json:"link"`
 	Health Health `json:"health"`
+}
+
+// Shorten limits s to the given number of bytes. It removes the middle, because an error ends with
+// its cause and fix.
+func Shorten(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	const gap = " … "
+	half := (limit - len(gap)) / 2
+	return strings.ToValidUTF8(s[:half]+gap+s[len(s)-half:], "")
 }
