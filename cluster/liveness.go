@@ -19,6 +19,7 @@ type liveness struct {
 	mu          sync.Mutex // guards the fields below
 	leaderSince time.Time
 	nodes       map[string]*nodeLiveness
+	outages     outages
 }
 
 // nodeLiveness is the state of one node, as of its last heartbeat.
@@ -37,7 +38,9 @@ type nodeLiveness struct {
 	reported time.Time
 }
 
-func newLiveness(t Timing) *liveness { return &liveness{timing: t, nodes: map[string]*nodeLiveness{}} }
+func newLiveness(t Timing) *liveness {
+	return &liveness{timing: t, nodes: map[string]*nodeLiveness{}, outages: outages{}}
+}
 
 // startTerm discards all recorded heartbeats when this node becomes the leader.
 func (l *liveness) startTerm(now time.Time) {
@@ -45,6 +48,7 @@ func (l *liveness) startTerm(now time.Time) {
 	defer l.mu.Unlock()
 	l.leaderSince = now
 	clear(l.nodes)
+	clear(l.outages)
 }
 
 // recordHeartbeat records a heartbeat. It returns ErrTwin if another process with the same node
@@ -69,6 +73,7 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	n.lastHeartbeat, n.leaving, n.cannotVote, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
 	if h.Reports != nil {
 		n.reports, n.sources, n.self, n.reported = h.Reports, h.Sources, h.Self, now
+		l.outages.record(h.Reports, now)
 	}
 	return nil
 }
@@ -163,6 +168,12 @@ func (l *liveness) sourceReport(id, connector string, now time.Time) *SourceRepo
 		return n.sources[connector]
 	}
 	return nil
+}
+
+func (l *liveness) findOutage(connector string) outage {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.outages[connector]
 }
 
 // nodeReports includes the nodes that are down, because their last problem may be the cause.

@@ -125,6 +125,9 @@ func (p *placer) stalledNodes(name string, at offsets.Placement, r Report, now t
 	if r.Generation != at.Generation {
 		return p.stalls.nodesToAvoid(name)
 	}
+	if r.Phase == phaseStarting && r.Error == "" { // a slow start is not a recovery
+		p.stalls.restartTimeout(name, now)
+	}
 	return p.stalls.observe(name, at.Node, r.isHealthy(), now, p.node.cfg.Timing.Stable)
 }
 

@@ -41,6 +41,13 @@ func (o stalls) observe(connector, node string, healthy bool, now time.Time, tim
 	return s.tried
 }
 
+// restartTimeout discards the time that a connector has spent in its current health.
+func (o stalls) restartTimeout(connector string, now time.Time) {
+	if s, known := o[connector]; known {
+		s.since = now
+	}
+}
+
 // nodesToAvoid returns the nodes on which a connector has kept failing. Unlike observe, it
 // changes nothing.
 func (o stalls) nodesToAvoid(connector string) map[string]bool {
@@ -54,5 +61,9 @@ func (o stalls) nodesToAvoid(connector string) map[string]bool {
 // counts as healthy here, because it would fail on any other node too.
 func (r Report) isHealthy() bool { return r.Error == "" || r.Phase == phaseFailed }
 
-// phaseFailed is the phase of a connector that stopped with a permanent error.
-const phaseFailed = "failed"
+// The phases of a connector that the leader distinguishes.
+const (
+	phaseStarting = "starting"
+	phaseRunning  = "running"
+	phaseFailed   = "failed" // stopped with a permanent error
+)

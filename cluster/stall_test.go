@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"cdcd/offsets"
 )
 
 // TestStalls_OnceOnEachNode follows a connector through what its nodes say: a
@@ -43,5 +45,20 @@ func TestReport_GetsOn(t *testing.T) {
 		if r.isHealthy() != want {
 			t.Errorf("%+v: %v", r, !want)
 		}
+	}
+}
+
+func TestStalls_SlowStartIsNoRecovery(t *testing.T) {
+	p, now := newPlacer(&Node{cfg: Config{Timing: Timing{Stable: time.Second}}}), time.Now()
+	avoidsFirst := func(node string, r Report) bool {
+		p.stalledNodes("shop", offsets.Placement{Node: node}, r, now)
+		now = now.Add(time.Minute)
+		return p.stalledNodes("shop", offsets.Placement{Node: node}, r, now)["a"]
+	}
+	if !avoidsFirst("a", Report{Phase: phaseRunning, Error: "timeout"}) || !avoidsFirst("b", Report{Phase: phaseStarting}) {
+		t.Error("the connector may return to the node on which it stalled")
+	}
+	if avoidsFirst("b", Report{Phase: phaseRunning}) {
+		t.Error("the node is avoided after the connector has recovered")
 	}
 }

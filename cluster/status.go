@@ -152,6 +152,8 @@ type ConnectorView struct {
 	FromArchive bool `json:"fromArchive,omitempty"`
 	// Run is nil if the node or the leader runs an earlier release.
 	Run *status.RunReport `json:"run,omitempty"`
+	// Outage is set while a connector that was moved because of an error has not run again.
+	Outage *status.Outage `json:"outage,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
@@ -229,6 +231,7 @@ func (n *Node) localView(l *liveness, now time.Time) View {
 				c := buildConnectorView(s, name, r)
 				if l != nil {
 					c.Source = l.sourceReport(cmp.Or(c.Node, n.cfg.NodeID), name, now)
+					c.Outage = l.findOutage(name).describe(c, now)
 				}
 				v.Connectors[name] = c
 			}

@@ -180,3 +180,12 @@ func TestBoard_BoundsCopiedErrors(t *testing.T) {
 	copied := b.Histories()["0"].Errors
 	expect(t, "20 2 999", len(h.Errors), len(copied), copied[0].Time.Unix())
 }
+
+func TestBoard_PausedWithArchiveError(t *testing.T) {
+	c := healthyEntry()
+	pause(&c)
+	c.Source.Archive.Error = "denied"
+	_, b := newFake(viewOf(c))
+	d, _ := b.Detail(t.Context(), "shop")
+	expect(t, "0 archive: denied", figure(d.RowsPerSecond), d.Errors[0].Message)
+}

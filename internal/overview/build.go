@@ -123,6 +123,9 @@ func observe(v cluster.View, name string) observation {
 		return m.Live && !m.Drained && !valueOrZero(v.NodeReports[m.ID]).Cordoned
 	})
 	o.run, o.source = valueOrZero(o.Run), valueOrZero(o.Source)
+	if o.Outage != nil && (o.state == stateStarting || o.Error != "") {
+		o.addOutage(*o.Outage)
+	}
 	switch {
 	case o.state != stateRunning && o.state != stateStarting:
 	case o.Error != "" && !o.run.Planned:
@@ -133,6 +136,14 @@ func observe(v cluster.View, name string) observation {
 		o.state = stateSnapshot
 	}
 	return o
+}
+
+// addOutage keeps a connector failing while it starts on another node.
+func (o *observation) addOutage(outage status.Outage) {
+	o.CommitLagSeconds = max(o.CommitLagSeconds, outage.CommitLagSeconds)
+	if outage.Error != "" {
+		o.Error, o.run.FailedLink, o.run.Planned = outage.Error, outage.FailedLink, false
+	}
 }
 
 func valueOrZero[T any](p *T) (value T) {
@@ -163,6 +174,8 @@ func (o observation) summarize() status.Summary {
 	}
 	if o.Run != nil {
 		s.RowsPerSecond = &o.Run.RowsPerSecond
+	} else if o.Target != stateRunning {
+		s.RowsPerSecond = new(0.0)
 	}
 	if o.state == stateSnapshot && o.run.Snapshot.Percent >= 0 {
 		s.SnapshotPercent = &o.run.Snapshot.Percent
@@ -174,10 +187,10 @@ func (o observation) summarize() status.Summary {
 // age of the oldest uncommitted change. If no changes arrive, unread ones may have any age, so the
 // lag is unknown unless a change is uncommitted.
 func (o observation) lag() *float64 {
-	isReading := o.isWorking() && !o.run.Blocking && o.LagSeconds >= 0 && o.source.Replication != "stopped"
-	// While the server writes only to other tables, the age of the last captured event stays as it was.
-	isOutdated := o.Run != nil && o.run.RowsPerSecond == 0 && o.LagSeconds > status.SampleInterval.Seconds()
-	if (!isReading || isOutdated) && o.CommitLagSeconds <= 0 {
+	isReading := o.isWorking() && o.LagSeconds >= 0 && o.source.Replication != "stopped"
+	// A snapshot's rows are committed quickly, although the target still lacks most of the others.
+	isIncomplete := o.run.Blocking && o.CommitLagSeconds <= maxLag.Seconds()
+	if isIncomplete || !isReading && o.CommitLagSeconds <= 0 {
 		return nil
 	}
 	return new(max(o.LagSeconds, o.CommitLagSeconds, valueOrZero(o.source.ReplicaLagSeconds)))

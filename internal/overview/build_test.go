@@ -66,12 +66,13 @@ func TestBuild_Health(t *testing.T) {
 		"planned stall":   {"unknown starting ? huuuh", func(c *entry) { c.Error, c.Run.Planned = "sink: x", true }},
 		"hung target":     {"warning running 70 hhhwh", func(c *entry) { c.CommitLagSeconds, c.Run.RowsPerSecond = 70, 0 }},
 		"catching up":     {"warning running 70 hhhhh", func(c *entry) { c.CommitLagSeconds = 70 }},
+		"moved":           {"failing retrying 30 huufh", func(c *entry) { c.Phase, c.Outage = "", &status.Outage{Error: "sink: x", CommitLagSeconds: 30} }},
 		"starting":        {"unknown starting ? huuuh", func(c *entry) { c.Phase = "" }},
 		"unassigned":      {"warning unassigned ? huuuh", func(c *entry) { c.Node = "" }},
 		"unlogged":        {"failing running 1 hfhhh", func(c *entry) { c.Run.Unlogged = "x" }},
 		"high lag":        {"warning running 61 hhhhh", func(c *entry) { c.Source.ReplicaLagSeconds = new(61.0) }},
-		"outdated lag":    {"healthy running ? hhhhh", func(c *entry) { c.LagSeconds, c.Run.RowsPerSecond = 500, 0 }},
-		"snapshot":        {"healthy snapshot ? hhhhh", func(c *entry) { c.Run.Snapshot, c.Run.Blocking = &status.Progress{}, true }},
+		"backlog":         {"warning running 500 hhhhh", func(c *entry) { c.LagSeconds, c.Run.RowsPerSecond = 500, 0 }},
+		"snapshot":        {"healthy snapshot ? hhhhh", func(c *entry) { c.Run.Snapshot, c.Run.Blocking, c.CommitLagSeconds = &status.Progress{}, true, 4 }},
 		"full archive":    {"warning running 1 hhhhf", func(c *entry) { c.Source.Archive.State = "full" }},
 		"dead owner":      {"warning unknown ? uuuu", func(c *entry) { c.Node = "n3" }},
 		"old report":      {"warning unknown ? uuuu", func(c *entry) { c.ReportAge = 16 }},
@@ -122,8 +123,10 @@ func TestContracts_States(t *testing.T) {
 	list := func(s *event.Signals) []status.Contract { return observe(viewOf(c), "shop").listContracts(d, s) }
 	expect(t, "[{v1 shop.orders healthy publishing}]", list(nil))
 	expect(t, "backfilling warning", list(running)[0].Text, list(&event.Signals{Backfill: []event.Backfill{b}})[0].Health)
-	c.Phase = "failed"
-	expect(t, "failing", list(nil)[0].Health)
+	c.Phase, c.Error = "failed", "contract v10: other"
+	expect(t, "failing the connector is failing", list(nil)[0].Health, list(nil)[0].Text)
+	c.Error += "\ncontract v1, field id: missing\ncontract v2: other"
+	expect(t, "field id: missing", list(nil)[0].Text)
 	pause(&c)
 	expect(t, "[{v1 shop.orders inactive paused; the backfill is incomplete}]", list(running))
 }

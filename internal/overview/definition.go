@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -60,7 +61,7 @@ func (o observation) listContracts(d Definition, signals *event.Signals) (all []
 		for _, source := range c.Sources {
 			matches := func(b event.Backfill) bool { return b.Contract == c.Topic && source.Matches(b.Table) }
 			entry := status.Contract{Topic: c.Topic, Table: joinTables(source)}
-			entry.Health, entry.Text = o.describeContract(health)
+			entry.Health, entry.Text = o.describeContract(c.Topic, health)
 			if slices.ContainsFunc(backfills, matches) {
 				entry = withBackfill(entry, slices.ContainsFunc(queues.Backfill, matches), queues.Paused)
 			}
@@ -78,12 +79,24 @@ func joinTables(source *contract.Source) string {
 	return strings.Join(names, " or ")
 }
 
-func (o observation) describeContract(connector status.Health) (status.Health, string) {
+// findViolation returns the part of an error that concerns a contract, or "".
+func findViolation(message, topic string) string {
+	for line := range strings.Lines(message) {
+		for _, separator := range []string{": ", ", "} {
+			if _, violation, found := strings.Cut(line, "contract "+topic+separator); found {
+				return clip(strings.TrimSpace(violation))
+			}
+		}
+	}
+	return ""
+}
+
+func (o observation) describeContract(topic string, connector status.Health) (status.Health, string) {
 	switch {
 	case o.Target != stateRunning:
 		return status.Inactive, o.Target
 	case connector == status.Failing:
-		return status.Failing, "the connector is failing"
+		return status.Failing, cmp.Or(findViolation(o.Error, topic), "the connector is failing")
 	case !o.isWorking():
 		return status.Unknown, o.state
 	case o.run.Blocking:

@@ -17,6 +17,8 @@ const (
 	maxArchiveLag = 5 * time.Minute
 )
 
+const archiveErrorPrefix = "archive: "
+
 // finding is a problem of a connector.
 type finding struct {
 	link   string        // "" if the problem belongs to no known link
@@ -118,7 +120,7 @@ func archiveFindings(a *cluster.ArchiveReport) []finding {
 		f.isLoss = true
 		f.text = "neither the archive nor the server has a part of the binlog that the connector needs; " + cmp.Or(a.Error, "cdcd archive ls shows the gaps")
 	case a.Error != "", a.State == stateFailed, a.State == stateRetrying, a.State == "full":
-		f.text = "archive: " + cmp.Or(a.Error, a.State)
+		f.text = archiveErrorPrefix + cmp.Or(a.Error, a.State)
 	case a.LagSeconds > maxArchiveLag.Seconds():
 		f.health, f.text = status.Warning, "the archive is "+humanize.Duration(a.LagSeconds)+" behind the database"
 	default:

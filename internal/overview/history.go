@@ -149,11 +149,12 @@ func (h *History) clone(errorBytes int) History {
 	return History{End: h.End, Points: slices.Clone(h.Points), Errors: h.Errors[:n]}
 }
 
-// noteFailure records the problem of a failing connector. A problem that persists counts once.
+// noteFailure records the problem of a failing connector or archive. One that persists counts once.
 func (h *History) noteFailure(s status.Summary, now time.Time) {
 	previous := h.failure
 	// Every connector is briefly unassigned when it is created or resumed.
-	h.failure = textIf(s.Health == status.Failing && s.State != stateUnassigned, clip(s.Problem))
+	isFailing := s.Health == status.Failing && s.State != stateUnassigned
+	h.failure = textIf(isFailing || strings.HasPrefix(s.Problem, archiveErrorPrefix), clip(s.Problem))
 	if h.failure == "" || h.failure == previous {
 		return
 	}

@@ -22,6 +22,14 @@ type RunReport struct {
 	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
 }
 
+// Outage is what the leader remembers of a connector that has not run since an error, and that its
+// current node does not report.
+type Outage struct {
+	Error            string  `json:"error,omitempty"`
+	FailedLink       string  `json:"failedLink,omitempty"`
+	CommitLagSeconds float64 `json:"commitLagSeconds,omitempty"`
+}
+
 // RowCounter counts the rows of a connector since it was assigned to a node.
 type RowCounter struct {
 	ID     int64  `json:"id"` // changes whenever counting restarts

@@ -1,0 +1,38 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"cdcd/internal/status"
+)
+
+func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
+	all, now := outages{}, time.Now()
+	for i, step := range []struct {
+		report Report
+		want   string
+	}{
+		{Report{Generation: 1, Phase: "running", Error: "timeout", CommitLagSeconds: 17, N: 5}, "<nil>"},
+		{Report{Generation: 2, Phase: "starting"}, "&{timeout Target 18}"},
+		{Report{Generation: 2, Phase: "starting", Error: "refused", N: 5}, "&{  19}"},
+		{Report{Generation: 3, Phase: "starting", N: 6}, "&{refused Target 0}"},
+		{Report{Generation: 3, Phase: "running"}, "<nil>"},
+		{Report{Generation: 4, Phase: "starting"}, "<nil>"},
+		{Report{Generation: 4, Phase: "starting", Error: "denied"}, "<nil>"},
+		{Report{Generation: 4, Phase: "starting", Revision: 2}, "<nil>"},
+		{Report{Generation: 4, Phase: "starting", Revision: 2, Error: "denied"}, "<nil>"},
+	} {
+		r := step.report
+		r.Run, now = &status.RunReport{FailedLink: status.TargetLink}, now.Add(time.Second)
+		all.record(map[string]Report{"shop": r}, now)
+		c := ConnectorView{Target: "running", Revision: r.Revision, Error: r.Error, CommitLagSeconds: r.CommitLagSeconds}
+		if got := fmt.Sprint(all["shop"].describe(c, now)); got != step.want {
+			t.Errorf("step %d: got %s, want %s", i, got, step.want)
+		}
+	}
+	if all.record(nil, now.Add(time.Minute)); len(all) > 0 {
+		t.Error("the outage of a deleted connector is kept")
+	}
+}
