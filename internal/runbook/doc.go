@@ -2,6 +2,7 @@
 // error in its tables.
 //
 // A table whose first column is headed "message" quotes fragments of messages in that column, with
-// … for a variable part. Its second column contains the remedy. A fragment that ends in ": …"
-// matches only the start of a message, and only if no other fragment matches.
+// … for a variable part. Its second column contains the remedy. A fragment starts with a whole
+// word. If it ends in ": …", it matches only the start of a message, and only if no other fragment
+// matches. The page shows a remedy alone, so it must not depend on the text around its table.
 package runbook

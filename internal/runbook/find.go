@@ -50,14 +50,18 @@ func (p *pattern) matches(message string) bool {
 	if p.priority == prefix {
 		return strings.HasPrefix(message, p.parts[0])
 	}
-	for message != "" {
-		_, rest, found := strings.Cut(message, p.parts[0])
-		if !found || containsInClause(rest, p.parts[1:]) {
-			return found
+	for i := 0; ; i++ {
+		skipped := strings.Index(message[i:], p.parts[0])
+		if skipped < 0 {
+			return false
 		}
-		_, message, _ = strings.Cut(rest, ": ")
+		i += skipped
+		// After a period or a quote, the text is a name, such as that of a table.
+		startsWord := i == 0 || strings.IndexByte(" \t\n(", message[i-1]) >= 0
+		if startsWord && containsInClause(message[i+len(p.parts[0]):], p.parts[1:]) {
+			return true
+		}
 	}
-	return false
 }
 
 // containsInClause reports whether text contains the parts in order. The text before a part must

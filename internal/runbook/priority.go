@@ -28,7 +28,7 @@ func fragmentPriorities() map[string]priority {
 	}
 	set(generic,
 		"binlog …:…", "corrupt", "timed out after", "no space left", "invalid command", "exceeds the limit", "exceeds the size limit",
-		"required field", "has an exponent", "time zone name", "the string does not match", "exceeded the time limit",
+		"has an exponent", "time zone name", "the string does not match", "exceeded the time limit",
 		"exceeded the memory limit", "rows may take", "missing GTIDs", "connector property", "the topic does not exist",
 		"binlog_row_image is", "binlog_row_metadata is", "gtid_mode is", "HTTP request failed", "did not respond in time",
 		"refused a connection", "not in UTF-8", "cannot accept connections")
@@ -36,11 +36,12 @@ func fragmentPriorities() map[string]priority {
 		"kafka request failed", "binlog position cannot be read from", "cannot reconnect to the binlog", "binlog connection lost",
 		"the binlog is not being archived", "cannot reload the configuration", "the server cannot send its binlog",
 		"for transactional id …:", "no longer has this part of its binlog", "connect to … as …:", "open binlog of",
-		"connector file … was rejected")
+		"connector file … was rejected", "lost in the middle of a transaction")
 	set(overriding,
 		"no server in database.hostname is a candidate", "leaving the server", "and the archive cannot be read",
 		"cannot read the purged binlog from the archive", "too many consecutive dead letters", "internal error: panic",
-		"waiting for the store of large values", "cannot check replication", "replication is not running on")
+		"waiting for the store of large values", "cannot check replication", "replication is not running on",
+		"neither the archive nor the server has a part of the binlog that the connector needs")
 	return priorities
 }
 

@@ -59,6 +59,16 @@ func TestPriorities_NameExistingFragments(t *testing.T) {
 	}
 }
 
+// The page shows a remedy without its section, so the remedy must link to the consequences.
+func TestRemedy_LinksToOffsetReset(t *testing.T) {
+	resets := regexp.MustCompile(`(?i)reset (--to|to |the offsets to)|skip the transaction`)
+	for _, row := range Load().Rows() {
+		if resets.MatchString(row.Text) && !strings.Contains(row.HTML, "#resetting-offsets") {
+			t.Errorf("no link to the instructions: %s", row.Text)
+		}
+	}
+}
+
 func TestRemedy_Markup(t *testing.T) {
 	got, _ := Load().Find("not authorized to describe <b>")
 	want := Remedy{
