@@ -30,7 +30,7 @@ const (
 	detail             // an unexported error of a decoding package
 	named              // a named error
 	logged
-	found // a finding of the startup checks
+	found // a finding of the startup checks or the periodic check
 )
 
 // needsEntry reports whether the message must be in the runbook.
@@ -63,7 +63,8 @@ type source struct {
 	syntax *ast.File
 }
 
-// readSources returns the files of the daemon, without tests and client libraries.
+// readSources returns the files of the daemon, without tests, client libraries and the packages
+// that only quote messages.
 func readSources(t *testing.T) (all []source) {
 	t.Helper()
 	root := os.DirFS("../../..")
@@ -71,7 +72,7 @@ func readSources(t *testing.T) (all []source) {
 		switch {
 		case err != nil:
 			return err
-		case path.Dir(name) == "internal" && slices.Contains([]string{"testenv", "oracle", "suite", "lint", "tools"}, d.Name()):
+		case path.Dir(name) == "internal" && slices.Contains([]string{"testenv", "oracle", "suite", "lint", "tools", "runbook", "humanize"}, d.Name()):
 			return fs.SkipDir
 		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
@@ -193,7 +194,7 @@ func (r *reader) visit(n ast.Node) bool {
 			r.add(logged, n.Args[0])
 		case name == "Log" && len(n.Args) > 1:
 			r.add(logged, n.Args[1])
-		case r.checks && (name == "fatal" || name == "warn"):
+		case r.checks && (name == "fatal" || name == "warn" || name == "addProblem"):
 			r.add(found, n.Args[1])
 		}
 	case *ast.CompositeLit:
