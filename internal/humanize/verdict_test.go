@@ -24,7 +24,7 @@ func TestVerdict(t *testing.T) {
 	f("inactive: 1 connector is paused or stopped", status.Inactive)
 	f("unknown: 1 connector is in an unknown state", status.Unknown, status.Healthy)
 	f("failing: 2 connectors are failing, 1 connector needs attention", status.Failing, status.Failing, status.Warning)
-	o.Stale = "no leader"
+	o.Stale = "the node is not responding"
 	f("unknown: The current state is unknown", status.Healthy)
 	o.Nodes = []status.Node{{State: "down", Health: status.Failing}, {State: "leader", Health: status.Warning}}
 	f("failing: 1 node is down, 1 node needs attention", status.Healthy)
