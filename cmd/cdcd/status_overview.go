@@ -18,6 +18,7 @@ import (
 // Limits of the overview.
 const (
 	maxProblemLines = 3  // for the problems of nodes
+	minSectionLines = 4  // a blank line, a title, a row and an ellipsis
 	maxNodeWidth    = 12 // in terminal columns
 )
 
@@ -36,12 +37,14 @@ func (p polledStatus) render(now time.Time, columns, height int) []string {
 		}
 	}
 	lines = append(lines, connectorTable(o.Connectors, columns, min(room, max(urgent, room/2, room-len(snapshots))))...)
-	if height-1-len(lines) >= min(len(snapshots), 4) { // a blank line, a title, a table and an ellipsis
+	if height-1-len(lines) >= min(len(snapshots), minSectionLines) {
 		lines = append(lines, snapshots...)
 	}
-	for _, section := range p.status.detailSections(columns) {
-		if len(section) > 0 && len(lines)+1+len(section) < height {
-			lines = append(append(lines, ""), section...)
+	if height-1-len(lines) >= minSectionLines {
+		for _, section := range p.status.detailSections(columns) {
+			if len(section) > 0 {
+				lines = append(append(lines, ""), section...)
+			}
 		}
 	}
 	return fitToScreen(lines, columns, height)
@@ -223,7 +226,8 @@ func (s nodeStatus) runningSnapshots(columns int) (lines []string) {
 	return append([]string{""}, lines...)
 }
 
-// detailSections returns the parts of cdcd status that the overview lacks. Some may be empty.
+// detailSections returns the parts of cdcd status that the overview lacks, the most important
+// first. Some may be empty.
 func (s nodeStatus) detailSections(columns int) [][]string {
 	var finished []string
 	names := slices.Sorted(maps.Keys(s.Cluster.Connectors))
@@ -241,7 +245,7 @@ func (s nodeStatus) detailSections(columns int) [][]string {
 			}
 		}
 	})
-	return [][]string{finished, positions, tableLines(s.printSources), tableLines(s.printArchives)}
+	return [][]string{tableLines(s.printArchives), tableLines(s.printSources), positions, finished}
 }
 
 func tableLines(printTable func(*tabwriter.Writer)) []string {

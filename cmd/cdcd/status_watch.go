@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -50,16 +52,14 @@ func watchStatus(ctx context.Context, terminal screen, node nodeClient, first no
 	defer cancel()
 	updates, initial := make(chan polledStatus), polledStatus{status: first, received: time.Now()}
 	poller.Go(func() { pollStatus(ctx, node, initial, updates) })
-	f, last := &footer{screen: terminal}, initial
-	columns, height := terminal.Size()
-	for ctx.Err() == nil {
-		if c, h := terminal.Size(); c != columns || h != height {
-			columns, height = c, h
-			if err := f.clearScreen(); err != nil {
-				return err
-			}
-		}
-		if err := f.draw(last.render(time.Now(), columns, height)); err != nil {
+	// Move the terminal's earlier content to its scrollback, so that it is not overwritten.
+	_, height := terminal.Size()
+	if _, err := io.WriteString(terminal, strings.Repeat("\n", height-1)); err != nil {
+		return err
+	}
+	for last := initial; ctx.Err() == nil; {
+		columns, height := terminal.Size()
+		if err := drawScreen(terminal, last.render(time.Now(), columns, height)); err != nil {
 			return err
 		}
 		select {
@@ -69,6 +69,21 @@ func watchStatus(ctx context.Context, terminal screen, node nodeClient, first no
 		}
 	}
 	return nil
+}
+
+// Control sequences of ECMA-48.
+const (
+	cursorHome       = "\x1b[H"
+	eraseToLineEnd   = "\x1b[K"
+	eraseToScreenEnd = "\x1b[J"
+)
+
+// drawScreen overwrites the whole screen. A [footer] would leave outdated lines behind if a key
+// press or a resize moved the cursor.
+func drawScreen(terminal io.Writer, lines []string) error {
+	const newline = eraseToLineEnd + "\n"
+	_, err := io.WriteString(terminal, cursorHome+strings.Join(lines, newline)+newline+eraseToScreenEnd)
+	return err
 }
 
 // pollStatus sends an update after each request, until ctx is done.

@@ -87,6 +87,25 @@ func TestWatch_SnapshotsDisplaceOnlyHealthyConnectors(t *testing.T) {
 	}
 }
 
+func TestWatch_ArchivesPrecedeOtherDetails(t *testing.T) {
+	s := oldStatus(8)
+	for name, c := range s.Cluster.Connectors {
+		c.Position, c.Source = "b.01:4", &cluster.SourceReport{Archive: &cluster.ArchiveReport{State: "archiving"}}
+		s.Cluster.Connectors[name] = c
+	}
+	if got := renderScreen(t, s, 80, 24); !strings.Contains(got, "archiving") || !strings.HasSuffix(got, "enlarge the terminal") {
+		t.Errorf("want the archives and a count of omitted lines:\n%s", got)
+	}
+}
+
+func TestWatch_WithoutLeader(t *testing.T) {
+	s := oldStatus(2)
+	s.Cluster.Stale = true
+	if got := renderScreen(t, s, 80, 24); !strings.Contains(got, "all connectors may have stopped\n") {
+		t.Errorf("the verdict omits the consequence:\n%s", got)
+	}
+}
+
 // hangingNode responds only when it receives a body.
 type hangingNode chan string
 
@@ -109,8 +128,12 @@ func TestWatch_RedrawsWhileTheNodeHangs(t *testing.T) {
 			ended <- watchStatus(ctx, p, nodeClient{url: "http://127.0.0.1", client: &http.Client{Transport: node}}, oldStatus(2))
 		}()
 		p.shows(t, "All 2 connectors are healthy")
+		_, _ = io.WriteString(p, "\n") // the echo of the Enter key
 		p.shows(t, "STALE: updated 5s ago: the node is not responding\nThe current state is unknown")
 		p.shows(t, "STALE: updated 20s ago: context deadline exceeded")
+		if got := p.seen(); !strings.HasPrefix(got, "STALE") {
+			t.Errorf("an outdated verdict remains:\n%s", got)
+		}
 
 		p.mu.Lock()
 		p.columns, p.lines = 40, append([]string{"a rewrapped line"}, p.lines...)

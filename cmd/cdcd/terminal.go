@@ -70,17 +70,6 @@ func (f *footer) draw(lines []string) error {
 	return f.redrawLocked(nil, lines)
 }
 
-// clearScreen erases the screen. After a resize, the footer cannot be erased by its number of
-// lines, because the terminal may have rewrapped them.
-func (f *footer) clearScreen() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.lines = nil
-	return f.redrawLocked([]byte(eraseScreen), nil)
-}
-
-const eraseScreen = "\x1b[H\x1b[J" // ECMA-48: cursor home (CUP), then erase to the end of the screen (ED)
-
 // redrawLocked erases the footer, prints any text that goes above it, and prints the new footer
 // lines. It uses a single write to avoid flicker.
 func (f *footer) redrawLocked(above []byte, lines []string) error {

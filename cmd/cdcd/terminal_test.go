@@ -37,14 +37,17 @@ func (p *paper) Size() (columns, lines int) {
 
 var up = regexp.MustCompile(`^\r\x1b\[(\d+)A\x1b\[J`)
 
-// Write knows line ends, and the sequence with which a footer goes back.
+// Write interprets newlines and the control sequences of footer and drawScreen.
 func (p *paper) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.broken != nil {
 		return 0, p.broken
 	}
-	text, erased := strings.CutPrefix(string(b), eraseScreen)
+	text, erased := strings.CutPrefix(string(b), cursorHome)
+	if erased {
+		text = strings.NewReplacer(eraseToLineEnd, "", eraseToScreenEnd, "").Replace(text)
+	}
 	if erased || len(p.lines) == 0 {
 		p.lines = []string{""}
 	}
