@@ -35,7 +35,7 @@ type stall struct {
 func (r *Recorder) RecordError(err error, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.addErrorLocked(shorten(err.Error(), maxErrorBytes), 1, now)
+	r.addErrorLocked(status.Shorten(err.Error(), maxErrorBytes), 1, now)
 }
 
 // SetStall sets the error that stalls one side, or nil if it has recovered. A stall counts as one
@@ -52,7 +52,7 @@ func (r *Recorder) SetStall(side Side, err error, now time.Time) {
 	if s.message == "" {
 		s.since = now
 	}
-	message := shorten([...]string{Source: "source: ", Sink: "sink: "}[side]+err.Error(), maxErrorBytes)
+	message := status.Shorten([...]string{Source: "source: ", Sink: "sink: "}[side]+err.Error(), maxErrorBytes)
 	s.message, s.counted = message, s.counted && isSameError(s.message, message)
 }
 

@@ -2,7 +2,6 @@ package activity
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -36,15 +35,4 @@ func (r *Recorder) Activity(now time.Time) status.Activity {
 // prepend inserts item at the front of list, and drops the last item if the list is full.
 func prepend[T any](list []T, item T, limit int) []T {
 	return slices.Insert(list[:min(len(list), limit-1)], 0, item)
-}
-
-// shorten limits s to the given number of bytes. It removes the middle, because an error ends with
-// its cause and fix.
-func shorten(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	const gap = " … "
-	half := (limit - len(gap)) / 2
-	return strings.ToValidUTF8(s[:half]+gap+s[len(s)-half:], "")
 }

@@ -45,7 +45,7 @@ func (w *SchemaWatcher) RecordDDL(d *event.DDL) {
 	for _, ch := range d.Changes {
 		if id, text := w.describeChange(ch); text != "" && w.capture(id) {
 			w.recorder.addSchemaChange(status.SchemaChange{
-				Time: time.UnixMicro(d.Meta.Micros), Table: TableLabel(id), Change: shorten(text, maxChangeBytes), Position: position,
+				Time: time.UnixMicro(d.Meta.Micros), Table: TableLabel(id), Change: status.Shorten(text, maxChangeBytes), Position: position,
 			})
 		}
 	}
