@@ -109,7 +109,7 @@ func (b *Board) read(ctx context.Context) *reading {
 	return r
 }
 
-// addLastKnownLocked adds the last known figures and problems to a stale overview.
+// addLastKnownLocked adds the last known problems and deadlines to a stale overview.
 func (b *Board) addLastKnownLocked(o *status.Overview) {
 	if b.lastKnown.Time.IsZero() {
 		return
@@ -126,6 +126,7 @@ func (b *Board) addLastKnownLocked(o *status.Overview) {
 		if last.Health == status.Healthy {
 			last.Health, last.State = status.Unknown, stateUnknown
 		}
+		last.LagSeconds, last.RowsPerSecond = s.LagSeconds, s.RowsPerSecond // delivery may have stopped
 		if left := last.SecondsUntilLoss; left != nil {
 			last.SecondsUntilLoss = new(max(0, *left-o.Time.Sub(b.lastKnown.Time).Seconds()))
 		}

@@ -99,7 +99,7 @@ func TestBoard_KeepsLastKnownData(t *testing.T) {
 		o := b.Overview(t.Context())
 		expect(t, "true 1m0s unknown denied", o.Stale != "", time.Since(o.Time), o.Nodes[0].Health, o.Connectors[0].Problem)
 		s := o.Connectors[1]
-		expect(t, "unknown 1 840", s.Health, figure(s.LagSeconds), figure(s.SecondsUntilLoss))
+		expect(t, "unknown ? 840", s.Health, figure(s.LagSeconds), figure(s.SecondsUntilLoss))
 	})
 }
 

@@ -77,6 +77,8 @@ func TestBuild_Health(t *testing.T) {
 		"dead owner":      {"warning unknown ? uuuu", func(c *entry) { c.Node = "n3" }},
 		"old report":      {"warning unknown ? uuuu", func(c *entry) { c.ReportAge = 16 }},
 		"paused":          {"inactive paused ? hiiih", pause},
+		"never ran":       {"inactive paused ? uiiih", func(c *entry) { pause(c); warn(c, status.ReplicaLink, status.Unknown) }},
+		"unchecked":       {"warning paused ? uiiih", func(c *entry) { pause(c); c.Position = "x"; warn(c, status.ReplicaLink, status.Unknown) }},
 		"near purge":      {"warning paused ? hwiih", func(c *entry) { pause(c); warn(c, status.BinlogLink, status.Warning) }},
 		"purged":          {"failing paused ? hfiih", func(c *entry) { pause(c); warn(c, status.BinlogLink, status.Failing) }},
 		"archive gap":     {"failing paused ? hiiif", func(c *entry) { pause(c); c.Source.Archive.PositionLost = true }},

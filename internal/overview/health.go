@@ -41,6 +41,9 @@ func (o observation) assessHealth() (health status.Health, problem string) {
 		health = status.Unknown
 	}
 	for _, f := range o.listFindings() {
+		if f.health == status.Unknown && o.Target != stateRunning && o.Position == "" {
+			continue // without a position, a failed server check cannot hide a loss
+		}
 		effect := status.Warning
 		if f.isLoss || f.health == status.Failing && !f.isBackground && o.Target == stateRunning {
 			effect = status.Failing
