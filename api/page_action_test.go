@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -14,6 +15,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
+	"cdcd/internal/status"
 	"cdcd/offsets"
 )
 
@@ -28,7 +30,7 @@ func TestAction_AppliedOnceAndAudited(t *testing.T) {
 	other := newBrowser(t, n).login(operatorToken)
 	f := func(action string, want offsets.Target) {
 		t.Helper()
-		location := b.submit("/ui/action", url.Values{"name": {name}, "action": {action}}.Encode())
+		location := b.submit("/ui/action?"+url.Values{"name": {name}, "action": {action}}.Encode(), "")
 		if !strings.Contains(b.get(location, 200), notice) || strings.Contains(other.get(location, 200), notice) {
 			t.Errorf("%s: the notice must appear only in the browser that sent the action", action)
 		}
@@ -43,7 +45,7 @@ func TestAction_AppliedOnceAndAudited(t *testing.T) {
 	if audited := n.logs.FilterField(zap.String("user", "shift")).FilterField(zap.String("connector", name)); n.restarts != 1 || audited.Len() != 4 {
 		t.Errorf("%d restarts, log %v", n.restarts, n.logs.All())
 	}
-	b.send(http.MethodPost, "/ui/action", "name=shop&action=topics/reset", 404)
+	b.send(http.MethodPost, "/ui/action?name=shop&action=topics/reset", "", 404)
 }
 
 func TestAction_SnapshotMatchesNamesLiterally(t *testing.T) {
@@ -89,6 +91,39 @@ func TestAction_FailureIsShown(t *testing.T) {
 	f(snapshotShop, "tables=typed_name", nil, 400, "typed_name")
 	f(snapshotShop, "tables="+strings.Repeat("shop.a%0A", 999)+"b", nil, 400, "Line 1000")
 	f(snapshotShop, "tables=shop.a&type=other", nil, 400, "INCREMENTAL or BLOCKING")
+	f(snapshotShop, "tables=shop.a", incremental.ErrNotStreaming, 409, "blocking snapshot is complete")
 	f(snapshotShop, "tables=shop.gone", unmatched, 400, "does not capture these tables: shop.gone")
 	f(snapshotShop, "tables=shop.a%0Ashop.gone", unmatched, 400, "only for the captured tables")
+	f(snapshotShop, "tables=shop.go%0Ashop.gone", unmatched, 400, ">shop.gone</textarea>")
+}
+
+func TestAction_FailureIsShownWithoutCookie(t *testing.T) {
+	n := newPageNode("key", pageRules())
+	n.err = connector.ErrUnavailable
+	b := newBrowser(t, n).login(operatorToken)
+	location := b.submit(pauseShop, "")
+	b.submit(pauseShop, "") // another tab replaces the cookie
+	if body := b.get(location, 200); !strings.Contains(body, "previous request failed") {
+		t.Error(body)
+	}
+}
+
+func TestAction_SnapshotDidNotStart(t *testing.T) {
+	n := newPageNode("key", pageRules())
+	b := newBrowser(t, n).login(operatorToken)
+	f := func(kind, message string, age time.Duration, failed bool) {
+		t.Helper()
+		n.detail.Errors = nil
+		location := b.submit(snapshotShop, "tables=shop.a&type="+kind)
+		b.get(location, 200) // caches the page
+		n.detail.Errors = []status.RecentError{{Time: time.Now().Add(-age), Message: message}}
+		if body := b.get(location, 200); strings.Contains(body, "did not start") != failed || strings.Contains(body, "was accepted") == failed {
+			t.Errorf("%s snapshot, error %q of age %v: want failed = %t", kind, message, age, failed)
+		}
+	}
+	const unsupported = "cannot start the requested incremental snapshot: no GTIDs"
+	f("incremental", unsupported, 0, true)
+	f("incremental", unsupported, time.Minute, false)
+	f("incremental", "connection refused", 0, false)
+	f("blocking", unsupported, 0, false)
 }

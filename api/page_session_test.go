@@ -19,7 +19,7 @@ func TestSession_LoginAndLogout(t *testing.T) {
 	const page = "/ui/connector?name=shop"
 	b := newBrowser(t, newPageNode("key", pageRules()))
 	form := b.send(http.MethodGet, page, "", 303).Header().Get("Location")
-	if next := b.submit(form, "token="+operatorToken); next != page {
+	if next := b.submit(form, "token=+"+operatorToken+"+"); next != page {
 		t.Errorf("redirected to %s", next)
 	}
 	if body := b.get(page, 200); !strings.Contains(body, "shift") || strings.Contains(body, operatorToken) {
@@ -29,7 +29,7 @@ func TestSession_LoginAndLogout(t *testing.T) {
 	b.send(http.MethodPut, "/connectors/shop/pause", "", 401)
 	b.submit("/ui/logout", "")
 	b.get(page, 303)
-	if next := b.submit("/ui/login", "token="+operatorToken+"&next="+url.QueryEscape("//other.example")); next != "/ui" {
+	if next := b.submit("/ui/login?next="+url.QueryEscape("//other.example"), "token="+operatorToken); next != "/ui" {
 		t.Errorf("redirected to %s", next)
 	}
 }
@@ -152,6 +152,20 @@ func TestPage_OtherOriginsChangeNothing(t *testing.T) {
 			if w.Header().Get("Set-Cookie") != "" || n.all["shop"].Target != offsets.Running {
 				t.Errorf("%s with %v had an effect", path, b.header)
 			}
+		}
+	}
+}
+
+// These pages do not log an invalid token, so they must not reveal a valid one.
+func TestPage_PublicPagesIgnoreTokens(t *testing.T) {
+	b := newBrowser(t, newPageNode("key", pageRules()))
+	for path, code := range map[string]int{"/ui/login": 200, "/ui/runbook": 200, "/ui/missing": 404} {
+		get := func(token string) string {
+			b.header = http.Header{"Authorization": {"Bearer " + token}}
+			return b.get(path, code)
+		}
+		if get(operatorToken) != get("wrong") {
+			t.Errorf("%s depends on the token", path)
 		}
 	}
 }

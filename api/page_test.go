@@ -152,6 +152,12 @@ func TestPage_AssetsAreCachedAndNeedNoLogin(t *testing.T) {
 	}
 }
 
+func TestPage_StaleNodeDoesNotReportDeletion(t *testing.T) {
+	n := newPageNode("key", access.Rules{})
+	n.overview.Stale = "no leader"
+	newBrowser(t, n).get("/ui/connector?name=new", 503)
+}
+
 // BenchmarkPage measures one refresh with 1,000 connectors. Fifty open pages send 25 per second.
 func BenchmarkPage(b *testing.B) {
 	n := newPageNode("key", pageRules())

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"time"
 
 	"cdcd/api/connect"
 	"cdcd/api/internal/web/view"
@@ -22,6 +23,9 @@ func (h *handler) serveConfirmation(w http.ResponseWriter, r *http.Request) {
 	switch action {
 	case view.Pause, view.Resume, view.Restart, view.Stop, view.Snapshot:
 		res := h.readResult(r)
+		if res.Error == "" && parameter(r, "result") != "" { // the cookie has expired or was replaced
+			res.Error = "The previous request failed, and its error is no longer available. Check the connector before you retry."
+		}
 		form := view.ActionForm{Name: name, Action: action, Tables: res.Tables, Type: res.Type, Error: res.Error}
 		writeHTML(w, cmp.Or(res.Status, http.StatusOK), h.view.Confirm(h.newPage(r), form))
 	default:
@@ -33,6 +37,7 @@ func (h *handler) serveConfirmation(w http.ResponseWriter, r *http.Request) {
 func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	name, action := parameter(r, "name"), view.Action(parameter(r, "action"))
 	tables, kind := r.PostForm.Get("tables"), r.PostForm.Get("type")
+	accepted := result{Done: action, Requested: time.Now(), Type: kind}
 	var problem *connect.Problem
 	switch action {
 	case view.Pause, view.Resume, view.Stop:
@@ -46,11 +51,11 @@ func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if problem == nil {
-		h.redirectWithResult(w, r, view.ConnectorURL(name), result{Done: action}, successLifetime)
+		h.redirectWithResult(w, r, view.ConnectorURL(name), accepted, successLifetime)
 		return
 	}
-	form := actionPath + "?" + url.Values{"name": {name}, "action": {string(action)}}.Encode()
-	h.redirectWithResult(w, r, form, result{Status: problem.Code, Error: problem.Message, Tables: tables, Type: kind}, failureLifetime)
+	failed := result{Status: problem.Code, Error: problem.Message, Tables: tables, Type: kind}
+	h.redirectWithResult(w, r, view.ActionURL(name, action), explainUnmatched(failed), failureLifetime)
 }
 
 // restart fails for a paused or stopped connector, which the REST API accepts but does not

@@ -36,14 +36,14 @@ type cachedPage struct {
 // pageState is the data whose changes must appear immediately.
 type pageState struct {
 	stale      string
-	done       view.Action
+	outcome    view.Outcome
 	nodes      []status.Node
 	connectors []status.Summary
 }
 
 // equal ignores figures such as the lag, which change all the time.
 func (s pageState) equal(other pageState) bool {
-	return s.stale == other.stale && s.done == other.done &&
+	return s.stale == other.stale && s.outcome == other.outcome &&
 		slices.EqualFunc(s.nodes, other.nodes, func(a, b status.Node) bool { return a.Health == b.Health && a.State == b.State }) &&
 		slices.EqualFunc(s.connectors, other.connectors, func(a, b status.Summary) bool {
 			return a.Name == b.Name && a.Health == b.Health && a.State == b.State && a.Target == b.Target

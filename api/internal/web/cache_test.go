@@ -38,7 +38,7 @@ func TestPageCache_LimitsRendering(t *testing.T) {
 func TestPageCache_ShowsNewStateImmediately(t *testing.T) {
 	for i, change := range []func(*pageState){
 		func(s *pageState) { s.stale = "no leader" },
-		func(s *pageState) { s.done = view.Pause },
+		func(s *pageState) { s.outcome.Action = view.Pause },
 		func(s *pageState) { s.nodes = []status.Node{{State: "down"}} },
 		func(s *pageState) { s.connectors = []status.Summary{{Health: status.Failing}} },
 		func(s *pageState) { s.connectors = []status.Summary{{Target: "paused"}} },

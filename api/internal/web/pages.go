@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"cmp"
 	"net/http"
 	"strconv"
 	"time"
@@ -25,13 +24,14 @@ func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
 		h.serveUnknownConnector(w, r)
 		return
 	}
-	page := h.newPage(r)
-	state := pageState{stale: detail.Stale, done: h.readResult(r).Done, connectors: []status.Summary{detail.Summary}}
-	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Connector(page, detail, state.done) }))
+	page, res := h.newPage(r), h.readResult(r)
+	outcome := view.Outcome{Action: res.Done, Error: findSnapshotError(res, detail.Errors)}
+	state := pageState{stale: detail.Stale, outcome: outcome, connectors: []status.Summary{detail.Summary}}
+	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Connector(page, detail, outcome) }))
 }
 
 func (h *handler) serveRunbook(w http.ResponseWriter, r *http.Request) {
-	writeHTML(w, http.StatusOK, h.view.Runbook(h.newPage(r)))
+	writeHTML(w, http.StatusOK, h.view.Runbook(h.newPublicPage(r)))
 }
 
 // serveAsset allows caching only if the URL names this node's version of the file. During an
@@ -56,19 +56,32 @@ func (h *handler) serveNotFound(w http.ResponseWriter, r *http.Request) {
 
 // serveUnknownConnector omits the name, so that a link cannot put its own text on the page.
 func (h *handler) serveUnknownConnector(w http.ResponseWriter, r *http.Request) {
+	if stale := h.Cluster.Overview(r.Context()).Stale; stale != "" {
+		h.writeFailure(w, r, view.Failure{Status: http.StatusServiceUnavailable, Message: "This node cannot look up the connector now: " + stale})
+		return
+	}
 	h.writeFailure(w, r, view.Failure{Status: http.StatusNotFound, Message: "This connector does not exist. It may have been deleted."})
 }
 
 func (h *handler) newPage(r *http.Request) view.Page {
-	loggedIn := h.sessionToken(r) != ""
 	return view.Page{
 		User: h.Guard.Name(r), CanOperate: h.Guard.Check(r, access.Operate) == nil,
-		CanLogin: h.hasTokens() && !loggedIn, CanLogout: loggedIn, URL: r.URL.RequestURI(),
+		CanLogin: h.hasTokens(), CanLogout: h.sessionToken(r) != "", URL: r.URL.RequestURI(),
 	}
 }
 
+// newPublicPage names the user only in a session. A page that needs no authentication does not
+// log an invalid Authorization header, so it must not reveal a valid one.
+func (h *handler) newPublicPage(r *http.Request) view.Page {
+	page := h.newPage(r)
+	if !page.CanLogout {
+		page.User = ""
+	}
+	return page
+}
+
 func (h *handler) writeFailure(w http.ResponseWriter, r *http.Request, f view.Failure) {
-	writeHTML(w, f.Status, h.view.Error(h.newPage(r), f))
+	writeHTML(w, f.Status, h.view.Error(h.newPublicPage(r), f))
 }
 
 func writeHTML(w http.ResponseWriter, code int, document []byte) {
@@ -85,8 +98,8 @@ func redirect(w http.ResponseWriter, r *http.Request, location string) {
 	http.Redirect(w, r, location, http.StatusSeeOther)
 }
 
-// parameter returns a value of the query or of the parsed form. It prefers the query, because
-// browsers rewrite line breaks in form fields.
+// parameter returns a value of the query. Forms use it instead of hidden fields, in which browsers
+// rewrite line breaks.
 func parameter(r *http.Request, name string) string {
-	return cmp.Or(r.URL.Query().Get(name), r.PostForm.Get(name))
+	return r.URL.Query().Get(name)
 }

@@ -23,10 +23,11 @@ const maxResultBytes = 2000
 // result is the outcome of an action. A cookie carries it across a redirect, so a reload does
 // not repeat the action, and a link cannot forge a message.
 type result struct {
-	Done   view.Action `json:"done,omitempty"`
-	Status int         `json:"status,omitempty"`
-	Error  string      `json:"error,omitempty"`
-	// Tables and Type refill the snapshot form.
+	Done      view.Action `json:"done,omitempty"`
+	Requested time.Time   `json:"requested,omitzero"`
+	Status    int         `json:"status,omitempty"`
+	Error     string      `json:"error,omitempty"`
+	// Tables and Type are the fields of the snapshot form.
 	Tables string `json:"tables,omitempty"`
 	Type   string `json:"type,omitempty"`
 }
@@ -35,7 +36,7 @@ type result struct {
 // truncates the error.
 func (res result) encode() []byte {
 	for {
-		text, _ := json.Marshal(res) // cannot fail for strings and integers
+		text, _ := json.Marshal(res) // cannot fail for these fields
 		switch {
 		case len(text) <= maxResultBytes:
 			return text

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"cdcd/api/access"
@@ -53,7 +54,7 @@ func (h *handler) require(role access.Role, next http.HandlerFunc) http.HandlerF
 		if r.Method == http.MethodPost || r.Header.Get("Authorization") != "" {
 			h.ReportRefusal(r, refusal)
 		}
-		redirect(w, r, loginPath+"?next="+url.QueryEscape(r.URL.RequestURI()))
+		redirect(w, r, view.LoginURL(r.URL.RequestURI()))
 	}
 }
 
@@ -72,15 +73,18 @@ func (h *handler) serveLoginForm(w http.ResponseWriter, r *http.Request) {
 		redirect(w, r, next)
 		return
 	}
-	writeHTML(w, http.StatusOK, h.view.Login(h.newPage(r), next, ""))
+	writeHTML(w, http.StatusOK, h.view.Login(h.newPublicPage(r), next, ""))
 }
 
 func (h *handler) serveLogin(w http.ResponseWriter, r *http.Request) {
 	token, next := r.PostForm.Get("token"), localURL(parameter(r, "next"))
+	if h.Guard.Name(withToken(r, token)) == "" {
+		token = strings.TrimSpace(token) // a pasted token often includes spaces
+	}
 	// With an empty token, the Guard would fall back to the client certificate.
 	if token == "" || h.Guard.Name(withToken(r, token)) == "" {
 		h.ReportRefusal(r, &access.Refusal{Code: http.StatusUnauthorized, Why: "login failed: invalid token"})
-		writeHTML(w, http.StatusUnauthorized, h.view.Login(h.newPage(r), next, "Invalid token. Enter http.token or a token from http.users."))
+		writeHTML(w, http.StatusUnauthorized, h.view.Login(h.newPublicPage(r), next, "Invalid token. Enter http.token or a token from http.users."))
 		return
 	}
 	h.session.write(w, r, token, nil, sessionLifetime)

@@ -5,12 +5,19 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"cdcd/api/connect"
+	"cdcd/api/internal/web/view"
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
+	"cdcd/internal/status"
 )
+
+// maxClockSkew is how far the clock of a connector's node may be behind this node's.
+const maxClockSkew = 5 * time.Second
 
 // startSnapshot sends an execute-snapshot signal for tables, which has one name per line.
 func (h *handler) startSnapshot(r *http.Request, name, tables, kind string) *connect.Problem {
@@ -20,10 +27,24 @@ func (h *handler) startSnapshot(r *http.Request, name, tables, kind string) *con
 	}
 	data, _ := json.Marshal(map[string]any{"data-collections": patterns, "type": kind}) // cannot fail for strings
 	_, problem = h.callREST(r, http.MethodPost, name, "signals", signal.Message{Type: "execute-snapshot", Data: string(data)}.Text())
-	if problem != nil {
-		problem.Message = explainUnmatched(problem.Message, patterns)
+	if problem != nil && strings.HasSuffix(problem.Message, incremental.ErrNotStreaming.Error()) {
+		problem.Message += "; retry when it is running and any initial or blocking snapshot is complete"
 	}
 	return problem
+}
+
+// findSnapshotError returns the reason why an accepted incremental snapshot did not start, or "".
+// The connector acknowledges such a signal, and reports the reason only as a recent error.
+func findSnapshotError(res result, recent []status.RecentError) string {
+	if res.Done != view.Snapshot || res.Type == "blocking" {
+		return ""
+	}
+	for _, e := range recent {
+		if res.Requested.Sub(e.Time) < maxClockSkew && strings.HasPrefix(e.Message, "cannot start the requested incremental snapshot") {
+			return e.Message
+		}
+	}
+	return ""
 }
 
 // parseTables converts table names to regular expressions that match them literally.
@@ -44,16 +65,21 @@ func parseTables(text string) (patterns []string, problem *connect.Problem) {
 	return patterns, nil
 }
 
-// explainUnmatched rewrites an [incremental.ErrNotCaptured] message with the names as the user
-// typed them. It returns other messages unchanged.
-func explainUnmatched(message string, patterns []string) string {
-	_, unmatched, found := strings.Cut(message, incremental.ErrNotCaptured.Error()+": ")
+// explainUnmatched rewrites an [incremental.ErrNotCaptured] failure, and leaves only the rejected
+// tables in the form. It returns other failures unchanged.
+func explainUnmatched(res result) result {
+	_, unmatched, found := strings.Cut(res.Error, incremental.ErrNotCaptured.Error()+": ")
 	if !found {
-		return message
+		return res
 	}
-	names := strings.NewReplacer(`\\`, `\`, `\`, "").Replace(unmatched)
-	if unmatched == strings.Join(patterns, ", ") {
-		return "No snapshot was started, because the connector does not capture these tables: " + names
+	patterns, _ := parseTables(res.Tables) // startSnapshot has validated them
+	rejected := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return !strings.Contains(", "+unmatched+", ", ", "+p+", ") })
+	unquote := strings.NewReplacer(`\\`, `\`, `\`, "").Replace
+	res.Tables = unquote(strings.Join(rejected, "\n"))
+	res.Error = "The snapshot was requested only for the captured tables. These tables are not captured: "
+	if len(rejected) == len(patterns) {
+		res.Error = "No snapshot was started, because the connector does not capture these tables: "
 	}
-	return "The snapshot was requested only for the captured tables; do not submit those again. These tables are not captured: " + names
+	res.Error += unquote(unmatched)
+	return res
 }

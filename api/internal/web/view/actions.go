@@ -13,7 +13,7 @@ import (
 // Action is an operation on a connector.
 type Action string
 
-// The values of the form field action.
+// The values of the query parameter action.
 const (
 	Pause    Action = "pause"
 	Resume   Action = "resume"
@@ -49,7 +49,8 @@ func (a Action) consequence() string {
 	return ""
 }
 
-func actionURL(name string, a Action) string {
+// ActionURL returns the path and query that confirm an action with GET, and perform it with POST.
+func ActionURL(name string, a Action) string {
 	return "/ui/action?name=" + url.QueryEscape(name) + "&action=" + url.QueryEscape(string(a))
 }
 
@@ -59,6 +60,8 @@ func availableActions(c status.Summary) []Action {
 		return []Action{Resume}
 	case c.Target == "paused":
 		return []Action{Resume, Stop}
+	case c.State == "failed": // Resuming restarts it.
+		return []Action{Resume, Pause, Restart, Stop}
 	case c.State == "running" || c.State == "snapshot":
 		return []Action{Pause, Restart, Snapshot, Stop}
 	}
@@ -69,8 +72,8 @@ func actions(p Page, c status.Summary) g.Node {
 	switch {
 	case p.CanOperate:
 		return g.Map(availableActions(c), func(a Action) g.Node { return actionControl(c.Name, a) })
-	case p.CanLogin || p.CanLogout:
-		return h.P(h.Class("hint"), link(p.loginURL(), "Log in"), g.Text(" with the operate role to control this connector."))
+	case p.CanLogin:
+		return h.P(h.Class("hint"), link(LoginURL(p.URL), "Log in"), g.Text(" with the operate role to control this connector."))
 	}
 	return h.P(h.Class("hint"), g.Text("To control this connector, set "), code("http.token"), g.Text(" in cdcd.yaml and log in."))
 }
@@ -78,11 +81,24 @@ func actions(p Page, c status.Summary) g.Node {
 // actionControl renders a button, or a link if the action requires confirmation.
 func actionControl(name string, a Action) g.Node {
 	if a == Pause || a == Resume {
-		return actionForm(name, a, h.Button(h.ID(string(a)), g.If(a == Resume, h.Class("primary")), g.Text(a.label())))
+		return postForm(ActionURL(name, a), h.Button(h.ID(string(a)), g.If(a == Resume, h.Class("primary")), g.Text(a.label())))
 	}
-	return h.A(h.ID(string(a)), h.Class("button"), h.Href(actionURL(name, a)), g.Text(a.label()+"…"))
+	return h.A(h.ID(string(a)), h.Class("button"), h.Href(ActionURL(name, a)), g.Text(a.label()+"…"))
 }
 
-func actionForm(name string, a Action, children ...g.Node) g.Node {
-	return postForm(actionURL(name, a), hiddenField("name", name), hiddenField("action", string(a)), g.Group(children))
+// Outcome is the result of an accepted action. The zero value renders nothing.
+type Outcome struct {
+	Action Action
+	Error  string // why the connector did not start the action
+}
+
+func (r *Renderer) notice(o Outcome, c status.Summary) g.Node {
+	if o.Error != "" {
+		return h.Div(h.ID("notice"), h.Class("callout diagnosis"), healthAttr(status.Failing), h.Role("alert"),
+			h.Div(h.H2(g.Textf("The %s did not start", o.Action)), message(o.Error)),
+			h.Div(h.H2(g.Text("What to do")), r.remedy(o.Error, c.Node, warningsSection)),
+		)
+	}
+	superseded := (o.Action == Pause) != (c.Target == "paused") || (o.Action == Stop) != (c.Target == "stopped")
+	return g.If(o.Action.label() != "" && !superseded, h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", o.Action)))
 }

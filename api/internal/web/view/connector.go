@@ -2,6 +2,7 @@ package view
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	g "maragu.dev/gomponents"
@@ -14,14 +15,16 @@ import (
 // ConnectorURL returns the path and query of a connector's page.
 func ConnectorURL(name string) string { return "/ui/connector?name=" + url.QueryEscape(name) }
 
-// Connector renders a connector's page. If done is a known action, the page acknowledges it.
-func (r *Renderer) Connector(p Page, d status.Detail, done Action) []byte {
+// Connector renders a connector's page.
+func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 	title := shorten(d.Name, 60) + ": " + d.State
 	if d.Stale != "" {
 		title += " (out of date)"
 	} else if d.Health == status.Warning {
 		title += " (warning)"
 	}
+	progress := snapshots(d.Snapshots)
+	unfinished := slices.ContainsFunc(d.Snapshots, func(s status.Snapshot) bool { return s.State != "complete" })
 	return r.renderPage(p, liveLayout, title,
 		h.Div(h.Class("heading"),
 			h.Div(
@@ -30,13 +33,14 @@ func (r *Renderer) Connector(p Page, d status.Detail, done Action) []byte {
 			),
 			h.Div(h.ID("actions"), actions(p, d.Summary)),
 		),
-		g.If(done.label() != "", h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", done))),
+		r.notice(outcome, d.Summary),
 		staleBanner(d.Stale),
 		r.currentProblem(d.Summary),
 		figures(d.Summary),
 		r.linkChain(d),
+		g.If(unfinished, progress),
 		h.Div(h.Class("charts"), rateChart().render(d.History, d.Time), lagChart().render(d.History, d.Time)),
-		snapshots(d.Snapshots),
+		g.If(!unfinished, progress),
 		r.recentErrors(d.Errors, d.Time),
 		tableCounts(d.Activity),
 		schemaChanges(d.Activity),
@@ -50,7 +54,8 @@ func (r *Renderer) currentProblem(c status.Summary) g.Node {
 	}
 	return h.Section(h.Class("callout diagnosis"), healthAttr(c.Health),
 		h.Div(h.ID("problem"), h.H2(g.Text("Problem")), message(c.Problem)),
-		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Problem, c.Node, fallbackSection(c))),
+		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Problem, c.Node, fallbackSection(c)),
+			g.If(c.State == "failed", hint("A failed connector does not retry. Resume it after the fix."))),
 	)
 }
 
@@ -58,10 +63,14 @@ func figures(c status.Summary) g.Node {
 	item := func(label string, value g.Node, meaning string) g.Node {
 		return h.Div(h.Dt(g.Text(label)), h.Dd(h.B(value), hint(meaning)))
 	}
+	loss := "from a binlog purge"
+	if c.State == "running" && c.Health == status.Healthy {
+		loss = "if it stops now"
+	}
 	return h.Dl(h.ID("figures"), h.Class("card"),
 		item("Lag", figure(c.LagSeconds, humanize.Lag), "behind the database"),
 		item("Rate", figure(c.RowsPerSecond, humanize.Rate), "rows per second"),
-		item("Until data loss", figure(c.SecondsUntilLoss, humanize.UntilLoss), "from a binlog purge"),
+		item("Until data loss", figure(c.SecondsUntilLoss, humanize.UntilLoss), loss),
 	)
 }
 

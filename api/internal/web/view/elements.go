@@ -47,10 +47,6 @@ func hint(s string) g.Node { return h.P(h.Class("hint"), text(s)) }
 
 func code(s string) g.Node { return h.Code(text(s)) }
 
-func hiddenField(name, value string) g.Node {
-	return h.Input(h.Type("hidden"), h.Name(name), h.Value(value))
-}
-
 func disclosure(label string, children ...g.Node) g.Node {
 	return h.Details(h.Summary(g.Text(label)), g.Group(children))
 }

@@ -90,9 +90,9 @@ func pagesWithText(s string) map[string][]byte {
 	}
 	return map[string][]byte{
 		"overview":  r.Overview(p, o, s, 1),
-		"connector": r.Connector(p, d, Action(s)),
+		"connector": r.Connector(p, d, Outcome{Action: Snapshot, Error: s}),
 		"confirm":   r.Confirm(p, ActionForm{Name: s, Action: Snapshot, Tables: s, Type: s, Error: s}),
 		"login":     r.Login(p, s, s),
-		"error":     r.Error(p, Failure{Status: 403, Message: s, Connector: s}),
+		"error":     r.Error(p, Failure{Status: 403, Message: s}),
 	}
 }

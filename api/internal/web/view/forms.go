@@ -34,7 +34,7 @@ func (r *Renderer) Confirm(p Page, f ActionForm) []byte {
 		h.H1(text(title)),
 		h.P(g.Text(f.Action.consequence())),
 		errorCallout(f.Error),
-		actionForm(f.Name, f.Action,
+		postForm(ActionURL(f.Name, f.Action),
 			g.If(f.Action == Snapshot, snapshotFields(f)),
 			h.Div(h.Class("line"),
 				h.Button(h.ID("confirm"), h.Class(class), g.Text(submit)),
@@ -53,10 +53,10 @@ func snapshotFields(f ActionForm) g.Node {
 		)
 	}
 	return g.Group{
-		field("tables", "Tables", g.Text("One per line, as database.table."),
+		field("tables", "Tables", g.Text("One per line, as database.table, without quotes. Case is ignored."),
 			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
 		h.FieldSet(h.Legend(g.Text("Type")),
-			option("incremental", "Incremental.", "Streaming continues. Each table needs a key."),
+			option("incremental", "Incremental.", "Streaming continues. It needs GTIDs or a signal table, and skips tables without a key."),
 			option("blocking", "Blocking.", "Streaming waits until the snapshot is complete. You cannot cancel it."),
 		),
 	}
@@ -86,7 +86,7 @@ func (r *Renderer) Login(p Page, next, problem string) []byte {
 	return r.renderPage(p, formLayout, "Log in",
 		h.H1(g.Text("Log in")),
 		errorCallout(problem),
-		postForm("/ui/login", hiddenField("next", next),
+		postForm(LoginURL(next),
 			field("token", "Token", g.Group{g.Text("A token from "), code("http.users"), g.Text(" or "), code("http.token"), g.Text(" in cdcd.yaml.")},
 				h.Input, h.Type("password"), h.AutoComplete("current-password"), h.AutoFocus()),
 			h.Button(h.ID("submit"), h.Class("primary"), g.Text("Log in")),
@@ -96,9 +96,8 @@ func (r *Renderer) Login(p Page, next, problem string) []byte {
 
 // Failure is the content of an error page.
 type Failure struct {
-	Status    int // the HTTP status code
-	Message   string
-	Connector string // the connector to link to, if any
+	Status  int // the HTTP status code
+	Message string
 }
 
 // Error renders the page of a failed request.
@@ -110,8 +109,7 @@ func (r *Renderer) Error(p Page, f Failure) []byte {
 func recoveryLinks(p Page, f Failure) g.Node {
 	denied := f.Status == http.StatusUnauthorized || f.Status == http.StatusForbidden
 	return h.P(h.Class("line"),
-		g.If(denied && p.CanLogin, link(p.loginURL(), "Log in")),
-		g.If(f.Connector != "", link(ConnectorURL(f.Connector), "Back to "+f.Connector)),
+		g.If(denied && p.CanLogin, link(LoginURL(p.URL), "Log in")),
 		link("/ui", "Go to the overview"),
 	)
 }

@@ -2,7 +2,6 @@ package view
 
 import (
 	"bytes"
-	"cmp"
 	"net/url"
 	"strings"
 	"sync"
@@ -35,9 +34,8 @@ type Page struct {
 	URL        string // the request URI, to which a login returns
 }
 
-func (p Page) loginURL() string {
-	return "/ui/login?next=" + url.QueryEscape(cmp.Or(p.URL, "/ui"))
-}
+// LoginURL returns the path and query of a login that continues to next.
+func LoginURL(next string) string { return "/ui/login?next=" + url.QueryEscape(next) }
 
 func postForm(target string, children ...g.Node) g.Node {
 	return h.Form(h.Method("post"), h.Action(target), g.Group(children))
@@ -60,7 +58,7 @@ func (r *Renderer) renderPage(p Page, l layout, title string, content ...g.Node)
 			h.TitleEl(text(title+" · cdcd")),
 			h.Link(h.Rel("icon"), h.Href(r.assetURL("icon.svg"))),
 			h.Link(h.Rel("stylesheet"), h.Href(r.assetURL("style.css"))),
-			g.If(l == liveLayout, h.Script(h.Type("module"), h.Src(r.assetURL("refresh.js")))),
+			g.If(l != proseLayout, h.Script(h.Type("module"), h.Src(r.assetURL("refresh.js")))),
 		),
 		h.Body(
 			r.header(p),
@@ -81,7 +79,7 @@ func (r *Renderer) header(p Page) g.Node {
 		h.Nav(h.Aria("label", "Main"), link("/ui", "Overview"), link(runbookPath, "Runbook")),
 		h.Div(h.Class("account"),
 			g.If(p.User != "", h.Span(h.ID("user"), text(p.User))),
-			g.If(p.CanLogin && !p.CanLogout, h.A(h.ID("login"), h.Href(p.loginURL()), g.Text("Log in"))),
+			g.If(p.CanLogin && !p.CanLogout, h.A(h.ID("login"), h.Href(LoginURL(p.URL)), g.Text("Log in"))),
 			g.If(p.CanLogout, postForm("/ui/logout", h.Button(h.ID("logout"), g.Text("Log out")))),
 		),
 	)

@@ -72,15 +72,19 @@ func TestOverview_StaleIsNotEmpty(t *testing.T) {
 func TestConnector_Content(t *testing.T) {
 	r, d := New(), failedDetail()
 	remedy, _ := r.runbook().Find(purgedError)
-	requireText(t, r.Connector(operator(), d, Pause),
-		"pause request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
-		"Time left 12m 34s", "2 more tables", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
-		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times")
+	requireText(t, r.Connector(operator(), d, Outcome{Action: Resume}),
+		"resume request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
+		"Time left 12m 34s", "2 more tables not listed. Rows per second", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
+		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times", "Resume it after the fix", "now from a binlog purge")
+	requireText(t, r.Connector(Page{}, status.Detail{Summary: healthyOverview(1).Connectors[0]}, Outcome{}), "if it stops now")
+	if r.notice(Outcome{Action: Pause}, d.Summary) != nil {
+		t.Error("a resumed connector still acknowledges the pause")
+	}
 	if !reflect.DeepEqual(d, failedDetail()) {
 		t.Error("rendering modified the shared data")
 	}
 	d = status.Detail{Summary: status.Summary{Node: "cdc2", Problem: strings.Repeat("é", 700) + " cause"}}
-	requireText(t, r.Connector(Page{}, d, ""), "é… Full text", "é cause", "log of node cdc2", "Changes by table Unknown", "No samples")
+	requireText(t, r.Connector(Page{}, d, Outcome{}), "é… Full text", "é cause", "log of node cdc2", "Changes by table Unknown", "No samples")
 }
 
 func TestActions_FitStateAndRole(t *testing.T) {
@@ -89,7 +93,8 @@ func TestActions_FitStateAndRole(t *testing.T) {
 		state, target, want string
 	}{
 		{operator(), "running", "running", "Pause Restart… Snapshot… Stop…"},
-		{operator(), "failed", "running", "Pause Restart… Stop…"},
+		{operator(), "failed", "running", "Resume Pause Restart… Stop…"},
+		{operator(), "retrying", "running", "Pause Restart… Stop…"},
 		{operator(), "running", "paused", "Resume Stop…"},
 		{operator(), "stopped", "stopped", "Resume"},
 		{Page{CanLogin: true}, "running", "running", "Log in with the operate role to control this connector."},
@@ -140,6 +145,6 @@ func BenchmarkConnector(b *testing.B) {
 	r, d := New(), failedDetail()
 	d.Tables, d.Errors = slices.Repeat(d.Tables, 50), slices.Repeat(d.Errors, 10)
 	for b.Loop() {
-		r.Connector(operator(), d, "")
+		r.Connector(operator(), d, Outcome{})
 	}
 }

@@ -1,8 +1,10 @@
 // Refetches the page, patches the document in place, and shows a banner if that fails.
+// It also keeps a double click from submitting a form twice.
 
 const VISIBLE_INTERVAL_MS = 2000;
 const HIDDEN_INTERVAL_MS = 30000; // A background tab still shows the verdict in its title.
 const TIMEOUT_MS = 5000;
+const RESUBMIT_DELAY_MS = 10000; // An action waits this long for a leader.
 
 /** @typedef {{reason: string, label?: string, href?: string}} Failure */
 
@@ -12,6 +14,7 @@ let title = document.title;
 let refreshedAt = Date.now(); // Unlike performance.now, this clock advances during sleep.
 let fetching = false;
 let timer = 0;
+let submittedAt = -Infinity;
 
 /**
  * @param {string} id
@@ -166,7 +169,17 @@ function resume() {
   if (!document.hidden) void refresh();
 }
 
-document.addEventListener("visibilitychange", resume);
-addEventListener("online", resume);
-setInterval(updateBanner, 1000);
-timer = setTimeout(() => void refresh(), VISIBLE_INTERVAL_MS);
+addEventListener("submit", (event) => {
+  if (event.timeStamp - submittedAt < RESUBMIT_DELAY_MS) event.preventDefault();
+  else submittedAt = event.timeStamp;
+});
+addEventListener("pagehide", () => {
+  submittedAt = -Infinity; // The Back button may restore this page.
+});
+
+if (document.querySelector("#main.live")) {
+  document.addEventListener("visibilitychange", resume);
+  addEventListener("online", resume);
+  setInterval(updateBanner, 1000);
+  timer = setTimeout(() => void refresh(), VISIBLE_INTERVAL_MS);
+}
