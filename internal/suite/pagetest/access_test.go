@@ -27,7 +27,7 @@ func (s *suite) testReader(t *testing.T) {
 	t.Parallel()
 	u := s.newUser(t, s.Nodes[2].Daemon)
 	u.logIn(readerToken, connectorPath("orders"))
-	u.WaitText("#user", "sam")
+	u.WaitText("#user", "viewer")
 	u.expectNoActions()
 	// The logout form contains any hidden fields that the session needs.
 	browsertest.Evaluate[string](u.Tab, "document.querySelector('#logout').form.action = %q", actionPath("orders", "pause"))
@@ -44,7 +44,7 @@ func (s *suite) testOtherOrigin(t *testing.T) {
 	u.submitFromOtherOrigin("orders", "pause")
 	expectTarget(t, node, "orders", "running")
 	u.open("/ui")
-	u.WaitText("#user", "maria")
+	u.WaitText("#user", "oncall")
 }
 
 // A node without users accepts local requests without credentials, so only the origin protects it.

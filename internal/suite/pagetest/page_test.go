@@ -20,6 +20,7 @@ func TestPage(t *testing.T) {
 	t.Run("Use", func(t *testing.T) {
 		t.Run("Keyboard", s.testKeyboard)
 		t.Run("Confirmations", s.testConfirmations)
+		t.Run("Refresh", s.testRefresh)
 		t.Run("Reader", s.testReader)
 		t.Run("OtherOrigin", s.testOtherOrigin)
 		t.Run("WithoutUsers", s.testWithoutUsers)
@@ -115,7 +116,7 @@ func (s *suite) testKeyboard(t *testing.T) {
 	u.TabTo("#token")
 	u.Type(operatorToken)
 	activate("#submit")
-	u.WaitText("#user", "maria")
+	u.WaitText("#user", "oncall")
 
 	u.TabTo("#filter")
 	u.Type("inven")

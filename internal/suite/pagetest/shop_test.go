@@ -45,7 +45,7 @@ func startShop(t *testing.T) *shop {
 	s := &shop{kafka: kafkatest.Fake(t), lastServerID: 5400}
 	s.Cluster = clustertest.New(t, clustertest.Config{Kafka: s.kafka, Timing: "wan"})
 	for _, n := range s.Nodes {
-		users := fmt.Sprintf("http: {token: %s, users: {maria: {token: %s, role: operate}, sam: {token: %s, role: read}}, ",
+		users := fmt.Sprintf("http: {token: %s, users: {oncall: {token: %s, role: operate}, viewer: {token: %s, role: read}}, ",
 			adminToken, operatorToken, readerToken)
 		n.Write("cdcd.yaml", strings.NewReplacer("http: {", users, "name: test", "name: shop").Replace(n.Read("cdcd.yaml")))
 		n.Start()
