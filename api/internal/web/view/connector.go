@@ -28,7 +28,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 	return r.renderPage(p, liveLayout, title,
 		h.Div(h.Class("heading"),
 			h.Div(
-				h.Div(h.Class("line"), h.H1(text(d.Name)), badge(d.Health, stateLabel(&d.Summary), h.ID("state"))),
+				h.Div(h.Class("line"), h.H1(text(shorten(d.Name, 120))), badge(d.Health, stateLabel(&d.Summary), h.ID("state"))),
 				h.P(h.Class("facts"), fact("Node", d.Node), fact("File", d.File), updatedAt(d.Time)),
 			),
 			h.Div(h.ID("actions"), actions(p, d.Summary)),

@@ -89,6 +89,7 @@ func (r *Renderer) header(p Page) g.Node {
 // reader would announce it every second.
 func offlineBanner() g.Node {
 	return g.Group{
+		h.NoScript(h.P(h.Class("callout warning"), g.Text("This page does not refresh without JavaScript. Reload it for current data."))),
 		h.Div(h.ID("announcement"), h.Class("visually-hidden"), h.Role("status")),
 		h.Aside(h.ID("offline"), h.Class("warning"), h.Aria("label", "Connection"), g.Attr("hidden"),
 			h.Strong(g.Text("This page is out of date. ")),

@@ -66,7 +66,7 @@ func TestOverview_FilterAndPages(t *testing.T) {
 
 func TestOverview_StaleIsNotEmpty(t *testing.T) {
 	requireText(t, New().Overview(Page{}, status.Overview{Stale: "no leader"}, "", 1), "Out of date ·", "no leader", "cannot list")
-	requireText(t, New().Overview(Page{}, status.Overview{}, "", 1), "Create a connector")
+	requireText(t, New().Overview(Page{}, status.Overview{}, "", 1), "Create a connector", "does not refresh without JavaScript")
 }
 
 func TestConnector_Content(t *testing.T) {
