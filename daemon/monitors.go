@@ -30,6 +30,7 @@ import (
 // nothing until run is called. Its methods may be called concurrently.
 type monitors struct {
 	nodeID  string
+	limiter monitor.Limiter
 	running atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
 }
 
@@ -96,7 +97,7 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 			r.hasFrontier = r.connector.isArchiveListed()
 			if was, running := previous[name]; !running {
 				ctx, stop := context.WithCancel(ctx)
-				started := monitor.New(r.connector, log.With(zap.String("connector", name)))
+				started := monitor.New(r.connector, &m.limiter, log.With(zap.String("connector", name)))
 				wg.Go(func() { started.Run(ctx) })
 				r.Monitor, r.stop = started, stop
 			} else if r.monitorTarget != was.monitorTarget || r.hasFrontier != was.hasFrontier {

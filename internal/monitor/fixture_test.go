@@ -58,7 +58,7 @@ func newFixture(t *testing.T, server *mysqltest.Server, props map[string]string)
 	core, logs := observer.New(zap.InfoLevel)
 	f := &fixture{t: t, server: server, logs: logs}
 	f.cfg = Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter}
-	f.monitor = New(f, zap.New(core))
+	f.monitor = New(f, &Limiter{}, zap.New(core))
 	return f
 }
 

@@ -20,8 +20,9 @@ import (
 
 const (
 	// interval is the pause between checks of the database server. A Status is therefore at
-	// most interval + checkTimeout old.
+	// most interval + queueTimeout + checkTimeout old.
 	interval     = 10 * time.Second
+	queueTimeout = 30 * time.Second
 	checkTimeout = 15 * time.Second
 	// maxLoginBackoff limits the growing delay after a failed login.
 	maxLoginBackoff = time.Hour
@@ -152,6 +153,7 @@ type Connector interface {
 // server.
 type Monitor struct {
 	connector Connector
+	limiter   *Limiter
 	log       *zap.Logger
 	status    atomic.Pointer[Status]
 	wake      chan struct{}
@@ -174,14 +176,25 @@ type loginState struct {
 	next    time.Time // when to reload credentials and retry a rejected login
 }
 
+// recordResult resets the backoff after a success, and extends it if an attempt that was due failed.
+func (l *loginState) recordResult(err error, due bool) {
+	switch l.err = err; {
+	case err == nil:
+		*l = loginState{}
+	case due:
+		l.backoff = min(max(2*l.backoff, interval), maxLoginBackoff)
+		l.next = time.Now().Add(l.backoff)
+	}
+}
+
 type loggedProblem struct {
 	text string
 	at   time.Time
 }
 
-// New returns a monitor that has not checked anything yet.
-func New(c Connector, log *zap.Logger) *Monitor {
-	return &Monitor{connector: c, log: log, wake: make(chan struct{}, 1)}
+// New returns a monitor that has not checked anything yet. A node's monitors share one limiter.
+func New(c Connector, limiter *Limiter, log *zap.Logger) *Monitor {
+	return &Monitor{connector: c, limiter: limiter, log: log, wake: make(chan struct{}, 1)}
 }
 
 // Status returns the latest result, which must not be modified. It is nil before the first
@@ -235,29 +248,17 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	m.logChanges(c.status.Problems, err == nil)
 }
 
-// connect opens a new database connection for each check. The monitor thus reaches the same
-// server as a reconnecting connector would, and uses none of the account's connections between
-// checks. It returns nil if the connector does not read the binlog.
-func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error) {
-	due := !time.Now().Before(m.login.next)
+// loadConfig updates m.cfg. It returns the last error while a rejected login or an invalid
+// configuration is backing off.
+func (m *Monitor) loadConfig(due bool) error {
 	if !due && (m.cfg == nil || errors.Is(m.login.err, source.ErrAccess)) {
-		return nil, m.login.err
+		return m.login.err
 	}
 	cfg, err := m.connector.Config(due && m.login.err != nil)
 	if cfg != m.cfg {
 		m.cfg, m.tables = cfg, tableList{}
 	}
-	if err == nil && cfg.Streams {
-		server, err = m.dialServer(ctx, cfg.Source)
-	}
-	switch m.login.err = err; {
-	case err == nil:
-		m.login = loginState{}
-	case due:
-		m.login.backoff = min(max(2*m.login.backoff, interval), maxLoginBackoff)
-		m.login.next = time.Now().Add(m.login.backoff)
-	}
-	return server, err
+	return err
 }
 
 // dialServer connects to the connector's server. In a list, that is the stored position's server.
@@ -276,15 +277,32 @@ func (m *Monitor) dialServer(ctx context.Context, cfg source.Config) (*source.Se
 	return source.Dial(ctx, cfg)
 }
 
-// inspectServer runs all checks of the server.
+// inspectServer checks the server, if the connector reads the binlog. Each check opens a new
+// connection. The monitor thus reaches the same server as a reconnecting connector would, and uses
+// none of the account's connections between checks.
 func (m *Monitor) inspectServer(ctx context.Context, c *checker) error {
+	due := !time.Now().Before(m.login.next)
+	if err := m.loadConfig(due); err != nil || !m.cfg.Streams {
+		m.login.recordResult(err, due)
+		return err
+	}
+	release, err := m.limiter.acquire(ctx, m.cfg.Source.Address())
+	if err != nil {
+		return err
+	}
+	defer release()
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
 	defer cancel()
-	server, err := m.connect(ctx)
-	if server == nil {
+	server, err := m.dialServer(ctx, m.cfg.Source)
+	m.login.recordResult(err, due)
+	if err != nil {
 		return err
 	}
 	defer func() { _ = server.Quit() }()
+	return m.runChecks(ctx, c, server)
+}
+
+func (m *Monitor) runChecks(ctx context.Context, c *checker, server *source.Server) error {
 	c.cfg, c.server = new(*m.cfg), server
 	if c.cfg.Source.List != nil {
 		c.cfg.Source, c.status.Server = m.server, m.server.Address()
@@ -298,7 +316,7 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker) error {
 	if err := c.readVariables(ctx); err != nil {
 		return err
 	}
-	err = c.checkReplication(ctx)
+	err := c.checkReplication(ctx)
 	// The connector checks log_replica_updates only at startup, so it misses replication that
 	// is started later.
 	if len(c.status.Channels) > 0 && !c.info.LogsReplicated {

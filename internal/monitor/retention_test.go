@@ -61,7 +61,7 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 				t.Errorf("%v s are left of the current file", left)
 			}
 			f.rotate()
-			f.monitor = New(f, f.monitor.log) // as on another node, which has not seen the rotation
+			f.monitor = New(f, &Limiter{}, f.monitor.log) // as on another node, which has not seen the rotation
 			var deadline time.Time
 			for f.has(f.pos.File) {
 				s := f.check()
