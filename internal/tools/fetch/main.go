@@ -21,6 +21,7 @@ import (
 	"cdcd/internal/testenv/javatest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/promtest"
 	"cdcd/internal/testenv/pulsartest"
 	"cdcd/internal/testenv/pythontest"
 	"cdcd/internal/testenv/registrytest"
@@ -83,6 +84,7 @@ func run(ctx context.Context) error {
 		_, err := pythontest.Fetch(ctx, fetch.Announce)
 		return "with Confluent's deserializers", err
 	})
+	get("Prometheus", func() (string, error) { return promtest.Fetch(ctx) })
 	get("Chromium", browsertest.FindChromium)
 	get("npm packages", func() (string, error) { return browsertest.FetchModules(ctx) })
 	return failed
