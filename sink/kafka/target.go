@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"go.uber.org/zap"
 
@@ -33,7 +34,7 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	t.OnCommit = h.Committed
 	t.Events.Connected = func() { h.Health(nil) }
 	t.Events.Produced = func(Produced) { h.Health(nil) }
-	t.Events.Failed = func(f Failure) { h.Health(f.Err) }
+	t.Events.Failed = func(f Failure) { h.Health(describeFailure(f)) }
 	if !t.AtLeastOnce {
 		txn, err := OpenTransactional(ctx, t.TxnConfig)
 		if err == nil {
@@ -58,3 +59,11 @@ func (t Target) Examine(ctx context.Context, n target.Needs) target.Report {
 
 // Peek reads the connector's last committed position from its state topic. See [Peek].
 func (t Target) Peek(ctx context.Context) (target.Peeked, error) { return Peek(ctx, t.TxnConfig) }
+
+// describeFailure names the request that timed out, because a context's error does not.
+func describeFailure(f Failure) error {
+	if errors.Is(f.Err, context.DeadlineExceeded) {
+		return fmt.Errorf("no response from Kafka to the %s request: %w", f.Op, f.Err)
+	}
+	return f.Err
+}

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -49,4 +50,11 @@ func TestTarget_RefusalIsRetryable(t *testing.T) {
 	f(false, kmsg.CreateTopics)   // Open, for the state topic
 	f(false, kmsg.InitProducerID) // Takeover
 	f(true, kmsg.CreateTopics)    // Append
+}
+
+func TestDescribeFailure_Timeout(t *testing.T) {
+	err := describeFailure(Failure{Op: "produce", Err: context.DeadlineExceeded})
+	if want := "no response from Kafka to the produce request: context deadline exceeded"; err.Error() != want {
+		t.Errorf("got %q, want %q", err, want)
+	}
 }
