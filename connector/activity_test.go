@@ -145,8 +145,20 @@ func TestStatus_Planned(t *testing.T) {
 
 func TestActivity_SnapshotCannotStart(t *testing.T) {
 	t.Parallel()
-	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF"))
-	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
+	t.Run("without GTIDs", func(t *testing.T) {
+		expectSnapshotError(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF")), "cannot start the requested incremental snapshot")
+	})
+	t.Run("without a key", func(t *testing.T) {
+		expectSnapshotError(t, mysqltest.Start(t, mysqltest.MySQL97),
+			"a table has no usable key for an incremental snapshot; set surrogate-key in the signal, or request a blocking snapshot")
+	})
+}
+
+// expectSnapshotError requests an incremental snapshot, and checks the recent errors once the
+// connector has logged the given message.
+func expectSnapshotError(t *testing.T, server *mysqltest.Server, logged string) {
+	t.Helper()
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT)")
 	request, err := signal.ParseMessage([]byte(`{"id": "1", "type": "execute-snapshot", "data": {"data-collections": ["d.t"]}}`))
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +169,7 @@ func TestActivity_SnapshotCannotStart(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), l.limit)
 	defer cancel()
 	l.onLog = func(message string) {
-		if message == want {
+		if message == logged {
 			cancel()
 		}
 	}
@@ -167,7 +179,7 @@ func TestActivity_SnapshotCannotStart(t *testing.T) {
 		}
 		_ = c.Signal(ctx, request) // the connector may stop before it responds
 	}
-	l.run(t, liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, want, nil)
+	l.run(t, liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, logged, nil)
 	if got := l.metrics.Activity().Errors; len(got) != 1 || !strings.HasPrefix(got[0].Message, want) {
 		t.Errorf("got %v", got)
 	}

@@ -192,9 +192,7 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute) (missing error) {
 	}
 	if err := e.cfg.Marks.checkSupported(); err != nil {
 		e.log.Error("cannot start the requested incremental snapshot", zap.String("id", id), zap.Error(err))
-		if e.cfg.OnError != nil {
-			e.cfg.OnError(fmt.Errorf("cannot start the requested incremental snapshot: %w", err))
-		}
+		e.reportNotStarted(err)
 		e.notify(id, event.Aborted, nil)
 		return missing
 	}
@@ -210,6 +208,13 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute) (missing error) {
 		e.notify(id, event.Started, e.queuedTablesData())
 	}
 	return missing
+}
+
+// reportNotStarted reports why the snapshot of an acknowledged signal cannot start.
+func (e *Stream) reportNotStarted(cause error) {
+	if e.cfg.OnError != nil {
+		e.cfg.OnError(fmt.Errorf("cannot start the requested incremental snapshot: %w", cause))
+	}
 }
 
 // matchTables returns the captured tables that match a signal's patterns. They are in pattern

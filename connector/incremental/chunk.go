@@ -110,6 +110,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	}
 	if err != nil {
 		e.log.Warn("a table has no usable key for an incremental snapshot; set surrogate-key in the signal, or request a blocking snapshot", zap.Error(err))
+		e.reportNotStarted(err)
 		e.completeTable(t, 0, "NO_PRIMARY_KEY")
 		return false
 	}
