@@ -7,6 +7,10 @@ import "time"
 // reach the database server or Kafka. The map is not safe for concurrent use.
 type stalls map[string]*stall
 
+// stallRetryInterval is how long a connector that has stalled on every node stays on the last one.
+// The outage may have ended for the other nodes only.
+const stallRetryInterval = 15 * time.Minute
+
 // stall tracks the health of one connector.
 type stall struct {
 	node    string    // the connector's current node
@@ -17,8 +21,8 @@ type stall struct {
 
 // observe records a connector's health on its node, and returns the set of nodes to avoid for
 // that connector. A node joins the set once the connector has been unhealthy there for the
-// given timeout. Each node is therefore tried once. The set is cleared once the connector has
-// been healthy for the same timeout.
+// given timeout. Each node is therefore tried once per stallRetryInterval. The set is cleared once
+// the connector has been healthy for the same timeout.
 func (o stalls) observe(connector, node string, healthy bool, now time.Time, timeout time.Duration) map[string]bool {
 	s, known := o[connector]
 	switch {
@@ -36,6 +40,9 @@ func (o stalls) observe(connector, node string, healthy bool, now time.Time, tim
 	if healthy {
 		delete(o, connector)
 		return nil
+	}
+	if now.Sub(s.since) >= stallRetryInterval {
+		clear(s.tried)
 	}
 	s.tried[node] = true
 	return s.tried

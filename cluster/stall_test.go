@@ -62,3 +62,22 @@ func TestStalls_SlowStartIsNoRecovery(t *testing.T) {
 		t.Error("the node is avoided after the connector has recovered")
 	}
 }
+
+func TestStalls_NodesAreRetried(t *testing.T) {
+	all, now := stalls{}, time.Now()
+	stallOn := func(node string, d time.Duration) map[string]bool {
+		all.observe("shop", node, false, now, time.Second)
+		now = now.Add(d)
+		return all.observe("shop", node, false, now, time.Second)
+	}
+	stallOn("a", time.Second)
+	if avoid := stallOn("b", 14*time.Minute); len(avoid) != 2 {
+		t.Errorf("avoids %v, want both nodes", avoid)
+	}
+	if avoid := stallOn("b", time.Minute); avoid["a"] || !avoid["b"] {
+		t.Errorf("avoids %v, want only the current node", avoid)
+	}
+	if avoid := stallOn("a", time.Second); len(avoid) != 2 {
+		t.Errorf("avoids %v after the second round, want both nodes", avoid)
+	}
+}
