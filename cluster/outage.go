@@ -60,6 +60,9 @@ func (o outage) describe(c ConnectorView, now time.Time) *status.Outage {
 	if o.failure.Run == nil || o.failure.Revision != c.Revision || c.Target != offsets.Running.String() {
 		return nil
 	}
+	if c.Phase == phaseRunning && c.Error == "" { // the old owner reports its error until it has stopped
+		return nil
+	}
 	var out status.Outage
 	if c.Error == "" || c.Run != nil && c.Run.Planned {
 		out.Error, out.FailedLink = o.failure.Error, o.failure.Run.FailedLink

@@ -36,3 +36,11 @@ func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
 		t.Error("the outage of a deleted connector is kept")
 	}
 }
+
+func TestOutages_IgnoreOldOwnerAfterRecovery(t *testing.T) {
+	all, now := outages{}, time.Now()
+	all.record(map[string]Report{"shop": {Generation: 1, Phase: "running", Error: "timeout", Run: &status.RunReport{}}}, now)
+	if got := all["shop"].describe(ConnectorView{Target: "running", Generation: 2, Phase: "running"}, now); got != nil {
+		t.Errorf("a running connector has the outage %v", got)
+	}
+}
