@@ -12,10 +12,11 @@ func TestProblem_Impact(t *testing.T) {
 	c, running := &checker{status: &Status{}}, Thread{Running: true}
 	c.checkChannel(Channel{IO: running})
 	c.checkChannel(Channel{IO: running, SQL: running, Lag: time.Hour})
-	for _, c.status.Purge = range []*Purge{{file: "binlog.000001"}, {}} {
+	soon := &Purge{file: "binlog.000001", Retention: 4 * time.Hour, Deadline: time.Now().Add(time.Hour)}
+	for _, c.status.Purge = range []*Purge{soon, {file: "binlog.000001", written: true}, {file: "binlog.000001"}, {}} {
 		c.warnOfPurge(event.Position{}, nil)
 	}
-	for i, want := range []string{"{Replica failing}", "{Replica warning}", "{Binlog warning}", "{Binlog failing}"} {
+	for i, want := range []string{"{Replica failing}", "{Replica warning}", "{Binlog warning}", "{Binlog warning}", "{Binlog failing}", "{Binlog failing}"} {
 		if p := c.status.Problems[i]; fmt.Sprint(p.Impact()) != want {
 			t.Errorf("%s: got %v, want %s", p, p.Impact(), want)
 		}

@@ -99,7 +99,7 @@ type Problem struct {
 // Impact returns the link that the problem affects, and the health of that link.
 func (p *Problem) Impact() status.Impact {
 	switch kind, _, _ := strings.Cut(p.key, " "); {
-	case kind == "purged", kind == "unreadable":
+	case kind == "purged", kind == "unreadable", p.key == "purge now":
 		return status.Impact{Link: status.BinlogLink, Health: status.Failing}
 	case kind == "purge", kind == "size", kind == "rds":
 		return status.Impact{Link: status.BinlogLink, Health: status.Warning}

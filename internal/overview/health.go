@@ -24,7 +24,7 @@ type finding struct {
 	link   string        // "" if the problem belongs to no known link
 	health status.Health // of the link
 	text   string
-	// isLoss means that changes are lost, which is a failure even if the connector is paused.
+	// isLoss means that changes are lost or may be at any time, which is a failure even while paused.
 	isLoss bool
 	// isBackground means that the connector still publishes.
 	isBackground bool
@@ -139,7 +139,7 @@ func (o observation) listLinks(d Definition) (links []status.Link) {
 		l := status.Link{Name: name, Health: status.Healthy, Text: healthyText}
 		for _, f := range findings {
 			if f.link == name && rank(f.health) < rank(l.Health) {
-				l.Health, l.Text, configured = f.health, f.text, true
+				l.Health, l.Text, configured = f.health, f.text, configured || f.health != status.Unknown
 			}
 		}
 		if l.Text == "" {
@@ -149,7 +149,7 @@ func (o observation) listLinks(d Definition) (links []status.Link) {
 			links = append(links, l)
 		}
 	}
-	add(status.ReplicaLink, o.source.Replication != "none" && !d.isSnapshotOnly, o.describeReplica())
+	add(status.ReplicaLink, o.source.Replication == stateRunning || o.source.Replication == "stopped", o.describeReplica())
 	add(status.BinlogLink, true, textIf(o.isWorking(), o.describeBinlog(d)))
 	add(status.RegistryLink, d.HasRegistry, textIf(o.isWorking(), "no errors"))
 	add(status.TargetLink, true, textIf(o.isWorking(), o.describeTarget()))
