@@ -10,17 +10,26 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/browsertest"
 	"cdcd/internal/testenv/daemontest"
 )
 
 const desktopWidth, phoneWidth = 1280, 390
 
+// isExhaustive reports whether to audit each theme at each width, and every row of the runbook.
+func isExhaustive() bool {
+	return os.Getenv("CDCD_TEST_ALL") != "" || os.Getenv("CDCD_SCREENSHOTS") != ""
+}
+
 // auditView checks the accessibility and the layout of the open page, at both widths and in both
 // themes.
 func (u *user) auditView(name string) {
 	u.t.Helper()
-	for _, width := range []int{phoneWidth, desktopWidth} {
-		for _, theme := range []string{"dark", "light"} {
+	for i, width := range []int{phoneWidth, desktopWidth} {
+		for j, theme := range []string{"dark", "light"} {
+			if i != j && !isExhaustive() {
+				continue
+			}
 			variant := fmt.Sprintf("%s-%d-%s", name, width, theme)
 			u.Emulate(width, theme)
 			if findings := u.Audit(); len(findings) > 0 {
@@ -91,5 +100,8 @@ func (s *suite) testRunbookView(t *testing.T) {
 	t.Parallel()
 	u := s.newUser(t, s.Nodes[2].Daemon)
 	u.open("/ui/runbook")
+	if !isExhaustive() { // auditing all rows takes ten seconds per variant
+		browsertest.Evaluate[bool](u.Tab, "document.querySelectorAll('tbody tr + tr').forEach((row) => row.remove()), true")
+	}
 	u.auditView("runbook")
 }
