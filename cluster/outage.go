@@ -40,12 +40,11 @@ func (all outages) record(reports map[string]Report, now time.Time) {
 			continue
 		}
 		o.reported = now
-		o.updatePending(r)
-		all[name] = o
+		all[name] = o.withPending(r)
 	}
 }
 
-func (o *outage) updatePending(r Report) {
+func (o outage) withPending(r Report) outage {
 	switch {
 	case r.CommitLagSeconds > 0:
 		o.pendingSince = o.reported.Add(-time.Duration(r.CommitLagSeconds * float64(time.Second)))
@@ -53,6 +52,7 @@ func (o *outage) updatePending(r Report) {
 	case r.Generation == o.pendingOn, r.N > o.pendingN:
 		o.pendingSince = time.Time{}
 	}
+	return o
 }
 
 // describe returns the facts of an outage that are missing from c, or nil.

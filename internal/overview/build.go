@@ -124,7 +124,7 @@ func observe(v cluster.View, name string) observation {
 	})
 	o.run, o.source = valueOrZero(o.Run), valueOrZero(o.Source)
 	if o.Outage != nil && (o.state == stateStarting || o.Error != "") {
-		o.addOutage(*o.Outage)
+		o = o.withOutage(*o.Outage)
 	}
 	switch {
 	case o.state != stateRunning && o.state != stateStarting:
@@ -138,12 +138,13 @@ func observe(v cluster.View, name string) observation {
 	return o
 }
 
-// addOutage keeps a connector failing while it starts on another node.
-func (o *observation) addOutage(outage status.Outage) {
+// withOutage keeps a connector failing while it starts on another node.
+func (o observation) withOutage(outage status.Outage) observation {
 	o.CommitLagSeconds = max(o.CommitLagSeconds, outage.CommitLagSeconds)
 	if outage.Error != "" {
 		o.Error, o.run.FailedLink, o.run.Planned = outage.Error, outage.FailedLink, false
 	}
+	return o
 }
 
 func valueOrZero[T any](p *T) (value T) {

@@ -95,7 +95,7 @@ func writeHTML(w http.ResponseWriter, code int, document []byte) {
 }
 
 func redirect(w http.ResponseWriter, r *http.Request, location string) {
-	http.Redirect(w, r, location, http.StatusSeeOther)
+	http.Redirect(w, r, location, http.StatusSeeOther) //nolint:gosec // callers pass a fixed path or the result of localURL
 }
 
 // parameter returns a value of the query. Forms use it instead of hidden fields, in which browsers

@@ -96,7 +96,7 @@ func (u *user) submitFromOtherOrigin(connector, action string) {
 	u.t.Helper()
 	form := browsertest.Evaluate[string](u.Tab, "document.getElementById(%q).form.outerHTML", action)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `<!DOCTYPE html><base href="%s">%s<iframe src="%s"></iframe>
+		_, _ = fmt.Fprintf(w, `<!DOCTYPE html><base href="%s">%s<iframe src="%s"></iframe>
 			<form method="post" action="/connectors/%s/restart" enctype="text/plain"><button id="rest">Restart</button></form>`,
 			u.origin, form, html.EscapeString(connectorPath(connector)), connector)
 	}))
