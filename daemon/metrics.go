@@ -36,7 +36,7 @@ func (t *connectorMetrics) forConnector(cfg config.Config) *connector.Metrics {
 	return m
 }
 
-// readActivity returns what a connector has done on this node. It is empty if it never ran here.
+// readActivity returns a connector's activity on this node. It is empty if it never ran here.
 func (t *connectorMetrics) readActivity(name string) status.Activity {
 	t.mu.Lock()
 	m := t.byName[name]

@@ -17,7 +17,7 @@ type connectorRequest struct {
 	Barrier   *repair.BarrierRequest `json:"barrier,omitempty"`
 	Repair    *repair.Request        `json:"repair,omitempty"`
 	Activity  bool                   `json:"activity,omitempty"`
-	Histories bool                   `json:"histories,omitempty"` // of all connectors
+	Histories bool                   `json:"histories,omitempty"` // request the history of every connector
 }
 
 // maxConnectorRequest leaves room for the field name around a repair request.

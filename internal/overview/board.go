@@ -55,7 +55,7 @@ type Board struct {
 // reading is a view with its overview. It is immutable.
 type reading struct {
 	time     time.Time
-	version  uint64 // of the board when the view was requested
+	version  uint64 // the board's version when the view was requested
 	view     cluster.View
 	overview status.Overview
 }

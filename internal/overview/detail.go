@@ -29,7 +29,7 @@ type detailCache struct {
 	revision    uint64
 	activity    status.Activity
 	fetched     time.Time
-	node, state string // of the connector when activity was fetched
+	node, state string // the connector's node and state when activity was fetched
 	failure     string // why activity is outdated or empty, or ""
 }
 

@@ -22,7 +22,7 @@ const archiveErrorPrefix = "archive: "
 // finding is a problem of a connector.
 type finding struct {
 	link   string        // "" if the problem belongs to no known link
-	health status.Health // of the link
+	health status.Health // the link's health
 	text   string
 	// isLoss means that changes are lost or may be at any time, which is a failure even while paused.
 	isLoss bool

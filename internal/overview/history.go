@@ -22,7 +22,7 @@ const (
 // point holds the rate and the lag of one interval.
 type point [2]float32
 
-// History is what a node has observed of a connector. Nodes exchange it as JSON.
+// History holds a node's observations of a connector. Nodes exchange it as JSON.
 type History struct {
 	End    int64                `json:"end"`    // the slot of the last point
 	Points []point              `json:"points"` // consecutive, oldest first

@@ -38,7 +38,7 @@ type meter struct {
 type NodeActivity struct {
 	status.Activity
 
-	Generation uint64 `json:"generation"` // of its last assignment to the node; 0 if none
+	Generation uint64 `json:"generation"` // the connector's last assignment to the node; 0 if none
 }
 
 // Report returns a report for each of the runs, which must be all runs of the node.

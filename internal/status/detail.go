@@ -34,7 +34,7 @@ const (
 	HistoryLength  = time.Hour
 )
 
-// Activity is what a connector has done on one node. Nodes exchange it as JSON. Every list is
+// Activity describes a connector's work on one node. Nodes exchange it as JSON. Every list is
 // bounded.
 type Activity struct {
 	Since         time.Time      `json:"since,omitzero"` // when counting started

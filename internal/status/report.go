@@ -22,8 +22,8 @@ type RunReport struct {
 	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
 }
 
-// Outage is what the leader remembers of a connector that has not run since an error, and that its
-// current node does not report.
+// Outage is the leader's record of a connector that has not run since an error. It contains only
+// the facts that the connector's current node does not report.
 type Outage struct {
 	Error            string  `json:"error,omitempty"`
 	FailedLink       string  `json:"failedLink,omitempty"`
@@ -37,7 +37,7 @@ type RowCounter struct {
 	Millis int64  `json:"millis"` // the time since counting started
 }
 
-// NodeReport is what a node's heartbeats report about the node itself.
+// NodeReport is the part of a heartbeat that describes the node itself.
 type NodeReport struct {
 	Problems []string `json:"problems,omitempty"`
 	Cordoned bool     `json:"cordoned,omitempty"` // the node accepts no connectors
