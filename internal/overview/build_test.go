@@ -128,7 +128,7 @@ func TestContracts_States(t *testing.T) {
 	expect(t, "backfilling warning", list(running)[0].Text, list(&event.Signals{Backfill: []event.Backfill{b}})[0].Health)
 	c.Phase, c.Error = "failed", "contract v10: other"
 	expect(t, "failing the connector is failing", list(nil)[0].Health, list(nil)[0].Text)
-	c.Error += "\ncontract v1, field id: missing\ncontract v2: other"
+	c.Error += "\ncontract v1, field id: missing; add it\ncontract v2: other"
 	expect(t, "field id: missing", list(nil)[0].Text)
 	pause(&c)
 	expect(t, "[{v1 shop.orders inactive paused; the backfill is incomplete}]", list(running))

@@ -96,7 +96,8 @@ func (o observation) describeContract(topic string, connector status.Health) (st
 	case o.Target != stateRunning:
 		return status.Inactive, o.Target
 	case connector == status.Failing:
-		return status.Failing, cmp.Or(findViolation(o.Error, topic), "the connector is failing")
+		violation, _, _ := strings.Cut(findViolation(o.Error, topic), "; ") // the page shows the fix above
+		return status.Failing, cmp.Or(violation, "the connector is failing")
 	case !o.isWorking():
 		return status.Unknown, o.state
 	case o.run.Blocking:
