@@ -24,7 +24,11 @@ func TestOverview_ConnectorLifecycle(t *testing.T) {
 		return detail
 	}
 	first := awaitState("retrying")
-	if first.File != "shop.json" || first.Since.IsZero() || first.Links[1].Health != status.Failing || first.Links[2].Health != status.Unknown {
+	var links []string
+	for _, l := range first.Links {
+		links = append(links, l.Name+" "+string(l.Health))
+	}
+	if first.File != "shop.json" || first.Since.IsZero() || strings.Join(links, ", ") != "Binlog failing, Target unknown" {
 		t.Errorf("without a database: %+v", first)
 	}
 	// Unlike View, LeaderView contains only what heartbeats have reported.
