@@ -15,7 +15,7 @@ func streamingRows() []Definition {
 		supported("streaming.delay.ms", Millis, "0").checked(atLeast(0)).note("delays streaming only after a snapshot of table rows"),
 		ignored("resolve.create.table.like.schema", Bool, "false", "cdcd tracks uncaptured tables' definitions too, so it can resolve `CREATE TABLE … LIKE`"),
 		ignored("ddl.parser.type", Choice, "default", "cdcd has only one DDL parser").withChoices("default", "legacy"),
-		supported("custom.metric.tags", List, "").note("extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved"),
+		supported("custom.metric.tags", List, "").note("extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved. A tag named `table`, `operation` or `le` is omitted from metrics that have that label"),
 	}
 }
 
