@@ -18,6 +18,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/activity"
+	"cdcd/internal/status"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
@@ -87,11 +88,11 @@ func TestActivity_Errors(t *testing.T) {
 
 func TestStatus_FailingLink(t *testing.T) {
 	for want, statuses := range map[string][]Status{
-		"":           {{Phase: Running}, {Err: ErrUnavailable}, {Err: errUnresolved}, {Err: snapshot.ErrOld}},
-		binlogLink:   {{Phase: Running, Source: io.EOF}, {Err: source.ErrAccess}, {Phase: Failed, Err: binlog.ErrPurged, Sink: io.EOF}},
-		registryLink: {{Err: &registry.UnavailableError{}}, {Err: &registry.RefusedError{}}},
-		targetLink:   {{Phase: Starting, Sink: io.EOF}, {Err: target.Permanent(io.EOF)}, {Err: &target.TooLargeError{}}},
-		archiveLink:  {{Err: binlog.ErrArchive}, {Phase: Running, Source: io.EOF, FromArchive: true}},
+		"":                  {{Phase: Running}, {Err: ErrUnavailable}, {Err: errUnresolved}, {Err: snapshot.ErrOld}},
+		status.BinlogLink:   {{Phase: Running, Source: io.EOF}, {Err: source.ErrAccess}, {Phase: Failed, Err: binlog.ErrPurged, Sink: io.EOF}},
+		status.RegistryLink: {{Err: &registry.UnavailableError{}}, {Err: &registry.RefusedError{}}},
+		status.TargetLink:   {{Phase: Starting, Sink: io.EOF}, {Err: target.Permanent(io.EOF)}, {Err: &target.TooLargeError{}}},
+		status.ArchiveLink:  {{Err: binlog.ErrArchive}, {Phase: Running, Source: io.EOF, FromArchive: true}},
 	} {
 		for i, s := range statuses {
 			if got := s.findFailingLink(); got != want {
@@ -206,7 +207,7 @@ func TestActivity_FailedConnector(t *testing.T) {
 
 	server.Exec(t, "SET GLOBAL binlog_format = STATEMENT")
 	l.run(t, cfg, 99, "", nil)
-	if got := classifyLink(err); got != binlogLink || !strings.Contains(err.Error(), "binlog_format") {
+	if got := classifyLink(err); got != status.BinlogLink || !strings.Contains(err.Error(), "binlog_format") {
 		t.Errorf("got the link %q for %v", got, err)
 	}
 }

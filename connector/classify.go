@@ -8,6 +8,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/internal/status"
 	"cdcd/offsets"
 	"cdcd/sink/registry"
 	"cdcd/sink/target"
@@ -85,27 +86,19 @@ func isPlannedRestart(class string) bool {
 	return slices.Contains([]string{"schema", "snapshot", "signal", "rollback", "owner"}, class)
 }
 
-// The values of [Run.FailingLink].
-const (
-	binlogLink   = "Binlog"
-	registryLink = "Registry"
-	targetLink   = "Target"
-	archiveLink  = "Archive"
-)
-
 // classifyLink returns the system that caused the error of a session, or "".
 func classifyLink(err error) string {
 	switch class, _ := classifyError(err); {
 	case isPlannedRestart(class), class == "cluster", class == "store", errors.Is(err, errUnresolved):
 		return ""
 	case class == "registry", hasType[*registry.RefusedError](err):
-		return registryLink
+		return status.RegistryLink
 	case errors.Is(err, binlog.ErrArchive), errors.Is(err, binlog.ErrArchiveAhead):
-		return archiveLink
+		return status.ArchiveLink
 	case hasType[target.Error](err), hasType[target.TopicError](err), hasType[*target.TooLargeError](err), hasType[*target.PartitionError](err):
-		return targetLink
+		return status.TargetLink
 	case class == "source", class == "login", isFatalSourceError(err):
-		return binlogLink
+		return status.BinlogLink
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/activity"
+	"cdcd/internal/status"
 	"cdcd/snapshot"
 )
 
@@ -96,11 +97,11 @@ func (s Status) findFailingLink() string {
 	case reason == nil:
 		return ""
 	case errors.Is(reason, s.Source) && s.FromArchive:
-		return archiveLink
+		return status.ArchiveLink
 	case errors.Is(reason, s.Source):
-		return binlogLink
+		return status.BinlogLink
 	case errors.Is(reason, s.Sink):
-		return targetLink
+		return status.TargetLink
 	default:
 		return classifyLink(reason)
 	}

@@ -201,7 +201,7 @@ func describeOmitted(connectors []status.Summary) string {
 		counts[c.Health]++
 	}
 	var parts []string
-	for _, h := range []status.Health{status.Failing, status.Warning, status.Unknown, status.Inactive, status.Healthy} {
+	for _, h := range status.ByUrgency() {
 		if counts[h] > 0 {
 			parts = append(parts, humanize.Count(counts[h])+" "+string(h))
 		}

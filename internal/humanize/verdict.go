@@ -9,7 +9,7 @@ import (
 // Verdict returns the most urgent condition in a cluster, and a sentence without a period, such as
 // "2 connectors are failing, 1 node is down". A stale overview is never healthy.
 func Verdict(o status.Overview) (status.Health, string) {
-	if strings.HasPrefix(o.Stale, "cannot reach the cluster's leader") {
+	if strings.HasPrefix(o.Stale, status.LeaderUnreachable) {
 		// The node cannot distinguish a lost majority from its own isolation.
 		return status.Failing, "No leader is reachable, so all connectors may have stopped"
 	}

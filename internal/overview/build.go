@@ -30,7 +30,7 @@ const maxReportAge = 15 * time.Second
 func Build(v cluster.View, now time.Time) status.Overview {
 	o := status.Overview{Cluster: v.Name, Node: v.Node, Time: now, Connectors: make([]status.Summary, 0, len(v.Connectors))}
 	if v.Stale {
-		o.Stale = "cannot reach the cluster's leader: " + v.Reason + "; no connector delivers changes while the cluster has no leader"
+		o.Stale = status.LeaderUnreachable + ": " + v.Reason + "; no connector delivers changes while the cluster has no leader"
 	}
 	assigned := map[string]int{}
 	for name, c := range v.Connectors {
@@ -47,7 +47,7 @@ func Build(v cluster.View, now time.Time) status.Overview {
 
 // rank is lowest for the most urgent condition.
 func rank(h status.Health) int {
-	return slices.Index([]status.Health{status.Failing, status.Warning, status.Unknown, status.Inactive, status.Healthy}, h)
+	return slices.Index(status.ByUrgency(), h)
 }
 
 func sortByUrgency(all []status.Summary) {

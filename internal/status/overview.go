@@ -14,6 +14,12 @@ const (
 	Healthy  Health = "healthy"
 )
 
+// ByUrgency returns all conditions, the most urgent first.
+func ByUrgency() []Health { return []Health{Failing, Warning, Unknown, Inactive, Healthy} }
+
+// LeaderUnreachable starts [Overview.Stale] if the node cannot reach a leader.
+const LeaderUnreachable = "cannot reach the cluster's leader"
+
 // Overview is the status of a cluster.
 type Overview struct {
 	Cluster    string

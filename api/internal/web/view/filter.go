@@ -70,7 +70,7 @@ func countLinks(connectors []status.Summary) g.Node {
 	for i := range connectors {
 		counts[connectors[i].Health]++
 	}
-	order := []status.Health{status.Failing, status.Warning, status.Unknown, status.Inactive, status.Healthy}
+	order := status.ByUrgency()
 	return h.Ul(h.ID("counts"), h.Aria("label", "Connectors by health"), g.Map(order, func(health status.Health) g.Node {
 		name := string(health)
 		return g.If(counts[health] > 0, h.Li(key(name),
