@@ -1,5 +1,6 @@
 // Command licences prints the licences and notices of all modules linked into cdcd, which must
-// be distributed with the binary. Run it in the root of the repository.
+// be distributed with the binary. Run it in the root of the repository. The optional argument
+// is the binary's platform, such as darwin/arm64; the default is this machine's.
 package main
 
 import (
@@ -15,6 +16,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -22,15 +24,22 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, os.Stdout); err != nil {
+	if err := run(ctx, os.Args[1:], os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "licences:", err)
 		stop()
 		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
-func run(ctx context.Context, w io.Writer) error {
-	packages, err := listLinkedPackages(ctx)
+func run(ctx context.Context, args []string, w io.Writer) error {
+	goos, goarch := runtime.GOOS, runtime.GOARCH
+	if len(args) > 0 {
+		goos, goarch, _ = strings.Cut(args[0], "/")
+	}
+	if len(args) > 1 || goos == "" || goarch == "" {
+		return errors.New("usage: licences [GOOS/GOARCH]")
+	}
+	packages, err := listLinkedPackages(ctx, goos, goarch)
 	if err != nil {
 		return err
 	}
@@ -53,10 +62,10 @@ type pkg struct {
 	}
 }
 
-// listLinkedPackages returns the third-party packages linked into the released binary.
-func listLinkedPackages(ctx context.Context) ([]pkg, error) {
+// listLinkedPackages returns the third-party packages linked into a platform's binary.
+func listLinkedPackages(ctx context.Context, goos, goarch string) ([]pkg, error) {
 	cmd := exec.CommandContext(ctx, "go", "list", "-deps", "-json=Dir,Standard,Module", "./cmd/cdcd")
-	cmd.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64", "CGO_ENABLED=0")
+	cmd.Env = append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
