@@ -131,24 +131,26 @@ bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minut
 		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink/kafka
 	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Steady/rate=200')
 
-# Output settings for make build, make install and make package.
+# Output settings for make build, make install, make package and make release.
 BIN = bin
 PREFIX ?= /usr/local
 DIST = dist
-FORMATS = tar deb rpm
+FORMATS = tar deb rpm sbom
 MAINTAINER = cdcd maintainers
 
 build: ## build the static binary bin/cdcd and its licence file
-	CGO_ENABLED=0 $(GO) build -trimpath -o "$(BIN)/cdcd" ./cmd/cdcd
-	$(GO) run ./internal/tools/licences > "$(BIN)/licences.txt"
+	GO="$(GO)" deploy/package/compile.sh "$(BIN)"
 
 install: build ## install the binary, systemd unit, completion, man page and docs (PREFIX, DESTDIR)
 	deploy/package/install.sh "$(BIN)" "$(PREFIX)" "$(DESTDIR)$(PREFIX)"
 
-package: build ## build a tarball, a deb and an rpm in dist (FORMATS=deb builds only one)
-	GO="$(GO)" MAINTAINER="$(MAINTAINER)" deploy/package/build.sh "$(BIN)" "$(DIST)" $(FORMATS)
+package: ## build a tarball, a deb, an rpm and an SBOM in dist (FORMATS=deb builds only one)
+release: ## run make package for Linux and macOS, on amd64 and arm64 (PLATFORMS=linux/arm64 selects some)
+release: PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
+package release:
+	GO="$(GO)" PLATFORMS="$(PLATFORMS)" MAINTAINER="$(MAINTAINER)" deploy/package/build.sh "$(BIN)" "$(DIST)" $(FORMATS)
 
 fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package fetch
+.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package release fetch

@@ -1,10 +1,12 @@
 #!/bin/sh
-# Usage: install.sh BIN PREFIX TARGET, from the root of the repository.
+# Usage: install.sh BIN PREFIX TARGET [OS BUILD], from the root of the repository.
 # Copies the build in BIN, and the files that ship with it, into the directory TARGET.
 # PREFIX is the path that TARGET has on the machine that runs cdcd.
+# For another platform, OS is its GOOS and BUILD the directory of its build. The binary in BIN
+# then only prints the completion and the man page.
 set -eu
 umask 022
-bin=$1 prefix=$2 target=$3
+bin=$1 prefix=$2 target=$3 os=${4:-linux} build=${5:-$1}
 doc=share/doc/cdcd
 
 # put writes the output of a command to a file in TARGET.
@@ -16,15 +18,17 @@ put() {
 }
 
 mkdir -p "$target/bin"
-install -m 755 "$bin/cdcd" "$target/bin/cdcd"
-put lib/systemd/system/cdcd.service sed "s|/usr/local/bin/|$prefix/bin/|" deploy/cdcd.service
-put lib/sysusers.d/cdcd.conf cat deploy/package/sysusers.conf
+install -m 755 "$build/cdcd" "$target/bin/cdcd"
+if [ "$os" = linux ]; then
+  put lib/systemd/system/cdcd.service sed "s|/usr/local/bin/|$prefix/bin/|" deploy/cdcd.service
+  put lib/sysusers.d/cdcd.conf cat deploy/package/sysusers.conf
+fi
 put share/bash-completion/completions/cdcd "$bin/cdcd" completion bash
 put share/fish/vendor_completions.d/cdcd.fish "$bin/cdcd" completion fish
 put share/zsh/site-functions/_cdcd "$bin/cdcd" completion zsh
 put share/man/man1/cdcd.1 "$bin/cdcd" man
 gzip -9nf "$target/share/man/man1/cdcd.1"
-put $doc/licences.txt cat "$bin/licences.txt"
+put $doc/licences.txt cat "$build/licences.txt"
 for name in LICENSE ./*.md docs/*.* docs/*/*; do
   case $name in
   *.go) ;; # embeds the runbook in the binary

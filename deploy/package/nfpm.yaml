@@ -38,6 +38,8 @@ scripts:
 
 deb:
   predepends: [passwd]
+rpm:
+  buildhost: localhost # the default, this machine's name, is not reproducible
 overrides:
   rpm:
     depends: [/usr/sbin/useradd]

@@ -20,11 +20,11 @@ func makePrebuilt(t *testing.T, args ...string) {
 		t.Fatal(err)
 	}
 	bin := filepath.Dir(binary)
-	licences := run(t, checkout, "go", "run", "./internal/tools/licences")
-	if err := os.WriteFile(filepath.Join(bin, "licences.txt"), []byte(licences), 0o644); err != nil {
-		t.Fatal(err)
+	licences := filepath.Join(bin, "licences.txt")
+	if _, err := os.Stat(licences); err != nil {
+		write(t, licences, run(t, checkout, "go", "run", "./internal/tools/licences"))
 	}
-	run(t, checkout, "make", append(args, "--assume-old=build", "BIN="+bin)...)
+	run(t, checkout, "make", append(args, "--assume-old=build", "COMPILE=true", "BIN="+bin)...)
 }
 
 func TestInstall_PrefixAndDestdir(t *testing.T) {
@@ -36,9 +36,10 @@ func TestInstall_PrefixAndDestdir(t *testing.T) {
 
 func TestTarball_SamplesDeliverAnEvent(t *testing.T) {
 	dist := t.TempDir()
-	makePrebuilt(t, "package", "FORMATS=tar", "DIST="+dist)
+	makePrebuilt(t, "package", "FORMATS=tar sbom", "DIST="+dist)
 	run(t, dist, "sha256sum", "--check", "SHA256SUMS")
 	run(t, dist, "tar", "-xzf", only(t, dist, "*.tar.gz"), "--strip-components=1")
+	checkSBOM(t, only(t, dist, "*.cdx.json"), dist)
 
 	database, kafka := startDatabase(t), kafkatest.Fake(t)
 	d := daemontest.New(t, daemontest.Config{

@@ -23,7 +23,7 @@ const (
 )
 
 // startDatabase starts MySQL with the README's account and one row in shop.orders. The
-// replacer points a sample connector at it.
+// replacer points a sample connector or URL at it.
 func startDatabase(t *testing.T) *strings.Replacer {
 	t.Helper()
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
@@ -31,7 +31,8 @@ func startDatabase(t *testing.T) *strings.Replacer {
 		"CREATE DATABASE shop",
 		"CREATE TABLE shop.orders (id INT PRIMARY KEY, customer TEXT)",
 		"INSERT INTO shop.orders VALUES (1, 'first')")
-	return strings.NewReplacer("db.example", server.Host, `"3306"`, strconv.Quote(strconv.Itoa(server.Port)))
+	port := strconv.Itoa(server.Port)
+	return strings.NewReplacer("db.example", server.Host, `"3306"`, strconv.Quote(port), ":3306", ":"+port)
 }
 
 // block returns the first code block of a language in a section of a page.
@@ -91,10 +92,22 @@ func read(t *testing.T, path ...string) string {
 	return string(text)
 }
 
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // run runs a command that must succeed and returns its output.
 func run(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	return runWithin(t, 10*time.Minute, dir, program, args...)
+}
+
+func runWithin(t *testing.T, timeout time.Duration, dir, program string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.WaitDelay = dir, time.Second
