@@ -31,10 +31,15 @@ func newHTTPClient(t *http.Transport) *httpClient {
 // limitUnsentBytes keeps the kernel from buffering megabytes of an upload, which would hide the
 // progress of a slow one.
 func limitUnsentBytes(_, _ string, c syscall.RawConn) error {
-	if runtime.GOOS != "linux" {
+	var tcpNotsentLowat int
+	switch runtime.GOOS {
+	case "linux":
+		tcpNotsentLowat = 25
+	case "darwin":
+		tcpNotsentLowat = 0x201
+	default:
 		return nil
 	}
-	const tcpNotsentLowat = 25
 	return c.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpNotsentLowat, 128<<10) // Uploads work without it.
 	})
