@@ -38,11 +38,12 @@ func Handler(cfg Config, local bool) http.Handler {
 }
 
 func newRouter(cfg Config, g *access.Guard) http.Handler {
-	p := health{components: cfg.Parts, cluster: cfg.Cluster, access: g}
+	p := health{components: cfg.Parts, nodeReady: cfg.NodeReady, cluster: cfg.Cluster, access: g}
 	routes := &connect.Router{}
 	get := func(path string, h http.HandlerFunc) { routes.Handle(http.MethodGet, path, g.Require(access.Read, h)) }
 	routes.Handle(http.MethodGet, "/healthz", http.HandlerFunc(serveHealthz))
 	routes.Handle(http.MethodGet, "/readyz", http.HandlerFunc(p.serveReadyz))
+	routes.Handle(http.MethodGet, "/readyz/node", http.HandlerFunc(p.serveNodeReadyz))
 	get("/metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}).ServeHTTP)
 	get("/status", p.serveStatus)
 	get("/connectors/{name}/notifications", p.serveNotifications)
@@ -69,6 +70,7 @@ func serveHealthz(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteStrin
 
 type health struct {
 	components func() map[string]Component
+	nodeReady  func() error              // may be nil
 	cluster    func(context.Context) any // returns the cluster status; may be nil
 	access     *access.Guard
 }
@@ -84,14 +86,29 @@ func notReadyReasons(all map[string]Component) map[string]string {
 	return reasons
 }
 
-// serveReadyz responds with 503 while a component is not ready. Callers with the read role also
-// get the reasons. With ?exclude=replication it ignores replication problems of the MySQL
-// replicas that connectors read from.
+// serveReadyz responds with 503 while a component is not ready. With ?exclude=replication it
+// ignores replication problems of the MySQL replicas that connectors read from.
 func (p health) serveReadyz(w http.ResponseWriter, r *http.Request) {
 	reasons := notReadyReasons(p.components())
 	if slices.Contains(r.URL.Query()["exclude"], "replication") {
 		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, status.ReplicationPrefix) })
 	}
+	p.writeReadiness(w, r, reasons)
+}
+
+// serveNodeReadyz responds with 503 while the node is not ready, regardless of its connectors.
+func (p health) serveNodeReadyz(w http.ResponseWriter, r *http.Request) {
+	reasons := map[string]string{}
+	if p.nodeReady != nil {
+		if err := p.nodeReady(); err != nil {
+			reasons["cluster"] = err.Error()
+		}
+	}
+	p.writeReadiness(w, r, reasons)
+}
+
+// writeReadiness responds with 503 if there are reasons. Only callers with the read role see them.
+func (p health) writeReadiness(w http.ResponseWriter, r *http.Request, reasons map[string]string) {
 	if len(reasons) == 0 {
 		_, _ = io.WriteString(w, "ok\n")
 		return

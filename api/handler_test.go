@@ -139,3 +139,23 @@ func TestServer_AnswersUntilClose(t *testing.T) {
 func fixed(all map[string]Component) func() map[string]Component {
 	return func() map[string]Component { return all }
 }
+
+func TestNodeReadyz_KubeletProbe(t *testing.T) {
+	var reason error
+	cfg := Config{
+		Gatherer: prometheus.NewRegistry(), Token: "secret", NodeReady: func() error { return reason },
+		Parts: fixed(map[string]Component{"connector shop": part{err: errors.New("failed")}}),
+	}
+	f := func(code int, body string) {
+		t.Helper()
+		if c, b := request(t, Handler(cfg, false), http.MethodGet, "https://192.0.2.7:8083/readyz/node"); c != code || b != body {
+			t.Errorf("got %d %q, want %d %q", c, b, code, body)
+		}
+	}
+	reason = errors.New("no leader")
+	f(503, "cluster: no leader\n")
+	cfg.Access.Closed = true
+	f(503, "not ready\n")
+	reason = nil
+	f(200, "ok\n")
+}

@@ -59,6 +59,9 @@ type Config struct {
 	Gatherer prometheus.Gatherer
 	// Parts returns the daemon's components, keyed by name.
 	Parts func() map[string]Component
+	// NodeReady returns the reason why /readyz/node fails, or nil. If NodeReady is nil, that
+	// route always succeeds.
+	NodeReady func() error
 	// Cluster returns the status of the whole cluster. It may be nil.
 	Cluster func(context.Context) any
 	// Connectors delivers signals to connectors. If it also implements [connect.Worker], the

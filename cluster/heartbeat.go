@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -41,6 +42,9 @@ type heartbeatReply struct {
 	// Placed is the raft log index of the last command that assigned connectors to nodes. Until
 	// a node has applied that entry, its list of connectors to run may be outdated.
 	Placed uint64 `json:"placed"`
+	// Applied is the index of the last raft entry that the leader has applied. Earlier releases
+	// omit it.
+	Applied uint64 `json:"applied,omitempty"`
 }
 
 // Report is the status of a connector, as reported by its node. It contains no secrets or row
@@ -150,6 +154,8 @@ type heartbeater struct {
 	grant   grant
 	leaving broadcast
 
+	leaderApplied atomic.Uint64 // heartbeatReply.Applied of the last reply
+
 	// duplicateID tracks how long another process has been using this node's id. Only the run
 	// goroutine accesses it.
 	duplicateID gracePeriod
@@ -208,10 +214,14 @@ func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 	sent := time.Now()
 	p, err := callLeaderOnce(ctx, n, "beat", (*Node).serveBeat, msg)
 	h.checkDuplicateID(err)
-	if err == nil && n.fsm.appliedIndex() >= p.Placed {
+	if err != nil {
+		return err
+	}
+	h.leaderApplied.Store(p.Applied)
+	if n.fsm.appliedIndex() >= p.Placed {
 		h.grant.extendTo(sent.Add(n.cfg.Timing.Grant))
 	}
-	return err
+	return nil
 }
 
 // shortenErrors limits the total size of the errors in a heartbeat. The leader would reject a

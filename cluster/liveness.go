@@ -223,7 +223,7 @@ func (n *Node) serveBeat(_ context.Context, h heartbeat) (heartbeatReply, error)
 	if err := n.liveness.recordHeartbeat(h, time.Now()); err != nil {
 		return heartbeatReply{}, err
 	}
-	var p heartbeatReply
+	p := heartbeatReply{Applied: n.raft.AppliedIndex()}
 	n.Read(func(s *offsets.State) { p.Placed = s.Placed() })
 	return p, nil
 }

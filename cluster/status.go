@@ -45,6 +45,28 @@ func (n *Node) Ready() error {
 	return errNoLeader
 }
 
+// CheckVoter is like [Node.Ready], but also requires that the node counts toward the majority:
+// it votes, has caught up with the raft log, and can open connections. It fails before [Node.Run].
+func (n *Node) CheckVoter() error {
+	if err := errors.Join(n.CheckCertificate(), n.Ready()); err != nil {
+		return err
+	}
+	// Read this first. While a node replays the log, an old membership may list it as a voter.
+	catchingUp := n.votes.closed.Load()
+	self, err := n.findMember(n.cfg.NodeID)
+	switch {
+	case err != nil:
+		return err
+	case catchingUp || self.Suffrage != raft.Voter:
+		return errors.New("this node is not a voter yet")
+	case n.raft.AppliedIndex()+maxPromotionLag < n.heartbeater.leaderApplied.Load():
+		return errors.New("this node is catching up with the raft log")
+	case n.heartbeater.grant.timeLeft() <= 0:
+		return errors.New("the leader has not acknowledged a recent heartbeat of this node")
+	}
+	return nil
+}
+
 // Status is the local status of a node.
 type Status struct {
 	Node    string  `json:"node"`

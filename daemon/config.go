@@ -74,6 +74,9 @@ func LoadConfig(path string) (Config, error) {
 			*p = filepath.Join(dir, *p)
 		}
 	}
+	if c.Node.ID, err = property.Resolve(c.Node.ID); err != nil {
+		return c, fmt.Errorf("%s: node.id: %w", path, err)
+	}
 	if err := errors.Join(simplifyYAMLError(text, unknown), c.validate()); err != nil {
 		return c, fmt.Errorf("%s:\n%w", path, err)
 	}

@@ -61,10 +61,10 @@ func (t *stringOrList) UnmarshalYAML(unmarshal func(any) error) error {
 type connectorFiles struct {
 	Directory string `yaml:"directory"`
 	Formats   string `yaml:"formats"` // "json" or "all"
+	Watch     bool   `yaml:"watch"`   // apply changed files without a restart
 }
 
-// UnmarshalYAML accepts either a directory name, or a mapping with the keys "directory" and
-// "formats".
+// UnmarshalYAML accepts either a directory name or a mapping.
 func (c *connectorFiles) UnmarshalYAML(unmarshal func(any) error) error {
 	if err := unmarshal(&c.Directory); err == nil {
 		return nil

@@ -50,6 +50,9 @@ type Daemon struct {
 	// completes an upgrade, or that change a published topic incompatibly.
 	deferred atomic.Pointer[rejectedFiles]
 
+	synced   atomic.Bool // the node has caught up with the raft log since it started
+	stopping atomic.Bool
+
 	fatal chan error // receives a disk error, which ends the process
 }
 
@@ -121,6 +124,7 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
+	d.synced.Store(true)
 	d.tracking.Go(func() { d.runner.board.Run(trackingCtx) })
 	guard := openArchiverGuard(d.dataDir, d.runner.starter.hasUntestedSuspect, d.log)
 	// The monitors start after Sync, because they need an up-to-date raft state.
@@ -161,7 +165,7 @@ func (d *Daemon) startHTTP(ctx context.Context, s Settings, rules access.Rules, 
 	registry.MustRegister(newReadyMetric(d.Components))
 	worker := connectWorker{Admin{d.node}, d.node, d.runner.key, &kafkaCluster{config: s.Kafka}, s, d.log}
 	d.server, err = api.Open(ctx, api.Config{
-		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components,
+		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components, NodeReady: d.checkNodeReady,
 		Cluster:    func(ctx context.Context) any { return d.node.View(ctx) },
 		Connectors: statusWorker{worker, d.runner.board}, Loggers: &d.loggers, Version: Version(),
 		Access: rules, TLS: access.TLS(s.Config.HTTP.TLS), Logger: d.log.Named("http"), AuditLogger: ignoringLevels(d.log).Named("http"), Registerer: registry,
@@ -200,6 +204,7 @@ const (
 // last. Stop uses its own timeouts, so ctx may already be cancelled.
 func (d *Daemon) Stop(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
+	d.stopping.Store(true)
 	var errs []error
 	if d.stopResubmitting != nil {
 		d.stopResubmitting()

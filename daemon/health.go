@@ -33,6 +33,20 @@ func (d *Daemon) Components() map[string]api.Component {
 	return out
 }
 
+// checkNodeReady returns the reason why /readyz/node fails, or nil.
+func (d *Daemon) checkNodeReady() error {
+	if d.stopping.Load() {
+		return errors.New("the node is shutting down")
+	}
+	if err := d.node.CheckVoter(); err != nil {
+		return err
+	}
+	if !d.synced.Load() { // a leader of an earlier release does not report its progress
+		return errors.New("the node is starting")
+	}
+	return nil
+}
+
 // nodeComponent adapts a cluster node to [api.Component].
 type nodeComponent struct {
 	*cluster.Node

@@ -160,6 +160,8 @@ paths:
       parameters:
         - {name: exclude, in: query, description: Ignore stalled replicas, schema: {type: string, enum: [replication]}}
       responses: {"200": {description: Ready}, "503": {description: Not ready}}
+  /readyz/node:
+    get: {summary: Check that the node is a caught-up voter with a leader, responses: {"200": {description: Ready}, "503": {description: Not ready}}}
   /status:
     get: {summary: Get the status of the node and all connectors, description: "In cluster.connectors, source.archive is an Archive, and fromArchive is true while the connector reads it.", responses: {"200": {$ref: "#/components/responses/Done"}}}
 
