@@ -15,6 +15,8 @@ func kafkaSecurity(prefix string) []Definition {
 		supported(prefix+tokens+"client.credentials.client.id", Text, "").since(2).note("alternative to `clientId` in `sasl.jaas.config`"),
 		supported(prefix+tokens+"client.credentials.client.secret", Password, "").since(2).note("alternative to `clientSecret` in `sasl.jaas.config`"),
 		supported(prefix+tokens+"scope", Text, "").since(2).note("alternative to `scope` in `sasl.jaas.config`"),
+		supported(prefix+tokens+"header.urlencode", Bool, "false").since(3).note("URL-encodes the client ID and secret for the token endpoint"),
+		supported(prefix+tokens+"jwt.retriever.class", Class, "").since(3).note("accepts Kafka's `DefaultJwtRetriever`, `ClientCredentialsJwtRetriever` and `FileJwtRetriever`"),
 		supported(prefix+"sasl.login.callback.handler.class", Class, "").since(2).note("accepts Kafka's standard handler class for `OAUTHBEARER`"),
 		supported(prefix+"sasl.client.callback.handler.class", Class, "").since(2).note("accepts AWS's standard handler class for `AWS_MSK_IAM`"),
 	}
@@ -56,6 +58,8 @@ func securityPurposes() map[string]string {
 		"sasl.oauthbearer.client.credentials.client.id":     "OAuth client ID.",
 		"sasl.oauthbearer.client.credentials.client.secret": "OAuth client secret.",
 		"sasl.oauthbearer.scope":                            "OAuth scope to request.",
+		"sasl.oauthbearer.header.urlencode":                 "Whether to URL-encode the OAuth client ID and secret.",
+		"sasl.oauthbearer.jwt.retriever.class":              "Class that selects the source of OAuth tokens.",
 		"sasl.login.callback.handler.class":                 "Class that retrieves OAuth tokens.",
 		"sasl.client.callback.handler.class":                "Class that signs AWS_MSK_IAM authentication requests.",
 		"ssl.truststore.location":                           "Truststore file for verifying broker certificates.",

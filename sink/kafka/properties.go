@@ -94,7 +94,9 @@ var properties = map[string]func(*propertyParser, string){
 	"security.protocol":                     func(*propertyParser, string) {},
 	"sasl.mechanism":                        func(k *propertyParser, v string) { k.config.SASL.Mechanism = v },
 	jaasConfig:                              (*propertyParser).parseJAAS,
-	tokenURL:                                func(*propertyParser, string) {}, // parseOAuth reads this property and the next three
+	tokenURL:                                func(*propertyParser, string) {}, // parseOAuth reads this property and the next five
+	headerURLEncode:                         func(*propertyParser, string) {},
+	jwtRetriever:                            func(*propertyParser, string) {},
 	tokenClient:                             func(*propertyParser, string) {},
 	tokenSecret:                             func(*propertyParser, string) {},
 	tokenScope:                              func(*propertyParser, string) {},

@@ -17,6 +17,9 @@ const (
 	tokenClient = "sasl.oauthbearer.client.credentials.client.id"     //nolint:gosec // a property name, not a secret
 	tokenSecret = "sasl.oauthbearer.client.credentials.client.secret" //nolint:gosec // a property name, not a secret
 	tokenScope  = "sasl.oauthbearer.scope"                            //nolint:gosec // a property name, not a secret
+
+	headerURLEncode = "sasl.oauthbearer.header.urlencode"
+	jwtRetriever    = "sasl.oauthbearer.jwt.retriever.class"
 )
 
 // tokenMechanisms maps each token-based SASL mechanism to the Java callback handler classes
@@ -82,6 +85,23 @@ func (k *propertyParser) parseOAuth() {
 		k.addError(jaasConfig, `: OAUTHBEARER needs client credentials; add the options clientId="…" clientSecret="…", or set %s and %s`, tokenClient, tokenSecret)
 	}
 	o.TLS = k.tokenTLS(given, tlsOption)
+	encode := strings.ToLower(strings.TrimSpace(k.props[headerURLEncode]))
+	if o.URLEncode = encode == "true"; !o.URLEncode && encode != "" && encode != "false" {
+		k.addError(headerURLEncode, ": want true or false")
+	}
+	k.checkRetriever(strings.HasPrefix(o.URL, "file:"))
+}
+
+// checkRetriever accepts the classes of Kafka that match the scheme of the token URL.
+func (k *propertyParser) checkRetriever(isFile bool) {
+	const pkg = "org.apache.kafka.common.security.oauthbearer."
+	want := pkg + "ClientCredentialsJwtRetriever"
+	if isFile {
+		want = pkg + "FileJwtRetriever"
+	}
+	if class := strings.TrimSpace(k.props[jwtRetriever]); class != "" && class != want && class != pkg+"DefaultJwtRetriever" {
+		k.addError(jwtRetriever, ": want %s for this token URL; cdcd supports only client secrets and token files", want)
+	}
 }
 
 // tokenTLS builds the token endpoint's TLS configuration from the JAAS options. It returns nil

@@ -227,5 +227,37 @@ func TestParseProperties_RefusesLogins(t *testing.T) {
 	} {
 		f(want, "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, "x required "+options+";")
 	}
+	f(headerURLEncode+": want true or false", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, headerURLEncode, "yes")
+	for _, class := range []string{"JwtBearerJwtRetriever", "FileJwtRetriever"} {
+		f(jwtRetriever+": want", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, jwtRetriever, oauthPackage+class)
+	}
 	f("Java class com.example.Mine is not supported", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")
+}
+
+const oauthPackage = "org.apache.kafka.common.security.oauthbearer."
+
+func TestParseProperties_TokenRetrieval(t *testing.T) {
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		id, secret, _ := r.BasicAuth()
+		_, _ = fmt.Fprintf(w, `{"access_token":"%s:%s"}`, id, secret)
+	}))
+	defer provider.Close()
+	parse := func(url, retriever, encode string) *login.OAuth {
+		t.Helper()
+		c, err := ParseProperties("kafka.", map[string]string{
+			"security.protocol": "SASL_SSL", "sasl.mechanism": "OAUTHBEARER", tokenClient: "a b", tokenSecret: "c+/",
+			tokenURL: url, jwtRetriever: oauthPackage + retriever, headerURLEncode: encode,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c.SASL.OAuth
+	}
+	parse("file:///token", "FileJwtRetriever", "")
+	parse(provider.URL, "DefaultJwtRetriever", "")
+	for encode, want := range map[string]string{"false": "a b:c+/", "TRUE": "a+b:c%2B%2F"} {
+		if got, err := parse(provider.URL, "ClientCredentialsJwtRetriever", encode).Token(t.Context()); got != want {
+			t.Errorf("urlencode=%s: sent %q, want %q: %v", encode, got, want, err)
+		}
+	}
 }

@@ -1,4 +1,3 @@
-// Package login obtains OAuth 2 tokens and AWS credentials for authenticating to Kafka or Pulsar.
-// They are fetched when a connection needs them, and refreshed before they expire. The sink
-// sends them to the broker.
+// Package login obtains OAuth 2 tokens and AWS credentials for Kafka, Pulsar and schema
+// registries. They are fetched when a connection needs them, and refreshed before they expire.
 package login

@@ -22,13 +22,18 @@ import (
 // the configuration is fixed.
 var ErrRefused = errors.New("the identity provider rejected the login")
 
-// OAuth provides tokens for Kafka's OAUTHBEARER and for Pulsar. It is safe for concurrent use.
+// OAuth provides tokens for Kafka's OAUTHBEARER, Pulsar and schema registries.
+// It is safe for concurrent use.
 type OAuth struct {
 	// URL is the token endpoint, or the file: URL of a token file that is read for each
 	// connection.
 	URL string
 	// ID, Secret and Scope are the client's credentials at the endpoint.
 	ID, Secret, Scope string
+	// URLEncode form-encodes ID and Secret in the Authorization header.
+	URLEncode bool
+	// InBody sends ID and Secret in the request body instead of the Authorization header.
+	InBody bool
 	// Issuer means that URL names an OpenID issuer, as in Pulsar's clients: the token endpoint is
 	// discovered, and receives the credentials in the request body.
 	Issuer   bool
@@ -68,6 +73,15 @@ func (o *OAuth) Token(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("get a token from %s: %w", endpointHost(o.URL), err)
 	}
 	return o.token, nil
+}
+
+// Discard removes a token that a server rejected from the cache.
+func (o *OAuth) Discard(token string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.token == token {
+		o.refreshAt, o.expiresAt = time.Time{}, time.Time{}
+	}
 }
 
 // ReadTokenFile returns the only token in a file. Errors never contain the file's content.
@@ -131,6 +145,8 @@ func (o *OAuth) requestToken(ctx context.Context) (status int, body []byte, err 
 		if endpoint, err = o.discoverEndpoint(ctx, transport); err != nil {
 			return 0, nil, err
 		}
+	}
+	if o.Issuer || o.InBody {
 		form.Set("client_id", o.ID)
 		form.Set("client_secret", o.Secret)
 	}
@@ -138,7 +154,11 @@ func (o *OAuth) requestToken(ctx context.Context) (status int, body []byte, err 
 	if err != nil {
 		return 0, nil, errors.New("invalid URL")
 	}
-	if !o.Issuer {
+	switch {
+	case form.Has("client_id"):
+	case o.URLEncode:
+		r.SetBasicAuth(url.QueryEscape(o.ID), url.QueryEscape(o.Secret))
+	default:
 		r.SetBasicAuth(o.ID, o.Secret)
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
