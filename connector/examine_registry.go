@@ -16,12 +16,16 @@ import (
 
 // examineRegistries checks the schema registries of a connector's converters.
 func examineRegistries(ctx context.Context, cfg config.Config) (all []CheckResult) {
-	var checked []string // keys and values usually share a registry
+	// Keys and values usually share a registry, but each converter has its own login and proxy.
+	usable := map[string]bool{}
 	for _, p := range []shape.Printer{cfg.Format.KeyPrinter, cfg.Format.ValuePrinter} {
 		_, err := config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
-			if !slices.Contains(checked, c.URLs[0]) {
-				checked = append(checked, c.URLs[0])
-				all = append(all, CheckResult{"schema registry", examineRegistry(ctx, c)})
+			if ok, checked := usable[c.URLs[0]]; ok || !checked {
+				r := examineRegistry(ctx, c)
+				failed := slices.ContainsFunc(r.Found, func(f event.Finding) bool { return f.Fatal })
+				if usable[c.URLs[0]] = !failed; failed || !checked {
+					all = append(all, CheckResult{"schema registry", r})
+				}
 			}
 			return &layout.SchemaIDs{}, nil
 		})
@@ -38,7 +42,11 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	defer client.Close()
 	s, err := client.Settings(ctx)
 	if refused, ok := errors.AsType[*registry.RefusedError](err); ok {
-		err = fmt.Errorf("%d %s; check the URL and the credentials of %s", refused.Status, refused.Reason, c.Name)
+		reason := refused.Reason
+		if refused.Status != 0 {
+			reason = fmt.Sprintf("%d %s", refused.Status, reason)
+		}
+		err = fmt.Errorf("%s; check the URL and the credentials of %s", reason, c.Name)
 	} else if unavailable, ok := errors.AsType[*registry.UnavailableError](err); ok {
 		err = unavailable.Err
 	}
@@ -49,7 +57,9 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	r.Facts = append(r.Facts, "the schema registry is reachable at "+address)
 	put := func(path, body string) string {
 		login := ""
-		if c.Header.Get("Authorization") != "" {
+		if c.OAuth != nil {
+			login = "--oauth2-bearer TOKEN "
+		} else if c.Header.Get("Authorization") != "" {
 			login = "-u USER "
 		}
 		return fmt.Sprintf("curl %s-X PUT -H 'Content-Type: application/json' -d '%s' %s%s", login, body, c.URLs[0], path)

@@ -2,6 +2,7 @@ package connector
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"os/exec"
 	"strings"
 	"testing"
@@ -49,5 +50,25 @@ func TestExamineRegistries(t *testing.T) {
 	cfg := parsed(t, "value.converter", confluentAvro, "value.converter.schema.registry.url", strings.Replace(r.URL(), "ccompat", "nothing", 1))
 	if all := examineRegistries(t.Context(), cfg); len(all) != 1 || len(all[0].Found) != 1 || !all[0].Found[0].Fatal || !strings.Contains(all[0].Found[0].Text, "check the URL") {
 		t.Errorf("a wrong URL: %+v", all)
+	}
+}
+
+func TestExamineRegistries_ChecksEachLogin(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, secret, _ := r.BasicAuth(); secret != "key" && r.Header.Get("Authorization") != "Bearer T" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = w.Write([]byte(`{"access_token":"T"}`))
+	}))
+	defer server.Close()
+	var props []string
+	for _, side := range []string{"key", "value"} {
+		name, auth := side+".converter", side+".converter.bearer.auth."
+		props = append(props, name, confluentAvro, name+".schema.registry.url", server.URL,
+			auth+"credentials.source", "OAUTHBEARER", auth+"issuer.endpoint.url", server.URL, auth+"client.id", "me", auth+"client.secret", side)
+	}
+	all := examineRegistries(t.Context(), parsed(t, props...))
+	if len(all) != 2 || len(all[0].Found) != 0 || !strings.Contains(all[1].Found[0].Text, "cannot be used: get a token") {
+		t.Errorf("results = %+v, want only the value converter's login rejected", all)
 	}
 }

@@ -69,6 +69,9 @@ func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 	w.mu.Unlock()
 	for _, client := range clients {
 		lost, err := client.Verify(ctx)
+		if err == nil {
+			warnUnusedAssociations(ctx, client, log)
+		}
 		client.Close()
 		if err != nil {
 			log.Debug("cannot verify that the schema registry still has the schema ids in use", zap.Error(err))
@@ -81,5 +84,16 @@ func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 		w.mu.Lock()
 		w.earlier = slices.DeleteFunc(w.earlier, func(c *registry.Client) bool { return c == client })
 		w.mu.Unlock()
+	}
+}
+
+func warnUnusedAssociations(ctx context.Context, client *registry.Client, log *zap.Logger) {
+	unused, err := client.UnusedAssociations(ctx)
+	if err != nil {
+		log.Debug("cannot read the schema registry's associations", zap.Error(err))
+	}
+	for _, text := range unused {
+		log.Warn("the schema registry associates a topic with another subject", zap.String("association", text),
+			zap.String("fix", "set the subject name strategy to AssociatedNameStrategy to use that subject, or to TopicNameStrategy to keep the current one"))
 	}
 }

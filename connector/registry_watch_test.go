@@ -83,3 +83,33 @@ func TestRegistryWatch_LostSchemas(t *testing.T) {
 	})))()
 	<-warned
 }
+
+func TestRegistryWatch_UnusedAssociation(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle("/", registry.NewMemory())
+	mux.HandleFunc("/associations/", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, `[{"subject":"a-value"}]`) })
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	f := func(want int, props ...string) {
+		t.Helper()
+		var w registryWatch
+		cfg := parsed(t, append(props, "value.converter", confluentAvro, "value.converter.schema.registry.url", server.URL)...).Format
+		if err := w.open(t.Context(), &cfg, nil); err != nil {
+			t.Fatal(err)
+		}
+		for _, topic := range []string{"a", "b"} {
+			if _, err := cfg.ValuePrinter.Writer(topic, shape.StructOf(topic)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		core, logs := observer.New(zap.WarnLevel)
+		for range 2 {
+			w.verifySchemas(t.Context(), zap.New(core))
+		}
+		if logs.Len() != want || logs.FilterField(zap.String("association", "value.converter: topic b uses subject b-value instead of a-value")).Len() != want {
+			t.Errorf("%q: logged %v, want %d warnings", props, logs.All(), want)
+		}
+	}
+	f(1)
+	f(0, "value.converter.value.subject.name.strategy", "TopicNameStrategy")
+}

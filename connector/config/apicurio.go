@@ -147,9 +147,8 @@ func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 	if v.Set(options + "artifact.group-id") {
 		c.Group = v.Text(options + "artifact.group-id")
 	}
-	if user := v.Text(prefix + "apicurio.auth.username"); user != "" {
-		c.Header.Set("Authorization", basicAuth(user+":"+v.Secret(prefix+"apicurio.auth.password").Reveal()))
-	}
+	p.parseApicurioLogin(&c, prefix)
+	p.parseEnvironmentProxy(&c, prefix)
 	p.registryURLs(&c, options+"url")
 	if len(c.URLs) > 0 && strings.HasSuffix(c.URLs[0], "/apis/registry/v3") {
 		p.fail(options+"url", "version 3 of Apicurio's API is not supported; use /apis/registry/v2, which Apicurio 3 also serves, and set %s=3", prefix+apicurioVersion)

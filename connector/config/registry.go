@@ -1,11 +1,9 @@
 package config
 
 import (
-	"encoding/base64"
 	"encoding/binary"
 	"net/http"
 	"strings"
-	"unicode"
 
 	"cdcd/sink/kafka"
 	"cdcd/sink/printer/avro"
@@ -43,8 +41,9 @@ type registryPrinter struct {
 
 	// registry returns the client configuration. It is a function so that printing this struct
 	// cannot reveal the credentials.
-	registry func() registry.Config
-	subject  func(avro.Schema) (string, error)
+	registry    func() registry.Config
+	subject     func(avro.Schema) (string, error)
+	association registry.Association // without a topic
 	// group returns a schema's Apicurio artifact group. If the function is nil, the
 	// artifact.group-id option is used.
 	group    func(avro.Schema) string
@@ -97,12 +96,14 @@ func (p *parser) confluentAvro(name, prefix string) registryPrinter {
 func (p *parser) parseConfluentOptions(name, prefix string) registryPrinter {
 	v, side := p.v, strings.TrimSuffix(name, ".converter")
 	c := registry.Config{
-		Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: p.registryHeaders(prefix),
+		Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: http.Header{},
 		OtherSpelling: avro.WidenFloatDefaults, DisabledRules: p.disabledRules(prefix + "rule.executors"),
 	}
 	p.checkConfluentOptions(prefix)
-	p.registryURLs(&c, prefix+"schema.registry.url")
 	p.registryTLS(&c, prefix+"schema.registry.")
+	p.parseConfluentLogin(&c, prefix)
+	p.parseConfluentProxy(&c, prefix)
+	p.registryURLs(&c, prefix+"schema.registry.url")
 	if !v.Bool(prefix + "auto.register.schemas") {
 		switch id := v.Int(prefix + "use.schema.id"); {
 		case id >= 0:
@@ -113,13 +114,10 @@ func (p *parser) parseConfluentOptions(name, prefix string) registryPrinter {
 			c.Find = registry.LookUp
 		}
 	}
-	naming := p.parseSubjectNaming(prefix + side + ".subject.name.strategy")
-	return registryPrinter{
-		registry: func() registry.Config { return c },
-		subject:  func(s avro.Schema) (string, error) { return naming.Subject(s.Topic, side, s.Name) },
-		idPrefix: encodeID32,
-		id32:     true,
-	}
+	r := p.parseSubjectStrategy(prefix, side)
+	r.registry = func() registry.Config { return c }
+	r.idPrefix, r.id32 = encodeID32, true
+	return r
 }
 
 func encodeID32(id int64) []byte { return binary.BigEndian.AppendUint32([]byte{0}, uint32(id)) }
@@ -137,71 +135,6 @@ func (p *parser) registryURLs(c *registry.Config, name string) {
 		password, _ := user.Password()
 		c.Header.Set("Authorization", basicAuth(user.Username()+":"+password))
 	}
-}
-
-func basicAuth(user string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(user)) }
-
-// parseSubjectNaming parses a subject name strategy.
-func (p *parser) parseSubjectNaming(name string) registry.Naming {
-	class := strings.TrimSpace(p.v.Text(name))
-	naming, ok := map[string]registry.Naming{
-		"TopicNameStrategy": registry.ByTopic, "RecordNameStrategy": registry.ByRecord, "TopicRecordNameStrategy": registry.ByTopicAndRecord,
-	}[strings.TrimPrefix(class, "io.confluent.kafka.serializers.subject.")]
-	if !ok {
-		p.fail(name, "want TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy")
-	}
-	return naming
-}
-
-// registryHeaders returns the authorization and custom HTTP headers for registry requests.
-func (p *parser) registryHeaders(prefix string) http.Header {
-	h := http.Header{}
-	for name, value := range p.v.Under(prefix + "request.header.") {
-		if value = strings.TrimSpace(value); strings.ContainsFunc(name+value, unicode.IsControl) {
-			p.fail(prefix+"request.header."+name, "an HTTP header must not contain control characters")
-		}
-		h.Set(name, value)
-	}
-	// Authentication options are accepted with or without the prefix "schema.registry.", and a
-	// configuration may mix both spellings.
-	plain, long := prefix, prefix+"schema.registry."
-	secretName := func(prefix, option string) string {
-		for _, prefix := range []string{prefix, long, plain} {
-			if p.v.Set(prefix + option) {
-				return prefix + option
-			}
-		}
-		return prefix + option
-	}
-	for _, prefix := range []string{plain, long} { // schema.registry.* options come last, so they win
-		from := prefix + "basic.auth.credentials.source"
-		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
-		case "", "URL":
-		case "USER_INFO":
-			name := secretName(prefix, "basic.auth.user.info")
-			user := p.v.Secret(name).Reveal()
-			if !strings.Contains(user, ":") {
-				p.fail(name, "want user:password")
-			}
-			h.Set("Authorization", basicAuth(user))
-		default:
-			p.fail(from, "want URL or USER_INFO")
-		}
-		from = prefix + "bearer.auth.credentials.source"
-		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
-		case "":
-		case "STATIC_TOKEN":
-			name := secretName(prefix, "bearer.auth.token")
-			token := strings.TrimSpace(p.v.Secret(name).Reveal())
-			if token == "" {
-				p.fail(name, "is not set, but bearer.auth.credentials.source=STATIC_TOKEN requires it")
-			}
-			h.Set("Authorization", "Bearer "+token)
-		default:
-			p.fail(from, "want STATIC_TOKEN, the only supported source of bearer tokens")
-		}
-	}
-	return h
 }
 
 // registryTLS parses the registry's ssl.* options. If none is set, the system defaults apply.

@@ -99,18 +99,14 @@ func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.
 // withClient returns a serializer that obtains schema ids from the given registry client.
 func (r registryPrinter) withClient(ctx context.Context, client SchemaIDs) shape.Printer {
 	id := func(s avro.Schema) (int64, error) {
-		subject, err := r.subject(s)
+		schema, err := r.registrySchema(s)
 		if err != nil {
 			return 0, err
-		}
-		schema := registry.Schema{Subject: subject, Text: s.Text}
-		if r.group != nil {
-			schema.Group = r.group(s)
 		}
 		id, err := client.ID(ctx, schema)
 		if err == nil && r.id32 && id > math.MaxInt32 {
 			return 0, &registry.RefusedError{
-				Name: r.registry().Name, Subject: subject,
+				Name: r.registry().Name, Subject: schema.Subject,
 				Reason: fmt.Sprintf("the registry returned the id %d, which does not fit the 32 bits of the wire format", id),
 			}
 		}

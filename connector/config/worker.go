@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
+	"cdcd/sink/kafka"
 )
 
 // Worker holds the settings shared by all connectors on a node. With the zero Worker,
@@ -17,6 +18,8 @@ type Worker struct {
 	// defaults for all connectors. Other properties are ignored.
 	Properties map[string]string
 	References property.References
+	// Kafka holds the node's Kafka properties, whose login the converters in Properties may inherit.
+	Kafka map[string]string
 	// CheckSink, if set, validates a connector's sink settings against the node's.
 	CheckSink func(Config) ([]property.Warning, []property.Error)
 
@@ -52,22 +55,23 @@ func (w Worker) Check() ([]property.Warning, error) {
 // ParseConfig is like [Parse], but applies the worker's defaults. It omits warnings about the
 // worker's properties, which [Worker.Check] reports.
 func (w Worker) ParseConfig(name string, props map[string]string) (Config, []property.Warning, error) {
-	return w.parse(name, props, w.References.Parse)
+	return w.parse(name, w.mergeDefaults(props), w.References.Parse)
 }
 
 // Inspect validates a connector like ParseConfig, but without resolving ${provider:…}
 // references. It also warns about settings for which cdcd 0.2 produced different record keys,
 // because the connector may have first run on that release.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
-	c, warnings, err := w.parse(name, props, property.Inspect)
+	g := w.mergeDefaults(props)
+	g.nodeLogin = nil
+	c, warnings, err := w.parse(name, g, property.Inspect)
 	if c.Keys == "" && c.legacy != nil {
 		warnings = append(warnings, legacyWarnings("if the connector first ran before the upgrade to release 0.3 was finalized, ", c.legacy.differences)...)
 	}
 	return warnings, err
 }
 
-func (w Worker) parse(name string, props map[string]string, read func(map[string]string) (property.Values, []property.Warning, error)) (Config, []property.Warning, error) {
-	g := w.mergeDefaults(props)
+func (w Worker) parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) (Config, []property.Warning, error) {
 	p := parse(name, g, read)
 	p.config.Archive = p.parseArchive(w)
 	p.checkSink(w)
@@ -92,13 +96,15 @@ type mergedProps struct {
 	props     map[string]string
 	inherited []string // the converters inherited from the worker
 	ignored   []string // the connector's own options for inherited converters
+	// nodeLogin reads the node's Kafka login. It is nil if references must stay unresolved.
+	nodeLogin func() (kafka.Config, error)
 }
 
 // mergeDefaults adds the worker's debezium.version and converters unless the connector sets
 // them. As in Kafka Connect, an inherited converter uses all of the worker's options and none
 // of the connector's.
 func (w Worker) mergeDefaults(props map[string]string) mergedProps {
-	g := mergedProps{props: map[string]string{}}
+	g := mergedProps{props: map[string]string{}, nodeLogin: w.readKafkaLogin}
 	maps.Copy(g.props, props)
 	if release := w.Properties[releaseProperty]; release != "" && strings.TrimSpace(props[releaseProperty]) == "" {
 		g.props[releaseProperty] = release

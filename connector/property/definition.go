@@ -136,7 +136,7 @@ func (d Definition) since(level int) Definition {
 }
 
 // adds records the release that added values to an existing property: level 2 means cdcd 0.2.
-func (d Definition) adds(level int, values ...string) Definition { //nolint:unparam // later releases will pass other levels
+func (d Definition) adds(level int, values ...string) Definition {
 	levels := map[string]int{}
 	maps.Copy(levels, d.valueLevels)
 	for _, v := range values {

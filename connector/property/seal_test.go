@@ -136,7 +136,7 @@ func TestSeal_Selects(t *testing.T) {
 		"database.initial.statements": maybeSecret, "heartbeat.action.query": maybeSecret, "snapshot.select.statement.overrides.a.b": maybeSecret,
 		// names that nothing knows, and rows that take in such
 		"tokens.max": maybeSecret, "un.known": maybeSecret, "database.pasword": maybeSecret, "database.password.old": maybeSecret, "x.pwd": maybeSecret,
-		"value.converter.basic.auth.credentials.source": notSecret, "value.converter.bearer.auth.scope": maybeSecret, "value.converter.schema.registry.request.header.Authorization": maybeSecret,
+		"value.converter.basic.auth.credentials.source": notSecret, "value.converter.bearer.auth.uami.endpoint.query": maybeSecret, "value.converter.schema.registry.request.header.Authorization": maybeSecret,
 		"transforms.hash.salt": maybeSecret, "driver.useSSL": maybeSecret,
 	} {
 		f(name, "text", want)

@@ -1,5 +1,7 @@
 package property
 
+import "slices"
+
 const (
 	ownRetries          = "cdcd has its own retry policy"
 	forAvro             = "applies only to `AvroConverter`"
@@ -46,18 +48,18 @@ func registryOptions(name, side string) []Definition {
 		supported(name+".normalize.schemas", Bool, "false"),
 		ignored(name+".latest.compatibility.strict", Bool, "true", "the latest registered schema's fields and types must always match the record's"),
 		supported(name+"."+side+".subject.name.strategy", Class, "io.confluent.kafka.serializers.subject.TopicNameStrategy").
-			note("also accepts `RecordNameStrategy` and `TopicRecordNameStrategy`"),
+			adds(3, "AssociatedNameStrategy", "io.confluent.kafka.serializers.subject.AssociatedNameStrategy").
+			note("also accepts `RecordNameStrategy`, `TopicRecordNameStrategy` and [`AssociatedNameStrategy`](formats.md#associated-subjects)"),
+		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").note("the strategy for a topic without an associated subject"),
+		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).note("limits associations to one Kafka cluster"),
+		supported(name+".cdcd.proxy.from.environment", Bool, "false").since(3).note("cdcd only: applies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` to registry requests"),
 		supported(name+".request.header.<name>", Password, "").note("HTTP header for registry requests"),
 		ignored(name+".max.retries", Int, "3", ownRetries),
 		ignored(name+".retries.wait.ms", Millis, "1000", ownRetries),
 		ignored(name+".retries.max.wait.ms", Millis, "20000", ownRetries),
 	}
 	for _, prefix := range []string{name + ".", name + ".schema.registry."} {
-		rows = append(rows,
-			supported(prefix+"basic.auth.credentials.source", Text, "URL").note("`URL` or `USER_INFO`"),
-			supported(prefix+"basic.auth.user.info", Password, "").note("`user:password`"),
-			supported(prefix+"bearer.auth.credentials.source", Text, "").note("`STATIC_TOKEN`"),
-			supported(prefix+"bearer.auth.token", Password, ""))
+		rows = append(rows, confluentClientOptions(prefix)...)
 	}
 	tls := name + ".schema.registry.ssl."
 	rows = append(rows, storeOptions(tls)...)
@@ -77,7 +79,8 @@ func apicurioOptions(name, side string) []Definition {
 		otherValue = "non-default values are refused with Apicurio's `AvroConverter`"
 	)
 	option := name + ".apicurio.registry."
-	return append(storeOptions(option+"request.ssl."),
+	rows := slices.Concat(storeOptions(option+"request.ssl."), apicurioLoginOptions(name+".apicurio.auth.", 0), apicurioLoginOptions(option+"auth.", 3))
+	return append(rows,
 		supported(name+".cdcd.apicurio.version", Choice, "").since(3).withChoices("2", "3").
 			note("cdcd only: the [Apicurio converter release](formats.md#apicurios-wire-format) whose wire format to write. Defaults to 2, with a warning if 3 would produce different records"),
 		supported(option+"url", Text, "").note("must use `…/apis/registry/v2`; API version 3 is refused"),
@@ -103,8 +106,6 @@ func apicurioOptions(name, side string) []Definition {
 		warned(option+"converter.serializer", Class, serde+"avro.AvroKafkaSerializer", otherClass),
 		warned(option+"headers.handler", Class, serde+"headers.DefaultHeadersHandler", otherClass),
 		warned(option+"schema-resolver", Class, "io.apicurio.registry.resolver.DefaultSchemaResolver", otherClass),
-		supported(name+".apicurio.auth.username", Text, ""),
-		supported(name+".apicurio.auth.password", Password, ""),
 		warned(option+"<option>", Text, "", noOption))
 }
 

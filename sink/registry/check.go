@@ -16,10 +16,14 @@ func (c *Client) Check(ctx context.Context, s Schema) error {
 	if c.cfg.API == Apicurio {
 		return nil
 	}
+	s, err := c.resolveSubject(ctx, s)
+	if err != nil {
+		return err
+	}
 	var result struct {
 		Compatible bool `json:"is_compatible"`
 	}
-	err := c.post(ctx, s, s.Text, "/compatibility/subjects/"+url.PathEscape(s.Subject)+"/versions/latest", &result)
+	err = c.post(ctx, s, s.Text, "/compatibility/subjects/"+url.PathEscape(s.Subject)+"/versions/latest", &result)
 	if err == nil && !result.Compatible {
 		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: "the schema is incompatible with the subject's latest version; publish it to a new topic"}
 	}

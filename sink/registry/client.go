@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -30,8 +28,9 @@ type Client struct {
 	unavailable *UnavailableError // the result of uncached lookups until retryAt; lookupMu guards both
 	retryAt     time.Time
 
-	mu    sync.Mutex
-	known map[Schema]int64 // cached schema IDs; guarded by mu
+	mu        sync.Mutex
+	known     map[Schema]int64 // cached schema IDs; guarded by mu
+	unchecked []Schema         // the cached schemas that await UnusedAssociations; guarded by mu
 
 	highest   Schema // the cached schema with the highest ID; guarded by mu
 	highestID int64  // the highest cached schema ID; guarded by mu
@@ -40,35 +39,14 @@ type Client struct {
 // Schema is the text of a schema together with its registry subject.
 type Schema struct {
 	Subject, Text string
-	Group         string // the Apicurio artifact group; Config.Group overrides it
+	Group         string      // the Apicurio artifact group; Config.Group overrides it
+	Association   Association // may replace Subject
 }
 
 // New returns a client. It opens no connection.
 func New(cfg Config) *Client {
 	cfg.Patience = cmp.Or(cfg.Patience, defaultTimeout)
-	transport := &http.Transport{TLSClientConfig: cfg.TLS, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true}
-	if cfg.Trusted != nil {
-		transport.DialTLSContext = cfg.dialTLS
-	}
-	return &Client{cfg: cfg, known: map[Schema]int64{}, http: &http.Client{
-		Transport: transport,
-		// Do not follow redirects: credentials must go only to the configured host.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
-}
-
-// dialTLS reloads the trusted certificates and connects.
-func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	roots, err := c.Trusted()
-	if err != nil {
-		return nil, err
-	}
-	t := c.TLS.Clone() // Clone returns nil for a nil config
-	if t == nil {
-		t = &tls.Config{MinVersion: tls.VersionTLS12}
-	}
-	t.RootCAs, t.NextProtos = roots, []string{"h2", "http/1.1"}
-	return (&tls.Dialer{Config: t}).DialContext(ctx, network, address)
+	return &Client{cfg: cfg, known: map[Schema]int64{}, http: cfg.newHTTPClient()}
 }
 
 // Close closes idle connections.
@@ -95,7 +73,11 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	if time.Now().Before(c.retryAt) {
 		return 0, c.unavailable
 	}
-	id, err := c.resolveID(ctx, s)
+	var id int64
+	s, err := c.resolveSubject(ctx, s)
+	if err == nil {
+		id, err = c.resolveID(ctx, s)
+	}
 	if err == nil && id < 0 {
 		return 0, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf("the registry returned the negative id %d", id)}
 	}
@@ -108,6 +90,9 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	}
 	c.mu.Lock()
 	c.known[key] = id
+	if s.Association.Mode == ReportAssociation {
+		c.unchecked = append(c.unchecked, s)
+	}
 	if id >= c.highestID {
 		c.highest, c.highestID = s, id
 	}
@@ -134,6 +119,7 @@ type request struct {
 	method, path string
 	header       http.Header
 	body         []byte
+	token        string // the OAuth token, if any
 }
 
 // get sends a GET request and decodes the response into result. s is used only in errors.
@@ -153,7 +139,7 @@ func (c *Client) retryRequest(ctx context.Context, s Schema, r request, result a
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: c.cfg.Patience}
 	err := backoff.Do(retryCtx, func() (_ bool, err error) {
 		for range c.cfg.URLs {
-			if retryable, err = c.sendOnce(retryCtx, s, r, result); !retryable {
+			if retryable, err = c.sendAuthorized(retryCtx, s, r, result); !retryable {
 				return false, err
 			}
 			if lastErr == nil || retryCtx.Err() == nil {
@@ -182,6 +168,9 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 	for _, header := range []http.Header{c.cfg.Header, r.header} {
 		maps.Copy(q.Header, header)
 	}
+	if r.token != "" {
+		q.Header.Set("Authorization", "Bearer "+r.token)
+	}
 	response, err := c.http.Do(q)
 	if err != nil {
 		if urlErr, ok := errors.AsType[*url.Error](err); ok {
@@ -202,7 +191,8 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 		return true, fmt.Errorf("%s returned %s%s", base, response.Status, errorMessage(body, ": "))
 	case response.StatusCode != http.StatusOK:
 		return false, &RefusedError{
-			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, Reason: errorMessage(body, ""), hint: c.hintFor(body),
+			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode,
+			Reason: cmp.Or(describeRedirect(response), errorMessage(body, "")), hint: c.hintFor(body),
 		}
 	}
 	if err := json.Unmarshal(body, result); err != nil {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"cdcd/sink/login"
 )
 
 // Config holds a registry's connection settings and selects how schema IDs are resolved.
@@ -21,6 +23,10 @@ type Config struct {
 	TLS    *tls.Config // nil trusts the system roots
 	// Trusted returns the root CAs for each new connection. If it is nil, TLS.RootCAs is used.
 	Trusted func() (*x509.CertPool, error)
+	// OAuth, if set, provides bearer tokens, which replace an Authorization in Header.
+	OAuth *login.OAuth
+	// Proxy selects a request's proxy, as in [http.Transport]. If it is nil, no proxy is used.
+	Proxy func(*http.Request) (*url.URL, error)
 
 	// Patience is the timeout for a request, including retries. The default is 10 s.
 	Patience time.Duration

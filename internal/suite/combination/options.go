@@ -137,6 +137,7 @@ func valueConverters() []weighted {
 	return []weighted{
 		{3, cloudEvents + "json.schemas.enable=<|false>; json.decimal.format=<|NUMERIC>"},
 		{2, cloudEvents + "serializer.type=<json|avro>; data.serializer.type=avro; avro." + confluentURL + "; /field.name.adjustment.mode=avro"},
+		{1, "io.confluent.connect.avro.AvroConverter; " + confluentURL + "; value.subject.name.strategy=AssociatedNameStrategy; subject.name.strategy.fallback.type=<|RECORD|NONE>"},
 		{2, "io.debezium.converters.<BinaryData|ByteArray>Converter; delegate.converter.type=org.apache.kafka.connect.json.JsonConverter"},
 	}
 }
