@@ -110,6 +110,7 @@ func TestSeal_Selects(t *testing.T) {
 		"schema.history.internal.producer.sasl.jaas.config", "database.history.consumer.ssl.key.password",
 		"driver.trustCertificateKeyStorePassword", "admin.override.ssl.key.password", "signal.consumer.sasl.oauthbearer.client.credentials.client.secret",
 		"value.converter.basic.auth.user.info", "value.converter.aws.secret.access.key",
+		"value.converter.bearer.auth.client.secret", "value.converter.sasl.jaas.config", "key.converter.apicurio.auth.client.secret",
 		// names that nothing knows
 		"my.password", "PASSWORD", "a.secret", "x.jaas.config", "a.token", "ssh.passphrase", "some.api_key", "database.password ",
 	} {
