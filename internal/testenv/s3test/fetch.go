@@ -2,9 +2,6 @@ package s3test
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
 
 	"cdcd/internal/testenv/fetch"
 )
@@ -23,12 +20,7 @@ func serverItem() fetch.Item {
 	return fetch.Item{
 		Name: "versitygw-" + version, Recipe: program,
 		Make: func(ctx context.Context, dir string) (string, error) {
-			cmd := exec.CommandContext(ctx, "go", "install", "-ldflags=-s -w", program)
-			cmd.Env = append(os.Environ(), "GOBIN="+dir)
-			if out, err := cmd.CombinedOutput(); err != nil {
-				return "", fmt.Errorf("go install %s: %w\n%s", program, err, out)
-			}
-			return "versitygw " + version, nil
+			return "versitygw " + version, fetch.GoProgram(ctx, dir, program)
 		},
 	}
 }

@@ -1,8 +1,8 @@
 // Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
 // no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
-// Debezium, the Python deserializers and npm packages. CDCD_TEST_ALL adds older and newer servers.
-// Cached items are not downloaded again. As root, it also installs Java, Maven, Chromium and npm
-// if they are missing.
+// Debezium, Helm, the Python deserializers and npm packages. CDCD_TEST_ALL adds older and newer
+// servers, and a Kubernetes API server. Cached items are not downloaded again. As root, it also
+// installs Java, Maven, Chromium and npm if they are missing.
 package main
 
 import (
@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"strings"
 	"time"
 
 	"cdcd/internal/testenv/browsertest"
@@ -20,6 +19,7 @@ import (
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/javatest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/kubetest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/promtest"
 	"cdcd/internal/testenv/pulsartest"
@@ -41,7 +41,7 @@ func main() {
 // run downloads every test dependency. One that is unavailable on this machine is reported but
 // is not an error, because the tests that need it are skipped.
 func run(ctx context.Context) error {
-	if err := installPackages(ctx, missingPackages()); err != nil {
+	if err := fetch.Install(ctx, missingPackages()...); err != nil {
 		return err
 	}
 	var failed error
@@ -85,6 +85,10 @@ func run(ctx context.Context) error {
 		return "with Confluent's deserializers", err
 	})
 	get("Prometheus", func() (string, error) { return promtest.Fetch(ctx) })
+	get("Helm", func() (string, error) { return kubetest.Fetch(ctx) })
+	if os.Getenv("CDCD_TEST_ALL") != "" {
+		get("Kubernetes", func() (string, error) { return kubetest.FetchServer(ctx) })
+	}
 	get("Chromium", browsertest.FindChromium)
 	get("npm packages", func() (string, error) { return browsertest.FetchModules(ctx) })
 	return failed
@@ -102,26 +106,6 @@ func missingPackages() (packages []string) {
 		packages = append(packages, "npm")
 	}
 	return packages
-}
-
-// installPackages installs packages with apt-get. Without root or apt-get it does nothing, and
-// the later downloads report the missing prerequisites.
-func installPackages(ctx context.Context, packages []string) error {
-	if len(packages) == 0 || !hasCommand("apt-get") || os.Getuid() != 0 {
-		return nil
-	}
-	fmt.Println("installing", strings.Join(packages, ", "), "...")
-	for _, args := range [][]string{
-		{"-q", "update"},
-		append([]string{"-q", "-y", "install", "--no-install-recommends"}, packages...),
-	} {
-		cmd := exec.CommandContext(ctx, "apt-get", args...)
-		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("apt-get %s: %w\n%s", args[1], err, out)
-		}
-	}
-	return nil
 }
 
 func hasCommand(command string) bool {
