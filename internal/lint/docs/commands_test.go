@@ -78,13 +78,15 @@ func (c checker) program(name string) func([]string) error {
 		return c.kafkaTool("consumer.ConsoleConsumer")
 	case "kafka-console-producer.sh":
 		return c.kafkaTool("ConsoleProducer")
+	case "kubectl":
+		return c.kubectl
 	case "jq":
 		return c.jq
 	case "pip", "mvn":
 		return c.localPaths
 	case "apt-get", "install", "kcat", "rpm", "sed", "systemctl", "systemd-sysusers", "tar": // internal/suite/packaging runs them
 		return syntaxOnly
-	case "cat", "cd", "echo", "git", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
+	case "cat", "cd", "echo", "git", "helm", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
 		return syntaxOnly
 	}
 	return nil
@@ -159,6 +161,14 @@ func (c checker) docker(args []string) error {
 	}
 	if !slices.Contains(services, flagValue(args, "exec")) || !slices.Contains(profiles, flagValue(args, "--profile")) {
 		return errors.New("docker-compose.yml has no such service or profile")
+	}
+	return nil
+}
+
+// kubectl checks the command that kubectl exec runs.
+func (c checker) kubectl(args []string) error {
+	if i := slices.Index(args, "--"); i >= 0 && i+1 < len(args) {
+		return c.command(Command{Args: args[i+1:]})
 	}
 	return nil
 }

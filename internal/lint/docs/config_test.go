@@ -132,6 +132,8 @@ func (c checker) yaml(text string) error {
 		return err
 	}
 	switch {
+	case strings.HasPrefix(text, "# values.yaml\n"): // internal/suite/charttest renders them
+		return nil
 	case sections["scrape_configs"] != nil:
 		return c.prometheus("config", text)
 	case sections["groups"] != nil:

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: cdcd
+description: Change data capture from MySQL and MariaDB to Kafka or Pulsar
+type: application
+version: 0.3.0-dev
+appVersion: 0.3.0-dev

@@ -1,0 +1,129 @@
+{{- $name := include "cdcd.name" . }}
+{{- $selector := include "cdcd.selector" . | fromYaml }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  {{- include "cdcd.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicaCount }}
+  serviceName: {{ $name }}-headless
+  # At the first start, no node is ready until all of them run.
+  podManagementPolicy: Parallel
+  # DNS caches may contain a replaced pod's address for this long.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {{ toJson $selector }}
+  template:
+    metadata:
+      labels: {{ merge dict $selector .Values.podLabels | toJson }}
+      annotations:
+        checksum/config: {{ include "cdcd.configFile" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ include "cdcd.serviceAccount" . | quote }}
+      automountServiceAccountToken: {{ any .Values.serviceAccount.automountToken .Values.rbac.secrets .Values.rbac.configmaps }}
+      # Otherwise ${env:MYSQL_PORT} or ${env:CDCD_PORT} could resolve to a Service's tcp:// URL.
+      enableServiceLinks: false
+      securityContext: {{ toJson .Values.podSecurityContext }}
+      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "priorityClassName" "terminationGracePeriodSeconds" "tolerations" "topologySpreadConstraints" }}
+      {{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
+      affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (hasKey .Values.affinity "podAntiAffinity") }}
+        podAntiAffinity:
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {{ toJson $selector }}}
+          {{- end }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector: {matchLabels: {{ toJson $selector }}}
+            {{- end }}
+        {{- end }}
+      containers:
+        - name: cdcd
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args: [run, --config, /etc/cdcd/cdcd.yaml]
+          terminationMessagePolicy: FallbackToLogsOnError
+          ports:
+            - {name: http, containerPort: 8083}
+            - {name: cluster, containerPort: 7083}
+          env:
+            - name: CDCD_POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # For the work directory of cdcd verify.
+            - {name: XDG_CACHE_HOME, value: /tmp}
+            {{- with include "cdcd.goMemoryLimit" . }}
+            - {name: GOMEMLIMIT, value: {{ quote . }}}
+            {{- end }}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- range $key, $value := pick .Values "envFrom" "resources" "securityContext" }}
+          {{- if $value }}
+          {{ $key }}: {{ toJson $value }}
+          {{- end }}
+          {{- end }}
+          {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz/node" }}
+          {{ $probe }}:
+            httpGet: {path: {{ $path }}, port: http, scheme: {{ include "cdcd.scheme" $ | upper }}}
+            {{- with get $.Values $probe }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- end }}
+          volumeMounts:
+            # This is the default path, so commands in the pod need no --config.
+            - {name: config, mountPath: /etc/cdcd/cdcd.yaml, subPath: cdcd.yaml, readOnly: true}
+            - {name: connectors, mountPath: /etc/cdcd/connectors.d, readOnly: true}
+            - {name: auth, mountPath: /etc/cdcd/auth, readOnly: true}
+            - {name: tls, mountPath: /etc/cdcd/tls, readOnly: true}
+            - {name: data, mountPath: /var/lib/cdcd}
+            - {name: tmp, mountPath: /tmp}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - name: config
+          secret: {secretName: {{ $name }}-config}
+        - name: connectors
+          {{- with .Values.existingConfigMap }}
+          configMap: {name: {{ quote . }}}
+          {{- else }}
+          secret: {secretName: {{ $name }}-connectors}
+          {{- end }}
+        - name: auth
+          secret: {secretName: {{ include "cdcd.authSecret" . | quote }}}
+        - name: tls
+          secret: {secretName: {{ include "cdcd.tlsSecret" . | quote }}}
+        - name: tmp
+          emptyDir: {}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+        annotations:
+          {{- include "cdcd.fixedValues" . | nindent 10 }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.persistence.size }}}

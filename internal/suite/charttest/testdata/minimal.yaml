@@ -1,0 +1,3 @@
+image: {repository: registry.example/cdcd}
+config:
+  kafka: {bootstrap.servers: "kafka.example:9092"}
