@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"time"
 
@@ -48,6 +49,8 @@ type Config struct {
 
 	Logger     *zap.Logger           // nil disables logging
 	Registerer prometheus.Registerer // registry for the node's metrics; may be nil
+
+	resolver *net.Resolver // replaces DNS in tests
 }
 
 // localRelease returns the release that this node reports to the others.

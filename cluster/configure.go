@@ -102,3 +102,20 @@ func unconditionalCommand(c offsets.Configure) (offsets.PutConnector, error) {
 	}
 	return offsets.PutConnector{Connector: c.Connector, Config: c.Config}, nil
 }
+
+// isFileStored reports whether another node has already submitted the same connector file. Each
+// node encrypts it to different bytes, so storing it again would restart the connector.
+func (n *Node) isFileStored(ctx context.Context, c offsets.PutConnector) (stored bool, err error) {
+	if c.File == nil {
+		return false, nil
+	}
+	isSame := func(s *offsets.State) {
+		f := s.File(c.Connector)
+		stored = f.Name == c.File.Name && f.Digest == c.File.Digest
+	}
+	if n.Read(isSame); stored {
+		err = n.barrier(ctx) // the state of a new or deposed leader may be stale
+		n.Read(isSame)
+	}
+	return stored, err
+}

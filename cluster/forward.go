@@ -171,7 +171,13 @@ func (n *Node) serveApply(ctx context.Context, frame []byte) (nothing, error) {
 	switch c := c.(type) {
 	case offsets.Configure:
 		return nothing{}, n.serveConfigure(ctx, c)
-	case offsets.PutConnector, offsets.DeleteConnector:
+	case offsets.PutConnector:
+		n.configMu.Lock()
+		defer n.configMu.Unlock()
+		if stored, err := n.isFileStored(ctx, c); stored || err != nil {
+			return nothing{}, err
+		}
+	case offsets.DeleteConnector:
 		n.configMu.Lock()
 		defer n.configMu.Unlock()
 	}

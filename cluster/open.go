@@ -76,7 +76,7 @@ func (n *Node) openRaft(ctx context.Context, g *diskGuard, notify chan<- bool) (
 	cfg := n.cfg.raftConfig(notify)
 	n.wire, err = wire.Open(ctx, wire.Config{
 		Listen: n.cfg.Listen, Cluster: n.cfg.Name, Node: n.cfg.NodeID, TLS: n.cfg.TLS, Insecure: n.cfg.Insecure,
-		Address: n.nodeAddress, LeftOut: n.isExcluded, Logger: n.cfg.Logger,
+		Address: n.nodeAddress, LeftOut: n.isExcluded, Logger: n.cfg.Logger, Resolver: n.cfg.resolver,
 	})
 	if err != nil {
 		return err

@@ -81,8 +81,9 @@ type Config struct {
 	// LeftOut reports whether cdcd cluster recover removed a node, whose raft connections must
 	// then be rejected. If it returns an error, the connection is closed without a reply, and
 	// the node may retry.
-	LeftOut func(node string) (bool, error)
-	Logger  *zap.Logger
+	LeftOut  func(node string) (bool, error)
+	Logger   *zap.Logger
+	Resolver *net.Resolver // nil selects the default
 }
 
 // Wire manages a node's cluster port and its connections to and from other nodes. Each
@@ -409,7 +410,7 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	}
 	// Run checkPlaintext in the dialer, so that it sees the resolved IP address before any data
 	// is sent.
-	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkPlaintext(resolved) }}
+	d := net.Dialer{Resolver: w.cfg.Resolver, Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkPlaintext(resolved) }}
 	raw, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
