@@ -13,6 +13,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/connector/property"
+	"cdcd/internal/archive"
 	"cdcd/internal/archiver"
 	"cdcd/offsets"
 )
@@ -198,4 +199,16 @@ func archiveReport(node string, s *archiver.Status) *cluster.ArchiveReport {
 		r.From, r.To = s.From.String(), s.To.String()
 	}
 	return r
+}
+
+// prepareArchive creates a single node's default archive directory and key. cfg may be nil.
+func prepareArchive(cfg *archive.Config, log *zap.Logger) error {
+	if cfg == nil {
+		return nil
+	}
+	generated, err := cfg.Prepare()
+	if generated {
+		log.Warn("generated a key for the binlog archive; back it up, because the archive is unreadable without it", zap.String("file", cfg.KeyFile))
+	}
+	return err
 }

@@ -37,9 +37,10 @@ type Daemon struct {
 	stopTracking context.CancelFunc // stops the goroutines of d.topics, d.monitors and the status page
 	tracking     sync.WaitGroup
 
-	rejected rejectedFiles
+	watcher  *watcher // nil without connectors.watch
+	rejected atomic.Pointer[rejectedFiles]
 	// unresolved is the error for ${...} references that this node cannot resolve. If it is
-	// set, the node accepts no connectors until it restarts.
+	// set, the node accepts no connectors until it restarts or the watcher resolves them.
 	unresolved       *error
 	submitted        atomic.Bool           // this node's connector files have been submitted
 	cordoned         atomic.Pointer[error] // why this node accepts no connectors, or nil
@@ -61,7 +62,8 @@ type Daemon struct {
 func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	d := &Daemon{dataDir: s.Config.Node.Data, worker: s.worker(), rejected: s.rejected, fatal: make(chan error, 1)}
+	d := &Daemon{dataDir: s.Config.Node.Data, worker: s.worker(), fatal: make(chan error, 1)}
+	d.rejected.Store(&s.rejected)
 	log = log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return levelFilterCore{c, &d.loggers} }))
 	d.log = log
 	key, err := secretKey(s.Config, s.files)
@@ -81,7 +83,7 @@ func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	if err := d.startHTTP(ctx, s, rules, registry); err != nil {
 		return nil, errors.Join(err, d.Stop(ctx))
 	}
-	if err := d.run(ctx, key, s.files); err != nil {
+	if err := d.run(ctx, key, s); err != nil {
 		return nil, errors.Join(err, d.Stop(ctx))
 	}
 	return d, nil
@@ -101,11 +103,17 @@ func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus
 }
 
 // run makes the node available for connectors and submits its connector files to the cluster.
-func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.Connector) error {
-	s := submission{registry: d.node, node: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
+func (d *Daemon) run(ctx context.Context, key property.Key, settings Settings) error {
+	s := submission{registry: d.node, node: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: settings.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
 		v, err := d.node.LeaderView(ctx)
 		return err == nil && decryptsOnOtherNodes(v, connector), err
 	}}
+	files := settings.files
+	if settings.watchesFiles() {
+		s.peers = &filePeers{runner: d.runner}
+		d.runner.watchedFiles.Store(&settings.scan)
+		d.watcher = newWatcher(d, settings, s)
+	}
 	// A connector whose file was edited must not start until the file is submitted. The old
 	// configuration could skip the changes of an added table, or publish a newly excluded column.
 	changed, err := s.changedConnectors(files)
@@ -150,9 +158,13 @@ func (d *Daemon) submitAndRelease(ctx context.Context, s submission, files []con
 	if err != nil {
 		return err
 	}
-	if len(waiting) > 0 {
-		ctx, d.stopResubmitting = context.WithCancel(ctx)
-		d.resubmitting.Go(func() { d.resubmitFiles(ctx, s, files, waiting) })
+	background, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	d.stopResubmitting = cancel
+	if d.watcher != nil {
+		d.watcher.setWaiting(waiting)
+		d.resubmitting.Go(func() { d.watcher.run(background) })
+	} else if len(waiting) > 0 {
+		d.resubmitting.Go(func() { d.resubmitFiles(background, s, files, waiting) })
 	}
 	if err := d.node.Sync(ctx); err != nil {
 		return err
@@ -208,7 +220,6 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	var errs []error
 	if d.stopResubmitting != nil {
 		d.stopResubmitting()
-		d.resubmitting.Wait()
 	}
 	if d.node != nil {
 		ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
@@ -220,6 +231,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	if d.runner != nil {
 		d.runner.starter.close()
 	}
+	d.resubmitting.Wait() // after the handover, because the watcher may be waiting for a secret store
 	if d.stopTracking != nil {
 		d.stopTracking()
 		d.tracking.Wait()

@@ -11,6 +11,7 @@
 //	cdcd.yaml          config*.go, settings.go
 //	connectors' files  connector_file.go  reading them; rejected_files.go lists the invalid ones
 //	                   submit*.go         storing them in the cluster; resubmit.go retries
+//	                   watch*.go          applying changes without a restart
 //	                   seal.go            encrypting their passwords
 //	                   references.go      secrets that this node cannot resolve
 //	running            daemon.go          start and stop

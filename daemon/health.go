@@ -24,11 +24,7 @@ func (d *Daemon) Components() map[string]api.Component {
 	}
 	d.monitors.addComponents(out)
 	d.node.Read(func(s *offsets.State) {
-		stored := func(name string) bool { return s.Config(name) != nil }
-		d.rejected.addComponents(out, stored)
-		if deferred := d.deferred.Load(); deferred != nil {
-			deferred.addComponents(out, stored)
-		}
+		d.listRejectedFiles().addComponents(out, func(name string) bool { return s.Config(name) != nil })
 	})
 	return out
 }

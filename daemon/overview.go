@@ -92,13 +92,8 @@ func (d *Daemon) listProblems() (problems []error) {
 	if err := d.cordoned.Load(); err != nil {
 		problems = append(problems, *err)
 	}
-	for _, files := range []*rejectedFiles{&d.rejected, d.deferred.Load()} {
-		if files == nil {
-			continue
-		}
-		for _, f := range *files {
-			problems = append(problems, fmt.Errorf("connector file %s was rejected: %w", f.file, f.err))
-		}
+	for _, f := range d.listRejectedFiles() {
+		problems = append(problems, fmt.Errorf("connector file %s was rejected: %w", f.file, f.err))
 	}
 	return problems
 }

@@ -24,6 +24,15 @@ type rejectedFile struct {
 	err       error // every reason for the rejection, joined
 }
 
+func (r rejectedFile) equal(other rejectedFile) bool {
+	return r.connector == other.connector && r.file == other.file && r.err.Error() == other.err.Error()
+}
+
+// without returns the entries that are not in known.
+func (all rejectedFiles) without(known rejectedFiles) rejectedFiles {
+	return slices.DeleteFunc(slices.Clone(all), func(r rejectedFile) bool { return slices.ContainsFunc(known, r.equal) })
+}
+
 // add records an error for a file and returns the updated list.
 func (all rejectedFiles) add(f configfile.Connector, err error) rejectedFiles {
 	if i := slices.IndexFunc(all, func(r rejectedFile) bool { return f.Name != "" && r.connector == f.Name }); i >= 0 {
@@ -69,9 +78,19 @@ func (all rejectedFiles) mayDefine(connector string) bool {
 
 func (all rejectedFiles) logErrors(log *zap.Logger) {
 	for _, r := range all {
-		log.Error("skipping an invalid connector file; fix it and restart the node",
+		log.Error("skipping an invalid connector file; fix it, and restart the node unless connectors.watch is set",
 			zap.String("connector", cmp.Or(r.connector, r.file)), zap.Error(r.err))
 	}
+}
+
+// listRejectedFiles returns the invalid files, and those that the cluster has refused.
+func (d *Daemon) listRejectedFiles() (all rejectedFiles) {
+	for _, files := range []*rejectedFiles{d.rejected.Load(), d.deferred.Load()} {
+		if files != nil {
+			all = append(all, *files...)
+		}
+	}
+	return all
 }
 
 // addComponents lists each rejected file in /readyz and /status as a failed connector. If the

@@ -18,6 +18,7 @@ type connectorRequest struct {
 	Repair    *repair.Request        `json:"repair,omitempty"`
 	Activity  bool                   `json:"activity,omitempty"`
 	Histories bool                   `json:"histories,omitempty"` // request the history of every connector
+	File      bool                   `json:"file,omitempty"`      // request the node's fileState
 }
 
 // maxConnectorRequest leaves room for the field name around a repair request.
@@ -54,7 +55,7 @@ func (a Admin) sendRequest(ctx context.Context, name string, r connectorRequest,
 var _ cluster.Responder = (*runner)(nil)
 
 // Respond passes a barrier or a repair to a connector on this node, or returns data for the status
-// page.
+// page or the watcher.
 func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []byte, err error) {
 	var request connectorRequest
 	var response any
@@ -63,6 +64,8 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 		err = fmt.Errorf("%w: cannot parse it; use the same cdcd version on all nodes", repair.ErrRejected)
 	case request.Activity:
 		response = r.reporter.Activity(name, r.metrics.readActivity(name))
+	case request.File:
+		response = r.describeFile(name)
 	case request.Histories:
 		response = r.board.Histories()
 	case request.Barrier != nil:

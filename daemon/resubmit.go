@@ -37,13 +37,7 @@ func decryptsOnOtherNodes(v cluster.View, connector string) bool {
 // node cannot decrypt a stored configuration, the node accepts no connector assignments,
 // because the connectors would fail here.
 func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []configfile.Connector, waiting rejectedFiles) {
-	if names := waiting.causedBy(errOtherSecret).connectorNames(); len(names) > 0 {
-		s.log.Error("not submitting connector files to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
-	}
-	for _, r := range waiting.causedBy(offsets.ErrLevel) {
-		s.log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
-	}
-	waiting.causedBy(errContractEdit, errDestinationEdit).logErrors(s.log)
+	waiting.logWaiting(s.log)
 	s.fullLog = s.log
 	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // do not repeat the first attempt's warnings
 	// submitted is the cluster's storage format level at the last attempt to submit the files.
@@ -51,14 +45,12 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 	// caller's attempt.
 	var submitted offsets.Level
 	for {
-		undecryptable, incompatible := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(errContractEdit, errDestinationEdit)
-		deferred := slices.Concat(waiting.causedBy(offsets.ErrLevel), incompatible)
-		d.updateCordon(undecryptable)
-		d.deferred.Store(&deferred)
+		undecryptable := waiting.causedBy(errOtherSecret)
+		d.reportWaiting(waiting)
 		if len(waiting) == 0 {
 			d.log.Info("submitted the pending connector files to the cluster")
 		}
-		if len(waiting) == len(incompatible) { // a retry cannot fix these
+		if len(waiting) == len(waiting.needingEdit()) { // a retry cannot fix these
 			return
 		}
 		pause := levelPollInterval
@@ -82,6 +74,33 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 		}
 		waiting, submitted = left, level
 	}
+}
+
+// needingEdit returns the files that the cluster refuses until they are edited.
+func (all rejectedFiles) needingEdit() rejectedFiles {
+	return all.causedBy(errContractEdit, errDestinationEdit, errUnstorable)
+}
+
+// logWaiting logs why submitFiles did not store these files.
+func (all rejectedFiles) logWaiting(log *zap.Logger) {
+	if names := all.causedBy(errOtherSecret).connectorNames(); len(names) > 0 {
+		log.Error("not submitting connector files to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
+	}
+	for _, r := range all.causedBy(offsets.ErrLevel) {
+		log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
+	}
+	for _, r := range all.causedBy(errFilesDiffer) {
+		log.Info("waiting until all nodes have the same connector file", zap.String("connector", r.connector), zap.Error(r.err))
+	}
+	all.needingEdit().logErrors(log)
+}
+
+// reportWaiting shows the files that submitFiles did not store in /readyz. It omits files that
+// differ between nodes, which is normal during an update.
+func (d *Daemon) reportWaiting(waiting rejectedFiles) {
+	deferred := slices.Concat(waiting.causedBy(offsets.ErrLevel), waiting.needingEdit())
+	d.updateCordon(waiting.causedBy(errOtherSecret).connectorNames())
+	d.deferred.Store(&deferred)
 }
 
 // updateCordon decides whether this node accepts connectors. The node accepts none in either of

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -39,6 +40,8 @@ type runner struct {
 
 	reporter overview.Reporter
 	board    *overview.Board
+
+	watchedFiles atomic.Pointer[directoryScan] // nil without connectors.watch
 }
 
 var _ cluster.Runner = (*runner)(nil)

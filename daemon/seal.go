@@ -31,6 +31,9 @@ func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 		return property.NewKey(property.NewSecret(text))
 	}
 	if len(c.Cluster.Peers) > 1 {
+		if c.Connectors.Watch { // a file that the running node rejects must not prevent its restart
+			return property.Key{}, nil
+		}
 		return property.Key{}, checkNoLiteralSecrets(c.Node.Data, files)
 	}
 	return loadOrCreateKey(filepath.Join(c.Node.Data, secretFile))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -26,8 +27,15 @@ type Settings struct {
 	files      []configfile.Connector // the valid connector files
 	rejected   rejectedFiles          // the invalid connector files
 
+	// These fields are set only if the connectors directory is watched.
+	path          string // the location of cdcd.yaml
+	scan          directoryScan
+	watchInterval time.Duration
+
 	knownBrokers *kafka.Clusters // Kafka brokers seen so far; nil outside a running daemon
 }
+
+func (s Settings) watchesFiles() bool { return s.watchInterval > 0 }
 
 // sinkTarget chooses the system that a connector writes to.
 func (s Settings) sinkTarget(cfg config.Config) target.Target {
@@ -51,54 +59,27 @@ func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.Ch
 // the error then also lists the problems of the connector files.
 func LoadSettings(path string, log *zap.Logger) (Settings, error) {
 	cfg, err1 := LoadConfig(path)
-	files, rejected, skipped, err2 := loadConnectors(cfg, path)
-	s, err3 := NewSettings(cfg, nil, log)
-	switch {
-	case len(skipped) == 0:
-	case cfg.Connectors.allFormats():
-		log.Warn("skipping files in the connectors directory that define no connector", zap.Strings("files", skipped))
-	default:
-		log.Warn("skipping files in the connectors directory that do not end in .json; to read other formats, set connectors: {directory: …, formats: all} in cdcd.yaml", zap.Strings("files", skipped))
+	scan := scanConnectors(cfg, path)
+	s, err2 := NewSettings(cfg, nil, log)
+	cfg.Connectors.logSkipped(log, scan.skipped)
+	storeUnavailable := false
+	s.files, s.rejected = scan.validate(func(f configfile.Connector) error {
+		if err := s.checkFile(f, &storeUnavailable, log); !errors.Is(err, errStoreUnavailable) {
+			return err
+		}
+		return nil // the file is validated when its connector starts
+	})
+	if cfg.Connectors.Watch {
+		s.path, s.scan, s.watchInterval = path, scan, watchInterval
 	}
-	storeUnavailable := false // wait only once for an unavailable secret store
-	for _, f := range files {
-		if len(f.Repeated) > 0 {
-			log.Warn("the connector file has duplicate properties; using the last value of each", zap.String("connector", f.Name), zap.Strings("properties", f.Repeated))
-		}
-		for _, w := range f.Warnings {
-			log.Warn("connector property", zap.String("connector", f.Name), zap.String("warning", w))
-		}
-		if err := s.checkFile(f, &storeUnavailable, log); err != nil {
-			if located := f.LocateProperties(err.Error()); located != err.Error() {
-				err = errors.New(located)
-			}
-			rejected = rejected.add(f, fmt.Errorf("%s: %w", f.Path, err))
-		}
-		if !rejected.hasConnector(f.Name) { // no file of this connector was rejected
-			s.files = append(s.files, f)
-		}
-	}
-	s.rejected = rejected
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return s, errors.Join(err, rejected.joinErrors())
+	if err := errors.Join(err1, scan.err, err2); err != nil {
+		return s, errors.Join(err, s.rejected.joinErrors())
 	}
 	return s, nil
 }
 
-// checkFile validates a connector file. After any secret store has been unavailable, checkFile
-// skips all files that use secret stores. They are validated when their connectors start.
-func (s Settings) checkFile(f configfile.Connector, storeUnavailable *bool, log *zap.Logger) error {
-	if *storeUnavailable && property.Asks(f.Config) {
-		return nil
-	}
-	_, err := ParseConnector(log, s.worker(), f.Name, f.Config)
-	if property.SaysAway(err) {
-		*storeUnavailable, err = true, nil
-	}
-	return err
-}
-
-// NewSettings validates a configuration and connector files that are already in memory.
+// NewSettings validates a configuration and connector files that are already in memory. It
+// ignores connectors.watch.
 func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
 	files = slices.Clone(files)
 	for i := range files {

@@ -105,8 +105,9 @@ func (sc *StoredConnector) Close() error { return sc.close() }
 // variables that other connectors need.
 func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.Logger) (*StoredConnector, error) {
 	cfg, err1 := LoadConfig(path)
-	files, rejected, _, err2 := loadConnectors(cfg, path)
-	if err := errors.Join(err1, err2); err != nil {
+	scan := scanConnectors(cfg, path)
+	files, rejected := scan.files, scan.rejected
+	if err := errors.Join(err1, scan.err); err != nil {
 		return nil, err
 	}
 	file, noFile := findConnectorFile(files, name)

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"go.uber.org/zap"
@@ -47,6 +49,10 @@ type submission struct {
 	// decryptsElsewhere reports whether other nodes can decrypt a stored configuration that
 	// this node cannot. It is nil if there are no other nodes.
 	decryptsElsewhere func(ctx context.Context, connector string) (bool, error)
+	// peers is nil unless the directory is watched. If it is set, removed files stay in
+	// submitted.json until the [watcher] has deleted their connectors.
+	peers     *filePeers
+	reloading bool // the unchanged files were already logged at startup
 }
 
 // registry reads and changes the connectors stored in the cluster.
@@ -74,6 +80,8 @@ func (s submission) changedConnectors(files []configfile.Connector) (names []str
 //   - Only other nodes can decrypt the connector's stored configuration.
 //   - The file requires "cdcd cluster finalize" first.
 //   - The file changes a published topic incompatibly, or the connector's destination.
+//   - The file is too large, or its secrets cannot be encrypted.
+//   - The file is watched, and may be stale.
 //
 // The checks for newly captured tables run in the background, because each may wait for a
 // database server. The caller must call checks.Wait, even after an error.
@@ -84,13 +92,14 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 	}
 	submitted := map[string]json.RawMessage{}
 	for _, f := range files {
-		if s.matchesFile(before[f.Name], f) {
+		if s.matchesFile(before[f.Name], f) && !s.isReplacedByFile(f) {
 			submitted[f.Name] = before[f.Name]
 			s.logUnchangedFile(f)
 			continue
 		}
 		switch config, err := s.submitFile(ctx, f, before[f.Name], checks); {
-		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel), errors.Is(err, errContractEdit), errors.Is(err, errDestinationEdit):
+		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel), errors.Is(err, errContractEdit), errors.Is(err, errDestinationEdit),
+			errors.Is(err, errUnstorable), errors.Is(err, errFilesDiffer):
 			waiting = waiting.add(f, err)
 			if before[f.Name] != nil {
 				submitted[f.Name] = before[f.Name]
@@ -102,9 +111,12 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 		}
 	}
 	for name, config := range before {
-		if submitted[name] == nil && s.rejected.mayDefine(name) {
+		if submitted[name] == nil && (s.peers != nil || s.rejected.mayDefine(name)) {
 			submitted[name] = config
 		}
+	}
+	if s.reloading && maps.EqualFunc(before, submitted, slices.Equal) {
+		return waiting, nil
 	}
 	return waiting, writeSubmitted(s.dataDir, submitted)
 }
@@ -128,6 +140,9 @@ func (s submission) storedConfig(f configfile.Connector) (config []byte) {
 // the connector has since been deleted or reconfigured, and warns about unencrypted
 // credentials.
 func (s submission) logUnchangedFile(f configfile.Connector) {
+	if s.reloading {
+		return
+	}
 	log := s.log.With(zap.String("connector", f.Name))
 	if names := property.HasLiteralSecrets(f.Config); s.key.IsZero() && len(names) > 0 {
 		log.Warn("an earlier release stored credentials unencrypted; rotate the credentials, and either use a ${...} reference for them or set cluster.secret", zap.Strings("properties", names))
@@ -149,23 +164,25 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 	if stored != nil && s.matchesFile(stored, f) {
 		return stored, nil
 	}
-	if stored != nil && s.decryptsElsewhere != nil {
-		if _, err := openConfig(s.key, f.Name, stored); err != nil {
-			decrypts, err := s.decryptsElsewhere(ctx, f.Name)
-			if err != nil {
-				return nil, err
-			}
-			if decrypts {
-				return nil, errOtherSecret
-			}
+	if stored != nil && s.decryptsElsewhere != nil && !s.canDecrypt(f.Name, stored) {
+		decrypts, err := s.decryptsElsewhere(ctx, f.Name)
+		if err != nil {
+			return nil, err
+		}
+		if decrypts {
+			return nil, errOtherSecret
 		}
 	}
-	config, err := sealConfig(s.key, f.Name, f.Config)
+	config, err := s.sealFile(f)
+	if err != nil {
+		return nil, err
+	}
+	rollback, err := s.checkPeers(ctx, f, stored, before)
 	if err != nil {
 		return nil, err
 	}
 	log := s.log.With(zap.String("connector", f.Name), zap.Strings("properties", s.changedProperties(stored, f)))
-	if stored != nil && s.isOutdated(f, stored, before) {
+	if stored != nil && !rollback && s.isOutdated(f, stored, before) {
 		log.Warn("ignoring an outdated connector file: the cluster has replaced this configuration with a newer one; change the file to apply it")
 		return config, nil
 	}
@@ -183,6 +200,21 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 		return nil, fmt.Errorf("submit connector %s to the cluster: %w", f.Name, err)
 	}
 	checks.Go(func() { change.warnAddedTables(ctx, cmp.Or(s.fullLog, s.log)) })
+	return config, nil
+}
+
+// errUnstorable means that a valid connector file cannot be written to the raft log.
+var errUnstorable = errors.New("cannot store the configuration")
+
+// sealFile encrypts a file's secrets, and checks the result against the limits of the raft log.
+func (s submission) sealFile(f configfile.Connector) ([]byte, error) {
+	config, err := sealConfig(s.key, f.Name, f.Config)
+	if err == nil {
+		_, err = offsets.Encode(offsets.PutConnector{Connector: f.Name, Config: config, File: s.fileOrigin(f, nil)})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", f.Path, errUnstorable, err)
+	}
 	return config, nil
 }
 

@@ -17,8 +17,18 @@ func (s submission) isOutdated(f configfile.Connector, stored, before []byte) (o
 	if !outdated || before == nil {
 		return outdated
 	}
-	current, err := openConfig(s.key, f.Name, stored)
-	return err != nil || !s.matchesFile(before, configfile.Connector{Name: f.Name, Config: current})
+	return !s.equalConfigs(f.Name, before, stored)
+}
+
+// equalConfigs reports whether two encrypted configurations exist, decrypt and are equal.
+func (s submission) equalConfigs(name string, a, b []byte) bool {
+	props, err := openConfig(s.key, name, b)
+	return err == nil && s.matchesFile(a, configfile.Connector{Name: name, Config: props})
+}
+
+func (s submission) canDecrypt(name string, config []byte) bool {
+	_, err := openConfig(s.key, name, config)
+	return err == nil
 }
 
 // fileOrigin returns the data that the cluster needs to recognize outdated connector files

@@ -42,6 +42,8 @@ type Connector struct {
 // connector with "name" and "config".
 type Reader struct {
 	All bool // also accept YAML, Java properties and other JSON layouts
+	// SkipHidden makes [Reader.Folder] skip hidden *.json files too, such as editors' lock files.
+	SkipHidden bool
 }
 
 // File returns the connectors in a file, or none if it is not a connector file. Errors are
@@ -169,6 +171,7 @@ func (f *file) defaultName() string {
 type Folder struct {
 	Connectors []Connector // ordered by file name
 	PassedOver []string    // the names of skipped files, which are not connector files
+	Empty      bool        // the directory has no entries, not even hidden ones
 }
 
 // Folder reads the connector files in dir. It skips subdirectories, hidden files and the
@@ -180,6 +183,7 @@ func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 	if err != nil {
 		return out, err
 	}
+	out.Empty = len(entries) == 0
 	first := map[string]string{}
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
@@ -223,7 +227,10 @@ func (r Reader) regularFile(path string) []Connector {
 // acceptsName reports whether a file's name marks it as a possible connector file.
 func (r Reader) acceptsName(path string) bool {
 	k := formatByExtension(path)
-	return k == formatJSON || r.All && k != formatUnknown && !strings.HasPrefix(filepath.Base(path), ".")
+	if strings.HasPrefix(filepath.Base(path), ".") {
+		return k == formatJSON && !r.SkipHidden
+	}
+	return k == formatJSON || r.All && k != formatUnknown
 }
 
 // shouldReportSkipped reports whether the user may have intended a skipped file to be a
