@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,6 +24,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/retry"
 )
 
 // exitAfterEvents is the number of events after which the demo exits if DEMO_EXIT=1 is set.
@@ -111,6 +113,9 @@ func runDemo(ctx context.Context, binary string, server *mysqltest.Server, db *s
 		if err != nil {
 			return err
 		}
+		if err := awaitStreaming(ctx, strings.TrimSuffix(page, "/ui")); err != nil {
+			return err
+		}
 		g.Go(func() error { return changeOrders(ctx, db) })
 		return printEvents(ctx, bootstrap, page)
 	})
@@ -132,6 +137,26 @@ func readAddresses(out io.Reader) (bootstrap, page string, err error) {
 		}
 	}
 	return "", "", errors.Join(errors.New("cdcd exited before it was ready"), lines.Err())
+}
+
+// awaitStreaming waits until the node at url is ready. "cdcd dev" prints its addresses earlier, and
+// takes no snapshot, so it would not publish a row that is inserted before then.
+func awaitStreaming(ctx context.Context, url string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", http.NoBody)
+	for err == nil {
+		var response *http.Response
+		if response, err = http.DefaultClient.Do(request); err != nil {
+			break
+		}
+		response.Body.Close()
+		if response.StatusCode == http.StatusOK {
+			return nil
+		}
+		err = retry.Sleep(ctx, 50*time.Millisecond)
+	}
+	return fmt.Errorf("wait for cdcd to stream: %w", err)
 }
 
 // changeOrders inserts, updates and deletes a few orders per second.
