@@ -1,0 +1,24 @@
+topic: shop.payments.v1
+table: shop.payments
+key: [id]
+fields: # total_cents stays private
+  - {name: id, type: int64}
+  - {name: product_id, type: int64}
+  - {name: quantity, type: int64}
+events:
+  - {type: PaymentReceived, on: insert}
+---
+topic: shop.products.v1
+table: shop.products
+key: [id]
+fields:
+  - {name: id, type: int64}
+  - {name: name, type: string, from: [name, title]} # the column may have either name
+---
+topic: shop.images.v1
+table: shop.images
+key: [id]
+fields:
+  - {name: id, type: int64}
+  - {name: product_id, type: int64}
+  - {name: content, type: bytes}

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"log"
+
+	cdcd "cdcd/clients/go"
+)
+
+const (
+	paymentsTopic = "shop.payments.v1"
+	productsTopic = "shop.products.v1"
+	imagesTopic   = "shop.images.v1"
+)
+
+type service struct {
+	db               *sql.DB
+	resolver         *cdcd.Resolver // fetches values that were too large for Kafka
+	payments         *cdcd.Ledger   // records which payments were applied
+	products, images *cdcd.Table    // read models, each with its own ledger
+}
+
+func openService(ctx context.Context, db *sql.DB, storeURL string) (*service, error) {
+	store, err := cdcd.NewStore(storeURL, nil)
+	if err != nil {
+		return nil, err
+	}
+	s := &service{
+		db:       db,
+		resolver: cdcd.NewResolver(128<<20, store),
+		payments: cdcd.NewLedger(cdcd.MySQL, "payments"),
+		products: cdcd.NewTable(cdcd.MySQL, "products", []string{"id"}, []string{"name"}),
+		images:   cdcd.NewTable(cdcd.MySQL, "images", []string{"id"}, []string{"product_id", "content"}),
+	}
+	return s, s.inTransaction(ctx, func(tx *sql.Tx) error {
+		return errors.Join(s.payments.Install(ctx, tx), s.products.Install(ctx, tx), s.images.Install(ctx, tx))
+	})
+}
+
+// handle applies a record and updates the ledger in one transaction, so a crash keeps both or neither.
+func (s *service) handle(ctx context.Context, record cdcd.Record) error {
+	record, ok, err := s.resolver.Resolve(ctx, record)
+	if err != nil {
+		return err
+	} else if !ok {
+		return errors.New("unexpected chunk; set cdcd.large.values=store") // poll could commit inside a value
+	}
+	change, err := cdcd.Decoder{}.Change(ctx, record)
+	if err != nil {
+		return err
+	}
+	// In a published topic, the row is in the field "data", which is null for a delete.
+	event := change.After["type"]
+	if change.After, ok = change.After["data"].(cdcd.Row); !ok {
+		change.Op = cdcd.Delete
+	}
+	var applied bool
+	err = s.inTransaction(ctx, func(tx *sql.Tx) (err error) {
+		switch {
+		case record.Topic == productsTopic:
+			applied, err = s.products.Apply(ctx, tx, change)
+		case record.Topic == imagesTopic:
+			applied, err = s.images.Apply(ctx, tx, change)
+		case event == "PaymentReceived":
+			applied, err = s.reduceStock(ctx, tx, change)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	log.Printf("%s id=%v applied=%t requestId=%q", record.Topic, change.Key["id"], applied, change.Context["requestId"])
+	return nil
+}
+
+// reduceStock returns false for a payment that was already applied. Negative stock is a backorder.
+func (s *service) reduceStock(ctx context.Context, tx *sql.Tx, payment cdcd.Change) (bool, error) {
+	if isNew, err := s.payments.Admit(ctx, tx, payment); err != nil || !isNew {
+		return false, err
+	}
+	product, quantity := payment.After["product_id"], payment.After["quantity"]
+	_, err := tx.ExecContext(ctx, `INSERT INTO stock (product_id, available) VALUES (?, 0 - ?)
+		ON DUPLICATE KEY UPDATE available = available - ?`, product, quantity, quantity)
+	return err == nil, err
+}
+
+func (s *service) inTransaction(ctx context.Context, f func(*sql.Tx) error) error {
+	tx, err := s.db.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	if err := f(tx); err != nil {
+		return err
+	}
+	return tx.Commit()
+}

@@ -1,0 +1,24 @@
+-- The payment service's database, which cdcd captures.
+CREATE DATABASE shop;
+CREATE TABLE shop.products (id BIGINT PRIMARY KEY, name VARCHAR(100) NOT NULL, price_cents INT NOT NULL);
+CREATE TABLE shop.images (id BIGINT AUTO_INCREMENT PRIMARY KEY, product_id BIGINT NOT NULL, content LONGBLOB NOT NULL);
+CREATE TABLE shop.payments (
+  id BIGINT AUTO_INCREMENT PRIMARY KEY, product_id BIGINT NOT NULL, quantity INT NOT NULL, total_cents BIGINT NOT NULL);
+INSERT INTO shop.products VALUES (1, 'Mug', 900), (2, 'Teapot', 3400);
+
+-- The inventory service's database: its own stock, and two read models.
+CREATE DATABASE inventory;
+CREATE TABLE inventory.stock (product_id BIGINT PRIMARY KEY, available BIGINT NOT NULL);
+CREATE TABLE inventory.products (id BIGINT PRIMARY KEY, name TEXT, cdcd_revision BIGINT NOT NULL);
+CREATE TABLE inventory.images (id BIGINT PRIMARY KEY, product_id BIGINT, content LONGBLOB, cdcd_revision BIGINT NOT NULL);
+INSERT INTO inventory.stock VALUES (1, 10000), (2, 10000);
+
+-- Neither service can read the other's database.
+CREATE USER payment IDENTIFIED BY 'example', inventory IDENTIFIED BY 'example', cdcd IDENTIFIED BY 'example';
+GRANT SELECT, INSERT ON shop.* TO payment;
+GRANT ALL ON inventory.* TO inventory;
+GRANT SELECT ON shop.* TO cdcd;
+GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO cdcd;
+
+-- Log each statement, so that cdcd can read the request id from its comment.
+SET PERSIST binlog_rows_query_log_events = ON;

@@ -1,0 +1,195 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/testenv/machine"
+)
+
+// TestShop uses one shop for all steps, so it stops at the first failure.
+func TestShop(t *testing.T) {
+	s := startShop(t)
+	step := func(name string, f func(t *testing.T)) {
+		if !t.Run(name, f) {
+			t.FailNow()
+		}
+	}
+	all := scenarios()
+	if daemontest.Everything() { // repeat each scenario, in another order
+		all = append(all, all[4], all[3], all[0], all[0], all[2], all[1])
+	}
+	for _, sc := range all {
+		step(sc.name, func(t *testing.T) {
+			if out, err := request(t, s, sc.name); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+		})
+	}
+	step("unknown scenario", func(t *testing.T) { wantFailure(t, s, "refund", "unknown scenario") })
+	step("request id with SQL syntax", func(t *testing.T) {
+		const id = `a'*/ ?, 100% "b"`
+		payment, err := s.buyMug(t.Context(), id)
+		check(t, err)
+		if line, err := s.awaitEvent(t.Context(), paymentsTopic, payment, 1); !strings.HasSuffix(line, strconv.Quote(id)) {
+			t.Fatalf("got %q, %v; want the id %q", line, err, id)
+		}
+	})
+	step("delete reaches the read model", func(t *testing.T) {
+		s.mysql.Exec(t, "DELETE FROM shop.products WHERE id = 2")
+		_, err := s.awaitEvent(t.Context(), productsTopic, 2, 3) // the snapshot row, the delete and its tombstone
+		check(t, err)
+		var ids string
+		check(t, s.db.QueryRow("SELECT GROUP_CONCAT(id) FROM inventory.products").Scan(&ids))
+		if ids != "1" {
+			t.Fatalf("the read model contains the products %s, want 1", ids)
+		}
+	})
+
+	step("request-id without context headers", func(t *testing.T) {
+		editConnector(t, s, "connector.json", `"cdcd.context.headers": "requestId",`, "")
+		wantFailure(t, s, "request-id", "the event arrived without the request's id")
+	})
+	step("redelivery without the ledger", func(t *testing.T) {
+		removeLedger(t, s)
+		wantFailure(t, s, "redelivery", "the stock was reduced by 2 instead of 1")
+	})
+	step("rename without the second column name", func(t *testing.T) {
+		var column string
+		check(t, s.db.QueryRow(nameColumnQuery).Scan(&column, new(string)))
+		editConnector(t, s, "contracts.yaml", "[name, title]", column)
+		wantFailure(t, s, "rename", "table shop.products has no column "+column)
+	})
+	step("image without large values", func(t *testing.T) {
+		editConnector(t, s, "connector.json", `"cdcd.large.values": "store",`, "", `"cdcd.large.store.url": "${env:STORE_URL}",`, "")
+		wantFailure(t, s, "image", "max.message.bytes")
+	})
+	// This step is last, because the connector cannot recover from it.
+	step("outage without the archive", func(t *testing.T) {
+		editConnector(t, s, "connector.json", `"cdcd.archive.enabled": "true",`, "", `"cdcd.archive.segment.ms": "500",`, "")
+		wantFailure(t, s, "outage", "the server no longer has this part of its binlog")
+	})
+}
+
+func TestControlSocket_OneShopAtATime(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := requestScenario(t.Context(), controlSocket, "image", io.Discard); err == nil || !strings.Contains(err.Error(), "not running") {
+		t.Errorf("without a shop: got %v", err)
+	}
+	listener, err := listen(t.Context(), controlSocket)
+	check(t, err)
+	defer listener.Close()
+	if _, err := listen(t.Context(), controlSocket); err == nil || !strings.Contains(err.Error(), "already running") {
+		t.Errorf("second shop: got %v", err)
+	}
+}
+
+func startShop(t *testing.T) *shop {
+	t.Helper()
+	source, err := filepath.Abs("../../../examples/shop")
+	check(t, err)
+	s := &shop{source: source, connectors: t.TempDir()}
+	copyConnector(t, s)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("cdcd:\n%s\ninventory:\n%s", machine.LogTail(s.cdcd.log), machine.LogTail(s.inventory.log))
+		}
+		check(t, s.close())
+	})
+	if err = s.start(t.Context(), fetch.Announce); errors.Is(err, fetch.ErrUnavailable) {
+		t.Skipf("cannot run the shop: %v", err)
+	}
+	check(t, err)
+	return s
+}
+
+// request runs a scenario through a control socket, as make does.
+func request(t *testing.T, s *shop, scenario string) (string, error) {
+	t.Helper()
+	socket := filepath.Join(s.dir, "control")
+	listener, err := listen(t.Context(), socket)
+	check(t, err)
+	var server sync.WaitGroup
+	defer server.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	server.Go(func() { _ = serveScenarios(ctx, listener, s) })
+	var out strings.Builder
+	err = requestScenario(ctx, socket, scenario, &out)
+	return out.String(), err
+}
+
+func wantFailure(t *testing.T, s *shop, scenario, reason string) {
+	t.Helper()
+	out, err := request(t, s, scenario)
+	_, failure, _ := strings.Cut(out, "FAIL: ")
+	if err == nil || !strings.Contains(failure, reason) || strings.HasPrefix(failure, "timed out") {
+		t.Fatalf("got %v, want a failure with %q:\n%s", err, reason, out)
+	}
+}
+
+// editConnector restarts cdcd with the example's files, of which one is edited. It then checks that
+// events flow, so that a later failure is the scenario's own.
+func editConnector(t *testing.T, s *shop, file string, replacements ...string) {
+	t.Helper()
+	copyConnector(t, s)
+	copyFile(t, filepath.Join(s.source, file), filepath.Join(s.connectors, file), replacements...)
+	check(t, s.cdcd.whileStopped(t.Context(), func() error { return nil }))
+	payment, err := s.buyMug(t.Context(), "test")
+	check(t, err)
+	_, err = s.awaitEvent(t.Context(), paymentsTopic, payment, 1)
+	check(t, err)
+}
+
+func copyConnector(t *testing.T, s *shop) {
+	t.Helper()
+	for _, file := range []string{"connector.json", "contracts.yaml"} {
+		copyFile(t, filepath.Join(s.source, file), filepath.Join(s.connectors, file))
+	}
+}
+
+// removeLedger replaces the inventory service with a build that treats every payment as new.
+func removeLedger(t *testing.T, s *shop) {
+	t.Helper()
+	original := filepath.Join(s.source, "inventory", "service.go")
+	edited, overlay := filepath.Join(s.dir, "service.go"), filepath.Join(s.dir, "overlay.json")
+	copyFile(t, original, edited, "s.payments.Admit(ctx, tx, payment)", "true, error(nil)")
+	check(t, os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, original, edited), 0o644))
+	records, err := s.kafka.Read(t.Context(), paymentsTopic)
+	check(t, err)
+	check(t, s.inventory.whileStopped(t.Context(), func() error {
+		// The service may have stopped before its last commit, and the new build would apply that record again.
+		return errors.Join(s.setInventoryOffset(t.Context(), records[len(records)-1].Offset+1),
+			s.buildServices(t.Context(), "-overlay", overlay, "./inventory"))
+	}))
+}
+
+// copyFile copies a file with replacements, which are pairs of old and new strings.
+func copyFile(t *testing.T, from, to string, replacements ...string) {
+	t.Helper()
+	content, err := os.ReadFile(from)
+	check(t, err)
+	for i := 0; i < len(replacements); i += 2 {
+		if !strings.Contains(string(content), replacements[i]) {
+			t.Fatalf("%s does not contain %s", from, replacements[i])
+		}
+	}
+	check(t, os.WriteFile(to, []byte(strings.NewReplacer(replacements...).Replace(string(content))), 0o644))
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
