@@ -49,6 +49,12 @@ help: ## list these commands
 demo: ## start MySQL and cdcd, change rows and print the events (DEMO_EXIT=1 exits after 20)
 	$(GO) run ./internal/tools/demo
 
+example: ## start examples/shop: MySQL, Kafka, cdcd and two services; it prints its five scenarios
+	@$(GO) run ./internal/tools/example
+
+example-%:
+	@$(GO) run ./internal/tools/example $*
+
 # Test servers keep their data in /dev/shm if it has 8 GB free. make test-all writes too much for that.
 IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
 
@@ -153,4 +159,4 @@ package release:
 fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package release fetch
+.PHONY: help demo example test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package release fetch
