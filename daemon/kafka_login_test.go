@@ -68,3 +68,16 @@ func TestKafkaLogin_Reread(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestKafkaLogin_InheritedByWorkerConverter(t *testing.T) {
+	c := Config{
+		Kafka: map[string]string{"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.jaas.config": `x required username="u" password="p";`},
+		Worker: map[string]string{
+			"value.converter": "io.confluent.connect.avro.AvroConverter", "value.converter.schema.registry.url": "https://registry.invalid",
+			"value.converter.basic.auth.credentials.source": "SASL_INHERIT",
+		},
+	}
+	if _, err := c.ConnectorWorker().Check(); err != nil {
+		t.Error(err)
+	}
+}
