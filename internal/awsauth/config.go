@@ -64,7 +64,17 @@ func newRetryer() aws.Retryer {
 	return retry.NewStandard(func(o *retry.StandardOptions) {
 		o.RateLimiter = ratelimit.None
 		o.Backoff = retry.NewExponentialJitterBackoff(400 * time.Millisecond)
+		o.Retryables = append([]retry.IsErrorRetryable{retry.IsErrorRetryableFunc(skipUnauthorized)}, o.Retryables...)
 	})
+}
+
+// skipUnauthorized prevents retries after status 401. Instance metadata returns it if the token
+// request has failed, and repeating that request would replace the cause with a timeout.
+func skipUnauthorized(err error) aws.Ternary {
+	if strings.Contains(err.Error(), "StatusCode: 401") { // The SDK's error does not unwrap.
+		return aws.FalseTernary
+	}
+	return aws.UnknownTernary
 }
 
 // selectProxy bypasses the proxy for IP addresses, because a proxy would reach its own

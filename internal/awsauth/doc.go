@@ -1,3 +1,4 @@
-// Package awsauth loads the AWS SDK's configuration and credentials, for S3 and for Amazon MSK.
-// It adds timeouts and early renewal, and keeps secrets out of errors.
+// Package awsauth loads the AWS SDK's configuration and credentials. It adds timeouts and early
+// renewal, and keeps secrets out of errors. [RDS] signs database login tokens, and [Client] reads
+// from Secrets Manager and Parameter Store.
 package awsauth

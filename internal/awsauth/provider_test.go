@@ -3,13 +3,11 @@ package awsauth
 import (
 	"errors"
 	"net/http"
+	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
-	"github.com/aws/smithy-go"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"cdcd/internal/testenv/awstest"
 )
@@ -42,12 +40,32 @@ func TestProvider_Renews(t *testing.T) {
 	retrieve("failing", "")
 }
 
+// startMetadata enables instance metadata, after awstest has pointed it at the handler.
+func startMetadata(t *testing.T, handler http.HandlerFunc) {
+	t.Helper()
+	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", awstest.Start(t, handler))
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "false")
+}
+
 // If the hop limit drops the token, the SDK continues without one and receives status 401.
-func TestDescribeError_InstanceMetadata(t *testing.T) {
-	got := describeError(&smithy.OperationError{ServiceID: imds.ServiceID, Err: &smithyhttp.ResponseError{
-		Response: &smithyhttp.Response{Response: &http.Response{StatusCode: http.StatusUnauthorized}}, Err: errors.New("failed"),
-	}})
-	if got.Refused || !strings.Contains(got.Error(), "hop limit of 2); instance metadata: HTTP status 401") {
-		t.Errorf("error = %v, refused = %t", got, got.Refused)
+func TestProvider_MetadataTokenFails(t *testing.T) {
+	var requests atomic.Int32
+	startMetadata(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodGet:
+			requests.Add(1)
+			w.WriteHeader(http.StatusUnauthorized)
+		case os.Getenv("CDCD_TEST_ALL") != "":
+			<-r.Context().Done()
+		default:
+			w.WriteHeader(http.StatusForbidden)
+		}
+	})
+	_, err := new(Provider).Retrieve(t.Context(), Options{})
+	if n := requests.Load(); n != 1 {
+		t.Errorf("%d requests without a token, want 1", n)
+	}
+	if e, ok := errors.AsType[*Error](err); !ok || e.Refused || !strings.Contains(e.Error(), "hop limit of 2); instance metadata: http response error StatusCode: 401") {
+		t.Errorf("error = %v", err)
 	}
 }

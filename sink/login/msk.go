@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
-	"github.com/aws/aws-sdk-go-v2/config"
 
 	"cdcd/internal/awsauth"
 )
@@ -44,24 +42,10 @@ func (a *AWS) SignLogin(ctx context.Context, host string) ([]byte, error) {
 	return json.Marshal(message)
 }
 
-var (
-	regionName = regexp.MustCompile(`\b(eusc-)?[a-z]{2}(-gov|-iso[a-z]?)?-(north|south|east|west|central)+-\d+`)
-	awsDomain  = regexp.MustCompile(`\.(amazonaws\.(com|com\.cn|eu)|c2s\.ic\.gov|sc2s\.sgov\.gov)\.?$`)
-)
-
-// brokerRegion returns the region in a host name of AWS. For other names, the SDK's
-// configuration takes precedence.
 func (a *AWS) brokerRegion(ctx context.Context, host string) (string, error) {
-	var region string
-	if names := regionName.FindAllString(host, -1); names != nil {
-		region = names[len(names)-1] // An earlier one is part of the cluster's name.
-	}
-	if region != "" && awsDomain.MatchString(host) {
-		return region, nil
-	}
-	cfg, err := awsauth.LoadConfig(ctx, config.WithSharedConfigProfile(a.Profile), config.WithDefaultRegion(region))
-	if err == nil && cfg.Region == "" {
+	region, err := awsauth.HostRegion(ctx, host, a.Profile)
+	if err == nil && region == "" {
 		err = fmt.Errorf("cannot determine the AWS region of broker %s; set AWS_REGION", host)
 	}
-	return cfg.Region, err
+	return region, err
 }

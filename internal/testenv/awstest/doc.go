@@ -1,3 +1,3 @@
-// Package awstest isolates tests from the machine's AWS configuration, and mocks the services
-// that provide credentials.
+// Package awstest isolates tests from the machine's AWS configuration. It mocks the services
+// that provide credentials and secrets, and the IAM login of RDS.
 package awstest

@@ -1,0 +1,72 @@
+package awsauth
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+)
+
+// RDSOptions configures IAM database authentication. All fields are optional.
+type RDSOptions struct {
+	Identity Options
+	Region   string
+	// Host and Port replace the connection's address in the token, for a tunnel or a DNS alias.
+	Host string
+	Port uint16
+}
+
+// RDS signs login tokens for RDS and Aurora. It is safe for concurrent use.
+type RDS struct {
+	options  RDSOptions
+	provider Provider
+}
+
+// NewRDS returns a signer that caches credentials, but never tokens.
+func NewRDS(o RDSOptions) *RDS { return &RDS{options: o} }
+
+// String hides the credentials.
+func (*RDS) String() string { return "AWS IAM" }
+
+// SignToken returns a password that is valid for 15 minutes, for one server and user.
+func (r *RDS) SignToken(ctx context.Context, host string, port uint16, user string) (string, error) {
+	host, port = cmp.Or(r.options.Host, host), cmp.Or(r.options.Port, port)
+	region, err := r.chooseRegion(ctx, host)
+	if err != nil {
+		return "", err
+	}
+	identity := r.options.Identity
+	identity.DefaultRegion = region
+	keys, err := r.provider.Retrieve(ctx, identity)
+	if err != nil {
+		return "", err
+	}
+	request := &http.Request{Method: http.MethodGet, Header: http.Header{}, URL: &url.URL{
+		Host: net.JoinHostPort(host, strconv.Itoa(int(port))), Path: "/",
+		RawQuery: "Action=connect&X-Amz-Expires=900&DBUser=" + url.QueryEscape(user),
+	}}
+	signed, _, err := v4.NewSigner().PresignHTTP(ctx, keys, request, hashPayload(nil), "rds-db", region, time.Now())
+	if err != nil {
+		return "", fmt.Errorf("sign the token: %w", err)
+	}
+	return strings.TrimPrefix(signed, "//"), nil
+}
+
+func (r *RDS) chooseRegion(ctx context.Context, host string) (string, error) {
+	if r.options.Region != "" {
+		return r.options.Region, nil
+	}
+	region, err := HostRegion(ctx, host, r.options.Identity.Profile)
+	if err == nil && region == "" {
+		err = errors.New("cannot determine the AWS region of the database; set driver.iamRegion or AWS_REGION")
+	}
+	return region, err
+}
