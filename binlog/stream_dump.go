@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,6 +67,10 @@ func dumpOptions(queueBytes int64) mysqlpacket.Options {
 
 // dialServer connects and logs in. Reads from the connection fail when ctx ends.
 func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error) {
+	cfg, err := cfg.withToken(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	network, address := cfg.dialAddress()
 	dialer := net.Dialer{Timeout: cfg.ConnectTimeout, KeepAlive: 15 * time.Second}
 	socket, err := dialer.DialContext(ctx, network, address)
@@ -79,6 +84,20 @@ func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error
 		return nil, nil, errors.Join(err, conn.Close())
 	}
 	return conn, c, nil
+}
+
+// withToken returns the settings for one login.
+func (c Config) withToken(ctx context.Context) (_ Config, err error) {
+	if c.Token == nil {
+		return c, nil
+	}
+	if c.TLS == nil {
+		return c, fmt.Errorf("%w: a login token requires TLS", ErrLogin)
+	}
+	if c.Password, err = c.Token(ctx); err != nil {
+		return c, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrLogin, err))
+	}
+	return c, nil
 }
 
 // dialAddress returns the server's address. If Port is 0, Host is "host:port" or a socket path.

@@ -26,6 +26,8 @@ type Config struct {
 	ServerID uint32      // our id as a replica; unique among the server's replicas
 	TLS      *tls.Config // nil for plaintext
 	Session  []string    // statements to run on each new connection
+	// Token, if set, returns the password for one connection. It requires TLS.
+	Token func(context.Context) (string, error)
 
 	Start  event.Position
 	Server string // expected server_uuid or server_id; recorded in positions

@@ -326,7 +326,7 @@ func (c *Connector) reloadCredentials() error {
 		return fmt.Errorf("%w: %w", errUnresolved, err)
 	}
 	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
-	c.servers = now.Servers
+	c.cfg.IAM, c.servers = now.IAM, now.Servers
 	if c.cfg.Archive != nil && now.Archive != nil {
 		c.cfg.Archive = now.Archive
 	}

@@ -128,7 +128,7 @@ func (c Config) validate() error {
 // ConnectorWorker returns the settings that all connectors share.
 func (c Config) ConnectorWorker() config.Worker {
 	w := config.Worker{
-		Properties: c.Worker, Kafka: c.Kafka, References: property.References(c.Secrets), CheckSink: c.checkSink,
+		Properties: c.Worker, Kafka: c.Kafka, References: c.references(), CheckSink: c.checkSink,
 		Cluster: c.Cluster.Name, DataDir: c.Node.Data, HasPeers: len(c.Cluster.Peers) > 1,
 	}
 	if abs, err := filepath.Abs(w.DataDir); err == nil && w.DataDir != "" {

@@ -85,7 +85,7 @@ func (c Config) resolvePulsar(props map[string]string, resolved map[string]prope
 		if _, ok := resolved[name]; ok || props[name] == "" {
 			continue
 		}
-		value, err := property.References(c.Secrets).Resolve(props[name])
+		value, err := c.references().Resolve(props[name])
 		if err == nil && value == "" {
 			err = errors.New("the reference is empty")
 		}

@@ -13,6 +13,11 @@ import (
 	"cdcd/offsets"
 )
 
+// references returns the resolver for the ${...} references of this node and its connectors.
+func (c Config) references() property.References {
+	return property.References{Programs: c.Secrets.Programs}.WithWorker(c.Worker)
+}
+
 // errUnresolved means that a ${...} reference names a file or environment variable that is
 // missing on this node. Other nodes may have it.
 var errUnresolved = errors.New("a reference in the configuration cannot be resolved on this node, so the node runs no connectors; " +

@@ -24,7 +24,7 @@ const secretFile = "secret"
 // cluster.secret, which all nodes share. Without that setting, a single node generates a key.
 func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 	if c.Cluster.Secret != "" {
-		text, err := property.ResolveKey(c.Cluster.Secret)
+		text, err := c.references().ResolveKey(c.Cluster.Secret)
 		if err != nil {
 			return property.Key{}, fmt.Errorf("cluster.secret: %w", err)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/awsauth"
 	"cdcd/internal/redact"
 )
 
@@ -19,6 +20,7 @@ type Config struct {
 	// Login errors show it instead of the user name.
 	UserReference  string
 	Password       redact.Secret
+	IAM            *awsauth.RDS // if set, each login uses TLS and a new token instead of Password
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration

@@ -4,7 +4,7 @@
 // [Dial] logs in. [Server.Inspect] reads the server's settings, the account's privileges and
 // the current binlog position. [Check] reports whether a connector can work with them.
 //
-//	connecting   server.go, login.go, tls.go, pool.go
+//	connecting   server.go, login.go, iam.go, tls.go, pool.go
 //	             session.go, initial.go   session setup
 //	             errors.go                error classification
 //	inspecting   info.go, grants.go, replicas.go, rds.go, check.go

@@ -16,7 +16,7 @@ var errNoRSAKey = errors.New("the server has neither TLS nor an RSA key, but the
 
 // Errors returned by [Dial].
 var (
-	// ErrAccess reports that the server rejected the login.
+	// ErrAccess reports that the server rejected the login, or that no IAM token is available.
 	ErrAccess = errors.New("login refused")
 	// ErrTLS reports that the TLS settings of the server and the connector are incompatible.
 	ErrTLS = errors.New("no TLS connection")
@@ -58,7 +58,7 @@ func explainDialError(err error) error {
 		return fmt.Errorf("cannot resolve the host name; check database.hostname: %w", e)
 	}
 	switch text := err.Error(); {
-	case errors.Is(err, ErrTLS), errors.Is(err, ErrInClear), errors.Is(err, errNotMySQL), errors.Is(err, ErrTimeout):
+	case errors.Is(err, ErrAccess), errors.Is(err, ErrTLS), errors.Is(err, ErrInClear), errors.Is(err, errNotMySQL), errors.Is(err, ErrTimeout):
 		return err
 	case offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS; enable it, or set database.ssl.mode to preferred (MariaDB: disable)", ErrTLS)

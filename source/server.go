@@ -72,7 +72,7 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 		if e, ok := errors.AsType[*mysql.MyError](err); ok {
 			e.Message = strings.ReplaceAll(e.Message, "'"+cfg.User+"'", "'"+user+"'")
 		}
-		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), user, explainDialError(err))
+		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), user, cfg.explainLoginError(err))
 	}
 	if err := s.initSession(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -81,6 +81,10 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 }
 
 func dial(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
+	cfg, err := cfg.withToken(ctx) // AWS's response time does not count against the server
+	if err != nil {
+		return nil, err
+	}
 	if cfg.ConnectTimeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, cfg.ConnectTimeout, fmt.Errorf("%w after %v", ErrTimeout, cfg.ConnectTimeout))

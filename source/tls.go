@@ -143,7 +143,7 @@ func isTLSError(err error) bool {
 	)
 	return errors.As(err, &verify) || errors.As(err, &record) || errors.As(err, &alert) ||
 		errors.As(err, &unknown) || errors.As(err, &host) || errors.As(err, &invalid) ||
-		strings.Contains(err.Error(), "tls: ")
+		strings.Contains(err.Error(), "tls: ") || strings.Contains(err.Error(), "x509: ") // macOS returns untyped errors
 }
 
 // errNoHello reports that the server closed the connection after the TLS ClientHello.

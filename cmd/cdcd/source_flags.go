@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,7 +26,7 @@ type sourceFlags struct {
 
 func (s *sourceFlags) register(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&s.dsn, "mysql", "", "server URL: mysql://user:password@host:port or mariadb://…, optionally with ?ssl-mode=MODE. To keep the password out of the process list, write ${env:NAME} or ${file:/path} in single quotes")
+	f.StringVar(&s.dsn, "mysql", "", "server URL: mysql://user:password@host:port or mariadb://…, optionally with ?ssl-mode=MODE, or ?wrapperPlugins=iam for RDS. To keep the password out of the process list, write ${env:NAME} or ${file:/path} in single quotes")
 	f.StringVar(&s.tables, "tables", "", "tables to capture: comma-separated database.table patterns, as in table.include.list")
 	f.Uint32Var(&s.serverID, "server-id", 0, "server id of the replication client (default: random)")
 	f.StringArrayVar(&s.transforms, "transform", nil, "transform and its options, such as 'ExtractNewRecordState add.fields=op,table'; repeat for a chain")
@@ -36,6 +37,15 @@ func (s *sourceFlags) register(cmd *cobra.Command) {
 var connectorClasses = map[string]string{
 	"mysql":   "io.debezium.connector.mysql.MySqlConnector",
 	"mariadb": "io.debezium.connector.mariadb.MariaDbConnector",
+}
+
+// urlParameters maps the parameters of --mysql to connector properties.
+var urlParameters = map[string]string{
+	"ssl-mode":       "database.ssl.mode",
+	"wrapperPlugins": "driver.wrapperPlugins",
+	"iamRegion":      "driver.iamRegion",
+	"iamHost":        "driver.iamHost",
+	"iamDefaultPort": "driver.iamDefaultPort",
 }
 
 // dsnReference matches a reference such as ${env:NAME}.
@@ -57,8 +67,8 @@ func (s *sourceFlags) parseURL() (*url.URL, error) {
 		return nil, errors.New("--mysql has an @ after its host" + passwordEscapeHint)
 	}
 	for key := range u.Query() {
-		if key != "ssl-mode" {
-			return nil, errors.New("--mysql has an unknown parameter; only ssl-mode is supported")
+		if urlParameters[key] == "" {
+			return nil, errors.New("--mysql has an unknown parameter; want " + strings.Join(slices.Sorted(maps.Keys(urlParameters)), ", "))
 		}
 	}
 	return u, nil
@@ -107,8 +117,8 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 	if len(names) > 0 {
 		props["transforms"] = strings.Join(names, ",")
 	}
-	if mode := u.Query().Get("ssl-mode"); mode != "" {
-		props["database.ssl.mode"] = mode
+	for key, values := range u.Query() {
+		props[urlParameters[key]] = values[0]
 	}
 	return props, nil
 }

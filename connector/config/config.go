@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/awsauth"
 	"cdcd/internal/java"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
@@ -25,7 +26,8 @@ type Config struct {
 	Servers        *source.ServerList // nil unless database.hostname is a list; Host and Port are its first entry
 	User           string
 	Password       property.Secret
-	ServerID       uint32 // the connector's server ID as a replica
+	IAM            *awsauth.RDS // nil unless logins use IAM tokens
+	ServerID       uint32       // the connector's server ID as a replica
 	TLS            source.TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration
@@ -220,6 +222,7 @@ func (p *parser) parseConnection(c *Config) {
 		p.fail("database.ssl.mode", "%v", err)
 	}
 	c.TLS.Mode = mode
+	c.IAM = p.parseIAM(c)
 }
 
 // SchemaChangeConfig selects the DDL statements to publish.

@@ -15,7 +15,8 @@ import (
 // connectors default to JSON with schemas.
 type Worker struct {
 	// Properties holds Kafka Connect worker properties. The converters and debezium.version are
-	// defaults for all connectors. Other properties are ignored.
+	// defaults for all connectors. References applies config.providers.*. Other properties are
+	// ignored.
 	Properties map[string]string
 	References property.References
 	// Kafka holds the node's Kafka properties, whose login the converters in Properties may inherit.
@@ -41,14 +42,17 @@ var defaultConverters = map[string]string{
 // connectors from running.
 func (w Worker) Check() ([]property.Warning, error) {
 	var warnings []property.Warning
+	references := property.References{}.WithWorker(w.Properties)
 	for _, name := range slices.Sorted(maps.Keys(w.Properties)) {
-		if converterOf(name) == "" && name != releaseProperty {
-			warnings = append(warnings, property.Warning{Name: property.PublicName(name), Text: "has no effect: the worker section supports only converters and debezium.version"})
+		if known, problem := references.CheckProviderSetting(name); problem != nil {
+			warnings = append(warnings, property.Warning{Name: name, Text: problem.Error()})
+		} else if !known && converterOf(name) == "" && name != releaseProperty {
+			warnings = append(warnings, property.Warning{Name: property.PublicName(name), Text: "has no effect: the worker section supports only converters, AWS config providers and debezium.version"})
 		}
 	}
 	p := parse("worker", w.mergeDefaults(map[string]string{ // a minimal valid connector
 		"connector.class": "MySql", "topic.prefix": "p", "database.hostname": "h", "database.user": "u", "database.server.id": "1",
-	}), property.Parse)
+	}), references.Parse)
 	return append(warnings, p.warnings...), errors.Join(p.errs...)
 }
 

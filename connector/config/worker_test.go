@@ -84,6 +84,7 @@ func TestWorker_Check(t *testing.T) {
 	}
 	f(Worker{}, "", "")
 	f(Worker{Properties: map[string]string{"value.converter": jsonClass}}, "", "")
+	f(Worker{Properties: map[string]string{"config.providers.ssm.param.regoin": "r"}}, "config.providers.ssm.param.regoin: unknown setting", "")
 	f(Worker{Properties: map[string]string{"group.id": "g"}}, "group.id: has no effect: the worker section supports only converters", "")
 	f(Worker{Properties: map[string]string{"value.converter": "com.example.Own"}}, "", `value.converter: "com.example.Own"`)
 	f(Worker{Properties: map[string]string{"value.converter": confluentAvro}}, "", "value.converter.schema.registry.url")

@@ -104,7 +104,8 @@ func (x *expansion) evaluate(expression string, depth int) (string, error) {
 	// In a.b=${A_B}, the expression refers to the environment and not to its own line.
 	case inFile && (normalizeName(name) == name || !strings.Contains(e.value, "${"+name)):
 		return x.expand(e.value, depth)
-	case hasDefault && hasAnyPrefix(expression, "env:", "file:", "dir:", "directory:", "vault:", "secrets:", "configmaps:", "exec:"):
+	case hasDefault && hasAnyPrefix(expression, "env:", "file:", "dir:", "directory:", "vault:", "secrets:", "configmaps:", "exec:",
+		"secretsmanager:", "secretsManager:", "secretManager:", "ssm:"):
 		return "", errors.New("${provider:path} means a variable with a default in this file; write a secret reference as $${provider:path}")
 	case hasDefault:
 		x.usedDefault = true

@@ -72,7 +72,9 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			binlog.net.read.timeout`},
 		{"CONNECTION_ADVANCED", "LOW", `
 			database.initial.statements connect.keep.alive connect.keep.alive.interval.ms
-			connect.keep.alive.max.reconnect.attempts driver.allowPublicKeyRetrieval`},
+			connect.keep.alive.max.reconnect.attempts driver.allowPublicKeyRetrieval
+			driver.wrapperPlugins driver.credentialType driver.iamRegion driver.region driver.iamHost
+			driver.iamDefaultPort driver.awsProfile driver.roleArn driver.accessKeyId driver.secretKey`},
 		{"CONNECTOR", "HIGH", `
 			topic.prefix gtid.source.includes`},
 		{"CONNECTOR", "MEDIUM", `

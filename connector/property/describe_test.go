@@ -19,7 +19,7 @@ func TestDescribe_EveryProperty(t *testing.T) {
 	}
 	purpose := propertyPurposes()
 	for name, d := range x.exact {
-		named := strings.Contains(name, ".converter.") || name == "database.allowPublicKeyRetrieval"
+		named := strings.Contains(name, ".converter.") || name == "database.allowPublicKeyRetrieval" || d.Note == driverAlias
 		if d.Support == Supported && !named && (!seen[name] || purpose[name] == "") {
 			t.Errorf("%s is not described", name)
 		}

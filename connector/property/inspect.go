@@ -20,7 +20,7 @@ func (p *parser) inspectReferences(name, value string) bool {
 			continue
 		}
 		// This reference is malformed and would fail on any machine, so report the error now.
-		if _, _, err := resolve(m[0], readText); err != nil {
+		if _, err := Resolve(m[0]); err != nil {
 			p.fail(name, "%v", err)
 			return true
 		}

@@ -17,7 +17,11 @@ import (
 func (r References) CheckLevel(props Map, inherited func(name string) bool, level int) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(props)) {
-		if need, feature := r.neededLevel(props, name, inherited(name), level); need > level {
+		need, feature := awsLevel(name, props[name])
+		if need <= level {
+			need, feature = r.neededLevel(props, name, inherited(name), level)
+		}
+		if need > level {
 			errs = append(errs, Error{PublicName(name), fmt.Sprintf(
 				"%s needs release 0.%d on all nodes; upgrade them, then run: cdcd cluster finalize", feature, need)})
 		}
@@ -84,6 +88,20 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		raise(2, "setting this property in the worker section of cdcd.yaml")
 	}
 	return need, feature
+}
+
+// awsLevel is like neededLevel for references to AWS. They may also occur in a salt, under a
+// Debezium 1.x name, or in a custom converter's option, which has no definition.
+func awsLevel(name, value string) (need int, feature string) {
+	if d, _ := tableIndex().find(name); !Resolves(name) && d.Support != Renamed {
+		return 0, ""
+	}
+	for _, m := range reference.FindAllStringSubmatch(name+"="+value, -1) {
+		if isAWSProvider(m[1]) {
+			return 3, "the provider " + m[1]
+		}
+	}
+	return 0, ""
 }
 
 // newAWSOption matches the options in sasl.jaas.config that cdcd 0.2 rejects.

@@ -51,6 +51,9 @@ func parse(props map[string]string, references References, inspectOnly bool) (Va
 	p.translateOldNames()
 	for _, name := range slices.Sorted(maps.Keys(p.props)) {
 		p.parseProperty(name, p.props[name])
+		if Resolves(name) && hasTTL(p.props[name]) {
+			p.warnings = append(p.warnings, Warning{Name: PublicName(name), Text: ttlWarning, Differs: true})
+		}
 	}
 	for _, oldName := range p.untranslated {
 		p.warnOldName(p.v.index.exact[oldName], oldName)
@@ -123,7 +126,7 @@ func (p *parser) parseProperty(name, value string) {
 		return
 	}
 	if err == nil && !p.inspectOnly {
-		name, err = resolveName(name)
+		name, err = p.references.resolveName(name)
 	}
 	if err != nil {
 		p.fail(name, "%v", err)
@@ -173,7 +176,7 @@ func (p *parser) resolve(written string) (value string, hidden bool, err error) 
 	if p.resolved > maxResolvedBytes && reference.MatchString(written) {
 		return "", true, errResolvedLimit
 	}
-	value, hidden, err = resolve(written, readText, p.references.Programs...)
+	value, hidden, err = p.references.resolve(written, readText)
 	if p.resolved += max(0, len(value)-len(written)); hidden && p.resolved > maxResolvedBytes {
 		return "", true, errResolvedLimit
 	}

@@ -76,7 +76,7 @@ func TestParse_Refuses(t *testing.T) {
 	f(`table.include.list: regular expression "(b": missing closing )`, "table.include.list", "a,(b")
 	f(`value.converter: "com.example.Converter" is not supported yet: `+"cdcd implements only its built-in converters", "value.converter", "com.example.Converter")
 	f(`database.password: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set`, "database.password", "${env:CDCD_NOT_SET}")
-	f(`database.password: ${other:…}: unknown provider "other"; want env, file, directory, vault, secrets, configmaps or exec`, "database.password", "${other:a:b}")
+	f(`database.password: ${other:…}: unknown provider "other"; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec`, "database.password", "${other:a:b}")
 	f(`database.hostname: the value is not valid`, "database.hostname", "http://u:secret@h")
 	f(`producer.override.sasl.kerberos.kinit.cmd: is not supported yet: `+noSecurityOption, "producer.override.sasl.kerberos.kinit.cmd", "secret")
 }
@@ -176,7 +176,7 @@ func TestResolve(t *testing.T) {
 	t.Setenv("CDCD_X", "y")
 	f := func(value, want, problem string) {
 		t.Helper()
-		got, hidden, err := resolve(value, readText)
+		got, hidden, err := References{}.resolve(value, readText)
 		if problem != "" {
 			if err == nil || !strings.Contains(err.Error(), problem) {
 				t.Errorf("%s: error %v, want %s", value, err, problem)

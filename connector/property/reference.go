@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/internal/awsauth"
 	"cdcd/textfile"
 )
 
@@ -19,6 +20,10 @@ var reference = regexp.MustCompile(`\$\{([A-Za-z][A-Za-z0-9_-]*):([^}]*)\}`)
 // files, environment variables and secret stores, but runs no programs.
 type References struct {
 	Programs []string // the paths of the programs that ${exec:…} may run
+
+	worker         Map               // contains the config.providers.* settings
+	awsCredentials *awsauth.Provider // may be nil
+	mustExist      bool              // overrides NotFoundStrategy=ignore
 }
 
 // Resolve replaces the ${provider:…} references in a value, as [Parse] does. It runs no
@@ -27,15 +32,20 @@ func Resolve(value string) (string, error) { return References{}.Resolve(value) 
 
 // Resolve replaces each ${provider:…} reference in a value with the string that it refers to.
 func (r References) Resolve(value string) (string, error) {
-	text, _, err := resolve(value, readText, r.Programs...)
+	text, _, err := r.resolve(value, readText)
 	return text, err
 }
 
 // ResolveKey is like [Resolve] for key material and salts. It does not decode files or strip a
 // byte-order mark, because a changed key would produce different hashes and fail to decrypt
 // stored values.
-func ResolveKey(value string) (string, error) {
-	text, _, err := resolve(value, textfile.ReadReferenced)
+func ResolveKey(value string) (string, error) { return References{}.ResolveKey(value) }
+
+// ResolveKey is like the function [ResolveKey], but applies the providers' settings. It runs no
+// programs, and a missing secret is always an error.
+func (r References) ResolveKey(value string) (string, error) {
+	r.Programs, r.mustExist = nil, true
+	text, _, err := r.resolve(value, textfile.ReadReferenced)
 	return text, err
 }
 
@@ -54,11 +64,11 @@ func readText(path string) ([]byte, error) {
 //   - ${file:/path} is a whole file, without trailing newlines.
 //   - ${file:/path:key} is one key of a properties file.
 //   - ${directory:/path:name} is a file in a directory.
-//   - The other providers query Vault or Kubernetes, or run an allowed program.
+//   - The other providers query Vault, Kubernetes or AWS, or run an allowed program.
 //
 // An error names the reference but never its value. A reference with an unknown provider may be
 // part of a password, so its path is hidden too.
-func resolve(value string, read reader, programs ...string) (text string, hidden bool, err error) {
+func (r References) resolve(value string, read reader) (text string, hidden bool, err error) {
 	var errs []error
 	size := 0
 	text = reference.ReplaceAllStringFunc(value, func(ref string) string {
@@ -67,7 +77,7 @@ func resolve(value string, read reader, programs ...string) (text string, hidden
 			return ""
 		}
 		m := reference.FindStringSubmatch(ref)
-		s, err := callProvider(m[1], m[2], read, programs)
+		s, err := r.callProvider(m[1], m[2], read)
 		if size += len(s); size > maxResolvedBytes {
 			s, err = "", errResolvedLimit
 		}
@@ -96,13 +106,16 @@ var providers = map[string]func(target string, read reader) (string, error){
 	sealedProvider: rejectSealed,
 }
 
-func callProvider(provider, target string, read reader, programs []string) (string, error) {
+func (r References) callProvider(provider, target string, read reader) (string, error) {
 	if provider == execProvider {
-		return runProgram(target, programs)
+		return runProgram(target, r.Programs)
 	}
 	from, ok := providers[provider]
+	if !ok && r.selectsAWS(provider) {
+		return r.resolveAWS(provider, target)
+	}
 	if !ok {
-		return "", fmt.Errorf("unknown provider %q; want env, file, directory, vault, secrets, configmaps or exec", provider)
+		return "", fmt.Errorf("unknown provider %q; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec", provider)
 	}
 	return from(target, read)
 }
@@ -127,6 +140,10 @@ func isReference(provider, target string) bool {
 	case "vault", "secrets", "configmaps":
 		_, _, ok := splitPathKey(target)
 		return ok
+	}
+	if isAWSProvider(provider) {
+		_, err := parseAWSTarget(target)
+		return err == nil
 	}
 	_, known := providers[provider]
 	return known

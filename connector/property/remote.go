@@ -14,8 +14,11 @@ import (
 	"cdcd/keystore"
 )
 
-// requestTimeout limits each request to a secret store.
-const requestTimeout = 5 * time.Second
+// Limits of each request to a secret store.
+const (
+	requestTimeout = 5 * time.Second
+	maxBodyBytes   = 8 << 20
+)
 
 // secretStore is an HTTP client for Vault or the Kubernetes API.
 type secretStore struct {
@@ -49,7 +52,6 @@ func (r secretStore) get(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s at %s: %w", errUnavailable, r.name, req.URL.Host, err)
 	}
 	defer response.Body.Close()
-	const maxBodyBytes = 8 << 20
 	switch response.StatusCode {
 	case http.StatusOK:
 		return io.ReadAll(io.LimitReader(response.Body, maxBodyBytes))
@@ -81,8 +83,9 @@ func Asks(m Map) bool {
 		if isVerbatim(name) {
 			continue
 		}
-		for _, found := range reference.FindAllStringSubmatch(value, -1) {
-			if slices.Contains([]string{"vault", "secrets", "configmaps", execProvider}, found[1]) && isReference(found[1], found[2]) {
+		for _, found := range reference.FindAllStringSubmatch(name+"="+value, -1) {
+			remote := isAWSProvider(found[1]) || slices.Contains([]string{"vault", "secrets", "configmaps", execProvider}, found[1])
+			if remote && isReference(found[1], found[2]) {
 				return true
 			}
 		}

@@ -61,12 +61,12 @@ func looksLikeColumnMask(name string) bool {
 
 // resolveName resolves ${provider:…} references in the salt of a column.mask.hash property
 // name. Other names are returned unchanged.
-func resolveName(name string) (string, error) {
+func (r References) resolveName(name string) (string, error) {
 	public, salt, ok := cutSalt(name)
 	if !ok {
 		return name, nil
 	}
-	resolved, err := ResolveKey(salt)
+	resolved, err := r.ResolveKey(salt)
 	if err != nil {
 		return name, err
 	}

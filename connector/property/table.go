@@ -14,6 +14,7 @@ func Table() []Section {
 		{"Identity", identityRows()},
 		{"Connection", connectionRows()},
 		{"Database TLS", tlsRows()},
+		{"IAM authentication", iamRows()},
 		{"Capture", captureRows()},
 		{"Values", valueRows()},
 		{"Column masks and metadata", columnRows()},

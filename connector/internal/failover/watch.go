@@ -106,7 +106,7 @@ func (w *watcher) dial(ctx context.Context, e source.Endpoint) (*source.Server, 
 	}
 	if denied {
 		if now, err := w.Reload(); err == nil {
-			w.Login.User, w.Login.Password, w.Login.TLS = now.User, now.Password, now.TLS
+			w.Login.User, w.Login.Password, w.Login.IAM, w.Login.TLS = now.User, now.Password, now.IAM, now.TLS
 		}
 	}
 	srv, err := dial(ctx, w.Login, e)

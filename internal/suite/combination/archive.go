@@ -54,6 +54,8 @@ func (c *checker) checkArchive(srv *server, compress bool) (result, *violation) 
 		"database.hostname": srv.Host, "database.port": fmt.Sprint(srv.Port), "database.user": srv.User, "database.server.id": "7001",
 		"cdcd.archive.enabled": "true", "cdcd.archive.store.url": "file://" + c.t.TempDir(),
 		"cdcd.archive.keys": base64.StdEncoding.EncodeToString(make([]byte, 32)),
+
+		"driver.wrapperPlugins": "none", // the server has no IAM authentication
 	}})
 	if c.addIDs {
 		c.epoch = testEpoch

@@ -83,6 +83,7 @@ func independentOptions() []independentOption {
 		{percent: 0, template: "notification.enabled.channels=sink; notification.sink.topic.name=notes", topics: "^notes$"},
 		{percent: 10, template: "topic.creation.groups=g; topic.creation.g.include=<.*|p>; topic.creation.g.retention.ms=-1"},
 		{percent: 5, template: "database.hostname=a:3306,b:3307; cdcd.failover.timeout.ms=<500|5000>; cdcd.failover.stall.ms=<1000|30000>"},
+		{percent: 5, template: "driver.wrapperPlugins=iam; driver.iamRegion=<|eu-west-1>"},
 		{percent: 10, template: "cdcd.commit.interval.ms=<0|500>"},
 		{percent: 30, template: "cdcd.event.headers=true", headers: `cdcd\.(gtid|seq)`},
 		{percent: 30, template: "cdcd.revision.headers=true", headers: `cdcd\.(revision|stream)`},

@@ -47,12 +47,13 @@ func load(t *testing.T) (all []configuration) {
 	return all
 }
 
-// The kinds of configurations that cannot share a server.
+// The kinds of configurations that are recorded separately.
 const (
 	usual   = "mysql"
 	mariaDB = "mariadb"
 	seoul   = "seoul"  // the server is in the time zone that the configuration names
 	outbox  = "outbox" // EventRouter takes every table for an outbox
+	aws     = "aws"    // the account is in Secrets Manager
 )
 
 func (c configuration) kind() string {
@@ -63,6 +64,8 @@ func (c configuration) kind() string {
 		return seoul
 	case c.Config["transforms"] == "outbox":
 		return outbox
+	case strings.HasPrefix(c.Config["database.user"], "${secretManager:"):
+		return aws
 	}
 	return usual
 }
@@ -99,7 +102,7 @@ const groupSize = 11
 
 // groups divides the configurations that cdcd runs.
 func groups(all []configuration) (list []group) {
-	for _, kind := range []string{usual, seoul, outbox, mariaDB} {
+	for _, kind := range []string{usual, seoul, outbox, mariaDB} { // aws has no recording
 		some := slices.DeleteFunc(slices.Clone(all), func(c configuration) bool { return c.kind() != kind || c.Refused != "" })
 		for i, members := range slices.Collect(slices.Chunk(some, groupSize)) {
 			list = append(list, group{name: fmt.Sprint(kind, i+1), kind: kind, members: members})

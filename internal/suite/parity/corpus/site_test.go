@@ -19,6 +19,7 @@ import (
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 
+	"cdcd/internal/testenv/awstest"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
@@ -54,7 +55,10 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(kubernetes.Close)
 	certificate, key := s.identity(t, kubernetes)
 	authority := s.write(t, "kubernetes.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: kubernetes.Certificate().Raw}))
+	manager := httptest.NewServer(awstest.Secrets{"secretsmanager eu-west-1 cdc/mysql": fmt.Sprintf(`{"lotus":%q,"password":%q}`, user, password)})
+	t.Cleanup(manager.Close)
 	s.environment = []string{
+		"AWS_ENDPOINT_URL_SECRETS_MANAGER=" + manager.URL, "AWS_REGION=eu-west-1", "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=s3cret",
 		"MYSQL_USER=" + user, "MYSQL_PASSWORD=" + password,
 		"KUBERNETES_MASTER=" + kubernetes.URL, "KUBERNETES_AUTH_TOKEN=token", "KUBERNETES_CERTS_CA_FILE=" + authority,
 	}

@@ -1,0 +1,51 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"cdcd/internal/redact"
+)
+
+// TokenFunc returns a function that signs a new IAM token for c.Host on each call. It returns nil
+// if logins use the password.
+func (c Config) TokenFunc() func(context.Context) (string, error) {
+	if c.IAM == nil {
+		return nil
+	}
+	return func(ctx context.Context) (string, error) {
+		token, err := c.IAM.SignToken(ctx, c.Host, c.Port, c.User)
+		if err != nil {
+			return "", fmt.Errorf("cannot create an IAM token: %w", err)
+		}
+		return token, nil
+	}
+}
+
+// withToken returns the settings for one login. With IAM, the password is a new token and TLS is
+// mandatory. A failure is an ErrAccess, so that callers retry it and do not consider the server
+// unreachable.
+func (c Config) withToken(ctx context.Context) (Config, error) {
+	if c.IAM == nil {
+		return c, nil
+	}
+	token, err := c.TokenFunc()(ctx)
+	if err != nil {
+		return c, cmp.Or(context.Cause(ctx), fmt.Errorf("%w: %w", ErrAccess, err))
+	}
+	c.Password, c.TLS.Mode = redact.NewSecret(token), max(c.TLS.Mode, TLSRequired)
+	return c, nil
+}
+
+// explainLoginError is like explainDialError, but replaces the fixes that do not apply to IAM.
+func (c Config) explainLoginError(err error) error {
+	switch {
+	case c.IAM != nil && HasCode(err, codeAccessDenied):
+		return fmt.Errorf("%w: the server rejected the IAM token; check that the account uses AWSAuthenticationPlugin, the IAM policy allows rds-db:connect, "+
+			"database.hostname or driver.iamHost is the RDS endpoint, and the region and system clock are correct: %w", ErrAccess, rootCause(err))
+	case c.IAM != nil && offersNoTLS(err):
+		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)
+	}
+	return explainDialError(err)
+}
