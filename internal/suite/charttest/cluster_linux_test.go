@@ -66,14 +66,14 @@ func TestThreePods_NothingLostOrDuplicated(t *testing.T) {
 	}
 	k := newKubelet(renderValues())
 	first := k.pods[0]
-	// awaitDelivery waits until the connector, seen from p, has committed again on another pod than gone.
-	awaitDelivery := func(p *pod, gone string) {
+	// awaitDelivery waits until p sees a new commit by any pod except the stopped one.
+	awaitDelivery := func(p *pod, stopped string) {
 		t.Helper()
 		var earlier daemontest.Placement
 		p.until("delivering", func() bool {
 			previous, c := earlier, p.view().Connectors[db]
 			earlier = c
-			return c.Phase == "streaming" && c.Node != gone && c.Session == previous.Session && c.N > previous.N
+			return c.Phase == "running" && c.Node != stopped && c.Session == previous.Session && c.N > previous.N
 		})
 	}
 
@@ -86,7 +86,7 @@ func TestThreePods_NothingLostOrDuplicated(t *testing.T) {
 	for _, p := range k.pods {
 		p.until("ready", p.isReady)
 	}
-	first.until("streaming", func() bool { return first.view().Connectors[db].Phase == "streaming" })
+	first.until("streaming", func() bool { return first.view().Connectors[db].Position != "" })
 	must(t, load.Fill(t.Context()))
 	ctx, stopLoad := context.WithCancel(t.Context())
 	defer stopLoad()

@@ -22,7 +22,7 @@ func TestManifests_Valid(t *testing.T) {
 	const always = "Secret Service StatefulSet"
 	for _, test := range []struct{ release, flag, kinds string }{
 		{"default", minimal, "PodDisruptionBudget ServiceAccount"},
-		{longRelease, "--set=replicaCount=1", "ServiceAccount"},
+		{longRelease, "--set=replicaCount=1,affinity=null", "ServiceAccount"},
 		{"existing", existing, "PodDisruptionBudget"},
 		{"full", full, "Certificate PodDisruptionBudget Role RoleBinding ServiceAccount ServiceMonitor"},
 	} {

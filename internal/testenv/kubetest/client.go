@@ -16,7 +16,7 @@ import (
 type Client struct {
 	t       testing.TB
 	home    string
-	address string // of the API server
+	address string // the API server's host:port
 }
 
 // NewClient returns a client without a server: its kubeconfig names a closed loopback port.

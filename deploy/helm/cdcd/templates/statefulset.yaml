@@ -16,7 +16,7 @@ spec:
     matchLabels: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{ merge dict $selector .Values.podLabels | toJson }}
+      labels: {{ merge dict $selector (.Values.podLabels | default dict) | toJson }}
       annotations:
         checksum/config: {{ include "cdcd.configFile" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
@@ -37,7 +37,7 @@ spec:
         {{- with .Values.affinity }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-        {{- if not (hasKey .Values.affinity "podAntiAffinity") }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
           requiredDuringSchedulingIgnoredDuringExecution:

@@ -4,4 +4,5 @@ existingConfigMap: my-connectors
 serviceAccount: {create: false, name: my-account}
 podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
 resources: null
+podLabels: null
 affinity: {podAntiAffinity: {}}
