@@ -4,7 +4,7 @@
 // It uses the first available provider:
 //
 //   - External brokers from CDCD_TEST_KAFKA=host:port,..., unless Config.Own is set.
-//   - One broker from the official Docker image, if a Docker daemon is running.
+//   - One broker from the official Docker image, if it has been pulled (see package docker).
 //   - Local Java processes with Kafka 4.3.1, which is downloaded once from Maven into the cache
 //     of package fetch.
 //   - The embedded broker kfake, unless Config.Own is set.

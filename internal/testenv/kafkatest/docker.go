@@ -6,92 +6,82 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
+	"cdcd/internal/testenv/docker"
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
-
-	"github.com/ory/dockertest/v3"
-	dc "github.com/ory/dockertest/v3/docker"
 )
 
-// startInDocker starts one broker in a container, with the image's transaction.version and JVM
-// options. It returns fetch.ErrUnavailable for several brokers, another transaction version
+// startInDocker starts one broker in a container, with the image's transaction.version.
+// It returns fetch.ErrUnavailable for several brokers, another transaction version
 // or Metered, so that Open falls back to local processes.
-func startInDocker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
+func startInDocker(ctx context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if config.Brokers > 1 || config.TransactionVersion != 2 || config.Metered {
 		return nil, fmt.Errorf("%w: the Docker provider supports only one unmetered broker with transaction.version 2", fetch.ErrUnavailable)
 	}
-	pool, err := dockertest.NewPool("")
-	if err == nil {
-		err = pool.Client.Ping()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: cannot reach a Docker daemon: %w", fetch.ErrUnavailable, err)
-	}
-	port, err := machine.ReservePort()
+	image, err := docker.FindImage(ctx, "apache/kafka", string(config.Release))
 	if err != nil {
 		return nil, err
 	}
-	resource, err := pool.RunWithOptions(&dockertest.RunOptions{
-		Repository: "apache/kafka", Tag: string(Newest), Env: containerEnv(config, port),
-		PortBindings: map[dc.Port][]dc.PortBinding{
-			"9092/tcp": {{HostIP: "127.0.0.1", HostPort: strconv.Itoa(port.Number)}},
-		},
-	})
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("run apache/kafka:%s: %w", Newest, err), port.Release())
+	c := &container{}
+	if c.client, err = machine.ReservePort(); err != nil {
+		return nil, err
 	}
-	logf("kafkatest: apache/kafka:%s, in Docker at %s", Newest, port.Addr())
-	return &Cluster{brokers: []broker{&container{pool: pool, resource: resource, port: port}}}, nil
-}
-
-// containerEnv returns the broker configuration as the KAFKA_* environment variables that the
-// image expects.
-func containerEnv(config Config, port *machine.Port) []string {
-	p := commonSettings(1)
-	p["process.roles"] = "broker,controller"
-	p["node.id"] = "1"
-	p["controller.quorum.voters"] = "1@localhost:9093"
-	p["listeners"] = "PLAINTEXT://:9092,CONTROLLER://:9093"
-	p["advertised.listeners"] = "PLAINTEXT://" + port.Addr()
-	p["controller.listener.names"] = "CONTROLLER"
-	p["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"
-	maps.Copy(p, config.Properties)
-	env := []string{"KAFKA_HEAP_OPTS=-Xmx" + config.Heap}
-	for _, name := range slices.Sorted(maps.Keys(p)) {
-		env = append(env, "KAFKA_"+strings.ToUpper(strings.ReplaceAll(name, ".", "_"))+"="+p[name])
+	if c.controller, err = machine.ReservePort(); err != nil {
+		return nil, errors.Join(err, c.client.Release())
 	}
-	return env
+	c.Container = docker.Container{Image: image, Port: c.client.Number, Env: c.environment(config, image.ListenHost())}
+	if err := c.Start(); err != nil {
+		return nil, errors.Join(err, c.shutDown(ctx, stopAndRemove))
+	}
+	logf("kafkatest: %s, in Docker at %s", image, c.addr())
+	return &Cluster{brokers: []broker{c}}, nil
 }
 
 // container is a broker in Docker.
 type container struct {
-	pool     *dockertest.Pool
-	resource *dockertest.Resource
-	port     *machine.Port
+	docker.Container
+	client, controller *machine.Port
 }
 
 var _ broker = (*container)(nil)
 
-func (c *container) addr() string { return c.port.Addr() }
-func (c *container) pid() int     { return 0 }
-
-func (c *container) start(ctx context.Context) error {
-	return c.pool.Client.StartContainerWithContext(c.resource.Container.ID, nil, ctx)
+// environment returns the broker configuration as the KAFKA_* variables that the image expects.
+func (c *container) environment(config Config, listenHost string) []string {
+	p := commonSettings(1)
+	p["process.roles"] = "broker,controller"
+	p["node.id"] = "1"
+	p["log.dirs"] = "/var/lib/kafka/data" // a volume of the image
+	p["controller.quorum.voters"] = "1@" + c.controller.Addr()
+	// The advertised address must also work in the container, because the broker sends
+	// transaction markers to itself.
+	p["listeners"] = fmt.Sprintf("PLAINTEXT://%s:%d,CONTROLLER://%s", listenHost, c.client.Number, c.controller.Addr())
+	p["advertised.listeners"] = "PLAINTEXT://" + c.addr()
+	p["controller.listener.names"] = "CONTROLLER"
+	p["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"
+	maps.Copy(p, config.Properties)
+	env := []string{"KAFKA_HEAP_OPTS=-Xmx" + config.Heap, "KAFKA_JVM_PERFORMANCE_OPTS=" + strings.Join(config.JVM, " ")}
+	escape := strings.NewReplacer(".", "_", "_", "__", "-", "___")
+	for _, name := range slices.Sorted(maps.Keys(p)) {
+		env = append(env, "KAFKA_"+strings.ToUpper(escape.Replace(name))+"="+p[name])
+	}
+	return env
 }
 
+func (c *container) addr() string                { return c.client.Addr() }
+func (c *container) pid() int                    { return c.PID() }
+func (c *container) logTail() string             { return c.LogTail() }
+func (c *container) start(context.Context) error { return c.Start() }
+
 func (c *container) shutDown(ctx context.Context, mode stopMode) error {
-	id := c.resource.Container.ID
 	switch mode {
 	case stopGracefully:
-		return c.pool.Client.StopContainerWithContext(id, uint(time.Minute/time.Second), ctx)
+		return c.Stop(ctx)
 	case stopAbruptly:
-		return c.pool.Client.KillContainer(dc.KillContainerOptions{ID: id, Signal: dc.SIGKILL})
+		return c.Kill()
 	case stopAndRemove:
-		return errors.Join(c.pool.Purge(c.resource), c.port.Release())
+		return errors.Join(c.Remove(), c.client.Release(), c.controller.Release())
 	}
 	return fmt.Errorf("kafkatest: unknown stop mode %d", mode)
 }

@@ -13,12 +13,13 @@ import (
 	"testing"
 
 	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/testenv/machine"
 )
 
 // Binlogs returns the names of the server's binlog files, oldest first. It returns
-// fetch.ErrUnavailable unless the server is a local process.
+// fetch.ErrUnavailable unless the files are on this machine.
 func (s *Server) Binlogs() ([]string, error) {
-	p, err := s.localProcess()
+	p, err := s.localFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -37,11 +38,11 @@ func (s *Server) Binlogs() ([]string, error) {
 // and column types. Read returns an error if mysqlbinlog fails. The server need not be running.
 // Events that it writes during the call may be truncated. name may be a path from SaveBinlog.
 func (s *Server) Binlog(ctx context.Context, name string) (io.ReadCloser, error) {
-	p, err := s.localProcess()
+	p, err := s.localFiles()
 	if err != nil {
 		return nil, err
 	}
-	tools, err := p.programs.fetchTools(ctx)
+	tools, err := p.fetchTools(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func (s *Server) Binlog(ctx context.Context, name string) (io.ReadCloser, error)
 
 // ReadBinlog returns the current content of a binlog file.
 func (s *Server) ReadBinlog(name string) ([]byte, error) {
-	p, err := s.localProcess()
+	p, err := s.localFiles()
 	if err != nil {
 		return nil, err
 	}
@@ -61,9 +62,9 @@ func (s *Server) ReadBinlog(name string) ([]byte, error) {
 // purge or a reset of the binlog, and is removed when the test ends.
 func (s *Server) SaveBinlog(t testing.TB, name string) string {
 	t.Helper()
-	p, err := s.localProcess()
+	p, err := s.localFiles()
 	if err != nil {
-		t.Fatal(err)
+		t.Skip(err)
 	}
 	dir, err := os.MkdirTemp(p.dir.Path, "saved") //nolint:usetesting // a link cannot cross file systems
 	if err != nil {
@@ -77,12 +78,20 @@ func (s *Server) SaveBinlog(t testing.TB, name string) string {
 	return path
 }
 
-func (s *Server) localProcess() (*process, error) {
-	p, ok := s.instance.(*process)
-	if !ok {
-		return nil, fmt.Errorf("%w: cannot read the binlog files of the server at %s", fetch.ErrUnavailable, s.Addr())
+// serverFiles locates a server's data, and the tools that read it.
+type serverFiles struct {
+	dist
+	dir *machine.Dir // nil if the data is not on this machine
+}
+
+func (f serverFiles) dataDir() string { return filepath.Join(f.dir.Path, "data") }
+
+func (s *Server) localFiles() (serverFiles, error) {
+	f := s.instance.files()
+	if f.dir == nil {
+		return f, fmt.Errorf("%w: cannot read the binlog files of the server at %s", fetch.ErrUnavailable, s.Addr())
 	}
-	return p, nil
+	return f, nil
 }
 
 func (p programs) printBinlog(ctx context.Context, dir, file string) (io.ReadCloser, error) {

@@ -1,19 +1,25 @@
 package mysqltest
 
 import (
+	"errors"
 	"strconv"
 	"testing"
+
+	"cdcd/internal/testenv/fetch"
 )
 
 // ClientCommand returns the command line of a client, such as mysql or mysqldump, that connects to
-// the server. The caller sets MYSQL_PWD. It skips the test unless the server was downloaded.
+// the server. The caller sets MYSQL_PWD. It skips the test unless the server is on this machine.
 func (s *Server) ClientCommand(t testing.TB, name string) []string {
 	t.Helper()
-	p, err := s.localProcess()
+	p, err := s.localFiles()
 	if err != nil {
 		t.Skip(err)
 	}
-	tools, err := p.programs.fetchTools(t.Context())
+	tools, err := p.fetchTools(t.Context())
+	if errors.Is(err, fetch.ErrUnavailable) {
+		t.Skip(err)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

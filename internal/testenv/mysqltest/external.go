@@ -55,6 +55,7 @@ func (external) start(context.Context, []string) error { return errExternal }
 func (external) stop(context.Context) error            { return errExternal }
 func (external) kill() error                           { return errExternal }
 func (external) close() error                          { return nil }
+func (external) files() serverFiles                    { return serverFiles{} }
 func (external) pid() int                              { return 0 }
 func (external) done() <-chan struct{}                 { return nil }
 func (external) logTail() string                       { return "" }

@@ -64,7 +64,7 @@ func (p *process) reserveResources(ctx context.Context, template string) (err er
 	return nil
 }
 
-func (p *process) dataDir() string { return filepath.Join(p.dir.Path, "data") }
+func (p *process) dataDir() string { return p.files().dataDir() }
 
 // tmpDir returns the server's private temporary directory. At startup, MariaDB would delete
 // other servers' files from a shared one.
@@ -97,16 +97,21 @@ func (p *process) close() error {
 	if p.running != nil {
 		p.running.Kill()
 	}
-	var err error
-	if p.port != nil {
-		err = p.port.Release()
+	return releaseResources(p.port, p.dir)
+}
+
+// releaseResources releases a server's port and removes its directory. Either may be nil.
+func releaseResources(port *machine.Port, dir *machine.Dir) (err error) {
+	if port != nil {
+		err = port.Release()
 	}
-	if p.dir != nil {
-		err = errors.Join(err, p.dir.Remove())
+	if dir != nil {
+		err = errors.Join(err, dir.Remove())
 	}
 	return err
 }
 
+func (p *process) files() serverFiles    { return serverFiles{p.programs.dist, p.dir} }
 func (p *process) pid() int              { return p.running.PID() }
 func (p *process) done() <-chan struct{} { return p.running.Done() }
 

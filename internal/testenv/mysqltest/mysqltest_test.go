@@ -137,10 +137,9 @@ func open(t *testing.T, s *mysqltest.Server, name string) io.Reader {
 // TestStart_OwnTemporaryFiles: MariaDB removes temporary files when it starts, so
 // that two servers must not have one folder for them.
 func TestStart_OwnTemporaryFiles(t *testing.T) {
-	s := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
-	if s.PID() == 0 {
-		t.Skip("the server does not run on this machine")
-	}
+	t.Setenv("CDCD_TEST_DOCKER", "0") // a container has its own /tmp
+	// No other test uses this flag, so the server is not a reused container.
+	s := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Flags("--max-connections=199"))
 	var tmp, data string
 	if err := s.DB(t).QueryRowContext(t.Context(), "SELECT @@tmpdir, @@datadir").Scan(&tmp, &data); err != nil {
 		t.Fatal(err)

@@ -42,6 +42,7 @@ type instance interface {
 // status provides information about a database server's process.
 type status interface {
 	pid() int
+	files() serverFiles
 	done() <-chan struct{} // closed when the process has ended; nil if unknown
 	logTail() string       // the end of the server log, for error messages
 }

@@ -8,6 +8,9 @@ import (
 // Follow makes s a replica of source, using GTID positioning.
 func (s *Server) Follow(t testing.TB, source *Server) {
 	t.Helper()
+	if c, ok := s.instance.(*container); ok && !c.Image.Native {
+		t.Skip("a replica in a container needs a native Docker engine to reach its source")
+	}
 	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d, SOURCE_USER='%s', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1"
 	if s.Flavor == MariaDB {
 		change = "CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='%s', MASTER_USE_GTID=slave_pos, MASTER_SSL=0"

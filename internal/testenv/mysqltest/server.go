@@ -68,8 +68,7 @@ func (s *Server) Kill() error { return s.instance.kill() }
 func (s *Server) Stop(ctx context.Context) error { return s.instance.stop(ctx) }
 
 // Resume restarts a stopped or killed server with the same data and port, and waits until it
-// responds. flags are added to the original flags until the next Resume. A Docker container
-// rejects additional flags.
+// responds. flags are added to the original flags until the next Resume.
 func (s *Server) Resume(ctx context.Context, flags ...string) error {
 	if err := s.instance.start(ctx, flags); err != nil {
 		return err
