@@ -10,10 +10,22 @@
 #     -e "INSERT INTO orders (customer, amount) VALUES ('Ada', 12.50)"
 #
 # The same in Avro, with a schema registry: docs/reference/formats.md.
+# Three nodes, with Prometheus, Grafana and kafka-ui: docs/guides/running.md.
 #
 # The passwords and the http.token "demo" are for local use only: every port is bound
 # to the loopback address.
 name: cdcd
+
+# The common settings of the cluster's nodes. They name no image, because parallel builds
+# of one name can conflict.
+x-node: &node
+  profiles: [cluster]
+  build: .
+  depends_on:
+    mysql: {condition: service_healthy}
+    kafka: {condition: service_healthy}
+  restart: on-failure
+  stop_grace_period: 30s
 
 services:
   mysql:
@@ -61,7 +73,7 @@ services:
     healthcheck:
       test: [CMD, /opt/kafka/bin/kafka-broker-api-versions.sh, --bootstrap-server, kafka:19092]
       interval: 5s
-      timeout: 10s
+      timeout: 30s
       retries: 20
 
   # Only with --profile avro. The image has kafka-avro-console-consumer, too.
@@ -97,7 +109,71 @@ services:
     restart: on-failure
     stop_grace_period: 10s
 
+  # The remaining services start only with --profile cluster.
+  n1:
+    <<: *node
+    ports: ["127.0.0.1:8084:8083"]
+    volumes:
+      - ./deploy/cluster/n1.yaml:/etc/cdcd/cdcd.yaml:ro
+      - ./deploy/cluster/connectors.d:/etc/cdcd/connectors.d:ro
+      - n1:/var/lib/cdcd
+
+  n2:
+    <<: *node
+    ports: ["127.0.0.1:8085:8083"]
+    volumes:
+      - ./deploy/cluster/n2.yaml:/etc/cdcd/cdcd.yaml:ro
+      - ./deploy/cluster/connectors.d:/etc/cdcd/connectors.d:ro
+      - n2:/var/lib/cdcd
+
+  n3:
+    <<: *node
+    ports: ["127.0.0.1:8086:8083"]
+    volumes:
+      - ./deploy/cluster/n3.yaml:/etc/cdcd/cdcd.yaml:ro
+      - ./deploy/cluster/connectors.d:/etc/cdcd/connectors.d:ro
+      - n3:/var/lib/cdcd
+
+  prometheus:
+    profiles: [cluster]
+    image: prom/prometheus:v3.5.0
+    ports: ["127.0.0.1:9090:9090"]
+    volumes:
+      - ./deploy/cluster/prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ./deploy/prometheus/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - prometheus:/prometheus
+
+  grafana:
+    profiles: [cluster]
+    image: grafana/grafana:12.3.1
+    environment:
+      GF_AUTH_ANONYMOUS_ENABLED: "true"
+    ports: ["127.0.0.1:3000:3000"]
+    volumes:
+      - ./deploy/cluster/grafana/datasource.yaml:/etc/grafana/provisioning/datasources/cdcd.yaml:ro
+      - ./deploy/cluster/grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/cdcd.yaml:ro
+      - ./deploy/grafana:/etc/grafana/dashboards:ro
+
+  kafka-ui:
+    profiles: [cluster]
+    image: kafbat/kafka-ui:v1.5.0
+    depends_on:
+      kafka: {condition: service_healthy}
+    environment:
+      KAFKA_CLUSTERS_0_NAME: demo
+      KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS: kafka:19092
+      KAFKA_CLUSTERS_0_CONSUMERPROPERTIES_ISOLATION_LEVEL: read_committed
+      KAFKA_CLUSTERS_0_KAFKACONNECT_0_NAME: cdcd
+      KAFKA_CLUSTERS_0_KAFKACONNECT_0_ADDRESS: http://n1:8083,http://n2:8083,http://n3:8083
+      KAFKA_CLUSTERS_0_KAFKACONNECT_0_USERNAME: any
+      KAFKA_CLUSTERS_0_KAFKACONNECT_0_PASSWORD: demo
+    ports: ["127.0.0.1:8080:8080"]
+
 volumes:
   mysql:
   kafka:
   cdcd:
+  n1:
+  n2:
+  n3:
+  prometheus:
