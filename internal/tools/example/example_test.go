@@ -27,7 +27,7 @@ func TestShop(t *testing.T) {
 	}
 	all := scenarios()
 	if daemontest.Everything() { // repeat each scenario, in another order
-		all = append(all, all[4], all[3], all[0], all[0], all[2], all[1])
+		all = append(all, all[4], all[3], all[0], all[0], all[0], all[0], all[2], all[1])
 	}
 	for _, sc := range all {
 		step(sc.name, func(t *testing.T) {
@@ -145,10 +145,17 @@ func editConnector(t *testing.T, s *shop, file string, replacements ...string) {
 	copyConnector(t, s)
 	copyFile(t, filepath.Join(s.source, file), filepath.Join(s.connectors, file), replacements...)
 	check(t, s.cdcd.whileStopped(t.Context(), func() error { return nil }))
+	deliverPayment(t, s)
+}
+
+// deliverPayment makes a payment, and returns its id once the inventory service has processed it.
+func deliverPayment(t *testing.T, s *shop) int64 {
+	t.Helper()
 	payment, err := s.buyMug(t.Context(), "test")
 	check(t, err)
 	_, err = s.awaitEvent(t.Context(), paymentsTopic, payment, 1)
 	check(t, err)
+	return payment
 }
 
 func copyConnector(t *testing.T, s *shop) {
@@ -165,11 +172,11 @@ func removeLedger(t *testing.T, s *shop) {
 	edited, overlay := filepath.Join(s.dir, "service.go"), filepath.Join(s.dir, "overlay.json")
 	copyFile(t, original, edited, "s.payments.Admit(ctx, tx, payment)", "true, error(nil)")
 	check(t, os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, original, edited), 0o644))
-	records, err := s.kafka.Read(t.Context(), paymentsTopic)
+	last, err := s.readLastRecord(t.Context(), paymentsTopic, deliverPayment(t, s))
 	check(t, err)
 	check(t, s.inventory.whileStopped(t.Context(), func() error {
 		// The service may have stopped before its last commit, and the new build would apply that record again.
-		return errors.Join(s.setInventoryOffset(t.Context(), records[len(records)-1].Offset+1),
+		return errors.Join(s.setInventoryOffset(t.Context(), last.Offset+1),
 			s.buildServices(t.Context(), "-overlay", overlay, "./inventory"))
 	}))
 }

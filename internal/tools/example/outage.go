@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/mysqltest"
@@ -28,6 +30,10 @@ func (s *shop) showOutage(ctx context.Context, logf fetch.Logf) error {
 	logf("The stock is %d. Killed Kafka.", stock)
 	payments, err := s.sellAndPurge(ctx, logf)
 	s.cdcd.kill()
+	// Delete the count of unclean exits. Otherwise cdcd treats three quick runs as a crash loop.
+	for _, file := range []string{"starts.json", "archiver-starts.json"} {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, "data", file)))
+	}
 	logf("Killed cdcd too, so that no event survives in its memory. Starting Kafka and cdcd ...")
 	if err := errors.Join(err, s.kafka.Resume(ctx, 0), s.cdcd.start(ctx)); err != nil {
 		return err
