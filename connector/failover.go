@@ -80,7 +80,7 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 	s.foreignOffset = ""
 	if !hasOffset {
 		s.foreignOffset = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
-		s.deps.Logger.Info("the stored file and offset belong to another server; resuming by GTID set", zap.Stringer("position", pos))
+		s.deps.Logger.Info("the server does not have the stored file and offset; resuming by GTID set", zap.Stringer("position", pos))
 		pos.File, pos.Offset = "", 0
 	}
 	return pos, nil
