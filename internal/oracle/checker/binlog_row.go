@@ -63,14 +63,20 @@ func (r *rowReader) storeImage() {
 	case 'b':
 		r.change.before = r.image.sum()
 	case 'a':
-		r.change.after = r.image.sum()
+		if r.change.op != rejected {
+			r.change.after = r.image.sum()
+		}
 	}
 }
 
 // addColumn adds a value: NULL, a number such as -1 (4294967295), or a quoted string.
 // mariadb-binlog does not escape quotes inside strings.
 func (r *rowReader) addColumn(value []byte, k kind) {
-	if known := r.tables[r.change.table].layout; r.image.columns < len(known) && known.kindAt(r.image.columns) == skipped {
+	table := &r.tables[r.change.table]
+	if table.Topic == "" || table.Contract && k == skipped {
+		return
+	}
+	if known := table.layout; r.image.columns < len(known) && known.kindAt(r.image.columns) == skipped {
 		k = skipped // a binary column that is printed like text
 	}
 	r.kinds = append(r.kinds, byte(k))
@@ -78,7 +84,11 @@ func (r *rowReader) addColumn(value []byte, k kind) {
 	case bytes.Equal(value, []byte("NULL")):
 		r.image.addNull(k)
 	case k == text && len(value) >= 2 && value[0] == '\'':
-		r.image.addText(k, unquote(value[1:len(value)-1], r.mysql))
+		value = unquote(value[1:len(value)-1], r.mysql)
+		r.image.addText(k, value)
+		if table.DeadLetters != "" && isPoison(value) {
+			r.change.op, r.change.after = rejected, r.image.hash(value[len(PoisonPrefix):])
+		}
 	default:
 		value, _, _ = bytes.Cut(value, []byte(" ("))
 		r.image.addInteger(k, value)

@@ -29,8 +29,8 @@ type Config struct {
 	Tables []Table
 	// From and To are optional binlog positions (a GTID set, or file:pos). Source transactions
 	// that begin before From or end after To need not be in the topics. If From is set, the
-	// tables must have been empty at that position. Otherwise the topics will not match the
-	// final table contents (invariant I5).
+	// tables must have been empty at that position, or have a snapshot. Otherwise the topics will
+	// not match the final table contents (invariant I5).
 	From, To string
 	// NoTombstones corresponds to tombstones.on.delete=false.
 	NoTombstones bool
@@ -87,6 +87,9 @@ func (c Config) readServer(ctx context.Context) (*history, error) {
 		if err := tables[i].loadDefinition(ctx, db); err != nil {
 			return nil, fmt.Errorf("table %s: %w", tables[i].Name, err)
 		}
+		if tables[i].Topic == "" {
+			continue
+		}
 		if h.tables[i], err = tables[i].readRows(ctx, db, m); err != nil {
 			return nil, fmt.Errorf("read table %s: %w", tables[i].Name, err)
 		}
@@ -139,7 +142,11 @@ func (l *log) read(ctx context.Context, cl *kgo.Client, stateTopic string) ([]ex
 	tables := map[string]int16{}
 	var topics []string
 	for i, t := range l.source.tables {
-		tables[t.Topic], topics = int16(i), append(topics, t.Topic)
+		for _, topic := range []string{t.Topic, t.DeadLetters} {
+			if topic != "" {
+				tables[topic], topics = int16(i), append(topics, topic)
+			}
+		}
 	}
 	if stateTopic != "" {
 		tables[stateTopic], topics = -1, append(topics, stateTopic)
@@ -209,7 +216,14 @@ func (h *history) uncheckedRanges() []string {
 // fillCounts sets the report's statistics.
 func (h *history) fillCounts(r *Report) {
 	h.forEachRecord(func(_ *partition, rec *record) {
+		if rec.op == rejected {
+			r.DeadLetters++
+			return
+		}
 		r.Records++
+		if rec.large {
+			r.LargeValues++
+		}
 		if rec.op == snapshot {
 			r.Snapshot++
 		}

@@ -13,6 +13,9 @@
 // UTF-8 text columns are compared; other columns, including binary ones, are skipped. Each
 // record and change is reduced to about 64 bytes of hashes, so that millions fit into memory.
 //
+// A run checks one topic for each table, so contracts need a second run. Dead letters take the
+// place of their rows' events. Large values must be stored in a directory.
+//
 // RunPulsar fills the log from Pulsar topics instead, and omits the checks of Kafka transactions.
 //
 // The checker cannot verify:

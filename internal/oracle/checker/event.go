@@ -84,6 +84,10 @@ func (m *image) addJSONValue(k kind, raw []byte) error {
 		return err
 	case 'n':
 		m.addNull(k)
+	case 't':
+		m.addInteger(k, []byte("1"))
+	case 'f':
+		m.addInteger(k, []byte("0"))
 	default:
 		m.addInteger(k, raw)
 	}

@@ -86,7 +86,7 @@ func (h *history) replayRecords(table int16) (keyed map[uint64]latestRow, unkeye
 	keyed, unkeyed = map[uint64]latestRow{}, map[uint64]int{}
 	h.forEachRecord(func(p *partition, r *record) {
 		switch {
-		case p.table != table:
+		case p.table != table || r.op == rejected:
 		case r.key == nullKey:
 			addRowCount(unkeyed, r.before, -1)
 			addRowCount(unkeyed, r.after, 1)

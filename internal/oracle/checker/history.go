@@ -22,7 +22,9 @@ func (h *history) forEachRecord(f func(p *partition, r *record)) {
 			continue
 		}
 		for i := range p.records {
-			f(p, &p.records[i])
+			if r := &p.records[i]; r.op != otherLetter {
+				f(p, r)
+			}
 		}
 	}
 }
@@ -53,6 +55,7 @@ const (
 	sawUpdate
 	sawDelete
 	sawTombstone
+	sawLetter
 )
 
 func operationBit(op operation) byte {
@@ -65,7 +68,9 @@ func operationBit(op operation) byte {
 		return sawDelete
 	case tombstone:
 		return sawTombstone
-	case snapshot:
+	case rejected:
+		return sawLetter
+	case snapshot, otherLetter:
 	}
 	return 0
 }
@@ -96,7 +101,9 @@ func (h *history) isComplete(op operation, saw byte) bool {
 		return saw == sawUpdate || saw == deleted|sawCreate
 	case remove:
 		return saw == deleted
-	case tombstone, snapshot:
+	case rejected:
+		return saw == sawLetter
+	case tombstone, snapshot, otherLetter:
 	}
 	return false
 }
@@ -125,7 +132,7 @@ func checkLoss(h *history) []Violation {
 // formatOperations returns the operation letters of a bit set.
 func formatOperations(saw byte) string {
 	var b []byte
-	for _, op := range []operation{insert, update, remove, tombstone} {
+	for _, op := range []operation{insert, update, remove, tombstone, rejected} {
 		if saw&operationBit(op) != 0 {
 			b = append(b, byte(op))
 		}
@@ -181,8 +188,12 @@ func (h *history) incompleteChanges() []incompleteChange {
 		some := slices.ContainsFunc(saw, func(b byte) bool { return b != 0 })
 		for i := range saw {
 			c := h.source.changes[int(g.first)+i]
-			if !g.excluded && !h.isComplete(c.op, saw[i]) && (some || i == 0) {
-				out = append(out, incompleteChange{int32(n), int32(i), c, saw[i], some})
+			if g.excluded || h.source.tables[c.table].Topic == "" || h.isComplete(c.op, saw[i]) {
+				continue
+			}
+			out = append(out, incompleteChange{int32(n), int32(i), c, saw[i], some})
+			if !some {
+				break
 			}
 		}
 	}
@@ -254,7 +265,7 @@ func operationRank(op operation) int {
 		return 2
 	case insert:
 		return 3
-	case update, snapshot:
+	case update, snapshot, rejected, otherLetter:
 	}
 	return 0
 }
@@ -268,7 +279,7 @@ func (h *history) strayKeys() []Violation {
 		if p.table != table { // a new topic starts; records are visited topic by topic
 			table, partitionOf = p.table, map[uint64]int32{}
 		}
-		if r.key == nullKey {
+		if r.key == nullKey || r.op == rejected {
 			return
 		}
 		if number, ok := partitionOf[r.key]; ok && number != p.number {

@@ -10,6 +10,8 @@ import (
 const (
 	tombstone operation = 't'
 	snapshot  operation = 'r'
+	// otherLetter is a contract's dead letter in a check of change topics, or the reverse.
+	otherLetter operation = 'o'
 )
 
 // Values of record.group for records that belong to no source transaction.
@@ -33,6 +35,7 @@ type record struct {
 	layout  int16 // column types, as an index into source.layouts
 	op      operation
 	split   bool
+	large   bool // the value is in the store
 }
 
 // segment is the part of a Kafka transaction in one partition: the batches between two markers
@@ -236,10 +239,13 @@ func (l *log) hashRecord(r *rawRecord) uint64 {
 func (l *log) decodeRecord(p *partition, raw *rawRecord) record {
 	r := record{offset: raw.offset, content: l.hashRecord(raw), key: l.image.hash(raw.key), group: noGroup, seq: -1}
 	id, err := readIdentity(raw.headers)
-	r.split = id.split
+	r.split, r.large = id.split, referenceHeader(raw) >= 0
 	var e envelope
 	if err == nil {
-		e, r.op, err = parseEvent(raw.value)
+		e, r.op, err = l.parseValue(p, raw)
+	}
+	if r.op == otherLetter {
+		return r
 	}
 	if err == nil && id.gtid != "" {
 		if r.group, r.seq = l.source.findGroup(id.gtid), id.seq; r.group == unknownGroup {
@@ -265,6 +271,10 @@ func (l *log) unknownGroupError(gtid string) error {
 
 // hashImages hashes an event's row images, using the column layout from the binlog.
 func (l *log) hashImages(p *partition, r *record, e envelope) error {
+	if r.op == rejected {
+		r.after = l.image.hash(e.after)
+		return nil
+	}
 	var columns layout
 	if r.group >= 0 {
 		if c := l.source.changeAt(r.group, r.seq); c != nil {

@@ -54,6 +54,8 @@ func (v Violation) String() string {
 type Report struct {
 	Records           int // committed records in data topics
 	Snapshot          int // snapshot records among Records; they have no GTID
+	LargeValues       int // references among Records, each compared with its stored value
+	DeadLetters       int
 	SourceGroups      int // source transactions that change captured tables
 	SourceChanges     int
 	RolledBack        int // rolled-back transactions that changed captured tables

@@ -9,6 +9,8 @@ const (
 	insert operation = 'c'
 	update operation = 'u'
 	remove operation = 'd'
+	// rejected is the insert of a poison row, or its dead letter. The after image is the row's key.
+	rejected operation = 'x'
 )
 
 // change is a row change in the binlog. before and after are the hashes of the row images, or 0

@@ -5,13 +5,21 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // Table names a captured table and the topic to compare it with.
 type Table struct {
 	Database, Name string
-	Topic          string
+	// Topic is "" if the table is captured but should not be checked.
+	Topic string
+	// Contract means that Topic belongs to an entity contract without conditions or event rules. Its
+	// fields must be the table's integer and text columns, in order. Each update must change one.
+	Contract bool
+	// DeadLetters is the topic with the letters of the table's poison rows; see [PoisonPrefix]. Only
+	// one table may name it.
+	DeadLetters string
 
 	columns          []string
 	keys             []bool // whether each column is in the primary key
@@ -44,6 +52,9 @@ func (t *Table) loadDefinition(ctx context.Context, db *sql.DB) error {
 		var key bool
 		if err := rows.Scan(&name, &dataType, &key); err != nil {
 			return err
+		}
+		if t.Contract && sqlKind(dataType) == skipped {
+			continue
 		}
 		t.columns, t.keys, kinds = append(t.columns, name), append(t.keys, key), append(kinds, byte(sqlKind(dataType)))
 	}
@@ -79,7 +90,7 @@ func sqlKind(dataType string) kind {
 	return skipped
 }
 
-// readRows reads and hashes the table's rows.
+// readRows reads and hashes the table's rows, except poison rows.
 func (t *Table) readRows(ctx context.Context, db *sql.DB, m *image) (finalTable, error) {
 	f := finalTable{}
 	query := "SELECT " + quoteNames(t.columns...) + " FROM " + quoteNames(t.Database) + "." + quoteNames(t.Name)
@@ -95,6 +106,9 @@ func (t *Table) readRows(ctx context.Context, db *sql.DB, m *image) (finalTable,
 	for rows.Next() {
 		if err := rows.Scan(into...); err != nil {
 			return f, err
+		}
+		if t.DeadLetters != "" && slices.ContainsFunc(values, isPoison) {
+			continue
 		}
 		row := t.hashRow(m, values)
 		f[row] = finalRow{f[row].count + 1, t.formatKey(values)}
