@@ -31,10 +31,8 @@ func outageTables() []string { return append(bank.Tables(), "bulk", "branch", "s
 
 // outageDatabase is a server that runs a workload in the database "shop" and purges its binlog.
 type outageDatabase struct {
-	t          *testing.T
-	server     *mysqltest.Server
+	binlogPurger
 	standby    *mysqltest.Server // empty until restore; may be nil
-	sql        *sql.DB
 	bank       *bank.Bank
 	stopBank   func()
 	connectors []*outageConnector
@@ -43,12 +41,11 @@ type outageDatabase struct {
 	secretBlob []byte
 	rounds     int
 	prepared   []string // XA branches, oldest first
-	purged     []string // links to the deleted binlog files, oldest first
 }
 
 func newOutageDatabase(t *testing.T, server *mysqltest.Server) *outageDatabase {
 	t.Helper()
-	d := &outageDatabase{t: t, server: server, sql: server.DB(t), secretBlob: make([]byte, 300<<10)}
+	d := &outageDatabase{binlogPurger: binlogPurger{t: t, server: server, sql: server.DB(t)}, secretBlob: make([]byte, 300<<10)}
 	_, _ = rand.Read(d.secretBlob)
 	server.Exec(t, "CREATE DATABASE shop; CREATE DATABASE other")
 	d.exec("CREATE TABLE bulk (id INT AUTO_INCREMENT PRIMARY KEY, payload VARCHAR(1000))",
@@ -137,7 +134,15 @@ func (d *outageDatabase) swapTable() {
 		fmt.Sprintf("UPDATE swapped SET c%d=-id", d.rounds))
 }
 
-func (d *outageDatabase) binlogs() []string {
+// binlogPurger purges a server's binlog files, and keeps them for the checker.
+type binlogPurger struct {
+	t      *testing.T
+	server *mysqltest.Server
+	sql    *sql.DB
+	purged []string // links to the deleted binlog files, oldest first
+}
+
+func (d *binlogPurger) binlogs() []string {
 	d.t.Helper()
 	rows, err := mysqltest.Query(d.t.Context(), d.sql, "SHOW BINARY LOGS")
 	if err != nil {
@@ -150,14 +155,14 @@ func (d *outageDatabase) binlogs() []string {
 	return names
 }
 
-func (d *outageDatabase) currentFile() string {
+func (d *binlogPurger) currentFile() string {
 	d.t.Helper()
 	return slices.Max(d.binlogs())
 }
 
 // purgeTo deletes every binlog file before the given one. A stalled dump protects its file until
 // net_write_timeout expires; purgeTo kills the dumps instead of waiting that long.
-func (d *outageDatabase) purgeTo(file string) {
+func (d *binlogPurger) purgeTo(file string) {
 	d.t.Helper()
 	files := d.binlogs()
 	end := slices.Index(files, file)
@@ -183,14 +188,14 @@ func (d *outageDatabase) purgeTo(file string) {
 }
 
 // save keeps binlog files for the checker.
-func (d *outageDatabase) save(files []string) {
+func (d *binlogPurger) save(files []string) {
 	d.t.Helper()
 	for _, name := range files {
 		d.purged = append(d.purged, d.server.SaveBinlog(d.t, name))
 	}
 }
 
-func (d *outageDatabase) purgedBytes() (n int64) {
+func (d *binlogPurger) purgedBytes() (n int64) {
 	d.t.Helper()
 	for _, path := range d.purged {
 		info, err := os.Stat(path)

@@ -99,23 +99,15 @@ func (o *outage) addConnector(name string, d *outageDatabase, store objectstore.
 	c.ledger = watch.StartArrivalTracker(o.t, o.kafka, c.topic("ledger"))
 	props := daemontest.Capturing(d.server, "shop", 1)
 	maps.Copy(props, map[string]string{
-		"topic.prefix":                         name,
-		"topic.creation.default.partitions":    "1",
-		"table.exclude.list":                   `shop\._.*`,
-		"database.hostname":                    d.server.Host,
-		"database.port":                        fmt.Sprint(d.server.Port),
-		"database.server.id":                   fmt.Sprint(7000 + len(o.connectors)),
-		"cdcd.archive.enabled":                 "true",
-		"cdcd.archive.keys":                    base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%32s", name)),
-		"cdcd.archive.segment.ms":              "300",
-		"cdcd.archive.segment.bytes":           fmt.Sprint(o.segmentBytes),
-		"cdcd.archive.store.url":               store.URL,
-		"cdcd.archive.store.endpoint":          store.Endpoint,
-		"cdcd.archive.store.region":            store.Region,
-		"cdcd.archive.store.access.key.id":     store.AccessKeyID,
-		"cdcd.archive.store.secret.access.key": store.SecretAccessKey,
+		"topic.prefix":                      name,
+		"topic.creation.default.partitions": "1",
+		"table.exclude.list":                `shop\._.*`,
+		"database.hostname":                 d.server.Host,
+		"database.port":                     fmt.Sprint(d.server.Port),
+		"database.server.id":                fmt.Sprint(7000 + len(o.connectors)),
+		"cdcd.archive.segment.bytes":        fmt.Sprint(o.segmentBytes),
 	})
-	maps.DeleteFunc(props, func(_, value string) bool { return value == "" })
+	maps.Copy(props, archiveProperties(name, store))
 	if d.standby != nil {
 		props["database.hostname"] = d.server.Addr() + "," + d.standby.Addr()
 	}
@@ -123,6 +115,22 @@ func (o *outage) addConnector(name string, d *outageDatabase, store objectstore.
 		o.t.Fatalf("create %s: %d %s", name, code, body)
 	}
 	return c
+}
+
+// archiveProperties enables the archive, with a key derived from the connector's name.
+func archiveProperties(name string, store objectstore.Config) map[string]string {
+	props := map[string]string{
+		"cdcd.archive.enabled":                 "true",
+		"cdcd.archive.keys":                    base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%32s", name)),
+		"cdcd.archive.segment.ms":              "300",
+		"cdcd.archive.store.url":               store.URL,
+		"cdcd.archive.store.endpoint":          store.Endpoint,
+		"cdcd.archive.store.region":            store.Region,
+		"cdcd.archive.store.access.key.id":     store.AccessKeyID,
+		"cdcd.archive.store.secret.access.key": store.SecretAccessKey,
+	}
+	maps.DeleteFunc(props, func(_, value string) bool { return value == "" })
+	return props
 }
 
 // request sends a REST request about a connector.

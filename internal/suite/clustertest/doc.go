@@ -11,7 +11,10 @@
 //
 //   - TestChaos (make chaos) injects random faults for CDCD_CHAOS_MINUTES and then runs the
 //     checker. It prints its seed; set CDCD_SEED to repeat a run. CDCD_CHAOS_DELAY adds a round
-//     trip to Kafka.
+//     trip to Kafka. With CDCD_CHAOS_MINUTES, it also checks the archive, contracts, dead letters
+//     and large values.
+//   - TestUpgrade upgrades a cluster of each release under load. TestUpgrade_NewFeatures then uses
+//     every new feature.
 //   - TestPauses suspends the owner during a transaction, and resumes it after another node has
 //     taken over.
 //   - TestFailover (make failover) measures the duration of a failover.

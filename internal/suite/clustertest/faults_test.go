@@ -46,7 +46,23 @@ func troubles() []trouble {
 		{kind: "MySQL restarted", weight: 2, make: (*storm).restartMySQL},
 		{kind: "dump thread killed", weight: 4, make: (*storm).killDump},
 		{kind: "disk of a node full", weight: 3, make: (*storm).diskFull},
+		purgeTrouble(),
 	}
+}
+
+func purgeTrouble() trouble {
+	return trouble{kind: "binlog purged during a Kafka outage", weight: 10, make: (*storm).purged, long: true}
+}
+
+// purged forces the connector to read the archive. Half of the time, it then kills the reader.
+func (s *storm) purged() bool {
+	s.mark()
+	reader := s.purgeUnreadBinlog()
+	if s.rng.IntN(2) == 0 {
+		reader.Kill()
+		reader.Start()
+	}
+	return true
 }
 
 // killed kills nodes, and starts them again when others have taken over, or

@@ -39,6 +39,8 @@ type rig struct {
 	stable *watch.StableOffsetWatcher
 	honest *watch.OwnershipWatcher
 	small  *Node // whose disk can be filled, nil where there is none
+
+	features *features // nil unless addFeatures was called
 }
 
 // options are what rigs differ in.
@@ -197,11 +199,21 @@ func (r *rig) judge() *checker.Report {
 
 // report has the checker decide. Nothing is written any more.
 func (r *rig) report(ctx context.Context) (*checker.Report, error) {
-	return checker.Run(ctx, checker.Config{
+	return checker.Run(ctx, r.checkerConfig())
+}
+
+// checkerConfig describes the change topics.
+func (r *rig) checkerConfig() checker.Config {
+	c := checker.Config{
 		Brokers: r.kafka.Brokers(), StateTopic: r.stateTopic(), Server: r.server,
 		Tables: checker.Tables(r.db, r.db, bank.Tables()...),
 		Bank:   map[string]string{r.topic("account"): "balance"},
-	})
+	}
+	if r.features != nil {
+		c.Purged = r.features.binlog.purged
+		c.Tables = append(c.Tables, checker.Table{Database: r.db, Name: "invoice", Topic: r.topic("invoice"), DeadLetters: r.letterTopic()})
+	}
+	return c
 }
 
 // way is a direction, drawn.

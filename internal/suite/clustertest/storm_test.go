@@ -140,7 +140,8 @@ func (s *storm) run(faults int, limit time.Duration) {
 
 // TestChaos breaks a cluster in every way that it can be broken, at random and
 // under load: what the topics hold in the end is each transaction of the source
-// once, whole and in order.
+// once, whole and in order. The long form also runs the archive, contracts, dead letters and large
+// values.
 func TestChaos(t *testing.T) {
 	minutes := daemontest.Setting(t, "CDCD_CHAOS_MINUTES", 0)
 	o, faults, limit := options{brokers: daemontest.Setting(t, "CDCD_CHAOS_BROKERS", 1), small: true}, 16, 150*time.Second
@@ -165,10 +166,21 @@ func TestChaos(t *testing.T) {
 	s.short = minutes == 0
 	defer s.tally.Print(t)
 	stop := s.load(n)
+	stopInvoices := func() {}
+	if !s.short {
+		s.addFeatures()
+		stopInvoices = s.enableFeatures(n)
+		s.one(purgeTrouble())
+	}
 	s.run(faults, limit)
 	s.caughtUp()
+	stopInvoices()
 	stop()
-	s.judge().Check(t)
+	report := s.judge()
+	report.Check(t)
+	if !s.short {
+		s.checkFeatures(report)
+	}
 	for _, node := range s.Nodes {
 		for line := range strings.Lines(node.Log.String()) {
 			if strings.Contains(line, "connector failed") || strings.Contains(line, "may crash the process") {

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"strings"
 	"testing"
@@ -91,14 +92,23 @@ func (r *rig) awaitOverview() {
 // configuration, and checks the status code.
 func (r *rig) setNewProperty(n *Node, want int) {
 	r.t.Helper()
+	r.setProperties(n, r.db, map[string]string{"cdcd.snapshot.keys.as.streamed": "true"}, want)
+}
+
+// setProperties changes some of a connector's properties, checks the status code and returns the
+// response.
+func (r *rig) setProperties(n *Node, connector string, changes map[string]string, want int) string {
+	r.t.Helper()
 	var props map[string]string
-	if _, body := n.Get("/connectors/" + r.db + "/config"); json.Unmarshal([]byte(body), &props) != nil {
+	if _, body := n.Do(http.MethodGet, "/connectors/"+connector+"/config"); json.Unmarshal([]byte(body), &props) != nil {
 		r.t.Fatalf("cannot read the configuration: %s", body)
 	}
-	props["cdcd.snapshot.keys.as.streamed"] = "true"
-	if code, body := n.Configure(r.db, props); code != want {
-		r.t.Fatalf("setting a new property returned %d, want %d: %s", code, want, body)
+	maps.Copy(props, changes)
+	code, body := n.Configure(connector, props)
+	if code != want {
+		r.t.Fatalf("setting properties of %s returned %d, want %d: %s", connector, code, want, body)
 	}
+	return body
 }
 
 // awaitKeyVersion waits until the newest state record has a key version. No record may have
