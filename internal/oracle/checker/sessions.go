@@ -63,6 +63,9 @@ func checkSessions(h *history) []Violation {
 		if reported[r.segment] || h.log.stateOf(r) >= 0 || r.segment >= 0 && txn < 0 || r.group >= 0 && r.group < oldest {
 			return
 		}
+		if r.op == snapshot && r.segment >= 0 && h.log.statePart().completeFrom > 0 {
+			return // without a position, it may belong to the compacted part
+		}
 		reported[r.segment] = true
 		if r.segment < 0 {
 			out = append(out, h.recordViolation(Session, p, r, "the record was written outside of a Kafka transaction"))
