@@ -118,11 +118,11 @@ func Until(t testing.TB, limit time.Duration, description string, ended <-chan s
 	t.Helper()
 	limit *= timeoutFactor
 	deadline := time.After(limit)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
+	for began := time.Now(); !cond(); began = time.Now() {
+		// A costly condition, such as reading a topic, must leave CPU time for the daemon.
+		interval := min(max(2*time.Since(began), 20*time.Millisecond), 200*time.Millisecond)
 		select {
-		case <-tick.C:
+		case <-time.After(interval):
 		case <-ended:
 			t.Fatalf("the process ended while waiting until %s", description)
 		case <-deadline:
