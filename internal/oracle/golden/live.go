@@ -20,6 +20,24 @@ func StartServer(t *testing.T, mariaDB bool, flags ...string) *mysqltest.Server 
 	return mysqltest.Start(t, version, mysqltest.Flags(append([]string{id}, flags...)...))
 }
 
+// LiveNames returns the cases to run against live servers. Unless all is set, it omits those
+// that only vary the record format, which the replay of their recorded binlogs covers.
+func LiveNames(t *testing.T, all bool) []string {
+	t.Helper()
+	names, err := Names()
+	if err != nil {
+		t.Fatal(err)
+	}
+	essential := []string{
+		"basic", "ddl", "heartbeat", "maria_basic", "maria_ddl", "maria_types", "odd_names",
+		"outbox_default", "outbox_expand", "partitions6", "regex_router", "row_image_minimal",
+		"schema_mismatch_warn", "time_connect_negative_crash", "truncate_skip_none", "txmeta", "types",
+	}
+	return slices.DeleteFunc(append(names, "avro_snapshot"), func(name string) bool {
+		return !all && !strings.Contains(name, "snapshot") && !slices.Contains(essential, name)
+	})
+}
+
 // SetUp empties the server, runs setup.sql on conn, and returns the properties of a connector
 // for that server. The caller runs run.sql on the same connection.
 func (c *Case) SetUp(t *testing.T, server *mysqltest.Server, conn mysqltest.Execer) map[string]string {

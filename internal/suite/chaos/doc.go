@@ -17,5 +17,5 @@
 // TestPulsarChaos injects random faults into three Pulsar-only nodes and their broker (make
 // chaos-pulsar). TestPulsarTakeover measures takeover times (make failover-pulsar).
 //
-// Longer variants run with CDCD_TEST_ALL=1 (make test-all).
+// TestMutants and the longer variants run with CDCD_TEST_ALL=1 (make test-all).
 package chaos

@@ -25,29 +25,21 @@ type suspect struct {
 	level int
 	state string              // the state topic, "" for the connector's own
 	want  []checker.Invariant // each of them is violated
-	quick bool                // it runs without CDCD_TEST_ALL too
 }
 
 // TestMutants has the checker find each bug, and by the invariant that it
 // breaks. The daemon without a bug goes the same way, and nothing is found.
 func TestMutants(t *testing.T) {
-	var server *mysqltest.Server
+	daemontest.SkipUnlessEverything(t)
+	server := mysqltest.Start(t, mysqltest.MySQL97)
 	grounds := map[int]ground{}
 	for _, m := range suspects() {
-		if !m.quick && !daemontest.Everything() {
-			continue
-		}
-		if server == nil {
-			server = mysqltest.Start(t, mysqltest.MySQL97)
-		}
 		if _, ok := grounds[m.level]; !ok {
 			grounds[m.level] = ground{t, server, kafkatest.StartPrompt(t, m.level, 1), watch.NewTally()}
 		}
 		t.Run(m.name, func(t *testing.T) {
 			m.caught(t, grounds[m.level])
-			if daemontest.Everything() {
-				m.control(t, grounds[m.level])
-			}
+			m.control(t, grounds[m.level])
 		})
 	}
 }

@@ -20,7 +20,7 @@ import (
 // suspects are all daemons with a bug.
 func suspects() []suspect {
 	return []suspect{{
-		name: "resumes from raft's copy of the position", level: 2, run: behindMirror, quick: true,
+		name: "resumes from raft's copy of the position", level: 2, run: behindMirror,
 		bugs: []mutant.Bug{mutant.BehindMirror},
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}, {

@@ -23,7 +23,7 @@ import (
 
 // A table is added under load, and the node is killed right after the change and midway through
 // the backfill. The topic must equal the table, without duplicates.
-func TestBackfill_Killed(t *testing.T) { raidBoth(t, backfillKilled) }
+func TestBackfill_Killed(t *testing.T) { raidOne(t, mysqltest.MySQL97, backfillKilled) }
 
 func backfillKilled(t *testing.T, version mysqltest.Version) {
 	t.Helper()

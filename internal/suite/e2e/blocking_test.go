@@ -12,7 +12,7 @@ import (
 // TestBlocking_Killed asks for a blocking snapshot of tables that are written to, and
 // kills the process again and again while it copies: every row comes once more, as it
 // was told before or by the stream, and every change comes once and in order.
-func TestBlocking_Killed(t *testing.T) { raidBoth(t, blockingKilled) }
+func TestBlocking_Killed(t *testing.T) { raidOne(t, mysqltest.MariaDB1011, blockingKilled) }
 
 func blockingKilled(t *testing.T, version mysqltest.Version) {
 	t.Helper()

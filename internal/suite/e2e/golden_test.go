@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/internal/oracle/golden"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 )
@@ -20,11 +21,7 @@ func TestGolden_Live(t *testing.T) {
 	bench := t // outlives a case
 	kafka := kafkatest.Start(t, kafkatest.Config{})
 	servers := map[bool]*mysqltest.Server{}
-	names, err := golden.Names()
-	if err != nil {
-		t.Fatal(err)
-	}
-	golden.Each(t, append(names, "avro_snapshot"), func(t *testing.T, c *golden.Case) {
+	golden.Each(t, golden.LiveNames(t, daemontest.Everything()), func(t *testing.T, c *golden.Case) {
 		t.Helper()
 		maria := c.IsMariaDB()
 		if servers[maria] == nil {

@@ -12,7 +12,7 @@ import (
 // TestIncremental_Killed has tables copied by a signal while they are written to, and
 // kills the process again and again: no row comes twice, none behind a newer one, and
 // every key is there in the end.
-func TestIncremental_Killed(t *testing.T) { raidBoth(t, incrementalKilled) }
+func TestIncremental_Killed(t *testing.T) { raidOne(t, mysqltest.MariaDB1011, incrementalKilled) }
 
 func incrementalKilled(t *testing.T, version mysqltest.Version) {
 	t.Helper()

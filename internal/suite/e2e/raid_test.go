@@ -35,6 +35,18 @@ func raidBoth(t *testing.T, f func(t *testing.T, version mysqltest.Version)) {
 	}
 }
 
+// raidOne runs f on the given version, or on both servers if CDCD_TEST_ALL is set.
+func raidOne(t *testing.T, only mysqltest.Version, f func(t *testing.T, version mysqltest.Version)) {
+	t.Helper()
+	raidBoth(t, func(t *testing.T, version mysqltest.Version) {
+		t.Helper()
+		if version != only {
+			daemontest.SkipUnlessEverything(t)
+		}
+		f(t, version)
+	})
+}
+
 // newRaid fills the tables. The daemon, whose connector has these properties, is not
 // started, and nothing is written yet.
 func newRaid(t *testing.T, version mysqltest.Version, tables, keys int, props map[string]string) *raid {

@@ -19,6 +19,8 @@ func TestResume_KilledUnderLoad(t *testing.T) {
 			kills := 4
 			if v == mysqltest.MySQL97 || v == mysqltest.MariaDB1011 {
 				kills = 10
+			} else {
+				daemontest.SkipUnlessEverything(t)
 			}
 			if daemontest.Everything() {
 				kills *= 4

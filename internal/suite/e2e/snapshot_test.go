@@ -30,7 +30,7 @@ func (w *workload) fill(t *testing.T) {
 // TestSnapshot_Killed copies tables that are written to, and kills the process again
 // and again while it does: every row comes once, as the copy saw it or by the stream,
 // and every change after that comes once and in order.
-func TestSnapshot_Killed(t *testing.T) { raidBoth(t, snapshotKilled) }
+func TestSnapshot_Killed(t *testing.T) { raidOne(t, mysqltest.MySQL97, snapshotKilled) }
 
 func snapshotKilled(t *testing.T, version mysqltest.Version) {
 	t.Helper()

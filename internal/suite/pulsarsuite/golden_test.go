@@ -12,15 +12,14 @@ import (
 	"testing"
 
 	"cdcd/internal/oracle/golden"
+	"cdcd/internal/testenv/daemontest"
 )
 
 // testGolden compares the messages with the records that Debezium wrote to Kafka. A case needs a
 // server for itself, so the cases run in sequence within each group.
 func (s *suite) testGolden(t *testing.T) { //nolint:thelper // the body of a subtest
-	names, err := golden.Names()
-	must(t, err)
 	groups := map[string][]string{}
-	for _, name := range append(names, "avro_snapshot") {
+	for _, name := range golden.LiveNames(t, daemontest.Everything()) {
 		c, err := golden.Load(name)
 		must(t, err)
 		script, err := c.SQL("run.sql")

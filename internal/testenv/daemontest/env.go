@@ -10,6 +10,14 @@ import (
 // Everything reports whether CDCD_TEST_ALL is set, which enables the long-running tests.
 func Everything() bool { return os.Getenv("CDCD_TEST_ALL") != "" }
 
+// SkipUnlessEverything skips a long-running test, unless CDCD_TEST_ALL is set.
+func SkipUnlessEverything(t testing.TB) {
+	t.Helper()
+	if !Everything() {
+		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
+	}
+}
+
 // Seed returns CDCD_SEED, or a random seed if that is not set. The seed determines the faults
 // and the workload, but not their relative timing.
 func Seed(t testing.TB) uint64 {
