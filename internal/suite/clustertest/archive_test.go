@@ -30,11 +30,15 @@ func skipUnlessEverything(t *testing.T) {
 func TestArchiveOutage(t *testing.T) {
 	o := newOutage(t, smallOutage())
 	mysql := o.addDatabase(mysqltest.MySQL97)
-	noGTIDs := o.addDatabase(mysqltest.MySQL80, "--gtid-mode=OFF")
 	mariadb := o.addDatabase(mysqltest.MariaDB1011)
-	for name, d := range map[string]*outageDatabase{"mysql": mysql, "no-gtids": noGTIDs, "mariadb": mariadb} {
-		o.addConnector(name+"-directory", d, o.directory())
-		o.addConnector(name+"-s3", d, o.s3.Bucket(t))
+	o.addConnector("mysql-s3", mysql, o.s3.Bucket(t))
+	o.addConnector("mariadb-directory", mariadb, o.directory())
+	if daemontest.Everything() {
+		noGTIDs := o.addDatabase(mysqltest.MySQL80, "--gtid-mode=OFF")
+		o.addConnector("mysql-directory", mysql, o.directory())
+		o.addConnector("mariadb-s3", mariadb, o.s3.Bucket(t))
+		o.addConnector("no-gtids-directory", noGTIDs, o.directory())
+		o.addConnector("no-gtids-s3", noGTIDs, o.s3.Bucket(t))
 	}
 	paused := o.addConnector("paused", mysql, o.directory())
 	failed := o.addConnector("failed", mariadb, o.directory())
