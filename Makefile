@@ -107,12 +107,12 @@ page-load: fetch ## measure a node's CPU with fifty open status pages (CDCD_PAGE
 parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
 	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
 
+# golangci-lint also runs the formatters and go vet. Fewer garbage collections make it faster.
+lint: export GOGC = 300
 lint: ## run the format, vet, lint, API compatibility and dead code checks
 	$(TOOL) golangci-lint config verify
-	$(TOOL) golangci-lint fmt --diff
-	$(GO) vet ./...
 	$(TOOL) golangci-lint run ./...
-	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/*; do (cd $$module && "$$linter" run) || exit 1; done
+	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
 	$(GO) run ./internal/tools/api
 	@scripts=$$(git ls-files '*.py' ':!clients'); for check in 'ruff check --quiet' 'ruff format --quiet --diff' 'mypy --no-error-summary'; do \
 		$(PYTHON) -m $$check $$scripts || exit 1; done
