@@ -119,3 +119,32 @@ func (n *Node) isFileStored(ctx context.Context, c offsets.PutConnector) (stored
 	}
 	return stored, err
 }
+
+type deleteRequest struct {
+	Connector string `json:"connector"`
+	Revision  uint64 `json:"revision"`
+}
+
+// DeleteIfUnchanged deletes a connector if it exists. It returns [offsets.ErrChanged] if the
+// connector has another revision. A leader of release 0.2 or earlier rejects the call.
+func (n *Node) DeleteIfUnchanged(ctx context.Context, connector string, revision uint64) error {
+	_, err := callLeader(ctx, n, "delete-if-unchanged", (*Node).serveDelete, deleteRequest{connector, revision})
+	return err
+}
+
+func (n *Node) serveDelete(ctx context.Context, r deleteRequest) (nothing, error) {
+	n.configMu.Lock()
+	defer n.configMu.Unlock()
+	if err := n.barrier(ctx); err != nil {
+		return nothing{}, err
+	}
+	var exists bool
+	n.Read(func(s *offsets.State) { exists = s.Config(r.Connector) != nil })
+	if !exists {
+		return nothing{}, nil
+	}
+	if err := n.checkRevision(offsets.Configure{Connector: r.Connector, Over: r.Revision}); err != nil {
+		return nothing{}, err
+	}
+	return nothing{}, n.commitCommand(ctx, offsets.DeleteConnector{Connector: r.Connector})
+}

@@ -80,3 +80,32 @@ func TestConfigure_LevelOne(t *testing.T) {
 		t.Errorf("an initial state at level 1: %v", err)
 	}
 }
+
+func TestDeleteIfUnchanged(t *testing.T) {
+	t.Parallel()
+	nodes := levelOneCluster(t)
+	read := func() (revision uint64, exists bool) {
+		if err := nodes[0].Sync(soon(t)); err != nil {
+			t.Fatal(err)
+		}
+		nodes[0].Read(func(s *offsets.State) { revision, exists = s.Revision("c"), s.Config("c") != nil })
+		return revision, exists
+	}
+	stale, _ := read()
+	if err := nodes[0].Apply(soon(t), offsets.Configure{Connector: "c", Config: []byte("new"), Over: stale}); err != nil {
+		t.Fatal(err)
+	}
+	current, _ := read()
+	for _, n := range nodes {
+		err := n.DeleteIfUnchanged(soon(t), "c", stale)
+		if _, exists := read(); !exists || !errors.Is(err, offsets.ErrChanged) {
+			t.Fatalf("stale revision: exists is %t, error %v", exists, err)
+		}
+	}
+	for _, n := range nodes { // repeating the call is not an error
+		err := n.DeleteIfUnchanged(soon(t), "c", current)
+		if _, exists := read(); exists || err != nil {
+			t.Fatalf("current revision: exists is %t, error %v", exists, err)
+		}
+	}
+}

@@ -99,6 +99,7 @@ func (n *Node) newHandler() http.Handler {
 	handleCall(mux, n, "hello", (*Node).serveHello)
 	handleCall(mux, n, "beat", (*Node).serveBeat)
 	handleCall(mux, n, "apply", (*Node).serveApply)
+	handleCall(mux, n, "delete-if-unchanged", (*Node).serveDelete)
 	handleCall(mux, n, "confirm", (*Node).serveConfirm)
 	handleCall(mux, n, "index", (*Node).serveIndex)
 	handleCall(mux, n, "load", (*Node).serveLoad)
