@@ -96,7 +96,7 @@ podLabels: {}
 # A node needs up to 30 seconds to hand over its connectors.
 terminationGracePeriodSeconds: 60
 
-# The timing of the probes.
+# The timing of the probes. With three replicas, readinessProbe.initialDelaySeconds defaults to 30.
 startupProbe: {periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150}
 livenessProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
 readinessProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}

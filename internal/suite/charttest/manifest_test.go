@@ -93,7 +93,8 @@ func (s podSpec) secretName(volume string) string {
 }
 
 type probe struct {
-	HTTPGet struct{ Path, Port, Scheme string }
+	HTTPGet             struct{ Path, Port, Scheme string }
+	InitialDelaySeconds int
 }
 
 // manifests is the output of helm template.

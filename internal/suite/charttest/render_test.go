@@ -167,6 +167,19 @@ func TestPods_RestartOnlyForConfig(t *testing.T) {
 	}
 }
 
+func TestReadiness_WaitsForDNSCaches(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]int{
+		"replicaCount: 3": 30,
+		"replicaCount: 1": 0,
+		"{replicaCount: 3, readinessProbe: {initialDelaySeconds: 0}}": 0,
+	} {
+		if got := render(t, "cdcd", values, existing).podSpec().Containers[0].ReadinessProbe.InitialDelaySeconds; got != want {
+			t.Errorf("%s: the delay is %d s, want %d", values, got, want)
+		}
+	}
+}
+
 func TestExistingSecrets_RenderIsRepeatable(t *testing.T) {
 	t.Parallel()
 	if diff := cmp.Diff(render(t, "cdcd", "", existing).text, render(t, "cdcd", "", existing).text); diff != "" {

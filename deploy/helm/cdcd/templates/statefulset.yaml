@@ -10,8 +10,6 @@ spec:
   serviceName: {{ $name }}-headless
   # At the first start, no node is ready until all of them run.
   podManagementPolicy: Parallel
-  # DNS caches may contain a replaced pod's address for this long.
-  minReadySeconds: 30
   selector:
     matchLabels: {{ toJson $selector }}
   template:
@@ -80,7 +78,13 @@ spec:
           {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz/node" }}
           {{ $probe }}:
             httpGet: {path: {{ $path }}, port: http, scheme: {{ include "cdcd.scheme" $ | upper }}}
-            {{- with get $.Values $probe }}
+            {{- $timing := get $.Values $probe | default dict }}
+            {{- if and (eq $probe "readinessProbe") (gt (int $.Values.replicaCount) 1) (not (hasKey $timing "initialDelaySeconds")) }}
+            # DNS caches may contain a replaced pod's address for this long. Evictions ignore
+            # minReadySeconds, as do Parallel rollouts in some Kubernetes versions.
+            initialDelaySeconds: 30
+            {{- end }}
+            {{- with $timing }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           {{- end }}
