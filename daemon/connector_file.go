@@ -28,7 +28,7 @@ func scanConnectors(cfg Config, path string) directoryScan {
 	if c.Directory == "" {
 		return directoryScan{}
 	}
-	dir, err := configfile.Reader{All: c.allFormats(), SkipHidden: c.Watch}.Folder(c.Directory, path)
+	dir, err := configfile.Reader{All: c.allFormats(), Watch: c.Watch}.Folder(c.Directory, path)
 	if err != nil {
 		return directoryScan{err: fmt.Errorf("connectors: %w", err)}
 	}
@@ -65,10 +65,10 @@ func (scan directoryScan) find(name string) *configfile.Connector {
 	return nil
 }
 
-// lacks reports whether a connector certainly has no file. An empty directory proves nothing,
-// because it may be the mount point of a missing volume.
+// lacks reports whether a connector certainly has no file, which requires that every file was
+// parsed. An empty directory proves nothing, because it may be the mount point of a missing volume.
 func (scan directoryScan) lacks(name string) bool {
-	return scan.err == nil && !scan.empty && !scan.rejected.mayDefine(name) && scan.find(name) == nil
+	return scan.err == nil && !scan.empty && len(scan.rejected) == 0 && scan.find(name) == nil
 }
 
 // validate splits the files into valid and invalid ones.

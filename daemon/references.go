@@ -25,8 +25,12 @@ var errUnresolved = errors.New("a reference in the configuration cannot be resol
 
 // checkReferences checks whether a connector refers to a file or environment variable that is
 // missing on this node. If so, the node accepts no connectors until it restarts. A single-node
-// cluster is exempt.
+// cluster is exempt. So is a node that watches its directory: /readyz/node ignores the cordon, so a
+// rolling restart would cordon every node. An unresolvedError still moves the affected connector.
 func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
+	if d.watcher != nil {
+		return nil
+	}
 	names := s.unresolvedConnectors()
 	if len(names) == 0 {
 		return nil

@@ -1,12 +1,9 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -42,9 +39,7 @@ type watcher struct {
 	settled  directoryScan          // the last scan that equalled its predecessor
 	files    []configfile.Connector // the valid files of settled
 	waiting  rejectedFiles          // valid files that the cluster has not stored
-	// fileNames maps each connector to the name of its last valid file.
-	fileNames map[string]string
-	removals  map[string]*removal
+	removals map[string]*removal
 
 	polls, lastReload int
 	dirty             bool // settled has not been submitted
@@ -61,13 +56,11 @@ type removal struct {
 // newWatcher returns a watcher that continues after the submission at startup.
 func newWatcher(d *Daemon, settings Settings, s submission) *watcher {
 	s.reloading = true
-	w := &watcher{
+	return &watcher{
 		d: d, settings: settings, submission: s, lastScan: settings.scan, settled: settings.scan,
-		fileNames: map[string]string{}, removals: map[string]*removal{},
+		files: settings.files, removals: map[string]*removal{},
 		dirty: true, // files may have been removed while the node was down
 	}
-	w.setFiles(settings.files)
-	return w
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -111,7 +104,7 @@ func (w *watcher) acceptScan(scan directoryScan) {
 	if scan.err != nil {
 		log.Error("cannot read the connectors directory; the connectors are unchanged", zap.Error(scan.err))
 	}
-	if scan.empty && len(w.fileNames) > 0 {
+	if scan.empty && len(w.files) > 0 {
 		log.Warn("the connectors directory is empty and may not be mounted; to delete its connectors, create a file such as .keep in it")
 	}
 	w.settings.Config.Connectors.logSkipped(log, slices.DeleteFunc(slices.Clone(scan.skipped), func(name string) bool {
@@ -124,6 +117,7 @@ func (w *watcher) acceptScan(scan directoryScan) {
 }
 
 // validateFiles checks the files that are not known to be valid, and reports the invalid ones.
+// log receives only the warnings; a new error is always logged.
 func (w *watcher) validateFiles(log *zap.Logger) {
 	storeUnavailable := false
 	files, rejected := w.settled.validate(func(f configfile.Connector) error {
@@ -132,20 +126,13 @@ func (w *watcher) validateFiles(log *zap.Logger) {
 		}
 		return w.settings.checkFile(f, &storeUnavailable, log)
 	})
-	rejected.without(w.submission.rejected).logErrors(log)
+	rejected.without(w.submission.rejected).logErrors(w.d.log)
 	if err := w.settled.err; err != nil {
 		rejected = rejected.add(configfile.Connector{Path: w.settings.Config.Connectors.Directory}, err)
 	}
-	w.setFiles(files)
+	w.files = files
 	w.submission.rejected = rejected
 	w.d.rejected.Store(&rejected)
-}
-
-func (w *watcher) setFiles(files []configfile.Connector) {
-	w.files = files
-	for _, f := range files {
-		w.fileNames[f.Name] = filepath.Base(f.Path)
-	}
 }
 
 // reload submits the valid files, and deletes the connectors of removed files.
@@ -169,9 +156,6 @@ func (w *watcher) reload(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.d.unresolved != nil && len(w.submission.unresolvedConnectors()) == 0 {
-		w.d.unresolved = nil
-	}
 	w.setWaiting(waiting)
 	return w.applyRemovals(ctx)
 }
@@ -188,7 +172,6 @@ func (w *watcher) applyRemovals(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(w.fileNames, func(name, _ string) bool { return submitted[name] == nil })
 	for name, config := range submitted {
 		if !w.settled.lacks(name) {
 			continue
@@ -231,24 +214,22 @@ func (r *removal) logDelay(log *zap.Logger, name string, err error) {
 func (w *watcher) deleteConnector(ctx context.Context, name string, submitted []byte, revision uint64) error {
 	var stored []byte
 	var origin string
-	var unchanged bool
+	var current uint64
 	w.d.node.Read(func(s *offsets.State) {
-		stored, origin, unchanged = s.Config(name), s.File(name).Name, s.Revision(name) == revision
+		stored, origin, current = s.Config(name), s.File(name).Name, s.Revision(name)
 	})
-	log, file := w.d.log.With(zap.String("connector", name)), cmp.Or(w.fileNames[name], origin)
+	log := w.d.log.With(zap.String("connector", name))
 	switch {
 	case stored == nil:
 		return nil
-	case origin == "" && (!unchanged || !w.submission.equalConfigs(name, submitted, stored)):
+	case origin == "" && (current != revision || !w.submission.equalConfigs(name, submitted, stored)):
 		log.Warn("keeping the connector of a removed file, because it was changed through the REST API")
 		return nil
-	case slices.Contains(w.settled.skipped, file): // truncated, or damaged by an edit
-		return fmt.Errorf("%s still exists, but defines no connector; fix or remove it", file)
 	}
-	if err := w.submission.peers.confirm(ctx, name, fileState{Watching: true, Absent: true}, false); err != nil {
+	if err := w.submission.peers.confirm(ctx, name, fileState{Watching: true, Absent: true}, true); err != nil {
 		return err
 	}
-	if err := w.d.node.Apply(ctx, offsets.DeleteConnector{Connector: name}); err != nil {
+	if err := w.d.node.DeleteIfUnchanged(ctx, name, current); err != nil {
 		return err
 	}
 	log.Info("deleted the connector of a removed file; its position is kept")

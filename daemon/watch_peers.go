@@ -14,7 +14,8 @@ import (
 // Nodes that watch their directories see the same versions of a file, but at different times, and
 // may skip some. Files have no version numbers, so one node cannot distinguish a rollback from a
 // stale file. It therefore acts alone only if its file is the direct successor of the stored
-// configuration. Any other change waits until the live nodes have the same file.
+// configuration. Any other change waits until the live nodes have the same file. A deletion waits
+// for every member.
 
 // errFilesDiffer means that a change waits for another node's connector file.
 var errFilesDiffer = errors.New("the nodes' connector files may differ")

@@ -48,7 +48,10 @@ func startWatchNodes(nodes ...*watchNode) {
 		s, err := LoadSettings(filepath.Join(n.root.path, "cdcd.yaml"), zap.NewNop())
 		n.must(err)
 		core, logs := observer.New(zap.InfoLevel)
-		s.watchInterval, n.logs = n.interval, logs
+		n.logs = logs
+		if s.watchesFiles() {
+			s.watchInterval = n.interval
+		}
 		wg.Go(func() { n.Daemon, errs[i] = Start(n.t.Context(), s, zap.New(core)) })
 	}
 	wg.Wait()
@@ -221,7 +224,7 @@ func TestWatch_HarmlessChangesRestartNothing(t *testing.T) {
 	n.update("renamed.yaml", "\uFEFF"+shop("a")+"\r\n")
 	n.update("renamed.yaml", "")
 	n.must(os.Symlink("user@host.1", filepath.Join(n.dir.path, ".#shop.json")))
-	n.update("shop.json", shop("a"), "shop.json~", shop("backup"), ".shop.json", shop("hidden"))
+	n.update("shop.json", shop("a"), "shop.json~", shop("backup"), ".shop.yaml", shop("hidden"))
 	n.expectProblem("")
 
 	moved := filepath.Join(n.root.path, "moved")
@@ -318,17 +321,123 @@ func TestWatch_Unfinalized(t *testing.T) {
 	n.expect("c")
 }
 
-func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
+func TestWatch_DamagedFilePreventsDeletion(t *testing.T) {
 	t.Parallel()
-	shop, addresses := shopFiles(t), []any{daemontest.Address(t), daemontest.Address(t), daemontest.Address(t)}
+	n, shop := startShop(t, t.TempDir())
+	other, typo := strings.Replace(shop("other"), `"shop"`, `"other"`, 1), strings.Replace(shop("a"), `"config"`, `"confg"`, 1)
+	for name, text := range map[string]string{
+		"documents.yaml":       other + "\n---\n" + typo,
+		"list.yaml":            "- " + other + "\n- " + strings.Replace(shop("a"), `"name"`, `"nme"`, 1),
+		"single.yaml":          typo,
+		"truncated.properties": "name=shop",
+	} {
+		n.update(name, text)
+		n.expect("a")
+		n.expectProblem(name)
+		cfg := n.watcher.settings.Config
+		cfg.Connectors.Watch = false
+		n.must(scanConnectors(cfg, "").rejected.joinErrors())
+	}
+	n.stop()
+	n.mount("renamed.yaml", "")
+	startWatchNodes(n)
+	n.settle()
+	n.expect("a")
+	n.expectProblem("renamed.yaml")
+
+	n.update("orders.yaml", ordersContract, "notes.txt", "text", "other.yaml", other+"\n---\n# comment\n---\n{apiVersion: v1, kind: Secret}")
+	n.expect("")
+}
+
+// restartWith replaces a string in cdcd.yaml, and restarts the node.
+func (n *watchNode) restartWith(old, replacement string) {
+	n.stop()
+	text, err := os.ReadFile(filepath.Join(n.root.path, "cdcd.yaml"))
+	n.must(err)
+	n.root.write("cdcd.yaml", strings.Replace(string(text), old, replacement, 1))
+	startWatchNodes(n)
+}
+
+func TestWatch_ChangedSettingsDeleteNothing(t *testing.T) {
+	t.Parallel()
+	n, shop := newWatchNode(t, singleYAML(t, t.TempDir())), shopFiles(t)
+	n.dir.write(".shop.json", shop("a"))
+	n.restartWith("watch: true", "watch: false")
+	n.restartWith("watch: false", "watch: true")
+	n.settle()
+	n.expect("a")
+
+	n.must(os.Rename(filepath.Join(n.dir.path, ".shop.json"), filepath.Join(n.dir.path, "shop.yaml")))
+	n.restartWith("formats: all, ", "")
+	n.settle()
+	n.expect("a")
+	n.expectProblem("connectors.formats")
+}
+
+func TestWatch_RetryLogsNewError(t *testing.T) {
+	t.Parallel()
+	n, shop := startShop(t, t.TempDir())
+	n.update("shop.json", shop("b", "snapshot.mode", "${file:"+filepath.Join(n.root.path, "mode")+"}"))
+	n.logs.TakeAll()
+	n.root.write("mode", "sometimes")
+	n.settle()
+	if got := n.logs.FilterMessageSnippet("invalid connector file").Len(); got != 1 {
+		t.Errorf("logged %d times", got)
+	}
+}
+
+// startWatchCluster starts three nodes with the same shop.json.
+func startWatchCluster(t *testing.T, file string) []*watchNode {
+	t.Helper()
+	addresses := []any{daemontest.Address(t), daemontest.Address(t), daemontest.Address(t)}
 	var nodes []*watchNode
 	for i, address := range addresses {
 		n := newWatchNode(t, fmt.Sprintf("node: {id: n%d, data: data}\ncluster: {name: test, secret: a-text-that-nobody-knows, listen: %q, peers: {%s}}\n",
 			i, address, fmt.Sprintf("n0: %q, n1: %q, n2: %q", addresses...)))
-		n.mount("shop.json", shop("a"))
+		n.mount("shop.json", file)
 		nodes = append(nodes, n)
 	}
 	startWatchNodes(nodes...)
+	return nodes
+}
+
+func TestWatch_MissingReferenceCordonsNoNode(t *testing.T) {
+	t.Parallel()
+	nodes := startWatchCluster(t, shopFiles(t)("a", "database.password", "${file:"+filepath.Join(t.TempDir(), "missing")+"}"))
+	n := nodes[0]
+	config, err := sealConfig(n.runner.key, "shop", n.watcher.settled.find("shop").Config)
+	n.stop()
+	n.must(err, nodes[1].node.Apply(t.Context(), offsets.PutConnector{Connector: "shop", Config: config}))
+	startWatchNodes(n)
+	n.expectProblem("missing")
+	if reason := n.cordoned.Load(); reason != nil {
+		t.Errorf("the node is cordoned: %v", *reason)
+	}
+	n.must(Admin{n.node}.Delete(t.Context(), "shop")) // avoids handovers when the nodes stop
+}
+
+func TestWatch_DeletionNeedsEveryMember(t *testing.T) {
+	t.Parallel()
+	nodes := startWatchCluster(t, shopFiles(t)("a"))
+	n, last := nodes[0], nodes[2]
+	n.must(n.node.Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}))
+	last.restartWith("watch: true", "watch: false")
+	nodes[1].update()
+	n.update()
+	n.expect("a")
+	last.mount()
+	last.restartWith("watch: false", "watch: true")
+	await(t, "the connector is deleted", func() bool {
+		n.settle()
+		props, _ := n.stored()
+		return len(props) == 0
+	})
+}
+
+func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
+	t.Parallel()
+	shop := shopFiles(t)
+	nodes := startWatchCluster(t, shop("a"))
 	await(t, "the connector is assigned", func() bool { return nodes[0].node.View(t.Context()).Connectors["shop"].Generation > 0 })
 	// A paused connector needs no handover when a node stops.
 	nodes[0].must(nodes[0].node.Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}))

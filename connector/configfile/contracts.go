@@ -27,6 +27,11 @@ func ReadContracts(paths ...string) (text string, parsed []*contract.Contract, e
 	return r.text, r.parsed, nil
 }
 
+func isContractFile(path string) bool {
+	_, parsed, err := ReadContracts(path)
+	return err == nil && len(parsed) > 0
+}
+
 // ContractFiles returns the files whose text was moved into cdcd.contracts.
 func (c *Connector) ContractFiles() []string { return c.contractFiles }
 

@@ -42,8 +42,9 @@ type Connector struct {
 // connector with "name" and "config".
 type Reader struct {
 	All bool // also accept YAML, Java properties and other JSON layouts
-	// SkipHidden makes [Reader.Folder] skip hidden *.json files too, such as editors' lock files.
-	SkipHidden bool
+	// Watch is for callers that delete missing connectors. Files and documents that may be
+	// damaged connectors are then errors instead of being skipped. Emacs lock files are skipped.
+	Watch bool
 }
 
 // File returns the connectors in a file, or none if it is not a connector file. Errors are
@@ -59,6 +60,9 @@ func (r Reader) File(path string) []Connector {
 	f := file{path: path, all: r.All}
 	if err := f.read(text); err != nil {
 		f.addError("", err)
+	}
+	if r.Watch && f.skippedDocument && len(f.found) > 0 {
+		f.addError("", errors.New(`a document or list item defines no connector; check its "name" and "config", or remove it`))
 	}
 	return f.found
 }
@@ -103,6 +107,8 @@ type file struct {
 	path  string
 	all   bool
 	found []Connector
+
+	skippedDocument bool // a document or list item was not recognized
 }
 
 func (f *file) read(text []byte) error {
@@ -212,7 +218,28 @@ func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 	out.PassedOver = slices.DeleteFunc(out.PassedOver, func(name string) bool {
 		return slices.ContainsFunc(out.Connectors, func(c Connector) bool { return c.hasContractFile(filepath.Join(dir, name)) })
 	})
+	if r.Watch {
+		r.rejectSkipped(dir, &out)
+	}
 	return out, nil
+}
+
+// rejectSkipped reports skipped JSON, YAML and properties files as errors, except valid contracts.
+func (r Reader) rejectSkipped(dir string, out *Folder) {
+	reason := "defines neither a connector nor a valid contract; fix or remove it"
+	if !r.All {
+		reason = "is neither JSON nor a valid contract; remove it, or set connectors.formats to all"
+	}
+	var skipped []string
+	for _, name := range out.PassedOver {
+		if path := filepath.Join(dir, name); formatByExtension(name) == formatUnknown || isContractFile(path) {
+			skipped = append(skipped, name)
+		} else {
+			out.Connectors = append(out.Connectors, Connector{Path: path, Err: fmt.Errorf("%s %s", path, reason)})
+		}
+	}
+	out.PassedOver = skipped
+	slices.SortStableFunc(out.Connectors, func(a, b Connector) int { return strings.Compare(a.Path, b.Path) })
 }
 
 // regularFile is like File, but rejects special files. Reading a named pipe would block
@@ -228,7 +255,7 @@ func (r Reader) regularFile(path string) []Connector {
 func (r Reader) acceptsName(path string) bool {
 	k := formatByExtension(path)
 	if strings.HasPrefix(filepath.Base(path), ".") {
-		return k == formatJSON && !r.SkipHidden
+		return k == formatJSON && (!r.Watch || !strings.HasPrefix(filepath.Base(path), ".#"))
 	}
 	return k == formatJSON || r.All && k != formatUnknown
 }

@@ -67,6 +67,8 @@ func (f *file) addDocument(value any, required bool) {
 		f.addError("", errors.New(`has "config" but no "name"`))
 	case required:
 		f.addError(name, errors.New(`no connector found: want {"name": …, "config": {…}}, or an object of properties that includes "connector.class"`))
+	case value != nil:
+		f.skippedDocument = true
 	}
 }
 
