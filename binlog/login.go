@@ -2,6 +2,7 @@ package binlog
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net"
 
@@ -119,4 +120,29 @@ func (w *multiAuthConn) scramblePassword(request []byte) []byte {
 		}
 	}
 	return nil
+}
+
+var errCleartext = fmt.Errorf("%w: it requested a cleartext login, which would expose the password on the network; set database.ssl.mode to use TLS", ErrLogin)
+
+// cleartextGuard blocks the response to mysql_clear_password. It allows an RSA-encrypted password,
+// which caching_sha2_password needs to reconnect after a server restart.
+type cleartextGuard struct {
+	net.Conn
+	password string // "" disables the guard
+	refused  bool
+}
+
+// Write sends one packet, unless its payload is the password.
+func (g *cleartextGuard) Write(b []byte) (int, error) {
+	if g.password != "" && len(b) > mysqlpacket.HeaderSize && string(b[mysqlpacket.HeaderSize:]) == g.password+"\x00" {
+		g.refused = true
+		return 0, errCleartext
+	}
+	return g.Conn.Write(b)
+}
+
+// isLocal reports whether address is a loopback address or a Unix socket.
+func isLocal(address net.Addr) bool {
+	tcp, ok := address.(*net.TCPAddr)
+	return ok && tcp.IP.IsLoopback() || address.Network() == "unix"
 }

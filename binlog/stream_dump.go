@@ -108,10 +108,24 @@ func (c Config) dialAddress() (network, address string) {
 	return "tcp", net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port)))
 }
 
-func logIn(ctx context.Context, conn net.Conn, cfg Config) (*client.Conn, error) {
+func logIn(ctx context.Context, conn net.Conn, cfg Config) (_ *client.Conn, err error) {
+	var guard cleartextGuard
 	if cfg.TLS == nil {
 		conn = EveryWay(conn, cfg.Password)
+		if cfg.RefuseCleartext && !isLocal(conn.RemoteAddr()) {
+			guard = cleartextGuard{Conn: conn, password: cfg.Password}
+			conn = &guard
+		}
 	}
+	defer func() {
+		guard.password = ""
+		// go-mysql panics on malformed packets. The panic message may contain received data.
+		if recover() != nil {
+			err = fmt.Errorf("%w: the server sent a malformed login packet", errConnectionLost)
+		} else if guard.refused {
+			err = errCleartext // go-mysql does not wrap write errors
+		}
+	}()
 	network, address := cfg.dialAddress()
 	dialed := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	return client.ConnectWithDialer(ctx, network, address, cfg.User, cfg.Password, "", dialed, func(c *client.Conn) error {

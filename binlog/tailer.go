@@ -28,6 +28,8 @@ type Config struct {
 	Session  []string    // statements to run on each new connection
 	// Token, if set, returns the password for one connection. It requires TLS.
 	Token func(context.Context) (string, error)
+	// RefuseCleartext fails a login that would send the password unencrypted to another machine.
+	RefuseCleartext bool
 
 	Start  event.Position
 	Server string // expected server_uuid or server_id; recorded in positions

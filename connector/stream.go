@@ -163,7 +163,7 @@ func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
 	}
 	return binlog.Config{
 		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(), Token: c.cfg.Source().TokenFunc(),
-		ServerID: c.cfg.ServerID, TLS: b.tls, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
+		ServerID: c.cfg.ServerID, TLS: b.tls, RefuseCleartext: !c.cfg.KeyInClear, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
 		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: c.archive.Opened(), Fallback: options,
 		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
 		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
