@@ -110,7 +110,7 @@ func (s Settings) checkFile(f configfile.Connector, storeUnavailable *bool, log 
 	for _, w := range f.Warnings {
 		log.Warn("connector property", zap.String("connector", f.Name), zap.String("warning", w))
 	}
-	if *storeUnavailable && property.Asks(f.Config) {
+	if *storeUnavailable && s.worker().UsesSecretStore(f.Config) {
 		return errStoreUnavailable
 	}
 	_, err := ParseConnector(log, s.worker(), f.Name, f.Config)

@@ -89,7 +89,7 @@ func (r *runner) buildConnector(j connector.Job) (*connector.Connector, error) {
 			return nil, err
 		}
 		create := func() (*connector.Connector, error) { return r.newConnector(j, props) }
-		if property.Asks(props) {
+		if r.worker.UsesSecretStore(props) {
 			return nil, &connector.DeferredBuildError{Build: func() (*connector.Connector, error) { return r.buildSafely(j, create) }}
 		}
 		return create()

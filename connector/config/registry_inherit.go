@@ -6,17 +6,39 @@ import (
 	"maps"
 	"strings"
 
+	"cdcd/connector/property"
 	"cdcd/sink/kafka"
 	"cdcd/sink/login"
 )
 
 const jaasConfig = "sasl.jaas.config"
 
-// readKafkaLogin resolves the SASL settings in cdcd.yaml.
-func (w Worker) readKafkaLogin() (kafka.Config, error) {
+// UsesSecretStore reports whether [Worker.ParseConfig] may query a secret store or run a program,
+// for the connector's own properties or for inherited ones.
+func (w Worker) UsesSecretStore(props map[string]string) bool {
+	g := w.mergeDefaults(props)
+	return property.Asks(g.props) || g.mayInheritNodeLogin() && property.Asks(w.kafkaLoginProperties())
+}
+
+func (g mergedProps) mayInheritNodeLogin() bool {
+	for name, value := range g.props {
+		isSource := g.isInherited(name) && strings.HasSuffix(name, ".credentials.source")
+		if isSource && (strings.Contains(strings.ToUpper(value), "_INHERIT") || strings.Contains(value, "${")) {
+			return true
+		}
+	}
+	return false
+}
+
+func (w Worker) kafkaLoginProperties() map[string]string {
 	props := maps.Clone(w.Kafka)
 	maps.DeleteFunc(props, func(name, _ string) bool { return name != "security.protocol" && !strings.HasPrefix(name, "sasl.") })
-	return kafka.ReadProperties("kafka.", props, w.References.Resolve)
+	return props
+}
+
+// readKafkaLogin resolves the SASL settings in cdcd.yaml.
+func (w Worker) readKafkaLogin() (kafka.Config, error) {
+	return kafka.ReadProperties("kafka.", w.kafkaLoginProperties(), w.References.Resolve)
 }
 
 // inheritLogin returns the Kafka login for the converter of the property source. The properties
@@ -80,12 +102,14 @@ func (o clientOptions) inheritOAuth(source string) *login.OAuth {
 		"sasl.mechanism": "OAUTHBEARER", kafkaEndpoint: endpoint,
 		"sasl.oauthbearer.client.credentials.client.id": id, "sasl.oauthbearer.client.credentials.client.secret": secret,
 	})
-	a := sasl.OAuth
-	if a != nil {
-		a.URL, a.ID, a.Secret = cmp.Or(endpoint, a.URL), cmp.Or(id, a.ID), cmp.Or(secret, a.Secret)
-		a.Scope = cmp.Or(o.text("bearer.auth.scope"), a.Scope)
-	} else if ok {
+	if a := sasl.OAuth; a != nil {
+		return &login.OAuth{ // a copy, because the converters share the node's login
+			URL: cmp.Or(endpoint, a.URL), ID: cmp.Or(id, a.ID), Secret: cmp.Or(secret, a.Secret), Scope: cmp.Or(o.text("bearer.auth.scope"), a.Scope),
+			URLEncode: a.URLEncode, Extensions: a.Extensions, TLS: a.TLS,
+		}
+	}
+	if ok {
 		o.p.fail(source, "the Kafka login has no OAuth client to inherit; use OAUTHBEARER")
 	}
-	return a
+	return nil
 }

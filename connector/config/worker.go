@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"cdcd/connector/property"
 	"cdcd/sink/kafka"
@@ -108,7 +109,7 @@ type mergedProps struct {
 // them. As in Kafka Connect, an inherited converter uses all of the worker's options and none
 // of the connector's.
 func (w Worker) mergeDefaults(props map[string]string) mergedProps {
-	g := mergedProps{props: map[string]string{}, nodeLogin: w.readKafkaLogin}
+	g := mergedProps{props: map[string]string{}, nodeLogin: sync.OnceValues(w.readKafkaLogin)}
 	maps.Copy(g.props, props)
 	if release := w.Properties[releaseProperty]; release != "" && strings.TrimSpace(props[releaseProperty]) == "" {
 		g.props[releaseProperty] = release
