@@ -25,6 +25,8 @@ const registryCheckInterval = time.Minute
 // The schemas are not registered again, because they would get new IDs. New IDs would move
 // record keys to other partitions and prevent a restore of the registry.
 type registryWatch struct {
+	reread func() (config.Config, error) // Deps.Reread
+
 	mu      sync.Mutex
 	current []*registry.Client // the latest session's clients; guarded by mu
 	earlier []*registry.Client // earlier sessions' clients, kept for one last check; guarded by mu
@@ -33,7 +35,7 @@ type registryWatch struct {
 // open connects the key and value converters to their schema registries for a new run of the
 // connector. The caller passes the error that ended the previous run.
 func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error) error {
-	clients, err := config.OpenRegistryClients(ctx, cfg, last)
+	clients, err := config.OpenRegistryClients(ctx, cfg, last, w.reread)
 	if err != nil {
 		return err
 	}

@@ -148,6 +148,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 		throttle: throttle.New(cfg.Snapshot.Limits),
 	}
+	c.registries.reread = deps.Reread
 	c.inbox.Flush = c.flushSignal
 	c.servers, c.cfg.Servers = cfg.Servers, nil
 	if cfg.Archive != nil {
@@ -326,7 +327,11 @@ func (c *Connector) reloadCredentials() error {
 		return fmt.Errorf("%w: %w", errUnresolved, err)
 	}
 	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
-	c.cfg.IAM, c.servers = now.IAM, now.Servers
+	c.servers = now.Servers
+	// Keep the cached AWS credentials unless the login failed, because STS may be unavailable.
+	if !c.cfg.IAM.Equal(now.IAM) || errors.Is(c.Status().Err, source.ErrAccess) {
+		c.cfg.IAM = now.IAM
+	}
 	if c.cfg.Archive != nil && now.Archive != nil {
 		c.cfg.Archive = now.Archive
 	}

@@ -33,6 +33,11 @@ type RDS struct {
 // NewRDS returns a signer that caches credentials, but never tokens.
 func NewRDS(o RDSOptions) *RDS { return &RDS{options: o} }
 
+// Equal reports whether two signers have the same options. Either may be nil.
+func (r *RDS) Equal(other *RDS) bool {
+	return r == other || r != nil && other != nil && r.options == other.options
+}
+
 // String hides the credentials.
 func (*RDS) String() string { return "AWS IAM" }
 

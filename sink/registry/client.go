@@ -22,7 +22,8 @@ import (
 type Client struct {
 	cfg      Config
 	http     *http.Client
-	urlIndex atomic.Uint32 // selects the current URL; incremented after each failure
+	urlIndex atomic.Uint32          // selects the current URL; incremented after each failure
+	reloaded atomic.Pointer[Config] // the latest result of Config.Reload, or nil
 
 	lookupMu    sync.Mutex        // held during a lookup, so that concurrent callers share the result
 	unavailable *UnavailableError // the result of uncached lookups until retryAt; lookupMu guards both
@@ -119,7 +120,8 @@ type request struct {
 	method, path string
 	header       http.Header
 	body         []byte
-	token        string // the OAuth token, if any
+	loginHeader  http.Header // the current Config.Header
+	token        string      // the OAuth token, if any
 }
 
 // get sends a GET request and decodes the response into result. s is used only in errors.
@@ -165,7 +167,7 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 	if err != nil {
 		return false, fmt.Errorf("schema registry of %s: %w", c.cfg.Name, err)
 	}
-	for _, header := range []http.Header{c.cfg.Header, r.header} {
+	for _, header := range []http.Header{r.loginHeader, r.header} {
 		maps.Copy(q.Header, header)
 	}
 	if r.token != "" {
@@ -191,7 +193,7 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 		return true, fmt.Errorf("%s returned %s%s", base, response.Status, errorMessage(body, ": "))
 	case response.StatusCode != http.StatusOK:
 		return false, &RefusedError{
-			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode,
+			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, loginRejected: response.StatusCode == http.StatusUnauthorized,
 			Reason: cmp.Or(describeRedirect(response), errorMessage(body, "")), hint: c.hintFor(body),
 		}
 	}

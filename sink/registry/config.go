@@ -25,6 +25,9 @@ type Config struct {
 	Trusted func() (*x509.CertPool, error)
 	// OAuth, if set, provides bearer tokens, which replace an Authorization in Header.
 	OAuth *login.OAuth
+	// Reload, if set, is called after a rejected login. The client then uses the Header and OAuth of
+	// the result, and repeats the request once.
+	Reload func() (Config, error)
 	// Proxy selects a request's proxy, as in [http.Transport]. If it is nil, no proxy is used.
 	Proxy func(*http.Request) (*url.URL, error)
 

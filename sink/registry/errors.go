@@ -34,7 +34,8 @@ type RefusedError struct {
 	// check failed.
 	Breaks []Incompatibility
 
-	hint string // advice for the registry's error code; overrides statusHints
+	hint          string // advice for the registry's error code; overrides statusHints
+	loginRejected bool   // the registry or the identity provider rejected the credentials
 }
 
 // Error returns the subject, the reason and the suggested fix.

@@ -1,34 +1,56 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"net/http"
+	"fmt"
 
 	"cdcd/sink/login"
 )
 
-// sendAuthorized is like sendOnce, but adds the OAuth token. It replaces a rejected token once,
-// because a token can be revoked before it expires.
+// sendAuthorized is like sendOnce, but logs in. It reloads rejected credentials, which may have
+// been rotated.
 func (c *Client) sendAuthorized(ctx context.Context, s Schema, r request, result any) (retryable bool, err error) {
-	if c.cfg.OAuth == nil {
+	retryable, err = c.sendWithLogin(ctx, cmp.Or(c.reloaded.Load(), &c.cfg), s, r, result)
+	if c.cfg.Reload == nil || !isLoginRejected(err) {
+		return retryable, err
+	}
+	cfg, err := c.cfg.Reload()
+	if err != nil {
+		return true, fmt.Errorf("reload the rejected credentials: %w", err)
+	}
+	c.reloaded.Store(&cfg)
+	return c.sendWithLogin(ctx, &cfg, s, r, result)
+}
+
+func isLoginRejected(err error) bool {
+	refused, ok := errors.AsType[*RefusedError](err)
+	return ok && refused.loginRejected
+}
+
+// sendWithLogin sends r with the credentials in cfg. It replaces a rejected token once,
+// because a token can be revoked before it expires.
+func (c *Client) sendWithLogin(ctx context.Context, cfg *Config, s Schema, r request, result any) (retryable bool, err error) {
+	r.loginHeader = cfg.Header
+	if cfg.OAuth == nil {
 		return c.sendOnce(ctx, s, r, result)
 	}
 	for range 2 {
 		// If the refresh times out, the cached token needs the remaining time.
 		tokenCtx, cancel := context.WithTimeout(ctx, c.cfg.Patience/2)
-		r.token, err = c.cfg.OAuth.Token(tokenCtx)
+		r.token, err = cfg.OAuth.Token(tokenCtx)
 		cancel()
 		if errors.Is(err, login.ErrRefused) {
-			return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: err.Error()}
+			return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: err.Error(), loginRejected: true}
 		} else if err != nil {
 			return true, err
 		}
 		retryable, err = c.sendOnce(ctx, s, r, result)
-		if refused, ok := errors.AsType[*RefusedError](err); !ok || refused.Status != http.StatusUnauthorized {
+		if !isLoginRejected(err) {
 			break
 		}
-		c.cfg.OAuth.Discard(r.token)
+		cfg.OAuth.Discard(r.token)
 	}
 	return retryable, err
 }
