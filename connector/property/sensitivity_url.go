@@ -23,12 +23,12 @@ var (
 // URLs. Any value with "://user:password@" is secret. Any other @ after :// makes the value
 // possibly secret, because a password with an unescaped / looks like a host and a path.
 //
-// The rules are stricter if the property name ends in url, urls or uri. Then "://user@" is
-// secret, because the user name may be a token. A query string is possibly secret.
+// The rules are stricter if the property name ends in url, urls, uri or token.endpoint. Then
+// "://user@" is secret, because the user name may be a token. A query string is possibly secret.
 func classifyURLs(name, value string) sensitivity {
 	value = referencedLogin.ReplaceAllString(replaceReferences(value, referenceMarker), "://")
 	name = strings.ToLower(name)
-	isURL := strings.HasSuffix(name, "url") || strings.HasSuffix(name, "urls") || strings.HasSuffix(name, "uri")
+	isURL := strings.HasSuffix(name, "url") || strings.HasSuffix(name, "urls") || strings.HasSuffix(name, "uri") || strings.HasSuffix(name, "token.endpoint")
 	_, afterScheme, _ := strings.Cut(value, "://")
 	switch {
 	case urlPassword.MatchString(value), isURL && urlLogin.MatchString(value):

@@ -6,7 +6,13 @@ import (
 )
 
 func TestURLCredentials_AreMaskedAndSealed(t *testing.T) {
-	const name = "value.converter.schema.registry.url"
+	for _, name := range []string{"value.converter.schema.registry.url", "value.converter.apicurio.auth.service.token.endpoint"} {
+		t.Run(name, func(t *testing.T) { checkURLCredentials(t, name) })
+	}
+}
+
+func checkURLCredentials(t *testing.T, name string) {
+	t.Helper()
 	key, err := NewKey(NewSecret("0123456789abcdef"))
 	if err != nil {
 		t.Fatal(err)
