@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -161,6 +162,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	p.parseContracts(&c)
 	c.Large = p.parseLarge(&c)
 	p.parseSinkType(&c)
+	p.reportDeferred()
 	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p
@@ -181,6 +183,7 @@ type parser struct {
 	config   Config
 	warnings []property.Warning
 	errs     []error
+	used     []string // the options whose deferred errors apply
 	// patterns limits the total size of the regular expressions that [property.Parse] does not
 	// check, such as those of transforms.
 	patterns java.PatternBudget
@@ -198,6 +201,26 @@ func (p *parser) fail(name, format string, args ...any) {
 
 func (p *parser) warn(name, text string) {
 	p.warnings = append(p.warnings, property.Warning{Name: name, Text: p.v.Redact(name, text)})
+}
+
+// isConfigured reports whether a property has a value, even an invalid or unresolved one.
+func (p *parser) isConfigured(name string) bool { return p.v.Set(name) || p.v.Wrong(name) }
+
+// use marks an option as used for reportDeferred, and returns its name.
+func (p *parser) use(name string) string {
+	p.used = append(p.used, name)
+	return name
+}
+
+// reportDeferred reports an invalid option as an error if it is used, and otherwise as a warning.
+func (p *parser) reportDeferred() {
+	for _, e := range p.v.Deferred() {
+		if slices.Contains(p.used, e.Name) {
+			p.errs = append(p.errs, e)
+		} else {
+			p.warn(e.Name, "has no effect in this configuration, and is invalid: "+e.Text)
+		}
+	}
 }
 
 func (p *parser) parseConnection(c *Config) {

@@ -12,18 +12,18 @@ import (
 // driverProperty returns the name under which a JDBC driver option is set. Debezium passes both
 // driver.* and database.* to the driver.
 func (p *parser) driverProperty(option string) string {
-	if !p.v.Set("driver."+option) && p.v.Set("database."+option) {
+	if !p.isConfigured("driver."+option) && p.isConfigured("database."+option) {
 		return "database." + option
 	}
 	return "driver." + option
 }
 
 func (p *parser) driverOption(option string) string {
-	return strings.TrimSpace(p.v.Text(p.driverProperty(option)))
+	return strings.TrimSpace(p.v.Text(p.use(p.driverProperty(option))))
 }
 
-// warnOfDriverOption reports a setting that a JDBC driver would apply.
-func (p *parser) warnOfDriverOption(name, text string) {
+// warnOfDifference reports an ignored setting that has an effect in Kafka Connect.
+func (p *parser) warnOfDifference(name, text string) {
 	p.warn(name, text)
 	p.warnings[len(p.warnings)-1].Differs = true
 }
@@ -33,13 +33,16 @@ func (p *parser) selectsIAM() bool {
 	selected := false
 	for _, s := range []struct{ option, value string }{{"wrapperPlugins", "iam"}, {"credentialType", "AWS-IAM"}} {
 		name := p.driverProperty(s.option)
+		if !p.isConfigured("database.password") {
+			p.use(name)
+		}
 		values := p.v.List(name)
 		found := slices.ContainsFunc(values, func(v string) bool { return strings.EqualFold(v, s.value) })
 		if len(values) > 1 || len(values) == 1 && !found {
-			p.warnOfDriverOption(name, "values other than "+s.value+" have no effect: cdcd has no JDBC driver")
+			p.warnOfDifference(name, "values other than "+s.value+" have no effect: cdcd has no JDBC driver")
 		}
 		if found && p.v.Set("database.password") { // Release 0.2 logs in with the password.
-			p.warnOfDriverOption(name, "has no effect: remove database.password to use IAM authentication")
+			p.warnOfDifference(name, "has no effect: remove database.password to use IAM authentication")
 		} else if found {
 			selected = true
 		}
@@ -52,7 +55,7 @@ func (p *parser) parseIAM(c *Config) *awsauth.RDS {
 	if !p.selectsIAM() {
 		for _, option := range []string{"iamRegion", "iamHost", "iamDefaultPort", "awsProfile", "region", "roleArn", "accessKeyId", "secretKey"} {
 			if name := p.driverProperty(option); p.v.Set(name) {
-				p.warnOfDriverOption(name, "has no effect without IAM authentication")
+				p.warnOfDifference(name, "has no effect without IAM authentication")
 			}
 		}
 		return nil
@@ -60,7 +63,7 @@ func (p *parser) parseIAM(c *Config) *awsauth.RDS {
 	o := awsauth.RDSOptions{
 		Identity: awsauth.Options{Profile: p.driverOption("awsProfile"), RoleARN: p.driverOption("roleArn"), SessionName: "cdcd"},
 		Region:   cmp.Or(p.driverOption("iamRegion"), p.driverOption("region")),
-		Host:     p.driverOption("iamHost"), Port: uint16(p.v.Int(p.driverProperty("iamDefaultPort"))),
+		Host:     p.driverOption("iamHost"), Port: uint16(max(0, p.v.Int(p.use(p.driverProperty("iamDefaultPort"))))),
 	}
 	keys := &o.Identity.Keys
 	keys.AccessKeyID, keys.SecretAccessKey = p.driverOption("accessKeyId"), p.driverOption("secretKey")

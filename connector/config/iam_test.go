@@ -23,6 +23,7 @@ func TestIAM_Token(t *testing.T) {
 		{"database.hostname " + aurora, aurora + ":3306", "us-east-2", "default"},
 		{"driver.iamDefaultPort 1 driver.iamHost " + china, china + ":1", "cn-north-1", "default"},
 		{"database.iamRegion eu-west-3 database.hostname " + aurora, aurora + ":3306", "eu-west-3", "default"},
+		{"driver.iamDefaultPort -1", "db:3306", "eu-north-1", "default"},
 		{"driver.awsProfile p", "db:3306", "sa-east-1", "p"},
 		{"driver.wrapperPlugins  driver.credentialType AWS-IAM driver.region eu-west-2 driver.accessKeyId k driver.secretKey s3cret " +
 			"driver.roleArn arn:aws:iam::1:role/r", "db:3306", "eu-west-2", "r-by-k"},
@@ -66,6 +67,18 @@ func TestIAM_Problems(t *testing.T) {
 		}
 		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || c.IAM != nil && c.Password.Reveal() != "" {
 			t.Errorf("%s: %s, want %s", props, got, want)
+		}
+	}
+}
+
+func TestIAM_ValidatesOnlyUsedOptions(t *testing.T) {
+	for _, option := range []string{"driver.secretKey ${env:UNSET}", "database.roleArn ${env:UNSET}", "driver.wrapperPlugins ${env:UNSET}", "driver.iamDefaultPort 65536"} {
+		name, _, _ := strings.Cut(option, " ")
+		if _, _, err := Parse("shop", iamProperties(option)); !strings.Contains(fmt.Sprint(err), name) {
+			t.Errorf("%s with IAM: %v", option, err)
+		}
+		if _, warnings, err := Parse("shop", iamProperties(option+" database.password p")); err != nil || !strings.Contains(fmt.Sprint(warnings), name) {
+			t.Errorf("%s with a password: %v, %v", option, warnings, err)
 		}
 	}
 }

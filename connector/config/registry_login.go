@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -19,10 +20,15 @@ type clientOptions struct {
 	prefixes []string // in order of precedence
 }
 
-// name returns the spelling that is set, or else the first.
-func (o clientOptions) name(option string) string {
+// name returns the option's spelling, and marks it as used.
+func (o clientOptions) name(option string) string { return o.p.use(o.spelling(option)) }
+
+func (o clientOptions) has(option string) bool { return o.p.isConfigured(o.spelling(option)) }
+
+// spelling returns the spelling that is set, or else the first.
+func (o clientOptions) spelling(option string) string {
 	for _, prefix := range o.prefixes {
-		if o.p.v.Set(prefix+option) || o.p.v.Wrong(prefix+option) {
+		if o.p.isConfigured(prefix + option) {
 			return prefix + option
 		}
 	}
@@ -73,12 +79,12 @@ func (p *parser) parseConfluentLogin(c *registry.Config, prefix string) {
 	}
 	o := clientOptions{p, []string{long, prefix}}
 	route := func(header, option, inherited string) {
-		switch value := cmp.Or(o.text(option), inherited); {
-		case value == "":
+		switch {
+		case !o.has(option) && inherited == "":
 		case !bearer:
-			p.warn(o.name(option), "has no effect without bearer.auth.credentials.source")
+			p.warn(o.spelling(option), "has no effect without bearer.auth.credentials.source")
 		case c.Header.Get(header) == "":
-			p.setHeader(c.Header, o.name(option), header, value)
+			p.setHeader(c.Header, o.name(option), header, cmp.Or(o.text(option), inherited))
 		}
 	}
 	var pool string
@@ -129,24 +135,56 @@ func (o clientOptions) parseBearerLogin(c *registry.Config, source string) bool 
 	return true
 }
 
-// parseApicurioLogin reads the login options of Apicurio 2 and 3. OAuth overrides a user name.
+// parseApicurioLogin reads the login options of Apicurio 2 and 3. Unlike in Apicurio, the logins
+// that cdcd 0.2 supports override the others.
 // Source: AbstractSchemaResolver.configure.
 func (p *parser) parseApicurioLogin(c *registry.Config, prefix string) {
-	o := clientOptions{p, []string{prefix + "apicurio.auth.", prefix + apicurioOptions + "auth."}}
-	var endpoint string
-	switch {
-	case o.text("service.url") != "":
-		endpoint = strings.TrimRight(o.endpoint("service.url"), "/") + "/realms/" + url.PathEscape(o.required("realm")) + "/protocol/openid-connect/token"
-	case o.text("service.token.endpoint") != "":
-		endpoint = o.endpoint("service.token.endpoint")
-	default:
-		if o.text("client.id") != "" {
-			p.warn(o.name("client.id"), "has no effect without apicurio.auth.service.token.endpoint")
+	v2, v3 := prefix+"apicurio.auth.", prefix+apicurioOptions+"auth."
+	o := clientOptions{p, []string{v2, v3}}
+	warnOverridden := func(winner string) {
+		for _, name := range []string{o.spelling("service.url"), o.spelling("service.token.endpoint"), v3 + "username"} {
+			if p.v.Set(name) {
+				p.warnOfDifference(name, "has no effect: remove "+winner+" to use this login")
+			}
 		}
-		if user := p.v.Text(o.name("username")); user != "" {
-			c.Header.Set("Authorization", basicAuth(user+":"+p.v.Secret(o.name("password")).Reveal()))
-		}
-		return
 	}
-	c.OAuth = &login.OAuth{URL: endpoint, ID: o.required("client.id"), Secret: o.required("client.secret"), Scope: o.text("client.scope"), InBody: true}
+	_, urlUser, _ := registry.ParseURLs(p.v.List(prefix + apicurioOptions + "url")) // registryURLs reports the error
+	switch {
+	case p.isConfigured(v2 + "username"):
+		warnOverridden("apicurio.auth.username")
+	case urlUser != nil:
+		warnOverridden("the user in apicurio.registry.url")
+		return
+	default:
+		if c.OAuth = o.parseApicurioOAuth(); c.OAuth != nil {
+			return
+		}
+	}
+	if user := p.v.Text(o.name("username")); user != "" {
+		c.Header.Set("Authorization", basicAuth(user+":"+p.v.Secret(o.name("password")).Reveal()))
+	}
+}
+
+// parseApicurioOAuth returns nil if the options are incomplete. That is not an error, because
+// cdcd 0.2 ignores them and the registry may need no login.
+func (o clientOptions) parseApicurioOAuth() *login.OAuth {
+	needed := []string{"service.token.endpoint", "client.id", "client.secret"}
+	if o.has("service.url") {
+		needed = []string{"service.url", "realm", "client.id", "client.secret"}
+	}
+	first := slices.IndexFunc(needed, o.has)
+	if first < 0 {
+		return nil
+	}
+	for _, option := range needed {
+		if !o.has(option) {
+			o.p.warnOfDifference(o.spelling(needed[first]), "has no effect without apicurio.auth."+option)
+			return nil
+		}
+	}
+	endpoint := o.endpoint(needed[0])
+	if o.has("service.url") {
+		endpoint = strings.TrimRight(endpoint, "/") + "/realms/" + url.PathEscape(o.text("realm")) + "/protocol/openid-connect/token"
+	}
+	return &login.OAuth{URL: endpoint, ID: o.text("client.id"), Secret: o.text("client.secret"), Scope: o.text("client.scope"), InBody: true}
 }

@@ -73,7 +73,7 @@ func (m *cloudMock) connector(options string) map[string]string {
 	props := shop("value.converter", confluentAvro)
 	if strings.Contains(options, "apicurio") {
 		props["value.converter"] = apicurioAvro
-		options += ", apicurio.registry.url=MOCK, apicurio.registry.auto-register=true"
+		options = "apicurio.registry.url=MOCK, apicurio.registry.auto-register=true, " + options
 	}
 	for option := range strings.SplitSeq(strings.ReplaceAll("schema.registry.url=MOCK, "+options, "MOCK", m.URL), ", ") {
 		name, value, _ := strings.Cut(option, "=")
@@ -139,7 +139,7 @@ func TestRegistryLogin_Requests(t *testing.T) {
 	f(oauthOptions+routeOptions+", "+inheritToken+", sasl.oauthbearer.token.endpoint.url=MOCK/other, sasl.jaas.config=x required clientId=other scope=k;", routed)
 
 	const client, form = ", apicurio.auth.client.id=me, apicurio.auth.client.secret=s3cret", "/token client_id=me&client_secret=s3cret&grant_type=client_credentials"
-	f("apicurio.registry.auth.service.token.endpoint=MOCK/token, apicurio.auth.client.scope=sr, apicurio.auth.username=u"+client, form+"&scope=sr; /groups/default/artifacts Bearer T")
+	f("apicurio.registry.auth.service.token.endpoint=MOCK/token, apicurio.auth.client.scope=sr, apicurio.registry.auth.username=u"+client, form+"&scope=sr; /groups/default/artifacts Bearer T")
 	f("apicurio.auth.service.url=MOCK, apicurio.auth.realm=r"+client, "/realms/r/protocol/openid-connect"+form+"; /groups/default/artifacts Bearer T")
 	f("apicurio.registry.auth.username=me, apicurio.registry.auth.password=s3cret", "/groups/default/artifacts me:s3cret")
 
@@ -166,7 +166,12 @@ func TestRegistryLogin_InvalidOptions(t *testing.T) {
 		inheritBasic + ", sasl.jaas.config=" + oauthJAAS:                         "value.converter.sasl.jaas.config: want a username",
 		inheritBasic + ", producer.override.security.protocol=SSL":               "no user name",
 		inheritToken + ", producer.override.security.protocol=SSL":               "no OAuth client",
-		"apicurio.auth.service.url=MOCK":                                         "realm: is not set",
+		oauthOptions + ", bearer.auth.client.secret=${env:UNSET}":                "UNSET",
+		oauthOptions + ", bearer.auth.logical.cluster=${env:UNSET}":              "UNSET",
+		inheritBasic + ", sasl.jaas.config=${env:UNSET}":                         "UNSET",
+		"proxy.host=${env:UNSET}, proxy.port=1":                                  "UNSET",
+		"proxy.host=proxy, proxy.port=x":                                         "proxy.port",
+		"apicurio.registry.auth.username=${env:UNSET}":                           "UNSET",
 		"proxy.host=me:s3cret@proxy, proxy.port=1":                               "proxy.host: want",
 		"proxy.host=proxy:3128, proxy.port=1":                                    "proxy.host: want",
 	} {
@@ -174,6 +179,31 @@ func TestRegistryLogin_InvalidOptions(t *testing.T) {
 			t.Errorf("%s: %v, want %s", options, err, want)
 		}
 	}
+}
+
+func TestRegistryLogin_UnusedOptionsOnlyWarn(t *testing.T) {
+	m := startCloudMock(t, "")
+	f := func(options, want string) {
+		t.Helper()
+		props := m.connector(options)
+		if got := m.register(t, Worker{}, props, nil); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", options, got, want)
+		}
+		first, _, _ := strings.Cut(options, "=")
+		if warnings, err := (Worker{Properties: props}).Check(); err != nil || !strings.Contains(fmt.Sprint(warnings), first+": has no effect") {
+			t.Errorf("%s in the worker section: %v, %v", options, warnings, err)
+		}
+	}
+	for _, option := range []string{"bearer.auth.client.secret", "bearer.auth.logical.cluster", "sasl.jaas.config", "proxy.host", "proxy.port", "subject.name.strategy.fallback.type"} {
+		f(option+"=${env:UNSET}", registration)
+	}
+	const artifacts = "/groups/default/artifacts"
+	const oauth = "apicurio.auth.service.token.endpoint=MOCK/token, apicurio.auth.client.id=c, apicurio.auth.client.secret=${env:UNSET}"
+	inURL := ", apicurio.registry.url=http://me:s3cret@" + m.Listener.Addr().String()
+	f(oauth+", apicurio.auth.username=me, apicurio.auth.password=s3cret", artifacts+" me:s3cret")
+	f(oauth+inURL, artifacts+" me:s3cret")
+	f("apicurio.registry.auth.username=other"+inURL, artifacts+" me:s3cret")
+	f("apicurio.auth.service.url=MOCK", artifacts)
 }
 
 func TestRegistryLogin_NodeLoginStaysWithWorkerConverter(t *testing.T) {
@@ -266,6 +296,7 @@ func TestRegistrySubject_Associations(t *testing.T) {
 	f("[]", fallback+"TOPIC_RECORD", nil, "/subjects/t-a.B/")
 	f("[]", fallback+"RECORD", shape.Plain(shape.String), "no subject is associated")
 	f("[]", fallback+"NONE", nil, "no subject is associated with the value of topic t")
+	f("[]", fallback+"other", nil, "fallback.type")
 	f("[{}]", associated, nil, "has no subject")
 	f(`[{"subject":"a"},{"subject":"b"}]`, associated, nil, "several subjects")
 

@@ -23,17 +23,17 @@ func (p *parser) parseEnvironmentProxy(c *registry.Config, prefix string) {
 func (p *parser) parseConfluentProxy(c *registry.Config, prefix string) {
 	p.parseEnvironmentProxy(c, prefix)
 	o := clientOptions{p, []string{prefix + "schema.registry.", prefix}}
-	host, port := o.text("proxy.host"), p.v.Int(o.name("proxy.port"))
+	hasHost, port := o.has("proxy.host"), p.v.Int(o.spelling("proxy.port"))
 	switch {
-	case p.v.Wrong(o.name("proxy.port")):
-	case host != "" && port > 0:
-		if c.Proxy = fixedProxy(host, port); c.Proxy == nil {
+	case hasHost && p.v.Wrong(o.name("proxy.port")):
+	case hasHost && port > 0:
+		if c.Proxy = fixedProxy(o.text("proxy.host"), port); c.Proxy == nil {
 			p.fail(o.name("proxy.host"), "want a host name or an IP address, without credentials or a port")
 		}
-	case host != "":
-		p.warn(o.name("proxy.host"), "has no effect without proxy.port")
+	case hasHost:
+		p.warn(o.spelling("proxy.host"), "has no effect without proxy.port")
 	case port > 0:
-		p.warn(o.name("proxy.port"), "has no effect without proxy.host")
+		p.warn(o.spelling("proxy.port"), "has no effect without proxy.host")
 	}
 }
 

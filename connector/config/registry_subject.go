@@ -10,7 +10,8 @@ import (
 // parseSubjectStrategy returns a printer with only subject and association set.
 func (p *parser) parseSubjectStrategy(prefix, side string) (r registryPrinter) {
 	name, fallback := prefix+side+".subject.name.strategy", prefix+"subject.name.strategy.fallback.type"
-	r.association = registry.Association{Side: side, Cluster: strings.TrimSpace(p.v.Text(prefix + "subject.name.strategy.kafka.cluster.id"))}
+	cluster := prefix + "subject.name.strategy.kafka.cluster.id"
+	r.association = registry.Association{Side: side, Cluster: strings.TrimSpace(p.v.Text(cluster))}
 	naming := registry.ByTopic
 	switch strings.TrimPrefix(strings.TrimSpace(p.v.Text(name)), "io.confluent.kafka.serializers.subject.") {
 	case "TopicNameStrategy":
@@ -20,7 +21,8 @@ func (p *parser) parseSubjectStrategy(prefix, side string) (r registryPrinter) {
 		naming = registry.ByTopicAndRecord
 	case "AssociatedNameStrategy":
 		r.association.Mode = registry.PreferAssociation
-		switch p.v.Choice(fallback) {
+		p.use(cluster)
+		switch p.v.Choice(p.use(fallback)) {
 		case "RECORD":
 			naming = registry.ByRecord
 		case "TOPIC_RECORD":

@@ -60,6 +60,7 @@ type Definition struct {
 
 	sql             bool // the value is SQL and may contain sensitive literals
 	debeziumIgnores bool // the property has no effect in Debezium either
+	conditional     bool // the property applies only if others select it; see [Values.Deferred]
 
 	// level is the release that added the property (3 for cdcd 0.3), or 0 if every release has
 	// it. If later releases added values, valueLevels holds the release of each such value,
@@ -107,6 +108,20 @@ func (d Definition) supportsOnly(values ...string) Definition {
 func (d Definition) checked(check func(string) error) Definition {
 	d.Check = check
 	return d
+}
+
+func (d Definition) deferErrors() Definition {
+	d.conditional = true
+	return d
+}
+
+// conditionalSince is like allSince for options that earlier releases ignored, and that apply only
+// if other properties select them.
+func conditionalSince(level int, rows ...Definition) []Definition {
+	for i := range rows {
+		rows[i].conditional = level > 0
+	}
+	return allSince(level, rows...)
 }
 
 func (d Definition) required() Definition {

@@ -95,7 +95,12 @@ func (p *parser) fail(name, format string, args ...any) {
 	if old, named := p.oldNames[name]; named {
 		name = old
 	}
-	p.problems = append(p.problems, Error{PublicName(name), fmt.Sprintf(format, args...)})
+	problem := Error{PublicName(name), fmt.Sprintf(format, args...)}
+	if d, _ := p.v.index.find(name); d.conditional && !containsSealed(p.props[name]) {
+		p.v.deferred = append(p.v.deferred, problem)
+		return
+	}
+	p.problems = append(p.problems, problem)
 }
 
 func (p *parser) warn(name, format string, args ...any) {
@@ -119,7 +124,7 @@ func (p *parser) parseProperty(name, value string) {
 	}
 	written := value
 	value, hidden, err := p.resolve(written)
-	if d, known := p.v.index.find(name); err != nil && known && !d.hasEffect() && !strings.Contains(written, "${"+sealedProvider+":") {
+	if d, known := p.v.index.find(name); err != nil && known && !d.hasEffect() && !containsSealed(written) {
 		// The property has no effect, so an unresolvable ${…} reference in it is not an
 		// error.
 		p.checkSupport(d, name, "", "")

@@ -50,8 +50,8 @@ func registryOptions(name, side string) []Definition {
 		supported(name+"."+side+".subject.name.strategy", Class, "io.confluent.kafka.serializers.subject.TopicNameStrategy").
 			adds(3, "AssociatedNameStrategy", "io.confluent.kafka.serializers.subject.AssociatedNameStrategy").
 			note("also accepts `RecordNameStrategy`, `TopicRecordNameStrategy` and [`AssociatedNameStrategy`](formats.md#associated-subjects)"),
-		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").note("the strategy for a topic without an associated subject"),
-		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).note("limits associations to one Kafka cluster"),
+		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).deferErrors().withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").note("the strategy for a topic without an associated subject"),
+		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).deferErrors().note("limits associations to one Kafka cluster"),
 		supported(name+".cdcd.proxy.from.environment", Bool, "false").since(3).note("cdcd only: applies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` to registry requests"),
 		supported(name+".request.header.<name>", Password, "").note("HTTP header for registry requests"),
 		ignored(name+".max.retries", Int, "3", ownRetries),

@@ -12,7 +12,7 @@ func confluentClientOptions(prefix string) []Definition {
 		ignored(bearer+"cache.expiry.buffer.seconds", Text, "300", "cdcd renews a token after 80% of its lifetime"),
 		ignored(bearer+"scope.claim.name", Text, "scope", noClaims),
 		ignored(bearer+"sub.claim.name", Text, "sub", noClaims),
-	}, allSince(3,
+	}, conditionalSince(3,
 		supported(bearer+"issuer.endpoint.url", Text, "").note("OAuth token endpoint"),
 		supported(bearer+"client.id", Text, ""),
 		supported(bearer+"client.secret", Password, ""),
@@ -29,7 +29,7 @@ func confluentClientOptions(prefix string) []Definition {
 // apicurioLoginOptions returns Apicurio's login options. level is the release that added the user
 // name and password with this prefix.
 func apicurioLoginOptions(prefix string, level int) []Definition {
-	return append(allSince(level, supported(prefix+"username", Text, ""), supported(prefix+"password", Password, "")), allSince(3,
+	return append(conditionalSince(level, supported(prefix+"username", Text, ""), supported(prefix+"password", Password, "")), conditionalSince(3,
 		supported(prefix+"service.token.endpoint", Text, "").note("OAuth token endpoint"),
 		supported(prefix+"service.url", Text, "").note("Keycloak's URL; needs `realm`"),
 		supported(prefix+"realm", Text, ""),

@@ -18,6 +18,7 @@ type Values struct {
 	index           index
 
 	references map[string]string // property name -> the ${…} references in its value
+	deferred   []Error
 }
 
 // String hides the values, which may be secrets.
@@ -32,6 +33,11 @@ func (v Values) Set(name string) bool { return strings.TrimSpace(v.set[name]) !=
 // Wrong reports whether [Parse] returned an error for the property. Callers use it to suppress
 // follow-up errors.
 func (v Values) Wrong(name string) bool { return v.invalid[name] }
+
+// Deferred returns the errors that [Parse] omits because the option may be unused, such as an
+// OAuth secret without an OAuth login. The caller must report those of the options that it uses.
+// [Values.Wrong] is true for all of them.
+func (v Values) Deferred() []Error { return v.deferred }
 
 // Lost detects a setting that cdcd ignores because it uses the property's old Debezium 1.x
 // name. It returns that old name, or "" if there is no such setting.
