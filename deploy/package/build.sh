@@ -18,13 +18,13 @@ fail() {
 }
 
 # reset_environment removes the settings that would change the output, including those of
-# "go env -w". It keeps the proxies, the caches and the choice of toolchain.
+# "go env -w". It keeps the proxies, the caches, GOFIPS140 and the choice of toolchain.
 reset_environment() {
   umask 022
   export LC_ALL=C TZ=UTC CGO_ENABLED=0 GOWORK=off
   unset CDPATH GZIP POSIXLY_CORRECT TAR_OPTIONS
   filter=
-  for name in GOFLAGS GOOS GOARCH GOAMD64 GOARM64 GOEXPERIMENT GOFIPS140 GO111MODULE \
+  for name in GOFLAGS GOOS GOARCH GOAMD64 GOARM64 GOEXPERIMENT GO111MODULE \
     GODEBUG GOCOMPILEDEBUG GO_EXTLINK_ENABLED GO_LDSO; do
     unset "$name"
     filter="$filter/^$name=/d;"
