@@ -123,6 +123,7 @@ lint: ## run the format, vet, lint, API compatibility and dead code checks
 
 fmt: ## format the Go and Python files
 	$(TOOL) golangci-lint fmt
+	linter=$$($(TOOL) -n golangci-lint) && cd examples/shop && "$$linter" fmt
 	$(PYTHON) -m ruff format --quiet .
 
 # Extra flags for the benchmark test; see internal/suite/bench.

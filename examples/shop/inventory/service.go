@@ -52,6 +52,9 @@ func (s *service) handle(ctx context.Context, record cdcd.Record) error {
 		return err
 	}
 	// In a published topic, the row is in the field "data", which is null for a delete.
+	if _, found := change.After["data"]; change.After != nil && !found {
+		return errors.New("the record is not from a published topic")
+	}
 	event := change.After["type"]
 	if change.After, ok = change.After["data"].(cdcd.Row); !ok {
 		change.Op = cdcd.Delete
