@@ -46,6 +46,8 @@ export AWS_EC2_METADATA_DISABLED = true
 help: ## list these commands
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-15s %s\n", $$1, $$2}'
 
+demo example: export CDCD_TEST_DOCKER ?= pull
+
 demo: ## start MySQL and cdcd, change rows and print the events (DEMO_EXIT=1 exits after 20)
 	$(GO) run ./internal/tools/demo
 

@@ -1,7 +1,7 @@
 // Package docker runs the servers of mysqltest and kafkatest in containers, through dockertest.
 //
-// It uses the engine at DOCKER_HOST or the default socket, unless CDCD_TEST_DOCKER is 0. It never
-// pulls an image: a server runs in Docker only after a command such as "docker pull mysql:9.7".
+// It uses the engine at DOCKER_HOST or the default socket, unless CDCD_TEST_DOCKER is 0. It pulls
+// a missing image only if that variable is "pull", as in make demo and make example.
 //
 // On a native engine, a container shares the machine's network, files and process IDs, so it
 // behaves like a local process. On other engines, such as Docker Desktop or a rootless one, it

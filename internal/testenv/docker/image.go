@@ -46,7 +46,7 @@ func FindImage(ctx context.Context, repository, tag string) (*Image, error) {
 		return nil, err
 	}
 	i.removeAbandoned(ctx)
-	if _, err := pool.Client.InspectImage(i.String()); err != nil {
+	if err := i.ensureStored(ctx); err != nil {
 		return nil, fmt.Errorf("%w: %w (run docker pull %s)", fetch.ErrUnavailable, err, i)
 	}
 	info, err := pool.Client.Info()
@@ -57,6 +57,16 @@ func FindImage(ctx context.Context, repository, tag string) (*Image, error) {
 		slices.ContainsFunc(info.SecurityOptions, regexp.MustCompile("rootless|userns|selinux").MatchString)
 	i.Native = !confined && info.Name == i.hostname && strings.HasPrefix(pool.Client.Endpoint(), "unix:")
 	return i, nil
+}
+
+// ensureStored fails if the engine lacks the image, or pulls it if CDCD_TEST_DOCKER is "pull".
+func (i *Image) ensureStored(ctx context.Context) error {
+	_, err := i.pool.Client.InspectImage(i.String())
+	if !errors.Is(err, dc.ErrNoSuchImage) || os.Getenv("CDCD_TEST_DOCKER") != "pull" {
+		return err
+	}
+	fetch.Announce("pulling %s", i)
+	return i.pool.Client.PullImage(dc.PullImageOptions{Context: ctx, Repository: i.repository, Tag: i.tag}, dc.AuthConfiguration{})
 }
 
 func connect(ctx context.Context) (*dockertest.Pool, error) {
