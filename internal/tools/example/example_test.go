@@ -20,8 +20,8 @@ import (
 // TestShop uses one shop for all steps, so it stops at the first failure.
 func TestShop(t *testing.T) {
 	s := startShop(t)
-	step := func(name string, f func(t *testing.T)) {
-		if !t.Run(name, f) {
+	must := func(passed bool) {
+		if !passed {
 			t.FailNow()
 		}
 	}
@@ -30,22 +30,22 @@ func TestShop(t *testing.T) {
 		all = append(all, all[4], all[3], all[0], all[0], all[0], all[0], all[2], all[1])
 	}
 	for _, sc := range all {
-		step(sc.name, func(t *testing.T) {
+		must(t.Run(sc.name, func(t *testing.T) {
 			if out, err := request(t, s, sc.name); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
-		})
+		}))
 	}
-	step("unknown scenario", func(t *testing.T) { wantFailure(t, s, "refund", "unknown scenario") })
-	step("request id with SQL syntax", func(t *testing.T) {
+	must(t.Run("unknown scenario", func(t *testing.T) { wantFailure(t, s, "refund", "unknown scenario") }))
+	must(t.Run("request id with SQL syntax", func(t *testing.T) {
 		const id = `a'*/ ?, 100% "b"`
 		payment, err := s.buyMug(t.Context(), id)
 		check(t, err)
 		if line, err := s.awaitEvent(t.Context(), paymentsTopic, payment, 1); !strings.HasSuffix(line, strconv.Quote(id)) {
 			t.Fatalf("got %q, %v; want the id %q", line, err, id)
 		}
-	})
-	step("delete reaches the read model", func(t *testing.T) {
+	}))
+	must(t.Run("delete reaches the read model", func(t *testing.T) {
 		s.mysql.Exec(t, "DELETE FROM shop.products WHERE id = 2")
 		_, err := s.awaitEvent(t.Context(), productsTopic, 2, 3) // the snapshot row, the delete and its tombstone
 		check(t, err)
@@ -54,31 +54,31 @@ func TestShop(t *testing.T) {
 		if ids != "1" {
 			t.Fatalf("the read model contains the products %s, want 1", ids)
 		}
-	})
+	}))
 
-	step("request-id without context headers", func(t *testing.T) {
+	must(t.Run("request-id without context headers", func(t *testing.T) {
 		editConnector(t, s, "connector.json", `"cdcd.context.headers": "requestId",`, "")
 		wantFailure(t, s, "request-id", "the event arrived without the request's id")
-	})
-	step("redelivery without the ledger", func(t *testing.T) {
+	}))
+	must(t.Run("redelivery without the ledger", func(t *testing.T) {
 		removeLedger(t, s)
 		wantFailure(t, s, "redelivery", "the stock was reduced by 2 instead of 1")
-	})
-	step("rename without the second column name", func(t *testing.T) {
+	}))
+	must(t.Run("rename without the second column name", func(t *testing.T) {
 		var column string
 		check(t, s.db.QueryRow(nameColumnQuery).Scan(&column, new(string)))
 		editConnector(t, s, "contracts.yaml", "[name, title]", column)
 		wantFailure(t, s, "rename", "table shop.products has no column "+column)
-	})
-	step("image without large values", func(t *testing.T) {
+	}))
+	must(t.Run("image without large values", func(t *testing.T) {
 		editConnector(t, s, "connector.json", `"cdcd.large.values": "store",`, "", `"cdcd.large.store.url": "${env:STORE_URL}",`, "")
 		wantFailure(t, s, "image", "max.message.bytes")
-	})
+	}))
 	// This step is last, because the connector cannot recover from it.
-	step("outage without the archive", func(t *testing.T) {
+	must(t.Run("outage without the archive", func(t *testing.T) {
 		editConnector(t, s, "connector.json", `"cdcd.archive.enabled": "true",`, "", `"cdcd.archive.segment.ms": "500",`, "")
 		wantFailure(t, s, "outage", "the server no longer has this part of its binlog")
-	})
+	}))
 }
 
 func TestControlSocket_OneShopAtATime(t *testing.T) {
