@@ -106,9 +106,7 @@ func (f folder) runCommand(line string) string {
 }
 
 func TestMixedNode_WritesToKafkaAndPulsar(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	broker, server := pulsartest.Start(t, pulsartest.Config{}), mysqltest.Start(t, mysqltest.Versions()[0])
 	server.Exec(t, "CREATE DATABASE shop", "CREATE TABLE shop.notes (id INT PRIMARY KEY, body TEXT)", "INSERT INTO shop.notes VALUES (1, REPEAT('x', 30000))")
 	f, namespace, store := newFolder(t), broker.Namespace(t), t.TempDir()

@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/gtid"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -21,11 +22,11 @@ func forEachServer(t *testing.T, test func(*fixture)) {
 	t.Parallel()
 	t.Run("mysql", func(t *testing.T) { test(newFixture(t, mysqltest.Start(t, mysqltest.MySQL80))) })
 	t.Run("mariadb", func(t *testing.T) {
-		skipUnlessAll(t)
+		daemontest.SkipUnlessEverything(t)
 		test(startFixture(t))
 	})
 	t.Run("no_gtids", func(t *testing.T) {
-		skipUnlessAll(t)
+		daemontest.SkipUnlessEverything(t)
 		test(newFixture(t, mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--gtid-mode=OFF"))))
 	})
 }
@@ -90,7 +91,7 @@ func TestArchiver_CoversNeededPosition(t *testing.T) {
 }
 
 func TestArchiver_ResetBeginsTimeline(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	forEachServer(t, func(f *fixture) {
 		t := f.t
 		f.server.Exec(t, "RESET MASTER")
@@ -115,7 +116,7 @@ func TestArchiver_ResetBeginsTimeline(t *testing.T) {
 
 // The binlog of a restored MariaDB server lists the backup's GTIDs only if gtid_binlog_state is set.
 func TestArchiver_RestoredMariaDB(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for _, missed := range []int{0, 5} {
 		t.Run(fmt.Sprint("missed_", missed), func(t *testing.T) {
 			f := startFixture(t)
@@ -262,7 +263,7 @@ func TestArchiver_RecoversAndFlushes(t *testing.T) {
 }
 
 func TestArchiver_ServerList(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for _, v := range []mysqltest.Version{mysqltest.MySQL80, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
 			primary := mysqltest.Start(t, v, mysqltest.Own())

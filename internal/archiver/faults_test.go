@@ -15,6 +15,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -98,7 +99,7 @@ func TestArchiver_FollowsReferences(t *testing.T) {
 }
 
 func TestArchiver_StopsWhileDiskHangs(t *testing.T) {
-	skipUnlessAll(t) // it waits for flushTimeout
+	daemontest.SkipUnlessEverything(t) // it waits for flushTimeout
 	t.Parallel()
 	f := startFixture(t)
 	hung, stopped := make(chan struct{}), make(chan struct{})
@@ -149,7 +150,7 @@ func TestArchiver_ExcludedSourceIsNoGap(t *testing.T) {
 
 // Two archivers with one server id end each other's dumps. They must back off, and lose nothing.
 func TestArchiver_ServerIDConflict(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := startFixture(t) // MySQL distinguishes replicas by their random UUIDs
 	first := f.store(f.end())
@@ -173,7 +174,7 @@ func TestArchiver_ServerIDConflict(t *testing.T) {
 }
 
 func TestArchiver_SegmentRate(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	forEachServer(t, func(f *fixture) {
 		f.settings.SegmentAge, f.settings.SegmentBytes = 500*time.Millisecond, 1<<20
 		f.configure(nil)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -29,13 +28,6 @@ import (
 )
 
 func TestMain(m *testing.M) { mysqltest.Main(m) }
-
-func skipUnlessAll(t *testing.T) {
-	t.Helper()
-	if os.Getenv("CDCD_TEST_ALL") == "" {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
-}
 
 // fixture runs an archiver on a real server and a directory, and replaces raft.
 type fixture struct {

@@ -46,9 +46,7 @@ func TestCrash(t *testing.T) {
 // TestCrash_Leaders has three brokers, and kills the one that the connector needs:
 // the others take over.
 func TestCrash_Leaders(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
-	}
+	daemontest.SkipUnlessEverything(t)
 	server := mysqltest.Start(t, mysqltest.MySQL97)
 	state, coordinator := (*rig).stateTopic, func(*rig) string { return "__transaction_state" }
 	for _, level := range []int{2, 1} {

@@ -10,9 +10,7 @@ import (
 
 // TestInstall_FromGit installs the committed libraries as their READMEs say.
 func TestInstall_FromGit(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	root, err := filepath.Abs("../../..")
 	check(t, err)
 	for language, script := range map[string]string{

@@ -19,13 +19,6 @@ func largeOutage() outageSize {
 	return outageSize{segmentBytes: 1 << 20, bulkRows: 2500, updates: 8, timeout: 90 * time.Second}
 }
 
-func skipUnlessEverything(t *testing.T) {
-	t.Helper()
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
-	}
-}
-
 // Kafka is down, the servers purge their binlogs, and the archiving node is lost.
 func TestArchiveOutage(t *testing.T) {
 	o := newOutage(t, smallOutage())
@@ -67,7 +60,7 @@ func TestArchiveOutage(t *testing.T) {
 
 // During the outage, a server is reloaded or replaced by one that never had its binlog.
 func TestArchiveOutage_ReloadAndFailover(t *testing.T) {
-	skipUnlessEverything(t)
+	daemontest.SkipUnlessEverything(t)
 	o := newOutage(t, smallOutage())
 	for name, version := range map[string]mysqltest.Version{"mysql": mysqltest.MySQL97, "mariadb": mysqltest.MariaDB1011} {
 		o.addConnector(name+"-reload", o.addDatabase(version), o.directory())
@@ -97,7 +90,7 @@ func TestArchiveOutage_ReloadAndFailover(t *testing.T) {
 // The store is down for a part of the outage, and again when the connector needs it. No node is
 // lost, so the connector's session stalls and loses its dump.
 func TestArchiveOutage_StoreDown(t *testing.T) {
-	skipUnlessEverything(t)
+	daemontest.SkipUnlessEverything(t)
 	o := newOutage(t, largeOutage())
 	d := o.addDatabase(mysqltest.MySQL97, "--max-binlog-size=8M")
 	c := o.addConnector("shop", d, o.s3.Bucket(t))
@@ -125,7 +118,7 @@ func TestArchiveOutage_StoreDown(t *testing.T) {
 
 // The owner is killed three times while it reads from the archive.
 func TestArchiveOutage_KillsWhileDraining(t *testing.T) {
-	skipUnlessEverything(t)
+	daemontest.SkipUnlessEverything(t)
 	o := newOutage(t, largeOutage())
 	c := o.addConnector("shop", o.addDatabase(mysqltest.MySQL97, "--gtid-mode=OFF"), o.directory())
 	o.startWorkload()
@@ -156,7 +149,7 @@ func TestArchiveOutage_KillsWhileDraining(t *testing.T) {
 func TestArchiveOutage_Large(t *testing.T) {
 	megabytes := daemontest.Setting(t, "CDCD_OUTAGE_MB", 0)
 	if megabytes == 0 {
-		skipUnlessEverything(t)
+		daemontest.SkipUnlessEverything(t)
 		megabytes = 200
 	}
 	size := largeOutage()

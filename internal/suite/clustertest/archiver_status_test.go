@@ -14,9 +14,7 @@ import (
 // Without Kafka, the archiver follows a connector through a restart of the cluster, the loss of its
 // node, a pause and a stop. Purging archived files does not shorten the time until data loss.
 func TestArchiver_StatusWithoutKafka(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Own(), mysqltest.FullMetadata())
 	server.Exec(t, "CREATE DATABASE shop", "CREATE TABLE shop.t (id INT PRIMARY KEY AUTO_INCREMENT)", "SET GLOBAL binlog_expire_logs_seconds = 604800")

@@ -59,9 +59,7 @@ func (r *rig) transferLeadership(to *Node) {
 // TestMixedCluster_Configuration changes configurations while the leader runs an older
 // release, and then while it runs this one.
 func TestMixedCluster_Configuration(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	for _, release := range released.All() {
 		t.Run(string(release), func(t *testing.T) {
 			r := newRig(t, options{binary: daemontest.Released(t, release)})
@@ -120,9 +118,7 @@ func TestMixedCluster_Configuration(t *testing.T) {
 
 // TestUnresolvedReference_MovesConnector creates connectors whose variable is set on one node only.
 func TestUnresolvedReference_MovesConnector(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	r := newRig(t, options{})
 	host := r.Nodes[0]
 	t.Setenv("CDCD_TEST_PASSWORD", r.server.Password) // only a node that restarts inherits it

@@ -26,9 +26,7 @@ func TestContainment(t *testing.T) {
 
 func testContainmentInCluster(t *testing.T, binary string) {
 	t.Helper()
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	r := newRig(t, options{binary: binary, timing: "wan"})
 	db := createCrashTables(t, r.server)
 	for i, table := range []string{"panics", "kills"} {

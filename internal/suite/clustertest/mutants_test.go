@@ -60,9 +60,7 @@ const rounds = 8
 // TestMutants has clusters with a bug each found out, by the invariant that the
 // bug breaks, and says how many faults that took.
 func TestMutants(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
-	}
+	daemontest.SkipUnlessEverything(t)
 	for _, m := range suspects() {
 		t.Run(m.name, func(t *testing.T) { m.caught(t, daemontest.BuildMutant(t, m.bugs...), daemontest.Seed(t)) })
 	}

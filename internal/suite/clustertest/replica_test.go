@@ -139,9 +139,7 @@ func TestStalledReplica(t *testing.T) {
 
 func TestPausedConnector_TimeUntilPurge(t *testing.T) {
 	t.Parallel()
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	onEachFlavor(t, func(r *replicaRig) {
 		t := r.t
 		r.replica.Exec(t, "SET GLOBAL binlog_expire_logs_seconds = 180")
@@ -189,9 +187,7 @@ func TestPausedConnector_TimeUntilPurge(t *testing.T) {
 // TestHealthyServers_NoWarning leaves a primary and its replica idle, except for binlog rotations.
 func TestHealthyServers_NoWarning(t *testing.T) {
 	t.Parallel()
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL")
-	}
+	daemontest.SkipUnlessEverything(t)
 	onEachFlavor(t, func(r *replicaRig) {
 		t := r.t
 		r.primary.Exec(t, "SET GLOBAL binlog_expire_logs_seconds = 604800")

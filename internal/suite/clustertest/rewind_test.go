@@ -18,9 +18,7 @@ import (
 
 // TestRewind rewinds across an ALTER TABLE on each node, and changes the connector during a search.
 func TestRewind(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	r := &rig{t: t, kafka: kafkatest.StartPrompt(t, 2, 1), server: mysqltest.Start(t, mysqltest.MySQL97)}
 	r.db = r.server.Database(t)
 	table, props := r.db+".t", daemontest.Capturing(r.server, r.db, 1)

@@ -29,9 +29,7 @@ type upgraded struct {
 // TestUpgrade_NewFeatures upgrades and finalizes a cluster of each release, and then uses every
 // new feature. The load never stops. Each subtest can run alone.
 func TestUpgrade_NewFeatures(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	for _, release := range released.All() {
 		t.Run(string(release), func(t *testing.T) { testNewFeatures(t, release) })
 	}

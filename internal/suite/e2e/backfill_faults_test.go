@@ -63,9 +63,7 @@ func backfillRewindAcrossDDL(r *backfillRig) {
 }
 
 func TestBackfill_ServerList(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	raidBoth(t, func(t *testing.T, version mysqltest.Version) {
 		t.Helper()
 		primary := mysqltest.Start(t, version, mysqltest.Own())
@@ -92,9 +90,7 @@ func TestBackfill_ServerList(t *testing.T) {
 
 // The name of a hidden table comes from the include list, whose case may differ from the server's.
 func TestBackfill_LowerCaseNames(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	r := newBackfillRig(t, mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Flags("--lower-case-table-names=1")), 7823)
 	account := r.props["database.user"] + "@'%'"

@@ -379,9 +379,7 @@ func backfillReset(r *backfillRig) {
 }
 
 func TestBackfill_ReadOnlyReplica(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	raidBoth(t, func(t *testing.T, version mysqltest.Version) {
 		t.Helper()
 		primary := mysqltest.Start(t, version, mysqltest.Own())
@@ -400,9 +398,7 @@ func TestBackfill_ReadOnlyReplica(t *testing.T) {
 }
 
 func TestBackfill_WithoutGTIDs(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	r := newBackfillRig(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF")), 7821)
 	r.create(3, "$d.a")

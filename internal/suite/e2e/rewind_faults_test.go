@@ -13,9 +13,7 @@ import (
 
 func forEachLongRewindRig(t *testing.T, test func(*rewindRig)) {
 	t.Helper()
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	forEachRewindRig(t, test)
 }
 

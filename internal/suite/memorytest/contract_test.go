@@ -3,13 +3,14 @@ package memorytest
 import (
 	"testing"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
 // The records of a row's change topic and its contract count together.
 func TestMemory_Contract(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for mode, s := range map[string]scenario{
 		"store": {column: "json", format: "json", megabytes: 40, rows: 3, contract: "json"},
 		"chunk": {column: "blob", format: "avro", megabytes: 40, rows: 3, contract: "bytes", properties: map[string]string{"table.exclude.list": `.*\.large`}},

@@ -14,13 +14,6 @@ import (
 
 var servers = []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB118}
 
-func skipUnlessAll(t *testing.T) {
-	t.Helper()
-	if !daemontest.Everything() {
-		t.Skip("takes minutes; CDCD_TEST_ALL=1 (make test-all)")
-	}
-}
-
 func TestMemory_Short(t *testing.T) {
 	f := newFixture(t, mysqltest.MariaDB118, kafkatest.Fake(t), "store", scenario{column: "blob", format: "avro", megabytes: 40, rows: 4, metadata: true})
 	f.measureBacklog("initial", f.inserts())
@@ -30,7 +23,7 @@ func TestMemory_Short(t *testing.T) {
 }
 
 func TestMemory_ParallelSnapshot(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for _, version := range servers {
 		t.Run(string(version), func(t *testing.T) {
 			f := newFixture(t, version, kafkatest.Fake(t), "store", scenario{
@@ -43,7 +36,7 @@ func TestMemory_ParallelSnapshot(t *testing.T) {
 }
 
 func TestMemory_Matrix(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	scenarios := []scenario{
 		{column: "blob", format: "avro", megabytes: 100, rows: 6, procs: 16, metadata: true},
 		{column: "blob", format: "json", megabytes: 100, rows: 4},
@@ -76,7 +69,7 @@ func TestMemory_Matrix(t *testing.T) {
 }
 
 func TestMemory_XAAndCompressedBinlog(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for _, version := range servers {
 		t.Run(string(version), func(t *testing.T) {
 			f := newFixture(t, version, kafkatest.Fake(t), "store", scenario{column: "blob", format: "avro", megabytes: 100, rows: 4})
@@ -94,7 +87,7 @@ func TestMemory_XAAndCompressedBinlog(t *testing.T) {
 
 // A zero byte takes six bytes in JSON, so the row would encode to 2.16 GB.
 func TestMemory_RecordOver2GiBStopsConnector(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	f := newFixture(t, mysqltest.MariaDB118, kafkatest.Fake(t), "store", scenario{column: "zeros", format: "json", megabytes: 360, rows: 1})
 	f.daemon.Start()
 	f.publishSmallRow()

@@ -29,7 +29,7 @@ SELECT REPEAT(SHA2(RAND(), 256), 32) FROM s`
 // TestMemory_PulsarOutage checks the peak memory during an outage and the recovery, and that
 // every row then arrives once.
 func TestMemory_PulsarOutage(t *testing.T) {
-	skipUnlessAll(t)
+	daemontest.SkipUnlessEverything(t)
 	for _, fault := range []string{"killed", "frozen"} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()

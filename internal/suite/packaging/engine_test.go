@@ -38,9 +38,7 @@ type engine struct {
 // process outlives the test.
 func withEngine(t *testing.T, f func(engine)) {
 	t.Helper()
-	if os.Getenv("CDCD_TEST_ALL") == "" {
-		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
-	}
+	daemontest.SkipUnlessEverything(t)
 	if dir := os.Getenv(engineEnv); dir != "" {
 		e := fetchEngine(t)
 		e.start(t, dir)

@@ -14,9 +14,7 @@ import (
 // TestFinished kills each release in the middle of snapshots and transactions, and resumes
 // them with this tree on real servers. Each row must arrive once.
 func TestFinished(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
-	}
+	daemontest.SkipUnlessEverything(t)
 	forEachRelease(t, testFinished)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/verify"
 )
@@ -137,9 +138,7 @@ func TestCompare_Alter(t *testing.T) {
 }
 
 func TestCompare_Limits(t *testing.T) {
-	if os.Getenv("CDCD_TEST_ALL") == "" {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := newFixture(t, setup{})
 	for _, table := range []string{"shard1", "shard2", "merged1", "merged2", "emptied", "partial", "overridden"} {

@@ -13,9 +13,7 @@ import (
 // startBlocked sees only this test's locks.
 func newConfigurationFixture(t *testing.T) *fixture {
 	t.Helper()
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := newFixture(t, setup{server: mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own()), kafka: kafkatest.Fake(t)})
 	f.exec("CREATE TABLE items (id INT PRIMARY KEY, d DECIMAL(5) NOT NULL, n INT)", "INSERT INTO items VALUES (1, 1, 0)")

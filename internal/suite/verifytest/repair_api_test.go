@@ -130,9 +130,7 @@ func TestRepairAPI_BadRequests(t *testing.T) {
 }
 
 func TestRepairAPI_ReadOnlyReplica(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	primary, replica := mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Own()), mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Own(), mysqltest.Flags("--server-id=2"))
 	replica.Follow(t, primary)

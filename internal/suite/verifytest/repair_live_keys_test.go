@@ -15,9 +15,7 @@ import (
 
 // MyISAM hides a concurrent insert from every isolation level until its statement ends.
 func TestRepairAPI_InvisibleMyISAMInsert(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := newFixture(t, setup{server: mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())})
 	f.exec("INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'")
@@ -42,9 +40,7 @@ func TestRepairAPI_InvisibleMyISAMInsert(t *testing.T) {
 }
 
 func TestRepair_KeepsLiveKeys(t *testing.T) {
-	if !daemontest.Everything() {
-		t.Skip("set CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := newFixture(t, setup{server: mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--query-cache-type=ON"))})
 	// cp932 has two codes for U+7E8A, and the server converts it to the other one.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/verify"
 )
@@ -286,9 +287,7 @@ func compareTypedFindings(t *testing.T, result *verify.Result, want []string) {
 
 // MariaDB 11.8 logs generated columns only for inserts.
 func TestTypes_UnloggedGeneratedColumn(t *testing.T) {
-	if os.Getenv("CDCD_TEST_ALL") == "" {
-		t.Skip("runs only with CDCD_TEST_ALL=1")
-	}
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := newFixture(t, setup{version: mysqltest.MariaDB118})
 	f.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, g INT AS (v + 1) VIRTUAL)", "INSERT INTO t (id, v) VALUES (1, 1), (2, 1)")
