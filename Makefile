@@ -9,9 +9,12 @@ PKGS ?= ./connector ./sink/kafka ./binlog ./cluster ./cmd/cdcd ./snapshot \
 	./internal/suite/e2e ./internal/suite/clustertest ./internal/suite/chaos ./internal/suite/rest ./...
 LIST = $(shell $(GO) list $(PKGS))
 # These packages are tested without the race detector. Their code is sequential or, under
-# internal, they test cdcd as a separate process.
+# internal, they test cdcd as a separate process. The tests of connector run schema's
+# concurrent loader with the detector.
 PLAIN := cdcd/internal/% cdcd/digits cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
-	cdcd/sink/contract cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape cdcd/sink/transform cdcd/textfile
+	cdcd/binlog/internal/column cdcd/connector/config cdcd/connector/configfile cdcd/connector/internal/rewind \
+	cdcd/keystore cdcd/schema cdcd/sink/contract cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape \
+	cdcd/sink/transform cdcd/textfile
 # The race detector needs a C compiler; without one the tests still run. Third-party parsers
 # (JSON, regexp, SQL) and test-only libraries are not instrumented, because they would take most
 # of the compile and run time. Inlining is disabled in them (-l), so that the detector still

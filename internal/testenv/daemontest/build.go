@@ -70,7 +70,7 @@ func buildCached(ctx context.Context, path string) error {
 // Build builds cdcd into dir with additional go build flags, and returns its path.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "cdcd")
-	args := append([]string{"build", "-o", path}, flags...)
+	args := append([]string{"build", "-ldflags=-w", "-o", path}, flags...) // DWARF slows the linker
 	build := exec.CommandContext(ctx, "go", append(args, "cdcd/cmd/cdcd")...)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build cdcd: %w\n%s", err, out)
