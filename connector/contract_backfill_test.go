@@ -40,8 +40,8 @@ func TestContractBackfill(t *testing.T) {
 		})
 	}
 	run("", mysqltest.MySQL97)
-	run("", mysqltest.MariaDB1011)
 	if daemontest.Everything() {
+		run("", mysqltest.MariaDB1011)
 		run("-no-gtids", mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF"))
 		run("-lower-case", mysqltest.MariaDB1011, mysqltest.Flags("--lower-case-table-names=1"))
 	}

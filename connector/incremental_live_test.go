@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -196,7 +197,7 @@ func TestIncremental_BesideChanges(t *testing.T) {
 // order of the new key, and rows that were emptied away do not come again.
 func TestIncremental_TableChangesMeanwhile(t *testing.T) {
 	t.Parallel()
-	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+	for _, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
 		for name, c := range map[string]struct{ key, statement string }{
 			"longer key":  {"PRIMARY KEY (id)", "ALTER TABLE grow.t DROP PRIMARY KEY, ADD PRIMARY KEY (name, id)"},
 			"shorter key": {"PRIMARY KEY (name, id)", "ALTER TABLE grow.t DROP PRIMARY KEY, ADD PRIMARY KEY (id)"},

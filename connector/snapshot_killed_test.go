@@ -126,7 +126,7 @@ func TestCopy_ServerDisturbs(t *testing.T) {
 			m.t.Error(err)
 		}
 	}
-	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+	for _, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
 		t.Run(string(v), func(t *testing.T) {
 			server := mysqltest.Start(t, v, mysqltest.Own())
 			f := func(name string, disturb func(*midway, string)) {

@@ -97,11 +97,7 @@ func (s *smallTables) markers() (markers []string) {
 
 func TestSnapshot_SmallTables(t *testing.T) {
 	t.Parallel()
-	versions := []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011}
-	if daemontest.Everything() {
-		versions = mysqltest.Versions()
-	}
-	for _, v := range versions {
+	for _, v := range daemontest.Variants(mysqltest.Versions()...) {
 		t.Run(string(v), func(t *testing.T) {
 			server := mysqltest.Start(t, v)
 			statements := []string{"CREATE DATABASE d"}

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
@@ -17,7 +18,7 @@ import (
 // server has, and reads them from the binlog and as a snapshot does: both have what
 // the server makes of them.
 func TestText_EveryCharacter(t *testing.T) {
-	for _, v := range mysqltest.Versions() {
+	for _, v := range daemontest.Variants(mysqltest.Versions()...) {
 		t.Run(string(v), func(t *testing.T) {
 			s := &textServer{Server: mysqltest.Shared(t, v)}
 			s.db = s.DB(t)

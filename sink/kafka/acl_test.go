@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -69,7 +70,7 @@ func setACL(t *testing.T, c *kafkatest.Cluster, kind kmsg.ACLResourceType, name 
 // TestRights takes each right away that the sinks need: the connector ends with a
 // message that names it.
 func TestRights(t *testing.T) {
-	for version := 1; version <= 2; version++ {
+	for _, version := range daemontest.Variants(2, 1) {
 		t.Run("tv="+itoa(version), func(t *testing.T) { checkRights(t, authorizing(t, version)) })
 	}
 }

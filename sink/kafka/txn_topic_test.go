@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 )
@@ -14,7 +15,7 @@ import (
 // has it made again or not: what is seen in the new topic is whole transactions,
 // and those that were not committed before are all there.
 func TestTxnTopicDeleted(t *testing.T) {
-	for version := 1; version <= 2; version++ {
+	for _, version := range daemontest.Variants(2, 1) {
 		t.Run("tv="+itoa(version), func(t *testing.T) {
 			c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: version})
 			t.Run("gone", func(t *testing.T) { checkTopicDeleted(t, c, unique(t), false) })

@@ -16,7 +16,7 @@ import (
 
 // These flags follow -args on the command line of go test.
 var (
-	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test")
+	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test with -only or CDCD_TEST_ALL")
 	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
 	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
@@ -24,15 +24,12 @@ var (
 	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 
-// smokeSelection omits Pulsar, and the benchmarks that differ from another only in their parameters.
-const smokeSelection = "Backlog|Snapshot|Start|Idle|kafka=2ms|database=20?ms|rate=1000|Archive/shape=sparse1"
-
 // TestContest runs the benchmarks sequentially, so that each backlog is at the end of the binlog.
 func TestContest(t *testing.T) {
 	if *scale == 0 {
 		*scale, *rounds, *names = 0.001, 0, ours+","+plain
-		if *only == "" && os.Getenv("CDCD_TEST_ALL") == "" {
-			*only = smokeSelection
+		if *only == "" {
+			daemontest.SkipUnlessEverything(t)
 		}
 	}
 	c := newContest(t)

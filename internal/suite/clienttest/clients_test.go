@@ -30,11 +30,7 @@ func trackClientFiles(t *testing.T) {
 
 func TestConsumers_EndWithTheTablesContent(t *testing.T) {
 	trackClientFiles(t)
-	versions := []mysqltest.Version{mysqltest.MySQL97}
-	if daemontest.Everything() {
-		versions = append(versions, mysqltest.MariaDB1011)
-	}
-	for _, version := range versions {
+	for _, version := range daemontest.Variants(mysqltest.MySQL97, mysqltest.MariaDB1011) {
 		t.Run(string(version), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(daemontest.Seed(t), 0))
 			s, kafka, captures := newShop(t, mysqltest.Shared(t, version)), kafkatest.Fake(t), newCaptures(t)

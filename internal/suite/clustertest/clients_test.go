@@ -25,6 +25,7 @@ import (
 // one node, while the leader is killed: they notice nothing. When it comes back with an empty
 // folder, and the file that a connector had at first, it changes no connector.
 func TestClients(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	python := pythontest.Interpreter(t)
 	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.StartPrompt(t, 2, 1)

@@ -25,11 +25,7 @@ type replicaRig struct {
 // onEachFlavor runs a test on MariaDB, and with CDCD_TEST_ALL also on MySQL.
 func onEachFlavor(t *testing.T, test func(*replicaRig)) {
 	t.Helper()
-	versions := []mysqltest.Version{mysqltest.MariaDB1011}
-	if daemontest.Everything() {
-		versions = append(versions, mysqltest.MySQL97)
-	}
-	for _, v := range versions {
+	for _, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
 			r := &replicaRig{t: t, primary: mysqltest.Start(t, v, mysqltest.Own(), mysqltest.FullMetadata())}

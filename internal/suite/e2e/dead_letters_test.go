@@ -127,7 +127,7 @@ func TestDeadLetters_RandomKills(t *testing.T) {
 		rows, kills = 100_000, 8
 	}
 	kafka := kafkatest.Start(t, kafkatest.Config{})
-	for i, version := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB118} {
+	for i, version := range daemontest.Variants(mysqltest.MariaDB118, mysqltest.MySQL97) {
 		t.Run(string(version), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(daemontest.Seed(t), 0))
 			f := newLetterFixture(t, mysqltest.Shared(t, version), kafka, 8410+i, map[string]string{

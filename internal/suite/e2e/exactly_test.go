@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 )
@@ -273,9 +274,7 @@ func TestExactly_RecordTooLarge(t *testing.T) {
 // so, and goes on when the broker is back.
 func TestExactly_ReplicasOfBrokers(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("takes three brokers")
-	}
+	daemontest.SkipUnlessEverything(t)
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
 	db, table, topic := aTable(t, server)
 	kafka := kafkatest.Start(t, kafkatest.Config{Brokers: 3, Heap: "256m"})

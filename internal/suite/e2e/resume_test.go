@@ -16,14 +16,14 @@ func TestResume_KilledUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
-			kills := 4
+			kills := 16
 			if v == mysqltest.MySQL97 || v == mysqltest.MariaDB1011 {
-				kills = 10
+				kills = 40
 			} else {
 				daemontest.SkipUnlessEverything(t)
 			}
-			if daemontest.Everything() {
-				kills *= 4
+			if !daemontest.Everything() {
+				kills = 4
 			}
 			if duplicates := killed(t, v, kills, nil); duplicates > 0 {
 				t.Errorf("%d changes came twice", duplicates)

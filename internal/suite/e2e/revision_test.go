@@ -174,7 +174,7 @@ func (r *revised) loseFolder() {
 // whatever happens to the connector. MariaDB logs whole seconds.
 func TestRevisions_Grow(t *testing.T) {
 	t.Parallel()
-	for i, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
+	for i, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
 		t.Run(string(v), func(t *testing.T) {
 			r := newRevised(t, v, 7951+i, "required")
 			r.Start()

@@ -19,7 +19,7 @@ const rowLimit, byteLimit = "cdcd.snapshot.max.rows.per.second", "cdcd.snapshot.
 // TestThrottle_ChangedWhileRunning starts each kind of snapshot with a limit at which it would take
 // many minutes, and then raises the limit.
 func TestThrottle_ChangedWhileRunning(t *testing.T) {
-	raidBoth(t, func(t *testing.T, version mysqltest.Version) {
+	raidOne(t, mysqltest.MySQL97, func(t *testing.T, version mysqltest.Version) {
 		t.Helper()
 		const rows = 1000
 		server, kafka := mysqltest.Start(t, version, mysqltest.Own()), kafkatest.Start(t, kafkatest.Config{})

@@ -21,11 +21,7 @@ import (
 
 func TestRepairAPI_ConcurrentWrites(t *testing.T) {
 	t.Parallel()
-	versions := []mysqltest.Version{mysqltest.MySQL80, mysqltest.MariaDB1011}
-	if daemontest.Everything() {
-		versions = mysqltest.Versions()
-	}
-	for _, v := range versions {
+	for _, v := range daemontest.Variants(mysqltest.Versions()...) {
 		t.Run(string(v), func(t *testing.T) {
 			// A prepared XA transaction would delay the snapshots of other tests on a shared server.
 			f := newFixture(t, setup{server: mysqltest.Start(t, v)})

@@ -18,6 +18,14 @@ func SkipUnlessEverything(t testing.TB) {
 	}
 }
 
+// Variants returns the variants of a slow test: the first, and the others if CDCD_TEST_ALL is set.
+func Variants[T any](all ...T) []T {
+	if Everything() {
+		return all
+	}
+	return all[:1]
+}
+
 // Seed returns CDCD_SEED, or a random seed if that is not set. The seed determines the faults
 // and the workload, but not their relative timing.
 func Seed(t testing.TB) uint64 {

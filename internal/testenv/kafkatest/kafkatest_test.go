@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 
 	"github.com/google/go-cmp/cmp"
@@ -130,6 +131,7 @@ func TestConsume_OnlyCommitted(t *testing.T) {
 // TestRestart_KeepsData ends a broker in each way and reads what was written
 // before from the same address.
 func TestRestart_KeepsData(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	began := time.Now()
 	c := kafkatest.Start(t, kafkatest.Config{Own: true})
 	t.Logf("one broker started in %v", time.Since(began))
@@ -152,6 +154,7 @@ func TestRestart_KeepsData(t *testing.T) {
 
 // TestThreeBrokers_LoseOne writes while each broker in turn is dead.
 func TestThreeBrokers_LoseOne(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	began := time.Now()
 	c := kafkatest.Start(t, kafkatest.Config{Brokers: 3, Own: true, Heap: "256m"})
 	t.Logf("three brokers started in %v", time.Since(began))
