@@ -1,7 +1,6 @@
 package source
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -31,8 +30,11 @@ func (c Config) withToken(ctx context.Context) (Config, error) {
 		return c, nil
 	}
 	token, err := c.TokenFunc()(ctx)
+	if ctx.Err() != nil {
+		return c, fmt.Errorf("wait for AWS credentials: %w", context.Cause(ctx))
+	}
 	if err != nil {
-		return c, cmp.Or(context.Cause(ctx), fmt.Errorf("%w: %w", ErrAccess, err))
+		return c, fmt.Errorf("%w: %w", ErrAccess, err)
 	}
 	c.Password, c.TLS.Mode = redact.NewSecret(token), max(c.TLS.Mode, TLSRequired)
 	return c, nil

@@ -76,11 +76,20 @@ func (p *parser) parseIAM(c *Config) *awsauth.RDS {
 	if c.TLS.Mode == source.TLSOff && p.v.Set("database.ssl.mode") {
 		p.fail("database.ssl.mode", "IAM authentication requires TLS; use verify_identity (MariaDB: verify-full)")
 	}
+	if name := p.driverProperty("sslMode"); c.TLS.Mode <= source.TLSRequired && strings.HasPrefix(strings.ToLower(p.driverOption("sslMode")), "verify") {
+		p.fail(name, "has no effect, so IAM tokens would be sent to an unverified server; set database.ssl.mode instead")
+	}
 	if o.Host != "" && c.Servers != nil {
 		p.fail(p.driverProperty("iamHost"), "cannot be used with a list of servers, because a token is valid for one server; list the RDS endpoints in database.hostname")
 	}
 	if strings.ContainsAny(o.Host, ":/, ") {
 		p.fail(p.driverProperty("iamHost"), "want one host name; set the port with driver.iamDefaultPort")
 	}
-	return awsauth.NewRDS(o)
+	var references []string
+	for _, option := range []string{"roleArn", "awsProfile"} {
+		if value, reference := p.driverOption(option), p.v.Reference(p.driverProperty(option)); value != "" && reference != "" {
+			references = append(references, value, reference)
+		}
+	}
+	return awsauth.NewRDS(o, strings.NewReplacer(references...))
 }

@@ -49,7 +49,11 @@ func TestIAM_Token(t *testing.T) {
 
 func TestIAM_Problems(t *testing.T) {
 	awstest.Start(t, awstest.ServeCredentials)
+	t.Setenv("PROFILE", "s3cret")
 	for props, want := range map[string]string{
+		"driver.awsProfile ${env:PROFILE}":          "${env:PROFILE}",
+		"driver.sslMode verify-full":                "unverified server",
+		"database.sslMode VERIFY_CA":                "unverified server",
 		"database.ssl.mode disabled":                "requires TLS",
 		"database.hostname a,b driver.iamHost a":    "cannot be used with a list",
 		"driver.iamHost a:1":                        "want one host name",
@@ -65,7 +69,7 @@ func TestIAM_Problems(t *testing.T) {
 		if c.IAM != nil {
 			_, err = c.Source().TokenFunc()(t.Context())
 		}
-		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || c.IAM != nil && c.Password.Reveal() != "" {
+		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || strings.Contains(got, "s3cret") || c.IAM != nil && c.Password.Reveal() != "" {
 			t.Errorf("%s: %s, want %s", props, got, want)
 		}
 	}

@@ -67,6 +67,9 @@ func (r References) resolveAWS(provider, target string) (string, error) {
 	switch r.providerClass(provider) {
 	case mskParameterClass:
 		value, err = fetchFromAWS(client.GetParameter, t.key) // AWS's provider ignores the path.
+		if err != nil && t.path != "" {
+			err = fmt.Errorf("parameter %s (write a version as ${ssm::name:version}): %w", t.key, err)
+		}
 	case mskManagerClass:
 		value, err = readMSKSecret(client, t, parameters["RawSecretEncoding"])
 	default:

@@ -86,6 +86,7 @@ func TestAWS_Errors(t *testing.T) {
 		retried    bool
 	}{
 		{"secretsmanager:none:k", "ResourceNotFoundException (HTTP status 400) in region eu-west-1", false},
+		{"ssm:/p:3", "parameter 3 (write a version as", false},
 		{"secretsmanager:prod/db:none", "no key none", false},
 		{"secretsmanager:prod/db:o", "not a string", false},
 		{"secretsmanager:raw:k", "not a JSON object", false},

@@ -28,10 +28,14 @@ type RDSOptions struct {
 type RDS struct {
 	options  RDSOptions
 	provider Provider
+	redactor *strings.Replacer
 }
 
-// NewRDS returns a signer that caches credentials, but never tokens.
-func NewRDS(o RDSOptions) *RDS { return &RDS{options: o} }
+// NewRDS returns a signer that caches credentials, but never tokens. The redactor removes secrets
+// from error messages, which may contain the profile or role.
+func NewRDS(o RDSOptions, redactor *strings.Replacer) *RDS {
+	return &RDS{options: o, redactor: redactor}
+}
 
 // Equal reports whether two signers have the same options. Either may be nil.
 func (r *RDS) Equal(other *RDS) bool {
@@ -43,6 +47,14 @@ func (*RDS) String() string { return "AWS IAM" }
 
 // SignToken returns a password that is valid for 15 minutes, for one server and user.
 func (r *RDS) SignToken(ctx context.Context, host string, port uint16, user string) (string, error) {
+	token, err := r.sign(ctx, host, port, user)
+	if err != nil {
+		err = errors.New(r.redactor.Replace(err.Error()))
+	}
+	return token, err
+}
+
+func (r *RDS) sign(ctx context.Context, host string, port uint16, user string) (string, error) {
 	host, port = cmp.Or(r.options.Host, host), cmp.Or(r.options.Port, port)
 	region, err := r.chooseRegion(ctx, host)
 	if err != nil {

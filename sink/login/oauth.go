@@ -174,6 +174,8 @@ func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration
 	var g tokenResponse
 	_ = json.Unmarshal(body, &g) // invalid JSON is reported below as a missing token
 	switch {
+	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
+		return "", 0, fmt.Errorf("%w: HTTP status %d; check that the URL is the token endpoint", ErrRefused, status)
 	case status >= 400 && status < 500 && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout:
 		return "", 0, fmt.Errorf("%w: %d %s; check the client's id, secret and scope", ErrRefused, status, g.Error)
 	case status != http.StatusOK:

@@ -11,10 +11,12 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"cdcd/internal/redact"
 	"cdcd/retry"
 )
 
@@ -186,6 +188,9 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 	defer response.Body.Close()
 	const maxBodySize = 32 << 20
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
+	if _, credentials, _ := strings.Cut(q.Header.Get("Authorization"), " "); credentials != "" && response.StatusCode != http.StatusOK {
+		body = bytes.ReplaceAll(body, []byte(credentials), []byte(redact.Placeholder)) // gateways may echo the header
+	}
 	switch {
 	case err != nil:
 		return true, fmt.Errorf("read response from %s: %w", base, err)

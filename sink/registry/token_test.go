@@ -25,6 +25,7 @@ func TestOAuth_TokenLifecycle(t *testing.T) {
 		"revoked":         {lifetime: "3600", revoked: "1", sent: "1 2 2"},
 		"always rejected": {lifetime: "3600", revoked: "123", sent: "1 2", refusal: "401"},
 		"provider outage": {lifetime: "3600", failure: 503, sent: "2 2"},
+		"wrong URL":       {failure: 404, refusal: "check that the URL is the token endpoint"},
 		"wrong secret":    {failure: 401, refusal: "the identity provider rejected the login"},
 	} {
 		var issued atomic.Int32
@@ -40,7 +41,7 @@ func TestOAuth_TokenLifecycle(t *testing.T) {
 			if sent = append(sent, token); strings.Contains(c.revoked, token) {
 				w.WriteHeader(http.StatusUnauthorized)
 			}
-			_, _ = fmt.Fprint(w, `{"id":1}`)
+			_, _ = fmt.Fprintf(w, `{"id":1,"message":%q}`, r.Header.Get("Authorization"))
 		})
 		client := New(Config{URLs: []string{base}, OAuth: &login.OAuth{URL: provider, ID: "me", Secret: secret}})
 		_, err := client.ID(t.Context(), key)
