@@ -127,6 +127,11 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	}
 	for _, path := range paths {
 		files, err := readConnectors(path, yamlPath)
+		if node.Connectors.Watch && isSameFile(path, node.Connectors.Directory) {
+			var dir configfile.Folder
+			dir, err = daemonReader(node).Folder(path, yamlPath) // it also rejects files without a connector
+			files = dir.Connectors
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -143,11 +148,16 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	return all, nil
 }
 
+// daemonReader returns the reader that the daemon uses for its connectors directory.
+func daemonReader(c daemon.Config) configfile.Reader {
+	return configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all"), Watch: c.Connectors.Watch}
+}
+
 // unusableFiles returns the files in the connectors directory that the daemon would skip or
 // reject, each with the reason. This separate check is needed because, by default, the daemon
 // accepts fewer file formats than cdcd check does.
 func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
-	reader := configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all")}
+	reader := daemonReader(c)
 	// Ignore the error: the directory may exist only on the machine that runs the daemon.
 	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath)
 	fix := "set connectors: {directory: DIR, formats: all} in cdcd.yaml, or convert it to a *.json file with name and config"
@@ -159,7 +169,7 @@ func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
 		reasons[filepath.Join(c.Connectors.Directory, name)] = fmt.Errorf("the daemon ignores %s; %s", name, fix)
 	}
 	for _, f := range dir.Connectors {
-		if f.Err != nil && !reader.All {
+		if f.Err != nil && (!reader.All || reader.Watch) {
 			reasons[f.Path] = fmt.Errorf("the daemon rejects %w", f.Err)
 		}
 	}

@@ -83,6 +83,20 @@ connectors: {directory: ., formats: all}
 	}
 }
 
+func TestCheck_WatchedFileWithoutConnector(t *testing.T) {
+	f := folder{t: t, path: t.TempDir()}
+	f.write("shop.yaml", "config: {connector.class: MySql}\n")
+	for watch, refused := range map[string]bool{"true": true, "false": false} {
+		f.write("cdcd.yaml", `{node: {id: n1, data: d}, http: {listen: "127.0.0.1:0"}, cluster: {name: c, listen: "127.0.0.1:0"},
+  kafka: {bootstrap.servers: "127.0.0.1:1"}, connectors: {directory: ., formats: all, watch: `+watch+"}}")
+		var out strings.Builder
+		err := run(t.Context(), []string{"check", "--config", filepath.Join(f.path, "cdcd.yaml"), f.path}, &out, &out)
+		if (err != nil) != refused || strings.Contains(out.String(), `needs "name"`) != refused {
+			t.Errorf("watch: %s: %s, %v", watch, out.String(), err)
+		}
+	}
+}
+
 // TestCheck_Misuse has an exit code of its own, so that CI tells it from a refusal.
 func TestCheck_Misuse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")

@@ -226,7 +226,7 @@ func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 
 // rejectSkipped reports skipped JSON, YAML and properties files as errors, except valid contracts.
 func (r Reader) rejectSkipped(dir string, out *Folder) {
-	reason := "defines neither a connector nor a valid contract; fix or remove it"
+	reason := `is neither a connector, which needs "name" and "config" or connector.class, nor a valid contract; fix or remove it`
 	if !r.All {
 		reason = "is neither JSON nor a valid contract; remove it, or set connectors.formats to all"
 	}
