@@ -46,9 +46,9 @@ persistence:
   # Defaults to the default storage class.
   storageClass: ""
 
-# GOMEMLIMIT is 80% of the memory limit, unless env sets it.
+# GOMEMLIMIT is 80% of the memory limit, unless env sets it. The memory request defaults to the limit.
 resources:
-  requests: {cpu: 250m, memory: 512Mi}
+  requests: {cpu: 250m}
   limits: {memory: 512Mi}
 
 env: []

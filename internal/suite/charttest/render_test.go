@@ -72,6 +72,10 @@ func TestValues_Refused(t *testing.T) {
 		"image: {repository: ''}":                     "image.repository is required",
 		"config: {kafka: {bootstrap.servers: ''}}":    "config.kafka needs bootstrap.servers",
 		"config: {cluster: {peers: {}}}":              "'peers' not allowed",
+		"image: {repository: 'r/c:1'}":                "/image/repository",
+		"serviceMonitor: {interval: '30'}":            "/serviceMonitor/interval",
+		"clusterDomain: 'a: b'":                       "/clusterDomain",
+		"fullnameOverride: 'no'":                      "/fullnameOverride",
 		"connectors: {a/b: {}}":                       "a/b",
 		"connectors: {a: {database: {port: 1}}}":      "/connectors/a/database",
 		"connectors: {a: {max: 9223372036854775807}}": "/connectors/a/max",
@@ -113,7 +117,7 @@ func loadConfig(t *testing.T, m manifests) (daemon.Config, map[string]string) {
 }
 
 func TestConfig_KeepsValues(t *testing.T) {
-	m := render(t, "cdcd", "", full, "--namespace=data")
+	m := render(t, "cdcd", "connectors: {removed: null}", full, "--namespace=data")
 	cfg, shop := loadConfig(t, m)
 	for _, pair := range [][2]string{
 		{cfg.Node.ID, "cdcd-0"},

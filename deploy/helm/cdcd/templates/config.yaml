@@ -10,7 +10,9 @@ data:
 {{- /* Contracts share the connectors' volume, so that both change in one step. */}}
 {{- $files := dict }}
 {{- range $name, $properties := .Values.connectors }}
-  {{- $_ := dict "name" $name "config" $properties | toPrettyJson | b64enc | set $files (print $name ".json") }}
+  {{- if kindIs "map" $properties }}
+    {{- $_ := dict "name" $name "config" $properties | toPrettyJson | b64enc | set $files (print $name ".json") }}
+  {{- end }}
 {{- end }}
 {{- range $name, $text := .Values.contracts }}
   {{- $_ := b64enc $text | set $files $name }}
