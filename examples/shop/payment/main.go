@@ -42,8 +42,8 @@ func (s service) addPayment(w http.ResponseWriter, r *http.Request) {
 
 func (s service) addImage(w http.ResponseWriter, r *http.Request) {
 	content, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 25<<20))
-	if err != nil {
-		http.Error(w, "read the image: "+err.Error(), http.StatusBadRequest)
+	if err != nil || len(content) == 0 {
+		http.Error(w, "the body must be an image of at most 25 MiB", http.StatusBadRequest)
 		return
 	}
 	s.insert(w, r, "INSERT INTO images (product_id, content) SELECT id, ? FROM products WHERE id = ?", content)

@@ -52,7 +52,7 @@ func (p *program) checkAlive() error {
 	}
 	select {
 	case <-p.process.Done():
-		return fmt.Errorf("%s has exited; its log ends with:\n%s", p.name, machine.LogTail(p.log))
+		return fmt.Errorf("%s has exited, so restart make example; its log ends with:\n%s", p.name, machine.LogTail(p.log))
 	default:
 		return nil
 	}
