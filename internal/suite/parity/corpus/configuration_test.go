@@ -102,7 +102,7 @@ const groupSize = 11
 
 // groups divides the configurations that cdcd runs.
 func groups(all []configuration) (list []group) {
-	for _, kind := range []string{usual, seoul, outbox, mariaDB} { // aws has no recording
+	for _, kind := range []string{usual, seoul, outbox, mariaDB, aws} {
 		some := slices.DeleteFunc(slices.Clone(all), func(c configuration) bool { return c.kind() != kind || c.Refused != "" })
 		for i, members := range slices.Collect(slices.Chunk(some, groupSize)) {
 			list = append(list, group{name: fmt.Sprint(kind, i+1), kind: kind, members: members})
