@@ -30,7 +30,9 @@ const submittedFile = "submitted.json"
 //
 // A file is applied only if it is new or has changed since this node last submitted it.
 // Restarting a node therefore does not undo a later update, deletion or pause of the connector.
-// Removing a file changes nothing. A node with a new data directory has no record of its
+// Removing a file changes nothing, unless the directory is watched.
+//
+// A node with a new data directory has no record of its
 // submissions, but it undoes nothing either, because the cluster also records which files were
 // submitted.
 type submission struct {

@@ -328,6 +328,7 @@ func TestWatch_DamagedFilePreventsDeletion(t *testing.T) {
 	for name, text := range map[string]string{
 		"documents.yaml":       other + "\n---\n" + typo,
 		"list.yaml":            "- " + other + "\n- " + strings.Replace(shop("a"), `"name"`, `"nme"`, 1),
+		"merged.json":          strings.TrimSuffix(strings.TrimSpace(shop("a")), "}") + "," + other[1:],
 		"single.yaml":          typo,
 		"truncated.properties": "name=shop",
 	} {
@@ -392,7 +393,7 @@ func startWatchCluster(t *testing.T, file string) []*watchNode {
 	addresses := []any{daemontest.Address(t), daemontest.Address(t), daemontest.Address(t)}
 	var nodes []*watchNode
 	for i, address := range addresses {
-		n := newWatchNode(t, fmt.Sprintf("node: {id: n%d, data: data}\ncluster: {name: test, secret: a-text-that-nobody-knows, listen: %q, peers: {%s}}\n",
+		n := newWatchNode(t, fmt.Sprintf("node: {id: n%d, data: data}\ncluster: {name: test, secret: a-long-random-test-secret, listen: %q, peers: {%s}}\n",
 			i, address, fmt.Sprintf("n0: %q, n1: %q, n2: %q", addresses...)))
 		n.mount("shop.json", file)
 		nodes = append(nodes, n)

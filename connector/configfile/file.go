@@ -64,6 +64,9 @@ func (r Reader) File(path string) []Connector {
 	if r.Watch && f.skippedDocument && len(f.found) > 0 {
 		f.addError("", errors.New(`a document or list item defines no connector; check its "name" and "config", or remove it`))
 	}
+	if r.Watch && len(f.found) > 0 && slices.Contains(f.found[0].Repeated, "config") {
+		f.addError("", errors.New(`an object contains "config" twice; put each connector into its own object`))
+	}
 	return f.found
 }
 
