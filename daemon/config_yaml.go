@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
+	"cdcd/connector/configfile"
 	"cdcd/textfile"
 )
 
@@ -81,6 +82,11 @@ func (c connectorFiles) validate() error {
 }
 
 func (c connectorFiles) allFormats() bool { return strings.EqualFold(c.Formats, "all") }
+
+// Reader returns the reader for the connectors directory.
+func (c connectorFiles) Reader() configfile.Reader {
+	return configfile.Reader{All: c.allFormats(), Watch: c.Watch}
+}
 
 // simplifyYAMLError removes Go type names from a YAML error, and also the quoted source lines,
 // which may contain a password.

@@ -28,7 +28,7 @@ func scanConnectors(cfg Config, path string) directoryScan {
 	if c.Directory == "" {
 		return directoryScan{}
 	}
-	dir, err := configfile.Reader{All: c.allFormats(), Watch: c.Watch}.Folder(c.Directory, path)
+	dir, err := c.Reader().Folder(c.Directory, path)
 	if err != nil {
 		return directoryScan{err: fmt.Errorf("connectors: %w", err)}
 	}

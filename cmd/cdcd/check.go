@@ -126,12 +126,7 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 		unusable = unusableFiles(node, yamlPath)
 	}
 	for _, path := range paths {
-		files, err := readConnectors(path, yamlPath)
-		if node.Connectors.Watch && isSameFile(path, node.Connectors.Directory) {
-			var dir configfile.Folder
-			dir, err = daemonReader(node).Folder(path, yamlPath) // it also rejects files without a connector
-			files = dir.Connectors
-		}
+		files, err := readCheckedPath(node, path, yamlPath)
 		if err != nil {
 			return nil, err
 		}
@@ -148,16 +143,21 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	return all, nil
 }
 
-// daemonReader returns the reader that the daemon uses for its connectors directory.
-func daemonReader(c daemon.Config) configfile.Reader {
-	return configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all"), Watch: c.Connectors.Watch}
+// readCheckedPath is like readConnectors, but reads a watched directory as the daemon does, which
+// also rejects files without a connector.
+func readCheckedPath(c daemon.Config, path, yamlPath string) ([]configfile.Connector, error) {
+	if !c.Connectors.Watch || !isSameFile(path, c.Connectors.Directory) {
+		return readConnectors(path, yamlPath)
+	}
+	dir, err := c.Connectors.Reader().Folder(path, yamlPath)
+	return dir.Connectors, err
 }
 
 // unusableFiles returns the files in the connectors directory that the daemon would skip or
 // reject, each with the reason. This separate check is needed because, by default, the daemon
 // accepts fewer file formats than cdcd check does.
 func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
-	reader := daemonReader(c)
+	reader := c.Connectors.Reader()
 	// Ignore the error: the directory may exist only on the machine that runs the daemon.
 	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath)
 	fix := "set connectors: {directory: DIR, formats: all} in cdcd.yaml, or convert it to a *.json file with name and config"
