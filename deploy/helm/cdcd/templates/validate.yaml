@@ -5,7 +5,7 @@
 {{- if not (or (dig "kafka" "bootstrap.servers" "" .Values.config) (dig "pulsar" "client.serviceUrl" "" .Values.config)) }}
   {{- fail "config.kafka needs bootstrap.servers, or config.pulsar needs client.serviceUrl" }}
 {{- end }}
-{{- if and .Values.existingConfigMap (or .Values.connectors .Values.contracts) }}
+{{- if and .Values.existingConfigMap (or (without (values (.Values.connectors | default dict)) nil) .Values.contracts) }}
   {{- fail "existingConfigMap replaces connectors and contracts; move them into the ConfigMap" }}
 {{- end }}
 {{- if and .Values.tls.certManager.enabled .Values.tls.existingSecret }}
