@@ -18,8 +18,11 @@ import (
 // server has, and reads them from the binlog and as a snapshot does: both have what
 // the server makes of them.
 func TestText_EveryCharacter(t *testing.T) {
-	for _, v := range daemontest.Variants(mysqltest.Versions()...) {
+	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
+			if v != mysqltest.MySQL97 && v != mysqltest.MariaDB118 {
+				daemontest.SkipUnlessEverything(t)
+			}
 			s := &textServer{Server: mysqltest.Shared(t, v)}
 			s.db = s.DB(t)
 			var columns, converted, into, values, wide strings.Builder
