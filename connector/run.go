@@ -42,8 +42,8 @@ type Deps struct {
 	Key       property.Key // encrypts stored signal conditions, and table lists that use references
 
 	// Reread returns the configuration with its ${...} references, such as passwords, resolved
-	// again. It is called before every session except the first. If it is nil, the
-	// configuration passed to New is used.
+	// again. It is called before every session except the first, and concurrently after a
+	// rejected registry login. If it is nil, the configuration passed to New is used.
 	Reread func() (config.Config, error)
 
 	// Turns limits how many connectors in this process load table definitions at once. Nil
