@@ -102,7 +102,7 @@ type Archiver struct {
 // New returns an archiver that has not started.
 func New(c Connector, log *zap.Logger) *Archiver {
 	a := &Archiver{connector: c, log: log, diskSpace: diskSpace, diskCalls: map[string]chan diskUsage{}, refused: map[string]bool{}}
-	a.tracker = tracker{log: log, status: Status{State: Starting}, logged: map[string]loggedText{}}
+	a.tracker = tracker{log: log, started: time.Now(), status: Status{State: Starting}, logged: map[string]loggedText{}}
 	return a
 }
 

@@ -41,7 +41,7 @@ type Status struct {
 	LagSeconds     float64 // -1 if unknown
 	// PositionLost means that neither the archive nor the server has a needed part of the binlog.
 	PositionLost bool
-	// Stable means that the archiver has stored a transaction, or has read all that the server has.
+	// Stable means that the archiver has stored a transaction, or has caught up with the server.
 	Stable bool
 }
 
@@ -105,7 +105,8 @@ func (a *Archiver) ReadError() error {
 
 // tracker maintains the status between listings.
 type tracker struct {
-	log *zap.Logger
+	log     *zap.Logger
+	started time.Time
 
 	mu         sync.Mutex // guards the remaining fields
 	status     Status
@@ -202,7 +203,10 @@ func (t *tracker) clearFailure() {
 func (t *tracker) addProgress(committed time.Time, idle, flushed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.status.Stable = t.status.Stable || idle
+	// A busy server is never idle, but a transaction from after the start follows any event that
+	// crashed an earlier process. Times far ahead come from SET TIMESTAMP or a wrong clock.
+	caughtUp := committed.After(t.started) && time.Until(committed) < 5*time.Second
+	t.status.Stable = t.status.Stable || idle || caughtUp
 	if idle && flushed && t.status.State != Full {
 		t.healthy = true
 		t.clearFailure()

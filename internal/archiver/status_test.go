@@ -50,3 +50,13 @@ func TestReadError_StoreIsUnavailable(t *testing.T) {
 		}
 	}
 }
+
+func TestStatus_StableOnABusyServerBeforeTheFirstSegment(t *testing.T) {
+	for sinceStart, want := range map[time.Duration]bool{-time.Second: false, time.Millisecond: true, time.Hour: false} {
+		a := New(nil, nil)
+		a.tracker.addProgress(a.tracker.started.Add(sinceStart), false, false)
+		if got := a.Status().Stable; got != want {
+			t.Errorf("transaction %v after the start: stable is %v, want %v", sinceStart, got, want)
+		}
+	}
+}
