@@ -51,7 +51,7 @@ func (c idCase) ids(t *testing.T) []string {
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	return sink.Records
+	return unsplit(sink.Records)
 }
 
 func TestMessageIDs_AcrossSessions(t *testing.T) {
