@@ -3,12 +3,14 @@ package kafkatest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -60,7 +62,7 @@ func (c *Cluster) Tail(topics ...string) *Tail {
 
 // Next is like [Cluster.Read], but omits the records that earlier calls returned.
 func (t *Tail) Next(ctx context.Context) ([]Record, error) {
-	ends, err := t.cluster.lastStableOffsets(ctx, t.topics)
+	ends, err := t.cluster.awaitStableOffsets(ctx, t.topics)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +103,24 @@ func (t *Tail) Next(ctx context.Context) ([]Record, error) {
 type partition struct {
 	topic  string
 	number int32
+}
+
+// awaitStableOffsets is like lastStableOffsets, but waits for leader elections. An overloaded broker
+// can miss its heartbeats, and then briefly leads no partition.
+func (c *Cluster) awaitStableOffsets(ctx context.Context, topics []string) (map[partition]int64, error) {
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		ends, err := c.lastStableOffsets(ctx, topics)
+		if !isElection(err) || time.Now().After(deadline) {
+			return ends, err
+		}
+	}
+}
+
+func isElection(err error) bool {
+	if shards, ok := errors.AsType[*kadm.ShardErrors](err); ok {
+		return slices.ContainsFunc(shards.Errs, func(s kadm.ShardError) bool { return isElection(s.Err) })
+	}
+	return errors.Is(err, kerr.LeaderNotAvailable) || errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.OffsetNotAvailable)
 }
 
 // lastStableOffsets returns the last stable offset of each non-empty partition.
