@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"cdcd/internal/redact"
 	"cdcd/retry"
 )
@@ -26,6 +28,7 @@ type Client struct {
 	http     *http.Client
 	urlIndex atomic.Uint32          // selects the current URL; incremented after each failure
 	reloaded atomic.Pointer[Config] // the latest result of Config.Reload, or nil
+reloads singleflight.Group
 
 	lookupMu    sync.Mutex        // held during a lookup, so that concurrent callers share the result
 	unavailable *UnavailableError // the result of uncached lookups until retryAt; lookupMu guards both

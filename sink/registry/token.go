@@ -6,8 +6,12 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/internal/panics"
 	"cdcd/sink/login"
 )
+
+// ErrReload means that Config.Reload failed or exceeded the timeout.
+var ErrReload = errors.New("cannot reload the rejected credentials")
 
 // sendAuthorized is like sendOnce, but logs in. It reloads rejected credentials, which may have
 // been rotated.
@@ -16,12 +20,29 @@ func (c *Client) sendAuthorized(ctx context.Context, s Schema, r request, result
 	if c.cfg.Reload == nil || !isLoginRejected(err) {
 		return retryable, err
 	}
-	cfg, err := c.cfg.Reload()
-	if err != nil {
-		return true, fmt.Errorf("reload the rejected credentials: %w", err)
+	if err := c.reloadCredentials(ctx); err != nil {
+		return true, fmt.Errorf("%w: %w", ErrReload, err)
 	}
-	c.reloaded.Store(&cfg)
-	return c.sendWithLogin(ctx, &cfg, s, r, result)
+	return c.sendWithLogin(ctx, c.reloaded.Load(), s, r, result)
+}
+
+// reloadCredentials updates c.reloaded. Config.Reload cannot be canceled, so it continues in the
+// background if ctx ends first. At most one call runs at a time.
+func (c *Client) reloadCredentials(ctx context.Context) error {
+	done := c.reloads.DoChan("", func() (_ any, err error) {
+		defer panics.Recover(ctx, &err)
+		cfg, err := c.cfg.Reload()
+		if err == nil {
+			c.reloaded.Store(&cfg)
+		}
+		return nil, err
+	})
+	select {
+	case result := <-done:
+		return result.Err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 func isLoginRejected(err error) bool {

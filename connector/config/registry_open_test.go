@@ -1,0 +1,35 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"cdcd/sink/registry"
+)
+
+func TestOpenClient_SlowSecretStore(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer rotated" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = fmt.Fprint(w, `{"id":1}`)
+	}))
+	defer server.Close()
+	cfg := registry.Config{URLs: []string{server.URL}, Patience: time.Second, Reload: func() (registry.Config, error) {
+		time.Sleep(2 * time.Second)
+		return registry.Config{Header: http.Header{"Authorization": {"Bearer rotated"}}}, nil
+	}}
+	_, err := registry.New(cfg).ID(t.Context(), registry.Schema{Subject: "s", Text: `"int"`})
+	unavailable, ok := errors.AsType[*registry.UnavailableError](err)
+	if !ok || !errors.Is(err, registry.ErrReload) {
+		t.Fatalf("first run: %v, want a timeout during the reload", err)
+	}
+	if _, err := openClient(t.Context(), cfg, unavailable); err != nil {
+		t.Errorf("second run: %v", err)
+	}
+}
