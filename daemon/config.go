@@ -90,9 +90,15 @@ func (c Config) validate() error {
 			errs = append(errs, fmt.Errorf("%s is required", name))
 		}
 	}
-	required("node.id", c.Node.ID)
+	identifier := func(name, value string) {
+		const limit = 255 // of the node protocol
+		if required(name, value); len(value) > limit {
+			errs = append(errs, fmt.Errorf("%s is longer than %d bytes", name, limit))
+		}
+	}
+	identifier("node.id", c.Node.ID)
 	required("node.data", c.Node.Data)
-	required("cluster.name", c.Cluster.Name)
+	identifier("cluster.name", c.Cluster.Name)
 	if len(c.Kafka) > 0 {
 		required("kafka.bootstrap.servers", c.Kafka["bootstrap.servers"])
 	} else if !c.hasSink() {

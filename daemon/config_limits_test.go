@@ -26,3 +26,13 @@ func TestLoadConfig_YAMLLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestValidate_LongNames(t *testing.T) {
+	for length, want := range map[int]int{255: 0, 256: 2} {
+		var c Config
+		c.Node.ID, c.Cluster.Name = strings.Repeat("n", length), strings.Repeat("c", length)
+		if err := c.validate(); strings.Count(err.Error(), "longer than 255 bytes") != want {
+			t.Errorf("%d bytes: %v", length, err)
+		}
+	}
+}

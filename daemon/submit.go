@@ -32,9 +32,8 @@ const submittedFile = "submitted.json"
 // Restarting a node therefore does not undo a later update, deletion or pause of the connector.
 // Removing a file changes nothing, unless the directory is watched.
 //
-// A node with a new data directory has no record of its
-// submissions, but it undoes nothing either, because the cluster also records which files were
-// submitted.
+// A node with a new data directory has no record of its submissions, but it undoes nothing either,
+// because the cluster also records which files were submitted.
 type submission struct {
 	registry registry
 	node     *cluster.Node // provides the schema history, for files with contracts
