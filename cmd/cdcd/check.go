@@ -118,24 +118,24 @@ func checkCommand() *cobra.Command {
 // cannot be read.
 func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
 	var node daemon.Config
-	var unusable map[string]error
+	var dir configfile.Folder // the connectors directory, as the daemon reads it
 	if yamlPath != "" {
 		if node, err = daemon.LoadConfig(yamlPath); err != nil {
 			return nil, err
 		}
-		unusable = unusableFiles(node, yamlPath)
+		// Ignore the error: the directory may exist only on the machine that runs the daemon.
+		dir, _ = node.Connectors.Reader().Folder(node.Connectors.Directory, yamlPath)
 	}
+	unusable := unusableConnectors(node, dir)
 	for _, path := range paths {
-		files, err := readCheckedPath(node, path, yamlPath)
-		if err != nil {
-			return nil, err
+		files := dir.Connectors // with watch, these include the files without a connector
+		if !node.Connectors.Watch || len(files) == 0 || !isSameFile(path, node.Connectors.Directory) {
+			if files, err = readConnectors(path, yamlPath); err != nil {
+				return nil, err
+			}
+			markUnusable(files, unusable)
 		}
 		for _, f := range files {
-			for other, reason := range unusable {
-				if f.Err == nil && isSameFile(other, f.Path) {
-					f.Err = reason
-				}
-			}
 			f.Config = node.PinDestination(f.Config)
 			all = append(all, checkConnector(node.ConnectorWorker(), f))
 		}
@@ -143,37 +143,38 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	return all, nil
 }
 
-// readCheckedPath is like readConnectors, but reads a watched directory as the daemon does, which
-// also rejects files without a connector.
-func readCheckedPath(c daemon.Config, path, yamlPath string) ([]configfile.Connector, error) {
-	if !c.Connectors.Watch || !isSameFile(path, c.Connectors.Directory) {
-		return readConnectors(path, yamlPath)
+// markUnusable copies the errors of unusable to files. An entry without a name applies to its
+// whole file.
+func markUnusable(files, unusable []configfile.Connector) {
+	for _, u := range unusable {
+		for i, f := range files {
+			if f.Err == nil && (u.Name == "" || u.Name == f.Name) && isSameFile(u.Path, f.Path) {
+				files[i].Err = u.Err
+			}
+		}
 	}
-	dir, err := c.Connectors.Reader().Folder(path, yamlPath)
-	return dir.Connectors, err
 }
 
-// unusableFiles returns the files in the connectors directory that the daemon would skip or
+// unusableConnectors returns the files and connectors of dir that the daemon would skip or
 // reject, each with the reason. This separate check is needed because, by default, the daemon
 // accepts fewer file formats than cdcd check does.
-func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
+func unusableConnectors(c daemon.Config, dir configfile.Folder) (unusable []configfile.Connector) {
 	reader := c.Connectors.Reader()
-	// Ignore the error: the directory may exist only on the machine that runs the daemon.
-	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath)
 	fix := "set connectors: {directory: DIR, formats: all} in cdcd.yaml, or convert it to a *.json file with name and config"
 	if reader.All {
 		fix = "use the extension .json, .properties or .yaml"
 	}
-	reasons := map[string]error{}
 	for _, name := range dir.PassedOver {
-		reasons[filepath.Join(c.Connectors.Directory, name)] = fmt.Errorf("the daemon ignores %s; %s", name, fix)
+		path := filepath.Join(c.Connectors.Directory, name)
+		unusable = append(unusable, configfile.Connector{Path: path, Err: fmt.Errorf("the daemon ignores %s; %s", name, fix)})
 	}
 	for _, f := range dir.Connectors {
 		if f.Err != nil && (!reader.All || reader.Watch) {
-			reasons[f.Path] = fmt.Errorf("the daemon rejects %w", f.Err)
+			f.Err = fmt.Errorf("the daemon rejects %w", f.Err)
+			unusable = append(unusable, f)
 		}
 	}
-	return reasons
+	return unusable
 }
 
 func isSameFile(a, b string) bool {

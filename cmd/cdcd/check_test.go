@@ -97,6 +97,21 @@ func TestCheck_WatchedFileWithoutConnector(t *testing.T) {
 	}
 }
 
+func TestCheck_WatchedFileWithOneDuplicate(t *testing.T) {
+	f := folder{t: t, path: t.TempDir()}
+	const config = ", config: {connector.class: MySql, database.hostname: 127.0.0.1, database.user: u, database.server.id: 1, topic.prefix: p}}\n"
+	f.write("a.yaml", "{name: twice"+config)
+	f.write("b.yaml", "{name: twice"+config+"---\n{name: once"+config)
+	f.write("cdcd.yaml", `{node: {id: n1, data: d}, http: {listen: "127.0.0.1:0"}, cluster: {name: c, listen: "127.0.0.1:0"},
+  kafka: {bootstrap.servers: "127.0.0.1:1"}, connectors: {directory: ., formats: all, watch: true}}`)
+	for _, path := range []string{f.path, filepath.Join(f.path, "b.yaml")} {
+		all, err := checkFiles(filepath.Join(f.path, "cdcd.yaml"), []string{path})
+		if n := len(all); err != nil || n < 2 || all[n-2].Result != resultRefused || all[n-1].Result == resultRefused {
+			t.Errorf("%s: %+v, %v", path, all, err)
+		}
+	}
+}
+
 // TestCheck_Misuse has an exit code of its own, so that CI tells it from a refusal.
 func TestCheck_Misuse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")
