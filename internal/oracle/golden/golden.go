@@ -9,10 +9,10 @@ import (
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,9 +89,19 @@ func (h *Header) UnmarshalJSON(b []byte) error {
 // MarshalJSON writes the header as a name and value pair.
 func (h Header) MarshalJSON() ([]byte, error) { return json.Marshal([]any{h.Name, h.Value}) }
 
-func testdataDir() string {
-	_, file, _, _ := runtime.Caller(0)
-	return filepath.Join(filepath.Dir(file), "..", "..", "..", "testdata")
+// globTestdata matches a pattern in the module's testdata directory. It finds the module from the
+// working directory, because a binary built with -trimpath contains no source paths.
+func globTestdata(pattern ...string) ([]string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return nil, err
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return filepath.Glob(filepath.Join(dir, "testdata", filepath.Join(pattern...)))
+		}
+	}
+	return nil, errors.New("cannot find testdata: the working directory is outside the module")
 }
 
 // The locations of a test case's Kafka records and binlog files, relative to the case's
@@ -121,7 +131,7 @@ func Copied() ([]string, error) {
 
 // listCases returns the names of the test cases that match testdata/<dir>/*/<file>.
 func listCases(dir, file string) ([]string, error) {
-	files, err := filepath.Glob(filepath.Join(testdataDir(), dir, "*", file))
+	files, err := globTestdata(dir, "*", file)
 	var names []string
 	for _, file := range files {
 		names = append(names, filepath.Base(filepath.Dir(file)))
@@ -131,7 +141,7 @@ func listCases(dir, file string) ([]string, error) {
 
 // Load reads the recorded test case with the given name from testdata.
 func Load(name string) (*Case, error) {
-	found, err := filepath.Glob(filepath.Join(testdataDir(), "*", name, eventsFile))
+	found, err := globTestdata("*", name, eventsFile)
 	if err != nil {
 		return nil, err
 	}
