@@ -81,7 +81,7 @@ func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error
 	conn.watchContext(ctx)
 	c, err := logIn(ctx, conn, cfg)
 	if err != nil {
-		return nil, nil, errors.Join(err, conn.Close())
+		return nil, nil, errors.Join(mysqlpacket.RedactToken(err), conn.Close())
 	}
 	return conn, c, nil
 }

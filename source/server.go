@@ -154,7 +154,8 @@ func handshake(ctx context.Context, cfg Config, raw net.Conn, secure *tls.Config
 		}
 		return errors.Join(c.SetCapability(mysql.CLIENT_MULTI_STATEMENTS), c.SetCapability(mysql.CLIENT_MULTI_RESULTS)) // CALL needs CLIENT_MULTI_RESULTS
 	}
-	return client.ConnectWithDialer(ctx, "tcp", cfg.Address(), cfg.User, cfg.Password.Reveal(), "", dialer, configure)
+	conn, err = client.ConnectWithDialer(ctx, "tcp", cfg.Address(), cfg.User, cfg.Password.Reveal(), "", dialer, configure)
+	return conn, mysqlpacket.RedactToken(err)
 }
 
 // recoverProtocolPanic converts a panic in go-mysql to an error. The library indexes out of
