@@ -110,18 +110,21 @@ func (n schemaIDFunc) ID(topic, schema string) (int64, error) { return n(topic, 
 // openClient creates a schema registry client. If the connector's previous run ended because
 // this registry was unavailable, openClient retries the request that failed.
 func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.UnavailableError) (*registry.Client, error) {
-	if unavailable == nil || unavailable.Name != cfg.Name {
-		return registry.New(cfg), nil
-	}
 	// A slow secret store would exceed the timeout in every run. No transaction is open yet, so wait.
-	if errors.Is(unavailable, registry.ErrReload) && cfg.Reload != nil {
+	// Reload for both converters, because they usually share their credentials.
+	if unavailable != nil && errors.Is(unavailable, registry.ErrReload) && cfg.Reload != nil {
 		current, err := cfg.Reload()
 		if err != nil {
-			return nil, unavailable
+			failed := *unavailable
+			failed.Err = fmt.Errorf("%w: %w", registry.ErrReload, err)
+			return nil, &failed
 		}
 		cfg.Header, cfg.OAuth = current.Header, current.OAuth
 	}
 	client := registry.New(cfg)
+	if unavailable == nil || unavailable.Name != cfg.Name {
+		return client, nil
+	}
 	_, err := client.ID(ctx, unavailable.Schema)
 	return client, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,13 +15,15 @@ import (
 func TestOpenClient_SlowSecretStore(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer rotated" {
+		if strings.HasPrefix(r.URL.Path, "/down") {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		} else if r.Header.Get("Authorization") != "Bearer rotated" {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
 		_, _ = fmt.Fprint(w, `{"id":1}`)
 	}))
 	defer server.Close()
-	cfg := registry.Config{URLs: []string{server.URL}, Patience: time.Second, Reload: func() (registry.Config, error) {
+	cfg := registry.Config{Name: "key", URLs: []string{server.URL + "/down", server.URL}, Patience: time.Second, Reload: func() (registry.Config, error) {
 		time.Sleep(2 * time.Second)
 		return registry.Config{Header: http.Header{"Authorization": {"Bearer rotated"}}}, nil
 	}}
@@ -29,7 +32,13 @@ func TestOpenClient_SlowSecretStore(t *testing.T) {
 	if !ok || !errors.Is(err, registry.ErrReload) {
 		t.Fatalf("first run: %v, want a timeout during the reload", err)
 	}
-	if _, err := openClient(t.Context(), cfg, unavailable); err != nil {
-		t.Errorf("second run: %v", err)
+	for _, cfg.Name = range []string{"key", "value"} {
+		client, err := openClient(t.Context(), cfg, unavailable)
+		if err == nil {
+			_, err = client.ID(t.Context(), unavailable.Schema)
+		}
+		if err != nil {
+			t.Errorf("second run, %s: %v", cfg.Name, err)
+		}
 	}
 }

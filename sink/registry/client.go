@@ -28,7 +28,7 @@ type Client struct {
 	http     *http.Client
 	urlIndex atomic.Uint32          // selects the current URL; incremented after each failure
 	reloaded atomic.Pointer[Config] // the latest result of Config.Reload, or nil
-reloads singleflight.Group
+	reloads  singleflight.Group
 
 	lookupMu    sync.Mutex        // held during a lookup, so that concurrent callers share the result
 	unavailable *UnavailableError // the result of uncached lookups until retryAt; lookupMu guards both
@@ -149,7 +149,7 @@ func (c *Client) retryRequest(ctx context.Context, s Schema, r request, result a
 			if retryable, err = c.sendAuthorized(retryCtx, s, r, result); !retryable {
 				return false, err
 			}
-			if lastErr == nil || retryCtx.Err() == nil {
+			if lastErr == nil || retryCtx.Err() == nil || errors.Is(err, ErrReload) {
 				lastErr = err
 			}
 			c.urlIndex.Add(1)
