@@ -128,8 +128,8 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	}
 	unusable := unusableConnectors(node, dir)
 	for _, path := range paths {
-		files := dir.Connectors // with watch, these include the files without a connector
-		if !node.Connectors.Watch || len(files) == 0 || !isSameFile(path, node.Connectors.Directory) {
+		files := watchedConnectors(node, dir, path)
+		if len(files) == 0 {
 			if files, err = readConnectors(path, yamlPath); err != nil {
 				return nil, err
 			}
@@ -143,12 +143,23 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	return all, nil
 }
 
-// markUnusable copies the errors of unusable to files. An entry without a name applies to its
-// whole file.
+// watchedConnectors returns the entries of dir for path, if that is the watched directory or one of
+// its files. They include errors that only a watching daemon reports.
+func watchedConnectors(c daemon.Config, dir configfile.Folder, path string) []configfile.Connector {
+	switch {
+	case !c.Connectors.Watch:
+		return nil
+	case isSameFile(path, c.Connectors.Directory):
+		return dir.Connectors
+	}
+	return slices.DeleteFunc(slices.Clone(dir.Connectors), func(f configfile.Connector) bool { return !isSameFile(f.Path, path) })
+}
+
+// markUnusable copies each error of unusable to the connectors of the same file.
 func markUnusable(files, unusable []configfile.Connector) {
 	for _, u := range unusable {
 		for i, f := range files {
-			if f.Err == nil && (u.Name == "" || u.Name == f.Name) && isSameFile(u.Path, f.Path) {
+			if f.Err == nil && isSameFile(u.Path, f.Path) {
 				files[i].Err = u.Err
 			}
 		}
@@ -169,7 +180,7 @@ func unusableConnectors(c daemon.Config, dir configfile.Folder) (unusable []conf
 		unusable = append(unusable, configfile.Connector{Path: path, Err: fmt.Errorf("the daemon ignores %s; %s", name, fix)})
 	}
 	for _, f := range dir.Connectors {
-		if f.Err != nil && (!reader.All || reader.Watch) {
+		if f.Err != nil && !reader.All {
 			f.Err = fmt.Errorf("the daemon rejects %w", f.Err)
 			unusable = append(unusable, f)
 		}
