@@ -143,7 +143,7 @@ func (c *Cluster) lastStableOffsets(ctx context.Context, topics []string) (map[p
 			ends[partition{o.Topic, o.Partition}] = o.Offset
 		}
 	})
-	return ends, last.Error()
+	return ends, errors.Join(last.Error(), first.Error())
 }
 
 // readTo reads each partition up to its offset in ends.
