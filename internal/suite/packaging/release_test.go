@@ -25,7 +25,7 @@ mkdir -m 2770 tmp
 { cat "$(go env GOENV)" || true; printf '\nGOARM64=v9.0\nGOEXPERIMENT=nogreenteagc\n'; } >go.env
 export GOENV="$PWD/go.env" TMPDIR="$PWD/tmp" TZ=XYZ-13:45 LC_ALL=C.UTF-8 USER=other LOGNAME=other \
   GOFLAGS='-ldflags=-s -buildvcs=false' GOOS=windows GOARCH=386 GOAMD64=v3 GOMAXPROCS=3 \
-  CGO_ENABLED=1 CGO_CFLAGS=-O0 CC=false GZIP=--rsyncable TAR_OPTIONS=--blocking-factor=7
+  CGO_ENABLED=1 CGO_CFLAGS=-O0 CC=false GZIP=--rsyncable TAR_OPTIONS=--blocking-factor=7 GOCACHE="$PWD/cache"
 make -C 'another directory' release DIST="$2"
 `
 )
