@@ -82,7 +82,6 @@ func (p programs) serverCommand(data string, args ...string) *exec.Cmd {
 		"--socket=mysqld.sock", // relative, because the data directory's path may be too long for a socket
 		"--pid-file=mysqld.pid",
 	)
-	cmd.Env = append(os.Environ(), "GLIBC_TUNABLES=glibc.malloc.hugetlb=1") // huge pages shorten the start
 	if os.Getuid() == 0 {
 		cmd.Args = append(cmd.Args, "--user=root")
 	}
