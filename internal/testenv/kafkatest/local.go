@@ -194,6 +194,10 @@ func (p *process) start(ctx context.Context) error {
 // runClass starts a Kafka or ZooKeeper main class with the properties file.
 func (p *process) runClass(class string, jvmFlags ...string) error {
 	cmd := p.javaCommand(context.Background(), append(jvmFlags, class, p.propertiesFile())...)
+	if !p.killed.IsZero() && p.config.Brokers == 1 && p.config.Properties[sessionTimeoutSetting] == "" {
+		// A killed broker can register again only after its session has expired.
+		cmd.Args = append(cmd.Args, "--override", sessionTimeoutSetting+"=4000")
+	}
 	var err error
 	p.running, err = machine.StartLogged(cmd, p.logFile())
 	return err

@@ -16,6 +16,11 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 		voters[j] = fmt.Sprintf("%d@%s", j+1, v.controller.Addr())
 	}
 	p := commonSettings(len(nodes))
+	if len(nodes) == 1 {
+		// The controller fences a broker that stalls on a busy machine. If that is the only one, no
+		// partition has a leader, and the coordinator drops transaction markers (KAFKA-20734).
+		p[sessionTimeoutSetting] = "30000"
+	}
 	if zk != nil {
 		p["broker.id"] = strconv.Itoa(n.node)
 		p["zookeeper.connect"] = zk.client.Addr()
@@ -36,6 +41,8 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 	return Format(p)
 }
 
+const sessionTimeoutSetting = "broker.session.timeout.ms"
+
 // commonSettings returns the settings for all brokers in a cluster of n: single-partition
 // internal topics, a short broker session timeout, frequent compaction, and no automatic topic
 // creation.
@@ -43,7 +50,7 @@ func commonSettings(n int) map[string]string {
 	p := map[string]string{
 		"auto.create.topics.enable":        "false",
 		"broker.heartbeat.interval.ms":     "200",
-		"broker.session.timeout.ms":        "1000",
+		sessionTimeoutSetting:              "1000",
 		"group.initial.rebalance.delay.ms": "0",
 		"log.cleaner.backoff.ms":           "100",
 		"log.cleaner.dedupe.buffer.size":   "2097152",
