@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  timeout: 15m
+  timeout: 1h # .ci/run lints only while the tests leave a core idle
   # Two runs on one machine wait for each other instead of failing.
   allow-serial-runners: true
 

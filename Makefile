@@ -112,16 +112,20 @@ page-load: fetch ## measure a node's CPU with fifty open status pages (CDCD_PAGE
 parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
 	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
 
+lint: lint-go lint-other ## run the format, vet, lint, API compatibility and dead code checks
+
 # golangci-lint also runs the formatters and go vet. Fewer garbage collections make it faster.
-lint: export GOGC = 300
-lint: ## run the format, vet, lint, API compatibility and dead code checks
+lint-go: export GOGC = 300
+lint-go:
 	$(TOOL) golangci-lint config verify
 	$(TOOL) golangci-lint run ./...
 	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
 	$(GO) run ./internal/tools/api
+	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
+
+lint-other:
 	@scripts=$$(git ls-files '*.py' ':!clients'); for check in 'ruff check --quiet' 'ruff format --quiet --diff' 'mypy --no-error-summary'; do \
 		$(PYTHON) -m $$check $$scripts || exit 1; done
-	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
 	$(GO) run ./internal/tools/jslint
 	shellcheck deploy/package/*.sh
 	$(MAKE) -C clients lint
@@ -165,4 +169,4 @@ package release:
 fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo example test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint fmt bench bench-quick build install package release fetch
+.PHONY: help demo example test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
