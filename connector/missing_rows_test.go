@@ -68,19 +68,9 @@ func (w *warningRig) send(kind, data string) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), w.limit)
 	defer cancel()
 	w.check(w.connector.Signal(ctx, w.parse(kind, data)))
-	w.awaitStream() // the status now includes the signal
+	w.check(w.connector.Signal(ctx, w.parse("log", "{}"))) // the status now includes the signal
 	w.await("the end of the snapshots", func() bool { return !hasSnapshots(w.connector.Status().State) })
-	w.awaitStream()
-}
-
-// awaitStream repeats a signal until it is stored. A stream that is stopping leaves one unconfirmed.
-func (w *warningRig) awaitStream() {
-	w.t.Helper()
-	w.await("the stream", func() bool {
-		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
-		defer cancel()
-		return w.connector.Signal(ctx, w.parse("log", "{}")) == nil
-	})
+	w.check(w.connector.Signal(ctx, w.parse("log", "{}"))) // streaming has resumed
 }
 
 func (w *warningRig) await(what string, done func() bool) {

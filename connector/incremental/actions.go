@@ -95,7 +95,7 @@ func (e *Stream) handleRequest(s Request) {
 	case e.moved != nil && e.moved.ID == s.ID:
 		e.moved.Done = s.Done
 	default:
-		e.inbox.onDurable(e.signals.Taken, s.Done)
+		e.inbox.onDurable(e.signals.Taken, s)
 	}
 }
 

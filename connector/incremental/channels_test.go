@@ -46,7 +46,7 @@ func (h *channelsTest) next() Request {
 	case a := <-h.c.Inbox.requests:
 		if a.Done != nil {
 			h.n++
-			h.c.Inbox.onDurable(h.n, a.Done)
+			h.c.Inbox.onDurable(h.n, a)
 			h.c.Inbox.Durable(&event.Signals{Taken: h.n})
 		}
 		return a

@@ -21,6 +21,17 @@ type Request struct {
 	Done func()
 	// onError, if not nil, is called before Done if the signal was not fully applied.
 	onError func(error)
+	// onDropped, if not nil, is called instead of Done if a stream ended before it stored the signal.
+	onDropped func()
+}
+
+// dropAfter calls onDropped when ctx ends. The stream may apply the signal only if claim, which
+// cancels that call, returns true.
+func (r Request) dropAfter(ctx context.Context) (claim func() bool) {
+	if r.onDropped == nil {
+		return func() bool { return true }
+	}
+	return context.AfterFunc(ctx, r.onDropped)
 }
 
 // Inbox passes signals from Kafka, a file or HTTP to the binlog stream, which applies them
@@ -37,12 +48,12 @@ type Inbox struct {
 	handler atomic.Pointer[requestHandler] // nil unless a stream is open
 
 	mu      sync.Mutex // guards pending
-	pending map[uint64]func()
+	pending map[uint64]Request
 }
 
 // NewInbox returns an empty inbox.
 func NewInbox() *Inbox {
-	return &Inbox{requests: make(chan Request), pending: map[uint64]func(){}}
+	return &Inbox{requests: make(chan Request), pending: map[uint64]Request{}}
 }
 
 // IsOpen reports whether a stream is currently accepting signals.
@@ -59,12 +70,27 @@ func (b *Inbox) Put(ctx context.Context, r Request) error {
 	}
 }
 
-// onDurable registers a callback for the signal with the given sequence number. The callback
-// runs once the signal's effect is durable.
-func (b *Inbox) onDurable(number uint64, done func()) {
+// onDurable registers an applied signal with its sequence number. r.Done runs once the signal's
+// effect is durable.
+func (b *Inbox) onDurable(number uint64, r Request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.pending[number] = done
+	b.pending[number] = r
+}
+
+// dropUnstored drops the signals that a previous stream applied, but that are not among the first
+// taken signals, which the state of the new stream contains.
+func (b *Inbox) dropUnstored(taken uint64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for number, r := range b.pending {
+		if number <= taken {
+			continue
+		}
+		if delete(b.pending, number); r.onDropped != nil {
+			r.onDropped()
+		}
+	}
 }
 
 // Durable notifies the inbox that the connector has durably stored the signal state s. It calls
@@ -75,10 +101,10 @@ func (b *Inbox) Durable(s *event.Signals) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for number, done := range b.pending {
+	for number, r := range b.pending {
 		if number <= s.Taken {
 			delete(b.pending, number)
-			done()
+			r.Done()
 		}
 	}
 }
@@ -100,26 +126,37 @@ var (
 )
 
 // Send delivers a signal and waits until its effect is durable, first waiting for the stream to
-// start if necessary. It returns ErrNotCaptured if some tables were ignored, and ErrBusy or
-// ErrUnsettled if ctx ends.
+// start if necessary. If that stream ends without storing the signal, the next one receives it. Send
+// returns ErrNotCaptured if some tables were ignored, and ErrBusy or ErrUnsettled if ctx ends.
 func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
-	durable := make(chan struct{})
+	for {
+		if dropped, err := b.sendOnce(ctx, s); !dropped {
+			return err
+		}
+	}
+}
+
+func (b *Inbox) sendOnce(ctx context.Context, s signal.Signal) (dropped bool, err error) {
+	durable, lost := make(chan struct{}), make(chan struct{})
 	var applyErr error // read only after the durable channel is closed
-	if err := b.Put(ctx, Request{Signal: s, Done: func() { close(durable) }, onError: func(err error) { applyErr = err }}); err != nil {
-		return fmt.Errorf("%w: %w", ErrBusy, err)
+	r := Request{Signal: s, Done: func() { close(durable) }, onError: func(err error) { applyErr = err }, onDropped: func() { close(lost) }}
+	if err := b.Put(ctx, r); err != nil {
+		return false, fmt.Errorf("%w: %w", ErrBusy, err)
 	}
 	select {
 	case <-durable:
+	case <-lost:
+		return true, nil
 	case <-ctx.Done():
 	}
 	select {
 	case <-durable: // even if ctx has ended too
 		if err := b.flush(ctx); err != nil {
-			return fmt.Errorf("%w: %w", ErrUnsettled, err)
+			return false, fmt.Errorf("%w: %w", ErrUnsettled, err)
 		}
-		return applyErr
+		return false, applyErr
 	default:
-		return fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))
+		return false, fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))
 	}
 }
 

@@ -28,7 +28,7 @@ func TestSignal_WhatBecomesOfIt(t *testing.T) {
 	told := make(chan error, 1)
 	go func() { told <- h.c.Inbox.Send(t.Context(), s) }()
 	a := <-h.c.Inbox.requests
-	h.c.Inbox.onDurable(3, a.Done)
+	h.c.Inbox.onDurable(3, a)
 	h.c.Inbox.Durable(&event.Signals{Taken: 3})
 	if err := <-told; err != nil {
 		t.Error(err)
@@ -46,7 +46,7 @@ func TestSignal_WhatBecomesOfIt(t *testing.T) {
 func TestInbox_Durable(t *testing.T) {
 	b, told := NewInbox(), map[uint64]int{}
 	for _, n := range []uint64{3, 4, 5} {
-		b.onDurable(n, func() { told[n]++ })
+		b.onDurable(n, Request{Done: func() { told[n]++ }})
 	}
 	f := func(s *event.Signals, three, four, five int) {
 		t.Helper()

@@ -161,6 +161,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	}
 	e.updateSignals(func(*event.Signals) {})
 	e.dirty = false
+	in.dropUnstored(e.signals.Taken)
 	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)
 	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
@@ -191,7 +192,12 @@ func (e *Stream) receiveRequests(ctx context.Context) {
 	for {
 		select {
 		case s := <-e.inbox.requests:
-			e.postTask(ctx, func() { e.handleRequest(s) })
+			claim := s.dropAfter(ctx)
+			e.postTask(ctx, func() {
+				if claim() {
+					e.handleRequest(s)
+				}
+			})
 		case <-ctx.Done():
 			return
 		}
