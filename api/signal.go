@@ -35,8 +35,8 @@ type signalHandler struct {
 // requires the administer role.
 type signalChecker interface {
 	// CheckSignal returns the reason why a signal may reveal data that the connector does not
-	// publish, or "" if it cannot.
-	CheckSignal(ctx context.Context, name string, a signal.Execute) (reason string, err error)
+	// publish. If there is none, it returns the signal's data, restricted to the checked tables.
+	CheckSignal(ctx context.Context, name string, a signal.Execute) (data, reason string, err error)
 }
 
 // serveSignal sends the signal in the request body, {"id": …, "type": …, "data": {…}}, to
@@ -53,7 +53,7 @@ func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if refusal := s.access.Check(r, access.Administer); refusal != nil {
-		reason, err := s.requiresAdminister(r, action)
+		pinned, reason, err := s.checkForOperator(r, action)
 		if err != nil {
 			connect.Refuse(w, connect.Missing(err, r.PathValue("name")))
 			return
@@ -62,22 +62,24 @@ func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 			s.refusals.rejectRequest(w, r, &access.Refusal{Code: refusal.Code, Why: refusal.Why + ": " + reason})
 			return
 		}
+		m.Data = cmp.Or(pinned, m.Data)
 	}
 	s.deliverSignal(w, r, m)
 }
 
-// requiresAdminister returns the reason why the operate role may not send a signal, or "".
-func (s signalHandler) requiresAdminister(r *http.Request, action signal.Action) (reason string, err error) {
+// checkForOperator returns the reason why the operate role may not send a signal, or "". If pinned
+// is not empty, it must replace the signal's data.
+func (s signalHandler) checkForOperator(r *http.Request, action signal.Action) (pinned, reason string, err error) {
 	if _, moves := action.(signal.SetPosition); moves {
-		return "setting the position can skip or repeat records", nil
+		return "", "setting the position can skip or repeat records", nil
 	}
 	a, _ := action.(signal.Execute)
 	if len(a.Conditions) == 0 && a.Surrogate == "" {
-		return "", nil
+		return "", "", nil
 	}
 	checker, ok := s.connectors.(signalChecker)
 	if !ok {
-		return "the signal has a filter or a surrogate key", nil
+		return "", "the signal has a filter or a surrogate key", nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), signalTimeout)
 	defer cancel()

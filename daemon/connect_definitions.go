@@ -31,28 +31,29 @@ func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Co
 }
 
 // CheckSignal returns the reason why a signal may reveal data that the connector does not publish,
-// or "" if it cannot.
-func (c connectWorker) CheckSignal(ctx context.Context, name string, a signal.Execute) (reason string, err error) {
+// or else the data to send; see [signalcheck.Check].
+func (c connectWorker) CheckSignal(ctx context.Context, name string, a signal.Execute) (data, reason string, err error) {
 	all, err := c.Settings(ctx, name)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	settings, exists := all[name]
 	if !exists {
-		return "", offsets.ErrUnknownConnector
+		return "", "", offsets.ErrUnknownConnector
 	}
 	d, err := c.Definitions(ctx, name)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	cfg, err := ParseConnector(zap.NewNop(), c.settings.worker(), name, settings.Config)
 	if err != nil {
-		return "this node cannot load the connector's configuration to check the signal: " + err.Error(), nil //nolint:nilerr // an administrator needs no check
+		return "", "this node cannot load the connector's configuration to check the signal: " + err.Error(), nil //nolint:nilerr // an administrator needs no check
 	}
-	if refusal := signalcheck.Check(ctx, cfg, d.Tables, a); refusal != nil {
+	data, refusal := signalcheck.Check(ctx, cfg, d.Tables, a)
+	if refusal != nil {
 		reason = refusal.Error()
 	}
-	return reason, nil
+	return data, reason, nil
 }
 
 // latestTables returns the definitions at the end of a nonempty history. A table whose definition

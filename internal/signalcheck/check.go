@@ -3,8 +3,10 @@ package signalcheck
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,65 +17,95 @@ import (
 	"cdcd/schema"
 )
 
-// Check returns nil if the signal's filters and surrogate key use only columns that the connector
-// publishes. Otherwise, or if it cannot decide, the error is the reason. tables are the connector's
-// current definitions. The work ends with ctx.
-func Check(ctx context.Context, cfg config.Config, tables []*schema.Table, a signal.Execute) (err error) {
+// Check returns an error unless the signal's filters and surrogate key use only columns that the
+// connector publishes. tables are the connector's current definitions. The work ends with ctx.
+//
+// The caller must replace the signal's data with the result, which names exactly the checked tables.
+// The original patterns could match a table that is created before the signal arrives.
+func Check(ctx context.Context, cfg config.Config, tables []*schema.Table, a signal.Execute) (data string, err error) {
 	// The configuration's regular expressions panic if they time out.
-	if panicked := panics.Catch(func() { err = check(ctx, cfg, tables, a) }); panicked != nil {
-		return panicked
+	if panicked := panics.Catch(func() { data, err = check(ctx, cfg, tables, a) }); panicked != nil {
+		return "", panicked
 	}
-	return err
+	return data, err
 }
 
-func check(ctx context.Context, cfg config.Config, tables []*schema.Table, a signal.Execute) (err error) {
-	c := checker{cfg: cfg, action: a, filters: make([]filter, len(a.Conditions)), checked: make([]bool, len(a.Conditions))}
+func check(ctx context.Context, cfg config.Config, tables []*schema.Table, a signal.Execute) (data string, err error) {
+	c := checker{cfg: cfg, action: a, filters: make([]filter, len(a.Conditions))}
 	for i, condition := range a.Conditions {
 		if c.filters[i], err = parseFilter(condition.Filter, a.Blocking); err != nil {
-			return fmt.Errorf("filter %d %w", i+1, err)
+			return "", fmt.Errorf("filter %d %w", i+1, err)
 		}
 	}
 	if c.describer, err = layout.New(ctx, cfg.Format); err != nil {
-		return err
+		return "", err
 	}
 	tables = slices.DeleteFunc(slices.Clone(tables), func(t *schema.Table) bool {
 		return !t.IsTable() || t.Dropped && t.Unread == "" || !cfg.Filter.Table(t.ID)
 	})
-	if tables, err = matchTables(ctx, a.Collections, tables); err != nil {
-		return err
+	groups, err := matchTables(ctx, a.Collections, tables)
+	if err != nil {
+		return "", err
 	}
-	for _, t := range tables {
+	for _, t := range slices.Concat(groups...) {
 		if err := c.checkTable(ctx, t); err != nil {
-			return err
+			return "", err
 		}
 	}
-	if i := slices.Index(c.checked, false); i >= 0 { // it could apply to a table that is created meanwhile
-		return fmt.Errorf("filter %d applies to none of the signal's tables", i+1)
-	}
-	return nil
+	return pinTables(a, groups)
 }
 
-// matchTables returns the tables that the patterns match. It rejects a pattern without a match,
-// because the connector may queue it for a table that is created later.
-func matchTables(ctx context.Context, patterns []signal.Collection, tables []*schema.Table) (matched []*schema.Table, err error) {
-	used := make([]bool, len(patterns))
-	for _, t := range tables {
-		selected := false
-		for i, pattern := range patterns {
+// matchTables groups the matching tables by their first pattern. It rejects a pattern without a
+// match, because the table that it is meant for cannot be checked.
+func matchTables(ctx context.Context, patterns []signal.Collection, tables []*schema.Table) (groups [][]*schema.Table, err error) {
+	matched := map[*schema.Table]bool{}
+	for i, pattern := range patterns {
+		var group []*schema.Table
+		used := false
+		for _, t := range tables {
 			ok, err := matches(ctx, pattern, t)
 			if err != nil {
 				return nil, err
 			}
-			selected, used[i] = selected || ok, used[i] || ok
+			if used = used || ok; ok && !matched[t] {
+				group, matched[t] = append(group, t), true
+			}
 		}
-		if selected {
-			matched = append(matched, t)
+		if !used {
+			return nil, fmt.Errorf("table pattern %d matches no captured table", i+1)
+		}
+		if len(group) > 0 {
+			groups = append(groups, group)
 		}
 	}
-	if i := slices.Index(used, false); i >= 0 {
-		return nil, fmt.Errorf("table pattern %d matches no captured table", i+1)
+	return groups, nil
+}
+
+// pinTables returns the data of a with a case-sensitive pattern for each group of tables. A pattern
+// for each table would change the order of the snapshots.
+func pinTables(a signal.Execute, groups [][]*schema.Table) (string, error) {
+	var patterns []string
+	for _, group := range groups {
+		names := make([]string, len(group))
+		for i, t := range group {
+			names[i] = regexp.QuoteMeta(t.ID.String())
+		}
+		slices.Sort(names) // the compiler merges the common prefixes of adjacent names
+		patterns = append(patterns, "(?-i:"+strings.Join(names, "|")+")")
 	}
-	return matched, nil
+	var conditions []map[string]string
+	for _, c := range a.Conditions {
+		conditions = append(conditions, map[string]string{"data-collection": c.Text, "filter": c.Filter})
+	}
+	fields := map[string]any{"data-collections": patterns, "additional-conditions": conditions, "surrogate-key": a.Surrogate}
+	if a.Blocking {
+		fields["type"] = "blocking"
+	}
+	data, _ := json.Marshal(fields) // cannot fail for strings
+	if _, err := signal.Parse("", "execute-snapshot", string(data)); err != nil {
+		return "", errors.New("the table patterns match too many tables to list them; send several signals")
+	}
+	return string(data), nil
 }
 
 func matches(ctx context.Context, pattern signal.Collection, t *schema.Table) (bool, error) {
@@ -89,7 +121,6 @@ type checker struct {
 	cfg       config.Config
 	action    signal.Execute
 	filters   []filter // parsed from action.Conditions
-	checked   []bool   // the filter applies to a table
 	describer *layout.Describer
 }
 
@@ -107,7 +138,7 @@ func (c *checker) checkTable(ctx context.Context, t *schema.Table) error {
 		if c.action.Blocking && c.filters[i].from != t.ID {
 			return fmt.Errorf("filter %d applies to %s, but selects from another table", i+1, t.ID)
 		}
-		references, c.checked[i] = c.filters[i].references, true
+		references = c.filters[i].references
 		break
 	}
 	if c.action.Surrogate != "" {
@@ -119,7 +150,7 @@ func (c *checker) checkTable(ctx context.Context, t *schema.Table) error {
 	if t.Dropped {
 		return fmt.Errorf("the definition of %s is unknown", t.ID)
 	}
-	published, err := c.publishedColumns(t)
+	published, err := c.describer.Published(&c.cfg, t)
 	for _, r := range references {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			break
@@ -130,14 +161,16 @@ func (c *checker) checkTable(ctx context.Context, t *schema.Table) error {
 }
 
 // check returns an error unless r is a published column of t, or a string that names no other column.
-func (r reference) check(t *schema.Table, published []int) error {
+func (r reference) check(t *schema.Table, published layout.Published) error {
 	i := t.Column(r.column)
 	switch {
 	case i < 0 && r.mayBeString && !strings.EqualFold(r.column, "_rowid"): // the server's alias for an integer key
 		return nil
 	case i < 0, r.table != "" && r.table != t.ID.Name, r.database != "" && r.database != t.ID.Database:
 		return fmt.Errorf("the signal uses a name that is not a column of %s", t.ID) // it may be a value without quotes
-	case !slices.Contains(published, i):
+	// A snapshot's progress also counts the rows that an output omits, so a filter could test their
+	// values. Their key is allowed, because selecting a range of keys is the usual purpose of a filter.
+	case !slices.Contains(published.EveryRow, i) && (!slices.Contains(published.Unchanged, i) || !slices.Contains(t.Key, i)):
 		return fmt.Errorf("the connector does not publish column %s.%s unchanged for every row", t.ID, t.Columns[i].Name)
 	}
 	return nil

@@ -57,7 +57,7 @@ func (f fixture) expect(data map[string]any, want string) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	err = Check(f.t.Context(), f.cfg, f.tables, s.Action.(signal.Execute))
+	_, err = Check(f.t.Context(), f.cfg, f.tables, s.Action.(signal.Execute))
 	if (err == nil) != (want == "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret")) {
 		f.t.Errorf("%.200s: got %v, want %q", text, err, want)
 	}
@@ -155,11 +155,6 @@ func TestCheck_Tables(t *testing.T) {
 	f.expect(map[string]any{"data-collections": []string{"s.[tu]"}, "additional-conditions": []map[string]string{
 		{"data-collection": "s.t", "filter": "id > 1"}, {"data-collection": ".*", "filter": "ssn > ''"},
 	}}, "")
-	for _, unchecked := range []string{"s.stage", "s.t|s.stage"} { // s.stage may be created before the signal arrives
-		f.expect(map[string]any{"type": "blocking", "data-collections": []string{"s.t|s.stage"}, "additional-conditions": []map[string]string{
-			{"data-collection": "s.t", "filter": "SELECT * FROM s.t"}, {"data-collection": unchecked, "filter": "SELECT * FROM s.private"},
-		}}, "filter 2 applies to none")
-	}
 	f.expect(map[string]any{"data-collections": []string{"s.t"}, "surrogate-key": "SSN"}, "column s.t.ssn")
 	f.expect(map[string]any{"data-collections": []string{"s.u"}, "surrogate-key": "ssn"}, "")
 }
@@ -215,7 +210,7 @@ func TestCheck_EndsWithContext(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Check(ctx, f.cfg, f.tables, s.Action.(signal.Execute)); err == nil || !strings.Contains(err.Error(), "too long") {
+	if _, err := Check(ctx, f.cfg, f.tables, s.Action.(signal.Execute)); err == nil || !strings.Contains(err.Error(), "too long") {
 		t.Errorf("got %v", err)
 	}
 }
