@@ -248,7 +248,7 @@ func (e *Stream) emitChunk(c *pendingChunk, rows []*event.Rows) {
 	if chunk.Read() > 0 {
 		t.After = chunk.Last()
 		data := e.queuedTablesData()
-		data[event.CurrentCollection], data[event.LastProcessedKey], data[event.MaximumKey] = t.ID.String(), snapshot.Key(t.After).Plain(), snapshot.Key(t.Max).Plain()
+		data[event.CurrentCollection], data[event.LastProcessedKey], data[event.MaximumKey] = t.ID.String(), e.formatKey(c, t.After), e.formatKey(c, t.Max)
 		e.addTotals(data, &t)
 		e.notify(t.Signal, event.InProgress, data)
 	}

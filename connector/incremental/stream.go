@@ -111,6 +111,7 @@ type options struct {
 
 	InInitial      func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
 	SuspendLogOnly bool                 // see [Suspender.LogOnly]
+	Published      publishedColumnsFunc // may be nil
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -138,6 +139,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, SuspendLogOnly: s.SuspendLogOnly,
+		Published: newPublishedColumns(ctx, &cfg),
 		InInitial: func(id schema.ID) bool {
 			return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) && !cfg.Filter.Signals(id)
 		},
