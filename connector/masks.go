@@ -2,11 +2,8 @@ package connector
 
 import (
 	"errors"
-	"slices"
-	"strings"
 
 	"cdcd/schema"
-	"cdcd/sink/contract"
 	"cdcd/sink/format"
 )
 
@@ -31,19 +28,4 @@ func (s *session) checkMasks(tables []*schema.Table) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// publishesColumn reports whether the change topic has a column, or a contract names it.
-func (s *session) publishesColumn(id schema.ID, column string) bool {
-	if s.cfg.Filter.HasChangeTopic(id) {
-		return s.cfg.Filter.Column(id, column)
-	}
-	reads := func(f contract.Field) bool {
-		return slices.ContainsFunc(f.From, func(name string) bool { return strings.EqualFold(name, column) })
-	}
-	return slices.ContainsFunc(s.cfg.Format.Contracts, func(c *contract.Contract) bool {
-		return slices.ContainsFunc(c.Sources, func(source *contract.Source) bool {
-			return source.Matches(id) && slices.ContainsFunc(source.Fields, reads)
-		})
-	})
 }

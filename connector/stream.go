@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/schema"
@@ -126,7 +127,8 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 			s.added.CheckChanges(s.deps.Logger, s.cfg.Filter, changes)
 		}
 	}
-	p.OnDDL = s.deps.Metrics.activity.WatchSchema(s.at.tracker.Tables(), s.cfg.Filter.Table).OnlyColumns(s.publishesColumn).RecordDDL
+	published := func(t *schema.Table) []int { return layout.FindPublished(ctx, &s.cfg, t).Present }
+	p.OnDDL = s.deps.Metrics.activity.WatchSchema(s.at.tracker.Tables(), s.cfg.Filter.Table).OnlyColumns(published).RecordDDL
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.encoder.Transactions(topic)
 	}

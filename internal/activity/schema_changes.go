@@ -22,8 +22,8 @@ const (
 type SchemaWatcher struct {
 	recorder *Recorder
 	capture  func(schema.ID) bool
-	column   func(schema.ID, string) bool // nil names every column
-	tables   map[schema.ID]*schema.Table  // the captured tables
+	columns  func(*schema.Table) []int   // nil names every column
+	tables   map[schema.ID]*schema.Table // the captured tables
 }
 
 // WatchSchema returns a watcher for a stream that starts with the given definitions.
@@ -39,8 +39,8 @@ func (r *Recorder) WatchSchema(tables []*schema.Table, capture func(schema.ID) b
 
 // OnlyColumns makes w name only the published columns and their indexes, because guests may read
 // the changes. It returns w.
-func (w *SchemaWatcher) OnlyColumns(published func(table schema.ID, column string) bool) *SchemaWatcher {
-	w.column = published
+func (w *SchemaWatcher) OnlyColumns(published func(*schema.Table) []int) *SchemaWatcher {
+	w.columns = published
 	return w
 }
 
@@ -116,7 +116,11 @@ func (w *SchemaWatcher) compareTables(before, after *schema.Table) []string {
 // publishedPart returns the published columns of t, and the indexes that have no others. An index
 // is often named after its first column.
 func (w *SchemaWatcher) publishedPart(t *schema.Table) *schema.Table {
-	hidden := func(column string) bool { return w.column != nil && !w.column(t.ID, column) }
+	if w.columns == nil {
+		return t
+	}
+	published := w.columns(t)
+	hidden := func(column string) bool { return !slices.Contains(published, t.Column(column)) }
 	return &schema.Table{
 		Columns: slices.DeleteFunc(slices.Clone(t.Columns), func(c schema.Column) bool { return hidden(c.Name) }),
 		Indexes: slices.DeleteFunc(slices.Clone(t.Indexes), func(i schema.Index) bool { return slices.ContainsFunc(i.Columns, hidden) }),
