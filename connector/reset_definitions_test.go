@@ -89,6 +89,15 @@ func TestReset_WithoutProofPassesNewIndex(t *testing.T) {
 	m.expect(m.hasPublished("c6"), nil, "c5 c6")
 }
 
+func TestReset_WithoutProofPassesDroppedIndex(t *testing.T) {
+	m := movedColumn{raftOnly: newRaftOnly(t, "no_data")}
+	m.exec("CREATE INDEX i ON t (id)")
+	m.afterFirst = endOfBinlog(t)
+	m.exec("INSERT INTO t VALUES (5)", "DROP INDEX i ON t", "INSERT INTO t VALUES (6)")
+	m.reset(false)
+	m.expect(m.hasPublished("c6"), nil, "c5 c6")
+}
+
 // The stream cannot apply DROP INDEX to the current definition, which must not allow skipping rows.
 func TestReset_WithoutProofStopsAtDroppedIndex(t *testing.T) {
 	m := movedColumn{raftOnly: newRaftOnly(t, "no_data")}

@@ -339,7 +339,7 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 // their current definitions could mislabel the earlier rows. It returns fresh with those entries.
 func (s *session) forgetChangedTables(ctx context.Context, b *startPoint, history, fresh []*schema.Table) ([]*schema.Table, error) {
 	s.deps.Logger.Info("searching the binlog for DDL after the start position", zap.Stringer("position", b.state.Position))
-	unknown, err := rewind.ForgetChanged(ctx, s.binlogConfig(b), b.loadedAt, b.tracker, newTracker(s.info, s.trackerOptions()...))
+	unknown, err := rewind.ForgetChanged(ctx, s.binlogConfig(b), b.loadedAt, b.tracker, newTracker(s.info, s.trackerOptions()...), s.cfg.UnknownTables.Skips())
 	if err != nil || len(unknown) == 0 {
 		return fresh, s.explainPurged(ctx, err)
 	}

@@ -111,13 +111,14 @@ func (p *planner) survey(ctx context.Context, start, end event.Position, visit f
 
 // ForgetChanged returns the history entries that mark a table as unknown if DDL between cfg.Start and
 // end may have changed its columns. The current argument holds the definitions at end, which could
-// mislabel earlier rows of such a table. Statements are applied to scratch.
-func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, current, scratch *schema.Tracker) (entries []*schema.Table, _ error) {
+// mislabel earlier rows of such a table. Statements are applied to scratch. skipsUnknown is set if the
+// stream skips the rows of a table whose definition it loses, instead of stopping.
+func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, current, scratch *schema.Tracker, skipsUnknown bool) (entries []*schema.Table, _ error) {
 	p := &proof{entries: sortByVersion(current.Versions()), tracker: scratch, flavor: scratch.Flavor(), unknown: map[schema.ID]schema.DDL{}}
 	loaded := len(p.entries)
 	_, err := binlog.SurveyFrom(ctx, cfg, end, func(g *binlog.Group) error {
 		for _, d := range g.DDL {
-			if schema.TouchesAny(d, p.flavor) && !p.keepsRows(current, d) {
+			if schema.TouchesAny(d, p.flavor) && !p.keepsRows(current, d, skipsUnknown) {
 				_ = p.forgetChanged(d) // the stream stops at this statement, and reports it
 			}
 		}
@@ -132,15 +133,18 @@ func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, c
 	return entries, err
 }
 
-// keepsRows reports whether a statement changes neither the columns nor the key of its table, and
-// can be applied again to the current definition, as the stream will do.
-func (p *proof) keepsRows(current *schema.Tracker, d schema.DDL) bool {
+// keepsRows reports whether a statement changes neither the columns nor the key of its table.
+// With skipsUnknown, the stream must also be able to apply it again to the current definition.
+func (p *proof) keepsRows(current *schema.Tracker, d schema.DDL, skipsUnknown bool) bool {
 	if !schema.KeepsColumns(d, p.flavor) {
 		return false
 	}
 	t := current.Table(schema.EffectsOf(d, p.flavor).Tables[0])
 	if t == nil || !t.PrimaryKey { // a unique index may be the key
 		return false
+	}
+	if !skipsUnknown {
+		return true
 	}
 	added, err := p.apply(p.entries, d)
 	return err == nil && !slices.ContainsFunc(added, func(t *schema.Table) bool { return t.Unread != "" })
