@@ -164,11 +164,10 @@ func keepMariaDBEncrypted(o options) bool {
 }
 
 func omitContextHeaders(o options) bool {
-	const name = "extended.headers.enabled"
 	if !o.comparison.toDebezium {
-		o.set(name, "false")
+		o.set(contextHeaders, "false")
 	}
-	return o.is(name, "false")
+	return o.is(contextHeaders, "false")
 }
 
 func carryOutboxKey(o options) bool {

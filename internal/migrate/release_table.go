@@ -45,10 +45,11 @@ const (
 	routerClass   = "ByLogicalTableRouter"
 	timezoneClass = "TimezoneConverter"
 
-	schemaNames   = "schema.name.adjustment.mode"
-	fieldNames    = "field.name.adjustment.mode"
-	onlyTables    = "schema.history.internal.store.only.captured.tables.ddl"
-	onlyDatabases = "schema.history.internal.store.only.captured.databases.ddl"
+	contextHeaders = "extended.headers.enabled"
+	schemaNames    = "schema.name.adjustment.mode"
+	fieldNames     = "field.name.adjustment.mode"
+	onlyTables     = "schema.history.internal.store.only.captured.tables.ddl"
+	onlyDatabases  = "schema.history.internal.store.only.captured.databases.ddl"
 )
 
 // oldestCompared is the first release that releaseChanges covers.
@@ -65,7 +66,7 @@ func addedOptions() []releaseChange {
 	return []releaseChange{
 		added(release{2, 0}, "", "topic.prefix", "topic.naming.strategy", "topic.delimiter", "topic.heartbeat.prefix", "topic.transaction", onlyTables),
 		added(release{2, 2}, "", fieldNames, onlyDatabases),
-		added(release{2, 3}, "", "skip.messages.without.change"),
+		added(release{2, 2}, "", "skip.messages.without.change"),
 		added(release{3, 6}, "", "topic.heartbeat.name"),
 		added(release{2, 2}, unwrapClass, "drop.fields.header.name"),
 		{since: release{3, 0, 5}, class: unwrapClass, text: "ignores " + replaceNull, when: equals(replaceNull, "false"), carry: removeIgnored(replaceNull), impact: rowImpact},
@@ -96,6 +97,7 @@ func connectorChanges() []releaseChange {
 		oldDefault(release{2, 2}, release{3, 0, 5}, "", onlyDatabases, "true", "false"),
 		{since: release{3, 0, 8}, text: "prefers TLS in the MariaDB connector", carry: keepMariaDBEncrypted},
 		{since: release{3, 2}, text: "writes no __debezium.context headers", carry: omitContextHeaders},
+		{since: release{3, 2, 1}, from: release{3, 2}, text: "ignores extended.headers.enabled=false", when: equals(contextHeaders, "false"), carry: removeIgnored(contextHeaders)},
 	}
 }
 
