@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -83,7 +86,7 @@ func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, err
 		return nil, err
 	}
 	node.noTimeout = true
-	m.Secrets = []string{f.password, node.token}
+	m.Secrets = slices.Concat(connect.listCredentials(), node.listCredentials())
 	m.Connect, m.Cdcd, m.Worker, m.Brokers = connect.do, node.do, settings.Config.ConnectorWorker(), settings.Kafka.Brokers
 	m.State = func(ctx context.Context, name string) (event.State, error) {
 		return fetchConnectorState(ctx, settings.Config, name)
@@ -98,6 +101,16 @@ func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, err
 		return errors.Join(node.validateConnector(ctx, c), checkForMigration(ctx, m, settings, c))
 	}
 	return m, nil
+}
+
+// listCredentials returns the secrets that the client sends, in each form that a server may quote.
+func (n nodeClient) listCredentials() []string {
+	u, err := url.Parse(n.url)
+	if err != nil || u.User == nil {
+		return []string{n.token}
+	}
+	password, _ := u.User.Password()
+	return []string{n.token, password, base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))}
 }
 
 func fetchConnectorState(ctx context.Context, cfg daemon.Config, name string) (event.State, error) {

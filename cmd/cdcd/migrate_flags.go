@@ -23,7 +23,6 @@ type migrateFlags struct {
 	node           nodeFlags
 	from, to       string
 	auth, ca, cert string // for Kafka Connect
-	password       string // resolved from auth
 	worker         string
 	set            []string
 	references     bool
@@ -70,7 +69,7 @@ func (f *migrateFlags) newConnectClient() (n nodeClient, publicURL string, err e
 		if !ok {
 			return n, "", errors.New("--connect-auth requires USER:PASSWORD")
 		}
-		u.User, f.password = url.UserPassword(user, password), password
+		u.User = url.UserPassword(user, password)
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.ca != "" {

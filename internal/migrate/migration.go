@@ -84,13 +84,14 @@ type move struct {
 	carried                  []string     // the transform options that carryOver has set
 	remaining                []remainingChange
 	db                       *database
-	exclusive                bool // both sides were observed under the lock
+	resolved                 map[string]string // maps the property values that contain references to their results
+	exclusive                bool              // both sides were observed under the lock
 }
 
 func (g *Migration) newMove(name string) *move {
 	m := &move{Migration: g}
-	m.connect = &side{client: client{"Kafka Connect", g.Connect, g.Timeout, m.redact}, name: name}
-	m.cdcd = &side{client: client{cdcdLabel, g.Cdcd, g.Timeout, m.redact}, name: name}
+	m.connect = &side{client: client{"Kafka Connect", g.Connect, g.Timeout, m.redactConnect}, name: name}
+	m.cdcd = &side{client: client{cdcdLabel, g.Cdcd, g.Timeout, func(_ string, err error) error { return m.redact(err) }}, name: name}
 	m.direction, m.source, m.target = toCdcd{m}, m.connect, m.cdcd
 	if g.ToDebezium {
 		m.direction, m.source, m.target = toDebezium{m}, m.cdcd, m.connect

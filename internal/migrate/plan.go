@@ -186,6 +186,7 @@ func (m *move) openDatabase(ctx context.Context) error {
 	if err != nil {
 		return cmp.Or(errors.Unwrap(err), err)
 	}
+	m.resolveSecrets(props)
 	if !cfg.Snapshot.Streams() {
 		return errors.New("this snapshot.mode does not stream, so there is no position to move")
 	}

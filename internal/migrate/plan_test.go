@@ -141,7 +141,7 @@ func TestExplainStalledSource_RequiresTargetOffset(t *testing.T) {
 
 func TestStop_WaitsForTheTask(t *testing.T) {
 	responses := []string{"", `{"connector": {"state": "STOPPED"}, "tasks": [{"state": "RUNNING"}]}`, `{"connector": {"state": "STOPPED"}}`}
-	s := side{client: client{timeout: time.Minute, redact: func(err error) error { return err }, api: func(context.Context, string, string, any) (body []byte, _ error) {
+	s := side{client: client{timeout: time.Minute, redact: func(_ string, err error) error { return err }, api: func(context.Context, string, string, any) (body []byte, _ error) {
 		body, responses = []byte(responses[0]), responses[1:]
 		return body, nil
 	}}}

@@ -2,11 +2,13 @@ package migrate
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"cdcd/api/connect"
 	"cdcd/connector/property"
 )
 
@@ -19,16 +21,39 @@ type redactedError struct {
 func (e *redactedError) Error() string { return e.text }
 func (e *redactedError) Unwrap() error { return e.cause }
 
+// resolveSecrets stores the values of the references in props, because Kafka Connect quotes a value
+// after it has resolved it.
+func (m *move) resolveSecrets(props property.Map) {
+	m.resolved = map[string]string{}
+	for _, name := range namesWithReferences(props) {
+		if value, err := m.Worker.References.Resolve(props[name]); err == nil {
+			m.resolved[props[name]] = strings.TrimSpace(value)
+		}
+	}
+}
+
+// redactConnect is like redact, but omits Kafka Connect's whole message if it may quote secrets
+// that the move does not know: those of an unread configuration, or of unresolved references.
+func (m *move) redactConnect(path string, err error) error {
+	isUnresolved := func(name string) bool { return m.resolved[m.connect.config[name]] == "" }
+	known := m.connect.observed && path != listPath && !slices.ContainsFunc(namesWithReferences(m.connect.config), isUnresolved)
+	if p, ok := errors.AsType[*connect.Problem](err); ok && !known {
+		const omitted = "its message is omitted, because it may contain secrets; see the worker's log"
+		err = &redactedError{strings.TrimSuffix(err.Error(), p.Error()) + omitted, err}
+	}
+	return m.redact(err)
+}
+
 // redact removes every secret that the move knows from err, because Kafka Connect quotes values.
 func (m *move) redact(err error) error {
-	secrets := slices.Clone(m.Secrets)
+	secrets := slices.AppendSeq(slices.Clone(m.Secrets), maps.Values(m.resolved))
 	if m.db != nil {
 		secrets = append(secrets, m.db.config.Password.Reveal()) // the configuration may have a reference
 	}
 	return redactError(err, secrets, m.config, m.source.config, m.target.config, m.Set, m.ConnectWorker, m.Worker.Properties)
 }
 
-// redactError removes the given secrets, and those of the configurations, from err.
+// redactError removes the given secrets, those of the configurations, and the credentials of URLs from err.
 func redactError(err error, secrets []string, configs ...property.Map) error {
 	if err == nil {
 		return nil
@@ -57,7 +82,10 @@ func redactError(err error, secrets []string, configs ...property.Map) error {
 			text = strings.ReplaceAll(text, secret, replacements[secret])
 		}
 	}
-	return &redactedError{text, err}
+	return &redactedError{userInfo.ReplaceAllLiteralString(text, "://"), err}
 }
 
-var shortWord = regexp.MustCompile(`^\w{1,3}$`)
+var (
+	shortWord = regexp.MustCompile(`^\w{1,3}$`)
+	userInfo  = regexp.MustCompile(`://[^/\s]*@`) // the user name can be a token too
+)

@@ -36,12 +36,15 @@ const (
 
 const cdcdLabel = "cdcd"
 
+// listPath requests the configuration and status of every connector.
+const listPath = "/connectors?expand=info&expand=status"
+
 // client calls one side's REST API.
 type client struct {
 	label   string // "cdcd" or "Kafka Connect"
 	api     API
 	timeout time.Duration
-	redact  func(error) error
+	redact  func(path string, err error) error
 }
 
 // call decodes the response into result, unless that is nil. It retries during a rebalance.
@@ -53,7 +56,7 @@ func (c client) call(ctx context.Context, method, path string, body, result any)
 		switch {
 		case isRebalancing(err) && retry.Sleep(ctx, pollInterval) == nil:
 		case err != nil || result == nil:
-			return c.redact(err)
+			return c.redact(path, err)
 		case json.Unmarshal(text, result) != nil:
 			return fmt.Errorf("cannot parse the response of %s to %s %s; check the URL", c.label, method, path)
 		default:
@@ -87,7 +90,7 @@ type listEntry struct {
 }
 
 func (c client) list(ctx context.Context) (all map[string]listEntry, err error) {
-	err = c.call(ctx, http.MethodGet, "/connectors?expand=info&expand=status", nil, &all)
+	err = c.call(ctx, http.MethodGet, listPath, nil, &all)
 	return all, err
 }
 
@@ -110,8 +113,9 @@ type side struct {
 	name string
 
 	// The results of the last call of observe. config is nil if the connector does not exist.
-	config property.Map
-	status status
+	config   property.Map
+	status   status
+	observed bool // config is known
 }
 
 func (s *side) path(resource string) string {
@@ -131,13 +135,13 @@ func (s *side) observe(ctx context.Context, transient ...string) error {
 	var config property.Map
 	err := s.call(ctx, http.MethodGet, s.path("config"), nil, &config)
 	if hasCode(err, http.StatusNotFound) {
-		s.config = nil
+		s.config, s.observed = nil, true
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	s.config = config
+	s.config, s.observed = config, true
 	return s.waitFor(ctx, "report its status", func(st status) (bool, error) {
 		s.status = st
 		return !slices.Contains(transient, st.Connector.State), nil
