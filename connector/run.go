@@ -267,8 +267,8 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes; run cdcd verify %s --repair afterwards", err, message.ShellWord(c.cfg.Name))
 	}
 	c.deps.Metrics.recordError(class, err)
+	err = adviceError{err, c.cfg.Name}
 	if !retryable {
-		err = adviceError{err, c.cfg.Name}
 		c.setPhase(Failed, err)
 		c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err))
 		return false, err

@@ -70,6 +70,7 @@ type recovery struct {
 
 	name     string
 	props    map[string]string // in addition to the fixture's
+	peer     *mysqltest.Server // the other Galera node, if any
 	rounds   int
 	changes  []string  // "op id v" for each change that the server has
 	since    time.Time // a time before the damage
@@ -269,7 +270,7 @@ func (r *recovery) checkAdvice(message, anchor string, procedures map[string][][
 			r.position = m[1]
 		}
 	}
-	repairs := strings.Contains(strings.ReplaceAll(message, "NAME", r.name), "cdcd verify "+r.name+" --repair")
+	repairs := strings.Contains(message, "cdcd verify "+r.name+" --repair")
 	if !repairs || !slices.Contains(advised, resetKindOf(procedures[anchor])) {
 		r.t.Errorf("the error lacks the commands of #%s: %s", anchor, message)
 	}

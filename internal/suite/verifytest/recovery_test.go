@@ -33,6 +33,7 @@ type scenario struct {
 
 	quick   bool              // runs without CDCD_TEST_ALL, on the shared server
 	mirror  bool              // starts on another Kafka cluster
+	galera  bool              // runs on the first of two Galera nodes
 	version mysqltest.Version // defaults to MySQL 8.0
 	flags   []string
 	props   map[string]string
@@ -75,6 +76,10 @@ func recoveryScenarios() []scenario {
 		{name: "server replaced", procedures: startOver, damage: replaceServer, message: "the server was replaced", flags: noGTIDs},
 		{name: "failover", procedures: failover, damage: failOver(false), message: "has not yet applied", lossless: true},
 		{name: "failover in a list", procedures: failover, damage: failOver(true), message: "missing GTIDs", lossless: true},
+		{name: "Galera node", procedures: startOver, damage: switchGaleraNode, message: "another Galera node", galera: true},
+		{name: "XA branch lost", procedures: startOver, damage: replaceBranch, message: "prepared XA branch"},
+		{name: "split resumed with other tables", procedures: rewind, damage: excludeSplitTable, message: "cannot resume a split transaction", lossless: true, version: maria},
+		{name: "split rolled back", procedures: rewind, damage: rollBackSplit, message: "rolled back after part of it was published", lossless: true, version: maria},
 		{name: "corrupt event", procedures: startOver, damage: corruptEvent, message: "checksum"},
 		{name: "incident", procedures: startOver, damage: writeIncident, message: "incident event", version: maria, flags: []string{"--max-binlog-stmt-cache-size=4096", "--binlog-stmt-cache-size=4096"}},
 	}
@@ -114,13 +119,17 @@ func TestRunbook_Recovery(t *testing.T) {
 				daemontest.SkipUnlessEverything(t)
 			}
 			t.Parallel()
-			if !s.quick {
+			var peer *mysqltest.Server
+			if s.galera {
+				servers.server, peer = mysqltest.StartGalera(t)
+			} else if !s.quick {
 				servers.server = mysqltest.Start(t, cmp.Or(s.version, mysqltest.MySQL80), mysqltest.Own(), mysqltest.Flags(s.flags...))
 			}
 			if s.mirror {
 				servers.kafka = kafkatest.Fake(t)
 			}
 			r := startRecovery(t, servers, s.props)
+			r.peer = peer
 			s.damage(r)
 			if s.message != "" {
 				r.checkAdvice(r.awaitError(s.message), s.procedures[0], procedures)
@@ -374,6 +383,18 @@ func failOver(list bool) func(*recovery) {
 		r.reconfigure(nil)
 		r.write()
 	}
+}
+
+// switchGaleraNode moves to a node whose GTIDs differ, because the first node has local transactions.
+func switchGaleraNode(r *recovery) {
+	r.exec("CREATE DATABASE uncaptured", "CREATE TABLE uncaptured.t (id INT) ENGINE=MyISAM", "INSERT INTO uncaptured.t VALUES (1)")
+	r.publish()
+	r.stop()
+	r.write()
+	r.server = r.peer
+	r.exec("SET wsrep_sync_wait = 1", "SELECT 1 FROM orders")
+	r.reconfigure(nil)
+	r.write()
 }
 
 func corruptEvent(r *recovery) {
