@@ -17,6 +17,7 @@ func (r *reader) buildDDL(q queryEvent) (schema.DDL, error) {
 		Database: q.database, Statement: text, SQLMode: q.vars.sqlMode, ServerCharset: charset,
 		Literals:           column.Literals{Client: q.vars.clientCharset, Connection: q.vars.connection},
 		ImplicitTimestamps: r.implicitTimestamps(q.vars), Failed: q.failed,
+		NotAtomic: !q.vars.atomic && !r.inTxn && r.cfg.flavor == event.MySQL && !strings.HasPrefix(r.format.serverVersion, "5."),
 	}, err
 }
 

@@ -170,7 +170,7 @@ func TestLabels_DDLInAnotherDatabase(t *testing.T) {
 		l.run(t, cfg, 1, "", nil)
 		storePrintedLabels(l, db)
 		other := server.Database(t)
-		server.Exec(t, "USE "+other, "CREATE TABLE "+other+".t (a INT)", "DROP TABLE t", "INSERT INTO "+db+".t VALUES ('👎', '🙂')")
+		server.Exec(t, "USE "+db, "CREATE TABLE "+other+".t (a INT)", "USE "+other, "DROP TABLE t", "INSERT INTO "+db+".t VALUES ('👎', '🙂')")
 		l.run(t, cfg, 2, "", nil)
 		wantLabelRows(t, l, "? a", "👎 🙂")
 	})

@@ -1,8 +1,11 @@
 package connector
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -33,6 +36,93 @@ func TestRename_TemporaryTables(t *testing.T) {
 	}
 	f(`{"id":3,"price":5}`, shadowT, shadowU, "RENAME TABLE t TO w", "RENAME TABLE u TO t", "RENAME TABLE w TO u", drop, "INSERT INTO t VALUES (3, 5)")
 	f(`{"id":4,"stock":5}`, "INSERT INTO u VALUES (4, 5)")
-	// Two swaps of the base tables also leave the server as it was.
-	f(`{"id":5,"stock":5}`, swap, "INSERT INTO t VALUES (5, 5)", swap)
+	// The name w cannot have been taken, because it is created later.
+	f(`{"id":5,"size":5}`, shadowT, "RENAME TABLE t TO w", drop, "CREATE TABLE IF NOT EXISTS w (id INT PRIMARY KEY, size INT)", "INSERT INTO w VALUES (5, 5)")
+}
+
+// The server no longer shows the result of a rename if later DDL has changed the same tables.
+func TestRename_BeforeUnreadDDL(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	const (
+		shadow  = "CREATE TEMPORARY TABLE t (x INT); CREATE TEMPORARY TABLE u (x INT); "
+		swap    = "RENAME TABLE t TO w, u TO t, w TO u; "
+		replace = "RENAME TABLE t TO w, u TO t; "
+		insert  = "DROP TEMPORARY TABLE IF EXISTS t, u, v, w; INSERT INTO t VALUES (1, 5); "
+		alter   = "ALTER TABLE t ADD x INT; ALTER TABLE u ADD x INT"
+		reload  = "DROP TABLE IF EXISTS w, u; CREATE TABLE u (id INT PRIMARY KEY); RENAME TABLE t TO w, u TO t"
+		stock   = `{"id":1,"stock":5}`
+		stops   = ""
+	)
+	for name, c := range map[string]struct{ script, want string }{
+		"temporary swap":               {shadow + swap + insert + alter, stops},
+		"temporary, then base":         {shadow + swap + insert + swap, stops},
+		"temporary, 3 statements":      {shadow + "RENAME TABLE t TO w; RENAME TABLE u TO t; RENAME TABLE w TO u; " + insert + alter, stops},
+		"temporary, 4 statements":      {shadow + "RENAME TABLE t TO w; RENAME TABLE u TO v; RENAME TABLE w TO u; RENAME TABLE v TO t; " + insert + alter, stops},
+		"temporary, other database":    {shadow + "RENAME TABLE t TO other.w; RENAME TABLE u TO t; RENAME TABLE other.w TO u; " + insert + alter, stops},
+		"temporary, other name intact": {shadow + swap + insert + "ALTER TABLE t ADD x INT", `{"id":1,"price":5}`},
+		"base, other database":         {"RENAME TABLE t TO other.w; RENAME TABLE u TO t; " + insert + "DROP TABLE IF EXISTS other.w; ALTER TABLE t ADD x INT", stock},
+		"base, other name intact":      {swap + insert + "ALTER TABLE t ADD x INT", stock},
+		"base, 2 statements":           {"RENAME TABLE t TO w; RENAME TABLE u TO t; " + insert + "DROP TABLE IF EXISTS w; ALTER TABLE t ADD x INT", stock},
+		"base, old table dropped":      {replace + insert + "DROP TABLE w; " + reload, stock},
+		"base, source is recreated":    {replace + insert + "CREATE TABLE u LIKE t; " + reload, stock},
+		"base, other column count":     {"ALTER TABLE t ADD x INT; " + replace + insert + reload, stock},
+		"base, wider column":           {"ALTER TABLE u CHANGE stock price BIGINT; " + replace + insert + reload, `{"id":1,"price":5}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db, script := server.Database(t), strings.ReplaceAll(c.script, "other", server.Database(t))
+			server.Exec(t, "USE "+db, "CREATE TABLE t (id INT PRIMARY KEY, price INT)", "CREATE TABLE u (id INT PRIMARY KEY, stock INT)", "INSERT INTO t VALUES (0, 0)")
+			l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7818",
+				"schema.history.internal.store.only.captured.tables.ddl", "true")
+			l.run(t, cfg, 1, "", nil)
+			server.Exec(t, strings.Split(strings.TrimSuffix("USE "+db+"; "+script, "; "), "; ")...)
+			want := []string{`{"id":0,"price":0}`}
+			var err error
+			if c.want == stops {
+				l.failure = &err
+			} else {
+				want = append(want, c.want)
+			}
+			l.run(t, cfg, 2, "", nil)
+			l.wrote(t, want...)
+			if c.want == stops && (err == nil || !strings.Contains(err.Error(), " --table "+db+".t --from ")) {
+				t.Errorf("got %v, want the command that sets the definition", err)
+			}
+		})
+	}
+}
+
+// MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
+func TestCreateIfNotExists_UnseenTable(t *testing.T) {
+	t.Parallel()
+	for _, version := range daemontest.Variants(mysqltest.MySQL80, mysqltest.MySQL97, mysqltest.MySQL57) {
+		t.Run(string(version), func(t *testing.T) {
+			server := mysqltest.Shared(t, version)
+			db, untracked := server.Database(t), server.Database(t)
+			const actual, ignored = " (id INT PRIMARY KEY, price INT)", " (id INT PRIMARY KEY, stock INT)"
+			server.Exec(t, "USE "+db, "CREATE TABLE first"+actual, "INSERT INTO first VALUES (0, 5)", "CREATE TABLE "+untracked+".t"+actual)
+			l, cfg := newLive(), liveConfig(t, server, db+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7819",
+				"schema.history.internal.store.only.captured.tables.ddl", "true")
+			want := []string{`{"id":0,"price":5}`}
+			l.run(t, cfg, 1, "", nil)
+			f := func(table string, statements ...string) {
+				t.Helper()
+				server.Exec(t, slices.Concat([]string{"USE " + db}, statements, []string{"CREATE TABLE IF NOT EXISTS " + table + ignored, "INSERT INTO " + table + " VALUES (0, 5)"})...)
+				want = append(want, want[0])
+				l.run(t, cfg, len(want), "", nil)
+				l.wrote(t, want...)
+			}
+			f("copied", "CREATE TABLE copied LIKE "+untracked+".t")
+			f("renamed", "RENAME TABLE "+untracked+".t TO renamed")
+			if version != mysqltest.MySQL57 {
+				f("unlogged", "SET sql_log_bin=0", "CREATE TABLE unlogged"+actual, "SET sql_log_bin=1")
+			}
+			// A statement that creates its table needs no definition from the server.
+			server.Exec(t, "USE "+db, "CREATE TABLE IF NOT EXISTS i"+actual, "CREATE TABLE IF NOT EXISTS m"+actual+" ENGINE=MyISAM", "CREATE TABLE IF NOT EXISTS l LIKE i",
+				"INSERT INTO i VALUES (0, 5)", "INSERT INTO m VALUES (0, 5)", "INSERT INTO l VALUES (0, 5)", "CREATE TABLE IF NOT EXISTS s SELECT * FROM i", "DROP TABLE i, m, l, s")
+			want = append(want, slices.Repeat(want[:1], 4)...)
+			l.run(t, cfg, len(want), "", nil)
+			l.wrote(t, want...)
+		})
+	}
 }

@@ -280,6 +280,7 @@ func (f *applier) commit() []Change {
 		} else {
 			delete(t.unknown, c.ID) // a later part of RENAME TABLE may reuse a name
 		}
+		t.noteRenamed(c)
 	}
 	return f.changes
 }

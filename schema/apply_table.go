@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,7 +22,11 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 	case s.Select != nil:
 		return fmt.Errorf("%w: CREATE TABLE ... SELECT requires binlog_format=ROW", ErrDDL)
 	case s.ReferTable != nil:
-		f.createLike(id, f.resolveName(s.ReferTable))
+		if like := f.resolveName(s.ReferTable); f.isNoOp(s, f.lookupEntry(like)) {
+			f.noteExisting(id, reasonExisted)
+		} else {
+			f.createLike(id, like)
+		}
 		return nil
 	case f.src.sequence:
 		f.makeSequence(id)
@@ -31,8 +36,20 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 	if err != nil {
 		return err
 	}
-	f.putVersion(Created, tb, ID{})
+	if f.isNoOp(s, tb) {
+		f.noteExisting(id, reasonExisted)
+	} else {
+		f.putVersion(Created, tb, ID{})
+	}
 	return nil
+}
+
+const reasonExisted = "the table existed before CREATE TABLE IF NOT EXISTS"
+
+// isNoOp reports whether the server skipped a statement that would have created tb. The creation of an
+// InnoDB table is always atomic.
+func (f *applier) isNoOp(s *ast.CreateTableStmt, tb *Table) bool {
+	return s.IfNotExists && f.ddl.NotAtomic && tb != nil && tb.Engine == ""
 }
 
 // createLike applies CREATE TABLE ... LIKE. If the source table's definition is unknown, the new
@@ -40,7 +57,7 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 func (f *applier) createLike(id, like ID) {
 	source := f.lookupEntry(like)
 	if source == nil {
-		f.inheritUnknown(like, id)
+		f.noteExisting(id, cmp.Or(f.unknownReason(like), "the table was created from "+like.String()+", which is not in the schema history"))
 		return
 	}
 	tb := source.clone()
@@ -138,21 +155,34 @@ func (f *applier) unknownReason(id ID) string {
 	return f.tracker.unknown[id]
 }
 
-// inheritUnknown applies a statement that creates table id from a source without a definition. If
-// the source is known to exist, it records that id exists, so that CREATE TABLE IF NOT EXISTS
-// cannot define it.
-func (f *applier) inheritUnknown(source, id ID) {
+// noteExisting records that a table exists although the statement does not define it, so that CREATE
+// TABLE IF NOT EXISTS cannot define it either. It uses a definition that is supplied for the statement.
+func (f *applier) noteExisting(id ID, reason string) {
+	if i := slices.IndexFunc(f.tracker.supplied, func(g *Table) bool { return g.From == f.ddl.Group && g.ID == id }); i >= 0 {
+		f.putSupplied(f.tracker.supplied[i])
+	} else {
+		f.loseTable(id, reason)
+	}
+}
+
+// loseTable makes the definition of a table unknown.
+func (f *applier) loseTable(id ID, reason string) {
 	f.tables[id] = nil
-	if reason := f.unknownReason(source); reason != "" && f.tracker.isTracked(id) {
+	if f.tracker.isTracked(id) {
 		f.changes = append(f.changes, Change{Kind: Lost, ID: id, Table: &Table{ID: id, Dropped: true, Unread: reason}})
 	}
 }
 
 // renameUnknown renames a table that has no definition.
 func (f *applier) renameUnknown(from, to ID) {
-	f.inheritUnknown(from, to)
-	if f.unknownReason(from) != "" {
+	switch reason := f.unknownReason(from); {
+	case reason != "":
+		f.noteExisting(to, reason)
 		f.dropEntry(from)
+	case !f.tracker.isTracked(from):
+		f.noteExisting(to, "the table was renamed from "+from.String()+", which is not in the schema history")
+	default: // probably a view or a temporary table
+		f.tables[to] = nil
 	}
 }
 

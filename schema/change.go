@@ -14,8 +14,8 @@ const (
 	// changed. ID.Name is empty. The caller only needs to add the change to the schema history,
 	// so that the default charset is known after a restart.
 	DatabaseChanged
-	// Lost means that the table's definition is now unknown, because an unsupported statement
-	// may have changed it. Change.Table has no columns; its Unread field holds the reason.
+	// Lost means that the table's definition is now unknown, for example because an unsupported
+	// statement may have changed it. Change.Table has no columns; its Unread field holds the reason.
 	Lost
 	// SequenceChanged means that a MariaDB sequence was created or dropped. Change.Table has no
 	// columns, and either its Sequence or its Dropped field is set. The caller only needs to
@@ -75,6 +75,9 @@ type DDL struct {
 	// Printed means that the server may have generated the statement, as for SHOW CREATE TABLE.
 	// See [Column.UnknownLabels].
 	Printed bool
+	// NotAtomic means that MySQL 8.0 or later logged a standalone statement without the XID of
+	// atomic DDL. It is false for other servers.
+	NotAtomic bool
 	// RowsLeftOut allows a CREATE TABLE ... SELECT that has no row events. The caller sets it
 	// if the inserted rows are not needed.
 	RowsLeftOut bool

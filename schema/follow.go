@@ -98,8 +98,7 @@ func (t *Tracker) markUnknown(d DDL, cause error, ids iter.Seq[ID]) []Change {
 		if _, seen := f.tables[id]; seen || !t.isTracked(id) {
 			continue
 		}
-		f.tables[id] = nil
-		f.changes = append(f.changes, Change{Kind: Lost, ID: id, Table: &Table{ID: id, Dropped: true, Unread: reason}})
+		f.loseTable(id, reason)
 	}
 	return f.commit()
 }
@@ -124,7 +123,8 @@ func candidateTables(tokens []token, database string) iter.Seq[ID] {
 				continue
 			}
 			id := ID{Database: database, Name: t.text}
-			if i > 1 && tokens[i-1].is(".") && tokens[i-2].isName() {
+			// In "ALTER TABLE .t", the dot selects the default database.
+			if i > 1 && tokens[i-1].is(".") && tokens[i-2].isName() && !tokens[i-2].isAny("TABLE", "EXISTS", "RENAME", "TO", "AS", "ON") {
 				id.Database = tokens[i-2].text
 			}
 			if !yield(id) {
@@ -148,7 +148,27 @@ func Touches(d DDL, flavor Flavor, id ID) bool {
 		return equalFold(d.Database, id.Database) || containsName(tokens, id.Database)
 	case createTable, alterTable, dropTable, renameTable, createIndex, dropIndex, createSequence, dropSequence:
 	}
-	return containsName(tokens, id.Name)
+	for named := range candidateTables(tokens, d.Database) {
+		if equalFold(named.Name, id.Name) && (named.Database == "" || equalFold(named.Database, id.Database)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Presumes reports whether a table existed before a statement from MariaDB's binlog. The second result
+// is false if the statement does not prove either. Unlike MySQL, MariaDB logs CREATE TABLE IF NOT EXISTS
+// only if it creates the table.
+func (t *Tracker) Presumes(d DDL, id ID) (exists, proven bool) {
+	k, tokens := scanStatement(d, t.flavor)
+	if t.flavor != FlavorMariaDB || d.Failed || d.Doubt != "" || t.normalizeID(subjectOf(tokens, d.Database)) != id {
+		return false, false
+	}
+	if k == createTable {
+		return false, startsWith(tokens, "CREATE", "TABLE")
+	}
+	dropsOne := k == dropTable && !slices.ContainsFunc(tokens, func(t token) bool { return t.is(",") })
+	return true, (dropsOne || k == alterTable) && !slices.ContainsFunc(tokens, func(t token) bool { return t.is("EXISTS") })
 }
 
 // TouchesAny reports whether a statement may change the definition of any table or database.

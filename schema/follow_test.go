@@ -238,6 +238,8 @@ func TestTouches(t *testing.T) {
 	f("ALTER TABLE d.b RENAME TO d.a", true)
 	f("RENAME TABLE d.b TO d.a", true)
 	f("DROP TABLE d.b, d.a", true)
+	f("ALTER TABLE e.a ADD x int", false)
+	f("ALTER TABLE a ADD d int", false)
 	f("ALTER TABLE d.b ADD x int", false)
 	f("ALTER TABLE d.b ADD x int DEFAULT 'a'", false)
 	f("CREATE TABLE d.b (x int)", false)
@@ -250,6 +252,11 @@ func TestTouches(t *testing.T) {
 	f("FROBNICATE TABLE b", true)
 	if !schema.Touches(schema.DDL{Database: "d", Statement: "ALTER DATABASE CHARACTER SET latin1"}, schema.FlavorMySQL, inD("a")) {
 		t.Error("ALTER DATABASE of the session's own")
+	}
+	for statement, want := range map[string]bool{"CREATE TABLE e.a (x INT)": false, "DROP TABLE e.a, a": true, "ALTER TABLE e.a RENAME a": true, "ALTER TABLE .a DROP x": true} {
+		if schema.Touches(schema.DDL{Database: "d", Statement: statement}, schema.FlavorMySQL, inD("a")) != want {
+			t.Errorf("%s in database d: want %t", statement, want)
+		}
 	}
 }
 

@@ -140,6 +140,8 @@ func describe(c schema.Change) string {
 		return "renamed " + c.Previous.String() + " to " + show(c.Table)
 	case schema.Dropped:
 		return "dropped " + c.ID.String() + "\n"
+	case schema.Lost:
+		return "unknown " + c.ID.String() + "\n"
 	case schema.Truncated:
 		return "truncated " + c.ID.String() + "\n"
 	case schema.SequenceChanged:

@@ -32,3 +32,45 @@ func (t *Tracker) Renames(d DDL) (renames []Rename) {
 	}
 	return renames
 }
+
+// LastRenamed returns the table that the latest change of a name renamed from or to that name. It
+// returns nil after any other change, and on servers other than MariaDB. MariaDB also logs the renames of
+// temporary tables, so such a name may still refer to the same base table as before, or to none.
+func (t *Tracker) LastRenamed(id ID) *Table { return t.renamed[t.normalizeID(id)] }
+
+// Tracks reports whether t maintains the definition of a table with this name.
+func (t *Tracker) Tracks(id ID) bool { return t.isTracked(t.normalizeID(id)) }
+
+func (t *Tracker) noteRenamed(c Change) {
+	switch {
+	case t.flavor != FlavorMariaDB, c.Kind == Truncated:
+	case c.Kind == Renamed:
+		t.renamed[c.Previous], t.renamed[c.ID] = c.Table, c.Table
+	default:
+		delete(t.renamed, c.ID)
+	}
+}
+
+// restoreRenamed rebuilds t.renamed while t.tables still has the dropped entries. Only a rename stores a
+// dropped entry and a definition with the same version.
+func (t *Tracker) restoreRenamed(history []*Table) {
+	clear(t.renamed)
+	if t.flavor != FlavorMariaDB {
+		return
+	}
+	dropped := map[Version]*Table{}
+	for _, tb := range history {
+		if tb.Dropped {
+			dropped[tb.Version] = tb
+		}
+	}
+	for _, tb := range history {
+		if old := dropped[tb.Version]; old != nil && !tb.Dropped {
+			for _, entry := range []*Table{old, tb} {
+				if t.tables[entry.ID] == entry {
+					t.renamed[entry.ID] = tb
+				}
+			}
+		}
+	}
+}

@@ -34,18 +34,21 @@ func (t *Tracker) Adopt(txn Transaction, id ID) []Change {
 func (t *Tracker) applySupplied(match func(*Table) bool) []Change {
 	f := &applier{tracker: t, tables: map[ID]*Table{}}
 	for _, g := range t.supplied {
-		if !match(g) {
-			continue
+		if match(g) {
+			f.putSupplied(g)
 		}
-		tb, kind := g.clone(), Created
-		if t.tables[tb.ID] != nil {
-			kind = Altered
-		}
-		tb.From, tb.Dropped = "", false
-		f.putVersion(kind, tb, ID{})
 	}
 	t.supplied = slices.DeleteFunc(t.supplied, match)
 	return f.commit()
+}
+
+func (f *applier) putSupplied(g *Table) {
+	tb, kind := g.clone(), Created
+	if f.tracker.tables[tb.ID] != nil {
+		kind = Altered
+	}
+	tb.From, tb.Dropped = "", false
+	f.putVersion(kind, tb, ID{})
 }
 
 // Given returns the schema history entry for a table definition that takes effect at a later
@@ -70,8 +73,9 @@ func (t *Tracker) Define(id ID, statement string) (*Table, error) {
 		return nil, fmt.Errorf("%w %s: expected one CREATE TABLE statement, as printed by SHOW CREATE TABLE", ErrDefinition, id)
 	}
 	scratch := *t
-	scratch.tables, scratch.unknown = maps.Clone(t.tables), maps.Clone(t.unknown)
+	scratch.tables, scratch.unknown, scratch.renamed = maps.Clone(t.tables), maps.Clone(t.unknown), map[ID]*Table{}
 	delete(scratch.tables, t.normalizeID(id))
+	delete(scratch.unknown, t.normalizeID(id)) // otherwise IF NOT EXISTS defines nothing
 	changes, err := scratch.Apply(d)
 	switch {
 	case err != nil:

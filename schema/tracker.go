@@ -38,6 +38,7 @@ type Tracker struct {
 	tables map[ID]*Table
 	// unknown holds the existing tables whose definitions are unknown, each with the reason.
 	unknown map[ID]string
+	renamed map[ID]*Table // see LastRenamed
 	// supplied holds the definitions registered with [Tracker.Give], which take effect at a
 	// later binlog transaction.
 	supplied  []*Table
@@ -78,7 +79,7 @@ func WithFilter(tracked func(ID) bool) Option { return func(t *Tracker) { t.filt
 // New returns an empty Tracker. It assumes that the server's default charset is utf8mb4 unless
 // SetDatabase or a statement specifies another.
 func New(opts ...Option) *Tracker {
-	t := &Tracker{parser: sync.OnceValue(parser.New), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unknown: map[ID]string{}}
+	t := &Tracker{parser: sync.OnceValue(parser.New), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unknown: map[ID]string{}, renamed: map[ID]*Table{}}
 	for _, o := range opts {
 		o(t)
 	}
@@ -120,6 +121,7 @@ func (t *Tracker) Put(tb *Table) Version {
 	tb.ID = t.normalizeID(tb.ID)
 	t.tables[tb.ID] = tb
 	delete(t.unknown, tb.ID)
+	delete(t.renamed, tb.ID)
 	return t.version
 }
 
@@ -162,6 +164,7 @@ func (t *Tracker) Contracts() string { return t.contracts }
 func (t *Tracker) Forget() {
 	t.tables, t.supplied, t.version = map[ID]*Table{{}: {Charset: "utf8mb4"}}, nil, 0
 	clear(t.unknown)
+	clear(t.renamed)
 }
 
 // Restore resets t to its state at version v of a schema history, using each table's newest
@@ -191,6 +194,7 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 	if entry := tables[ID{Name: listsName}]; entry != nil {
 		t.lists = entry.Lists
 	}
+	t.restoreRenamed(history)
 	t.removeDropped()
 	t.restoreSupplied(supplied)
 	return nil

@@ -44,6 +44,52 @@ func TestFollow_IfNotExistsKeepsTableUnknown(t *testing.T) {
 	f("t", true, "DROP DATABASE d", "CREATE DATABASE d")
 }
 
+func TestFollow_TableFromUntrackedSource(t *testing.T) {
+	id := schema.ID{Database: "d", Name: "t"}
+	for _, statement := range []string{"RENAME TABLE e.t TO t", "ALTER TABLE e.t RENAME d.t", "CREATE TABLE t LIKE e.t", "CREATE TABLE t LIKE hidden"} {
+		tracker := schema.New(schema.WithFilter(func(id schema.ID) bool { return id.Database == "d" }))
+		apply(t, tracker, statement, "CREATE TABLE IF NOT EXISTS t (b INT)")
+		if tracker.Table(id) != nil {
+			t.Errorf("after %s, IF NOT EXISTS defined the table", statement)
+		}
+		// A contract stops the connector at the statement, and recommends setting its result.
+		supplied, err := tracker.Define(id, "CREATE TABLE t (a INT)")
+		if err != nil {
+			t.Fatal(err)
+		}
+		tracker.Give(schema.Given(supplied, "g:1", 0))
+		if _, err := tracker.Follow(schema.DDL{Database: "d", Statement: statement, Group: "g:1"}); err != nil || tracker.Table(id) == nil {
+			t.Errorf("%s did not use the supplied definition: %v", statement, err)
+		}
+	}
+}
+
+func TestLastRenamed_SurvivesRestore(t *testing.T) {
+	tracker, restored := schema.New(schema.WithFlavor(schema.FlavorMariaDB)), schema.New(schema.WithFlavor(schema.FlavorMariaDB))
+	var history []*schema.Table
+	for _, statement := range []string{
+		"CREATE TABLE a (x INT)", "CREATE TABLE b (y INT)", "RENAME TABLE a TO c, b TO d", "CREATE TABLE b (z INT)", "DROP TABLE c",
+	} {
+		changes, err := tracker.Follow(schema.DDL{Database: "d", Statement: statement})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range changes {
+			history = append(history, c.Stored()...)
+		}
+	}
+	if err := restored.Restore(history, tracker.Version()); err != nil {
+		t.Fatal(err)
+	}
+	for name, column := range map[string]string{"a": "x", "b": "", "c": "", "d": "y"} {
+		for _, tr := range []*schema.Tracker{tracker, restored} {
+			if got := tr.LastRenamed(inD(name)); (got == nil) != (column == "") || got != nil && got.Columns[0].Name != column {
+				t.Errorf("%s: got %v, want a table with column %q", name, got, column)
+			}
+		}
+	}
+}
+
 // If a statement renames both temporary and base tables, any of its tables may be affected.
 func TestFollow_DoubtfulRenameLosesAllTables(t *testing.T) {
 	tracker := schema.New()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
@@ -37,39 +36,37 @@ func (c *Checker) dropPermanent(err error) error {
 	return err
 }
 
-// untouched returns the tables that no DDL has changed since a position, apart from the transaction
-// except. It returns none if that part of the binlog is unavailable.
-func (c *Checker) untouched(ctx context.Context, srv *source.Server, since event.Position, except string, ids []schema.ID) ([]schema.ID, error) {
+// findLaterDDL returns the first statement since a position that may have changed each table, apart from
+// the transaction except. The search ends when it has found one for every required table. complete is
+// true if it reached the end of the binlog, so that the other tables are unchanged.
+func (c *Checker) findLaterDDL(ctx context.Context, srv *source.Server, since event.Position, except string, ids, required []schema.ID) (
+	first map[schema.ID]*schema.DDL, complete bool, err error,
+) {
 	end, err := srv.Inspect(ctx)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if !c.IsSameServer(end) {
-		return nil, binlog.ErrMoved
+		return nil, false, binlog.ErrMoved
 	}
-	cfg, errAllTouched := c.Binlog, errors.New("DDL has changed all tables") // only ends the survey
+	first = map[schema.ID]*schema.DDL{}
+	cfg, errAllFound := c.Binlog, errors.New("DDL has changed all tables") // only ends the survey
 	cfg.Start, cfg.Logger, cfg.Health, cfg.Parts, cfg.LeaveOut = since, nil, nil, false, nil
 	_, err = binlog.SurveyFrom(ctx, cfg, end.Position, func(g *binlog.Group) error {
 		for _, d := range g.DDL {
-			ids = slices.DeleteFunc(ids, func(id schema.ID) bool { return d.Group != except && mayChange(d, cfg.Flavor.Dialect(), id) })
+			for _, id := range ids {
+				if first[id] == nil && d.Group != except && schema.Touches(d, cfg.Flavor.Dialect(), id) {
+					first[id] = new(d)
+				}
+			}
 		}
-		if len(ids) == 0 {
-			return errAllTouched
+		if !slices.ContainsFunc(required, func(id schema.ID) bool { return first[id] == nil }) {
+			return errAllFound
 		}
 		return nil
 	})
-	switch {
-	case err == nil:
-		return ids, nil
-	case errors.Is(err, errAllTouched):
-		return nil, nil
+	if errors.Is(err, errAllFound) {
+		return first, false, nil
 	}
-	return nil, c.dropPermanent(err)
-}
-
-// mayChange is like [schema.Touches], which compares only the table's name. It also requires that the
-// statement runs in the table's database or contains the name of that database.
-func mayChange(d schema.DDL, flavor schema.Flavor, id schema.ID) bool {
-	return schema.Touches(d, flavor, id) &&
-		(strings.EqualFold(d.Database, id.Database) || schema.Touches(d, flavor, schema.ID{Database: id.Database, Name: id.Database}))
+	return first, err == nil, c.dropPermanent(err)
 }

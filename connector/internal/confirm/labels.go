@@ -86,8 +86,8 @@ func (c *Checker) readLabels(ctx context.Context, srv *source.Server, since even
 	if len(differing) == 0 {
 		return current, nil
 	}
-	proven, err := c.untouched(ctx, srv, since, except, slices.Clone(differing))
+	later, complete, err := c.findLaterDDL(ctx, srv, since, except, differing, differing)
 	return slices.DeleteFunc(current, func(t *schema.Table) bool {
-		return slices.Contains(differing, t.ID) && !slices.Contains(proven, t.ID)
+		return slices.Contains(differing, t.ID) && (!complete || later[t.ID] != nil)
 	}), err
 }
