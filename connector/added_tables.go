@@ -11,10 +11,12 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/layout"
+	"cdcd/connector/incremental"
+	"cdcd/connector/internal/routing"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/internal/message"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -69,7 +71,8 @@ func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string
 			lists = cmp.Or(entry.Lists, lists)
 		}
 	}
-	recorded, _ := c.Key.OpenText(c.Config.Name, openListsRecord(c.Key, c.Config.Name, lists).routing)
+	recorder := routing.Recorder{Config: &c.Config, Key: c.Key}
+	recorded := recorder.Decrypt(recorder.Decode(lists).Routing)
 	previous := cmp.Or(recorded, c.Previous)
 	current, _ := c.Config.Routing()
 	backfills := recorded != "" && c.Config.Snapshot.NewTables && c.Level >= offsets.Level4
@@ -83,7 +86,7 @@ func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string
 	if err != nil {
 		return nil, nil, err
 	}
-	moved, err := selectMoved(ctx, c.Config, previous, tracker)
+	moved, err := routing.SelectMoved(ctx, &c.Config, previous, tracker)
 	for _, t := range moved {
 		tables = append(tables, t.ID.String())
 	}
@@ -97,12 +100,7 @@ func startsWithSnapshot(cfg config.Config, stored event.State) bool {
 	return stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
 }
 
-// snapshotsChangeTopic reports whether a snapshot would write a table to a change topic.
-func snapshotsChangeTopic(cfg *config.Config, id schema.ID) bool {
-	return publishesRows(cfg.Filter.WithoutContracts(), id) && cfg.Snapshot.Table(id)
-}
-
-// loadPublished reads the definitions of the matching tables for which snapshotsChangeTopic is true.
+// loadPublished reads the definitions of the matching tables that a snapshot would write to a change topic.
 func loadPublished(ctx context.Context, cfg config.Config, match func(schema.ID) bool) (info source.ServerInfo, _ *schema.Tracker, _ error) {
 	srv, err := source.Dial(ctx, cfg.Source())
 	if err != nil {
@@ -112,66 +110,136 @@ func loadPublished(ctx context.Context, cfg config.Config, match func(schema.ID)
 	if err := source.InspectVariables(ctx, srv, &info); err != nil {
 		return info, nil, err
 	}
-	tracker := newTracker(info, schema.WithFilter(func(id schema.ID) bool { return snapshotsChangeTopic(&cfg, id) && match(id) }))
+	tracker := newTracker(info, schema.WithFilter(func(id schema.ID) bool { return routing.SnapshotsChangeTopic(&cfg, id) && match(id) }))
 	return info, tracker, schema.Load(ctx, srv, tracker)
 }
 
-// selectMoved returns the tables that cfg writes to a topic to which the previous routing did not,
-// sorted by name. A table whose definition is unknown has no columns. It returns nothing if previous
-// is "".
-func selectMoved(ctx context.Context, cfg config.Config, previous string, tracker *schema.Tracker) (moved []*schema.Table, _ error) {
-	current, _ := cfg.Routing()
-	if previous == "" || previous == current {
-		return nil, nil
+// applyRouting backfills the tables whose topics have changed. Without cdcd.snapshot.new.tables, it
+// warns at each start until storeResolvedRouting has ended the warning.
+func (s *session) applyRouting(ctx context.Context, b *startPoint, previous routing.Record, next *routing.Record) error {
+	switch moved, err := s.newRecorder().CompareRecords(ctx, previous, next, b.tracker); {
+	case err != nil:
+		return err
+	case len(moved) == 0:
+		if n, _ := s.inbox.Missing.Count(incremental.MovedTopics); n > 0 && b.snapshot != nil {
+			s.inbox.Missing.Dismiss() // a new initial snapshot replaces the operator's
+		}
+	case s.cfg.Snapshot.NewTables:
+		s.backfillMoved(b, moved)
+	default:
+		if previous.Routing != next.Routing {
+			b.state.Signals = restartSnapshots(b.state.Signals, moved)
+		}
+		s.warnMoved(moved)
 	}
-	before, err1 := layout.New(ctx, cfg.FormatWithRouting(previous))
-	after, err2 := layout.New(ctx, cfg.FormatWithRouting(current))
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, fmt.Errorf("compare the topic names with those of the previous configuration: %w", err)
+	return nil
+}
+
+// restartSnapshots restarts the unfinished snapshots of moved tables, because their first rows went
+// to the previous topics.
+func restartSnapshots(signals *event.Signals, moved []*schema.Table) *event.Signals {
+	if signals == nil {
+		return nil
 	}
-	tables := tracker.Tables()
-	for id := range tracker.Unread() {
-		tables = append(tables, &schema.Table{ID: id})
+	isMoved := map[schema.ID]bool{}
+	for _, t := range moved {
+		isMoved[t.ID] = true
 	}
+	next := *signals
+	next.Tables = slices.Clone(next.Tables)
+	for i, t := range next.Tables {
+		if isMoved[t.ID] && t.Contract == "" {
+			restarted := *t
+			restarted.After, restarted.Max, restarted.Rows = nil, nil, 0
+			next.Tables[i] = &restarted
+		}
+	}
+	if b := next.Asked(); b != nil && isOperatorRequest(b) && slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return isMoved[t.ID] }) {
+		restarted := *b
+		restarted.Progress = nil
+		return next.WithAsked(&restarted)
+	}
+	return &next
+}
+
+func isOperatorRequest(b *event.Blocking) bool {
+	_, isBackfill := b.Backfills()
+	return !isBackfill && b.Signal != event.InitialSignal
+}
+
+// recordBlockingSnapshot ends the warnings about the tables that a finished snapshot has read in full.
+func (s *session) recordBlockingSnapshot(b *event.Blocking, absent map[schema.ID]bool) {
+	for _, t := range b.Tables {
+		if isOperatorRequest(b) && t.Select == "" && t.Condition == 0 && !absent[t.ID] {
+			s.inbox.Missing.RecordSnapshot(t.ID, b.Signal)
+		}
+	}
+}
+
+// storeResolvedRouting removes the replaced routings from the schema history once no table remains in
+// their warning. No binlog dump may be open.
+func (s *session) storeResolvedRouting(ctx context.Context) error {
+	if remaining, warned := s.inbox.Missing.Count(incremental.MovedTopics); remaining > 0 || !warned || s.at.state.Split != nil {
+		return nil
+	}
+	record := s.newRecorder().Decode(s.at.tracker.Lists())
+	if len(record.Replaced) == 0 {
+		return nil
+	}
+	record.Replaced = nil
+	text, err := s.newRecorder().Encode(&record)
+	if err != nil {
+		return err
+	}
+	if err := s.storeTables(ctx, s.at.addEntry(s.at.tracker.SetLists(text))); err != nil {
+		return err
+	}
+	return s.storeState(ctx, s.at.state)
+}
+
+// backfillMoved also restarts an unfinished backfill, whose first rows went to the previous topic.
+func (s *session) backfillMoved(b *startPoint, tables []*schema.Table) {
+	var moved []event.Backfill
+	isMoved := map[event.Backfill]bool{}
 	for _, t := range tables {
-		if !snapshotsChangeTopic(&cfg, t.ID) {
-			continue
-		}
-		known, failed := listTopics(before, t)
-		topics, _ := listTopics(after, t)
-		if failed { // DDL has broken the previous transforms, so only the topics before them are comparable
-			known, topics = listUnroutedTopic(before, t), listUnroutedTopic(after, t)
-		}
-		if slices.ContainsFunc(topics, func(topic string) bool { return !slices.Contains(known, topic) }) {
-			moved = append(moved, t)
-		}
+		backfill := event.Backfill{Table: t.ID}
+		moved, isMoved[backfill] = append(moved, backfill), true
 	}
-	slices.SortFunc(moved, compareNames)
-	return moved, nil
+	s.deps.Logger.Info("backfilling tables whose topics have changed", tableFields(moved)...)
+	b.state.Signals = b.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return isMoved[b] }).WithBackfill(moved...)
 }
 
-func compareNames(a, b *schema.Table) int { return cmp.Compare(a.ID.String(), b.ID.String()) }
-
-// listTopics returns the topics of a table's records. A topic that depends on row values is that of
-// a fixed sample row. failed is true if the transforms produce only errors.
-func listTopics(d *layout.Describer, t *schema.Table) (topics []string, failed bool) {
-	records, err := d.Describe(t)
-	if err != nil { // the table's next row reports the error
-		return listUnroutedTopic(d, t), false
+func (s *session) warnMoved(tables []*schema.Table) {
+	var ids []schema.ID
+	byID := map[schema.ID]*schema.Table{}
+	for _, t := range tables {
+		ids, byID[t.ID] = append(ids, t.ID), t
 	}
-	for _, kind := range records.Kinds {
-		failed = failed || len(kind.Errors) > 0
-		for _, branch := range kind.Branches {
-			topics = append(topics, branch.Topic)
+	commands := snapshotCommands(s.cfg, s.info, tables)
+	if len(commands) == 0 {
+		commands = []string{""}
+	}
+	for _, command := range commands {
+		s.deps.Logger.Warn("the topics of tables have changed, and the new topics lack the existing rows; to snapshot them, run the given command or set cdcd.snapshot.new.tables=true",
+			append(tableFields(ids), zap.String("command", command))...)
+	}
+	if _, warned := s.inbox.Missing.Count(incremental.MovedTopics); warned {
+		return // keep the progress of earlier sessions
+	}
+	cfg, info := s.cfg, s.info
+	s.inbox.Missing.Add(incremental.MovedTopics, ids, nil, func(ids []schema.ID) string {
+		const maxNamed, maxCommand = 5, 300
+		var names []string
+		var remaining []*schema.Table
+		for _, id := range ids {
+			names, remaining = append(names, id.String()), append(remaining, byID[id])
 		}
-	}
-	return topics, failed && len(topics) == 0
-}
-
-// listUnroutedTopic returns a table's topic before the transforms.
-func listUnroutedTopic(d *layout.Describer, t *schema.Table) []string {
-	topic, _ := d.Encoder.Topic(t)
-	return []string{topic}
+		fix := "snapshot them as the log describes"
+		if commands := snapshotCommands(cfg, info, remaining); len(commands) == 1 && len(commands[0]) <= maxCommand {
+			fix = "run " + commands[0]
+		}
+		return fmt.Sprintf("the topics of tables have changed, and the new topics lack the existing rows of %s; %s", message.List(names, maxNamed), fix)
+	})
 }
 
 // snapshotCommands returns the shell commands that snapshot the tables. It prefers incremental
@@ -234,8 +302,8 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 }
 
 // readAddedDatabases returns the table definitions of newly captured databases. A database is
-// new if it has a captured table, but b.tracker knows none of its tables. A table is omitted if
-// DDL may have changed it since the start position.
+// new if it has a captured table, but b.tracker knows none of its tables. A table is omitted, or
+// marked as unknown, if DDL may have changed it since the start position.
 func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
 	// Use a separate connection, so that a timeout does not break the session's connection.
 	srv, err := source.Dial(ctx, s.cfg.Source())
@@ -271,13 +339,20 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	if !b.isSameServer(end) {
 		return nil, fmt.Errorf("connected to server %s, but the connector started on server %s", end.ServerID, b.server)
 	}
-	tables := loaded.Tables()
+	tables, unknown := loaded.Tables(), []*schema.Table(nil)
 	_, err = s.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {
-		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return schema.Touches(d, s.info.Flavor.Dialect(), t.ID) })
+		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool {
+			touched := schema.Touches(d, s.info.Flavor.Dialect(), t.ID)
+			// Without atomic DDL, the binlog does not show whether CREATE TABLE IF NOT EXISTS was skipped.
+			if touched && s.info.Flavor == event.MySQL && (s.info.Release.Major < 8 || d.NotAtomic) {
+				unknown = append(unknown, &schema.Table{ID: t.ID, Dropped: true, Unread: "the table had unread DDL when its database was first captured"})
+			}
+			return touched
+		})
 		return len(tables) == 0
 	})
 	if err != nil {
 		return nil, err
 	}
-	return tables, nil
+	return append(tables, unknown...), nil
 }

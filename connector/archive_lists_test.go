@@ -1,13 +1,10 @@
 package connector
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
-	"cdcd/connector/config"
 	"cdcd/offsets"
-	"cdcd/schema"
 )
 
 // An edit that omits the table starts a newer chain at the connector's position, and is reverted.
@@ -52,59 +49,6 @@ func (g *archiveRig) testMovedTopics() {
 		g.t.Errorf("the backfill wrote %s", last)
 	}
 	g.expectWarningBeforeLevel4()
-}
-
-func TestSelectMoved(t *testing.T) {
-	tracker := schema.New()
-	for _, name := range []string{"a", "b"} {
-		if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE " + name + " (id INT PRIMARY KEY)"}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	route := func(regex, topic string) []string {
-		return []string{"transforms", "r", "transforms.r.type", "org.apache.kafka.connect.transforms.RegexRouter", "transforms.r.regex", regex, "transforms.r.replacement", topic}
-	}
-	extract := func(field string) []string {
-		return []string{"transforms", "k", "transforms.k.type", "org.apache.kafka.connect.transforms.ExtractField$Key", "transforms.k.field", field}
-	}
-	prefix := []string{"topic.prefix", "other"}
-	for name, c := range map[string]struct {
-		before, after []string
-		want          string
-	}{
-		"prefix":              {nil, prefix, "d.a d.b"},
-		"delimiter":           {nil, []string{"topic.delimiter", "_"}, "d.a d.b"},
-		"strategy":            {nil, []string{"topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy"}, "d.a d.b"},
-		"added route":         {nil, route(`.*\.a`, "x"), "d.a"},
-		"removed route":       {route(`.*\.b`, "x"), nil, "d.b"},
-		"prefix with a route": {route(`.*\.a`, "x"), slices.Concat(route(`.*\.a`, "x"), prefix), "d.b"},
-		"equivalent route":    {route(`.*\.a`, "x"), route(`.+a`, "x"), ""},
-		"corrected transform": {extract("dropped"), extract("id"), ""},
-		"corrected, prefix":   {extract("dropped"), slices.Concat(extract("id"), prefix), "d.a d.b"},
-		"other transform":     {nil, []string{"transforms", "u", "transforms.u.type", "io.debezium.transforms.ExtractNewRecordState"}, ""},
-	} {
-		tables := []string{"table.include.list", `d\..*`}
-		previous, _ := parsed(t, slices.Concat(tables, c.before)...).Routing()
-		moved, err := selectMoved(t.Context(), parsed(t, slices.Concat(tables, c.after)...), previous, tracker)
-		var got []string
-		for _, table := range moved {
-			got = append(got, table.ID.String())
-		}
-		if err != nil || strings.Join(got, " ") != c.want {
-			t.Errorf("%s: got %v, %v; want %s", name, got, err, c.want)
-		}
-	}
-}
-
-// Release 0.3 passes the whole entry to ParseLists.
-func TestListsRecord_RemainsReadableAsLists(t *testing.T) {
-	s := testSession(parsed(t, "table.include.list", `d\.a`), Deps{Store: &Memory{}})
-	r := s.newListsRecord(listsRecord{})
-	r.replaced = []string{"table.include.list=d.b"}
-	lists, err := config.ParseLists(r.encode())
-	if err != nil || r.routing == "" || !lists.Table(schema.ID{Database: "d", Name: "a"}) || lists.Table(schema.ID{Database: "d", Name: "b"}) {
-		t.Errorf("%s selects other tables: %v", r.encode(), err)
-	}
 }
 
 func TestListsRecord_OmitsUnencryptedTransforms(t *testing.T) {

@@ -6,21 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/incremental"
 	"cdcd/connector/internal/fallback"
 	"cdcd/connector/internal/publish"
-	"cdcd/connector/property"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/message"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
@@ -37,9 +33,6 @@ const maxRecordedBytes = offsets.MaxEntry - 4<<10
 
 // recordedConfig holds the encoded lists and contracts of one run.
 type recordedConfig struct{ lists, contracts string }
-
-// unknownLists replaces lists that cannot be stored, so that older ones are not used instead.
-const unknownLists = "unknown"
 
 // recordsLists reports whether the schema history may contain lists.
 func (s *session) recordsLists() bool {
@@ -64,7 +57,7 @@ func (s *session) committedConfig(t *takeover, history []*schema.Table) recorded
 	if len(history) == 0 {
 		return recordedConfig{}
 	}
-	version, last := t.state.Schema, recordedConfig{lists: unknownLists}
+	version, last := t.state.Schema, recordedConfig{lists: routing.UnknownLists}
 	if version == 0 && t.last != nil && s.isTransactional() { // a reset has cleared the version
 		version = t.last.State.Schema
 	}
@@ -197,218 +190,33 @@ func (s *session) applyLists(ctx context.Context, b *startPoint) error {
 	if !s.recordsLists() {
 		return nil
 	}
-	stored := b.tracker.Lists()
-	previous := openListsRecord(s.deps.Key, s.cfg.Name, stored)
-	next := s.newListsRecord(previous)
+	recorder, stored := s.newRecorder(), b.tracker.Lists()
+	previous := recorder.Decode(stored)
+	next := recorder.NewRecord(previous)
 	if err := s.applyRouting(ctx, b, previous, &next); err != nil {
 		return err
 	}
-	current, err := s.encodeRecord(&next)
-	if err != nil || previous.encode() == next.encode() || stored == current {
+	current, err := recorder.Encode(&next)
+	if err != nil || previous.String() == next.String() || stored == current {
 		return err
 	}
-	if s.cfg.Snapshot.NewTables && previous.lists != next.lists {
-		if err := s.requestAddedTables(ctx, b, previous.lists); err != nil {
+	if s.cfg.Snapshot.NewTables && previous.Lists != next.Lists {
+		if err := s.requestAddedTables(ctx, b, previous.Lists); err != nil {
 			return err
 		}
 	}
 	return s.storeTables(ctx, b.addEntry(b.tracker.SetLists(current)))
 }
 
-// listsRecord is the content of a history entry with lists. Release 0.3 reads the lists and ignores
-// the other fields.
-type listsRecord struct {
-	lists string
-	// routing is the result of [config.Config.Routing], which may be encrypted, or "" if it is unknown.
-	routing string
-	// replaced holds earlier values of routing, while their replacement waits for an operator's snapshot.
-	replaced []string
+func (s *session) newRecorder() routing.Recorder {
+	_, inMemory := s.deps.Store.(*Memory)
+	return routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.isTransactional(), MaxBytes: maxRecordedBytes}
 }
 
-// maxReplacedRoutings limits listsRecord.replaced.
-const maxReplacedRoutings = 4
-
-// openListsRecord returns empty lists if they cannot be decrypted, because cluster.secret changed.
-func openListsRecord(key property.Key, connector, stored string) listsRecord {
-	text, _ := key.OpenText(connector, stored)
-	lists, _, _ := strings.Cut(text, "&routing=")
-	values, _ := url.ParseQuery(text[len(lists):]) // encode wrote it
-	return listsRecord{lists: lists, routing: values.Get("routing"), replaced: values["replaced"]}
-}
-
-func (r listsRecord) encode() string {
-	if r.routing == "" {
-		return r.lists
-	}
-	text := r.lists + "&routing=" + url.QueryEscape(r.routing)
-	if len(r.replaced) == 0 {
-		return text
-	}
-	return text + "&" + url.Values{"replaced": r.replaced}.Encode()
-}
-
-// newListsRecord returns the record of the current configuration. It reuses an equal routing,
-// because each encryption has another result.
-func (s *session) newListsRecord(previous listsRecord) listsRecord {
-	var r listsRecord
-	r.lists, _ = s.cfg.Filter.Lists()
-	routing, secret := s.cfg.Routing()
-	if before, _ := s.deps.Key.OpenText(s.cfg.Name, previous.routing); before == routing {
-		r.routing = previous.routing
-	} else if sealed, err := s.sealRecorded(routing, secret); err == nil {
-		r.routing = sealed
-	}
-	return r
-}
-
-func (s *session) sealRecorded(text string, secret bool) (string, error) {
-	if _, inMemory := s.deps.Store.(*Memory); secret && (!inMemory || s.isTransactional()) {
-		return s.deps.Key.SealText(s.cfg.Name, text)
-	}
-	return text, nil
-}
-
-// applyRouting backfills the tables whose topics have changed. Without cdcd.snapshot.new.tables, it
-// warns at each start until storeResolvedRouting has ended the warning.
-func (s *session) applyRouting(ctx context.Context, b *startPoint, previous listsRecord, next *listsRecord) error {
-	replaced := slices.Clone(previous.replaced)
-	if previous.routing != next.routing {
-		replaced = append(replaced, previous.routing)
-	}
-	var moved []*schema.Table
-	for _, stored := range replaced {
-		routing, _ := s.deps.Key.OpenText(s.cfg.Name, stored)
-		tables, err := selectMoved(ctx, s.cfg, routing, b.tracker)
-		if err != nil {
-			return err
-		}
-		if moved = append(moved, tables...); len(tables) > 0 && !s.cfg.Snapshot.NewTables {
-			next.replaced = append(next.replaced, stored)
-		}
-	}
-	next.replaced = next.replaced[max(0, len(next.replaced)-maxReplacedRoutings):]
-	slices.SortFunc(moved, compareNames)
-	switch moved = slices.CompactFunc(moved, func(a, b *schema.Table) bool { return a.ID == b.ID }); {
-	case len(moved) == 0:
-		if n, _ := s.inbox.Missing.Count(incremental.MovedTopics); n > 0 && b.snapshot != nil {
-			s.inbox.Missing.Dismiss() // a new initial snapshot replaces the operator's
-		}
-	case s.cfg.Snapshot.NewTables:
-		s.backfillMoved(b, moved)
-	default:
-		if previous.routing != next.routing {
-			b.state.Signals = restartSnapshots(b.state.Signals, moved)
-		}
-		s.warnMoved(moved)
-	}
-	return nil
-}
-
-// restartSnapshots restarts the unfinished snapshots of moved tables, because their first rows went
-// to the previous topics.
-func restartSnapshots(signals *event.Signals, moved []*schema.Table) *event.Signals {
-	if signals == nil {
-		return nil
-	}
-	isMoved := map[schema.ID]bool{}
-	for _, t := range moved {
-		isMoved[t.ID] = true
-	}
-	next := *signals
-	next.Tables = slices.Clone(next.Tables)
-	for i, t := range next.Tables {
-		if isMoved[t.ID] && t.Contract == "" {
-			restarted := *t
-			restarted.After, restarted.Max, restarted.Rows = nil, nil, 0
-			next.Tables[i] = &restarted
-		}
-	}
-	if b := next.Asked(); b != nil && isOperatorRequest(b) && slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return isMoved[t.ID] }) {
-		restarted := *b
-		restarted.Progress = nil
-		return next.WithAsked(&restarted)
-	}
-	return &next
-}
-
-func isOperatorRequest(b *event.Blocking) bool {
-	_, isBackfill := b.Backfills()
-	return !isBackfill && b.Signal != event.InitialSignal
-}
-
-// recordBlockingSnapshot ends the warnings about the tables that a finished snapshot has read in full.
-func (s *session) recordBlockingSnapshot(b *event.Blocking, absent map[schema.ID]bool) {
-	for _, t := range b.Tables {
-		if isOperatorRequest(b) && t.Select == "" && t.Condition == 0 && !absent[t.ID] {
-			s.inbox.Missing.RecordSnapshot(t.ID, b.Signal)
-		}
-	}
-}
-
-// storeResolvedRouting removes the replaced routings from the schema history once no table remains in
-// their warning. No binlog dump may be open.
-func (s *session) storeResolvedRouting(ctx context.Context) error {
-	if remaining, warned := s.inbox.Missing.Count(incremental.MovedTopics); remaining > 0 || !warned || s.at.state.Split != nil {
-		return nil
-	}
-	record := openListsRecord(s.deps.Key, s.cfg.Name, s.at.tracker.Lists())
-	if len(record.replaced) == 0 {
-		return nil
-	}
-	record.replaced = nil
-	text, err := s.encodeRecord(&record)
-	if err != nil {
-		return err
-	}
-	if err := s.storeTables(ctx, s.at.addEntry(s.at.tracker.SetLists(text))); err != nil {
-		return err
-	}
-	return s.storeState(ctx, s.at.state)
-}
-
-// backfillMoved also restarts an unfinished backfill, whose first rows went to the previous topic.
-func (s *session) backfillMoved(b *startPoint, tables []*schema.Table) {
-	var moved []event.Backfill
-	isMoved := map[event.Backfill]bool{}
-	for _, t := range tables {
-		backfill := event.Backfill{Table: t.ID}
-		moved, isMoved[backfill] = append(moved, backfill), true
-	}
-	s.deps.Logger.Info("backfilling tables whose topics have changed", tableFields(moved)...)
-	b.state.Signals = b.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return isMoved[b] }).WithBackfill(moved...)
-}
-
-func (s *session) warnMoved(tables []*schema.Table) {
-	var ids []schema.ID
-	byID := map[schema.ID]*schema.Table{}
-	for _, t := range tables {
-		ids, byID[t.ID] = append(ids, t.ID), t
-	}
-	commands := snapshotCommands(s.cfg, s.info, tables)
-	if len(commands) == 0 {
-		commands = []string{""}
-	}
-	for _, command := range commands {
-		s.deps.Logger.Warn("the topics of tables have changed, and the new topics lack the existing rows; to snapshot them, run the given command or set cdcd.snapshot.new.tables=true",
-			append(tableFields(ids), zap.String("command", command))...)
-	}
-	if _, warned := s.inbox.Missing.Count(incremental.MovedTopics); warned {
-		return // keep the progress of earlier sessions
-	}
-	cfg, info := s.cfg, s.info
-	s.inbox.Missing.Add(incremental.MovedTopics, ids, nil, func(ids []schema.ID) string {
-		const maxNamed, maxCommand = 5, 300
-		var names []string
-		var remaining []*schema.Table
-		for _, id := range ids {
-			names, remaining = append(names, id.String()), append(remaining, byID[id])
-		}
-		fix := "snapshot them as the log describes"
-		if commands := snapshotCommands(cfg, info, remaining); len(commands) == 1 && len(commands[0]) <= maxCommand {
-			fix = "run " + commands[0]
-		}
-		return fmt.Sprintf("the topics of tables have changed, and the new topics lack the existing rows of %s; %s", message.List(names, maxNamed), fix)
-	})
+// encodeLists returns the current lists and routing for the schema history.
+func (s *session) encodeLists() (string, error) {
+	recorder := s.newRecorder()
+	return recorder.Encode(new(recorder.NewRecord(routing.Record{})))
 }
 
 // countMissingTables returns the number of captured tables that a chain of the archive lacks.
@@ -425,31 +233,6 @@ func (s *session) cancelBackfills(b *startPoint, match func(event.Backfill) bool
 
 func tableFields[T fmt.Stringer](ids []T) []zap.Field {
 	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), maxLoggedNames)])}
-}
-
-// encodeLists returns the current lists and routing for the schema history.
-func (s *session) encodeLists() (string, error) {
-	return s.encodeRecord(new(s.newListsRecord(listsRecord{})))
-}
-
-// encodeRecord returns r for the schema history. It removes a routing that is too large. Lists that
-// cannot be stored are an error only if cdcd.snapshot.new.tables is set.
-func (s *session) encodeRecord(r *listsRecord) (string, error) {
-	_, secret := s.cfg.Filter.Lists()
-	text, err := s.sealRecorded(r.encode(), secret)
-	if err == nil && len(text) > maxRecordedBytes {
-		*r = listsRecord{lists: r.lists}
-		text, err = s.sealRecorded(r.encode(), secret)
-	}
-	switch {
-	case err == nil && len(text) <= maxRecordedBytes:
-		return text, nil
-	case !s.cfg.Snapshot.NewTables:
-		return unknownLists, nil
-	case err != nil:
-		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
-	}
-	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", maxRecordedBytes)
 }
 
 // requestAddedTables requests the backfill of the captured tables that the previous lists excluded.
@@ -477,19 +260,13 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 			ids = append(ids, b.tracker.Stored(id))
 		}
 	}
-	ids = slices.DeleteFunc(ids, func(id schema.ID) bool {
-		return !publishesRows(s.cfg.Filter.WithoutContracts(), id) || previous.Table(id)
-	})
-	s.cfg.Filter.Sort(ids)
-	ids = slices.Compact(ids)
-	if skipped := slices.DeleteFunc(slices.Clone(ids), s.cfg.Snapshot.Table); len(skipped) > 0 {
+	ids, skipped := routing.SelectAdded(&s.cfg, previous.Table, ids)
+	if len(skipped) > 0 {
 		s.deps.Logger.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
 	}
 	var added []event.Backfill
 	for _, id := range ids {
-		if s.cfg.Snapshot.Table(id) {
-			added = append(added, event.Backfill{Table: id})
-		}
+		added = append(added, event.Backfill{Table: id})
 	}
 	if len(added) > 0 {
 		s.deps.Logger.Info("backfilling added tables", tableFields(added)...)

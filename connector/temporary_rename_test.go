@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/connector/config"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
@@ -100,9 +101,12 @@ func TestCreateIfNotExists_UnseenTable(t *testing.T) {
 			server := mysqltest.Shared(t, version)
 			db, untracked := server.Database(t), server.Database(t)
 			const actual, ignored = " (id INT PRIMARY KEY, price INT)", " (id INT PRIMARY KEY, stock INT)"
-			server.Exec(t, "USE "+db, "CREATE TABLE first"+actual, "INSERT INTO first VALUES (0, 5)", "CREATE TABLE "+untracked+".t"+actual)
-			l, cfg := newLive(), liveConfig(t, server, db+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7819",
-				"schema.history.internal.store.only.captured.tables.ddl", "true")
+			server.Exec(t, "USE "+db, "CREATE TABLE first"+actual, "INSERT INTO first VALUES (0, 5)", "CREATE TABLE "+untracked+".t"+actual, "CREATE TABLE "+untracked+".added"+actual)
+			configure := func(database string) config.Config {
+				return liveConfig(t, server, database+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7819",
+					"schema.history.internal.store.only.captured.tables.ddl", "true")
+			}
+			l, cfg := newLive(), configure(db)
 			want := []string{`{"id":0,"price":5}`}
 			l.run(t, cfg, 1, "", nil)
 			f := func(table string, statements ...string) {
@@ -119,10 +123,19 @@ func TestCreateIfNotExists_UnseenTable(t *testing.T) {
 			}
 			// A statement that creates its table needs no definition from the server.
 			server.Exec(t, "USE "+db, "CREATE TABLE IF NOT EXISTS i"+actual, "CREATE TABLE IF NOT EXISTS m"+actual+" ENGINE=MyISAM", "CREATE TABLE IF NOT EXISTS l LIKE i",
-				"INSERT INTO i VALUES (0, 5)", "INSERT INTO m VALUES (0, 5)", "INSERT INTO l VALUES (0, 5)", "CREATE TABLE IF NOT EXISTS s SELECT * FROM i", "DROP TABLE i, m, l, s")
-			want = append(want, slices.Repeat(want[:1], 4)...)
+				"INSERT INTO i VALUES (0, 5)", "INSERT INTO m VALUES (0, 5)", "INSERT INTO l VALUES (0, 5)", "DROP TABLE i, m, l")
+			want = append(want, slices.Repeat(want[:1], 3)...)
+			if version != mysqltest.MySQL57 { // it rejects the statement with GTIDs
+				server.Exec(t, "USE "+db, "CREATE TABLE IF NOT EXISTS s SELECT * FROM first", "DROP TABLE s")
+				want = append(want, want[0])
+			}
 			l.run(t, cfg, len(want), "", nil)
 			l.wrote(t, want...)
+
+			// The statement is still unread when the database is first captured.
+			server.Exec(t, "USE "+untracked, "CREATE TABLE IF NOT EXISTS added"+ignored+" ENGINE=MyISAM", "INSERT INTO added VALUES (0, 5)")
+			l.run(t, configure(untracked), len(want)+1, "", nil)
+			l.wrote(t, append(want, want[0])...)
 		})
 	}
 }

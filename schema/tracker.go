@@ -114,7 +114,7 @@ func (t *Tracker) Unread() map[ID]string { return maps.Clone(t.unknown) }
 
 // Put assigns tb the next version number and makes it the table's current definition. Use it
 // for definitions that are read from the server instead of the binlog. The Tracker takes
-// ownership of tb.
+// ownership of tb. If tb.Unread is set, the table becomes unknown.
 func (t *Tracker) Put(tb *Table) Version {
 	t.version++
 	tb.Version = t.version
@@ -122,6 +122,10 @@ func (t *Tracker) Put(tb *Table) Version {
 	t.tables[tb.ID] = tb
 	delete(t.unknown, tb.ID)
 	delete(t.renamed, tb.ID)
+	if tb.Unread != "" {
+		delete(t.tables, tb.ID)
+		t.unknown[tb.ID] = tb.Unread
+	}
 	return t.version
 }
 

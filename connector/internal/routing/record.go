@@ -1,0 +1,100 @@
+package routing
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"cdcd/connector/config"
+	"cdcd/connector/property"
+)
+
+// UnknownLists replaces lists that cannot be stored, so that older ones are not used instead.
+const UnknownLists = "unknown"
+
+// Record is the content of a history entry with lists. Release 0.3 reads the lists and ignores
+// the other fields.
+type Record struct {
+	Lists string
+	// Routing is the result of [config.Config.Routing], which may be encrypted, or "" if it is unknown.
+	Routing string
+	// Replaced holds earlier values of Routing, while their replacement waits for an operator's snapshot.
+	Replaced []string
+}
+
+// String returns the record before its encryption.
+func (r Record) String() string {
+	if r.Routing == "" {
+		return r.Lists
+	}
+	text := r.Lists + "&routing=" + url.QueryEscape(r.Routing)
+	if len(r.Replaced) == 0 {
+		return text
+	}
+	return text + "&" + url.Values{"replaced": r.Replaced}.Encode()
+}
+
+// Recorder encodes and decodes the records of one connector.
+type Recorder struct {
+	Config *config.Config
+	Key    property.Key
+	// Durable means that entries leave the process, so secrets in them must be encrypted.
+	Durable  bool
+	MaxBytes int // limits the result of Encode
+}
+
+// Decode returns empty lists if they cannot be decrypted, because cluster.secret changed.
+func (c Recorder) Decode(stored string) Record {
+	text := c.Decrypt(stored)
+	lists, _, _ := strings.Cut(text, "&routing=")
+	values, _ := url.ParseQuery(text[len(lists):]) // Record.String wrote it
+	return Record{Lists: lists, Routing: values.Get("routing"), Replaced: values["replaced"]}
+}
+
+// Decrypt returns "" if the key has changed.
+func (c Recorder) Decrypt(stored string) string {
+	text, _ := c.Key.OpenText(c.Config.Name, stored)
+	return text
+}
+
+// NewRecord returns the record of the current configuration. It reuses an equal routing,
+// because each encryption has another result.
+func (c Recorder) NewRecord(previous Record) Record {
+	var r Record
+	r.Lists, _ = c.Config.Filter.Lists()
+	routing, secret := c.Config.Routing()
+	if c.Decrypt(previous.Routing) == routing {
+		r.Routing = previous.Routing
+	} else if sealed, err := c.encrypt(routing, secret); err == nil {
+		r.Routing = sealed
+	}
+	return r
+}
+
+func (c Recorder) encrypt(text string, secret bool) (string, error) {
+	if secret && c.Durable {
+		return c.Key.SealText(c.Config.Name, text)
+	}
+	return text, nil
+}
+
+// Encode returns r for the schema history. It removes a routing that is too large. Lists that
+// cannot be stored are an error only if cdcd.snapshot.new.tables is set.
+func (c Recorder) Encode(r *Record) (string, error) {
+	_, secret := c.Config.Filter.Lists()
+	text, err := c.encrypt(r.String(), secret)
+	if err == nil && len(text) > c.MaxBytes {
+		*r = Record{Lists: r.Lists}
+		text, err = c.encrypt(r.String(), secret)
+	}
+	switch {
+	case err == nil && len(text) <= c.MaxBytes:
+		return text, nil
+	case !c.Config.Snapshot.NewTables:
+		return UnknownLists, nil
+	case err != nil:
+		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
+	}
+	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", c.MaxBytes)
+}
