@@ -29,10 +29,11 @@
 //   - temporary.go tracks the temporary tables of each database session.
 //   - rows_query.go extracts the text and tags of the statement that produced rows.
 //   - xa_buffer.go and xa_spill.go buffer the rows of unresolved XA branches.
-//   - resume.go plans which dump to request and which groups to skip. resume_verify.go
-//     detects a binlog reset. It and resume_mysql.go verify that a file and
-//     offset match the position's GTIDs. resume_fallback.go switches between resuming by
-//     offset and by GTIDs. gtid_guard.go prevents a group from being emitted twice.
+//   - resume.go plans which dump to request and which groups to skip. resume_fallback.go
+//     switches between resuming by offset and by GTIDs.
+//   - resume_verify.go detects a binlog reset during a dump. Before a dump, resume_fingerprint.go
+//     compares the binlog file, resume_witness.go the last transactions, and resume_mysql.go and
+//     resume_mariadb.go the offset and GTIDs.
 //
 // Events are emitted as they arrive, so a transaction of any size needs little memory.
 // However, Poll returns a small transaction as one item (reader_yield.go), and an XA

@@ -370,3 +370,21 @@ func listBinlogFiles(ctx context.Context, query queryFunc) ([]listedFile, error)
 	}
 	return files, nil
 }
+
+// wasRead reports whether the start position's GTID set already contains id, so that the caller
+// must skip the transaction. It applies to a MySQL dump that was requested by file and offset.
+// After a failover, such a dump can repeat transactions, because the new server may have logged
+// them in a different order.
+//
+// wasRead returns an error if the repeated GTID originated on the connected server. That
+// server's binlog must have been reset.
+func (r *reader) wasRead(id gtid.ID) (bool, error) {
+	g, ok := id.(*gtid.MySQL)
+	switch {
+	case !ok || r.startGTIDs == nil || !r.startGTIDs.Contains(g):
+		return false, nil
+	case g.Source() == r.cfg.server:
+		return false, binlogResetError(event.Position{File: r.file, Offset: r.pos})
+	}
+	return true, nil
+}

@@ -1,0 +1,126 @@
+package binlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cdcd/event"
+)
+
+// fingerprint is the parsed form of event.Position.Fingerprint. It identifies a binlog file in or
+// before which all transactions of the position lie.
+//
+// A reset recreates the file, and so changes its creation time. So does a restore from a copy that
+// predates the file. If the copy contains the start of the file, the server continues in a new
+// file, and this one stays too short.
+type fingerprint struct {
+	fileIdentity
+
+	size             uint64 // the minimum size; 0 if the position's own offset is checked instead
+	server, instance string // as in Config
+}
+
+func (f fingerprint) String() string {
+	return fmt.Sprintf("%d %d %s %s %s", f.created, f.size, f.server, f.instance, f.name)
+}
+
+// parseFingerprint returns the fingerprint of p, if it has one of the given server.
+func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) {
+	file, _ := splitFingerprint(p.Fingerprint)
+	parts := strings.SplitN(file, " ", 5)
+	if len(parts) != 5 || parts[2] != server {
+		return fingerprint{}, false
+	}
+	created, err1 := strconv.ParseUint(parts[0], 10, 32)
+	size, err2 := strconv.ParseUint(parts[1], 10, 64)
+	if err1 != nil || err2 != nil {
+		return fingerprint{}, false
+	}
+	return fingerprint{fileIdentity{parts[4], uint32(created)}, size, server, parts[3]}, true
+}
+
+// Fingerprint returns the event.Position.Fingerprint for positions up to end, which is the
+// current end of the server's binlog.
+func Fingerprint(ctx context.Context, cfg Config, end event.Position) (string, error) {
+	times, err := readFileTimes(ctx, cfg, end.File, 0)
+	if err != nil {
+		return "", err
+	}
+	return fingerprint{fileIdentity{end.File, times.created}, end.Offset, cfg.Server, cfg.Instance}.String(), nil
+}
+
+// compare checks the server's file against f. The result is offsetValid, offsetInvalid or
+// offsetFileGone.
+func (f fingerprint) compare(ctx context.Context, cfg Config) (offsetResult, error) {
+	times, err := readFileTimes(ctx, cfg, f.name, 0)
+	switch {
+	case errors.Is(err, ErrPurged):
+		return offsetFileGone, nil
+	case err != nil:
+		return offsetUnknown, err
+	case times.created != f.created:
+		return offsetInvalid, nil
+	case f.size == 0:
+		return offsetValid, nil
+	}
+	result := offsetUnknown
+	err = onNewConnection(ctx, cfg, func(q queryFunc) (err error) {
+		result, err = compareFileSize(ctx, q, f.name, f.size)
+		return err
+	})
+	if err != nil {
+		return offsetUnknown, classifyDumpError(err, resumePlan{})
+	}
+	return result, nil
+}
+
+// compareFileSize returns offsetValid if a binlog file has at least the given size.
+func compareFileSize(ctx context.Context, query queryFunc, file string, size uint64) (offsetResult, error) {
+	files, err := listBinlogFiles(ctx, query)
+	switch i := slices.IndexFunc(files, func(f listedFile) bool { return f.name == file }); {
+	case i < 0:
+		return offsetFileGone, err
+	case files[i].size < size:
+		return offsetInvalid, nil
+	}
+	return offsetValid, nil
+}
+
+// verifyFingerprint returns an [ErrPurged] if the binlog was replaced since p was read, unless
+// the GTIDs of p still identify the same transactions. It detects a reset after which the new
+// transactions end at the offset of p, and one that a position without an offset cannot reveal.
+func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
+	f, ok := parseFingerprint(p, cfg.Server)
+	if !ok {
+		return verifyWitness(ctx, cfg, p)
+	}
+	switch result, err := f.compare(ctx, cfg); {
+	case err != nil || result == offsetValid && p.File != "":
+		return err
+	case result == offsetValid: // the file may have been chosen after a failover
+		return verifyWitness(ctx, cfg, p)
+	case p.GTIDs == nil && result == offsetFileGone:
+		return nil // the dump reports the missing file, and the archive may have it
+	case p.GTIDs == nil:
+		return binlogResetError(p)
+	}
+	err := onNewConnection(ctx, cfg, func(q queryFunc) error {
+		if cfg.Flavor == event.MariaDB {
+			return checkMariaDBReuse(ctx, q, p, f.name)
+		}
+		v := &offsetVerifier{query: q, at: p}
+		err := v.loadGTIDs(ctx)
+		if err == nil && v.hasOwn(v.read.Without(v.purged)) {
+			err = binlogResetError(p)
+		}
+		return err
+	})
+	if err != nil {
+		return classifyDumpError(err, resumePlan{})
+	}
+	return verifyWitness(ctx, cfg, p)
+}

@@ -1,0 +1,225 @@
+package binlog
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cdcd/event"
+	"cdcd/internal/gtid"
+)
+
+// A binlog file and offset are valid only on the server that wrote them, but MariaDB servers
+// have no unique ID. All nodes of a Galera cluster share one server_id, as do all servers that
+// use the default. cdcd therefore verifies a file and offset by querying the GTIDs that precede
+// them.
+
+// PlaceQuery returns a MariaDB query for the GTIDs that precede the file and offset of p. The
+// result is NULL if the file does not exist or no event starts at the offset.
+func PlaceQuery(p event.Position) string {
+	return fmt.Sprintf("SELECT BINLOG_GTID_POS(%s, %d)", quoteFile(p.File), p.Offset)
+}
+
+// quoteFile returns a file name as a string literal.
+func quoteFile(name string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(name) + "'"
+}
+
+// verifyMariaDBOffset is [VerifyOffset] for MariaDB.
+func verifyMariaDBOffset(ctx context.Context, query queryFunc, p event.Position) (bool, error) {
+	result, err := compareMariaDBOffset(ctx, query, p)
+	if err == nil && result == offsetInvalid {
+		err = checkMariaDBReuse(ctx, query, p, p.File)
+	}
+	return result == offsetValid, err
+}
+
+// compareMariaDBOffset compares the GTIDs of p with those before its file and offset. The result
+// is offsetUnknown if the offset is unusable, but consistent with an unchanged binlog.
+func compareMariaDBOffset(ctx context.Context, query queryFunc, p event.Position) (offsetResult, error) {
+	if p.Offset >= 1<<32 { // BINLOG_GTID_POS returns NULL
+		if result, err := compareFileSize(ctx, query, p.File, p.Offset); err != nil || result == offsetValid {
+			return offsetUnknown, err
+		}
+		return offsetInvalid, nil
+	}
+	rows, err := query(ctx, PlaceQuery(p))
+	if err != nil || len(rows) != 1 || len(rows[0]) != 1 {
+		return offsetUnknown, err
+	}
+	if !rows[0][0].Valid {
+		return offsetInvalid, nil
+	}
+	logged, err1 := gtid.ParseMariaDBSet(rows[0][0].String)
+	read, err2 := gtid.ParseMariaDBSet(p.GTIDs.String())
+	switch err := errors.Join(err1, err2); {
+	case err != nil:
+		return offsetUnknown, err
+	case slices.Equal(logged, read):
+		return offsetValid, nil
+	case containsDomains(read, logged) && slices.ContainsFunc(logged, func(g gtid.MariaDB) bool { return slices.Contains(read, g) }):
+		// After a failover, the position may be ahead of its offset in some domains.
+		return offsetUnknown, nil
+	}
+	return offsetInvalid, nil
+}
+
+// containsDomains reports whether set has reached the sequence number of other in each domain.
+func containsDomains(set, other gtid.MariaDBSet) bool {
+	return !slices.ContainsFunc(other, func(g gtid.MariaDB) bool { return !set.Contains(g) })
+}
+
+// mariaDBBinlog describes the binlog of a MariaDB server.
+type mariaDBBinlog struct {
+	server     string
+	galera     bool
+	firstFile  string
+	first, end gtid.MariaDBSet // the GTIDs before the first file, and at the end of the last
+}
+
+func inspectMariaDBBinlog(ctx context.Context, query queryFunc) (b mariaDBBinlog, _ error) {
+	files, err := listBinlogFiles(ctx, query)
+	if err != nil || len(files) == 0 {
+		return b, cmp.Or(err, fmt.Errorf("%w: it lists no files", ErrDump))
+	}
+	b.firstFile = files[0].name
+	// A build without Galera has no variable wsrep_on.
+	rows, err := query(ctx, PlaceQuery(event.Position{File: b.firstFile, Offset: uint64(len(magic))})+", @@GLOBAL.gtid_binlog_pos, @@GLOBAL.server_id, "+
+		"(SELECT variable_value FROM information_schema.global_variables WHERE variable_name = 'wsrep_on')")
+	if err != nil {
+		return b, err
+	}
+	if len(rows) != 1 || len(rows[0]) != 4 || !rows[0][0].Valid {
+		return b, fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, b.firstFile)
+	}
+	var err1, err2 error
+	b.first, err1 = gtid.ParseMariaDBSet(rows[0][0].String)
+	b.end, err2 = gtid.ParseMariaDBSet(rows[0][1].String)
+	b.server, b.galera = rows[0][2].String, rows[0][3].String == "ON"
+	return b, errors.Join(err1, err2)
+}
+
+// hasPurged reports whether the transaction g, which was read in or before a file, precedes the
+// first file.
+func (b *mariaDBBinlog) hasPurged(g gtid.MariaDB, file string) bool {
+	return slices.ContainsFunc(b.first, func(f gtid.MariaDB) bool {
+		// Without gtid_strict_mode, another server may have continued with a lower number.
+		return f.Domain == g.Domain && (f.Seq >= g.Seq || f.Server != g.Server && b.startsAfter(file))
+	})
+}
+
+func (b *mariaDBBinlog) startsAfter(file string) bool {
+	return ComparePlaces(file, 0, b.firstFile, 0) < 0
+}
+
+// checkMariaDBReuse is called if the server does not have the file from which p was read. It
+// returns an [ErrPurged] if p has a GTID of the server itself that is not purged, because the
+// server assigns such a GTID again. Galera nodes are exempt, because they log each other's
+// transactions, often under one server_id; see [IsSameNode].
+func checkMariaDBReuse(ctx context.Context, query queryFunc, p event.Position, file string) error {
+	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
+	if err != nil {
+		return err
+	}
+	b, err := inspectMariaDBBinlog(ctx, query)
+	if err != nil || b.galera {
+		return err
+	}
+	for _, g := range read {
+		// The caller decides whether a missing domain matters, because gtid.source.* may exclude it.
+		inUse := slices.ContainsFunc(b.end, func(e gtid.MariaDB) bool { return e.Domain == g.Domain })
+		if inUse && strconv.FormatUint(uint64(g.Server), 10) == b.server && !b.hasPurged(g, file) {
+			return binlogResetError(p)
+		}
+	}
+	return nil
+}
+
+// IsSameNode reports whether p was read from the current binlog of the MariaDB server of cfg,
+// rather than from another server, which may have the same server_id. instance is the
+// Config.Instance with which p was read, or "" if that is unknown. query runs on the same server.
+func IsSameNode(ctx context.Context, cfg Config, query func(context.Context, string) ([][]sql.NullString, error), p event.Position, instance string) (_ bool, err error) {
+	if p.Server != cfg.Server {
+		return false, nil
+	}
+	cfg = cfg.withDefaults()
+	f, known := parseFingerprint(p, cfg.Server)
+	file, offset := offsetUnknown, offsetInvalid
+	if known {
+		if file, err = f.compare(ctx, cfg); err != nil || file == offsetInvalid {
+			return false, err
+		}
+	}
+	if p.File != "" {
+		if offset, err = compareMariaDBOffset(ctx, query, p); err != nil {
+			return false, err
+		}
+	}
+	switch previous := cmp.Or(f.instance, instance); {
+	case previous != "" && previous != cfg.Instance:
+		return file == offsetValid && offset == offsetValid, nil // only the host name has changed
+	case offset != offsetInvalid, p.File == "" && file != offsetFileGone:
+		return true, nil
+	}
+	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
+	if err != nil {
+		return false, err
+	}
+	b, err := inspectMariaDBBinlog(ctx, query)
+	return err == nil && b.startsAfter(cmp.Or(p.File, f.name)) && containsDomains(b.first, read), err
+}
+
+// ErrRepeated means that a MariaDB server sent a transaction that was already read, according
+// to the GTIDs of the start position.
+var ErrRepeated = errors.New("the server sent a transaction that was already read")
+
+// gtidGuard prevents duplicates by rejecting MariaDB transactions that precede the start
+// position. It maps each replication domain to the last GTID that was read in that domain. A
+// domain's entry is removed when a later GTID from the same server arrives, because all further
+// transactions in the domain are new.
+//
+// Sequence numbers do not always increase. Without gtid_strict_mode, another server may write
+// lower numbers to the same domain. A client such as mariadb-binlog may also repeat a number by
+// setting gtid_seq_no. The guard is therefore not used if the stream starts at a verified file
+// and offset: the next transaction is then always new.
+type gtidGuard map[uint32]gtid.MariaDB
+
+// newGTIDGuard returns nil unless set is a non-empty MariaDB set.
+func newGTIDGuard(set gtid.Set) gtidGuard {
+	last, ok := set.(gtid.MariaDBSet)
+	if !ok || len(last) == 0 {
+		return nil
+	}
+	g := gtidGuard{}
+	for _, id := range last {
+		g[id.Domain] = id
+	}
+	return g
+}
+
+// checkNew returns an [ErrRepeated] if the transaction with this GTID was already read. Call it
+// at the start of each transaction.
+func (w gtidGuard) checkNew(id gtid.ID) error {
+	if len(w) == 0 {
+		return nil
+	}
+	g, ok := id.(gtid.MariaDB)
+	if !ok {
+		return nil
+	}
+	last, watched := w[g.Domain]
+	switch {
+	case !watched || last.Server != g.Server:
+		return nil
+	case g.Seq > last.Seq:
+		delete(w, g.Domain)
+		return nil
+	}
+	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. If it is a new transaction that was numbered manually with gtid_seq_no, "+
+		"resume at the transaction's file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
+}
