@@ -33,7 +33,7 @@
 //     switches between resuming by offset and by GTIDs.
 //   - resume_verify.go detects a binlog reset during a dump. Before a dump, resume_fingerprint.go
 //     compares the binlog file, resume_witness.go the last transactions, and resume_mysql.go and
-//     resume_mariadb.go the offset and GTIDs.
+//     resume_mariadb.go the offset and GTIDs. tailer_seam.go compares the archive with what follows it.
 //
 // Events are emitted as they arrive, so a transaction of any size needs little memory.
 // However, Poll returns a small transaction as one item (reader_yield.go), and an XA

@@ -62,6 +62,10 @@ func Retryable(err error) bool {
 // errConnectionLost is wrapped by the error for any broken connection.
 var errConnectionLost = errors.New("connection lost")
 
+// errEndOfBinlog means that the server has ended a dump without an error. It does so at a shutdown,
+// and at the end of the binlog if the server id is 0.
+var errEndOfBinlog = fmt.Errorf("%w: closed by the server", errConnectionLost)
+
 // classifyDumpError wraps an error that ended or prevented a dump in the matching sentinel
 // error.
 func classifyDumpError(err error, plan resumePlan) error {

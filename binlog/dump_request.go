@@ -1,12 +1,14 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"math"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/client"
@@ -44,7 +46,35 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePla
 	if p := plan.request; p.File != "" {
 		return dumpFile(c, cfg, p.File, max(uint32(p.Offset), uint32(len(magic))))
 	}
+	if err := checkRetained(c, cfg.Flavor, plan.request.GTIDs); err != nil {
+		return err
+	}
 	return dumpGTIDs(c, cfg, plan.request.GTIDs.String())
+}
+
+func isMySQL56(c *client.Conn) bool { return strings.HasPrefix(c.GetServerVersion(), "5.6.") }
+
+var errNeedsPurged = fmt.Errorf("%w, according to gtid_purged", ErrPurged)
+
+// checkRetained returns errNeedsPurged if MySQL 5.6 has purged a transaction that is not in read.
+// Its early releases skip such transactions if gtid_purged was set by a restore.
+func checkRetained(c *client.Conn, flavor event.Flavor, read event.GTIDSet) error {
+	if flavor != event.MySQL || !isMySQL56(c) {
+		return nil
+	}
+	result, err := c.Execute("SELECT @@GLOBAL.gtid_purged")
+	if err != nil {
+		return err
+	}
+	defer result.Close()
+	purged, err := result.GetString(0, 0)
+	if err != nil {
+		return err
+	}
+	if unread, err := Subtract(flavor, purged, read.String(), nil); err != nil || unread != "" {
+		return cmp.Or(err, errNeedsPurged)
+	}
+	return nil
 }
 
 // replicaSettings returns the statement that sets a replica's session variables, under both

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog/internal/fields"
+	"cdcd/binlog/internal/witness"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
 	"cdcd/internal/gtid"
@@ -69,8 +70,10 @@ type readerConfig struct {
 	// lastFile identifies the binlog file that was read last, so that a binlog reset is
 	// detected after a reconnect. It is nil when reading local files.
 	lastFile *fileIdentity
-	instance string  // Config.Instance, for fingerprints
-	survey   *survey // nil unless the reader belongs to [Survey]
+	instance string // Config.Instance, for fingerprints
+	// verifyFile checks that the server has not replaced a file. It is nil unless a dump is read.
+	verifyFile func(context.Context, fileIdentity) error
+	survey     *survey // nil unless the reader belongs to [Survey]
 }
 
 // reader is the state machine for one stream. It tracks the position, the open transaction and
@@ -88,11 +91,13 @@ type reader struct {
 	events   [][]byte // raw events received but not handled yet
 	verified bool     // the checksums in r.events are already verified
 
-	file     string
-	pos      uint64 // offset in the binlog file after the last event
-	gtids    gtid.Set
-	lastGTID gtidEvent // the most recent GTID event
-	witness  witnessLog
+	file      string
+	pos       uint64 // offset in the binlog file after the last event
+	gtids     gtid.Set
+	lastGTID  gtidEvent // the most recent GTID event
+	witness   witness.Log
+	identity  fileIdentity // the file of format
+	rotatedAt uint32       // the time of the last rotate event that the server logged
 	// pendingGTID is the GTID of the current transaction, or nil if it has none. It may point
 	// into lastGTID.
 	pendingGTID gtid.ID
@@ -157,7 +162,7 @@ func newReaderAt(cfg readerConfig, s Stream, start event.Position) (*reader, err
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*tableBinding{}, prepared: start.Prepared, xa: cfg.xa,
 		tempTables: cfg.tempTables, lookups: map[schema.ID]TableLookup{}, rows: &rowsAllocator{},
 	}
-	_, r.witness.last = splitFingerprint(start.Fingerprint)
+	r.witness.Resume(start.Fingerprint)
 	if r.xa == nil {
 		r.xa = newXABuffer(0, "")
 	}
@@ -253,6 +258,11 @@ func (r *reader) stepEvent(ctx context.Context) (err error) {
 			return r.failAt(start, err)
 		}
 	}
+	if h.Type == typeFormatDescription {
+		if r.failure = r.checkFileSwitch(ctx); r.failure != nil {
+			return r.failure
+		}
+	}
 	body := raw[headerSize:end]
 	if err := r.handleEvent(h, start, body); err != nil {
 		return r.handleEventError(ctx, err, start, body)
@@ -339,7 +349,6 @@ func (r *reader) handleEvent(h *header, start uint64, body []byte) error {
 		if r.excludedSource {
 			return nil
 		}
-		r.noteRows(h, body)
 		return r.onRows(h, start, body)
 	case typeMariaPartialRows:
 		if r.excludedSource {
@@ -392,8 +401,8 @@ func (r *reader) onFormat(body []byte) error {
 	if err := r.checkFileIdentity(); err != nil {
 		return err
 	}
-	if r.cfg.lastFile != nil && r.cfg.server != "" {
-		r.witness.setFile(fingerprint{fileIdentity: fileIdentity{r.file, r.header.Timestamp}, server: r.cfg.server, instance: r.cfg.instance}.String())
+	if r.identity = (fileIdentity{r.file, r.header.Timestamp}); r.cfg.lastFile != nil && r.cfg.server != "" {
+		r.witness.SetFile(fingerprint{fileIdentity: r.identity, server: r.cfg.server, instance: r.cfg.instance}.String())
 	}
 	if f.created != 0 {
 		r.tempTables.onServerRestart(r.format != nil && r.catchUp == nil)
@@ -427,7 +436,9 @@ func (r *reader) onRotate(body []byte) error {
 	if r.catchUp != nil && file != r.file {
 		r.catchUp.finishFile(r.file)
 	}
-	r.file, r.pos = file, pos
+	if r.file, r.pos = file, pos; !r.header.isArtificial() {
+		r.rotatedAt = r.header.Timestamp
+	}
 	return nil
 }
 
@@ -467,8 +478,8 @@ func (r *reader) catchingUp() bool {
 // transactions in a different order.
 func (r *reader) fillPosition(p *event.Position) {
 	p.Flavor, p.Server, p.File, p.Offset, p.GTIDs, p.Prepared = r.cfg.flavor, r.cfg.server, r.file, r.pos, r.gtids, r.prepared
-	p.Fingerprint = r.witness.joined
+	p.Fingerprint = r.witness.String()
 	if r.catchingUp() || r.isForeign() {
-		p.File, p.Offset, p.Fingerprint = "", 0, r.witness.last
+		p.File, p.Offset, p.Fingerprint = "", 0, r.witness.WithoutFile()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/binlog/internal/fields"
+	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -141,6 +142,11 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 			return nil
 		}
 		return ErrNotInTable
+	}
+	if b.table != nil {
+		r.witness.AddEvent(witness.Captured, h.Timestamp, body)
+	} else {
+		r.witness.AddEvent(witness.Uncaptured, h.Timestamp, body)
 	}
 	switch held.binding = b; {
 	case b.err != nil:

@@ -1,11 +1,13 @@
 package binlog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"cdcd/binlog/internal/witness"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
 	"cdcd/internal/gtid"
@@ -47,6 +49,9 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	}
 	if g.gtid != nil {
 		r.txn.GTID = r.allocator.gtids.Text(g.gtid)
+	}
+	if r.witness.Discard(); r.action == actionYield && !r.excludedSource {
+		r.witness.Begin(r.txn.GTID, cmp.Or(g.commitMicros, g.anonymousMicros), start)
 	}
 	switch {
 	case g.preparesXA:
@@ -155,7 +160,10 @@ func (r *reader) checkGroupOpen() error {
 // per-transaction state.
 func (r *reader) endGroup() {
 	r.recordGTID()
-	r.witness.commit()
+	if r.replay != nil {
+		r.witness.AddHidden()
+	}
+	r.witness.Commit()
 	r.resetGroup()
 	r.minPosition = nil
 }
@@ -171,7 +179,8 @@ func (r *reader) endGroupWithPosition() (p event.Position) {
 // executed set.
 func (r *reader) resetGroup() {
 	r.txn, r.pendingGTID, r.savepoints, r.action = nil, nil, savepoints{}, actionYield
-	r.origin, r.session, r.witness.pending = origin{}, sqlcommenter.Session{}, witness{}
+	r.origin, r.session = origin{}, sqlcommenter.Session{}
+	r.witness.Discard()
 	r.inTxn, r.undone, r.undoable, r.noOpAlter = false, false, false, false
 	r.trimBindings()
 }
@@ -226,6 +235,7 @@ func (r *reader) onQuery(h *header, start uint64, body []byte) error {
 	case "XA":
 		return r.onXA(start, q, rest)
 	default:
+		r.witness.AddEvent(witness.Uncaptured, h.Timestamp, nil)
 		return r.onDMLOrDDL(h, start, q)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
 )
@@ -85,7 +86,7 @@ type recorder struct {
 }
 
 func newRecorder(t *Tailer, w chainWriter, progress func(time.Time, bool)) *recorder {
-	t.last.Flavor, t.last.Server, t.last.Fingerprint = t.cfg.Flavor, t.cfg.Server, ""
+	t.last.Flavor, t.last.Server = t.cfg.Flavor, t.cfg.Server
 	c := &recorder{tailer: t, reader: t.reader, writer: w, progress: progress}
 	c.filter = rowsFilter{capture: t.cfg.Capture, output: c.appendEvent, tables: map[uint64]mappedTable{}}
 	return c
@@ -172,7 +173,9 @@ func (c *recorder) recordEvent(ctx context.Context, raw []byte, last bool) (err 
 		}
 	case typeFormatDescription:
 		e.Start = before
-		err = c.onFormat(e)
+		if err = r.checkFileSwitch(ctx); err == nil {
+			err = c.onFormat(e)
+		}
 	case typeHeartbeat, typeHeartbeatV2:
 		if last && !c.inGroup && !c.rotating {
 			return c.onHeartbeat(ctx)
@@ -194,12 +197,19 @@ func (c *recorder) recordEvent(ctx context.Context, raw []byte, last bool) (err 
 func (c *recorder) recordGroupEvent(e archive.Event) error {
 	t := c.reader.header.Type
 	if rowsEvents[t].op != 0 {
-		return c.filter.onRows(e)
+		kind := witness.Captured
+		dropped, err := c.filter.filterRows(e, e.Data)
+		if dropped {
+			kind = witness.Uncaptured
+		}
+		c.reader.witness.AddEvent(kind, c.reader.header.Timestamp, e.Data[headerSize:])
+		return err
 	}
 	switch t { //nolint:exhaustive // every other type is kept
 	case typeTableMap:
 		return c.filter.onTableMap(e)
 	case typeMariaPartialRows:
+		c.reader.witness.AddHidden()
 		return c.filter.onFragment(e)
 	case typeRowsQuery, typeMariaAnnotateRows:
 		c.filter.holdQuery(e)
@@ -207,6 +217,7 @@ func (c *recorder) recordGroupEvent(e archive.Event) error {
 	}
 	role := eventRole(t, e.Data[headerSize:])
 	if role == roleStatement { // DDL inside a transaction reports the last rows query too
+		c.reader.witness.AddEvent(witness.Uncaptured, c.reader.header.Timestamp, nil)
 		if err := c.filter.releaseQuery(e.Start); err != nil {
 			return err
 		}
@@ -255,6 +266,11 @@ func (c *recorder) onGTID(e archive.Event, before uint64) (err error) {
 	}
 	r.pendingGTID, r.micros = g.gtid, cmp.Or(g.commitMicros, g.anonymousMicros)
 	c.inGroup, c.inTxn = true, g.beginsTxn(r.header.Type)
+	var text string
+	if g.gtid != nil {
+		text = r.allocator.gtids.Text(g.gtid)
+	}
+	r.witness.Begin(text, r.micros, e.Start)
 	return c.appendEvent(e)
 }
 
@@ -345,6 +361,7 @@ func (c *recorder) endGroup(offset uint64) error {
 	}
 	c.committed = cmp.Or(r.micros, int64(r.header.Timestamp)*1e6)
 	r.recordGTID()
+	r.witness.Commit()
 	r.minPosition = nil
 	c.resetGroup()
 	return c.mark(offset, c.committed)
@@ -353,6 +370,7 @@ func (c *recorder) endGroup(offset uint64) error {
 func (c *recorder) resetGroup() {
 	c.inGroup, c.inTxn, c.repeated = false, false, false
 	c.reader.pendingGTID, c.reader.micros = nil, 0
+	c.reader.witness.Discard()
 	c.filter.resetGroup()
 }
 
@@ -371,7 +389,6 @@ func (c *recorder) mark(offset uint64, committedMicros int64) error {
 	last := &c.tailer.last
 	c.reader.fillPosition(last)
 	last.Offset, c.unmarked = offset, false
-	last.Fingerprint = "" // a segment contains the file's format description instead
 	c.writer.Mark(last, committedMicros)
 	if !c.flushDue {
 		return nil

@@ -98,11 +98,6 @@ func (f *rowsFilter) onTableMap(e archive.Event) error {
 	return f.keep(e)
 }
 
-func (f *rowsFilter) onRows(e archive.Event) error {
-	_, err := f.filterRows(e, e.Data)
-	return err
-}
-
 // filterRows outputs or drops e, which is a rows event or its first fragment. rows begins with the
 // header of the rows event.
 func (f *rowsFilter) filterRows(e archive.Event, rows []byte) (dropped bool, err error) {

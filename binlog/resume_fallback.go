@@ -175,21 +175,9 @@ type incidentScan struct {
 
 // scanRange returns an [ErrIncident] if an incident follows at, which must lie in r.
 func (s *incidentScan) scanRange(ctx context.Context, r archive.Range, at event.Position) error {
-	name := r.First.Name
-	for high := r.Last.Name.Index; name.Index < high; {
-		middle := archive.Name{Chain: name.Chain, Index: name.Index + (high-name.Index)/2}
-		h, err := s.archive.ReadHeader(ctx, middle)
-		if err != nil {
-			return err
-		}
-		switch reaches, err := archive.Covers(h.End, at); {
-		case err != nil:
-			return err
-		case reaches:
-			high = middle.Index
-		default:
-			name.Index = middle.Index + 1
-		}
+	name, err := searchRange(ctx, s.archive, r, func(h *archive.Header) (bool, error) { return archive.Covers(h.End, at) })
+	if err != nil {
+		return err
 	}
 	for ; !s.done && name.Index <= r.Last.Name.Index; name.Index++ {
 		if err := s.scanSegment(ctx, name); err != nil {

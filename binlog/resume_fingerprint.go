@@ -8,10 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 )
 
-// fingerprint is the parsed form of event.Position.Fingerprint. It identifies a binlog file in or
+// fingerprint is the first line of an event.Position.Fingerprint. It identifies a binlog file in or
 // before which all transactions of the position lie.
 //
 // A reset recreates the file, and so changes its creation time. So does a restore from a copy that
@@ -30,8 +31,7 @@ func (f fingerprint) String() string {
 
 // parseFingerprint returns the fingerprint of p, if it has one of the given server.
 func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) {
-	file, _ := splitFingerprint(p.Fingerprint)
-	parts := strings.SplitN(file, " ", 5)
+	parts := strings.SplitN(witness.Parse(p.Fingerprint).File, " ", 5)
 	if len(parts) != 5 || parts[2] != server {
 		return fingerprint{}, false
 	}
@@ -45,7 +45,34 @@ func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) 
 
 // Fingerprint returns the event.Position.Fingerprint for positions up to end, which is the
 // current end of the server's binlog.
-func Fingerprint(ctx context.Context, cfg Config, end event.Position) (string, error) {
+func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string, err error) {
+	cfg = cfg.withDefaults()
+	var f witness.Fingerprint
+	if end.GTIDs != nil {
+		// An unreadable binlog must not prevent a start after it.
+		if f, err = readLastWitnesses(ctx, cfg, end); Retryable(err) && !errors.Is(err, errEndOfBinlog) {
+			return "", err
+		}
+	}
+	f.Verified = true
+	if f.File, err = describeFile(ctx, cfg, end); err != nil {
+		return "", err
+	}
+	return f.String(), nil
+}
+
+// KeepWitness returns a result of [Fingerprint] with the last transactions that p identifies, if
+// any, so that the next dump compares them.
+func KeepWitness(fingerprint string, p event.Position) string {
+	txns := witness.Parse(p.Fingerprint).Txns
+	if len(txns) == 0 {
+		return fingerprint
+	}
+	return witness.Fingerprint{File: witness.Parse(fingerprint).File, Txns: txns}.String()
+}
+
+// describeFile returns the first line of a fingerprint for positions up to end.
+func describeFile(ctx context.Context, cfg Config, end event.Position) (string, error) {
 	times, err := readFileTimes(ctx, cfg, end.File, 0)
 	if err != nil {
 		return "", err
@@ -93,20 +120,21 @@ func compareFileSize(ctx context.Context, query queryFunc, file string, size uin
 // verifyFingerprint returns an [ErrPurged] if the binlog was replaced since p was read, unless
 // the GTIDs of p still identify the same transactions. It detects a reset after which the new
 // transactions end at the offset of p, and one that a position without an offset cannot reveal.
-func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
+// The result replaces the fingerprint of p.
+func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) (string, error) {
 	f, ok := parseFingerprint(p, cfg.Server)
 	if !ok {
-		return verifyWitness(ctx, cfg, p)
+		return searchWitnesses(ctx, cfg, p)
 	}
 	switch result, err := f.compare(ctx, cfg); {
-	case err != nil || result == offsetValid && p.File != "":
-		return err
-	case result == offsetValid: // the file may have been chosen after a failover
-		return verifyWitness(ctx, cfg, p)
+	case err != nil:
+		return "", err
+	case result == offsetValid:
+		return f.verifyContent(ctx, cfg, p)
 	case p.GTIDs == nil && result == offsetFileGone:
-		return nil // the dump reports the missing file, and the archive may have it
+		return p.Fingerprint, nil // the dump reports the missing file, and the archive may have it
 	case p.GTIDs == nil:
-		return binlogResetError(p)
+		return "", binlogResetError(p)
 	}
 	err := onNewConnection(ctx, cfg, func(q queryFunc) error {
 		if cfg.Flavor == event.MariaDB {
@@ -120,7 +148,26 @@ func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) error 
 		return err
 	})
 	if err != nil {
-		return classifyDumpError(err, resumePlan{})
+		return "", classifyDumpError(err, resumePlan{})
 	}
-	return verifyWitness(ctx, cfg, p)
+	return searchWitnesses(ctx, cfg, p)
+}
+
+// verifyContent is verifyFingerprint for a server that has the file. A virtual machine that was
+// reverted with its memory continues that file, so the last witness is read again.
+func (f fingerprint) verifyContent(ctx context.Context, cfg Config, p event.Position) (string, error) {
+	switch w := witness.Parse(p.Fingerprint); {
+	case !w.Verified: // the file was chosen after a failover
+	case w.Offset == 0 || w.Offset >= 1<<32 || len(w.Txns) == 0:
+		return p.Fingerprint, nil
+	default:
+		found := witnessSearch{want: w.Txns[len(w.Txns)-1], tolerance: witness.Exact}
+		switch err := found.compareAt(ctx, cfg, f.name, w.Offset); {
+		case err != nil || found.offset != 0 && !found.differs:
+			return p.Fingerprint, err
+		case p.GTIDs == nil || found.differs && f.instance == cfg.Instance:
+			return "", binlogResetError(p)
+		}
+	}
+	return searchWitnesses(ctx, cfg, p)
 }

@@ -113,6 +113,7 @@ func TestTailer_BinlogReset(t *testing.T) {
 			testVerificationCost(t, r)
 			testResetWhileRunning(t, r)
 			testReusedPositions(t, r)
+			testRestoredPrimary(t, r.live)
 		})
 	}
 }
@@ -332,6 +333,9 @@ func testResetWhileRunning(t *testing.T, r reloadable) {
 			}
 			s := r.open(t, cfg)
 			s.until(t)
+			if strings.HasPrefix(r.Version, "5.6") { // Only the creation time reveals a longer file.
+				r.session(t, "DO SLEEP(1)")
+			}
 			r.reload(t, primaryUUID+":1-3")
 			r.replicate(t, primaryUUID, ids...)
 			if err := nextError(t, s); !errors.Is(err, ErrMoved) {

@@ -3,6 +3,7 @@ package binlog
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -105,13 +106,23 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 
 // checkIdleDump detects a binlog reset during an idle dump. If the file created by the reset
 // has the same name as the file being read, MySQL reports no error and sends heartbeats until
-// the new file reaches the old offset. A reset restarts the numbering, so only files that end
-// in .000001 are checked.
+// the new file reaches the old offset. A reset restarts the numbering, so only the first file is
+// checked. MySQL 5.6 never reports an error, and begins a second file when gtid_purged is set.
 func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error {
-	if t.fromFiles || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checkedAt) < 2*t.cfg.ReadTimeout {
+	if t.fromFiles || t.cfg.Flavor != event.MySQL || time.Since(t.checkedAt) < 2*t.cfg.ReadTimeout {
+		return nil
+	}
+	dump, ok := t.reader.stream.(*dumpStream)
+	old := ok && isMySQL56(dump.client)
+	if !strings.HasSuffix(beat.File, ".000001") && (!old || !strings.HasSuffix(beat.File, ".000002")) {
 		return nil
 	}
 	t.checkedAt = time.Now()
+	if old {
+		if err := t.verifyFile(ctx, t.reader.identity); err != nil && !errors.Is(err, errConnectionLost) {
+			return err
+		}
+	}
 	sent := max(t.reader.pos, uint64(uint32(beat.Offset)))
 	// Ignore errors from listing the files, because a later heartbeat repeats the check.
 	var files []listedFile
@@ -167,4 +178,27 @@ func (r *reader) checkFileIdentity() error {
 	}
 	*last = now
 	return nil
+}
+
+// checkFileSwitch is called at a format description. A dump that was reading a file when a reset
+// deleted it continues in a file of the new binlog. After a rotation, the next file has the time of
+// the rotate event, so only other switches need a query.
+func (r *reader) checkFileSwitch(ctx context.Context) error {
+	if r.cfg.verifyFile == nil || r.format == nil || r.rotatedAt == r.header.Timestamp || r.identity == (fileIdentity{r.file, r.header.Timestamp}) {
+		return nil
+	}
+	return r.cfg.verifyFile(ctx, r.identity)
+}
+
+// verifyFile returns an error if the server has another file of the same name.
+func (t *Tailer) verifyFile(ctx context.Context, file fileIdentity) error {
+	switch result, err := (fingerprint{fileIdentity: file}).compare(ctx, t.cfg); {
+	case err != nil:
+		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // the next connection reports a permanent cause
+	case result != offsetInvalid:
+		return nil
+	case t.last.GTIDs == nil:
+		return binlogResetError(t.last)
+	}
+	return t.resetError(ctx, fmt.Errorf("binlog file %s was replaced while it was read", file.name))
 }

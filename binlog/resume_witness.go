@@ -3,211 +3,400 @@ package binlog
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
-	"strconv"
+	"sort"
 	"strings"
 
+	"go.uber.org/zap"
+
+	"cdcd/binlog/internal/fields"
+	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/gtid"
+	"cdcd/schema"
 )
 
-// A witness identifies the last transaction with rows that was read, by values that replication
-// preserves. It reveals reused GTIDs in any server's binlog. It is the second line of a fingerprint.
-//
-// Transactions without rows are not used, because servers log them independently under one GTID:
-// view changes, and the empty transactions that repair an errant GTID.
-type witness struct {
-	gtid string
-	// time is MySQL's original_commit_timestamp, or the time of MariaDB's first rows event.
-	time int64
-	// checksum covers MariaDB's first rows event. With secure_timestamp=YES, a replica logs its own
-	// time, so either value is accepted.
-	checksum uint32
+// txnScanner identifies the transactions of a stream without interpreting them.
+type txnScanner struct {
+	capture func(schema.ID) bool // may be nil
+	// visit is called after each event that changes txn or ended. It returns true to end the scan.
+	visit func(s *txnScanner) bool
+
+	txn    witness.Txn // the current transaction, described by its latest event
+	offset uint64      // the offset of its GTID event
+	ended  bool
+	done   bool
+
+	inTxn    bool
+	reader   reader // tracks the format and the offset
+	payloads payloadReader
 }
 
-// witnessBlockSize is the size of the allocations that fingerprints share.
-const witnessBlockSize = 8 << 10
-
-// witnessLog maintains a reader's fingerprint.
-type witnessLog struct {
-	file    string  // the first line; "" when reading local files
-	last    string  // the second line, with the newline before it
-	joined  string  // file + last
-	pending witness // the open transaction; gtid is "" until it has rows
-	block   strings.Builder
-}
-
-// splitFingerprint returns the file's line, and the witness with the newline before it.
-func splitFingerprint(s string) (file, last string) {
-	if i := strings.IndexByte(s, '\n'); i >= 0 {
-		return s[:i], s[i:]
-	}
-	return s, ""
-}
-
-func (l *witnessLog) setFile(file string) { l.file, l.joined = file, file+l.last }
-
-// commit makes the pending transaction the witness.
-func (l *witnessLog) commit() {
-	w := &l.pending
-	if w.gtid == "" || w.time == 0 || l.file == "" { // MySQL 5.7 logs no commit time
-		return
-	}
-	var buffer [32]byte
-	values := strconv.AppendInt(append(buffer[:0], ' '), w.time, 16)
-	values = strconv.AppendUint(append(values, ' '), uint64(w.checksum), 16)
-	if size := len(l.file) + 1 + len(w.gtid) + len(values); l.block.Cap()-l.block.Len() < size {
-		l.block.Reset()
-		l.block.Grow(witnessBlockSize)
-	}
-	start := l.block.Len()
-	l.block.WriteString(l.file)
-	l.block.WriteByte('\n')
-	l.block.WriteString(w.gtid)
-	l.block.Write(values)
-	l.joined = l.block.String()[start:]
-	l.last = l.joined[len(l.file):]
-}
-
-// noteRows makes the open transaction the pending witness at its first rows event.
-func (r *reader) noteRows(h *header, body []byte) {
-	w := &r.witness.pending
-	if w.gtid != "" || r.txn == nil || r.action != actionYield {
-		return
-	}
-	w.gtid, w.time = r.txn.GTID, r.txn.CommitMicros
-	if r.cfg.flavor == event.MariaDB {
-		w.time, w.checksum = int64(h.Timestamp), checksumRows(body)
-	}
-}
-
-// checksumRows omits the table id and the flags of a rows event, which differ between servers.
-func checksumRows(body []byte) uint32 { return crc32.ChecksumIEEE(body[min(8, len(body)):]) }
-
-// KeepWitness returns a result of [Fingerprint] with the last transaction that p identifies, so
-// that the next dump compares that transaction.
-func KeepWitness(fingerprint string, p event.Position) string {
-	_, last := splitFingerprint(p.Fingerprint)
-	return fingerprint + last
-}
-
-// verifyWitness returns an [ErrPurged] if the server has another transaction under the GTID of
-// the witness of p. It accepts a binlog without that GTID: the server then rejects the dump, unless
-// its binlog begins right after the transaction, as that of a newly built replica may.
-func verifyWitness(ctx context.Context, cfg Config, p event.Position) error {
-	var w witness
-	_, last := splitFingerprint(p.Fingerprint)
-	if n, _ := fmt.Sscanf(strings.TrimSpace(last), "%s %x %x", &w.gtid, &w.time, &w.checksum); n != 3 || p.GTIDs == nil {
-		return nil
-	}
-	target := event.Position{Flavor: cfg.Flavor, GTIDs: event.GTIDText(w.gtid)}
-	if read, err := archive.Covers(event.Position{Flavor: cfg.Flavor, GTIDs: p.GTIDs}, target); err != nil || !read {
-		return err
-	}
-	var file listedFile
-	err := onNewConnection(ctx, cfg, func(q queryFunc) (err error) {
-		file, err = findFileWith(ctx, q, target)
-		return err
-	})
-	if err != nil {
-		return classifyDumpError(err, resumePlan{})
-	}
-	if file.name == "" {
-		return nil
-	}
-	switch differs, err := w.differsIn(ctx, cfg, file); {
-	case errors.Is(err, ErrPurged): // the file was purged after the listing
-		return nil
-	case err != nil:
-		return fmt.Errorf("find transaction %s in binlog file %s: %w", w.gtid, file.name, err)
-	case differs:
-		return fmt.Errorf("GTID %s now identifies another transaction: %w", w.gtid, binlogResetError(p))
-	}
-	return nil
-}
-
-// findFileWith returns the last binlog file that begins before the transaction of target, if any.
-func findFileWith(ctx context.Context, query queryFunc, target event.Position) (listedFile, error) {
-	files, err := listBinlogFiles(ctx, query)
-	for _, f := range slices.Backward(files) {
-		before, err := gtidsBefore(ctx, query, target.Flavor, f.name)
-		if err != nil { // the file may have been purged after the listing
-			return listedFile{}, fmt.Errorf("%w: %w", errConnectionLost, err)
-		}
-		if passed, err := archive.Covers(event.Position{Flavor: target.Flavor, GTIDs: before}, target); err != nil || !passed {
-			return f, err
-		}
-	}
-	return listedFile{}, err
-}
-
-// differsIn reports whether a binlog file has another transaction under the GTID of w.
-func (w witness) differsIn(ctx context.Context, cfg Config, file listedFile) (bool, error) {
+// scanDump scans one binlog file from request, up to its listed size. It may return errEndOfBinlog.
+func (s *txnScanner) scanDump(ctx context.Context, cfg Config, request event.Position, file listedFile) error {
 	if file.encrypted {
 		file.size -= min(file.size, 512) // offsets omit MySQL's encryption header
 	}
 	cfg.ServerID = 0 // see readFileTimes
-	s, err := openDump(ctx, cfg, resumePlan{request: event.Position{File: file.name}})
+	dump, err := openDump(ctx, cfg, resumePlan{request: request})
 	if err != nil {
-		return false, err
+		return err
 	}
-	defer func() { _ = s.Close() }()
-	scan := witnessScan{want: w}
-	var events [][]byte
-	for ; !scan.done && scan.reader.pos < file.size; events = events[1:] {
+	defer func() { _ = dump.Close() }()
+	defer s.payloads.close()
+	r := &s.reader
+	for events := [][]byte(nil); !s.done && !Reached(r.file, r.pos, event.Position{File: file.name, Offset: file.size}); events = events[1:] {
 		if len(events) == 0 {
-			if events, err = s.Next(ctx); len(events) == 0 {
-				return false, cmp.Or(err, errConnectionLost)
+			if events, err = dump.Next(ctx); len(events) == 0 {
+				return cmp.Or(err, errConnectionLost)
 			}
 		}
-		if err := scan.scanEvent(events[0]); err != nil {
-			return false, err
-		}
-	}
-	return scan.differs, nil
-}
-
-// witnessScan searches one binlog file for a witness.
-type witnessScan struct {
-	want   witness
-	reader reader // tracks the format and the offset
-
-	inside, differs, done bool
-}
-
-func (s *witnessScan) scanEvent(raw []byte) error {
-	r := &s.reader
-	h := &r.header
-	if err := h.parse(raw); err != nil {
-		return err
-	}
-	r.advancePosition(h)
-	end, err := r.format.verifyChecksum(h, raw)
-	if err != nil {
-		return err
-	}
-	switch body := raw[headerSize:end]; h.Type { //nolint:exhaustive // no other type identifies a transaction
-	case typeFormatDescription:
-		s.done = r.format != nil // the next file
-		r.format, err = parseFormat(retainBytes(body))
-	case typeGTID, typeGTIDTagged, typeMariaGTID:
-		g := &r.lastGTID
-		if s.done = s.inside; s.done {
-			return nil
-		}
-		if err := g.parse(h, body); err != nil || r.allocator.gtids.Text(g.gtid) != s.want.gtid {
+		if err := r.header.parse(events[0]); err != nil {
 			return err
 		}
-		s.inside, s.done = true, h.Type != typeMariaGTID
-		s.differs = g.standalone || g.commitMicros != 0 && g.commitMicros != s.want.time
-	case typeWriteRowsV1, typeUpdateRowsV1, typeDeleteRowsV1, typeMariaWriteRowsZ1, typeMariaUpdateRowsZ1, typeMariaDeleteRowsZ1:
-		if s.inside { // any rows event may match, because a replication filter may have removed the first
-			s.done = int64(h.Timestamp) == s.want.time || checksumRows(body) == s.want.checksum
-			s.differs = !s.done
+		start := r.advancePosition(&r.header)
+		end, err := r.format.verifyChecksum(&r.header, events[0])
+		if err != nil {
+			return err
+		}
+		if r.header.Type == typeFormatDescription {
+			r.format, err = parseFormat(retainBytes(events[0][headerSize:end]))
+		}
+		if err := cmp.Or(err, s.scanEvent(&r.header, start, events[0][headerSize:end])); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+func (s *txnScanner) scanEvent(h *header, start uint64, body []byte) error {
+	g := &s.reader.lastGTID
+	switch h.Type { //nolint:exhaustive // scanGroupEvent handles the other types
+	case typeRotate:
+		return s.reader.onRotate(body)
+	case typeGTID, typeAnonymousGTID, typeGTIDTagged, typeMariaGTID:
+		if err := g.parse(h, body); err != nil {
+			return err
+		}
+		s.txn = witness.Txn{GTID: witness.Anonymous, Micros: cmp.Or(g.commitMicros, g.anonymousMicros)}
+		if g.gtid != nil {
+			s.txn.GTID = s.reader.allocator.gtids.Text(g.gtid)
+		}
+		s.offset, s.ended, s.inTxn = start, false, g.beginsTxn(h.Type)
+		s.done = s.visit(s)
+		return nil
+	}
+	if s.ended || s.txn.GTID == "" {
+		return nil
+	}
+	return s.scanGroupEvent(h, body)
+}
+
+func (s *txnScanner) scanGroupEvent(h *header, body []byte) error {
+	const fragmentHeader, postHeader = 17, 8 // see reader.onFragment and tableNumber
+	switch role := eventRole(h.Type, body); {
+	case h.Type == typeTransactionPayload:
+		return s.scanPayload(body)
+	case h.Type == typeTableMap:
+		if s.capture == nil {
+			return nil
+		}
+		_, id, err := tableMapID(body, postHeader)
+		if err == nil && s.capture(id) {
+			s.txn.Kind = witness.Captured
+		}
+		return err
+	case h.Type == typeMariaPartialRows && len(body) > fragmentHeader+headerSize:
+		s.txn.SetEvent(witness.Uncaptured, binary.LittleEndian.Uint32(body[fragmentHeader:]), body[fragmentHeader+headerSize:])
+	case rowsEvents[h.Type].op != 0 && tableNumber(&fields.Reader{Data: body}, postHeader) != noTable:
+		s.txn.SetEvent(witness.Uncaptured, h.Timestamp, body)
+	case role == roleStatement:
+		s.txn.SetEvent(witness.Uncaptured, h.Timestamp, nil)
+		s.ended = !s.inTxn
+	case role == roleEnd:
+		if s.ended = true; h.Type == typeXID && s.txn.Micros != 0 { // the archive may have dropped its rows
+			s.txn.Kind = max(s.txn.Kind, witness.Uncaptured)
+		}
+	default:
+		s.inTxn = s.inTxn || role == roleBegin
+		return nil
+	}
+	s.done = s.visit(s)
+	return nil
+}
+
+func (s *txnScanner) scanPayload(body []byte) error {
+	if err := s.payloads.open(body); err != nil {
+		return err
+	}
+	for !s.done && !s.ended {
+		raw, err := s.payloads.next()
+		if raw == nil {
+			return err
+		}
+		var h header
+		if err := h.parse(raw); err != nil {
+			return err
+		}
+		if !h.Type.insidePayload() {
+			return errDamagedPayload
+		}
+		if err := s.scanGroupEvent(&h, raw[headerSize:]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// skip ignores the remaining events of the current transaction.
+func (s *txnScanner) skip() { s.ended = true }
+
+// witnessSearch compares a witness with the transaction that has its GTID.
+type witnessSearch struct {
+	want      witness.Txn
+	tolerance witness.Tolerance
+
+	logged  witness.Txn // want as this binlog has it
+	offset  uint64      // the transaction's offset; 0 if it was not found
+	differs bool
+}
+
+func (w *witnessSearch) visit(s *txnScanner) (done bool) {
+	switch {
+	case s.txn.GTID != w.want.GTID:
+		s.skip()
+		return w.tolerance == witness.Exact // only the first transaction is compared
+	case w.want.MatchesEvent(&s.txn, w.tolerance):
+		s.txn.Kind = w.want.Kind // the match may precede the rows
+	case s.ended:
+		w.differs = w.want.Conflicts(&s.txn)
+	default:
+		return false
+	}
+	w.logged, w.offset = s.txn, s.offset
+	return true
+}
+
+// compareAt looks for the witness at an offset of the file from which it was read.
+func (w *witnessSearch) compareAt(ctx context.Context, cfg Config, file string, offset uint64) error {
+	s := txnScanner{capture: cfg.Capture, visit: w.visit}
+	err := s.scanDump(ctx, cfg, event.Position{File: file, Offset: offset}, listedFile{name: file, size: 1 << 62})
+	_, purged := errors.AsType[*missingFileError](err)
+	switch {
+	case purged:
+		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, file)
+	case errors.Is(err, ErrLogin), errors.Is(err, ErrRefused), errors.Is(err, ErrMoved), ctx.Err() != nil:
+		return cmp.Or(ctx.Err(), err)
+	case Retryable(err) && !errors.Is(err, errEndOfBinlog):
+		return err
+	}
+	return nil // any other error means that no transaction begins at the offset
+}
+
+// serverHistory finds transactions in a server's binlog.
+type serverHistory struct {
+	retention
+
+	cfg       Config
+	files     []listedFile
+	tolerance witness.Tolerance
+	galera    bool
+}
+
+func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err error) {
+	h := &serverHistory{cfg: cfg, tolerance: witness.Replicated}
+	if h.retention, err = inspectRetention(ctx, cfg); err != nil {
+		return nil, err
+	}
+	return h, h.query(ctx, func(q queryFunc) (err error) {
+		if h.files, err = listBinlogFiles(ctx, q); err != nil || cfg.Flavor != event.MariaDB {
+			return err
+		}
+		rows, err := q(ctx, "SELECT variable_value FROM information_schema.global_variables WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
+		for _, cell := range slices.Concat(rows...) {
+			// Galera nodes may log another time than the origin did (MDEV-35157).
+			if h.galera = h.galera || cell.String == "ON"; h.galera || cell.String == "YES" {
+				h.tolerance = witness.Retimed
+			}
+		}
+		return err
+	})
+}
+
+func (h *serverHistory) query(ctx context.Context, f func(queryFunc) error) error {
+	if err := onNewConnection(ctx, h.cfg, f); err != nil {
+		return classifyDumpError(err, resumePlan{})
+	}
+	return nil
+}
+
+// findFile returns the last binlog file that begins before some transaction of a set, and the GTIDs
+// before that file. The file has no name if the whole set was purged.
+func (h *serverHistory) findFile(ctx context.Context, set event.GTIDSet) (file listedFile, before event.GTIDSet, err error) {
+	target := event.Position{Flavor: h.cfg.Flavor, GTIDs: set}
+	if purged, err := archive.Covers(h.first, target); err != nil || purged {
+		return file, nil, err
+	}
+	err = h.query(ctx, func(q queryFunc) (failed error) {
+		follows := func(i int) bool {
+			gtids, err := gtidsBefore(ctx, q, h.cfg.Flavor, h.files[i].name)
+			if err != nil { // the file may have been purged after the listing
+				failed = fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+				return true
+			}
+			passed, err := archive.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
+			if failed = cmp.Or(failed, err); !passed {
+				file, before = h.files[i], gtids // each such call has a later file
+			}
+			return passed
+		}
+		if last := len(h.files) - 1; last >= 0 && follows(last) {
+			sort.Search(last, follows)
+		}
+		return failed
+	})
+	return file, before, err
+}
+
+// compare searches the binlog for a witness. It returns the file that it has read, or "" if the
+// transaction was purged.
+func (h *serverHistory) compare(ctx context.Context, want witness.Txn) (w witnessSearch, _ string, _ error) {
+	w = witnessSearch{want: want, tolerance: h.tolerance}
+	file, _, err := h.findFile(ctx, event.GTIDText(want.GTID))
+	if err != nil || file.name == "" {
+		return w, "", err
+	}
+	h.cfg.Logger.Info("searching the binlog for a transaction, to detect a restored server", zap.String("gtid", want.GTID), zap.String("file", file.name))
+	s := txnScanner{capture: h.cfg.Capture, visit: w.visit}
+	switch err := s.scanDump(ctx, h.cfg, event.Position{File: file.name}, file); {
+	case errors.Is(err, ErrPurged): // the file was purged after the listing
+		return w, "", nil
+	case err != nil:
+		return w, "", fmt.Errorf("find transaction %s in binlog file %s: %w", want.GTID, file.name, err)
+	}
+	return w, file.name, nil
+}
+
+// isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
+func (c *Config) isCompared(w *witness.Txn) bool {
+	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && (c.Fallback.Required == nil || c.Fallback.Required(w.Source()))
+}
+
+// searchWitnesses returns an [ErrPurged] if the server has another transaction under the GTID of a
+// witness of p. Otherwise it returns a fingerprint for p that needs no further search, if it can.
+//
+// It accepts a binlog without such a GTID: the server then rejects the dump, unless its binlog
+// begins right after the transaction, as that of a newly built replica may.
+func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string, error) {
+	f := witness.Parse(p.Fingerprint)
+	if len(f.Txns) == 0 || p.GTIDs == nil {
+		return p.Fingerprint, nil
+	}
+	h, err := inspectHistory(ctx, cfg)
+	if err != nil {
+		return "", err
+	}
+	f.Verified, f.Offset = true, 0
+	for i, want := range f.Txns {
+		if !cfg.isCompared(&want) {
+			continue
+		}
+		switch found, file, err := h.compare(ctx, want); {
+		case err != nil:
+			return "", err
+		case found.differs:
+			return "", reusedGTIDError(want, p)
+		case file != "" && found.offset == 0: // a lagging server may log it later
+			f.Verified = false
+		case file == h.end.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
+			f.Txns[i], f.Offset = found.logged, found.offset
+		}
+	}
+	if !f.Verified {
+		return p.Fingerprint, nil
+	}
+	if f.File, err = describeFile(ctx, cfg, h.end); errors.Is(err, ErrPurged) {
+		return p.Fingerprint, nil
+	}
+	return f.String(), err
+}
+
+func reusedGTIDError(w witness.Txn, p event.Position) error {
+	return fmt.Errorf("GTID %s now identifies another transaction: %w. If nothing was restored and a replica only filtered or skipped it, "+
+		"resume with cdcd offsets reset --connector NAME --to '%s'", w.GTID, binlogResetError(p), p.GTIDs)
+}
+
+// readLastWitnesses identifies the last transactions before end, in the last file that has any.
+func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f witness.Fingerprint, _ error) {
+	h, err := inspectHistory(ctx, cfg)
+	if err != nil {
+		return f, err
+	}
+	file, before, err := h.findFile(ctx, end.GTIDs)
+	if err != nil || file.name == "" {
+		return f, err
+	}
+	added, err := Subtract(cfg.Flavor, end.GTIDs.String(), before.String(), nil)
+	if err == nil && cfg.Flavor == event.MySQL {
+		added, err = Subtract(cfg.Flavor, added, h.first.GTIDs.String(), nil)
+	}
+	if err != nil {
+		return f, err
+	}
+	last, request, err := omitLast(cfg.Flavor, end.GTIDs.String(), added)
+	if err != nil || len(last) == 0 {
+		return f, err
+	}
+	visit := func(s *txnScanner) bool {
+		if !slices.Contains(last, s.txn.GTID) {
+			s.skip()
+		} else if s.txn.Kind != witness.Empty || s.ended {
+			s.skip()
+			if f.Txns = append(f.Txns, s.txn); file.name == end.File {
+				f.Offset = s.offset
+			}
+		}
+		return len(f.Txns) == len(last)
+	}
+	// A dump by GTIDs does not send the rest of the file. The server rejects it in rare cases, such
+	// as a gap in MariaDB's sequence numbers.
+	err = (&txnScanner{visit: visit}).scanDump(ctx, cfg, event.Position{GTIDs: request}, file)
+	if err != nil && ctx.Err() == nil {
+		f = witness.Fingerprint{}
+		err = (&txnScanner{visit: visit}).scanDump(ctx, cfg, event.Position{File: file.name}, file)
+	}
+	f.Txns = f.Txns[max(0, len(f.Txns)-witness.Max):]
+	return f, err
+}
+
+// omitLast returns the last GTID of each source or domain in added, and set without those.
+func omitLast(flavor event.Flavor, set, added string) (last []string, rest event.GTIDSet, _ error) {
+	if flavor == event.MariaDB {
+		all, err1 := gtid.ParseMariaDBSet(set)
+		recent, err2 := gtid.ParseMariaDBSet(added)
+		for i, g := range all {
+			if slices.ContainsFunc(recent, func(r gtid.MariaDB) bool { return r.Domain == g.Domain }) {
+				last = append(last, g.String())
+				all[i].Seq--
+			}
+		}
+		return last, slices.DeleteFunc(all, func(g gtid.MariaDB) bool { return g.Seq == 0 }), errors.Join(err1, err2)
+	}
+	for source := range strings.SplitSeq(added, ",") {
+		fields := strings.Split(strings.TrimSpace(source), ":")
+		isInterval := func(i int) bool { return i < len(fields) && fields[i] != "" && fields[i][0] <= '9' }
+		for i, prefix := 1, fields[0]; i < len(fields); i++ {
+			if !isInterval(i) {
+				prefix = fields[0] + ":" + fields[i] // a tag
+			} else if !isInterval(i + 1) {
+				last = append(last, prefix+":"+fields[i][strings.IndexByte(fields[i], '-')+1:])
+			}
+		}
+	}
+	text, err := Subtract(flavor, set, strings.Join(last, ","), nil)
+	return last, event.GTIDText(text), err
 }

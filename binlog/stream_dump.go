@@ -45,7 +45,9 @@ func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, er
 		return nil, classifyDumpError(err, plan)
 	}
 	s := &dumpStream{conn: conn, client: c, plan: plan}
-	if err := requestDump(ctx, c, cfg, plan); err != nil {
+	if err := requestDump(ctx, c, cfg, plan); errors.Is(err, errNeedsPurged) {
+		s.err = fmt.Errorf("%w: requested %s. %s", err, plan.describeRequest(), plan.purgeAdvice()) // as from a server that rejects the dump
+	} else if err != nil {
 		return nil, errors.Join(classifyDumpError(err, plan), s.Close())
 	}
 	options := dumpOptions(cfg.QueueBytes)
@@ -177,6 +179,8 @@ func (s *dumpStream) awaitEvent(ctx context.Context) ([][]byte, error) {
 		s.err = fmt.Errorf("%w: %w", errConnectionLost, err)
 	case len(message) >= minErrorPacket && message[0] == mysql.ERR_HEADER:
 		s.err = classifyDumpError(s.client.HandleErrorPacket(message), s.plan)
+	case len(message) > 0 && message[0] == mysql.EOF_HEADER:
+		s.err = errEndOfBinlog
 	default:
 		s.err = classifyClientError(io.EOF)
 	}

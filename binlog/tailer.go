@@ -205,7 +205,9 @@ func (t *Tailer) connect(ctx context.Context) error {
 		plan.verify = event.Position{GTIDs: t.last.GTIDs}
 	}
 	var s *dumpStream
-	if err = verifyFingerprint(ctx, t.cfg, t.last); err == nil {
+	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
+	if err == nil {
+		t.last.Fingerprint = verified
 		s, err = openDump(ctx, t.cfg, plan)
 	}
 	if err != nil {
@@ -213,6 +215,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	rc := t.readerConfig()
 	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile
+	rc.verifyFile = t.verifyFile
 	r, err := newReader(rc, s, t.last)
 	if err == nil && plan.request.File == "" {
 		err = t.checkIncident(ctx, r)

@@ -48,6 +48,8 @@ type detour struct {
 	timeline string // the archive's name for the server's binlog; "" if it is unknown
 	adapted  bool   // skipExcluded has changed the position
 
+	checkedSeams []string // see checkSeams
+
 	// The next fields apply to one position, and are reset when the Tailer advances.
 
 	rejection error     // the server's ErrPurged
@@ -125,7 +127,7 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 	switch {
 	case errors.Is(err, archive.ErrUnavailable) && errors.Is(err, io.EOF): // io.EOF would mean that the stream is complete
 		return false, fmt.Errorf("%w: it closed the connection", archive.ErrUnavailable)
-	case err == nil, ctx.Err() != nil, Retryable(err):
+	case err == nil, ctx.Err() != nil, Retryable(err), errors.Is(err, ErrReplaced):
 		return false, err
 	case d.rejection == nil:
 		return false, t.returnToServer(ctx)
@@ -240,6 +242,9 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	if err == nil {
 		r.replay.stored = t.lastOffsetOn(d.chain.Start.Server)
 		err = t.limitReplay(r.replay)
+	}
+	if err == nil {
+		err = t.checkSeams(ctx)
 	}
 	if err == nil {
 		err = t.checkIncident(ctx, r)

@@ -32,6 +32,7 @@ func TestRun_ReplicaOfRestoredPrimary(t *testing.T) {
 			onPrimary, onReplica := liveConfig(t, p.source, `d\.t`), liveConfig(t, p.replica, `d\.t`)
 			primary := &restorable{t: t, server: p.source}
 			r := &restorable{t: t, server: p.replica, cfg: onReplica}
+			p.write("SET timestamp=1700000000", "ALTER TABLE d.other COMMENT 'the first witness'")
 			backup := primary.backup()
 			write := func(ids ...int) { // each statement has its own time
 				for _, id := range ids {
@@ -48,8 +49,10 @@ func TestRun_ReplicaOfRestoredPrimary(t *testing.T) {
 				p.replica.Exec(t, "START REPLICA")
 				p.replica.CatchUp(t, p.source)
 			}
+			r.cfg = onPrimary
 			r.begin()
 			write(1)
+			r.cfg = onReplica
 			r.expectRows(1)
 			write(2)
 			r.cfg = onPrimary

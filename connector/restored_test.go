@@ -94,7 +94,7 @@ func (r *restorable) replicate(ids ...int) {
 	for _, id := range ids {
 		set := fmt.Sprintf("SET original_commit_timestamp=%d, gtid_next='aaaaaaaa-0000-0000-0000-000000000001:%[1]d'", id)
 		if r.server.Flavor == mysqltest.MariaDB {
-			set = fmt.Sprintf("SET server_id=9, gtid_seq_no=%d", id)
+			set = fmt.Sprintf("SET server_id=9, gtid_seq_no=%d, timestamp=1700000000+%[1]d", id)
 		}
 		r.server.Exec(r.t, set, fmt.Sprintf("INSERT INTO d.t VALUES (%d, '')", id))
 	}

@@ -49,7 +49,6 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 	}
 	s := start.server
 	c := &chain{Archiver: a, start: start, writer: archive.WriterConfig{Number: v.nextNumber, Origin: a.cfg.Origin, Start: start.Position, Skipped: start.skipped}}
-	c.writer.Start.Fingerprint = "" // only the dump verifies it
 	c.writer.Origin.Timeline, c.writer.Origin.Instance = rand.Text(), s.info.Instance
 	if start.previous != nil {
 		c.writer.Previous, c.last = start.previous.Name.String(), &start.previous.Name

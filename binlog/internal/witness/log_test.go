@@ -1,0 +1,112 @@
+package witness
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+)
+
+const file = "1 0 server  binlog.000001"
+
+func commit(l *Log, gtid string, kind Kind) {
+	l.Begin(gtid, 0, 400)
+	l.AddEvent(kind, 16, nil)
+	l.Commit()
+}
+
+func TestLog_KeepsLastOfEachSource(t *testing.T) {
+	var l Log
+	l.SetFile(file)
+	for _, step := range []struct {
+		gtid string
+		kind Kind
+		want string
+	}{
+		{"1-1-1", Captured, "[1-1-1]"},
+		{"1-2-2", Uncaptured, "[1-2-2]"},
+		{"1-2-3", Empty, "[1-2-2 1-2-3]"},
+		{"1-2-4", Empty, "[1-2-2 1-2-4]"},
+		{"11-1-1", Captured, "[1-2-2 1-2-4 11-1-1]"},
+		{"1-1-5", Captured, "[11-1-1 1-1-5]"},
+		{"2-1-1", Captured, "[11-1-1 1-1-5 2-1-1]"},
+		{"3-1-1", Captured, "[11-1-1 1-1-5 2-1-1 3-1-1]"},
+		{"4-1-1", Captured, "[1-1-5 2-1-1 3-1-1 4-1-1]"},
+	} {
+		commit(&l, step.gtid, step.kind)
+		f := Parse(l.String())
+		var got []string
+		for _, txn := range f.Txns {
+			got = append(got, txn.GTID)
+		}
+		if fmt.Sprint(got) != step.want || f.File != file || f.Offset != 400 || f.String() != l.String() {
+			t.Errorf("after %s: got %q, want %s", step.gtid, l.String(), step.want)
+		}
+	}
+}
+
+func TestLog_OffsetAppliesToOneFile(t *testing.T) {
+	var l Log
+	l.Resume(Fingerprint{File: "1 900 server  binlog.000001", Txns: []Txn{{GTID: "0-1-1"}}, Verified: true, Offset: 400}.String())
+	if l.SetFile(file); Parse(l.String()).Offset != 400 {
+		t.Errorf("got %q, want the resumed offset", l.String())
+	}
+	l.Begin("0-1-2", 0, 500) // a crash truncates it
+	l.SetFile("2 0 server  binlog.000002")
+	l.Commit()
+	if f := Parse(l.String()); f.Offset != 0 || len(f.Txns) != 1 {
+		t.Errorf("got %q, want no offset", l.String())
+	}
+}
+
+func TestLog_SharesAllocations(t *testing.T) {
+	var l Log
+	l.SetFile(file)
+	commit(&l, "0-1-1", Captured)
+	first := l.String()
+	allocations := testing.AllocsPerRun(10, func() {
+		for range 1000 {
+			commit(&l, "0-1-2", Captured)
+		}
+	})
+	if allocations > 10 {
+		t.Errorf("got %v allocations for 1000 transactions, want at most 10", allocations)
+	}
+	if want := file + "\n0-1-1 2 0 10 0\n@190"; first != want {
+		t.Errorf("the first fingerprint is %q, want %q", first, want)
+	}
+}
+
+func TestTxn_MatchesEvent(t *testing.T) {
+	event := func(seconds uint32, fill byte) *Txn {
+		var txn Txn
+		txn.SetEvent(Captured, seconds, append(bytes.Repeat([]byte{fill}, checksumBytes), byte(seconds)))
+		return &txn
+	}
+	for _, c := range []struct {
+		other *Txn
+		want  [3]bool // by Tolerance
+	}{
+		{event(5, 1), [3]bool{true, true, true}},
+		{event(5, 2), [3]bool{false, true, true}},
+		{event(4, 1), [3]bool{false, true, true}},
+		{event(6, 1), [3]bool{false, false, true}},
+		{event(6, 2), [3]bool{}},
+	} {
+		for tolerance, want := range c.want {
+			if got := event(5, 1).MatchesEvent(c.other, Tolerance(tolerance)); got != want {
+				t.Errorf("%+v with tolerance %d: got %v", c.other, tolerance, got)
+			}
+		}
+	}
+}
+
+func BenchmarkLog(b *testing.B) {
+	var l Log
+	l.SetFile("1700000000 0 aaaaaaaa-0000-0000-0000-000000000001  binlog.000001")
+	b.ReportAllocs()
+	for b.Loop() {
+		l.Begin("aaaaaaaa-0000-0000-0000-000000000001:123456789", 1700000000000000, 1<<29)
+		l.AddEvent(Captured, 1700000000, nil)
+		l.Commit()
+	}
+}

@@ -1,0 +1,92 @@
+package witness
+
+import (
+	"hash/crc32"
+	"strings"
+)
+
+// Kind classifies the content of a transaction.
+type Kind uint8
+
+// The kinds, in order of preference.
+const (
+	// Empty has neither rows nor a statement. Servers log such transactions independently under one
+	// GTID: view changes, and the transactions that repair an errant GTID.
+	Empty      Kind = iota
+	Uncaptured      // has a statement, or rows of uncaptured tables
+	Captured        // has rows of a captured table
+)
+
+// Anonymous replaces the GTID of a transaction that has none.
+const Anonymous = "-"
+
+// Txn identifies a transaction.
+type Txn struct {
+	GTID   string
+	Kind   Kind
+	Micros int64 // MySQL's original_commit_timestamp; 0 on MariaDB and before MySQL 8.0
+
+	// Seconds and Checksum describe one rows event or statement. A statement has no checksum.
+	Seconds, Checksum uint32
+}
+
+// checksumBytes limits the cost of a checksum.
+const checksumBytes = 256
+
+// SetEvent describes t by an event. rows is the body of a rows event, or nil for a statement.
+func (t *Txn) SetEvent(kind Kind, seconds uint32, rows []byte) {
+	t.Kind, t.Seconds, t.Checksum = max(t.Kind, kind), seconds, 0
+	const skipped = 8 // the table id and the flags differ between servers
+	if len(rows) > skipped {
+		t.Checksum = crc32.ChecksumIEEE(rows[skipped:min(len(rows), checksumBytes)])
+	}
+}
+
+// Source returns the argument for a filter of GTID sources: a UUID, or a domain and server id.
+func (t *Txn) Source() string {
+	if uuid, _, ok := strings.Cut(t.GTID, ":"); ok {
+		return uuid
+	}
+	return t.GTID[:max(0, strings.LastIndexByte(t.GTID, '-'))]
+}
+
+// sequence returns the prefix that t shares with the GTIDs of the same counter.
+func (t *Txn) sequence() string {
+	if i := strings.LastIndexByte(t.GTID, ':'); i >= 0 {
+		return t.GTID[:i+1]
+	}
+	return t.GTID[:strings.IndexByte(t.GTID, '-')+1]
+}
+
+// Tolerance selects the differences that two copies of a transaction may have.
+type Tolerance uint8
+
+// The tolerances.
+const (
+	Exact      Tolerance = iota // both copies are from one binlog file
+	Replicated                  // a replica may have encoded the rows differently
+	Retimed                     // a replica logs its own time, as with secure_timestamp=YES
+)
+
+// MatchesEvent reports whether the event that describes other proves that it is t. Any event may
+// do so, because a replication filter may have removed the others.
+func (t *Txn) MatchesEvent(other *Txn, tolerance Tolerance) bool {
+	switch sameTime, sameRows := t.Seconds == other.Seconds, t.Checksum == other.Checksum; {
+	case t.Micros != 0 && other.Micros != 0:
+		return t.Micros == other.Micros
+	case t.Kind == Empty || other.Kind == Empty:
+		return false
+	case t.Seconds == 0 || other.Seconds == 0: // the archive has dropped the rows
+		return true
+	case tolerance == Exact:
+		return sameTime && sameRows
+	default: // a reused GTID is never older, so t's server has logged its own time
+		return sameTime || sameRows && (other.Seconds < t.Seconds || tolerance == Retimed)
+	}
+}
+
+// Conflicts reports whether other, which is complete and has no matching event, is a different
+// transaction. An empty transaction may replace any that has no captured rows.
+func (t *Txn) Conflicts(other *Txn) bool {
+	return t.Kind != Empty && other.Kind != Empty || t.Kind == Captured || other.Kind == Captured
+}
