@@ -108,10 +108,11 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	defer files.Close()
 	source := &byBinlog{Source: files}
 	cfg.Format.RunID = "run"
-	if err := config.OpenRegistries(t.Context(), &cfg.Format, nil); err != nil {
+	opened := cfg.Format // as in a session, the connector's configuration has no registry client
+	if err := config.OpenRegistries(t.Context(), &opened, nil); err != nil {
 		t.Fatal(err)
 	}
-	encoder, err := format.NewEncoder(cfg.Format)
+	encoder, err := format.NewEncoder(opened)
 	if err != nil {
 		t.Fatal(err)
 	}
