@@ -137,6 +137,9 @@ type reader struct {
 	deferred *deferredEvent // event to retry after a failed lookupTable call, or nil
 	failure  error          // fatal error, returned by every later read
 
+	// watched holds the bindings for an excludedWatcher, of the current transaction.
+	watched map[uint64]*tableBinding
+
 	tables    map[uint64]*tableBinding
 	payload   *payloadStream    // events inside a TRANSACTION_PAYLOAD
 	fragments *fragmentedEvent  // the rows event being reassembled, or nil
@@ -340,18 +343,21 @@ func (r *reader) handleEvent(h *header, start uint64, body []byte) error {
 	switch h.Type {
 	case typeTableMap:
 		if r.excludedSource {
-			return nil // safe to skip: each transaction has its own table maps
+			r.onExcludedTableMap(body)
+			return nil
 		}
 		return r.onTableMap(body)
 	case typeWriteRowsV1, typeUpdateRowsV1, typeDeleteRowsV1, typeWriteRows, typeUpdateRows, typeDeleteRows, typePartialUpdateRows,
 		typeMariaWriteRowsZ1, typeMariaUpdateRowsZ1, typeMariaDeleteRowsZ1,
 		typeMariaWriteRowsZ2, typeMariaUpdateRowsZ2, typeMariaDeleteRowsZ2:
 		if r.excludedSource {
+			r.onExcludedRows(h, start, body)
 			return nil
 		}
 		return r.onRows(h, start, body)
 	case typeMariaPartialRows:
 		if r.excludedSource {
+			r.onExcludedFragment()
 			return nil
 		}
 		return r.onFragment(start, body)

@@ -193,3 +193,60 @@ func (r *reader) skipOrFail(txn *event.Txn, e rawRows, err error) error {
 	}
 	return nil
 }
+
+// excludedWatcher is an optional interface of [Tables]. It inspects the changes that Config.Sources
+// excludes, which never stop the stream.
+type excludedWatcher interface {
+	WatchesExcluded(*schema.Table) bool
+	// InspectExcluded receives the updates and deletes of a watched table, which are valid only during
+	// the call. rows.Reader is nil if the event cannot be decoded.
+	InspectExcluded(rows *event.Rows)
+}
+
+// onExcludedTableMap binds a watched table without changing its definition.
+func (r *reader) onExcludedTableMap(body []byte) {
+	w, ok := r.cfg.tables.(excludedWatcher)
+	if !ok {
+		return
+	}
+	postHeader := r.format.postHeaderLen(typeTableMap)
+	number, id, err := tableMapID(body, postHeader)
+	if delete(r.watched, number); err != nil || !r.cfg.capture(id) {
+		return
+	}
+	t := r.cfg.tables.Table(id)
+	if t == nil || !w.WatchesExcluded(t) {
+		return
+	}
+	b := &tableBinding{id: id, table: t}
+	if m, err := parseTableMap(r.cfg.flavor, retainBytes(body), postHeader); err == nil {
+		b.plan, _ = compileRows(m, t) // onExcludedRows handles a nil plan
+	}
+	if r.watched == nil {
+		r.watched = map[uint64]*tableBinding{}
+	}
+	r.watched[number] = b
+}
+
+func (r *reader) onExcludedRows(h *header, start uint64, body []byte) {
+	postHeader, op := r.format.postHeaderLen(h.Type), rowsEvents[h.Type].op
+	b := r.watched[tableNumber(&fields.Reader{Data: body}, postHeader)]
+	if b == nil || op == event.Create {
+		return
+	}
+	rows := &event.Rows{Table: b.table, Op: op}
+	if b.plan != nil && r.txn != nil {
+		raw := rawRows{header: h, postHeader: postHeader, start: start, body: body, binding: b}
+		if decoded, err := raw.newItem(r.txn, r.rows); err == nil {
+			rows = decoded
+		}
+	}
+	r.cfg.tables.(excludedWatcher).InspectExcluded(rows)
+}
+
+// onExcludedFragment reports every watched table, because a fragment does not name its table.
+func (r *reader) onExcludedFragment() {
+	for _, b := range r.watched {
+		r.cfg.tables.(excludedWatcher).InspectExcluded(&event.Rows{Table: b.table, Op: event.Update})
+	}
+}

@@ -42,6 +42,7 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	}
 	r.pendingGTID, r.noOpAlter = g.gtid, g.noOpAlter
 	r.excludedSource = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.Source())
+	r.watched = nil
 	r.txn = r.allocator.newTxn()
 	r.txn.CommitMicros, r.txn.File, r.txn.Pos = g.commitMicros, r.file, start
 	if r.replay != nil {
