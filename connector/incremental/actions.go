@@ -80,6 +80,7 @@ func (e *Stream) applyRowSignals() {
 // handleRequest applies a signal from Kafka, a file or HTTP, and marks it as processed in the
 // connector state.
 func (e *Stream) handleRequest(s Request) {
+	previousMove := e.moved
 	if err := e.applySignal(s.Signal); err != nil && s.onError != nil {
 		s.onError(err)
 	}
@@ -92,8 +93,8 @@ func (e *Stream) handleRequest(s Request) {
 	})
 	switch {
 	case s.Done == nil:
-	case e.moved != nil && e.moved.ID == s.ID:
-		e.moved.Done = s.Done
+	case e.moved != previousMove:
+		e.moved.Done = e.inbox.onMoved(e.signals.Taken, s)
 	default:
 		e.inbox.onDurable(e.signals.Taken, s)
 	}

@@ -78,6 +78,19 @@ func (b *Inbox) onDurable(number uint64, r Request) {
 	b.pending[number] = r
 }
 
+// onMoved registers an applied set-binlog-position signal. The caller must call done once the new
+// position is stored. Until then, a new stream drops the signal.
+func (b *Inbox) onMoved(number uint64, r Request) (done func()) {
+	number |= 1 << 63 // exceeds every state's count, which includes the signal before the position changes
+	b.onDurable(number, r)
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		delete(b.pending, number)
+		r.Done()
+	}
+}
+
 // dropUnstored drops the signals that a previous stream applied, but that are not among the first
 // taken signals, which the state of the new stream contains.
 func (b *Inbox) dropUnstored(taken uint64) {

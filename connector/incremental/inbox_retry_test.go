@@ -61,3 +61,39 @@ func TestSend_StreamEnds(t *testing.T) {
 		})
 	}
 }
+
+// The state counts a set-binlog-position signal before the connector stores the new position.
+func TestSend_PositionNotStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		inbox, state := NewInbox(), event.State{}
+		run := func() *MoveError {
+			e := newStream(t.Context(), &worldSource{}, options{}, inbox, &worldReader{}, state, zap.NewNop())
+			defer e.Close()
+			synctest.Wait()
+			if err := e.runBetweenTransactions(t.Context()); err != nil {
+				t.Error(err)
+			}
+			state.Signals = e.signals
+			inbox.Durable(state.Signals)
+			return e.moved
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		result := make(chan error)
+		go func() {
+			result <- inbox.Send(ctx, signal.Signal{ID: "1", Action: signal.SetPosition{File: "binlog.000001", Offset: 4}})
+		}()
+		run()
+		if moved := run(); moved == nil {
+			t.Error("the second stream did not receive the signal")
+		} else {
+			moved.Done()
+		}
+		if run() != nil {
+			t.Error("the signal was repeated after its position was stored")
+		}
+		if err := <-result; err != nil {
+			t.Error(err)
+		}
+	})
+}
