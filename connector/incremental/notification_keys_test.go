@@ -2,6 +2,7 @@ package incremental
 
 import (
 	"maps"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -21,6 +22,16 @@ func TestNotifications_OnlyPublishedKeys(t *testing.T) {
 	contract := func(key, rest string) property.Map {
 		return property.Map{"table.include.list": "d.other", "cdcd.contracts": "{topic: v1, table: d.t, key: [" + key + "], fields: [{name: v, type: int64}" + rest + "}"}
 	}
+	// outbox selects the events' topics by column v, and restricts one transform to a topic.
+	outbox := func(conditional, topic string) property.Map {
+		return property.Map{
+			"transforms": "o,h", "transforms.o.type": "EventRouter", "transforms.o.route.by.field": "v",
+			"transforms.o.table.field.event.key": "v", "transforms.o.table.field.event.payload": "v",
+			"transforms.h.type": kafka + "DropHeaders", "transforms.h.headers": map[string]string{"o": "other", "h": "id"}[conditional],
+			"predicates": "p", "predicates.p.type": kafka + "predicates.TopicNameMatches", "predicates.p.pattern": topic,
+			"transforms." + conditional + ".predicate": "p",
+		}
+	}
 	for name, tc := range map[string]struct {
 		props           property.Map
 		surrogate, want string
@@ -30,6 +41,9 @@ func TestNotifications_OnlyPublishedKeys(t *testing.T) {
 		"in the record key only": {props: property.Map{"column.exclude.list": "d.t.id"}, want: "2"},
 		"published surrogate":    {surrogate: "v", want: "1,2"},
 		"contract":               {props: contract("id", ", {name: id, type: int64}]"), want: "2"},
+		"outbox":                 {props: outbox("o", "p.d.t"), want: "2"},
+
+		"outbox without some ids": {props: outbox("h", "outbox.event.private"), want: hidden},
 
 		"excluded":            {props: property.Map{"column.exclude.list": "d.t.id", "message.key.columns": "d.t:v"}, want: hidden},
 		"excluded surrogate":  {props: property.Map{"column.exclude.list": "d.t.v"}, surrogate: "v", want: hidden},
@@ -52,7 +66,7 @@ func TestNotifications_OnlyPublishedKeys(t *testing.T) {
 				t.Fatal(err)
 			}
 			tracker, columns := schema.New(), "id INT PRIMARY KEY, v INT NOT NULL"
-			if name == "masked surrogate" {
+			if name == "masked surrogate" || strings.HasPrefix(name, "outbox") {
 				columns = "id INT PRIMARY KEY, v VARCHAR(4) NOT NULL"
 			}
 			if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE t (" + columns + ") CHARSET utf8mb4"}); err != nil {

@@ -60,12 +60,12 @@ func (d *Describer) describeChangeTopic(t *schema.Table, isMapped func(column in
 		return p, err
 	}
 	read := templates[slices.IndexFunc(templates, func(t format.Template) bool { return t.Op == event.Read })]
-	e := d.transforms.Explore(read.Record, SampleRow(t, templates[0].Record), read.Compile)
+	sample := SampleRow(t, templates[0].Record)
+	e := d.transforms.Explore(read.Record, sample, read.Compile)
 	if len(e.Errors) > 0 || e.Incomplete {
 		return p, nil
 	}
 	var present, unchanged []int
-	mayDrop := e.Drops
 	for i, b := range e.Branches {
 		var copied []int
 		visitRecord(b.Record, func(c *shape.Column) {
@@ -77,11 +77,21 @@ func (d *Describer) describeChangeTopic(t *schema.Table, isMapped func(column in
 			copied = slices.DeleteFunc(copied, func(column int) bool { return !slices.Contains(unchanged, column) })
 		}
 		unchanged = copied
-		// A predicate may treat another topic differently from that of the sample row.
-		mayDrop = mayDrop || b.RowTopic && slices.ContainsFunc(d.transforms, func(s transform.Step) bool { return s.Predicate != nil })
 	}
-	p.add(present, unchanged, mayDrop)
+	p.add(present, unchanged, e.Drops || d.hasPredicateAfterRouting(read.Record, sample))
 	return p, nil
+}
+
+// hasPredicateAfterRouting reports whether a predicate follows a transform that derives the topic from
+// the row. That predicate may treat other rows differently from the sample.
+func (d *Describer) hasPredicateAfterRouting(r transform.Record, sample *shape.Row) bool {
+	for i, step := range slices.Backward(d.transforms) {
+		if step.Predicate != nil {
+			e := d.transforms[:i].Explore(r, sample, func([]shape.Value) error { return nil })
+			return slices.ContainsFunc(e.Branches, func(b transform.Branch) bool { return b.RowTopic })
+		}
+	}
+	return false
 }
 
 func visitRecord(r transform.Record, visit func(*shape.Column)) {
