@@ -106,7 +106,16 @@ func (w *SchemaWatcher) compareTables(before, after *schema.Table) []string {
 	if before == nil {
 		return nil
 	}
-	before, after = w.publishedPart(before), w.publishedPart(after)
+	if w.columns != nil {
+		// A version that violates a contract publishes nothing, but its columns were not removed.
+		published := map[string]bool{}
+		for _, t := range []*schema.Table{before, after} {
+			for _, i := range w.columns(t) {
+				published[t.Columns[i].Name] = true
+			}
+		}
+		before, after = publishedPart(before, published), publishedPart(after, published)
+	}
 	return slices.Concat(
 		compareByName(before.Columns, after.Columns, func(c schema.Column) string { return "column " + c.Name }),
 		compareByName(before.Indexes, after.Indexes, func(i schema.Index) string { return "index " + i.Name }),
@@ -115,12 +124,11 @@ func (w *SchemaWatcher) compareTables(before, after *schema.Table) []string {
 
 // publishedPart returns the published columns of t, and the indexes that have no others. An index
 // is often named after its first column.
-func (w *SchemaWatcher) publishedPart(t *schema.Table) *schema.Table {
-	if w.columns == nil {
-		return t
+func publishedPart(t *schema.Table, published map[string]bool) *schema.Table {
+	hidden := func(column string) bool {
+		i := t.Column(column) // an index may spell the name in another case
+		return i < 0 || !published[t.Columns[i].Name]
 	}
-	published := w.columns(t)
-	hidden := func(column string) bool { return !slices.Contains(published, t.Column(column)) }
 	return &schema.Table{
 		Columns: slices.DeleteFunc(slices.Clone(t.Columns), func(c schema.Column) bool { return hidden(c.Name) }),
 		Indexes: slices.DeleteFunc(slices.Clone(t.Indexes), func(i schema.Index) bool { return slices.ContainsFunc(i.Columns, hidden) }),
