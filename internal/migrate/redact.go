@@ -32,11 +32,15 @@ func (m *move) resolveSecrets(props property.Map) {
 	}
 }
 
+// isResolved reports whether resolveSecrets has resolved every reference in props.
+func (m *move) isResolved(props property.Map) bool {
+	return !slices.ContainsFunc(namesWithReferences(props), func(name string) bool { return m.resolved[props[name]] == "" })
+}
+
 // redactConnect is like redact, but omits Kafka Connect's whole message if it may quote secrets
 // that the move does not know: those of an unread configuration, or of unresolved references.
 func (m *move) redactConnect(path string, err error) error {
-	isUnresolved := func(name string) bool { return m.resolved[m.connect.config[name]] == "" }
-	known := m.connect.observed && path != listPath && !slices.ContainsFunc(namesWithReferences(m.connect.config), isUnresolved)
+	known := m.connect.observed && path != listPath && m.isResolved(m.connect.config) && (!m.ToDebezium || m.isResolved(m.config))
 	if p, ok := errors.AsType[*connect.Problem](err); ok && !known {
 		const omitted = "its message is omitted, because it may contain secrets; see the worker's log"
 		err = &redactedError{strings.TrimSuffix(err.Error(), p.Error()) + omitted, err}

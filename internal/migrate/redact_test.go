@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,16 @@ func TestRedact_ResolvedReferences(t *testing.T) {
 	m.connect.observed, m.connect.config = true, parsePairs("value.converter.basic.auth.user.info=${env:MIGRATE_TEST_LOGIN}")
 	m.resolveSecrets(m.connect.config)
 	if got := m.redactConnect("/", &connect.Problem{Message: "invalid value hunter2"}).Error(); got != "invalid value "+mask {
+		t.Error(got)
+	}
+}
+
+// Only the worker can resolve a reference that --set adds for it.
+func TestRedact_ReferenceSentToConnect(t *testing.T) {
+	g, _ := newReleaseMigration(t, "3.6.1", true, "")
+	m := g.newMove("shop")
+	m.connect.observed, m.config = true, parsePairs("database.password=${file:/worker/secrets:db}")
+	if got := m.redactConnect("/connectors", &connect.Problem{Message: "invalid value hunter2"}).Error(); strings.Contains(got, "hunter2") {
 		t.Error(got)
 	}
 }
