@@ -110,11 +110,7 @@ func confirmTable(cmd *cobra.Command, stored *daemon.StoredConnector, f setFlags
 	if err := printSQL(out, describeReplaced(tables, id)+formatTable(given)); err != nil {
 		return err
 	}
-	for _, c := range given.Columns {
-		if c.ExactLabels {
-			cmd.PrintErrf("Warning: each ? in the labels of column %q is published as a question mark. SHOW CREATE TABLE prints ? for emoji; write the real labels.\n", c.Name)
-		}
-	}
+	warnOfQuestionMarks(cmd, given)
 	if warning := stored.DefineWarning(state); warning != "" {
 		cmd.PrintErrln(warning)
 	}
@@ -126,6 +122,14 @@ func confirmTable(cmd *cobra.Command, stored *daemon.StoredConnector, f setFlags
 	}
 	_, err = fmt.Fprintf(out, "Done: table version %d. %s\n", state.Schema, resumeHint(stored))
 	return err
+}
+
+func warnOfQuestionMarks(cmd *cobra.Command, given *schema.Table) {
+	for _, c := range given.Columns {
+		if c.ExactLabels {
+			cmd.PrintErrf("Warning: each ? in the labels of column %q is published as a question mark. SHOW CREATE TABLE prints ? for emoji; write the real labels.\n", c.Name)
+		}
+	}
 }
 
 // duplicateColumn returns the first repeated column name, ignoring case, or "".
