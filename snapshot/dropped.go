@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"slices"
+	"strconv"
 
 	"cdcd/event"
 )
@@ -13,6 +15,13 @@ import (
 type Record struct {
 	Topic, Key string
 	Removes    bool // a delete or a tombstone
+}
+
+var recordSeed = maphash.MakeSeed()
+
+// mapKey returns a short string that identifies the topic and the key. It equals no [Key.mapKey].
+func (r *Record) mapKey() string {
+	return "\x00" + strconv.FormatUint(maphash.Comparable(recordSeed, [2]string{r.Topic, r.Key}), 36)
 }
 
 var (
@@ -31,9 +40,12 @@ const (
 	unchanged changeEffect = iota
 	// The stream writes a record, which replaces the snapshot row.
 	written
-	// The stream writes no record for the row's new table key or record key. The snapshot could miss
-	// the row, or publish it under a key that now belongs to another row.
+	// The stream writes no record for the row's new table key, record key or topic. The snapshot could
+	// miss the row, or publish it under a key that now belongs to another row.
 	moved
+	// The stream drops an update after which the row has no snapshot record, or an unknown one. The
+	// snapshot omits the row, because another row may have taken its record key.
+	vacated
 	// The stream drops a delete. The snapshot omits the row, because another row may have taken its
 	// record key.
 	deleted
@@ -49,6 +61,19 @@ type classifier struct {
 	rows   *event.Rows
 	keys   keyCodec
 	marker event.Snapshot // the source.snapshot value of snapshot rows, which transforms can read
+
+	// These fields describe the last change that was encoded.
+	records []Record
+	was, is *Record // the snapshot records of its images, if any were needed; a delete sets only is
+}
+
+// hasCustomKey reports whether rows with different table keys may have the same record key.
+func (c *classifier) hasCustomKey() bool { return len(c.KeyColumns) > 0 }
+
+// mayChangeRecord reports whether an update may change the topic or the record key of a row whose
+// table key stays the same.
+func (c *classifier) mayChangeRecord(before, after []event.Value) bool {
+	return c.Routes || slices.ContainsFunc(c.KeyColumns, func(i int) bool { return after[i].Kind != event.Absent && !before[i].Same(&after[i]) })
 }
 
 // nextChange is like [event.Rows.Next], but may return errSkipped.
@@ -81,48 +106,56 @@ func (c *classifier) classifyRecords(op event.Op, before, after []event.Value) (
 	change := *c.rows
 	change.Reader = &changeReader{remaining: []rowChange{{before, after}}}
 	records, err := c.Encode(&change)
+	c.records, c.was, c.is = records, nil, nil
 	switch {
 	case errors.Is(err, event.ErrDamaged):
 		return 0, errSkipped
 	case err != nil:
 		return 0, fmt.Errorf("%w: %w", errEncode, err)
 	case op == event.Update:
-		return c.classifyUpdate(records, before, after)
+		return c.classifyUpdate(before, after)
 	}
 	row, dropped := after, inserted
 	if op == event.Delete {
 		row, dropped = before, deleted
 	}
-	if len(records) > 0 {
-		if read, err := c.snapshotRecord(row); err != nil || read == nil || hasTopic(records, read) {
-			return written, err
+	if len(records) > 0 || c.hasCustomKey() {
+		if c.is, err = c.snapshotRecord(row); err != nil {
+			return 0, err
 		}
 	}
-	if len(c.keys.parts) == 0 {
+	switch {
+	case len(records) > 0 && (c.is == nil || hasTopic(records, c.is)):
+		return written, nil
+	case len(c.keys.parts) == 0:
 		return unchanged, nil
 	}
 	return dropped, nil
 }
 
-func (c *classifier) classifyUpdate(records []Record, before, after []event.Value) (changeEffect, error) {
-	newKey := c.keys.differ(before, after)
-	is, err := c.snapshotRecord(after)
-	if err != nil {
+func (c *classifier) classifyUpdate(before, after []event.Value) (_ changeEffect, err error) {
+	if c.is, err = c.snapshotRecord(after); err != nil {
 		return 0, err
 	}
-	if slices.ContainsFunc(records, func(r Record) bool { return is != nil && r.Topic == is.Topic && !r.Removes }) {
+	if slices.ContainsFunc(c.records, func(r Record) bool { return c.is != nil && r.Topic == c.is.Topic && !r.Removes }) {
 		return written, nil
 	}
-	was, err := c.snapshotRecord(before)
-	switch {
-	case err != nil:
+	if c.was, err = c.snapshotRecord(before); err != nil {
 		return 0, err
-	case is != nil && (newKey || was != nil && was.Key != is.Key):
+	}
+	// A partial image hides a change of the record. That matters only if another row can take the key.
+	complete := c.isComplete(before) && c.isComplete(after)
+	mayChange := (complete || c.hasCustomKey()) && c.mayChangeRecord(before, after)
+	newKey := c.keys.differ(before, after)
+	switch was, is := c.was, c.is; {
+	case is != nil && (newKey || was != nil && was.Key != is.Key || mayChange && (was == nil || was.Topic != is.Topic)):
 		return moved, nil
-	case hasTopic(records, is), hasTopic(records, was), len(records) > 0 && (is == nil || was == nil):
+	case hasTopic(c.records, is), is == nil && len(c.records) > 0:
 		return written, nil
 	case newKey && !c.isComplete(after):
 		return moved, nil
+	case is == nil && mayChange && (was != nil || !complete):
+		return vacated, nil
 	}
 	return unchanged, nil
 }
@@ -177,7 +210,7 @@ func (o Output) Ignores(r *event.Rows, before, after []event.Value) bool {
 		return false
 	}
 	keys, _ := newKeyCodec(r.Table)
-	c := classifier{o, r, keys, event.IncrementalRead}
+	c := classifier{Output: o, rows: r, keys: keys, marker: event.IncrementalRead}
 	effect, err := c.classifyChange(event.Update, before, after)
 	return effect == unchanged && err == nil && !keys.differ(before, after)
 }
@@ -195,7 +228,7 @@ func (h ChangeFilter) RestFor(ctx context.Context, session func(context.Context)
 		if out = append(out, rows); rows.Op != event.Create {
 			continue
 		}
-		c := classifier{o, rows, keys, event.IncrementalRead}
+		c := classifier{Output: o, rows: rows, keys: keys, marker: event.IncrementalRead}
 		missed, err := c.droppedInserts(rows.Reader.(*changeReader).remaining)
 		if err != nil {
 			return nil, fmt.Errorf("table %s: %w", r.Table.ID, err)

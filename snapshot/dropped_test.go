@@ -17,6 +17,8 @@ const (
 	fateRerouted
 	fateDamaged
 	fateFailed
+	fateFiltered // the snapshot row is dropped too
+	fateArchived // the change is dropped, and the snapshot row has another topic
 )
 
 func fateRow(id, recordKey, fate uint64) []event.Value {
@@ -33,8 +35,12 @@ func encodeByFate(r *event.Rows) ([]Record, error) {
 	}
 	record := Record{Topic: "rows", Key: fmt.Sprint(row[1].Num), Removes: r.Op == event.Delete}
 	switch fate := row[2].Num; {
+	case fate == fateFiltered, row[2].Kind == event.Absent:
+		return nil, nil
+	case r.Op == event.Read && fate == fateArchived:
+		record.Topic = "archive"
 	case r.Op == event.Read:
-	case fate == fateDropped:
+	case fate == fateDropped, fate == fateArchived:
 		return nil, nil
 	case fate == fateRerouted:
 		record.Topic = "other"
@@ -129,11 +135,33 @@ func TestWindow_DroppedChanges(t *testing.T) {
 	f("dropped partial key change", "[retry retry restart]", partial(newEvent(event.Update, change(2, 1, fateDropped))))
 	f("skipped event", "[publish publish]", newEvent(event.Update, change(1, 1, fateWritten), change(1, 1, fateDamaged)))
 	f("encoding error", "[retry retry restart]", newEvent(event.Update, change(2, 1, fateFailed)))
+	// Another row may take the record key, and the view's image must not replace its record.
+	f("filtered change of the record key", "[omit omit]", newEvent(event.Update, change(1, 2, fateFiltered)))
+	f("moved, then filtered", "[omit omit]", newEvent(event.Update, change(1, 2, fateDropped), rowChange{fateRow(1, 2, 0), fateRow(1, 3, fateFiltered)}))
+	f("dropped delete and insert of another record key", "[omit omit]", remove(1, fateDropped), newEvent(event.Create, rowChange{after: fateRow(1, 2, fateDropped)}))
+	partialKey := newEvent(event.Update, change(1, 2, fateDropped))
+	partialKey.Partial, partialKey.Reader.(*changeReader).remaining[0].after[2] = true, event.Value{}
+	f("dropped partial change of the record key", "[retry retry]", partialKey)
+	output.Routes = true
+	f("filtered, with the same record key", "[omit omit]", update(fateFiltered))
+	f("dropped change of the topic", "[replace omit 1/1]", update(fateArchived))
+	f("dropped end of the filter", "[replace omit 1/1]", newEvent(event.Update, rowChange{fateRow(1, 1, fateFiltered), fateRow(1, 1, fateDropped)}))
+	f("rerouted, with a router", "[publish publish]", update(fateRerouted))
+	output.KeyColumns = nil
+	partialBefore := update(fateRerouted)
+	partialBefore.Partial, partialBefore.Reader.(*changeReader).remaining[0].before[1] = true, event.Value{}
+	f("rerouted, with a partial before image", "[publish publish]", partialBefore)
+	output.Routes, output.KeyColumns = false, []int{1}
 	initialViews = 1
+	takeKey := func() *event.Rows {
+		return newEvent(event.Update, rowChange{fateRow(2, 2, 0), fateRow(2, 1, fateDropped)})
+	}
+	f("move to a deleted record key", "[retry omit 2/1]", remove(1, fateWritten), takeKey())
 	f("table key, one view", "[publish omit 2/1]", newEvent(event.Update, change(2, 1, fateDropped)))
 	f("move to a deleted key", "[retry omit 2/1]", remove(2, fateWritten), newEvent(event.Update, change(2, 1, fateDropped)))
 	f("insert after a move", "[retry omit 2/1]", newEvent(event.Update, change(2, 1, fateDropped)), insert(fateWritten))
 	initialViews = 2
+	f("move to a freed record key, two views", "[retry omit 1/3 2/1]", newEvent(event.Update, change(1, 3, fateDropped)), takeKey())
 	f("table key, two views", "[retry omit 2/1]", newEvent(event.Update, change(2, 1, fateDropped)))
 	f("record key, two views", "[publish omit 1/2]", newEvent(event.Update, change(1, 2, fateDropped)))
 }

@@ -10,7 +10,7 @@ import (
 // maxMovedBytes limits the size of a MovedRows.
 const maxMovedBytes = 16 << 20
 
-// MovedRows collects the rows of one table whose key a transaction changes without a record for an
+// MovedRows collects the rows of one table whose key or topic a transaction changes without a record for an
 // output. Such a row can leave the unread range of a snapshot, so it is published as a snapshot
 // row at the end of the transaction.
 type MovedRows struct {
@@ -26,7 +26,7 @@ type MovedRows struct {
 func (m *MovedRows) Add(r *event.Rows, o Output) error {
 	r = o.CopyRows(r)
 	keys, keyed := newKeyCodec(r.Table)
-	c := classifier{o, r, keys, event.IncrementalRead}
+	c := classifier{Output: o, rows: r, keys: keys, marker: event.IncrementalRead}
 	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
 	for keyed && !m.Overflowed() {
 		more, err := c.nextChange(before, after)
@@ -46,7 +46,7 @@ func (m *MovedRows) Add(r *event.Rows, o Output) error {
 }
 
 func (m *MovedRows) addChange(c *classifier, before, after []event.Value) error {
-	mayMove := c.rows.Op == event.Update && (c.keys.differ(before, after) || differIn(c.KeyColumns, before, after))
+	mayMove := c.rows.Op == event.Update && (c.keys.differ(before, after) || c.mayChangeRecord(before, after))
 	if len(m.rows) == 0 && !mayMove {
 		return nil
 	}
@@ -58,12 +58,13 @@ func (m *MovedRows) addChange(c *classifier, before, after []event.Value) error 
 	if err != nil || effect == unchanged || op == event.Create {
 		return err
 	}
-	if err := m.removeRow(c.keys, before); err != nil || effect != moved {
+	removed, err := m.removeRow(c.keys, before)
+	if (effect == moved || effect == vacated && removed) && !c.isComplete(after) {
+		m.lost = errPartial
 		return err
 	}
-	if !c.isComplete(after) {
-		m.lost = errPartial
-		return nil
+	if err != nil || effect != moved {
+		return err
 	}
 	partial := m.template.Partial || c.rows.Partial
 	m.template = *c.newSnapshotRows(nil)
@@ -71,15 +72,16 @@ func (m *MovedRows) addChange(c *classifier, before, after []event.Value) error 
 	return m.addRow(c.keys, after)
 }
 
-func (m *MovedRows) removeRow(keys keyCodec, row []event.Value) error {
+func (m *MovedRows) removeRow(keys keyCodec, row []event.Value) (removed bool, err error) {
 	if len(m.rows) == 0 {
-		return nil
+		return false, nil
 	}
 	key, err := keys.keyOf(row)
-	if i, ok := m.byKey[key.mapKey()]; ok {
+	i, removed := m.byKey[key.mapKey()]
+	if removed {
 		m.rows[i] = rowChange{}
 	}
-	return err
+	return removed, err
 }
 
 func (m *MovedRows) addRow(keys keyCodec, row []event.Value) error {

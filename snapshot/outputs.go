@@ -21,6 +21,9 @@ type Output struct {
 	// KeyColumns lists the columns on which the record key can depend, besides the table's key. It is
 	// set only with Encode.
 	KeyColumns []int
+	// Routes means that any column can decide the topic of a row, or whether it has a record. It is set
+	// only with Encode.
+	Routes bool
 	// InitialViews is the number of connections of an initial snapshot, each of which has its own
 	// view. It is 0 for other snapshots.
 	InitialViews int

@@ -3,6 +3,8 @@ package snapshot
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"cdcd/event"
@@ -31,7 +33,11 @@ type Window struct {
 // ChangedKeys holds the keys of one table's rows that changed concurrently with a snapshot
 // read.
 type ChangedKeys struct {
-	keys map[string]changeEffect // never unchanged or moved; nil if not all keys could be recorded
+	// keys is indexed by [Key.mapKey], and in an initial snapshot also by [Record.mapKey]. It is nil if
+	// not all keys could be recorded. No effect is unchanged, moved or vacated.
+	keys map[string]changeEffect
+	// recordKeys holds the [Record.mapKey] of each dropped insert or delete, if the record key is custom.
+	recordKeys map[string]string
 	// unknown means that the set is unusable: a changed row had no key or only a partial image,
 	// or there were too many keys.
 	unknown bool
@@ -119,7 +125,7 @@ func (w *Window) addKeys(t *ChangedKeys, r *event.Rows, o Output) error {
 	if !keyed && !o.IsContract() {
 		t.markKeysUnknown()
 	}
-	c := classifier{o, r, keys, event.AnyRow}
+	c := classifier{Output: o, rows: r, keys: keys, marker: event.AnyRow}
 	if w.PublishesMoves {
 		c.marker = event.IncrementalRead
 	}
@@ -147,12 +153,17 @@ func (w *Window) addChange(t *ChangedKeys, c *classifier, before, after []event.
 		return err
 	}
 	effect, err := c.classifyChange(op, before, after)
-	switch {
-	case effect == unchanged, err != nil:
+	if effect == unchanged || err != nil {
 		return err
-	case effect == moved && c.Encode != nil && c.InitialViews > 0 && !c.keys.differ(before, after):
+	}
+	initial := c.Encode != nil && c.InitialViews > 0
+	if initial && c.hasCustomKey() {
+		t.addRecords(c, effect)
+	}
+	switch {
+	case initial && (effect == vacated || effect == moved && !c.keys.differ(before, after)):
 		return nil // the snapshot row precedes every streamed record
-	case effect == moved && c.Encode != nil && c.InitialViews == 1:
+	case initial && effect == moved && c.InitialViews == 1:
 		effect = contested // one view contains the row under exactly one of its keys
 	// An initial snapshot must publish a row with its key range; see [ChangeFilter].
 	case effect == moved && !w.PublishesMoves && (c.Encode == nil || c.InitialViews > 0), len(c.keys.parts) == 0:
@@ -168,7 +179,10 @@ func (w *Window) addChange(t *ChangedKeys, c *classifier, before, after []event.
 		}
 		t.add(key.mapKey(), effect)
 	}
-	if effect == moved && !w.PublishesMoves { // a blocking snapshot
+	switch {
+	case (effect == deleted || effect == inserted) && c.hasCustomKey() && c.is != nil:
+		t.addRecordKey(key.mapKey(), c.is.mapKey())
+	case effect == moved && !w.PublishesMoves: // a blocking snapshot
 		r := c.newSnapshotRows([]rowChange{{after: cloneRow(after)}})
 		r.Size = rowBytes(after)
 		t.addMoved(key.mapKey(), r)
@@ -232,12 +246,44 @@ func (t *ChangedKeys) add(key string, effect changeEffect) {
 		return
 	case old == written, old == contested:
 		effect = old
-	case effect == moved:
+	case effect == moved, effect == vacated:
 		effect = written
 	}
 	if t.keys[key] = effect; len(t.keys) > maxTouched {
 		t.markKeysUnknown()
 	}
+}
+
+// addRecords records the record keys of the change that c has classified for an initial snapshot. If
+// a dropped update takes a key, a streamed record or another view's row could replace its snapshot row.
+func (t *ChangedKeys) addRecords(c *classifier, effect changeEffect) {
+	for i := range c.records {
+		t.add(c.records[i].mapKey(), written)
+	}
+	if effect != moved && effect != vacated || c.was != nil && c.is != nil && *c.was == *c.is {
+		return
+	}
+	if c.was != nil && c.InitialViews > 1 {
+		t.add(c.was.mapKey(), deleted)
+	}
+	if c.is != nil {
+		t.add(c.is.mapKey(), contested)
+	}
+}
+
+// addRecordKey records the record key of a dropped insert or delete. It must follow add. An insert with
+// another record key cancels no delete, because the view may have the deleted row.
+func (t *ChangedKeys) addRecordKey(key, record string) {
+	if old, ok := t.recordKeys[key]; ok && old != record {
+		t.add(key, written)
+	}
+	if t.unknown {
+		return
+	}
+	if t.recordKeys == nil {
+		t.recordKeys = map[string]string{}
+	}
+	t.recordKeys[key] = record
 }
 
 // addMoved records the row that has moved to a key. It must follow add. Above maxMovedBytes, it marks
@@ -255,7 +301,9 @@ func (t *ChangedKeys) addMoved(key string, r *event.Rows) {
 
 // markKeysUnknown discards the keys and marks the set as incomplete, so that using it fails
 // with ErrWindow.
-func (t *ChangedKeys) markKeysUnknown() { t.unknown, t.keys, t.moved = true, nil, nil }
+func (t *ChangedKeys) markKeysUnknown() {
+	t.unknown, t.keys, t.recordKeys, t.moved = true, nil, nil, nil
+}
 
 // Merge adds the later changes in other to t and returns t. If t is nil, it allocates a new set as
 // needed.
@@ -268,6 +316,9 @@ func (t *ChangedKeys) Merge(other *ChangedKeys) *ChangedKeys {
 	}
 	for key, effect := range other.keys {
 		t.add(key, effect)
+	}
+	for key, record := range other.recordKeys {
+		t.addRecordKey(key, record)
 	}
 	for key, r := range other.moved {
 		t.addMoved(key, r)
@@ -314,6 +365,11 @@ func (t *ChangedKeys) omits(key string) bool {
 }
 
 func (e changeEffect) omits() bool { return e == written || e == deleted }
+
+// OmitsRows reports whether the snapshot may omit a row for which the stream writes a record. t may be nil.
+func (t *ChangedKeys) OmitsRows() bool {
+	return t != nil && slices.Contains(slices.Collect(maps.Values(t.keys)), written)
+}
 
 // mapKey returns the key as a single string.
 func (k Key) mapKey() string { return strings.Join(k, "\x00") }

@@ -71,7 +71,7 @@ func (o *Outputs) All(t *schema.Table) (*snapshot.Outputs, error) {
 	}
 	var changes snapshot.Output
 	if o.drops {
-		changes.Encode, changes.KeyColumns = encode, recordKeyColumns(o.cfg, t)
+		changes.Encode, changes.KeyColumns, changes.Routes = encode, recordKeyColumns(o.cfg, t), o.cfg.Format.Transforms.DropsRows()
 	}
 	if o.cfg.Filter.HasContract(t.ID) {
 		changes.Name = event.ChangeTopicOnly
