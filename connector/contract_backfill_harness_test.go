@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -12,17 +11,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink/format"
-	"cdcd/sink/stdout"
-	"cdcd/sink/target"
 )
 
 const foldedRows = 60
@@ -108,21 +102,9 @@ func (r *foldRig) duringReads(f func()) {
 
 // run crashes the connector after the first commit for which done returns true.
 func (r *foldRig) run(done func(event.State) bool) error {
-	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
-	defer cancel()
-	cfg := liveConfig(r.t, r.server, `d\.(t|mark)`, r.props...)
-	err := New(cfg, Deps{
-		Store: historyStore{r.store}, Metrics: NewMetrics(cfg.Name, nil), Logger: zaptest.NewLogger(r.t, zaptest.Level(zap.ErrorLevel)),
-		OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-			s := &foldSink{rig: r, done: done}
-			s.Stdout = stdout.New(&s.pending, stdout.Options{OnCommit: h.Committed})
-			return atomicSink{s}, nil
-		},
-	}).Run(ctx)
-	if errors.Is(err, errDied) {
-		return nil
-	}
-	return errors.Join(err, ctx.Err())
+	deps := Deps{Store: historyStore{r.store}, Logger: zaptest.NewLogger(r.t, zaptest.Level(zap.ErrorLevel))}
+	_, err := crashRun{consume: r.consume, done: done}.run(r.t, liveConfig(r.t, r.server, `d\.(t|mark)`, r.props...), deps)
+	return err
 }
 
 func (r *foldRig) until(done func(event.State) bool) {
@@ -243,31 +225,4 @@ func (s historyStore) Load(ctx context.Context) (Stored, error) {
 		stored.Tables = max(stored.Tables, t.Version)
 	}
 	return stored, err
-}
-
-// foldSink passes records to the rig when they are committed.
-type foldSink struct {
-	*stdout.Stdout
-	rig     *foldRig
-	done    func(event.State) bool
-	pending bytes.Buffer
-	err     error
-}
-
-func (s *foldSink) Append(ctx context.Context, b *format.Batch) error {
-	return errors.Join(s.err, s.Stdout.Append(ctx, b))
-}
-
-func (s *foldSink) Commit(ctx context.Context, state event.State) error {
-	if s.err != nil {
-		return s.err
-	}
-	s.err = s.Stdout.Commit(ctx, state)
-	for line := range bytes.Lines(s.pending.Next(s.pending.Len())) {
-		s.err = errors.Join(s.err, s.rig.consume(line))
-	}
-	if s.err == nil && s.done(state) {
-		s.err = errDied
-	}
-	return s.err
 }

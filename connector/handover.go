@@ -29,6 +29,7 @@ type handover struct {
 	// positions of all its read views.
 	progress *event.Progress
 	covers   []binlog.ExecutedSet // the transactions visible in each read view
+	windows  []binlog.ExecutedSet // the transactions whose rows the snapshot has omitted
 	tables   map[schema.ID][]event.Part
 	// inView[i] reports whether the current transaction was visible in the snapshot's read view
 	// i.
@@ -46,7 +47,13 @@ func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*
 		if err != nil {
 			return nil, err
 		}
-		h.covers = append(h.covers, c)
+		if h.covers = append(h.covers, c); v.Omitted == nil || v.Window == "" {
+			continue
+		}
+		if c, err = binlog.NewCover(event.Position{Flavor: v.Low.Flavor, GTIDs: event.GTIDText(v.Window)}); err != nil {
+			return nil, err
+		}
+		h.windows = append(h.windows, c)
 	}
 	for _, t := range p.Tables {
 		if h.tables[t.ID] = t.Parts; p.Replay {
@@ -151,7 +158,7 @@ func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 // remainingRows returns the changes in r that an output needs after the snapshot.
 func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilter, r *event.Rows, o snapshot.Output) ([]*event.Rows, error) {
 	switch {
-	case o.Name == "" && o.Encode == nil:
+	case o.Name == "" && o.Encode == nil && h.outputs.HasTableKey(r.Table, o.Name):
 		return filter.RestFor(ctx, h.openSession, r, o)
 	case o.Name != "":
 		r = o.CopyRows(r)
@@ -185,9 +192,9 @@ func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {
 }
 
 // finishIfPassed stops the deduplication once p is past the binlog position of every read view
-// of the snapshot.
+// of the snapshot, and past the changes whose rows it has omitted.
 func (h *handover) finishIfPassed(p event.Position) error {
-	for _, c := range h.covers {
+	for _, c := range slices.Concat(h.covers, h.windows) {
 		if done, err := c.PassedBy(p); !done || err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -151,15 +152,24 @@ type checkedTracker struct {
 	*warningTracker
 	checker *confirm.Checker
 	ctx     context.Context //nolint:containedctx // the reader applies a statement without a context
+	keys    *publish.KeyWatch
 }
 
 // withServerChecks extends the tracker of [session.withDDLWarnings] in cfg, if there is one.
 func (s *session) withServerChecks(ctx context.Context, cfg binlog.Config) binlog.Config {
 	if tracker, ok := cfg.Tables.(*warningTracker); ok {
-		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx}
+		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.deps.Logger)}
 	}
 	return cfg
 }
+
+// WatchesExcluded reports whether InspectExcluded needs the changes of a table.
+func (t *checkedTracker) WatchesExcluded(table *schema.Table) bool {
+	return t.c.inbox.IsReading(table.ID) && t.keys.Watches(table)
+}
+
+// InspectExcluded receives the changes of excluded GTID sources.
+func (t *checkedTracker) InspectExcluded(r *event.Rows) { t.keys.CheckExcluded(r) }
 
 // CheckRename calls [confirm.Checker.Rename].
 func (t *checkedTracker) CheckRename(d *schema.DDL, before event.Position) (bool, error) {

@@ -140,6 +140,7 @@ func (s *session) captureChanges(ctx context.Context) error {
 	if err := s.checkMasks(tracker.Tables()); err != nil {
 		return err
 	}
+	s.warnOmittedRows(s.at.state.Snapshot)
 	if s.at.snapshot != nil {
 		if err := s.runInitialSnapshot(ctx); err != nil {
 			return s.annotateTopicError(err, tracker.Tables())
@@ -159,7 +160,7 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 		return err
 	}
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	// This connector never reads the binlog, so mark it as caught up now.
+	// This connector does not stream, so mark it as caught up now.
 	s.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.deps.Logger.Info("snapshot complete; this snapshot.mode does not stream")
 	if pending := s.at.state.Signals.Backfilling(); len(pending) > 0 {

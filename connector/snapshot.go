@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -172,7 +173,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 		Same: s.at.snapshot.sameTable, Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
 		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.isTransactional(),
-		Missing: s.at.snapshot.missing, Finish: s.checkLastView(*s.at),
+		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at),
 	}
 	hazards := s.findThrottleHazards(&cfg)
 	reader, err := snapshot.Open(ctx, cfg)
@@ -203,34 +204,19 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 	return explainSelect(err)
 }
 
-// checkLastView returns a function that calls checkSwaps for the view of b, after its last query.
-func (s *session) checkLastView(b startPoint) func(context.Context) error {
-	plan := b.snapshot
-	b.state.Position = currentPosition(plan.low)
-	return func(ctx context.Context) error {
-		srv, err := source.Dial(ctx, s.cfg.Source())
-		if err != nil {
-			return err
+// maxUncommittedCheck limits checkLastView while a Kafka transaction is open, as after a keyless table.
+const maxUncommittedCheck = 5 * time.Second
+
+// newFinishFunc returns the [snapshot.Config.Finish] function for the view of b.
+func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error {
+	b.state.Position = currentPosition(b.snapshot.low)
+	return func(ctx context.Context, uncommitted bool) error {
+		if !uncommitted || !s.isTransactional() {
+			return s.checkLastView(ctx, &b)
 		}
-		info, err := srv.Inspect(ctx)
-		_ = srv.Close()
-		switch {
-		case err != nil:
-			return err
-		case !b.isSameServer(info):
-			return binlog.ErrMoved
-		case hasReached(plan.high.Position, info.Position): // scanToView has read this far
-			return nil
-		}
-		for _, session := range plan.sessions {
-			_ = session.Close() // releases MariaDB's metadata locks
-		}
-		if n := len(plan.tables); n == 0 || len(plan.tables[n-1].Table.Key) > 0 || !s.isTransactional() {
-			return s.checkSwaps(ctx, &b, info, plan.hasTable)
-		}
-		limited, cancel := context.WithTimeout(ctx, keylessCheckTimeout)
+		limited, cancel := context.WithTimeout(ctx, min(maxUncommittedCheck, cmp.Or(s.cfg.TransactionTimeout/10, maxUncommittedCheck)))
 		defer cancel()
-		if err := s.checkSwaps(limited, &b, info, plan.hasTable); err == nil || ctx.Err() != nil || limited.Err() == nil {
+		if err := s.checkLastView(limited, &b); err == nil || ctx.Err() != nil || limited.Err() == nil {
 			return err
 		}
 		s.warnUnchecked(limited.Err())
@@ -238,8 +224,27 @@ func (s *session) checkLastView(b startPoint) func(context.Context) error {
 	}
 }
 
-// keylessCheckTimeout limits checkLastView after a keyless table, whose Kafka transaction is still open.
-const keylessCheckTimeout = 5 * time.Second
+// checkLastView calls checkSwaps for the view of b, after its last query.
+func (s *session) checkLastView(ctx context.Context, b *startPoint) error {
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return err
+	}
+	info, err := srv.Inspect(ctx)
+	_ = srv.Close()
+	switch {
+	case err != nil:
+		return err
+	case !b.isSameServer(info):
+		return binlog.ErrMoved
+	case hasReached(b.snapshot.high.Position, info.Position): // scanToView has read this far
+		return nil
+	}
+	for _, session := range b.snapshot.sessions {
+		_ = session.Close() // releases MariaDB's metadata locks
+	}
+	return s.checkSwaps(ctx, b, info, b.snapshot.hasTable)
+}
 
 // checkSwaps scans the binlog from b to its end in info, and warns of each rename to a name that a
 // snapshot has read.
@@ -274,6 +279,30 @@ func (s *session) warnUnchecked(err error) {
 func (s *session) warnSwapped(id schema.ID) {
 	s.deps.Logger.Warn("a table was replaced before a snapshot ended, so its topic may lack rows",
 		zap.Stringer("table", id), zap.String("fix", "run cdcd verify --repair, or snapshot the table"))
+}
+
+// encodeDropOptions returns the value of [event.View.Drops], or "" if the cluster cannot store it.
+func (s *session) encodeDropOptions() string {
+	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level4 {
+		return ""
+	}
+	return s.cfg.DropOptions()
+}
+
+// warnOmittedRows warns if the initial snapshot has left rows to the stream, which may now drop them.
+func (s *session) warnOmittedRows(p *event.Progress) {
+	if p == nil || !publish.DropsChanges(&s.cfg) && s.cfg.Sources.Published() == nil {
+		return
+	}
+	for _, v := range p.Views {
+		if v.Drops == s.cfg.DropOptions() {
+			continue
+		}
+		for _, id := range v.Omitted {
+			s.deps.Logger.Warn("an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
+				zap.Stringer("table", id), zap.String("fix", "snapshot the table again"))
+		}
+	}
 }
 
 // hasBegun reports whether a snapshot has read any part of one of its tables. The progress omits

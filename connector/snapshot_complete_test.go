@@ -1,38 +1,26 @@
 package connector
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/offsets"
 	"cdcd/schema"
-	"cdcd/sink/stdout"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 )
-
-// atomicSink declares that a test sink discards its uncommitted records.
-type atomicSink struct{ Sink }
-
-func (atomicSink) Abort(context.Context) error { return nil }
 
 // snapshotRig interrupts a snapshot of the table t, which has the rows 1 to 6. It captures the
 // helper tables of a swap, but not the table "hidden".
@@ -50,15 +38,16 @@ type snapshotRig struct {
 	reset       bool  // a command has stored the state
 	renewAt     int64 // the view expires when this many rows have been read; 0 for never
 
-	topics  map[string]map[int]bool // the present rows of each table
-	changes int                     // the streamed records of t
-	status  Status                  // the status after the last run that took a snapshot
+	topics    map[string]map[int]bool // the present rows of each table
+	idByValue map[int]int             // the present rows of t, with v as the record key
+	changes   int                     // the streamed records of t
+	status    Status                  // the status after the last run that took a snapshot
 }
 
 func newSnapshotRig(t *testing.T, version mysqltest.Version) *snapshotRig {
 	t.Helper()
 	core, logs := observer.New(zap.InfoLevel)
-	r := &snapshotRig{t: t, server: mysqltest.Shared(t, version), log: zap.New(core), logs: logs, topics: map[string]map[int]bool{}}
+	r := &snapshotRig{t: t, server: mysqltest.Shared(t, version), log: zap.New(core), logs: logs, topics: map[string]map[int]bool{}, idByValue: map[int]int{}}
 	r.db, r.storeAtLevel = r.server.Database(t), storeAtLevel{NewMemory(event.State{}), offsets.Newest}
 	r.exec("CREATE TABLE mark (id INT PRIMARY KEY)", "CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL)",
 		"INSERT INTO t VALUES (1, 6), (2, 5), (3, 4), (4, 3), (5, 2), (6, 1)")
@@ -90,27 +79,15 @@ func (r *snapshotRig) Mirror(s event.State) {
 	r.Memory.Mirror(s)
 }
 
-// crashingSink fails after the first commit for which done returns true.
-type crashingSink struct {
-	*stdout.Stdout
-	rig     *snapshotRig
-	done    func(event.State) bool
-	pending bytes.Buffer
-	err     error
+// renewingSink implements snapshotRig.renewAt.
+type renewingSink struct {
+	*crashingSink
+	rig *snapshotRig
 }
 
-func (s *crashingSink) Commit(ctx context.Context, state event.State) error {
-	if s.err != nil {
-		return s.err
-	}
-	s.err = s.Stdout.Commit(ctx, state)
-	for line := range bytes.Lines(s.pending.Next(s.pending.Len())) {
-		s.err = errors.Join(s.err, s.rig.consume(line))
-	}
-	if s.err == nil && s.done(state) {
-		s.err = errDied
-	}
-	if r := s.rig; s.err == nil && r.renewAt > 0 && state.Snapshot != nil && state.Snapshot.Rows >= r.renewAt {
+func (s renewingSink) Commit(ctx context.Context, state event.State) error {
+	err := s.crashingSink.Commit(ctx, state)
+	if r := s.rig; err == nil && r.renewAt > 0 && state.Snapshot != nil && state.Snapshot.Rows >= r.renewAt {
 		s.err, r.renewAt = snapshot.ErrOld, 0
 	}
 	return s.err
@@ -131,30 +108,35 @@ func (r *snapshotRig) consume(line []byte) error {
 	if r.topics[table][*cmp.Or(v.After, v.Before).ID] = true; v.Op == "d" {
 		delete(r.topics[table], *v.Before.ID)
 	}
-	if table == "t" && v.Op != "r" {
+	if table != "t" {
+		return nil
+	}
+	if v.Op != "r" {
 		r.changes++
+	}
+	if v.After != nil {
+		r.idByValue[v.After.V] = *v.After.ID
+	} else {
+		delete(r.idByValue, v.Before.V)
 	}
 	return nil
 }
 
 func (r *snapshotRig) run(done func(event.State) bool) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
-	defer cancel()
 	cfg := liveConfig(r.t, r.server, r.db+`\.(mark|t|tmp|u|_t_.*)`, append([]string{
 		"snapshot.mode", "initial", "snapshot.fetch.size", "1", "incremental.snapshot.chunk.size", "1",
 		"include.schema.changes", "false", "notification.enabled.channels", "log",
 	}, r.props...)...)
 	cfg.QueueBytes = 1 // a commit after each row
-	c := New(cfg, Deps{Store: r, Logger: r.log, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-		s := &crashingSink{rig: r, done: done}
-		if s.Stdout = stdout.New(&s.pending, stdout.Options{OnCommit: h.Committed}); r.atLeastOnce {
-			return s, nil
+	c, err := crashRun{consume: r.consume, done: done, wrap: func(s *crashingSink) Sink {
+		if r.atLeastOnce {
+			return renewingSink{s, r}
 		}
-		return atomicSink{s}, nil
-	}})
-	if err := c.Run(ctx); !errors.Is(err, errDied) {
-		r.t.Fatalf("got %v; log %v", err, r.logs.All())
+		return atomicSink{renewingSink{s, r}}
+	}}.run(r.t, cfg, Deps{Store: r, Logger: r.log})
+	if err != nil {
+		r.t.Fatalf("%v; log %v", err, r.logs.All())
 	}
 	if status := c.Status(); status.Copy != nil {
 		r.status = status
@@ -485,12 +467,11 @@ func TestSnapshot_SwapInsideView(t *testing.T) {
 			r.props = append(r.props, "snapshot.mode", kind)
 		}
 		change := sync.OnceFunc(func() { r.exec(statements...) })
-		relay := startRelay(r.t, r.server.Addr(), func(statement string) {
+		port := relayPort(r.t, r.server, func(statement string) {
 			if strings.Contains(statement, "SAVEPOINT cdcd") {
 				change()
 			}
 		})
-		_, port, _ := net.SplitHostPort(relay.listener.Addr().String())
 		r.props = append(r.props, "database.port", port)
 	}
 	swap := []string{"INSERT INTO hidden SELECT * FROM t", "RENAME TABLE t TO _t_old, hidden TO t"}
@@ -544,24 +525,4 @@ func TestSnapshot_SwapInsideView(t *testing.T) {
 		r.expectWarning("cannot check whether a table was replaced", "fix", "cdcd verify --repair")
 	}
 	runSnapshotCases(t, cases, "initial_only/crash at the end", "initial/crash in the next table", "blocking/crash in the table")
-}
-
-// The blocking remainder of an initial snapshot follows streamed records. It must not publish a row
-// under a record key that a streamed row has taken while the view was opened.
-func TestSnapshot_RemainderFollowsStream(t *testing.T) {
-	daemontest.SkipUnlessEverything(t)
-	r := newDropRig(t, mysqltest.Start(t, mysqltest.MySQL97), dropOption{
-		props: []string{"skipped.operations", "u", "message.key.columns", "d.t:code"},
-		writes: []string{
-			"SET @i = IFNULL(@i, 0) + 1", "UPDATE d.t SET code = code + 10000 WHERE id = @i", "INSERT INTO d.t VALUES (@i + 10000, @i, 1, 0, '')",
-		},
-	})
-	r.run(nil, func(event.State) bool { return true })
-	r.store.state.Signals = of("t")
-	r.store.state.Signals.Asked().Signal = event.InitialSignal
-	r.writing = true
-	r.run(nil, func(s event.State) bool { return !hasSnapshots(s) }) // consume rejects v=0 after v=1
-	if r.reads == 0 {
-		t.Error("got no snapshot records")
-	}
 }

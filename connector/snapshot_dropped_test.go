@@ -5,9 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,15 +14,14 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/repair"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/sink/format"
-	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
 
@@ -41,6 +38,12 @@ const (
 	moveLast = "UPDATE d.t SET id = -id WHERE id > 12 ORDER BY id DESC LIMIT 1"
 )
 
+var dropTable = schema.ID{Database: "d", Name: "t"}
+
+func readOnlySignals() *event.Signals {
+	return &event.Signals{Tables: []*event.Incremental{{ID: dropTable, Signal: "s"}}}
+}
+
 // dropOption is a configuration that drops some changes, and a workload with such changes.
 type dropOption struct {
 	name     string
@@ -50,6 +53,8 @@ type dropOption struct {
 	move     bool     // moveLast runs before each query of rows
 	excluded bool     // the writes come from an excluded GTID source
 	lagging  bool     // the topics may lack the last value of v
+	repeats  bool     // a row may have several snapshot records, as with move
+	warning  string   // reports missing rows, so the topics are not compared
 }
 
 func (o dropOption) supports(kind string) bool {
@@ -60,18 +65,21 @@ func (o dropOption) supports(kind string) bool {
 	return kind != "repair" || o.name == "unchanged" || o.name == "unwrap"
 }
 
+func scriptTransform(class, option, text string) []string {
+	return []string{"transforms", "s", "transforms.s.type", "io.debezium.transforms." + class, "transforms.s.language", "jsr223.groovy", "transforms.s." + option, text}
+}
+
 func dropOptions() []dropOption {
 	both := []string{updateSome, updateSeen}
-	script := func(class, option, text string) []string {
-		return []string{"transforms", "s", "transforms.s.type", "io.debezium.transforms." + class, "transforms.s.language", "jsr223.groovy", "transforms.s." + option, text}
-	}
+	excluding := []string{"gtid.source.excludes", excludedSource + ",7-.*"}
+	excludingWithKey := slices.Concat(excluding, []string{"message.key.columns", "d.t:code"})
 	const unchangedV = "value.op == 'u' && value.before.v == value.after.v"
 	letters := []string{"cdcd.dead.letter.topic", "letters", "cdcd.dead.letter.max.consecutive", "100000"}
 	// A record with one image of these rows fits, and an update does not.
 	const pad, updateLarge = "UPDATE d.t SET pad = REPEAT('x', 40000) WHERE code IN (1, 23)", "UPDATE d.t SET seen = seen + 1 WHERE pad != ''"
 	return []dropOption{
 		{name: "unchanged", props: []string{"skip.messages.without.change", "true", "column.exclude.list", "d.t.seen"}, writes: both},
-		{name: "filter", props: script("Filter", "condition", "!("+unchangedV+")"), writes: both},
+		{name: "filter", props: scriptTransform("Filter", "condition", "!("+unchangedV+")"), writes: both},
 		{name: "moves", props: []string{"skipped.operations", "u"}, writes: both, move: true, lagging: true},
 		{name: "skip-c-moves", props: []string{"skipped.operations", "c"}, move: true},
 		{name: "letters", props: slices.Concat(letters, []string{"cdcd.contracts", fmt.Sprintf(dropContract, ", {name: seen, type: int32}, {name: pad, type: string}")}), setup: pad, writes: []string{updateSome, updateLarge}},
@@ -82,13 +90,17 @@ func dropOptions() []dropOption {
 		{name: "skip-u", props: []string{"skipped.operations", "u"}, writes: both, lagging: true},
 		{name: "skip-c-d", props: []string{"skipped.operations", "c,d"}, writes: []string{"BEGIN", "DELETE FROM d.t", "INSERT INTO d.t SELECT * FROM d.original", "COMMIT"}},
 		{name: "unchanged-moves", props: []string{"skip.messages.without.change", "true", "column.exclude.list", "d.t.seen,d.t.id"}, writes: []string{updateSeen}, move: true},
-		{name: "filter-moves", props: script("Filter", "condition", "value.op != 'c' || value.source.table == 'mark'"), move: true},
-		{name: "router", props: script("ContentBasedRouter", "topic.expression", unchangedV+" ? 'other' : null"), writes: both},
+		{name: "filter-moves", props: scriptTransform("Filter", "condition", "value.op != 'c' || value.source.table == 'mark'"), move: true},
+		{name: "router", props: scriptTransform("ContentBasedRouter", "topic.expression", unchangedV+" ? 'other' : null"), writes: both},
 		{name: "unwrap", props: []string{
 			"skip.messages.without.change", "true", "column.exclude.list", "d.t.seen",
 			"transforms", "u", "transforms.u.type", "io.debezium.transforms.ExtractNewRecordState",
 		}, writes: both},
-		{name: "gtid-source", props: []string{"gtid.source.excludes", excludedSource + ",7-.*"}, writes: []string{updateSeen}, excluded: true},
+		{name: "router-by-row", props: scriptTransform("ContentBasedRouter", "topic.expression",
+			"value.source.table != 't' ? null : value.op == 'u' ? 'updates' : value.after.seen == 0 ? 'unseen' : null"), writes: []string{updateSeen}, repeats: true},
+		{name: "gtid-source", props: excluding, writes: []string{updateSeen}, excluded: true},
+		{name: "gtid-source-key", props: excludingWithKey, writes: []string{updateSeen}, excluded: true},
+		{name: "gtid-source-moves", props: excludingWithKey, writes: []string{"UPDATE d.t SET id = -id WHERE code > 20"}, excluded: true, warning: keyChangeWarning},
 	}
 }
 
@@ -98,11 +110,15 @@ func TestSnapshot_StreamDropsChanges(t *testing.T) {
 	short := []string{
 		"unchanged/initial", "unchanged/blocking", "unchanged/backfill", "unchanged/repair", "filter/watermarks",
 		"moves/read-only", "skip-c-moves/resumed", "letters/blocking", "skip-u-contract/initial", "hot-moves/initial", "initial-only/initial",
+		"gtid-source-moves/read-only",
 	}
 	for _, version := range daemontest.Variants(mysqltest.MySQL97, mysqltest.MariaDB1011) {
 		t.Run(string(version), func(t *testing.T) {
 			t.Parallel()
 			server := mysqltest.Start(t, version)
+			if version == mysqltest.MySQL97 { // MariaDB's views have an exact position
+				t.Run("added-option", func(t *testing.T) { testAddedDropOption(t, server) })
+			}
 			for _, option := range dropOptions() {
 				for _, kind := range []string{"initial", "resumed", "blocking", "resumed-blocking", "read-only", "watermarks", "backfill", "repair"} {
 					name := option.name + "/" + kind
@@ -123,6 +139,8 @@ type dropRig struct {
 	db     *sql.DB
 	store  *Memory
 	tables string
+	log    *zap.Logger
+	logs   *observer.ObservedLogs
 
 	mu      sync.Mutex // guards the following fields
 	writer  *sql.Conn
@@ -136,6 +154,8 @@ type dropRig struct {
 func newDropRig(t *testing.T, server *mysqltest.Server, option dropOption) *dropRig {
 	t.Helper()
 	r := &dropRig{dropOption: option, t: t, server: server, db: server.DB(t), store: NewMemory(event.State{}), tables: `d\.(t|mark)`, topics: map[string]map[int]int{}}
+	core, logs := observer.New(zap.WarnLevel)
+	r.log, r.logs = zap.New(core), logs
 	var err error
 	if r.writer, err = r.db.Conn(t.Context()); err != nil {
 		t.Fatal(err)
@@ -152,8 +172,7 @@ func newDropRig(t *testing.T, server *mysqltest.Server, option dropOption) *drop
 	if option.setup != "" {
 		r.exec(option.setup)
 	}
-	_, port, _ := net.SplitHostPort(startRelay(t, server.Addr(), r.beforeStatement).listener.Addr().String())
-	r.set("database.port", port, "snapshot.fetch.size", "8", "incremental.snapshot.chunk.size", "8", "include.schema.changes", "false")
+	r.set("database.port", relayPort(t, server, r.beforeStatement), "snapshot.fetch.size", "8", "incremental.snapshot.chunk.size", "8", "include.schema.changes", "false")
 	return r
 }
 
@@ -191,7 +210,6 @@ func (r *dropRig) beforeStatement(statement string) {
 
 // check takes one kind of snapshot, and compares the topics with the table.
 func (r *dropRig) check(kind string) {
-	table := schema.ID{Database: "d", Name: "t"}
 	var signals *event.Signals
 	var task func(context.Context, *Connector)
 	switch kind {
@@ -203,7 +221,7 @@ func (r *dropRig) check(kind string) {
 		r.set("read.only", "false", "signal.data.collection", "d.signals")
 		fallthrough
 	case "read-only":
-		signals = &event.Signals{Tables: []*event.Incremental{{ID: table, Signal: "s"}}}
+		signals = readOnlySignals()
 	case "backfill":
 		r.set("cdcd.snapshot.new.tables", "true")
 		r.tables = `d\.mark`
@@ -242,7 +260,12 @@ func (r *dropRig) check(kind string) {
 		}
 		return r.ended || r.name == "initial-only" && s.Snapshot != nil && s.Snapshot.Copied()
 	})
-	r.compare(kind)
+	if r.server.Flavor == mysqltest.MariaDB && (kind == "initial" || kind == "blocking") {
+		r.warning = "" // one view with an exact position has every row
+	}
+	if r.expectWarnings(r.warning); r.warning == "" {
+		r.compare(kind)
+	}
 }
 
 // stopWriting ends the workload with a row that marks the end of the stream. The caller holds r.mu.
@@ -254,7 +277,7 @@ func (r *dropRig) stopWriting() {
 }
 
 func (r *dropRig) repairAll(ctx context.Context, c *Connector) {
-	request := repair.Request{Table: schema.ID{Database: "d", Name: "t"}, Topic: "demo.d.t", Columns: []string{"id"}}
+	request := repair.Request{Table: dropTable, Topic: "demo.d.t", Columns: []string{"id"}}
 	for id := range uint64(dropRows) {
 		request.Keys = append(request.Keys, repair.Key{Tuples: [][]event.Value{{{Kind: event.Int, Num: id + 1}}}})
 	}
@@ -291,7 +314,7 @@ func (r *dropRig) compare(kind string) {
 			r.t.Errorf("topic %s lacks the rows %v", topic, missing)
 		}
 	}
-	if !r.move && r.reads > dropRows {
+	if !r.move && !r.repeats && r.reads > dropRows {
 		r.t.Errorf("got %d snapshot records for %d rows", r.reads, dropRows)
 	}
 	if (kind == "initial" || kind == "blocking") && r.name != "unwrap" && len(r.markers) > 0 {
@@ -303,24 +326,19 @@ func (r *dropRig) compare(kind string) {
 
 // run crashes the connector after the first commit for which done returns true. task may be nil.
 func (r *dropRig) run(task func(context.Context, *Connector), done func(event.State) bool) {
-	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
-	cfg := liveConfig(r.t, r.server, r.tables, r.props...)
-	c := New(cfg, Deps{
-		Store: historyStore{r.store}, Metrics: NewMetrics(cfg.Name, nil), Logger: zap.NewNop(),
-		OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-			s := &dropSink{rig: r, done: done}
-			s.Stdout = stdout.New(&s.pending, stdout.Options{OnCommit: h.Committed})
-			return s, nil
-		},
-	})
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer cancel()
-	if task != nil {
-		running.Go(func() { task(ctx, c) })
+	run := crashRun{consume: r.consume, done: done, lock: &r.mu, task: task, wrap: func(s *crashingSink) Sink { return &dropSink{s} }}
+	if _, err := run.run(r.t, liveConfig(r.t, r.server, r.tables, r.props...), Deps{Store: historyStore{r.store}, Logger: r.log}); err != nil {
+		r.t.Fatal(err)
 	}
-	if err := c.Run(ctx); !errors.Is(err, errDied) {
-		r.t.Fatal(errors.Join(err, ctx.Err()))
+}
+
+// expectWarnings checks that want, which may be "", is the only warning of missing rows.
+func (r *dropRig) expectWarnings(want string) {
+	r.t.Helper()
+	for _, warning := range []string{keyChangeWarning, dropEditWarning} {
+		if got := r.logs.FilterMessageSnippet(warning).FilterField(zap.Stringer("table", dropTable)).Len() > 0; got != (warning == want) {
+			r.t.Errorf("want the warning %q, got the log %v", want, r.logs.All())
+		}
 	}
 }
 
@@ -369,14 +387,8 @@ func (r *dropRig) consume(line []byte) error {
 	return nil
 }
 
-// dropSink passes records to the rig when they are committed.
-type dropSink struct {
-	*stdout.Stdout
-	rig     *dropRig
-	done    func(event.State) bool
-	pending bytes.Buffer
-	err     error
-}
+// dropSink has transactions and a size limit.
+type dropSink struct{ *crashingSink }
 
 // A resumed snapshot skips the changes that its later view contains only with a transactional sink.
 var _ target.Transactional = (*dropSink)(nil)
@@ -394,24 +406,4 @@ func (s *dropSink) CheckSize(_ context.Context, b *format.Batch, i int) error {
 		return &target.TooLargeError{Size: size, Limit: dropSizeLimit}
 	}
 	return nil
-}
-
-func (s *dropSink) Append(ctx context.Context, b *format.Batch) error {
-	return errors.Join(s.err, s.Stdout.Append(ctx, b))
-}
-
-func (s *dropSink) Commit(ctx context.Context, state event.State) error {
-	if s.err != nil {
-		return s.err
-	}
-	s.err = s.Stdout.Commit(ctx, state)
-	s.rig.mu.Lock()
-	defer s.rig.mu.Unlock()
-	for line := range bytes.Lines(s.pending.Next(s.pending.Len())) {
-		s.err = errors.Join(s.err, s.rig.consume(line))
-	}
-	if s.err == nil && s.done(state) {
-		s.err = errDied
-	}
-	return s.err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -141,7 +142,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 // withHandover wraps the stream to skip the changes that the snapshot already contains.
 func (s *session) withHandover(stream Source) (Source, error) {
 	p := s.at.state.Snapshot
-	if p == nil || len(p.Views) < 2 {
+	if p == nil || len(p.Views) < 2 && !slices.ContainsFunc(p.Views, func(v event.View) bool { return v.Omitted != nil }) {
 		return stream, nil
 	}
 	h, err := newHandover(stream, p, func(ctx context.Context) (*source.Server, error) { return source.Dial(ctx, s.cfg.Source()) })

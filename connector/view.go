@@ -16,6 +16,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/publish"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -60,11 +61,12 @@ type viewOpener struct {
 	rowCounts  map[schema.ID]int64
 	tableBytes map[schema.ID]int64
 	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
-	failsOver  bool // the connector has a list of servers
+	failsOver  bool   // the connector has a list of servers
+	drops      string // see encodeDropOptions
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil}
+	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil, s.encodeDropOptions()}
 }
 
 // dialView opens one server connection for each snapshot thread.
@@ -223,7 +225,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 			restarted = w.reclaimStreamed()
 		}
 		maps.Copy(restarted, w.reorderedTables())
-		plan.progress = u.progress.Anew(restarted).WithView(o.describeView(v, w.end), w.streamed)
+		plan.progress = u.progress.Anew(restarted).WithView(o.describeView(v, w, u.progress), w.streamed)
 		plan.replays = len(restarted) > 0
 	}
 	for _, p := range u.progress.Tables {
@@ -276,11 +278,16 @@ func (plan *snapshotPlan) changeTables() []snapshot.Table {
 	return slices.DeleteFunc(slices.Clone(plan.tables), func(t snapshot.Table) bool { return t.Outputs.ContractsOnly() })
 }
 
-// describeView returns the stored form of a view whose binlog scan reached end.
-func (o *viewOpener) describeView(v *view, end event.Position) event.View {
+// describeView returns the stored form of a view whose binlog scan has ended.
+func (o *viewOpener) describeView(v *view, w *viewWatch, p *event.Progress) event.View {
 	stored := event.View{Low: currentPosition(v.low)}
-	if o.failsOver && end.GTIDs != nil {
-		stored.Window = end.GTIDs.String()
+	for _, t := range p.Tables {
+		if o.drops != "" && w.window.Touched(t.ID).OmitsRows() {
+			stored.Omitted, stored.Drops = append(stored.Omitted, t.ID), o.drops
+		}
+	}
+	if (o.failsOver || stored.Omitted != nil) && w.end.GTIDs != nil {
+		stored.Window = w.end.GTIDs.String()
 	}
 	return stored
 }
@@ -348,6 +355,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
 		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{}, window: snapshot.Window{Outputs: u.outputs},
 		partial: map[schema.ID]*schema.Table{}, renamed: map[schema.ID]bool{}, emptied: map[schema.ID]bool{}, replaced: map[schema.ID]bool{},
+		keys: publish.NewKeyWatch(o.cfg, o.log), streams: o.cfg.Snapshot.Streams(),
 	}
 	for _, p := range u.progress.Tables {
 		if w.unfinished[p.ID] = !p.Copied(); len(p.Parts) > 1 && !p.Copied() {
@@ -394,6 +402,10 @@ type viewWatch struct {
 	// certain is true if the current transaction is definitely inside or definitely outside the
 	// read view. Otherwise the keys of its rows are recorded.
 	certain bool
+	// between is true if the current transaction may lie between the previous view and this one.
+	between bool
+	streams bool // the connector streams after the snapshot
+	keys    *publish.KeyWatch
 	end     event.Position // the position after the last scanned transaction
 	err     error
 }
@@ -507,6 +519,21 @@ func (w *viewWatch) isAfterView(b event.Begin) bool {
 	return !w.blocking && b.Decided == "" && b.Txn.Foreign == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
 }
 
+// isBetweenViews reports whether the current transaction may have changed a table after the snapshot
+// read some of its rows, and before this view.
+func (w *viewWatch) isBetweenViews(id schema.ID) bool {
+	_, partlyRead := w.partial[id]
+	return partlyRead && w.between
+}
+
+// WatchesExcluded reports whether InspectExcluded needs the current transaction's changes of t.
+func (w *viewWatch) WatchesExcluded(t *schema.Table) bool {
+	return (!w.certain || w.isBetweenViews(t.ID)) && w.keys.Watches(t)
+}
+
+// InspectExcluded receives the changes of excluded GTID sources.
+func (w *viewWatch) InspectExcluded(r *event.Rows) { w.keys.CheckExcluded(r) }
+
 // handleItem records the keys of the rows that a transaction changed, if the read view may or
 // may not contain the transaction. For a blocking snapshot, this also applies to XA commits
 // logged before the view: they reach the binlog before reads can see them.
@@ -520,9 +547,19 @@ func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 			return true, err
 		}
 		w.certain = w.certain && (!w.blocking || !i.Branch) || w.isAfterView(i)
+		if len(w.partial) > 0 && !w.loaded {
+			earlier, err := w.previous.Has(i.Group())
+			if err != nil {
+				return true, err
+			}
+			w.between = !earlier && !w.isAfterView(i)
+		}
 	case event.Commit:
 		w.end = i.Position
 	case *event.Rows:
+		if !w.streams && w.isBetweenViews(i.Table.ID) {
+			w.keys.CheckUnstreamed(i)
+		}
 		if w.certain {
 			return false, nil
 		}

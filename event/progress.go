@@ -28,8 +28,12 @@ type View struct {
 	Low Position `json:"low"`
 	// Window is the GTID set after the transactions that ran while the view was opened. The
 	// snapshot leaves their rows to the stream, so a failover needs them. It is set only if the
-	// connector has a list of servers.
+	// connector has a list of servers, or with Omitted.
 	Window string `json:"window,omitempty"`
+	// Omitted lists the tables whose rows the snapshot leaves to the stream.
+	Omitted []schema.ID `json:"omitted,omitempty"`
+	// Drops is a digest of the options that drop changes, with which the omitted rows were chosen.
+	Drops string `json:"drops,omitempty"`
 }
 
 // TableProgress is the snapshot progress of one table.

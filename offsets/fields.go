@@ -57,7 +57,7 @@ var rules = map[string]map[string]rule{
 	"ID":         {"Database": {}, "Name": {}},
 
 	"Progress":      {"Views": {}, "Tables": {}, "Rows": {}, "Replay": {level: Level3, required: true}},
-	"View":          {"Low": {}, "Window": {level: Level3}},
+	"View":          {"Low": {}, "Window": {level: Level3}, "Omitted": {level: Level4}, "Drops": {level: Level4}},
 	"TableProgress": {"ID": {}, "Parts": {}, "Rows": {}},
 	"Part":          {"To": {rowData: true}, "View": {}},
 

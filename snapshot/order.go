@@ -165,6 +165,7 @@ func (r *Reader) emitSecondary(t *table, data []byte, o Output) {
 }
 
 func (r *Reader) emitPackets(t *table, data []byte, o Output, marker event.Snapshot) *packetReader {
+	r.uncommitted = true
 	rows, meta := newPacketReader(t.decoder, data), r.cfg.Meta
 	meta.Micros, meta.Snapshot, rows.exact = t.micros, marker, o.IsContract()
 	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta, Output: o.Name})
@@ -259,7 +260,7 @@ func (r *Reader) updateProgress(t *table) {
 // progress waits for Config.Finish.
 func (r *Reader) emitCommit() {
 	if r.partial == 0 && (r.finished || r.cfg.Finish == nil || !r.progress.Copied()) {
-		r.ready = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress})
+		r.ready, r.uncommitted = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress}), false
 	}
 }
 

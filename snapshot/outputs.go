@@ -123,7 +123,7 @@ func (r *Reader) emitMovedRows(t *table) {
 			rows := *keys.moved[key]
 			rows.Table, rows.Meta = t.Table.Table, r.cfg.Meta
 			rows.Meta.Micros, rows.Meta.Snapshot = t.micros, event.AnyRow
-			r.ready = append(r.ready, &rows)
+			r.ready, r.uncommitted = append(r.ready, &rows), true
 		}
 	}
 }

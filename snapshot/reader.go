@@ -67,8 +67,9 @@ type Config struct {
 	// reported as complete, unless they were read before.
 	Missing map[schema.ID]bool
 	// Finish, if set, runs in the background after the last query, when Sessions are no longer in
-	// use. No commit stores a complete progress unless it has returned nil.
-	Finish func(context.Context) error
+	// use. No commit stores a complete progress unless it has returned nil. uncommitted means that
+	// Next has returned rows which no commit can follow until then.
+	Finish func(ctx context.Context, uncommitted bool) error
 }
 
 // Table describes one table of a snapshot.
@@ -90,7 +91,8 @@ type Table struct {
 type Reader struct {
 	cfg       Config
 	scheduler scheduler
-	batches   chan *batch
+	batches   chan *batch // nil follows the last batch if Config.Finish is set
+	drained   chan bool   // the reply to that nil, with the value of uncommitted
 	readAhead *readAhead
 	stats     *statusTracker
 	age       viewAge
@@ -107,17 +109,18 @@ type Reader struct {
 	progress *event.Progress
 	// final is a table's last batch. The very last row of a snapshot needs a special marker, so
 	// this batch is held back until the Reader knows whether more rows follow.
-	final    *batch
-	deferred []*batch        // empty batches to process after Reader.final is emitted
-	partial  int             // the number of keyless tables that are partly emitted
-	repeated map[*table]bool // see findRepeatedTables
-	finished bool
-	notified bool // the COMPLETED notification has been queued
+	final       *batch
+	deferred    []*batch        // empty batches to process after Reader.final is emitted
+	partial     int             // the number of keyless tables that are partly emitted
+	repeated    map[*table]bool // see findRepeatedTables
+	uncommitted bool            // rows were emitted after the last commit
+	finished    bool
+	notified    bool // the COMPLETED notification has been queued
 }
 
 // Open starts reading in the background. Reading stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Reader, error) {
-	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), stats: newStatusTracker(cfg)}
+	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), drained: make(chan bool, 1), stats: newStatusTracker(cfg)}
 	// Allow enough uncommitted rows for two queries per connection: one query can run while the
 	// sink commits the previous one's rows. Next holds back at most one batch per connection,
 	// plus one, and each connection prefetches at most minQueryRows rows. That is below the limit,
@@ -143,10 +146,25 @@ func Open(ctx context.Context, cfg Config) (*Reader, error) {
 		defer close(r.batches)
 		defer panics.Recover(ctx, &r.err)
 		if r.err = g.Wait(); r.err == nil && cfg.Finish != nil {
-			r.err = cfg.Finish(ctx)
+			r.err = r.runFinish(ctx)
 		}
 	})
 	return r, nil
+}
+
+// runFinish calls Config.Finish once Next has processed every batch.
+func (r *Reader) runFinish(ctx context.Context) error {
+	select {
+	case r.batches <- nil:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	select {
+	case uncommitted := <-r.drained:
+		return r.cfg.Finish(ctx, uncommitted)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // Durable records that the sink has committed the snapshot up to p. This lets the workers
@@ -196,6 +214,10 @@ func (r *Reader) receiveBatch(ctx context.Context) error {
 	}
 	select {
 	case b, more := <-r.batches:
+		if more && b == nil {
+			r.drained <- r.uncommitted
+			return nil
+		}
 		if more {
 			r.consumed = b.consumed
 			r.scheduler.releaseWorkers()

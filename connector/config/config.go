@@ -84,6 +84,7 @@ type Config struct {
 	// legacy is the record format that cdcd 0.2 would use. It is nil if Format is the same.
 	legacy  *legacyVariant
 	routing func() (string, bool) // see Routing; a function, so that fmt cannot print a secret
+	drops   func() (string, bool) // see DropOptions
 	// userReference is the unresolved ${…} reference in database.user. Login errors show it
 	// instead of the user name.
 	userReference string
@@ -164,7 +165,8 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Large = p.parseLarge(&c)
 	p.parseSinkType(&c)
 	p.reportDeferred()
-	c.legacy, c.routing = p.legacyVariant(&c), encodeRouting(v)
+	c.legacy, c.routing = p.legacyVariant(&c), encodeProperties(v, namingProperties)
+	c.drops = encodeProperties(v, dropProperties)
 	p.config = c
 	return p
 }

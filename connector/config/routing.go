@@ -1,6 +1,9 @@
 package config
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -22,16 +25,34 @@ func isChainProperty(name string) bool {
 	return group == "transforms" || group == "predicates"
 }
 
-func encodeRouting(v property.Values) func() (text string, secret bool) {
+// encodeProperties encodes the transforms and the named properties.
+func encodeProperties(v property.Values, names []string) func() (text string, secret bool) {
 	values, secret := url.Values{}, false
 	for name, value := range v.Under("") {
-		if isChain := isChainProperty(name); isChain || slices.Contains(namingProperties, name) {
+		if isChain := isChainProperty(name); isChain || slices.Contains(names, name) {
 			values.Set(name, value)
 			secret = secret || isChain || v.Reference(name) != ""
 		}
 	}
 	text := values.Encode()
 	return func() (string, bool) { return text, secret }
+}
+
+// dropProperties decide with the transforms whether a change has a record.
+var dropProperties = []string{
+	"skipped.operations", "skip.messages.without.change", "column.include.list", "column.exclude.list",
+	"gtid.source.includes", "gtid.source.excludes", "gtid.source.filter.dml.events",
+}
+
+// DropOptions returns a digest of the options that drop changes without reporting them. It has only 16
+// bits, so that it cannot confirm a guess of a secret in a transform.
+func (c Config) DropOptions() string {
+	text := ""
+	if c.drops != nil {
+		text, _ = c.drops()
+	}
+	sum := sha256.Sum256(fmt.Append(nil, text, c.Snapshot.Streams()))
+	return hex.EncodeToString(sum[:2])
 }
 
 // Routing returns the properties that choose the topics of tables, in a format that can be stored.

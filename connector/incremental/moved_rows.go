@@ -32,6 +32,19 @@ func (e *Stream) isReading(id schema.ID, topic string) bool {
 	return request != nil && request.Progress.PartlyRead(id) && feeds(request.Backfills())
 }
 
+// IsReading reports whether a snapshot may have read part of a table. Only the stream's source may call it.
+func (b *Inbox) IsReading(id schema.ID) bool {
+	h := b.handler.Load()
+	if h == nil {
+		return false
+	}
+	e := h.stream
+	if request := e.signals.Asked(); request != nil && request.Progress.PartlyRead(id) {
+		return true
+	}
+	return slices.ContainsFunc(e.signals.Tables, func(t *event.Incremental) bool { return t.ID == id && (t.After != nil || e.hasChunk(t)) })
+}
+
 // mayMoveRows reports whether trackMoves must inspect a row event.
 func (e *Stream) mayMoveRows(r *event.Rows) bool {
 	return len(e.signals.Tables)+len(e.signals.Blocking) > 0 && r.Op != event.Create && e.cfg.Outputs.MayDrop(r.Table.ID)

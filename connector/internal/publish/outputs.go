@@ -12,13 +12,13 @@ import (
 )
 
 // Outputs finds the topics that receive a table's rows. It is nil for a connector that has no
-// contracts and drops no changes. Neither it nor the functions that it returns are safe for
-// concurrent use.
+// contracts or custom keys and drops no changes. Neither it nor the functions that it returns are
+// safe for concurrent use.
 type Outputs struct {
 	cfg     *config.Config
 	encoder *format.Encoder
 	cache   map[schema.ID]tableOutputs
-	drops   bool          // see dropsChanges
+	drops   bool          // see DropsChanges
 	trial   *format.Batch // reused by newTrialEncoder; may be nil
 }
 
@@ -29,8 +29,8 @@ type tableOutputs struct {
 
 // NewOutputs returns the Outputs of a connector.
 func NewOutputs(cfg *config.Config, encoder *format.Encoder) *Outputs {
-	drops := dropsChanges(cfg)
-	if len(cfg.Format.Contracts) == 0 && !drops {
+	drops := DropsChanges(cfg)
+	if len(cfg.Format.Contracts) == 0 && !drops && cfg.Format.KeyColumns == nil {
 		return nil
 	}
 	return &Outputs{cfg: cfg, encoder: encoder, cache: map[schema.ID]tableOutputs{}, drops: drops}
@@ -120,12 +120,29 @@ func (o *Outputs) selectOutputs(initialViews int, keep func(id schema.ID, name s
 }
 
 // HasTableKey reports whether an output identifies rows by the table's key. If it does not, one
-// published row can appear in several key ranges of a snapshot.
+// published row can appear in several key ranges of a snapshot. A change topic whose key is not
+// unique identifies no rows by its key, so it counts as using the table's. o may be nil.
 func (o *Outputs) HasTableKey(t *schema.Table, name string) bool {
-	c := findContract(o.cfg.Format.Contracts, name)
-	if c == nil {
+	if o == nil {
 		return true
 	}
+	if c := findContract(o.cfg.Format.Contracts, name); c != nil {
+		return contractHasTableKey(c, t)
+	}
+	if o.cfg.Format.KeyColumns == nil {
+		return true
+	}
+	key := o.cfg.Format.KeyColumns(t)
+	return containsAll(key, t.Key) || !slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
+		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(key, t.Column(name)) })
+	})
+}
+
+func containsAll(columns, subset []int) bool {
+	return !slices.ContainsFunc(subset, func(i int) bool { return !slices.Contains(columns, i) })
+}
+
+func contractHasTableKey(c *contract.Contract, t *schema.Table) bool {
 	source := SourceOf(c, t.ID)
 	columns, _ := c.Bind(source, t) // All has reported any error
 	missing := slices.Clone(t.Key)

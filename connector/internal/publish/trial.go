@@ -13,10 +13,10 @@ import (
 	"cdcd/snapshot"
 )
 
-// dropsChanges reports whether the stream may write no record to a change topic for a row change, or
+// DropsChanges reports whether the stream may write no record to a change topic for a row change, or
 // write it to another topic than the snapshot row. Changes that the binlog reader skips, such as those
 // of excluded GTID sources, need no check, because they reach no [snapshot.Window].
-func dropsChanges(cfg *config.Config) bool {
+func DropsChanges(cfg *config.Config) bool {
 	f := &cfg.Format
 	skipsRows := slices.ContainsFunc(f.Skip, func(op event.Op) bool { return op != event.Truncate })
 	return skipsRows || f.SkipUnchanged || f.Transforms.DropsRows() || f.DeadLetterTopic != "" || cfg.DamagedRows.Skips() || !cfg.Snapshot.Streams()

@@ -32,7 +32,7 @@ func TestDropsChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := dropsChanges(&cfg); got != want {
+		if got := DropsChanges(&cfg); got != want {
 			t.Errorf("%s: got %t", options, got)
 		}
 	}

@@ -1,0 +1,84 @@
+package publish
+
+import (
+	"slices"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// KeyWatch warns once for each table about key changes during a snapshot that never reach the stream.
+// Such a row can leave the unread range, or free its record key for another row.
+type KeyWatch struct {
+	cfg    *config.Config
+	log    *zap.Logger
+	warned map[schema.ID]bool
+}
+
+// NewKeyWatch returns a KeyWatch for one binlog dump.
+func NewKeyWatch(cfg *config.Config, log *zap.Logger) *KeyWatch {
+	return &KeyWatch{cfg: cfg, log: log, warned: map[schema.ID]bool{}}
+}
+
+// Watches reports whether the changes of an excluded GTID source can harm the snapshot of a table.
+// With the table's key as the record key, a key change is a delete and an insert, and the
+// configuration drops both.
+func (w *KeyWatch) Watches(t *schema.Table) bool {
+	return !w.warned[t.ID] && (!w.cfg.Snapshot.Streams() || len(w.customKeyColumns(t)) > 0)
+}
+
+// customKeyColumns returns the columns of the record keys that may lack a part of the table's key.
+func (w *KeyWatch) customKeyColumns(t *schema.Table) (columns []int) {
+	f := &w.cfg.Format
+	if key := recordKeyColumns(w.cfg, t); w.cfg.Filter.HasChangeTopic(t.ID) && (f.Transforms.KeysFromValues() || !containsAll(key, t.Key)) {
+		columns = slices.Clone(key)
+	}
+	for _, c := range f.Contracts {
+		if SourceOf(c, t.ID) != nil && !contractHasTableKey(c, t) {
+			columns = append(columns, contractKeyColumns(c, t)...)
+		}
+	}
+	return columns
+}
+
+// CheckExcluded inspects the updates or deletes of an excluded GTID source. r.Reader may be nil.
+func (w *KeyWatch) CheckExcluded(r *event.Rows) {
+	custom := w.customKeyColumns(r.Table)
+	if r.Op == event.Delete && len(custom) > 0 || updatesAny(r, slices.Concat(custom, r.Table.Key)) {
+		w.warn(r.Table.ID, "snapshot the table again while the sources that gtid.source.* excludes change none of its keys")
+	}
+}
+
+// CheckUnstreamed inspects the changes between two views of a connector that does not stream.
+func (w *KeyWatch) CheckUnstreamed(r *event.Rows) {
+	if !w.warned[r.Table.ID] && updatesAny(r, r.Table.Key) {
+		w.warn(r.Table.ID, "set snapshot.mode=initial to stream the changes, or repeat the snapshot while no key changes")
+	}
+}
+
+func (w *KeyWatch) warn(id schema.ID, fix string) {
+	if !w.warned[id] {
+		w.warned[id] = true
+		w.log.Warn("a key changed without a record during a snapshot, so the topic of a table may lack rows", zap.Stringer("table", id), zap.String("fix", fix))
+	}
+}
+
+// updatesAny reports whether r changes one of the columns, or is an update that cannot be decoded.
+func updatesAny(r *event.Rows, columns []int) bool {
+	if r.Op != event.Update || r.Reader == nil {
+		return r.Op == event.Update
+	}
+	r = r.Again()
+	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
+	for {
+		if more, err := r.Next(before, after); !more || err != nil {
+			return err != nil
+		}
+		if slices.ContainsFunc(columns, func(i int) bool { return after[i].Kind != event.Absent && !before[i].Same(&after[i]) }) {
+			return true
+		}
+	}
+}

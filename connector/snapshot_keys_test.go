@@ -1,0 +1,124 @@
+package connector
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"cdcd/event"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
+)
+
+const (
+	keyChangeWarning = "a key changed without a record during a snapshot"
+	dropEditWarning  = "an option that drops changes was edited during the initial snapshot"
+)
+
+// Rows change between two views of an initial snapshot.
+func TestSnapshot_KeysBetweenViews(t *testing.T) {
+	initialOnly := func(r *snapshotRig, statement string) {
+		r.props = []string{"snapshot.mode", "initial_only"}
+		r.interrupt("initial")
+		r.exec(statement)
+		r.run(func(s event.State) bool { return !hasSnapshots(s) })
+	}
+	runSnapshotCases(t, map[string]func(*snapshotRig){
+		"initial_only, moved row": func(r *snapshotRig) {
+			initialOnly(r, "UPDATE t SET id = 0 WHERE id = 6")
+			r.expectWarning(keyChangeWarning, "table", r.db+".t")
+			r.props = nil // the remedy
+			r.finish()
+			r.expectRows("t", 0, 1, 2, 3, 4, 5)
+		},
+		"initial_only, updated row": func(r *snapshotRig) {
+			if initialOnly(r, "UPDATE t SET v = 0"); r.logs.FilterMessageSnippet(keyChangeWarning).Len() > 0 {
+				r.t.Errorf("got the log %v", r.logs.All())
+			}
+		},
+		// The stream deletes the record key after the snapshot has published its new row.
+		"reused record key": func(r *snapshotRig) {
+			r.exec("ALTER TABLE t ADD UNIQUE (v)")
+			r.props = []string{"message.key.columns", r.db + ".t:v"}
+			r.interrupt("initial")
+			r.exec("DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (7, 6)")
+			if r.finish(); r.idByValue[6] != 7 {
+				r.t.Errorf("got the rows %v by record key, want row 7 under key 6", r.idByValue)
+			}
+		},
+	}, "initial_only, moved row", "reused record key")
+}
+
+// The search for swaps must not outlast the Kafka transaction of a keyless table.
+func TestSnapshot_KeylessLimitsLastCheck(t *testing.T) {
+	runSnapshotCases(t, map[string]func(*snapshotRig){"stalled server": func(r *snapshotRig) {
+		r.exec("ALTER TABLE t DROP PRIMARY KEY, ADD pad LONGTEXT", "UPDATE t SET pad = REPEAT('x', 70000)")
+		var read atomic.Bool
+		port := relayPort(r.t, r.server, func(statement string) {
+			if strings.Contains(statement, "`pad`") {
+				read.Store(true)
+			} else if read.Load() && strings.Contains(statement, " STATUS") {
+				<-r.t.Context().Done()
+			}
+		})
+		r.props = []string{"database.port", port, "producer.override.transaction.timeout.ms", "1000"}
+		r.run(func(s event.State) bool { return !hasSnapshots(s) })
+		r.expectRows("t", 1, 2, 3, 4, 5, 6)
+		r.expectWarning("cannot check whether a table was replaced", "fix", "cdcd verify --repair")
+	}})
+}
+
+// A snapshot that follows streamed records must not publish a row under a record key that a streamed
+// row has taken while the view was opened.
+func TestSnapshot_FreedRecordKey(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	server := mysqltest.Start(t, mysqltest.MySQL97)
+	filter := scriptTransform("Filter", "condition", "value.after != null && value.after.code < 10000")
+	for name, props := range map[string][]string{"skipped": {"skipped.operations", "u"}, "filtered": filter} {
+		for _, kind := range []string{"blocking", "remainder", "read-only"} {
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				r := newDropRig(t, server, dropOption{
+					props: slices.Concat(props, []string{"message.key.columns", "d.t:code", "tombstones.on.delete", "false"}),
+					writes: []string{
+						"UPDATE d.t SET code = code + 10000 WHERE id = code AND id < 10000 ORDER BY id % 8, id LIMIT 1",
+						"INSERT INTO d.t SELECT id + 10000, id, 1, 0, '' FROM d.t WHERE code > 10000 AND id NOT IN (SELECT code FROM d.t)",
+					},
+				})
+				r.run(nil, func(event.State) bool { return true })
+				switch r.store.state.Signals = of("t"); kind {
+				case "remainder":
+					r.store.state.Signals.Asked().Signal = event.InitialSignal
+				case "read-only":
+					r.store.state.Signals = readOnlySignals()
+				}
+				r.writing = true
+				r.run(nil, func(s event.State) bool { return !hasSnapshots(s) }) // consume rejects v=0 after v=1
+				if r.reads == 0 {
+					t.Error("got no snapshot records")
+				}
+			})
+		}
+	}
+}
+
+// testAddedDropOption skips updates after an initial snapshot has left the updated rows to the stream.
+func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
+	for name, streamed := range map[string]bool{"before the stream": false, "inside the window": true} {
+		t.Run(name, func(t *testing.T) {
+			r := newDropRig(t, server, dropOption{props: []string{"snapshot.mode", "initial"}, writes: []string{updateSome, updateSeen + " WHERE id > 12"}})
+			r.writing = true
+			r.run(nil, func(s event.State) bool { return !hasSnapshots(s) })
+			if r.writing = false; streamed {
+				start := r.store.state.Position.Offset
+				r.run(nil, func(s event.State) bool { return s.Position.Offset > start })
+			}
+			r.expectWarnings("")
+			r.set("skipped.operations", "u")
+			r.writing = true
+			r.stopWriting()
+			r.run(nil, func(s event.State) bool { return r.ended && s.Snapshot == nil })
+			r.expectWarnings(dropEditWarning)
+		})
+	}
+}
