@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -232,12 +233,12 @@ func (s *session) newBlockingProgress(request *event.Blocking, info source.Serve
 // snapshot.select.statement.overrides.
 func (s *session) blockingQueries(request *event.Blocking) func(schema.ID) string {
 	if _, ok := request.Backfills(); ok || request.Signal == event.InitialSignal {
-		return func(id schema.ID) string { return parseSelect(s.cfg.Snapshot.Select(id)).text }
+		return func(id schema.ID) string { return userselect.Parse(s.cfg.Snapshot.Select(id)).Text }
 	}
 	return func(id schema.ID) string {
 		for _, t := range request.Tables {
 			if t.ID == id {
-				return parseSelect(t.Select).text
+				return userselect.Parse(t.Select).Text
 			}
 		}
 		return ""

@@ -27,7 +27,9 @@
 //	views          view.go, lock.go     consistent read views and their binlog positions
 //	               scan.go              reading the binlog between two positions
 //	initial        snapshot.go          the snapshot before streaming
-//	               snapshot_hidden.go   tables that the account cannot see
+//	               snapshot_access.go   privileges and user-defined SELECT statements
+//	               snapshot_resume.go   new views after an interruption
+//	               snapshot_warnings.go swaps and edits that can hide rows
 //	               handover.go          skipping changes that the snapshot already contains
 //	blocking       blocking.go          snapshots that pause streaming
 //	               blocking_source.go   the bounded stream and the row source

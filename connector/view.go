@@ -17,6 +17,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/publish"
+	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -253,8 +254,8 @@ func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snap
 		if t.Table == nil {
 			return fmt.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
-		statement := parseSelect(u.query(p.ID))
-		if t.Query = o.completeSelect(t.Table, statement.text); statement.ordered {
+		statement := userselect.Parse(u.query(p.ID))
+		if t.Query = userselect.Complete(o.cfg, t.Table, statement.Text); statement.Ordered {
 			plan.ordered = append(plan.ordered, p.ID)
 		}
 		if t.Window, err = window.Of(p.ID); err != nil {
@@ -565,4 +566,13 @@ func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 		}
 	}
 	return false, w.window.Add(item)
+}
+
+// snapshotSessions returns v's server connections as [snapshot.Session] values.
+func (v *view) snapshotSessions() []snapshot.Session {
+	out := make([]snapshot.Session, len(v.sessions))
+	for i, s := range v.sessions {
+		out[i] = source.SnapshotSession{Server: s}
+	}
+	return out
 }

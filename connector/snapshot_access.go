@@ -2,25 +2,26 @@ package connector
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/go-mysql-org/go-mysql/mysql"
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/connector/signal"
 	"cdcd/schema"
+	"cdcd/snapshot"
 	"cdcd/source"
 )
 
-// The server hides a table from an account that has no privileges on it. This file ensures that
-// a snapshot does not skip such a table silently.
-
 // checkHiddenTables returns an error if the include list names a table for the snapshot and the
-// account is denied access to it. A table that the server reports as nonexistent is not an
-// error.
+// account is denied access to it. The server hides such a table, so the snapshot would skip it
+// silently. A table that the server reports as nonexistent is not an error.
 func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) error {
 	for _, id := range s.cfg.Filter.Missing(known) {
 		if !s.snapshotsRows(id) {
@@ -70,4 +71,48 @@ func collectionPattern(id schema.ID) string {
 // grantSelect returns the GRANT statement that lets the account read a table.
 func grantSelect(id schema.ID, info source.ServerInfo) string {
 	return fmt.Sprintf("GRANT %s ON %s TO %s;", source.PrivilegeSelect, schema.Backquoted(id), info.Account)
+}
+
+// probeTables tests the snapshot queries that the server might reject, before any row is read.
+// It tests user-defined SELECT statements, and tables for which the account may lack the SELECT
+// privilege.
+func probeTables(ctx context.Context, srv *source.Server, info source.ServerInfo, plan *snapshotPlan) error {
+	readable := func(t snapshot.Table) bool { return t.Query == "" && info.Grants.Has(source.PrivilegeSelect) }
+	return snapshot.Probe(ctx, source.SnapshotSession{Server: srv}, slices.DeleteFunc(slices.Clone(plan.tables), readable))
+}
+
+// addSnapshotFix appends a suggested fix to a snapshot error that was caused by an invalid
+// SELECT override or a missing SELECT privilege.
+func addSnapshotFix(err error, info source.ServerInfo) error {
+	table, ok := errors.AsType[*snapshot.TableError](err)
+	if isSelectError(err) {
+		return fmt.Errorf("%w: correct the SELECT in snapshot.select.statement.overrides", err)
+	}
+	if !ok || !source.IsDenied(err) {
+		return err
+	}
+	return fmt.Errorf("%w; fix: %s", err, grantSelect(table.ID, info))
+}
+
+// explainSelect adds the server's error code and SQL state to the error of a user-defined
+// SELECT. It omits the server's message, which may quote the statement.
+func explainSelect(err error) error {
+	if !isSelectError(err) {
+		return err
+	}
+	serverErr, _ := errors.AsType[*mysql.MyError](err)
+	return fmt.Errorf("%w (error %d, SQL state %s)", err, serverErr.Code, serverErr.State)
+}
+
+// isSelectError reports whether the server rejected a user-defined SELECT.
+func isSelectError(err error) bool {
+	_, userDefined := errors.AsType[*snapshot.SelectError](err)
+	_, fromServer := errors.AsType[*mysql.MyError](err)
+	return userDefined && fromServer
+}
+
+// isInvalidSelect reports whether a user-defined SELECT failed in a way that a retry cannot
+// fix.
+func isInvalidSelect(err error) bool {
+	return isSelectError(err) && !source.IsTransient(err) && !source.HasCode(err, mysql.ER_TABLE_DEF_CHANGED)
 }

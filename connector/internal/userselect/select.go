@@ -1,33 +1,35 @@
-package connector
+// Package userselect prepares the user-defined SELECT statements of snapshots.
+package userselect
 
 import (
 	"slices"
 	"strings"
 
+	"cdcd/connector/config"
 	"cdcd/schema"
 )
 
-// userSelect is a user-defined SELECT for a snapshot, from snapshot.select.statement.overrides
+// Statement is a user-defined SELECT for a snapshot, from snapshot.select.statement.overrides
 // or from the filter in a blocking snapshot signal.
-type userSelect struct {
-	text    string // the statement without trailing semicolons and comments, usable as a subquery
-	ordered bool   // the statement has a top-level ORDER BY
+type Statement struct {
+	Text    string // the statement without trailing semicolons and comments, usable as a subquery
+	Ordered bool   // the statement has a top-level ORDER BY
 }
 
-// parseSelect parses a user-defined SELECT without knowing the server's sql_mode. It assumes
+// Parse parses a user-defined SELECT without knowing the server's sql_mode. It assumes
 // NO_BACKSLASH_ESCAPES only if a string literal would otherwise be unterminated.
-func parseSelect(statement string) userSelect {
+func Parse(statement string) Statement {
 	for _, escapes := range []bool{true, false} {
 		if s, ok := scanSelect(statement, escapes); ok {
 			return s
 		}
 	}
-	return userSelect{text: statement} // The server reports the syntax error.
+	return Statement{Text: statement} // The server reports the syntax error.
 }
 
 // scanSelect parses a SELECT with or without backslash escapes. It returns false if a string,
 // quoted name or comment is unterminated.
-func scanSelect(statement string, escapes bool) (s userSelect, ok bool) {
+func scanSelect(statement string, escapes bool) (s Statement, ok bool) {
 	depth, previous := 0, ""
 	for at := 0; at < len(statement); {
 		n, blank := tokenLength(statement[at:], escapes)
@@ -44,11 +46,11 @@ func scanSelect(statement string, escapes bool) (s userSelect, ok bool) {
 		case token == ")":
 			depth--
 		case depth == 0 && strings.EqualFold(previous, "ORDER") && strings.EqualFold(token, "BY"):
-			s.ordered = true
+			s.Ordered = true
 		}
-		s.text, previous = statement[:at], token
+		s.Text, previous = statement[:at], token
 	}
-	return s, s.text != ""
+	return s, s.Text != ""
 }
 
 // tokenLength returns the length of the first SQL token of s, or 0 if the token is
@@ -95,21 +97,21 @@ func isNameByte(c byte) bool {
 	return c >= 0x80 || c == '_' || c == '$' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
 }
 
-// completeSelect wraps a user-defined SELECT so that it returns every column of the table. It
+// Complete wraps a user-defined SELECT so that it returns every column of the table. It
 // selects NULL for excluded non-key columns, so the user's statement need not return them.
-func (o *viewOpener) completeSelect(t *schema.Table, statement string) string {
+func Complete(cfg *config.Config, t *schema.Table, statement string) string {
 	if statement == "" {
 		return ""
 	}
 	keys := t.Key
-	if custom := o.cfg.Format.KeyColumns; custom != nil {
+	if custom := cfg.Format.KeyColumns; custom != nil {
 		keys = slices.Concat(keys, custom(t))
 	}
 	columns, omits := make([]string, len(t.Columns)), false
 	for i := range t.Columns {
 		name := t.Columns[i].Name
 		columns[i] = schema.QuoteName(name)
-		if !o.cfg.Filter.Column(t.ID, name) && !slices.Contains(keys, i) {
+		if !cfg.Filter.Column(t.ID, name) && !slices.Contains(keys, i) {
 			columns[i], omits = "NULL AS "+columns[i], true
 		}
 	}

@@ -1,0 +1,155 @@
+package connector
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/incremental"
+	"cdcd/event"
+	"cdcd/offsets"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
+// not read.
+func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) (err error) {
+	replay, err := s.mustReplay(ctx)
+	if err != nil {
+		return err
+	}
+	// The pending backfills determine the snapshot's outputs, so they must be requested first.
+	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
+		if err := s.applyConfig(ctx, b); err != nil {
+			return err
+		}
+		if history, err = s.loadHistory(ctx, b.state.Schema); err != nil {
+			return err
+		}
+	}
+	var previous *event.Position
+	if last := s.snapshot.Load(); last != nil && last.replays && !s.isFinalized() && b.state.Snapshot.Rows > last.rowsBefore {
+		previous = &last.low // otherwise each new view would restart a table for the same DDL
+	}
+	newRequest := func() (*viewRequest, error) {
+		from, err := b.cloneWithTracker(s.info, s.trackerOptions(), history)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range s.recovered {
+			from.tracker.Give(t)
+		}
+		return &viewRequest{
+			from: from, progress: b.state.Snapshot, previous: previous, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(b.state.Signals),
+		}, nil
+	}
+	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
+		return err
+	}
+	if b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest); err != nil {
+		return err
+	}
+	if replay || b.snapshot.replays {
+		b.replayChanges(s.isFinalized())
+		if last := s.snapshot.Load(); !s.isFinalized() && s.isTransactional() && (last == nil || !last.replays) {
+			s.deps.Logger.Warn("deletes may be lost if the connector restarts again before the initial snapshot ends, because the cluster is not finalized",
+				zap.String("fix", "if it restarts, run cdcd verify --repair after the snapshot"))
+		}
+	}
+	s.handleChangedTables(b)
+	return nil
+}
+
+func progressTableIDs(p *event.Progress) (ids []schema.ID) {
+	for _, t := range p.Tables {
+		ids = append(ids, t.ID)
+	}
+	return ids
+}
+
+// handleChangedTables reports or requeues the tables that DDL changed while the initial snapshot was
+// interrupted.
+func (s *session) handleChangedTables(b *startPoint) {
+	s.backfillSkipped(b)
+	for id := range b.snapshot.replaced {
+		if b.snapshot.progress.PartlyRead(id) {
+			s.suspender().WarnReplaced(id)
+		}
+		if b.tracker.Table(id) != nil && s.snapshotsRows(id) && hasBegun(b.snapshot.progress, id) {
+			s.warnSwapped(id) // the previous view may still have been open; see checkSwaps
+		}
+	}
+	for _, id := range b.snapshot.vacated {
+		suspended := event.Suspended{ID: id, Signal: event.InitialSignal, Blocking: true}
+		b.state.Signals = s.suspender().Suspend(b.state.Signals, suspended)
+	}
+	if !s.mayDropInserts() {
+		return
+	}
+	// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
+	for _, t := range b.snapshot.skipped {
+		if b.snapshot.missing[t.ID] {
+			continue
+		}
+		var next event.Signals
+		if b.state.Signals != nil {
+			next = *b.state.Signals
+		}
+		if !slices.ContainsFunc(next.Blocking, func(r *event.Blocking) bool { return r.Signal == event.InitialSignal && r.Needs(t.ID) }) {
+			next.Blocking = append(slices.Clone(next.Blocking), &event.Blocking{Signal: event.InitialSignal, Tables: []event.BlockingTable{{ID: t.ID}}})
+			b.state.Signals = &next
+		}
+	}
+}
+
+// mayDropInserts reports whether the stream may omit an inserted row that a snapshot would publish.
+// A snapshot then cannot leave a created or truncated table to the stream.
+func (c *Connector) mayDropInserts() bool {
+	return slices.Contains(c.cfg.Format.Skip, event.Create) || c.cfg.Format.Transforms.DropsRows()
+}
+
+// mustReplay reports whether the sink may have rows that the initial snapshot's stored progress lists
+// as unread. Only progress that was committed together with its rows is exact. Raft's copy is not: it
+// has no row keys, and may be older than the sink's records.
+func (s *session) mustReplay(ctx context.Context) (bool, error) {
+	if last := s.snapshot.Load(); last != nil && last.replays {
+		return true, nil
+	}
+	if !s.isTransactional() {
+		return !s.renewsView, nil
+	}
+	// Raft's state replaces Kafka's only if a command or an at-least-once session has stored it.
+	stored, err := s.deps.Store.Load(ctx)
+	return stored.Writer > 0 && !stored.Fenced && stored.State.Snapshot != nil, err
+}
+
+// replayChanges makes the stream publish every change since the snapshot began, including those that
+// the new view contains. Otherwise a row that was published and then deleted would get no delete.
+func (b *startPoint) replayChanges(finalized bool) {
+	p := b.snapshot.progress
+	if b.snapshot.replays = true; finalized {
+		b.state.Snapshot = new(*b.state.Snapshot) // the start may store it before the first row
+		b.state.Snapshot.Replay, p.Replay = true, true
+	} else { // Progress.Replay cannot be stored, so the new view claims no more than the first
+		p.Views[len(p.Views)-1].Low = p.Views[0].Low
+	}
+}
+
+func (s *session) suspender() incremental.Suspender {
+	store, ok := s.deps.Store.(Clustered)
+	return incremental.Suspender{Logger: s.deps.Logger, LogOnly: ok && store.Level() < offsets.Level4}
+}
+
+// cloneWithTracker returns a copy of b with a new schema tracker, restored from the schema
+// history.
+func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Option, history []*schema.Table) (*startPoint, error) {
+	from := *b
+	from.tracker = newTracker(info, opts...)
+	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
+		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
+	}
+	return &from, nil
+}

@@ -1,0 +1,124 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/connector/internal/publish"
+	"cdcd/event"
+	"cdcd/offsets"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// maxUncommittedCheck limits checkLastView while a Kafka transaction is open, as after a keyless table.
+const maxUncommittedCheck = 5 * time.Second
+
+// newFinishFunc returns the [snapshot.Config.Finish] function for the view of b.
+func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error {
+	b.state.Position = currentPosition(b.snapshot.low)
+	return func(ctx context.Context, uncommitted bool) error {
+		if !uncommitted || !s.isTransactional() {
+			return s.checkLastView(ctx, &b)
+		}
+		limited, cancel := context.WithTimeout(ctx, min(maxUncommittedCheck, cmp.Or(s.cfg.TransactionTimeout/10, maxUncommittedCheck)))
+		defer cancel()
+		if err := s.checkLastView(limited, &b); err == nil || ctx.Err() != nil || limited.Err() == nil {
+			return err
+		}
+		s.warnUnchecked(limited.Err())
+		return nil
+	}
+}
+
+// checkLastView calls checkSwaps for the view of b, after its last query.
+func (s *session) checkLastView(ctx context.Context, b *startPoint) error {
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return err
+	}
+	info, err := srv.Inspect(ctx)
+	_ = srv.Close()
+	switch {
+	case err != nil:
+		return err
+	case !b.isSameServer(info):
+		return binlog.ErrMoved
+	case hasReached(b.snapshot.high.Position, info.Position): // scanToView has read this far
+		return nil
+	}
+	for _, session := range b.snapshot.sessions {
+		_ = session.Close() // releases MariaDB's metadata locks
+	}
+	return s.checkSwaps(ctx, b, info, b.snapshot.hasTable)
+}
+
+// checkSwaps scans the binlog from b to its end in info, and warns of each rename to a name that a
+// snapshot has read.
+//
+// If a table is replaced while a view is open, a query reads the new table as it was when the view was
+// opened, which may be before an online schema change has filled it. The server reports no error, and
+// the definition can be the same. So that a crash cannot lose the warning, every view is checked before
+// the stored state moves past it: the last one by checkLastView, and an earlier one when the snapshot
+// resumes.
+func (s *session) checkSwaps(ctx context.Context, b *startPoint, info source.ServerInfo, wasRead func(schema.ID) bool) error {
+	parser := newTracker(info)
+	_, err := s.firstDDL(ctx, b, info.Position, func(d schema.DDL) bool {
+		for _, rename := range parser.Renames(d) {
+			if wasRead(rename.To) {
+				s.warnSwapped(rename.To)
+			}
+		}
+		return false
+	})
+	if err == nil || !shouldAbortSnapshot(ctx, err) {
+		return err
+	}
+	s.warnUnchecked(err)
+	return nil
+}
+
+func (s *session) warnUnchecked(err error) {
+	s.deps.Logger.Warn("cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
+		zap.String("fix", "if a table was renamed during the snapshot, run cdcd verify --repair"))
+}
+
+func (s *session) warnSwapped(id schema.ID) {
+	s.deps.Logger.Warn("a table was replaced before a snapshot ended, so its topic may lack rows",
+		zap.Stringer("table", id), zap.String("fix", "run cdcd verify --repair, or snapshot the table"))
+}
+
+// hasBegun reports whether a snapshot has read any part of one of its tables. The progress omits
+// some finished tables.
+func hasBegun(p *event.Progress, id schema.ID) bool {
+	return !slices.ContainsFunc(p.Tables, func(t *event.TableProgress) bool { return t.ID == id && !t.Begun() })
+}
+
+// encodeDropOptions returns the value of [event.View.Drops], or "" if the cluster cannot store it.
+func (s *session) encodeDropOptions() string {
+	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level4 {
+		return ""
+	}
+	return s.cfg.DropOptions()
+}
+
+// warnOmittedRows warns if the initial snapshot has left rows to the stream, which may now drop them.
+func (s *session) warnOmittedRows(p *event.Progress) {
+	if p == nil || !publish.DropsChanges(&s.cfg) && s.cfg.Sources.Published() == nil {
+		return
+	}
+	for _, v := range p.Views {
+		if v.Drops == s.cfg.DropOptions() {
+			continue
+		}
+		for _, id := range v.Omitted {
+			s.deps.Logger.Warn("an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
+				zap.Stringer("table", id), zap.String("fix", "snapshot the table again"))
+		}
+	}
+}
