@@ -30,7 +30,7 @@ type tableOutputs struct {
 // NewOutputs returns the Outputs of a connector.
 func NewOutputs(cfg *config.Config, encoder *format.Encoder) *Outputs {
 	drops := DropsChanges(cfg)
-	if len(cfg.Format.Contracts) == 0 && !drops && cfg.Format.KeyColumns == nil {
+	if len(cfg.Format.Contracts) == 0 && !drops && cfg.Format.KeyColumns == nil && cfg.Format.Transforms.KeyFields() == nil {
 		return nil
 	}
 	return &Outputs{cfg: cfg, encoder: encoder, cache: map[schema.ID]tableOutputs{}, drops: drops}
@@ -129,12 +129,17 @@ func (o *Outputs) HasTableKey(t *schema.Table, name string) bool {
 	if c := findContract(o.cfg.Format.Contracts, name); c != nil {
 		return contractHasTableKey(c, t)
 	}
-	if o.cfg.Format.KeyColumns == nil {
-		return true
+	var fromValue []int
+	for _, name := range o.cfg.Format.Transforms.KeyFields() {
+		fromValue = append(fromValue, t.Column(name))
 	}
-	key := o.cfg.Format.KeyColumns(t)
-	return containsAll(key, t.Key) || !slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
-		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(key, t.Column(name)) })
+	return !isOtherUniqueKey(t, fromValue) && (o.cfg.Format.KeyColumns == nil || !isOtherUniqueKey(t, o.cfg.Format.KeyColumns(t)))
+}
+
+// isOtherUniqueKey reports whether columns contain a unique index, but not the table's key.
+func isOtherUniqueKey(t *schema.Table, columns []int) bool {
+	return !containsAll(columns, t.Key) && slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
+		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(columns, t.Column(name)) })
 	})
 }
 
