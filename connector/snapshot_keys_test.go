@@ -114,11 +114,16 @@ func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
 				r.run(nil, func(s event.State) bool { return s.Position.Offset > start })
 			}
 			r.expectWarnings("")
+			want := dropEditWarning
+			if r.store.state.Snapshot == nil { // one commit has covered the whole window
+				want = ""
+				r.compare("resumed")
+			}
 			r.set("skipped.operations", "u")
 			r.writing = true
 			r.stopWriting()
 			r.run(nil, func(s event.State) bool { return r.ended && s.Snapshot == nil })
-			r.expectWarnings(dropEditWarning)
+			r.expectWarnings(want)
 		})
 	}
 }
