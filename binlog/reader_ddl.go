@@ -13,11 +13,14 @@ import (
 func (r *reader) buildDDL(q queryEvent) (schema.DDL, error) {
 	text, err := q.utf8Text()
 	charset, _ := schema.CollationCharset(uint64(q.vars.serverCollation))
+	executed := q.vars.atomic || r.inTxn || r.cfg.flavor == event.MariaDB
 	return schema.DDL{
 		Database: q.database, Statement: text, SQLMode: q.vars.sqlMode, ServerCharset: charset,
 		Literals:           column.Literals{Client: q.vars.clientCharset, Connection: q.vars.connection},
 		ImplicitTimestamps: r.implicitTimestamps(q.vars), Failed: q.failed,
-		NotAtomic: !q.vars.atomic && !r.inTxn && r.cfg.flavor == event.MySQL && !strings.HasPrefix(r.format.serverVersion, "5."),
+		Executed: executed,
+		// An unknown status variable hides the XID that follows it.
+		NotAtomic: !executed && q.vars.unknown == 0 && !strings.HasPrefix(r.format.serverVersion, "5."),
 	}, err
 }
 

@@ -33,6 +33,27 @@ type Group struct {
 	Prepares, Resolves string
 	RollsBack          bool
 	Archived           bool // the group was read from the archive
+
+	reader *reader
+}
+
+// LacksColumnNames reports whether rows of g.Tables may have been logged without
+// binlog_row_metadata=FULL, in this group or earlier in the survey.
+func (g *Group) LacksColumnNames() bool {
+	if len(g.Tables) == 0 {
+		return false
+	}
+	r, found := g.reader, false
+	for _, b := range r.tables {
+		if !slices.Contains(g.Tables, b.id) {
+			continue
+		}
+		if m, err := parseTableMap(r.cfg.flavor, b.raw, r.format.postHeaderLen(typeTableMap)); err != nil || !m.IsFull() {
+			return true
+		}
+		found = true
+	}
+	return !found
 }
 
 // Survey calls visit for each group from the start of cfg.Start.File to the first group boundary
@@ -154,7 +175,7 @@ func (s *survey) run(ctx context.Context, end event.Position) (last event.Positi
 	for err == nil && (r.txn != nil || r.isForeign() || !Reached(r.file, r.pos, end)) {
 		between := r.txn == nil
 		if between {
-			*g = Group{Tables: g.Tables[:0]}
+			*g = Group{Tables: g.Tables[:0], reader: r}
 			r.fillPosition(&g.Before)
 		}
 		if err = s.step(ctx); between {

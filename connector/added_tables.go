@@ -341,10 +341,11 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	}
 	tables, unknown := loaded.Tables(), []*schema.Table(nil)
 	_, err = s.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {
+		flavor := s.info.Flavor.Dialect()
 		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool {
-			touched := schema.Touches(d, s.info.Flavor.Dialect(), t.ID)
+			touched := schema.Touches(d, flavor, t.ID)
 			// Without atomic DDL, the binlog does not show whether CREATE TABLE IF NOT EXISTS was skipped.
-			if touched && s.info.Flavor == event.MySQL && (s.info.Release.Major < 8 || d.NotAtomic) {
+			if touched && !d.Executed && !leavesEmpty(d, flavor, t.ID.Database) {
 				unknown = append(unknown, &schema.Table{ID: t.ID, Dropped: true, Unread: "the table had unread DDL when its database was first captured"})
 			}
 			return touched
@@ -355,4 +356,10 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 		return nil, err
 	}
 	return append(tables, unknown...), nil
+}
+
+// leavesEmpty reports whether a statement certainly creates or drops a database.
+func leavesEmpty(d schema.DDL, flavor schema.Flavor, database string) bool {
+	parts := schema.Outline(d, flavor)
+	return len(parts) == 1 && parts[0].Kind == schema.PartDatabase && parts[0].ID.Database == database && !schema.MayBeSkipped(d, flavor)
 }

@@ -157,7 +157,9 @@ func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *b
 			return nil, err
 		}
 	}
-	watch := &ddlWatch{match: func(d schema.DDL) bool { return passed && schema.Touches(d, flavor, u.Table) }}
+	watch := &ddlWatch{match: func(d schema.DDL) bool {
+		return passed && schema.Touches(d, flavor, u.Table) && !schema.MayBeSkipped(d, flavor)
+	}}
 	err = c.scanBinlog(ctx, b, end.Position, watch, func(schema.ID) bool { return false }, func(item event.Item) (_ bool, err error) {
 		if commit, ok := item.(event.Commit); ok && !passed {
 			passed, err = archive.Covers(commit.Position, event.Position{Flavor: c.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})

@@ -16,7 +16,7 @@ func TestRename_TemporaryTables(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
 	db := server.Database(t)
 	server.Exec(t, "USE "+db, "CREATE TABLE t (id INT PRIMARY KEY, price INT)", "CREATE TABLE u (id INT PRIMARY KEY, stock INT)", "INSERT INTO t VALUES (0, 0)")
-	l, cfg := newLive(), liveConfig(t, server, db+".*", "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7815")
+	l, cfg := newLive(), liveConfig(t, server, db+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7815")
 	want := []string{`{"id":0,"price":0}`}
 	l.run(t, cfg, 1, "", nil)
 	f := func(row string, statements ...string) {
@@ -68,7 +68,12 @@ func TestRename_BeforeUnreadDDL(t *testing.T) {
 		"base, old table dropped":      {replace + insert + "DROP TABLE w; " + reload, stock},
 		"base, source is recreated":    {replace + insert + "CREATE TABLE u LIKE t; " + reload, stock},
 		"base, other column count":     {"ALTER TABLE t ADD x INT; " + replace + insert + reload, stock},
-		"base, wider column":           {"ALTER TABLE u CHANGE stock price BIGINT; " + replace + insert + reload, `{"id":1,"price":5}`},
+		"base, other type":             {"ALTER TABLE u MODIFY stock BIGINT; " + replace + insert + reload, stock},
+		"base, other charset":          {"ALTER TABLE t MODIFY price VARCHAR(9) CHARSET latin1; ALTER TABLE u MODIFY stock VARCHAR(9) CHARSET utf8mb4; " + replace + insert + reload, `{"id":1,"stock":"5"}`},
+		"temporary, other type":        {"ALTER TABLE u MODIFY stock BIGINT; " + shadow + swap + insert + alter, stops},
+		"base, unknown name is created": {"RENAME TABLE t TO other.w; CREATE TABLE v (t INT); DROP TABLE IF EXISTS other.w; " +
+			"CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, stock INT); " + insert + "DROP TABLE t", stock},
+		"base, wider column": {"ALTER TABLE u CHANGE stock price BIGINT; " + replace + insert + reload, `{"id":1,"price":5}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db, script := server.Database(t), strings.ReplaceAll(c.script, "other", server.Database(t))
@@ -93,13 +98,44 @@ func TestRename_BeforeUnreadDDL(t *testing.T) {
 	}
 }
 
+// The server's current binlog_row_metadata does not apply to the rows that it has already logged.
+func TestRename_RowMetadataChanges(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MariaDB1011)
+	for _, metadata := range []string{"NO_LOG", "FULL"} {
+		db := server.Database(t)
+		server.Exec(t, "USE "+db, "CREATE TABLE t (id INT PRIMARY KEY, price INT)", "CREATE TABLE u (id INT PRIMARY KEY, stock INT)", "INSERT INTO t VALUES (0, 0)")
+		l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "initial", "include.schema.changes", "false")
+		l.run(t, cfg, 1, "", nil)
+		server.Exec(t, "USE "+db, "SET GLOBAL binlog_row_metadata="+metadata)
+		want := []string{`{"id":0,"price":0}`}
+		var shadows []string
+		var err error
+		if metadata == "FULL" {
+			want = append(want, `{"id":1,"stock":5}`)
+		} else {
+			shadows, l.failure = []string{"CREATE TEMPORARY TABLE t (x INT)", "CREATE TEMPORARY TABLE u (x INT)"}, &err
+		}
+		server.Exec(t, slices.Concat([]string{"USE " + db}, shadows, []string{
+			"RENAME TABLE t TO w, u TO t, w TO u", "DROP TEMPORARY TABLE IF EXISTS t, u", "INSERT INTO t VALUES (1, 5)",
+			"ALTER TABLE t ADD x INT", "ALTER TABLE u ADD x INT", "SET GLOBAL binlog_row_metadata=FULL",
+		})...)
+		l.run(t, cfg, 2, "", nil)
+		l.wrote(t, want...)
+		if l.failure != nil && (err == nil || !strings.Contains(err.Error(), " --table "+db+".t --from ")) {
+			t.Errorf("got %v, want the command that sets the definition", err)
+		}
+	}
+}
+
 // MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
 func TestCreateIfNotExists_UnseenTable(t *testing.T) {
 	t.Parallel()
 	for _, version := range daemontest.Variants(mysqltest.MySQL80, mysqltest.MySQL97, mysqltest.MySQL57) {
 		t.Run(string(version), func(t *testing.T) {
 			server := mysqltest.Shared(t, version)
-			db, untracked := server.Database(t), server.Database(t)
+			db, untracked, empty := server.Database(t), server.Database(t), server.Database(t)
 			const actual, ignored = " (id INT PRIMARY KEY, price INT)", " (id INT PRIMARY KEY, stock INT)"
 			server.Exec(t, "USE "+db, "CREATE TABLE first"+actual, "INSERT INTO first VALUES (0, 5)", "CREATE TABLE "+untracked+".t"+actual, "CREATE TABLE "+untracked+".added"+actual)
 			configure := func(database string) config.Config {
@@ -133,8 +169,21 @@ func TestCreateIfNotExists_UnseenTable(t *testing.T) {
 			l.wrote(t, want...)
 
 			// The statement is still unread when the database is first captured.
-			server.Exec(t, "USE "+untracked, "CREATE TABLE IF NOT EXISTS added"+ignored+" ENGINE=MyISAM", "INSERT INTO added VALUES (0, 5)")
-			l.run(t, configure(untracked), len(want)+1, "", nil)
+			// Its repetition does not prevent reading the definition from the server.
+			const skipped = "CREATE TABLE IF NOT EXISTS added" + ignored + " ENGINE=MyISAM"
+			server.Exec(t, "USE "+untracked, skipped, "INSERT INTO added VALUES (0, 5)", "CREATE DATABASE IF NOT EXISTS "+untracked, skipped)
+			want = append(want, want[0])
+			l.run(t, configure(untracked), len(want), "", nil)
+			l.wrote(t, want...)
+
+			// The binlog proves that the table of a newly captured database is new.
+			created := empty
+			if version == mysqltest.MySQL57 {
+				created = server.Database(t)
+			}
+			server.Exec(t, "CREATE DATABASE IF NOT EXISTS "+created)
+			server.Exec(t, "USE "+created, "CREATE TABLE IF NOT EXISTS t"+actual, "INSERT INTO t VALUES (0, 5)", "ALTER TABLE t ADD x INT")
+			l.run(t, configure(created), len(want)+1, "", nil)
 			l.wrote(t, append(want, want[0])...)
 		})
 	}

@@ -75,6 +75,9 @@ type DDL struct {
 	// Printed means that the server may have generated the statement, as for SHOW CREATE TABLE.
 	// See [Column.UnknownLabels].
 	Printed bool
+	// Executed means that the server cannot have skipped a CREATE TABLE IF NOT EXISTS. MariaDB does
+	// not log a skipped one, and MySQL logs it without an XID or transaction.
+	Executed bool
 	// NotAtomic means that MySQL 8.0 or later logged a standalone statement without the XID of
 	// atomic DDL. It is false for other servers.
 	NotAtomic bool

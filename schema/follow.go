@@ -123,8 +123,7 @@ func candidateTables(tokens []token, database string) iter.Seq[ID] {
 				continue
 			}
 			id := ID{Database: database, Name: t.text}
-			// In "ALTER TABLE .t", the dot selects the default database.
-			if i > 1 && tokens[i-1].is(".") && tokens[i-2].isName() && !tokens[i-2].isAny("TABLE", "EXISTS", "RENAME", "TO", "AS", "ON") {
+			if i > 1 && tokens[i-1].is(".") && tokens[i-2].isName() {
 				id.Database = tokens[i-2].text
 			}
 			if !yield(id) {
@@ -154,6 +153,13 @@ func Touches(d DDL, flavor Flavor, id ID) bool {
 		}
 	}
 	return false
+}
+
+// MayBeSkipped reports whether d is a CREATE TABLE or CREATE DATABASE with IF NOT EXISTS that the server
+// may have skipped. Such a statement changes no existing table.
+func MayBeSkipped(d DDL, flavor Flavor) bool {
+	k, tokens := scanStatement(d, flavor)
+	return !d.Executed && (k == createTable || k == createDatabase) && len(tokens) > 2 && startsWith(tokens[2:], "IF", "NOT", "EXISTS")
 }
 
 // Presumes reports whether a table existed before a statement from MariaDB's binlog. The second result

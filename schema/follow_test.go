@@ -239,6 +239,7 @@ func TestTouches(t *testing.T) {
 	f("RENAME TABLE d.b TO d.a", true)
 	f("DROP TABLE d.b, d.a", true)
 	f("ALTER TABLE e.a ADD x int", false)
+	f("ALTER TABLE `D` /* c */ . `A` ADD x int", true)
 	f("ALTER TABLE a ADD d int", false)
 	f("ALTER TABLE d.b ADD x int", false)
 	f("ALTER TABLE d.b ADD x int DEFAULT 'a'", false)
@@ -252,6 +253,9 @@ func TestTouches(t *testing.T) {
 	f("FROBNICATE TABLE b", true)
 	if !schema.Touches(schema.DDL{Database: "d", Statement: "ALTER DATABASE CHARACTER SET latin1"}, schema.FlavorMySQL, inD("a")) {
 		t.Error("ALTER DATABASE of the session's own")
+	}
+	if !schema.Touches(schema.DDL{Database: "d", Statement: "ALTER TABLE to.a DROP x"}, schema.FlavorMySQL, schema.ID{Database: "to", Name: "a"}) {
+		t.Error("a keyword before a dot was not read as a database name")
 	}
 	for statement, want := range map[string]bool{"CREATE TABLE e.a (x INT)": false, "DROP TABLE e.a, a": true, "ALTER TABLE e.a RENAME a": true, "ALTER TABLE .a DROP x": true} {
 		if schema.Touches(schema.DDL{Database: "d", Statement: statement}, schema.FlavorMySQL, inD("a")) != want {

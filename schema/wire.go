@@ -1,5 +1,10 @@
 package schema
 
+import (
+	"math"
+	"slices"
+)
+
 // The column type codes of a TABLE_MAP event; see [WireColumn]. Source: MySQL
 // include/field_types.h, and MariaDB include/mysql_com.h for the two compressed types.
 const (
@@ -66,6 +71,28 @@ func (c *Column) matchesWire(w WireColumn) bool {
 	default:
 		return c.matchesString(w)
 	}
+}
+
+// RejectsRowsOf reports whether [Tracker.Resolve] cannot mistake the rows of o for those of t, even if
+// the binlog has no optional metadata.
+func (t *Table) RejectsRowsOf(o *Table) bool {
+	return !slices.EqualFunc(t.Columns, o.Columns, func(a, b Column) bool {
+		x, y := a.storageType().Type, b.storageType().Type
+		switch {
+		case a.Nullable != b.Nullable:
+			return false
+		case x != y:
+			return !x.hasOwnWireType() && !y.hasOwnWireType()
+		case x == TypeChar, x == TypeVarchar && min(a.maxBytes(), b.maxBytes()) <= math.MaxUint16:
+			return a.matchesMaxBytes(b.maxBytes()) || b.matchesMaxBytes(a.maxBytes())
+		}
+		return true
+	})
+}
+
+// hasOwnWireType reports whether the binlog uses the type's code for no other type.
+func (t Type) hasOwnWireType() bool {
+	return t >= TypeTinyInt && t <= TypeBigInt || t >= TypeDecimal && t <= TypeTimestamp || t == TypeEnum || t == TypeSet
 }
 
 // matchesTime reports whether the binlog column w has c's temporal type and fractional-second

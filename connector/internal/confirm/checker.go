@@ -42,31 +42,41 @@ func (c *Checker) dropPermanent(err error) error {
 func (c *Checker) findLaterDDL(ctx context.Context, srv *source.Server, since event.Position, except string, ids, required []schema.ID) (
 	first map[schema.ID]*schema.DDL, complete bool, err error,
 ) {
-	end, err := srv.Inspect(ctx)
-	if err != nil {
-		return nil, false, err
-	}
-	if !c.IsSameServer(end) {
-		return nil, false, binlog.ErrMoved
-	}
 	first = map[schema.ID]*schema.DDL{}
-	cfg, errAllFound := c.Binlog, errors.New("DDL has changed all tables") // only ends the survey
-	cfg.Start, cfg.Logger, cfg.Health, cfg.Parts, cfg.LeaveOut = since, nil, nil, false, nil
-	_, err = binlog.SurveyFrom(ctx, cfg, end.Position, func(g *binlog.Group) error {
+	err = c.surveyLater(ctx, srv, since, func(g *binlog.Group) bool {
 		for _, d := range g.DDL {
 			for _, id := range ids {
-				if first[id] == nil && d.Group != except && schema.Touches(d, cfg.Flavor.Dialect(), id) {
+				if first[id] == nil && d.Group != except && schema.Touches(d, c.Binlog.Flavor.Dialect(), id) {
 					first[id] = new(d)
 				}
 			}
 		}
-		if !slices.ContainsFunc(required, func(id schema.ID) bool { return first[id] == nil }) {
-			return errAllFound
-		}
-		return nil
+		return !slices.ContainsFunc(required, func(id schema.ID) bool { return first[id] == nil })
 	})
-	if errors.Is(err, errAllFound) {
+	if errors.Is(err, errFound) {
 		return first, false, nil
 	}
 	return first, err == nil, c.dropPermanent(err)
+}
+
+var errFound = errors.New("found a matching transaction")
+
+// surveyLater reads the binlog from a position to its end. It returns errFound at the first match.
+func (c *Checker) surveyLater(ctx context.Context, srv *source.Server, since event.Position, match func(*binlog.Group) bool) error {
+	end, err := srv.Inspect(ctx)
+	if err != nil {
+		return err
+	}
+	if !c.IsSameServer(end) {
+		return binlog.ErrMoved
+	}
+	cfg := c.Binlog
+	cfg.Start, cfg.Logger, cfg.Health, cfg.Parts, cfg.LeaveOut = since, nil, nil, false, nil
+	_, err = binlog.SurveyFrom(ctx, cfg, end.Position, func(g *binlog.Group) error {
+		if match(g) {
+			return errFound
+		}
+		return nil
+	})
+	return err
 }

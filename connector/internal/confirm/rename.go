@@ -3,11 +3,13 @@ package confirm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/source"
@@ -92,8 +94,8 @@ func (c *Checker) simulateRename(d schema.DDL) (names []*renamedName) {
 }
 
 // collectEvidence sets the evidence of each name from the server's table or, if there is later DDL on it,
-// from the first such statement. It also reports whether the binlog has column names, which reveal a
-// wrong definition. After an error, the names have no evidence.
+// from the first such statement. For a risky statement, it also reports whether the later rows have
+// column names, which reveal a wrong definition. After an error, the names have no evidence.
 func (c *Checker) collectEvidence(ctx context.Context, group string, before event.Position, names []*renamedName, risky bool) (logsNames bool, err error) {
 	defer func() {
 		for i := 0; err != nil && i < len(names); i++ {
@@ -112,7 +114,12 @@ func (c *Checker) collectEvidence(ctx context.Context, group string, before even
 	if err := c.compareWithServer(ctx, srv, names); err != nil {
 		return false, err
 	}
-	logsNames = info.RowMetadata == "FULL"
+	if risky && info.RowMetadata == "FULL" { // the setting may be newer than the unread rows
+		err := c.surveyLater(ctx, srv, before, (*binlog.Group).LacksColumnNames)
+		if logsNames = err == nil; !logsNames && !errors.Is(err, errFound) {
+			return false, err
+		}
+	}
 	required := selectNames(names, func(n *renamedName) bool { return n.contradicts() || risky && !logsNames && n.changes() })
 	if len(required) == 0 {
 		return logsNames, nil
@@ -223,22 +230,17 @@ func listIDs(names []*renamedName) (ids []schema.ID) {
 }
 
 // isConfusable reports whether rows of table a may pass the checks of the definition b, and get wrong
-// names, values or keys. The binlog shows the number of columns, and their sizes.
+// names, values or keys.
 func isConfusable(a, b *schema.Table) bool {
-	if a == nil || len(a.Columns) != len(b.Columns) {
+	if a == nil || b.RejectsRowsOf(a) {
 		return false
 	}
 	return !slices.Equal(a.Key, b.Key) || !slices.EqualFunc(a.Columns, b.Columns, func(x, y schema.Column) bool {
-		sameValues := x.Unsigned == y.Unsigned
-		if x.Type != y.Type {
-			sameValues = x.Charset != "" && y.Charset != "" || isInteger(x.Type) && isInteger(y.Type)
-		}
+		sameValues := x.Unsigned == y.Unsigned && (x.Type == y.Type || x.Charset != "" && y.Charset != "")
 		keepsLabels := len(x.Members) <= len(y.Members) && slices.Equal(x.Members, y.Members[:len(x.Members)])
 		return x.Name == y.Name && sameCharset(x, y) && sameValues && keepsLabels
 	})
 }
-
-func isInteger(t schema.Type) bool { return t >= schema.TypeTinyInt && t <= schema.TypeBigInt }
 
 func readsAs(a, b *schema.Table) bool {
 	return a == b || a != nil && b != nil && a.ReadsAs(b) && slices.EqualFunc(a.Columns, b.Columns, sameCharset)
