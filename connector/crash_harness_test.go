@@ -28,6 +28,7 @@ type crashRun struct {
 
 // run returns a nil error if the connector has crashed as planned.
 func (r crashRun) run(t *testing.T, cfg config.Config, deps Deps) (*Connector, error) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	var running sync.WaitGroup
 	defer running.Wait()

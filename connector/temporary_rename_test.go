@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +56,10 @@ func TestRename_BeforeUnreadDDL(t *testing.T) {
 		stock   = `{"id":1,"stock":5}`
 		stops   = ""
 	)
+	migrate := func(next, old, change string) string {
+		return fmt.Sprintf("DROP TABLE IF EXISTS _t_%[1]s; CREATE TABLE _t_%[1]s LIKE t; ALTER TABLE _t_%[1]s %[3]s; "+
+			"RENAME TABLE t TO _t_%[2]s, _t_%[1]s TO t; DROP TABLE IF EXISTS _t_%[2]s; ", next, old, change)
+	}
 	for name, c := range map[string]struct{ script, want string }{
 		"temporary swap":               {shadow + swap + insert + alter, stops},
 		"temporary, then base":         {shadow + swap + insert + swap, stops},
@@ -70,6 +75,8 @@ func TestRename_BeforeUnreadDDL(t *testing.T) {
 		"base, other column count":     {"ALTER TABLE t ADD x INT; " + replace + insert + reload, stock},
 		"base, other type":             {"ALTER TABLE u MODIFY stock BIGINT; " + replace + insert + reload, stock},
 		"base, other charset":          {"ALTER TABLE t MODIFY price VARCHAR(9) CHARSET latin1; ALTER TABLE u MODIFY stock VARCHAR(9) CHARSET utf8mb4; " + replace + insert + reload, `{"id":1,"stock":"5"}`},
+		"gh-ost twice":                 {migrate("gho", "del", "CHANGE price stock INT") + insert + migrate("gho", "del", "ADD x INT"), stock},
+		"pt-osc twice":                 {migrate("new", "old", "CHANGE price stock INT") + insert + migrate("new", "old", "ADD x INT"), stock},
 		"temporary, other type":        {"ALTER TABLE u MODIFY stock BIGINT; " + shadow + swap + insert + alter, stops},
 		"base, unknown name is created": {"RENAME TABLE t TO other.w; CREATE TABLE v (t INT); DROP TABLE IF EXISTS other.w; " +
 			"CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, stock INT); " + insert + "DROP TABLE t", stock},

@@ -83,7 +83,7 @@ func TestSend_PositionNotStored(t *testing.T) {
 		go func() {
 			result <- inbox.Send(ctx, signal.Signal{ID: "1", Action: signal.SetPosition{File: "binlog.000001", Offset: 4}})
 		}()
-		run()
+		_ = run() // the position is not stored
 		if moved := run(); moved == nil {
 			t.Error("the second stream did not receive the signal")
 		} else {

@@ -50,7 +50,7 @@ func newFixture(t *testing.T, extra property.Map) fixture {
 }
 
 // expect checks a signal's data. want is a part of the error, or "" if the signal is allowed.
-func (f fixture) expect(data map[string]any, want string) {
+func (f *fixture) expect(data map[string]any, want string) {
 	f.t.Helper()
 	text, _ := json.Marshal(data)
 	s, err := signal.Parse("", "execute-snapshot", string(text))
@@ -68,7 +68,7 @@ func withFilter(kind, tables, filter string) map[string]any {
 }
 
 // expectCondition checks a condition on s.t for both kinds of snapshot.
-func (f fixture) expectCondition(condition, want string) {
+func (f *fixture) expectCondition(condition, want string) {
 	f.t.Helper()
 	f.expect(withFilter("incremental", "s.t", condition), want)
 	f.expect(withFilter("blocking", "s.t", "SELECT * FROM s.t WHERE "+condition), want)

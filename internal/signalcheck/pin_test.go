@@ -11,7 +11,7 @@ import (
 )
 
 // pin returns the signal that the connector receives.
-func (f fixture) pin(data string) (signal.Execute, error) {
+func (f *fixture) pin(data string) (signal.Execute, error) {
 	f.t.Helper()
 	parse := func(data string) signal.Execute {
 		s, err := signal.Parse("", "execute-snapshot", data)

@@ -50,11 +50,14 @@ func (c *Checker) Rename(ctx context.Context, d *schema.DDL, before event.Positi
 	// An uncaptured table may be captured later, but must not make a captured one unknown.
 	anyCaptured := slices.ContainsFunc(names, func(n *renamedName) bool { return c.Binlog.Capture(n.id) })
 	risky := selectNames(names, func(n *renamedName) bool { return n.isRisky() && (c.Binlog.Capture(n.id) || !anyCaptured) })
+	if isOnlineSchemaChange(names) {
+		risky = nil
+	}
 	if len(risky) == 0 && !slices.ContainsFunc(names, func(n *renamedName) bool { return n.changes() && c.Binlog.Capture(n.id) }) {
 		return false, nil
 	}
 	logsNames, err := c.collectEvidence(ctx, d.Group, before, names, len(risky) > 0)
-	if err = c.dropPermanent(err); err != nil {
+	if err := c.dropPermanent(err); err != nil {
 		return false, err
 	}
 	switch {
@@ -216,6 +219,18 @@ func isTemporary(names []*renamedName) bool {
 		!slices.ContainsFunc(names, func(n *renamedName) bool {
 			return n.evidence == applied || n.evidence == unexpected || n.changes() && !n.shares(names, skipped)
 		})
+}
+
+// isOnlineSchemaChange reports whether the statement is the final swap of gh-ost or
+// pt-online-schema-change, which use no temporary tables.
+func isOnlineSchemaChange(names []*renamedName) bool {
+	if len(names) != 3 {
+		return false
+	}
+	table, shadow := names[0], names[2] // RENAME TABLE table TO old, shadow TO table
+	name := strings.TrimLeft(shadow.id.Name, "_")
+	base := strings.TrimLeft(table.id.Name, "_")
+	return shadow.before != nil && table.after == shadow.before && name != shadow.id.Name && (name == base+"_gho" || name == base+"_new")
 }
 
 func selectNames(names []*renamedName, keep func(*renamedName) bool) []*renamedName {
