@@ -100,6 +100,32 @@ func TestTxn_MatchesEvent(t *testing.T) {
 	}
 }
 
+func TestTxn_MatchesEventWithAnotherCommitTime(t *testing.T) {
+	other := &Txn{Kind: Uncaptured, Micros: 2, Seconds: 5}
+	for seconds, want := range map[uint32][3]bool{5: {false, true, true}, 4: {}, 6: {}, 0: {false, false, true}} {
+		for tolerance := range want {
+			if got := (&Txn{Kind: Uncaptured, Micros: 1, Seconds: seconds}).MatchesEvent(other, Tolerance(tolerance)); got != want[tolerance] {
+				t.Errorf("second %d with tolerance %d: got %v", seconds, tolerance, got)
+			}
+		}
+	}
+}
+
+// A stored checksum must not reveal a column, even if the rest of the row is known.
+func TestTxn_ChecksumHidesValues(t *testing.T) {
+	values := map[any]int{}
+	for value := range 1 << 16 {
+		var txn Txn
+		txn.SetEvent(Captured, 5, append(make([]byte, 12), byte(value), byte(value>>8)))
+		values[txn.Checksum]++
+	}
+	for checksum, n := range values {
+		if n < 256 {
+			t.Fatalf("only %d values of a SMALLINT have checksum %x", n, checksum)
+		}
+	}
+}
+
 func BenchmarkLog(b *testing.B) {
 	var l Log
 	l.SetFile("1700000000 0 aaaaaaaa-0000-0000-0000-000000000001  binlog.000001")

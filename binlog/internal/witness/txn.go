@@ -27,18 +27,21 @@ type Txn struct {
 	Micros int64 // MySQL's original_commit_timestamp; 0 on MariaDB and before MySQL 8.0
 
 	// Seconds and Checksum describe one rows event or statement. A statement has no checksum.
-	Seconds, Checksum uint32
+	Seconds uint32
+	// Checksum is stored in raft. It has only 8 bits, because a CRC reveals a value of its own size.
+	Checksum uint8
 }
 
 // checksumBytes limits the cost of a checksum.
 const checksumBytes = 256
 
-// SetEvent describes t by an event. rows is the body of a rows event, or nil for a statement.
+// SetEvent describes t by an event. rows is the body of a rows event, or nil for a statement. A
+// transaction with a commit time needs no checksum.
 func (t *Txn) SetEvent(kind Kind, seconds uint32, rows []byte) {
 	t.Kind, t.Seconds, t.Checksum = max(t.Kind, kind), seconds, 0
 	const skipped = 8 // the table id and the flags differ between servers
-	if len(rows) > skipped {
-		t.Checksum = crc32.ChecksumIEEE(rows[skipped:min(len(rows), checksumBytes)])
+	if t.Micros == 0 && len(rows) > skipped {
+		t.Checksum = uint8(crc32.ChecksumIEEE(rows[skipped:min(len(rows), checksumBytes)]))
 	}
 }
 
@@ -71,13 +74,16 @@ const (
 // MatchesEvent reports whether the event that describes other proves that it is t. Any event may
 // do so, because a replication filter may have removed the others.
 func (t *Txn) MatchesEvent(other *Txn, tolerance Tolerance) bool {
+	timed := t.Micros != 0 && other.Micros != 0
 	switch sameTime, sameRows := t.Seconds == other.Seconds, t.Checksum == other.Checksum; {
-	case t.Micros != 0 && other.Micros != 0:
+	case timed && (t.Micros == other.Micros || tolerance == Exact):
 		return t.Micros == other.Micros
 	case t.Kind == Empty || other.Kind == Empty:
 		return false
 	case t.Seconds == 0 || other.Seconds == 0: // the archive has dropped the rows
-		return true
+		return !timed || tolerance == Retimed
+	case timed: // each node of Percona XtraDB Cluster logs its own commit time, but the origin's event times
+		return sameTime
 	case tolerance == Exact:
 		return sameTime && sameRows
 	default: // a reused GTID is never older, so t's server has logged its own time
