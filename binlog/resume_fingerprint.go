@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"go.uber.org/zap"
+
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 )
@@ -44,31 +46,26 @@ func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) 
 }
 
 // Fingerprint returns the event.Position.Fingerprint for positions up to end, which is the
-// current end of the server's binlog.
+// current end of the server's binlog. If end has the fingerprint of another server, the result keeps
+// its witnesses, so that the next dump compares them.
 func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string, err error) {
 	cfg = cfg.withDefaults()
-	var f witness.Fingerprint
-	if end.GTIDs != nil {
-		// An unreadable binlog must not prevent a start after it.
-		if f, err = readLastWitnesses(ctx, cfg, end); Retryable(err) && !errors.Is(err, errEndOfBinlog) {
+	kept := witness.Parse(end.Fingerprint).Txns
+	f := witness.Fingerprint{Txns: kept}
+	if len(kept) == 0 && end.GTIDs != nil {
+		switch f, err = readLastWitnesses(ctx, cfg, end); {
+		case err == nil:
+		case ctx.Err() != nil, Retryable(err) && !errors.Is(err, errEndOfBinlog):
 			return "", err
+		default: // an unreadable binlog must not prevent a start after it
+			cfg.Logger.Warn("cannot read the last transactions of the binlog; a restore may go undetected until the next transaction", zap.Error(err))
 		}
 	}
-	f.Verified = true
+	f.Verified = len(kept) == 0
 	if f.File, err = describeFile(ctx, cfg, end); err != nil {
 		return "", err
 	}
 	return f.String(), nil
-}
-
-// KeepWitness returns a result of [Fingerprint] with the last transactions that p identifies, if
-// any, so that the next dump compares them.
-func KeepWitness(fingerprint string, p event.Position) string {
-	txns := witness.Parse(p.Fingerprint).Txns
-	if len(txns) == 0 {
-		return fingerprint
-	}
-	return witness.Fingerprint{File: witness.Parse(fingerprint).File, Txns: txns}.String()
 }
 
 // describeFile returns the first line of a fingerprint for positions up to end.

@@ -160,6 +160,7 @@ type witnessSearch struct {
 	want      witness.Txn
 	tolerance witness.Tolerance
 
+	file    listedFile  // the server's file that was searched; it has no name if there is none
 	logged  witness.Txn // want as this binlog has it
 	offset  uint64      // the transaction's offset; 0 if it was not found
 	differs bool
@@ -171,7 +172,7 @@ func (w *witnessSearch) visit(s *txnScanner) (done bool) {
 		s.skip()
 		return w.tolerance == witness.Exact // only the first transaction is compared
 	case w.want.MatchesEvent(&s.txn, w.tolerance):
-		s.txn.Kind = w.want.Kind // the match may precede the rows
+		s.txn.Kind, s.txn.Seconds = w.want.Kind, cmp.Or(s.txn.Seconds, w.want.Seconds) // the match may precede the rows
 	case s.ended:
 		w.differs = w.want.Conflicts(&s.txn)
 	default:
@@ -213,10 +214,10 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 		return nil, err
 	}
 	return h, h.query(ctx, func(q queryFunc) (err error) {
-		if h.files, err = listBinlogFiles(ctx, q); err != nil || cfg.Flavor != event.MariaDB {
+		if h.files, err = listBinlogFiles(ctx, q); err != nil {
 			return err
 		}
-		rows, err := q(ctx, "SELECT variable_value FROM information_schema.global_variables WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
+		rows, err := q(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
 		for _, cell := range slices.Concat(rows...) {
 			// Galera nodes may log another time than the origin did (MDEV-35157).
 			if h.galera = h.galera || cell.String == "ON"; h.galera || cell.String == "YES" {
@@ -262,23 +263,40 @@ func (h *serverHistory) findFile(ctx context.Context, set event.GTIDSet) (file l
 	return file, before, err
 }
 
-// compare searches the binlog for a witness. It returns the file that it has read, or "" if the
-// transaction was purged.
-func (h *serverHistory) compare(ctx context.Context, want witness.Txn) (w witnessSearch, _ string, _ error) {
-	w = witnessSearch{want: want, tolerance: h.tolerance}
-	file, _, err := h.findFile(ctx, event.GTIDText(want.GTID))
-	if err != nil || file.name == "" {
-		return w, "", err
+// compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
+func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []witnessSearch, err error) {
+	all := make([]witnessSearch, len(txns))
+	byFile := map[listedFile]map[string]*witnessSearch{}
+	for i, want := range txns {
+		w := &all[i]
+		if w.want, w.tolerance = want, h.tolerance; !h.cfg.isCompared(&want) {
+			continue
+		}
+		if w.file, _, err = h.findFile(ctx, event.GTIDText(want.GTID)); err != nil {
+			return nil, err
+		}
+		if byFile[w.file] == nil {
+			byFile[w.file] = map[string]*witnessSearch{}
+		}
+		byFile[w.file][want.GTID] = w
 	}
-	h.cfg.Logger.Info("searching the binlog for a transaction, to detect a restored server", zap.String("gtid", want.GTID), zap.String("file", file.name))
-	s := txnScanner{capture: h.cfg.Capture, visit: w.visit}
-	switch err := s.scanDump(ctx, h.cfg, event.Position{File: file.name}, file); {
-	case errors.Is(err, ErrPurged): // the file was purged after the listing
-		return w, "", nil
-	case err != nil:
-		return w, "", fmt.Errorf("find transaction %s in binlog file %s: %w", want.GTID, file.name, err)
+	delete(byFile, listedFile{})
+	for file, pending := range byFile {
+		h.cfg.Logger.Info("searching the binlog for the last transactions, to detect a restored server", zap.String("file", file.name))
+		s := txnScanner{capture: h.cfg.Capture, visit: func(s *txnScanner) bool {
+			if w := pending[s.txn.GTID]; w == nil {
+				s.skip()
+			} else if w.visit(s) {
+				delete(pending, s.txn.GTID)
+			}
+			return len(pending) == 0
+		}}
+		// The file may have been purged after the listing.
+		if err := s.scanDump(ctx, h.cfg, event.Position{File: file.name}, file); err != nil && !errors.Is(err, ErrPurged) {
+			return nil, fmt.Errorf("find the last transactions in binlog file %s: %w", file.name, err)
+		}
 	}
-	return w, file.name, nil
+	return all, nil
 }
 
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
@@ -300,14 +318,13 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 	if err != nil {
 		return "", err
 	}
+	results, err := h.compare(ctx, f.Txns...)
+	if err != nil {
+		return "", err
+	}
 	f.Verified, f.Offset = true, 0
-	for i, want := range f.Txns {
-		if !cfg.isCompared(&want) {
-			continue
-		}
-		switch found, file, err := h.compare(ctx, want); {
-		case err != nil:
-			return "", err
+	for i, found := range results {
+		switch want, file := found.want, found.file.name; {
 		case found.differs:
 			return "", reusedGTIDError(want, p)
 		case file != "" && found.offset == 0: // a lagging server may log it later

@@ -32,6 +32,7 @@ type replica struct {
 type replayed struct {
 	second    bool // it is from the second primary
 	seq, time int
+	delay     int // added to its commit time
 	sql       string
 }
 
@@ -81,7 +82,7 @@ func (r *replica) log(txns ...replayed) {
 		if r.Flavor == mysqltest.MariaDB {
 			set = fmt.Sprintf("SET server_id=9, gtid_domain_id=%d, gtid_seq_no=%d", domain, x.seq)
 		} else if r.Version[0] != '5' {
-			set = fmt.Sprintf("SET original_commit_timestamp=%d; %s", x.time, set)
+			set = fmt.Sprintf("SET original_commit_timestamp=%d; %s", x.time+x.delay, set)
 		}
 		r.session(r.t, fmt.Sprintf("SET timestamp=%d", pastSeconds+x.time), set, x.sql)
 	}
@@ -264,6 +265,13 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.rebuild(0, oldRow(1), replayed{seq: 2, time: 2, sql: "BEGIN; " + captured}, oldRow(3))
 		r.expectRows(cfg, 3)
 	})
+	f("each node logs its own commit time", true, func() {
+		mysqlOnly()
+		cfg, applied := r.read(oldRow(1), oldRow(2)), oldRow(2)
+		applied.delay = 300
+		r.rebuild(0, oldRow(1), applied, oldRow(3))
+		r.expectRows(cfg, 3)
+	})
 	f("empty transactions", true, func() {
 		mysqlOnly()
 		cfg := r.read(oldRow(1), uncaptured(2))
@@ -281,10 +289,11 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.expectStop(cfg, "--to now")
 	})
 	f("one search", false, func() {
-		cfg := r.read(oldRow(1), oldRow(2))
+		other := replayed{second: true, seq: 1, time: 9, sql: oldRow(9).sql}
+		cfg := r.read(oldRow(1), oldRow(2), other)
 		r.rebuild(0, oldRow(1))
 		r.session(r.t, "FLUSH BINARY LOGS", "FLUSH BINARY LOGS")
-		r.log(oldRow(2))
+		r.log(other, oldRow(2))
 		r.session(r.t, "FLUSH BINARY LOGS", "FLUSH BINARY LOGS")
 		core, logs := observer.New(zap.InfoLevel)
 		cfg.Logger, cfg.Start.File, cfg.Start.Offset = zap.New(core), "", 0
@@ -294,6 +303,26 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		}
 		if all := logs.FilterMessageSnippet("searching").All(); len(all) != 1 || !strings.HasSuffix(fmt.Sprint(all[0].ContextMap()["file"]), ".000003") {
 			r.t.Errorf("got %v, want one search of the third file", all)
+		}
+	})
+	f("a failover keeps the witnesses", false, func() {
+		cfg := r.read(oldRow(1), oldRow(2))
+		r.rebuild(0, oldRow(1), newRow(2), newRow(3))
+		end := r.position(r.t)
+		end.Fingerprint = cfg.Start.Fingerprint
+		var err error
+		if cfg.Start.Fingerprint, err = Fingerprint(r.t.Context(), cfg, end); err != nil {
+			r.t.Fatal(err)
+		}
+		r.expectStop(cfg, "--to now")
+	})
+	f("the last transaction is unreadable", true, func() {
+		r.rebuild(0, oldRow(1))
+		core, logs := observer.New(zap.WarnLevel)
+		cfg, end := r.config(r.t), r.position(r.t)
+		cfg.Logger, end.GTIDs = zap.New(core), event.GTIDText("malformed")
+		if f, err := Fingerprint(r.t.Context(), cfg, end); f == "" || err != nil || logs.Len() != 1 {
+			r.t.Errorf("got %q, %v and %v, want a fingerprint and a warning", f, err, logs.All())
 		}
 	})
 	f("from the archive to the server", true, func() {

@@ -77,29 +77,28 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 	if err != nil {
 		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
 	}
-	for _, want := range txns {
-		// A primary's first file after a restore begins exactly where the histories part.
-		if source := want.Source(); strings.HasSuffix(start.File, ".000001") && !server.galera && (source == start.Server || strings.HasSuffix(source, "-"+start.Server)) {
-			continue
+	// A primary's first file after a restore begins exactly where the histories part.
+	txns = slices.DeleteFunc(txns, func(w witness.Txn) bool {
+		return strings.HasSuffix(start.File, ".000001") && !server.galera && (w.Source() == start.Server || strings.HasSuffix(w.Source(), "-"+start.Server))
+	})
+	var results []witnessSearch
+	if next == nil {
+		results, err = server.compare(ctx, txns...)
+	}
+	for i := 0; next != nil && i < len(txns) && err == nil; i++ {
+		found := witnessSearch{want: txns[i], tolerance: server.tolerance}
+		if !next.First.SameFilter(origin) {
+			found.want.Kind = min(found.want.Kind, witness.Uncaptured)
 		}
-		var found witnessSearch
-		if next == nil {
-			found, _, err = server.compare(ctx, want)
-		} else {
-			if !next.First.SameFilter(origin) {
-				want.Kind = min(want.Kind, witness.Uncaptured)
-			}
-			found = witnessSearch{want: want, tolerance: server.tolerance}
-			err = t.scanArchive(ctx, next.First.Name, next.Last.Name, &txnScanner{visit: found.visit})
-		}
-		if err != nil {
-			return err
-		}
+		err = t.scanArchive(ctx, next.First.Name, next.Last.Name, &txnScanner{visit: found.visit})
+		results = append(results, found)
+	}
+	for _, found := range results {
 		if found.differs {
-			return fmt.Errorf("GTID %s identifies another transaction in the archive of an earlier binlog: %w", want.GTID, binlogResetError(t.last))
+			return fmt.Errorf("GTID %s identifies another transaction in the archive of an earlier binlog: %w", found.want.GTID, binlogResetError(t.last))
 		}
 	}
-	return nil
+	return err
 }
 
 // readAfterSeam returns the first transactions of the open timeline after a seam, one per source.

@@ -87,24 +87,26 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 		pos.File, pos.Offset = "", 0
 	}
 	if pos.Server != info.ServerID {
-		var file string
-		file, err = s.readFingerprint(ctx, srv, info)
-		pos.Fingerprint = binlog.KeepWitness(file, pos)
+		info.Position.Fingerprint = pos.Fingerprint
+		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info)
 	}
 	return pos, err
 }
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that
 // was not read from its binlog. The connector may keep such a position for long if the server is
-// idle.
+// idle. It keeps the witnesses of info.Position.
 func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo) (string, error) {
+	previous := info.Position.Fingerprint
 	if !s.cfg.Snapshot.Streams() {
-		return "", nil
+		return previous, nil
 	}
 	if err := source.InspectBinlogEnd(ctx, srv, &info); err != nil {
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
-	return binlog.Fingerprint(ctx, srv.BinlogConfig(s.cfg.Source(), info), info.Position)
+	cfg := srv.BinlogConfig(s.cfg.Source(), info)
+	cfg.Logger, info.Position.Fingerprint = s.deps.Logger, previous
+	return binlog.Fingerprint(ctx, cfg, info.Position)
 }
 
 // adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
