@@ -225,6 +225,9 @@ func (c storedConnector) sealedConfig() (sealed []byte, version configVersion) {
 }
 
 func (c storedConnector) parse(sealed []byte) (config.Config, error) {
+	if sealed == nil { // a check can begin just before its monitor is stopped
+		return config.Config{}, errors.New("the connector has been deleted")
+	}
 	props, err := openConfig(c.key, c.name, sealed)
 	if err != nil {
 		return config.Config{}, err
