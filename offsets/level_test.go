@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/schema"
 )
 
 // TestLevel_OnlyRises: a snapshot of the first level has nothing that release 0.1 does not
@@ -92,6 +93,20 @@ func TestNeeds_Revision(t *testing.T) {
 			if got := Needs(c); got != want {
 				t.Errorf("%T with revision %d needs level %d, want %d", c, revision, got, want)
 			}
+		}
+	}
+}
+
+// Release 0.3 can resume a snapshot whose view has lost its level 4 fields.
+func TestProject_ViewAtLevel3(t *testing.T) {
+	withView := func(v event.View) Offset { return Offset{Snapshot: &event.Progress{Views: []event.View{v}}} }
+	want := marshalOffset(t, withView(event.View{Window: "w"}))
+	for _, v := range []event.View{{Window: "w", Omitted: []schema.ID{{Name: "t"}}}, {Window: "w", Drops: "d"}} {
+		if got := Needs(Reset{Offset: withView(v)}); got != Level4 {
+			t.Errorf("%+v needs level %d, want 4", v, got)
+		}
+		if got, err := Project(withView(v), Level3); err != nil || marshalOffset(t, got) != want {
+			t.Errorf("%+v: got %s, %v", v, marshalOffset(t, got), err)
 		}
 	}
 }
