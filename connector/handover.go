@@ -23,6 +23,7 @@ type handover struct {
 	dial func(context.Context) (*source.Server, error) // connects to the server to compare row keys
 
 	outputs *publish.Outputs
+	keys    *publish.KeyWatch
 	initial snapshot.OutputsFunc // the outputs that received the snapshot
 
 	// progress describes the finished snapshot. It is nil once the stream has passed the binlog
@@ -157,10 +158,7 @@ func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 
 // remainingRows returns the changes in r that an output needs after the snapshot.
 func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilter, r *event.Rows, o snapshot.Output) ([]*event.Rows, error) {
-	switch {
-	case o.Name == "" && o.Encode == nil && h.outputs.HasTableKey(r.Table, o.Name):
-		return filter.RestFor(ctx, h.openSession, r, o)
-	case o.Name != "":
+	if o.Name != "" {
 		r = o.CopyRows(r)
 		received, err := h.initial(r.Table)
 		if err != nil {
@@ -170,7 +168,7 @@ func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilt
 			return []*event.Rows{r}, nil
 		}
 	}
-	if len(filter.Parts) == 1 && filter.Parts[0].View == 0 {
+	if len(filter.Parts) == 1 && filter.Parts[0].View == 0 && (o.Name != "" || o.Encode != nil) {
 		// The actual ranges are unknown, so a row may have moved between any two views.
 		filter.Parts = []event.Part{{}, {View: len(filter.Views) - 1}}
 		return filter.Replay(r, o)
@@ -178,7 +176,13 @@ func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilt
 	if !h.outputs.HasTableKey(r.Table, o.Name) {
 		return filter.Replay(r, o)
 	}
-	return filter.RestFor(ctx, h.openSession, r, o)
+	rest, err := filter.RestFor(ctx, h.openSession, r, o)
+	if !o.IsContract() && filter.IsMixed() {
+		for _, r := range rest {
+			h.keys.CheckStreamed(r)
+		}
+	}
+	return rest, err
 }
 
 func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {

@@ -158,7 +158,7 @@ type checkedTracker struct {
 // withServerChecks extends the tracker of [session.withDDLWarnings] in cfg, if there is one.
 func (s *session) withServerChecks(ctx context.Context, cfg binlog.Config) binlog.Config {
 	if tracker, ok := cfg.Tables.(*warningTracker); ok {
-		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.deps.Logger)}
+		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)}
 	}
 	return cfg
 }

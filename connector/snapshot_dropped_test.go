@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/repair"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -118,6 +119,7 @@ func TestSnapshot_StreamDropsChanges(t *testing.T) {
 			server := mysqltest.Start(t, version)
 			if version == mysqltest.MySQL97 { // MariaDB's views have an exact position
 				t.Run("added-option", func(t *testing.T) { testAddedDropOption(t, server) })
+				t.Run("omitted-by-level", func(t *testing.T) { testOmittedByLevel(t, server) })
 			}
 			for _, option := range dropOptions() {
 				for _, kind := range []string{"initial", "resumed", "blocking", "resumed-blocking", "read-only", "watermarks", "backfill", "repair"} {
@@ -138,6 +140,7 @@ type dropRig struct {
 	server *mysqltest.Server
 	db     *sql.DB
 	store  *Memory
+	level  offsets.Level // the cluster's level; 0 without a cluster
 	tables string
 	log    *zap.Logger
 	logs   *observer.ObservedLogs
@@ -327,7 +330,11 @@ func (r *dropRig) compare(kind string) {
 // run crashes the connector after the first commit for which done returns true. task may be nil.
 func (r *dropRig) run(task func(context.Context, *Connector), done func(event.State) bool) {
 	run := crashRun{consume: r.consume, done: done, lock: &r.mu, task: task, wrap: func(s *crashingSink) Sink { return &dropSink{s} }}
-	if _, err := run.run(r.t, liveConfig(r.t, r.server, r.tables, r.props...), Deps{Store: historyStore{r.store}, Logger: r.log}); err != nil {
+	deps := Deps{Store: historyStore{r.store}, Logger: r.log}
+	if r.level != 0 {
+		deps.Store = storeAtLevel{r.store, r.level}
+	}
+	if _, err := run.run(r.t, liveConfig(r.t, r.server, r.tables, r.props...), deps); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -335,7 +342,7 @@ func (r *dropRig) run(task func(context.Context, *Connector), done func(event.St
 // expectWarnings checks that want, which may be "", is the only warning of missing rows.
 func (r *dropRig) expectWarnings(want string) {
 	r.t.Helper()
-	for _, warning := range []string{keyChangeWarning, dropEditWarning} {
+	for _, warning := range []string{keyChangeWarning, freedKeyWarning, dropEditWarning} {
 		if got := r.logs.FilterMessageSnippet(warning).FilterField(zap.Stringer("table", dropTable)).Len() > 0; got != (warning == want) {
 			r.t.Errorf("want the warning %q, got the log %v", want, r.logs.All())
 		}

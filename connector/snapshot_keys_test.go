@@ -9,20 +9,28 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/offsets"
 )
 
 const (
 	keyChangeWarning = "a key changed without a record during a snapshot"
+	freedKeyWarning  = "a record key without a unique index was freed"
 	dropEditWarning  = "an option that drops changes was edited during the initial snapshot"
 )
 
 // Rows change between two views of an initial snapshot.
 func TestSnapshot_KeysBetweenViews(t *testing.T) {
 	initialOnly := func(r *snapshotRig, statement string) {
-		r.props = []string{"snapshot.mode", "initial_only"}
+		r.props = append(r.props, "snapshot.mode", "initial_only")
 		r.interrupt("initial")
 		r.exec(statement)
 		r.run(func(s event.State) bool { return !hasSnapshots(s) })
+	}
+	withoutIndex := func(r *snapshotRig, statements ...string) {
+		r.props = []string{"message.key.columns", r.db + ".t:v"}
+		r.interrupt("initial")
+		r.exec(statements...)
+		r.finish()
 	}
 	runSnapshotCases(t, map[string]func(*snapshotRig){
 		"initial_only, moved row": func(r *snapshotRig) {
@@ -31,6 +39,11 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 			r.props = nil // the remedy
 			r.finish()
 			r.expectRows("t", 0, 1, 2, 3, 4, 5)
+		},
+		"initial_only, record key": func(r *snapshotRig) {
+			r.props = []string{"message.key.columns", r.db + ".t:v"}
+			initialOnly(r, "UPDATE t SET v = 7 - v")
+			r.expectWarning(keyChangeWarning, "table", r.db+".t")
 		},
 		"initial_only, updated row": func(r *snapshotRig) {
 			if initialOnly(r, "UPDATE t SET v = 0"); r.logs.FilterMessageSnippet(keyChangeWarning).Len() > 0 {
@@ -47,7 +60,26 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 				r.t.Errorf("got the rows %v by record key, want row 7 under key 6", r.idByValue)
 			}
 		},
-	}, "initial_only, moved row", "reused record key")
+		"delete after the last view": func(r *snapshotRig) {
+			r.props = []string{"message.key.columns", r.db + ".t:v"}
+			r.interrupt("initial")
+			r.run(func(s event.State) bool { return !hasSnapshots(s) })
+			r.exec("DELETE FROM t WHERE id = 1")
+			if r.finish(); r.logs.FilterMessageSnippet(freedKeyWarning).Len() > 0 {
+				r.t.Errorf("got the log %v", r.logs.All())
+			}
+		},
+		"reused key without an index": func(r *snapshotRig) {
+			withoutIndex(r, "DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (7, 6)")
+			r.expectWarning(freedKeyWarning, "table", r.db+".t")
+		},
+		"no freed key without an index": func(r *snapshotRig) {
+			withoutIndex(r, "DELETE FROM t WHERE id = 6", "INSERT INTO t VALUES (0, 7), (7, 8)")
+			if r.changes != 1 || r.logs.FilterMessageSnippet(freedKeyWarning).Len() > 0 {
+				r.t.Errorf("got %d changes and the log %v", r.changes, r.logs.All())
+			}
+		},
+	}, "initial_only, moved row", "reused record key", "reused key without an index")
 }
 
 // The search for swaps must not outlast the Kafka transaction of a keyless table.
@@ -125,5 +157,18 @@ func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
 			r.run(nil, func(s event.State) bool { return r.ended && s.Snapshot == nil })
 			r.expectWarnings(want)
 		})
+	}
+}
+
+// testOmittedByLevel checks that a view lists its omitted tables only if every node can read them.
+func testOmittedByLevel(t *testing.T, server *mysqltest.Server) {
+	for _, level := range []offsets.Level{offsets.Level3, offsets.Level4} {
+		r := newDropRig(t, server, dropOption{props: []string{"snapshot.mode", "initial"}, writes: []string{updateSome}})
+		r.level, r.writing = level, true
+		r.run(nil, func(s event.State) bool { return !hasSnapshots(s) })
+		state := r.store.state
+		if got := offsets.Needs(offsets.Reset{Offset: offsets.Offset{Snapshot: state.Snapshot}}); got > level || level == offsets.Level4 && got != level {
+			t.Errorf("level %d: the views %+v need level %d", level, state.Snapshot.Views, got)
+		}
 	}
 }

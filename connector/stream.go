@@ -12,6 +12,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/publish"
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/archive"
@@ -149,7 +150,7 @@ func (s *session) withHandover(stream Source) (Source, error) {
 	if err != nil {
 		return stream, err
 	}
-	h.outputs = s.newOutputs()
+	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)
 	h.initial = h.outputs.Initial(s.at.state.Signals)
 	return h, nil
 }

@@ -64,10 +64,14 @@ type viewOpener struct {
 	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
 	failsOver  bool   // the connector has a list of servers
 	drops      string // see encodeDropOptions
+	keys       *publish.KeyWatch
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil, s.encodeDropOptions()}
+	return &viewOpener{
+		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil, s.encodeDropOptions(),
+		publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger),
+	}
 }
 
 // dialView opens one server connection for each snapshot thread.
@@ -356,7 +360,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
 		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{}, window: snapshot.Window{Outputs: u.outputs},
 		partial: map[schema.ID]*schema.Table{}, renamed: map[schema.ID]bool{}, emptied: map[schema.ID]bool{}, replaced: map[schema.ID]bool{},
-		keys: publish.NewKeyWatch(o.cfg, o.log), streams: o.cfg.Snapshot.Streams(),
+		keys: o.keys, streams: o.cfg.Snapshot.Streams(),
 	}
 	for _, p := range u.progress.Tables {
 		if w.unfinished[p.ID] = !p.Copied(); len(p.Parts) > 1 && !p.Copied() {

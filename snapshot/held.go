@@ -31,6 +31,12 @@ func (h ChangeFilter) uniformResult() (held, same bool) {
 	return held, true
 }
 
+// IsMixed reports whether only some of the key ranges contain the transaction.
+func (h ChangeFilter) IsMixed() bool {
+	_, same := h.uniformResult()
+	return !same
+}
+
 func (h ChangeFilter) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
 
 // Rest returns the changes in r that are not already in the snapshot.

@@ -14,16 +14,6 @@ func (chain Chain) KeysFromValues() bool {
 	})
 }
 
-// KeyFields returns the fields of the value that the last ValueToKey step makes the key, or nil.
-func (chain Chain) KeyFields() (fields []string) {
-	for i := range chain {
-		if step, ok := chain[i].currentTransform().(*valueToKey); ok {
-			fields = step.fields
-		}
-	}
-	return fields
-}
-
 // DropsRows reports whether the chain may drop an insert or an update, or send it to another topic
 // than the snapshot record of the same row.
 func (chain Chain) DropsRows() bool {

@@ -8,19 +8,21 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/format"
 )
 
-// KeyWatch warns once for each table about key changes during a snapshot that never reach the stream.
-// Such a row can leave the unread range, or free its record key for another row.
+// KeyWatch warns once for each table about key changes for which a snapshot cannot compensate. Such a
+// row can leave the unread range, or free its record key for another row.
 type KeyWatch struct {
-	cfg    *config.Config
-	log    *zap.Logger
-	warned map[schema.ID]bool
+	cfg     *config.Config
+	outputs *Outputs
+	log     *zap.Logger
+	warned  map[schema.ID]bool
 }
 
 // NewKeyWatch returns a KeyWatch for one binlog dump.
-func NewKeyWatch(cfg *config.Config, log *zap.Logger) *KeyWatch {
-	return &KeyWatch{cfg: cfg, log: log, warned: map[schema.ID]bool{}}
+func NewKeyWatch(cfg *config.Config, encoder *format.Encoder, log *zap.Logger) *KeyWatch {
+	return &KeyWatch{cfg: cfg, outputs: NewOutputs(cfg, encoder), log: log, warned: map[schema.ID]bool{}}
 }
 
 // Watches reports whether the changes of an excluded GTID source can harm the snapshot of a table.
@@ -31,12 +33,9 @@ func (w *KeyWatch) Watches(t *schema.Table) bool {
 }
 
 // customKeyColumns returns the columns of the record keys that may lack a part of the table's key.
-func (w *KeyWatch) customKeyColumns(t *schema.Table) (columns []int) {
-	f := &w.cfg.Format
-	if key := recordKeyColumns(w.cfg, t); w.cfg.Filter.HasChangeTopic(t.ID) && (f.Transforms.KeysFromValues() || !containsAll(key, t.Key)) {
-		columns = slices.Clone(key)
-	}
-	for _, c := range f.Contracts {
+func (w *KeyWatch) customKeyColumns(t *schema.Table) []int {
+	columns := slices.Clip(w.outputs.customKey(t))
+	for _, c := range w.cfg.Format.Contracts {
 		if SourceOf(c, t.ID) != nil && !contractHasTableKey(c, t) {
 			columns = append(columns, contractKeyColumns(c, t)...)
 		}
@@ -54,8 +53,24 @@ func (w *KeyWatch) CheckExcluded(r *event.Rows) {
 
 // CheckUnstreamed inspects the changes between two views of a connector that does not stream.
 func (w *KeyWatch) CheckUnstreamed(r *event.Rows) {
-	if !w.warned[r.Table.ID] && updatesAny(r, r.Table.Key) {
+	if !w.warned[r.Table.ID] && updatesAny(r, slices.Concat(w.customKeyColumns(r.Table), r.Table.Key)) {
 		w.warn(r.Table.ID, "set snapshot.mode=initial to stream the changes, or repeat the snapshot while no key changes")
+	}
+}
+
+// CheckStreamed inspects changes that the stream publishes to a change topic after snapshot rows from a
+// later view. If they free a record key, they may replace the row that has taken it.
+func (w *KeyWatch) CheckStreamed(r *event.Rows) {
+	t := r.Table
+	key := w.outputs.customKey(t)
+	if w.warned[t.ID] || key == nil || r.Op != event.Delete && !updatesAny(r, key) {
+		return
+	}
+	// The pipeline reports an encoding error.
+	if records, _ := w.outputs.newTrialEncoder(t)(r.Again()); len(records) > 0 {
+		w.warned[t.ID] = true
+		w.log.Warn("a record key without a unique index was freed between two views of a snapshot, so the topic of a table may lack rows",
+			zap.Stringer("table", t.ID), zap.String("fix", "if consumers identify rows by the record key, snapshot the table again"))
 	}
 }
 

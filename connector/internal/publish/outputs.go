@@ -12,12 +12,13 @@ import (
 )
 
 // Outputs finds the topics that receive a table's rows. It is nil for a connector that has no
-// contracts or custom keys and drops no changes. Neither it nor the functions that it returns are
-// safe for concurrent use.
+// contracts, custom keys or transforms, and drops no changes. Neither it nor the functions that it
+// returns are safe for concurrent use.
 type Outputs struct {
 	cfg     *config.Config
 	encoder *format.Encoder
 	cache   map[schema.ID]tableOutputs
+	keys    map[schema.ID]tableKey
 	drops   bool          // see DropsChanges
 	trial   *format.Batch // reused by newTrialEncoder; may be nil
 }
@@ -30,10 +31,10 @@ type tableOutputs struct {
 // NewOutputs returns the Outputs of a connector.
 func NewOutputs(cfg *config.Config, encoder *format.Encoder) *Outputs {
 	drops := DropsChanges(cfg)
-	if len(cfg.Format.Contracts) == 0 && !drops && cfg.Format.KeyColumns == nil && cfg.Format.Transforms.KeyFields() == nil {
+	if len(cfg.Format.Contracts) == 0 && !drops && cfg.Format.KeyColumns == nil && len(cfg.Format.Transforms) == 0 {
 		return nil
 	}
-	return &Outputs{cfg: cfg, encoder: encoder, cache: map[schema.ID]tableOutputs{}, drops: drops}
+	return &Outputs{cfg: cfg, encoder: encoder, cache: map[schema.ID]tableOutputs{}, keys: map[schema.ID]tableKey{}, drops: drops}
 }
 
 // MayDrop reports whether an output of a table may receive no record for a change.
@@ -129,22 +130,10 @@ func (o *Outputs) HasTableKey(t *schema.Table, name string) bool {
 	if c := findContract(o.cfg.Format.Contracts, name); c != nil {
 		return contractHasTableKey(c, t)
 	}
-	var fromValue []int
-	for _, name := range o.cfg.Format.Transforms.KeyFields() {
-		fromValue = append(fromValue, t.Column(name))
-	}
-	return !isOtherUniqueKey(t, fromValue) && (o.cfg.Format.KeyColumns == nil || !isOtherUniqueKey(t, o.cfg.Format.KeyColumns(t)))
-}
-
-// isOtherUniqueKey reports whether columns contain a unique index, but not the table's key.
-func isOtherUniqueKey(t *schema.Table, columns []int) bool {
-	return !containsAll(columns, t.Key) && slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
-		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(columns, t.Column(name)) })
+	key := o.customKey(t)
+	return key == nil || !slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
+		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(key, t.Column(name)) })
 	})
-}
-
-func containsAll(columns, subset []int) bool {
-	return !slices.ContainsFunc(subset, func(i int) bool { return !slices.Contains(columns, i) })
 }
 
 func contractHasTableKey(c *contract.Contract, t *schema.Table) bool {

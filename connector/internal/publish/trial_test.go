@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/schema"
 )
 
 func TestDropsChanges(t *testing.T) {
@@ -42,18 +41,4 @@ func parseOptions(t *testing.T, options string) *config.Config {
 		t.Fatal(err)
 	}
 	return &cfg
-}
-
-func TestHasTableKey(t *testing.T) {
-	table := &schema.Table{
-		ID: schema.ID{Database: "d", Name: "t"}, Columns: []schema.Column{{Name: "id"}, {Name: "code"}, {Name: "tenant"}}, Key: []int{0},
-		Indexes: []schema.Index{{Unique: true, Columns: []string{"id"}}, {Unique: true, Columns: []string{"code"}}, {Columns: []string{"tenant"}}},
-	}
-	for _, option := range []string{"message.key.columns=d.t:", "transforms=s transforms.s.type=ValueToKey transforms.s.fields="} {
-		for key, want := range map[string]bool{"id": true, "id,code": true, "tenant": true, "code": false, "tenant,code": false} {
-			if got := NewOutputs(parseOptions(t, option+key), nil).HasTableKey(table, ""); got != want {
-				t.Errorf("%s%s: got %t", option, key, got)
-			}
-		}
-	}
 }
