@@ -136,6 +136,7 @@ func TestSnapshot_FreedRecordKey(t *testing.T) {
 
 // testAddedDropOption skips updates after an initial snapshot has left the updated rows to the stream.
 func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	for name, streamed := range map[string]bool{"before the stream": false, "inside the window": true} {
 		t.Run(name, func(t *testing.T) {
 			r := newDropRig(t, server, dropOption{props: []string{"snapshot.mode", "initial"}, writes: []string{updateSome, updateSeen + " WHERE id > 12"}})
@@ -162,6 +163,7 @@ func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
 
 // testOmittedByLevel checks that a view lists its omitted tables only if every node can read them.
 func testOmittedByLevel(t *testing.T, server *mysqltest.Server) {
+	t.Helper()
 	for _, level := range []offsets.Level{offsets.Level3, offsets.Level4} {
 		r := newDropRig(t, server, dropOption{props: []string{"snapshot.mode", "initial"}, writes: []string{updateSome}})
 		r.level, r.writing = level, true
