@@ -38,16 +38,15 @@ type snapshotRig struct {
 	reset       bool  // a command has stored the state
 	renewAt     int64 // the view expires when this many rows have been read; 0 for never
 
-	topics    map[string]map[int]bool // the present rows of each table
-	idByValue map[int]int             // the present rows of t, with v as the record key
-	changes   int                     // the streamed records of t
-	status    Status                  // the status after the last run that took a snapshot
+	topics  map[string]map[int]bool // the present rows of each table
+	changes int                     // the streamed records of t
+	status  Status                  // the status after the last run that took a snapshot
 }
 
 func newSnapshotRig(t *testing.T, version mysqltest.Version) *snapshotRig {
 	t.Helper()
 	core, logs := observer.New(zap.InfoLevel)
-	r := &snapshotRig{t: t, server: mysqltest.Shared(t, version), log: zap.New(core), logs: logs, topics: map[string]map[int]bool{}, idByValue: map[int]int{}}
+	r := &snapshotRig{t: t, server: mysqltest.Shared(t, version), log: zap.New(core), logs: logs, topics: map[string]map[int]bool{}}
 	r.db, r.storeAtLevel = r.server.Database(t), storeAtLevel{NewMemory(event.State{}), offsets.Newest}
 	r.exec("CREATE TABLE mark (id INT PRIMARY KEY)", "CREATE TABLE t (id INT PRIMARY KEY, v INT NOT NULL)",
 		"INSERT INTO t VALUES (1, 6), (2, 5), (3, 4), (4, 3), (5, 2), (6, 1)")
@@ -113,11 +112,6 @@ func (r *snapshotRig) consume(line []byte) error {
 	}
 	if v.Op != "r" {
 		r.changes++
-	}
-	if v.After != nil {
-		r.idByValue[v.After.V] = *v.After.ID
-	} else {
-		delete(r.idByValue, v.Before.V)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	keyChangeWarning = "a key changed without a record during a snapshot"
-	freedKeyWarning  = "a record key without a unique index was freed"
+	freedKeyWarning  = "a custom record key was freed"
 	dropEditWarning  = "an option that drops changes was edited during the initial snapshot"
 )
 
@@ -26,7 +26,7 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 		r.exec(statement)
 		r.run(func(s event.State) bool { return !hasSnapshots(s) })
 	}
-	withoutIndex := func(r *snapshotRig, statements ...string) {
+	customKey := func(r *snapshotRig, statements ...string) {
 		r.props = []string{"message.key.columns", r.db + ".t:v"}
 		r.interrupt("initial")
 		r.exec(statements...)
@@ -52,13 +52,8 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 		},
 		// The stream deletes the record key after the snapshot has published its new row.
 		"reused record key": func(r *snapshotRig) {
-			r.exec("ALTER TABLE t ADD UNIQUE (v)")
-			r.props = []string{"message.key.columns", r.db + ".t:v"}
-			r.interrupt("initial")
-			r.exec("DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (7, 6)")
-			if r.finish(); r.idByValue[6] != 7 {
-				r.t.Errorf("got the rows %v by record key, want row 7 under key 6", r.idByValue)
-			}
+			customKey(r, "DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (7, 6)")
+			r.expectWarning(freedKeyWarning, "table", r.db+".t")
 		},
 		"delete after the last view": func(r *snapshotRig) {
 			r.props = []string{"message.key.columns", r.db + ".t:v"}
@@ -69,17 +64,14 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 				r.t.Errorf("got the log %v", r.logs.All())
 			}
 		},
-		"reused key without an index": func(r *snapshotRig) {
-			withoutIndex(r, "DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (7, 6)")
-			r.expectWarning(freedKeyWarning, "table", r.db+".t")
-		},
-		"no freed key without an index": func(r *snapshotRig) {
-			withoutIndex(r, "DELETE FROM t WHERE id = 6", "INSERT INTO t VALUES (0, 7), (7, 8)")
+		"no freed key": func(r *snapshotRig) {
+			r.exec("ALTER TABLE t ADD UNIQUE (v)")
+			customKey(r, "DELETE FROM t WHERE id = 6", "INSERT INTO t VALUES (0, 7), (7, 8)")
 			if r.changes != 1 || r.logs.FilterMessageSnippet(freedKeyWarning).Len() > 0 {
 				r.t.Errorf("got %d changes and the log %v", r.changes, r.logs.All())
 			}
 		},
-	}, "initial_only, moved row", "reused record key", "reused key without an index")
+	}, "initial_only, moved row", "reused record key", "no freed key")
 }
 
 // The search for swaps must not outlast the Kafka transaction of a keyless table.

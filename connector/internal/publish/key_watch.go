@@ -69,7 +69,7 @@ func (w *KeyWatch) CheckStreamed(r *event.Rows) {
 	// The pipeline reports an encoding error.
 	if records, _ := w.outputs.newTrialEncoder(t)(r.Again()); len(records) > 0 {
 		w.warned[t.ID] = true
-		w.log.Warn("a record key without a unique index was freed between two views of a snapshot, so the topic of a table may lack rows",
+		w.log.Warn("a custom record key was freed between two views of a snapshot, so the topic of a table may lack rows",
 			zap.Stringer("table", t.ID), zap.String("fix", "if consumers identify rows by the record key, snapshot the table again"))
 	}
 }

@@ -36,15 +36,15 @@ func newTestWatch(t *testing.T, options string) (*KeyWatch, *schema.Table, *obse
 	return NewKeyWatch(cfg, encoder, zap.New(core)), tracker.Table(schema.ID{Database: "d", Name: "t"}), logs
 }
 
-func TestHasTableKey(t *testing.T) {
+func TestCustomKey_ContainsTableKey(t *testing.T) {
 	cases := map[string]bool{renamed + "code:name": false, renamed + "id:name": true, outbox: true, "message.key.columns=d.t:code " + fromValue + "id": true}
 	for _, option := range []string{"message.key.columns=d.t:", fromValue, converted} {
-		for key, want := range map[string]bool{"id": true, "id,code": true, "tenant": true, "code": false, "tenant,code": false} {
+		for key, want := range map[string]bool{"id": true, "id,code": true, "tenant": false, "code": false, "tenant,code": false} {
 			cases[option+key] = want
 		}
 	}
 	for options, want := range cases {
-		if w, table, _ := newTestWatch(t, options); w.outputs.HasTableKey(table, "") != want {
+		if w, table, _ := newTestWatch(t, options); (w.outputs.customKey(table) == nil) != want {
 			t.Errorf("%s: want %t", options, want)
 		}
 	}

@@ -121,19 +121,14 @@ func (o *Outputs) selectOutputs(initialViews int, keep func(id schema.ID, name s
 }
 
 // HasTableKey reports whether an output identifies rows by the table's key. If it does not, one
-// published row can appear in several key ranges of a snapshot. A change topic whose key is not
-// unique identifies no rows by its key, so it counts as using the table's. o may be nil.
+// published row can appear in several key ranges of a snapshot. A change topic always counts as using
+// that key, because repeating its changes would break exactly-once delivery; see [KeyWatch.CheckStreamed].
 func (o *Outputs) HasTableKey(t *schema.Table, name string) bool {
-	if o == nil {
+	if name == "" {
 		return true
 	}
-	if c := findContract(o.cfg.Format.Contracts, name); c != nil {
-		return contractHasTableKey(c, t)
-	}
-	key := o.customKey(t)
-	return key == nil || !slices.ContainsFunc(t.Indexes, func(index schema.Index) bool {
-		return index.Unique && !index.Expression && !slices.ContainsFunc(index.Columns, func(name string) bool { return !slices.Contains(key, t.Column(name)) })
-	})
+	c := findContract(o.cfg.Format.Contracts, name)
+	return c == nil || contractHasTableKey(c, t)
 }
 
 func contractHasTableKey(c *contract.Contract, t *schema.Table) bool {
