@@ -378,7 +378,9 @@ func (r *listRun) testSnapshot() {
 			After struct{ ID, N int }
 		}
 		r.must(json.Unmarshal(record.Value, &e))
-		if last := got[e.After.ID]; (e.Op == "u") != (last >= 0) || last >= 0 && e.After.N != last+1 {
+		// On MySQL, an update that commits while a view opens replaces the snapshot row.
+		last, isUpdate := got[e.After.ID], e.Op == "u"
+		if last >= 0 && (!isUpdate || e.After.N != last+1) || last < 0 && isUpdate && r.servers[primary].Flavor == mysqltest.MariaDB {
 			r.t.Fatalf("%+v follows the value %d", e, last)
 		}
 		got[e.After.ID] = e.After.N
