@@ -159,7 +159,8 @@ func Touches(d DDL, flavor Flavor, id ID) bool {
 // may have skipped. Such a statement changes no existing table.
 func MayBeSkipped(d DDL, flavor Flavor) bool {
 	k, tokens := scanStatement(d, flavor)
-	return !d.Executed && (k == createTable || k == createDatabase) && len(tokens) > 2 && startsWith(tokens[2:], "IF", "NOT", "EXISTS")
+	executed := d.Executed && (k != createDatabase || flavor != FlavorMariaDB) // MariaDB logs a skipped CREATE DATABASE
+	return !executed && (k == createTable || k == createDatabase) && len(tokens) > 2 && startsWith(tokens[2:], "IF", "NOT", "EXISTS")
 }
 
 // Presumes reports whether a table existed before a statement from MariaDB's binlog. The second result

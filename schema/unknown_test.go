@@ -99,3 +99,17 @@ func TestFollow_DoubtfulRenameLosesAllTables(t *testing.T) {
 		t.Errorf("got %v, %v", changes, err)
 	}
 }
+
+func TestMayBeSkipped(t *testing.T) {
+	f := func(flavor schema.Flavor, statement string, executed, want bool) {
+		t.Helper()
+		if got := schema.MayBeSkipped(schema.DDL{Database: "d", Statement: statement, Executed: executed}, flavor); got != want {
+			t.Errorf("%v: %s: got %t", flavor, statement, got)
+		}
+	}
+	f(schema.FlavorMySQL, "CREATE TABLE IF NOT EXISTS t (a INT)", false, true)
+	f(schema.FlavorMySQL, "CREATE TABLE t (a INT)", false, false)
+	f(schema.FlavorMySQL, "CREATE DATABASE IF NOT EXISTS d", true, false)
+	f(schema.FlavorMariaDB, "CREATE TABLE IF NOT EXISTS t (a INT)", true, false)
+	f(schema.FlavorMariaDB, "CREATE DATABASE IF NOT EXISTS d", true, true)
+}
