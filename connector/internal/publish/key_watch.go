@@ -18,11 +18,12 @@ type KeyWatch struct {
 	outputs *Outputs
 	log     *zap.Logger
 	warned  map[schema.ID]bool
+	written map[schema.ID]bool // the stream has published a change between two views
 }
 
 // NewKeyWatch returns a KeyWatch for one binlog dump.
 func NewKeyWatch(cfg *config.Config, encoder *format.Encoder, log *zap.Logger) *KeyWatch {
-	return &KeyWatch{cfg: cfg, outputs: NewOutputs(cfg, encoder), log: log, warned: map[schema.ID]bool{}}
+	return &KeyWatch{cfg: cfg, outputs: NewOutputs(cfg, encoder), log: log, warned: map[schema.ID]bool{}, written: map[schema.ID]bool{}}
 }
 
 // Watches reports whether the changes of an excluded GTID source can harm the snapshot of a table.
@@ -59,15 +60,18 @@ func (w *KeyWatch) CheckUnstreamed(r *event.Rows) {
 }
 
 // CheckStreamed inspects changes that the stream publishes to a change topic after snapshot rows from a
-// later view. If they free a record key, they may replace the row that has taken it.
+// later view. If they free a record key, their record or an earlier one may replace the row that has taken it.
 func (w *KeyWatch) CheckStreamed(r *event.Rows) {
 	t := r.Table
 	key := w.outputs.customKey(t)
-	if w.warned[t.ID] || key == nil || r.Op != event.Delete && !updatesAny(r, key) {
+	if w.warned[t.ID] || key == nil {
 		return
 	}
-	// The pipeline reports an encoding error.
-	if records, _ := w.outputs.newTrialEncoder(t)(r.Again()); len(records) > 0 {
+	if !w.written[t.ID] {
+		records, _ := w.outputs.newTrialEncoder(t)(r.Again()) // the pipeline reports an encoding error
+		w.written[t.ID] = len(records) > 0
+	}
+	if w.written[t.ID] && (r.Op == event.Delete || updatesAny(r, key)) {
 		w.warned[t.ID] = true
 		w.log.Warn("a custom record key was freed between two views of a snapshot, so the topic of a table may lack rows",
 			zap.Stringer("table", t.ID), zap.String("fix", "if consumers identify rows by the record key, snapshot the table again"))

@@ -108,3 +108,14 @@ func TestKeyWatch(t *testing.T) {
 		}
 	}
 }
+
+// The update's record follows the snapshot row that has taken the key of the deleted row.
+func TestKeyWatch_DroppedDeleteAfterRecord(t *testing.T) {
+	w, table, logs := newTestWatch(t, "message.key.columns=d.t:code skipped.operations=d")
+	for _, op := range []event.Op{event.Update, event.Delete} {
+		w.CheckStreamed(&event.Rows{Table: table, Op: op, Reader: &oneChange{column: 3}})
+	}
+	if logs.Len() != 1 {
+		t.Errorf("got %d warnings, want 1", logs.Len())
+	}
+}
