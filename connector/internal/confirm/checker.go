@@ -26,6 +26,8 @@ type Checker struct {
 	IsSameServer func(source.ServerInfo) bool
 	// IsPermanent reports whether a retry cannot fix an error.
 	IsPermanent func(error) bool
+
+	namedUntil event.Position // the unread rows before this position have column names
 }
 
 // dropPermanent returns err only if a retry may help.
@@ -43,7 +45,7 @@ func (c *Checker) findLaterDDL(ctx context.Context, srv *source.Server, since ev
 	first map[schema.ID]*schema.DDL, complete bool, err error,
 ) {
 	first = map[schema.ID]*schema.DDL{}
-	err = c.surveyLater(ctx, srv, since, func(g *binlog.Group) bool {
+	_, err = c.surveyLater(ctx, srv, since, func(g *binlog.Group) bool {
 		for _, d := range g.DDL {
 			for _, id := range ids {
 				if first[id] == nil && d.Group != except && schema.Touches(d, c.Binlog.Flavor.Dialect(), id) {
@@ -61,22 +63,41 @@ func (c *Checker) findLaterDDL(ctx context.Context, srv *source.Server, since ev
 
 var errFound = errors.New("found a matching transaction")
 
-// surveyLater reads the binlog from a position to its end. It returns errFound at the first match.
-func (c *Checker) surveyLater(ctx context.Context, srv *source.Server, since event.Position, match func(*binlog.Group) bool) error {
+// surveyLater reads the binlog from a position to its end, which it returns. It returns errFound at the
+// first match.
+func (c *Checker) surveyLater(ctx context.Context, srv *source.Server, since event.Position, match func(*binlog.Group) bool) (event.Position, error) {
 	end, err := srv.Inspect(ctx)
 	if err != nil {
-		return err
+		return since, err
 	}
 	if !c.IsSameServer(end) {
-		return binlog.ErrMoved
+		return since, binlog.ErrMoved
 	}
 	cfg := c.Binlog
 	cfg.Start, cfg.Logger, cfg.Health, cfg.Parts, cfg.LeaveOut = since, nil, nil, false, nil
-	_, err = binlog.SurveyFrom(ctx, cfg, end.Position, func(g *binlog.Group) error {
+	return binlog.SurveyFrom(ctx, cfg, end.Position, func(g *binlog.Group) error {
 		if match(g) {
 			return errFound
 		}
 		return nil
 	})
-	return err
+}
+
+// logsNames reports whether all captured rows after a position have column names. It does not read
+// the same part of the binlog twice.
+func (c *Checker) logsNames(ctx context.Context, srv *source.Server, since event.Position) (bool, error) {
+	if !c.namedUntil.IsZero() && c.namedUntil.Server == since.Server && since.File != "" &&
+		binlog.ComparePlaces(since.File, since.Offset, c.namedUntil.File, c.namedUntil.Offset) < 0 {
+		since = c.namedUntil
+	}
+	c.Logger.Info("checking that the unread rows have column names", zap.Stringer("position", since))
+	end, err := c.surveyLater(ctx, srv, since, (*binlog.Group).LacksColumnNames)
+	switch {
+	case errors.Is(err, errFound):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	c.namedUntil = end
+	return true, nil
 }

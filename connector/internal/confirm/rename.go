@@ -3,13 +3,11 @@ package confirm
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/source"
@@ -118,8 +116,7 @@ func (c *Checker) collectEvidence(ctx context.Context, group string, before even
 		return false, err
 	}
 	if risky && info.RowMetadata == "FULL" { // the setting may be newer than the unread rows
-		err := c.surveyLater(ctx, srv, before, (*binlog.Group).LacksColumnNames)
-		if logsNames = err == nil; !logsNames && !errors.Is(err, errFound) {
+		if logsNames, err = c.logsNames(ctx, srv, before); err != nil {
 			return false, err
 		}
 	}
