@@ -300,7 +300,7 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 }
 
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
-func (c *Config) isCompared(w *witness.Txn) bool {
+func (c Config) isCompared(w *witness.Txn) bool {
 	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && (c.Fallback.Required == nil || c.Fallback.Required(w.Source()))
 }
 

@@ -116,10 +116,10 @@ func (r *replica) read(txns ...replayed) Config {
 func (r *replica) resume(cfg Config) ([]string, error) {
 	r.t.Helper()
 	tailer, err := Open(r.t.Context(), cfg)
-	defer tailer.Close()
 	if err != nil {
 		return nil, err
 	}
+	defer tailer.Close()
 	return (&tail{Tailer: tailer, live: r.live}).read(r.t, r.position(r.t))
 }
 

@@ -180,13 +180,13 @@ func (l *Log) Commit() {
 			n = copy(kept[:], kept[1:])
 		}
 	}
-	b := append(l.buffer[:0], l.file...)
+	l.buffer = append(l.buffer[:0], l.file...)
 	for _, line := range kept[:n] {
-		b = append(b, line...)
+		l.buffer = append(l.buffer, line...)
 	}
-	b = t.appendLine(b)
-	end := len(b)
-	l.buffer = appendOffset(b, l.offset)
+	l.buffer = t.appendLine(l.buffer)
+	end := len(l.buffer)
+	l.buffer = appendOffset(l.buffer, l.offset)
 	if l.block.Cap()-l.block.Len() < len(l.buffer) {
 		l.block.Reset()
 		l.block.Grow(blockSize)
