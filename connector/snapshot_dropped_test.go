@@ -266,7 +266,11 @@ func (r *dropRig) check(kind string) {
 	if r.server.Flavor == mysqltest.MariaDB && (kind == "initial" || kind == "blocking") {
 		r.warning = "" // one view with an exact position has every row
 	}
-	if r.expectWarnings(r.warning); r.warning == "" {
+	want := r.warning
+	if r.name == "record-key" && kind == "resumed" {
+		want = freedKeyWarning // keys change between the views, but no other row takes them
+	}
+	if r.expectWarnings(want); r.warning == "" {
 		r.compare(kind)
 	}
 }
