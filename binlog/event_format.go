@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"strings"
 
 	"cdcd/binlog/internal/fields"
 )
@@ -54,6 +55,12 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 		return int(d.postHeader[i])
 	}
 	return 0
+}
+
+// omitsAnonymousGTIDs reports whether a transaction without a GTID begins with a QUERY event, as
+// before MySQL 5.7. d may be nil.
+func (d *formatDescription) omitsAnonymousGTIDs() bool {
+	return d != nil && (strings.HasPrefix(d.serverVersion, "5.6.") || strings.HasPrefix(d.serverVersion, "5.5."))
 }
 
 const checksumSize = 4

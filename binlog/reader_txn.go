@@ -212,6 +212,9 @@ func (r *reader) onRowsQuery(h *header, body []byte) {
 
 // onQuery handles a QUERY event: transaction control, XA, statement-format DML or DDL.
 func (r *reader) onQuery(h *header, start uint64, body []byte) error {
+	if r.txn == nil && r.format.omitsAnonymousGTIDs() {
+		r.witness.Begin("", 0, start)
+	}
 	// Skip the full parse of BEGIN, unless its sql_mode and character set are needed to extract
 	// sqlcommenter tags.
 	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.isEnabled() {

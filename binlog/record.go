@@ -215,6 +215,9 @@ func (c *recorder) recordGroupEvent(e archive.Event) error {
 		c.filter.holdQuery(e)
 		return nil
 	}
+	if t == typeQuery && !c.inGroup && c.reader.format.omitsAnonymousGTIDs() {
+		c.reader.witness.Begin("", 0, e.Start)
+	}
 	role := eventRole(t, e.Data[headerSize:])
 	if role == roleStatement { // DDL inside a transaction reports the last rows query too
 		c.reader.witness.AddEvent(witness.Uncaptured, c.reader.header.Timestamp, nil)

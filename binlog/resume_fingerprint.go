@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -45,6 +46,9 @@ func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) 
 	return fingerprint{fileIdentity{parts[4], uint32(created)}, size, server, parts[3]}, true
 }
 
+// witnessTimeout limits the search for the last transactions of a new position.
+const witnessTimeout = time.Minute
+
 // Fingerprint returns the event.Position.Fingerprint for positions up to end, which is the
 // current end of the server's binlog. If end has the fingerprint of another server, the result keeps
 // its witnesses, so that the next dump compares them.
@@ -52,12 +56,14 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 	cfg = cfg.withDefaults()
 	kept := witness.Parse(end.Fingerprint).Txns
 	f := witness.Fingerprint{Txns: kept}
-	if len(kept) == 0 && end.GTIDs != nil {
-		switch f, err = readLastWitnesses(ctx, cfg, end); {
+	if len(kept) == 0 {
+		limited, cancel := context.WithTimeout(ctx, witnessTimeout)
+		defer cancel()
+		switch f, err = readLastWitnesses(limited, cfg, end); {
 		case err == nil:
-		case ctx.Err() != nil, Retryable(err) && !errors.Is(err, errEndOfBinlog):
+		case ctx.Err() != nil, limited.Err() == nil && Retryable(err) && !errors.Is(err, errEndOfBinlog):
 			return "", err
-		default: // an unreadable binlog must not prevent a start after it
+		default: // an unreadable binlog or a slow link must not prevent a start
 			cfg.Logger.Warn("cannot read the last transactions of the binlog; a restore may go undetected until the next transaction", zap.Error(err))
 		}
 	}

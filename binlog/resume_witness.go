@@ -27,7 +27,7 @@ type txnScanner struct {
 	visit func(s *txnScanner) bool
 
 	txn    witness.Txn // the current transaction, described by its latest event
-	offset uint64      // the offset of its GTID event
+	offset uint64      // the offset of its first event
 	ended  bool
 	done   bool
 
@@ -91,7 +91,10 @@ func (s *txnScanner) scanEvent(h *header, start uint64, body []byte) error {
 		return nil
 	}
 	if s.ended || s.txn.GTID == "" {
-		return nil
+		if h.Type != typeQuery || g.gtid != nil || !s.reader.format.omitsAnonymousGTIDs() {
+			return nil
+		}
+		s.txn, s.offset, s.ended, s.inTxn = witness.Txn{GTID: witness.Anonymous}, start, false, false
 	}
 	return s.scanGroupEvent(h, body)
 }
@@ -235,12 +238,12 @@ func (h *serverHistory) query(ctx context.Context, f func(queryFunc) error) erro
 	return nil
 }
 
-// findFile returns the last binlog file that begins before some transaction of a set, and the GTIDs
-// before that file. The file has no name if the whole set was purged.
-func (h *serverHistory) findFile(ctx context.Context, set event.GTIDSet) (file listedFile, before event.GTIDSet, err error) {
-	target := event.Position{Flavor: h.cfg.Flavor, GTIDs: set}
+// findFile returns the last binlog file that begins before a transaction. The file has no name if
+// the transaction was purged.
+func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFile, err error) {
+	target := event.Position{Flavor: h.cfg.Flavor, GTIDs: event.GTIDText(id)}
 	if purged, err := archive.Covers(h.first, target); err != nil || purged {
-		return file, nil, err
+		return file, err
 	}
 	err = h.query(ctx, func(q queryFunc) (failed error) {
 		follows := func(i int) bool {
@@ -251,7 +254,7 @@ func (h *serverHistory) findFile(ctx context.Context, set event.GTIDSet) (file l
 			}
 			passed, err := archive.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
 			if failed = cmp.Or(failed, err); !passed {
-				file, before = h.files[i], gtids // each such call has a later file
+				file = h.files[i] // each such call has a later file
 			}
 			return passed
 		}
@@ -260,7 +263,7 @@ func (h *serverHistory) findFile(ctx context.Context, set event.GTIDSet) (file l
 		}
 		return failed
 	})
-	return file, before, err
+	return file, err
 }
 
 // compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
@@ -272,7 +275,7 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 		if w.want, w.tolerance = want, h.tolerance; !h.cfg.isCompared(&want) {
 			continue
 		}
-		if w.file, _, err = h.findFile(ctx, event.GTIDText(want.GTID)); err != nil {
+		if w.file, err = h.findFile(ctx, want.GTID); err != nil {
 			return nil, err
 		}
 		if byFile[w.file] == nil {
@@ -347,37 +350,60 @@ func reusedGTIDError(w witness.Txn, p event.Position) error {
 		"resume with cdcd offsets reset --connector NAME --to '%s'", w.GTID, binlogResetError(p), p.GTIDs)
 }
 
-// readLastWitnesses identifies the last transactions before end, in the last file that has any.
+// readLastWitnesses identifies the last transaction of each source before end. After an error, it
+// returns those that it has found.
 func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f witness.Fingerprint, _ error) {
+	if end.GTIDs == nil {
+		return readLastOfFile(ctx, cfg, end)
+	}
+	last, _, err := omitLast(cfg.Flavor, end.GTIDs.String(), end.GTIDs.String())
+	if err != nil {
+		return f, err
+	}
 	h, err := inspectHistory(ctx, cfg)
 	if err != nil {
 		return f, err
 	}
-	file, before, err := h.findFile(ctx, end.GTIDs)
-	if err != nil || file.name == "" {
-		return f, err
+	byFile := map[listedFile][]string{}
+	for _, id := range last {
+		if !cfg.isCompared(&witness.Txn{GTID: id}) {
+			continue
+		}
+		file, err := h.findFile(ctx, id)
+		if err != nil {
+			return f, err
+		}
+		byFile[file] = append(byFile[file], id)
 	}
-	added, err := Subtract(cfg.Flavor, end.GTIDs.String(), before.String(), nil)
-	if err == nil && cfg.Flavor == event.MySQL {
-		added, err = Subtract(cfg.Flavor, added, h.first.GTIDs.String(), nil)
+	for _, file := range slices.Backward(h.files) {
+		if len(byFile[file]) == 0 {
+			continue
+		}
+		found, err := readWitnesses(ctx, cfg, end.GTIDs, byFile[file], file)
+		if f.Txns = append(found.Txns, f.Txns...); file.name == end.File {
+			f.Offset = found.Offset
+		}
+		if err != nil && !errors.Is(err, ErrPurged) { // the file may have been purged after the listing
+			return f, err
+		}
 	}
+	return f, nil
+}
+
+// readWitnesses identifies transactions of one file, each of which is the last of its source in executed.
+func readWitnesses(ctx context.Context, cfg Config, executed event.GTIDSet, ids []string, file listedFile) (f witness.Fingerprint, _ error) {
+	_, request, err := omitLast(cfg.Flavor, executed.String(), strings.Join(ids, ","))
 	if err != nil {
 		return f, err
 	}
-	last, request, err := omitLast(cfg.Flavor, end.GTIDs.String(), added)
-	if err != nil || len(last) == 0 {
-		return f, err
-	}
 	visit := func(s *txnScanner) bool {
-		if !slices.Contains(last, s.txn.GTID) {
+		if !slices.Contains(ids, s.txn.GTID) {
 			s.skip()
 		} else if s.txn.Kind != witness.Empty || s.ended {
 			s.skip()
-			if f.Txns = append(f.Txns, s.txn); file.name == end.File {
-				f.Offset = s.offset
-			}
+			f.Txns, f.Offset = append(f.Txns, s.txn), s.offset
 		}
-		return len(f.Txns) == len(last)
+		return len(f.Txns) == len(ids)
 	}
 	// A dump by GTIDs does not send the rest of the file. The server rejects it in rare cases, such
 	// as a gap in MariaDB's sequence numbers.
@@ -386,7 +412,19 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 		f = witness.Fingerprint{}
 		err = (&txnScanner{visit: visit}).scanDump(ctx, cfg, event.Position{File: file.name}, file)
 	}
-	f.Txns = f.Txns[max(0, len(f.Txns)-witness.Max):]
+	return f, err
+}
+
+// readLastOfFile identifies the last transaction before end in its file. It reads the file from the
+// start, because only GTIDs let the server skip to a transaction.
+func readLastOfFile(ctx context.Context, cfg Config, end event.Position) (f witness.Fingerprint, _ error) {
+	s := txnScanner{visit: func(s *txnScanner) bool {
+		if s.ended {
+			f.Txns, f.Offset = append(f.Txns[:0], s.txn), s.offset
+		}
+		return false
+	}}
+	err := s.scanDump(ctx, cfg, event.Position{File: end.File}, listedFile{name: end.File, size: end.Offset})
 	return f, err
 }
 

@@ -20,7 +20,7 @@ import (
 
 const pastSeconds = 1700000000
 
-// replica logs the transactions of two primaries.
+// replica logs the transactions of several primaries.
 type replica struct {
 	*live
 
@@ -30,7 +30,7 @@ type replica struct {
 
 // replayed is a transaction of a primary.
 type replayed struct {
-	second    bool // it is from the second primary
+	source    int // the number of its primary
 	seq, time int
 	delay     int // added to its commit time
 	sql       string
@@ -74,13 +74,13 @@ func (r *replica) rebuild(dumped int, txns ...replayed) {
 func (r *replica) log(txns ...replayed) {
 	r.t.Helper()
 	for _, x := range txns {
-		uuid, domain := primaryUUID, 0
-		if x.second {
-			uuid, domain = secondUUID, 1
+		uuid := primaryUUID
+		if x.source > 0 {
+			uuid = fmt.Sprintf("%s%02d", secondUUID[:34], x.source)
 		}
 		set := fmt.Sprintf("SET gtid_next='%s:%d'", uuid, x.seq)
 		if r.Flavor == mysqltest.MariaDB {
-			set = fmt.Sprintf("SET server_id=9, gtid_domain_id=%d, gtid_seq_no=%d", domain, x.seq)
+			set = fmt.Sprintf("SET server_id=9, gtid_domain_id=%d, gtid_seq_no=%d", x.source, x.seq)
 		} else if r.Version[0] != '5' {
 			set = fmt.Sprintf("SET original_commit_timestamp=%d; %s", x.time+x.delay, set)
 		}
@@ -91,7 +91,11 @@ func (r *replica) log(txns ...replayed) {
 // start returns the settings of a new connector.
 func (r *replica) start() Config {
 	r.t.Helper()
-	cfg := r.config(r.t)
+	return r.withFingerprint(r.config(r.t))
+}
+
+func (r *replica) withFingerprint(cfg Config) Config {
+	r.t.Helper()
 	var err error
 	if cfg.Start.Fingerprint, err = Fingerprint(r.t.Context(), cfg, cfg.Start); err != nil {
 		r.t.Fatal(err)
@@ -143,8 +147,8 @@ func (r *replica) expectRows(cfg Config, ids ...int) {
 	same(r.t, "rows", rows, want...)
 }
 
-// record archives the binlog from start as a new timeline.
-func (r *replica) record(a *archive.Archive, start event.Position) {
+// record archives the binlog from start as a new timeline, and returns the archive's end.
+func (r *replica) record(a *archive.Archive, start event.Position) (head event.Position) {
 	r.t.Helper()
 	ctx, stop := context.WithTimeout(r.t.Context(), liveDeadline)
 	defer stop()
@@ -154,6 +158,7 @@ func (r *replica) record(a *archive.Archive, start event.Position) {
 		Number: uint64(r.created), Origin: archive.Origin{Timeline: fmt.Sprint(r.created)}, Start: start, Previous: "earlier",
 		Stored: func(h archive.Header, _ int64) {
 			if Reached(h.End.File, h.End.Offset, end) {
+				head = h.End
 				stop()
 			}
 		},
@@ -161,6 +166,7 @@ func (r *replica) record(a *archive.Archive, start event.Position) {
 	if err := errors.Join(Record(ctx, cfg, w, nil), w.Close()); !errors.Is(err, context.Canceled) {
 		r.t.Fatal(err)
 	}
+	return head
 }
 
 // archived returns the settings of a connector that is paused after transaction 1, and whose
@@ -185,6 +191,45 @@ func TestTailer_RestoredMariaDBPrimary(t *testing.T) {
 			l := onServer(t, mysqltest.Start(t, v, mysqltest.Flags("--innodb-flush-log-at-trx-commit=3", "--loose-slave-connections-needed-for-purge=0")))
 			l.session(t, "CREATE TABLE t (id INT)")
 			testRestoredPrimary(t, l)
+		})
+	}
+}
+
+// Without GTIDs, MySQL 5.6 logs no event before BEGIN, and 5.7 logs no commit time.
+func TestTailer_RevertedMachineWithoutGTIDs(t *testing.T) {
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		t.Skip("set CDCD_TEST_ALL")
+	}
+	for _, v := range []mysqltest.Version{mysqltest.MySQL56, mysqltest.MySQL57, mysqltest.MySQL97} {
+		t.Run(string(v), func(t *testing.T) {
+			r := &replica{live: onServer(t, mysqltest.Start(t, v, mysqltest.Own(), mysqltest.Flags("--gtid-mode=OFF"))), t: t}
+			r.session(t, "CREATE TABLE t (id INT)", "CREATE TABLE skip (id INT)")
+			log := func(seconds int, sql string) { r.session(t, fmt.Sprint("SET timestamp=", pastSeconds+seconds), sql) }
+			for _, last := range []string{oldRow(2).sql, "TRUNCATE skip"} {
+				r.rebuild(0)
+				log(1, oldRow(1).sql)
+				first := r.config(t)
+				log(2, last)
+				started, read, archived := r.start(), first, first
+				s := r.open(t, first)
+				s.until(t)
+				read.Start = s.last
+				s.Close()
+				archived.Start = r.record(openRecordArchive(t, 4096), first.Start)
+
+				log(3, oldRow(3).sql)
+				for _, cfg := range []Config{started, read, archived} {
+					r.expectRows(cfg, 3)
+				}
+				r.created--
+				r.rebuild(0)
+				log(1, oldRow(1).sql)
+				log(102, last)
+				log(103, oldRow(4).sql)
+				for _, cfg := range []Config{started, read, archived} {
+					r.expectStop(cfg, "--to now")
+				}
+			}
 		})
 	}
 }
@@ -239,9 +284,41 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.expectStop(cfg, "--to now")
 	})
 	f("another source was read last", false, func() {
-		other := replayed{second: true, seq: 1, time: 9, sql: oldRow(9).sql}
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
 		cfg := r.read(oldRow(1), oldRow(2), other)
 		r.rebuild(0, oldRow(1), newRow(2), other, newRow(3))
+		r.expectStop(cfg, "--to now")
+	})
+	f("many other sources were read last", true, func() {
+		var others []replayed
+		for source := 1; source <= 5; source++ {
+			others = append(others, replayed{source: source, seq: 1, time: 9, sql: oldRow(9).sql})
+		}
+		cfg := r.read(append([]replayed{oldRow(1), oldRow(2)}, others...)...)
+		r.rebuild(0, append(others, oldRow(1), newRow(2), newRow(3))...)
+		r.expectStop(cfg, "--to now")
+	})
+	f("nothing was read, and the source is in an earlier file", false, func() {
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
+		r.rebuild(0, oldRow(1), oldRow(2))
+		r.session(r.t, "FLUSH BINARY LOGS")
+		r.log(other)
+		cfg := r.start()
+		r.expectRows(cfg)
+		r.rebuild(0, oldRow(1), oldRow(2), other, oldRow(3))
+		r.expectRows(cfg, 3)
+		r.rebuild(0, oldRow(1), newRow(2), other, newRow(3))
+		r.expectStop(cfg, "--to now")
+	})
+	f("reverted machine without GTIDs, and nothing was read", true, func() {
+		r.rebuild(0, oldRow(1), oldRow(2))
+		cfg := r.config(r.t)
+		cfg.Start.GTIDs = nil
+		cfg = r.withFingerprint(cfg)
+		r.log(oldRow(3))
+		r.expectRows(cfg, 3)
+		r.created--
+		r.rebuild(0, oldRow(1), replayed{seq: 2, time: 102, sql: oldRow(7).sql}, newRow(3))
 		r.expectStop(cfg, "--to now")
 	})
 	f("reverted machine", true, func() {
@@ -289,7 +366,7 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.expectStop(cfg, "--to now")
 	})
 	f("one search", false, func() {
-		other := replayed{second: true, seq: 1, time: 9, sql: oldRow(9).sql}
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
 		cfg := r.read(oldRow(1), oldRow(2), other)
 		r.rebuild(0, oldRow(1))
 		r.session(r.t, "FLUSH BINARY LOGS", "FLUSH BINARY LOGS")
@@ -337,6 +414,12 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.rebuild(3, uncaptured(4), oldRow(5))
 		r.expectRows(cfg, 2, 3, 5)
 		r.rebuild(3, newRow(4), newRow(5))
+		r.expectStop(cfg, "archive")
+	})
+	f("from the archive without rows of one source", false, func() {
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
+		cfg := r.archived(oldRow(2), oldRow(3), other, uncaptured(4))
+		r.rebuild(3, other, newRow(4), newRow(5))
 		r.expectStop(cfg, "archive")
 	})
 	f("within the archive", false, func() {

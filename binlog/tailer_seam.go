@@ -124,21 +124,27 @@ func (t *Tailer) readAfterSeam(ctx context.Context, start event.Position) (txns 
 	}
 	const lookahead = 1000 // transactions after the first witness in which other sources are sought
 	remaining := lookahead
+	hasSource := func(x *witness.Txn) bool {
+		return slices.ContainsFunc(txns, func(w witness.Txn) bool { return w.Kind != witness.Empty && w.Source() == x.Source() })
+	}
 	err := t.scanArchive(ctx, first, r.Last.Name, &txnScanner{capture: t.cfg.Capture, visit: func(s *txnScanner) bool {
 		switch id := s.reader.lastGTID.gtid; {
 		case id == nil || before.containsGTID(id) || read.containsGTID(id) || !t.cfg.isCompared(&s.txn):
 			s.skip()
-		case slices.ContainsFunc(txns, func(w witness.Txn) bool { return w.Source() == s.txn.Source() }):
+		case hasSource(&s.txn):
 			s.skip()
 			remaining--
 		case s.txn.Kind != witness.Empty:
 			s.skip()
 			txns = append(txns, s.txn)
 		}
-		return len(txns) == witness.Max || remaining == 0
+		return remaining == 0
 	}})
-	if len(txns) == 0 { // the archive has dropped their rows
-		txns = slices.DeleteFunc(witness.Parse(r.Last.End.Fingerprint).Txns, func(w witness.Txn) bool { return !t.cfg.isCompared(&w) })
+	// The archive may have dropped the rows of a source, or its transactions follow the lookahead.
+	for _, w := range witness.Parse(r.Last.End.Fingerprint).Txns {
+		if t.cfg.isCompared(&w) && !hasSource(&w) && isAhead(event.Position{Flavor: start.Flavor, GTIDs: event.GTIDText(w.GTID)}, start) {
+			txns = append(txns, w)
+		}
 	}
 	return txns, r.First.Origin, err
 }

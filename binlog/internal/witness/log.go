@@ -3,12 +3,14 @@ package witness
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 )
 
 // Fingerprint is the parsed form of event.Position.Fingerprint. As a string, it has a line for the
-// binlog file and one for each witness. If it is verified, a last line has "@" and the offset.
+// binlog file and one for each witness, which may supersede earlier lines. If it is verified, the
+// last line has "@" and the offset.
 type Fingerprint struct {
 	File string
 	Txns []Txn // oldest first
@@ -19,45 +21,56 @@ type Fingerprint struct {
 
 // Parse parses a fingerprint. It ignores lines of an unknown form.
 func Parse(s string) (f Fingerprint) {
-	var lines, offset string
-	f.File, lines, offset = split(s)
-	if offset != "" {
+	var lines string
+	f.File, lines, _ = strings.Cut(s, "\n")
+	if offset, ok := strings.CutPrefix(lines[strings.LastIndexByte(lines, '\n')+1:], "@"); ok {
 		var err error
-		f.Offset, err = strconv.ParseUint(offset[len(offsetPrefix):], 16, 64)
+		f.Offset, err = strconv.ParseUint(offset, 16, 64)
 		f.Verified = err == nil
 	}
 	for line := range strings.SplitSeq(lines, "\n") {
 		var t Txn
 		if _, err := fmt.Sscanf(line, "%s %d %x %x %x", &t.GTID, &t.Kind, &t.Micros, &t.Seconds, &t.Checksum); err == nil {
-			f.Txns = append(f.Txns, t)
+			f.Txns = supersede(f.Txns, &t)
 		}
 	}
 	return f
 }
 
+// supersede appends t to txns and removes the witnesses that it replaces. For each GTID source or
+// domain, that leaves the last transaction that is not empty, and the last empty one after it.
+func supersede(txns []Txn, t *Txn) []Txn {
+	sequence := t.sequence()
+	for i := len(txns) - 1; i >= 0; i-- { // an active source is near the end
+		old := &txns[i]
+		if !strings.HasPrefix(old.GTID, sequence) || old.sequence() != sequence {
+			continue
+		}
+		earliest := old.Kind != Empty
+		if t.Kind != Empty || !earliest {
+			txns = slices.Delete(txns, i, i+1)
+		}
+		if earliest {
+			break
+		}
+	}
+	return append(txns, *t)
+}
+
 // String returns the input of [Parse].
 func (f Fingerprint) String() string {
-	b := []byte(f.File)
-	for i := range f.Txns {
-		b = f.Txns[i].appendLine(b)
-	}
+	b := appendLines([]byte(f.File), f.Txns)
 	if f.Verified {
 		b = appendOffset(b, f.Offset)
 	}
 	return string(b)
 }
 
-const offsetPrefix = "\n@"
-
-// split returns the parts of a fingerprint. Each line but the first begins with its newline.
-func split(s string) (file, lines, offset string) {
-	if i := strings.LastIndex(s, offsetPrefix); i >= 0 {
-		s, offset = s[:i], s[i:]
+func appendLines(b []byte, txns []Txn) []byte {
+	for i := range txns {
+		b = txns[i].appendLine(b)
 	}
-	if i := strings.IndexByte(s, '\n'); i >= 0 {
-		s, lines = s[:i], s[i:]
-	}
-	return s, lines, offset
+	return b
 }
 
 func (t *Txn) appendLine(b []byte) []byte {
@@ -68,7 +81,7 @@ func (t *Txn) appendLine(b []byte) []byte {
 }
 
 func appendOffset(b []byte, offset uint64) []byte {
-	return appendHex(append(b, offsetPrefix...), offset)
+	return appendHex(append(b, "\n@"...), offset)
 }
 
 // appendHex is a faster strconv.AppendUint for base 16.
@@ -79,40 +92,39 @@ func appendHex(b []byte, v uint64) []byte {
 	return b
 }
 
-const (
-	// Max limits the witnesses of a position.
-	Max = 4
-	// blockSize is the size of the allocations that fingerprints share.
-	blockSize = 8 << 10
-)
+// blockSize is the minimum size of the allocations that fingerprints share.
+const blockSize = 8 << 10
 
-// Log maintains the fingerprint of a stream. For each GTID source or domain, it keeps the last
-// transaction that is not empty, and the last empty one after it. The zero Log does nothing until
-// SetFile is called.
+// Log maintains the fingerprint of a stream. The zero Log does nothing until SetFile is called.
+//
+// Every commit needs a new string, and a stream may have seen many sources. Log therefore extends the
+// previous string, and rewrites it only when a fifth of its witnesses are superseded.
 type Log struct {
-	file, lines, text string
-	resumed           string // the fingerprint of the start position
+	file, text string
+	txns       []Txn
+	spare      int         // the number of lines that may still be appended to text
+	resumed    Fingerprint // that of the start position, until the first commit
 
 	open   Txn // GTID is "" outside a transaction
 	offset uint64
 	buffer []byte
-	block  strings.Builder
+	block  strings.Builder // ends with text, if spare is not 0
 }
 
 // Resume continues the witnesses of a fingerprint.
 func (l *Log) Resume(fingerprint string) {
-	_, l.lines, _ = split(fingerprint)
-	l.resumed = fingerprint
+	l.resumed = Parse(fingerprint)
+	l.txns = l.resumed.Txns
 }
 
 // SetFile sets the first line at the start of a binlog file.
 func (l *Log) SetFile(file string) {
 	l.Discard() // a crash has truncated it
-	var offset uint64
-	if f := Parse(l.resumed); fileOf(f.File) == fileOf(file) {
-		offset = f.Offset
+	f := Fingerprint{File: file, Txns: l.txns, Verified: true}
+	if fileOf(l.resumed.File) == fileOf(file) {
+		f.Offset = l.resumed.Offset
 	}
-	l.file, l.text = file, string(appendOffset([]byte(file+l.lines), offset))
+	l.file, l.text, l.spare = file, f.String(), 0
 }
 
 // fileOf removes the second field of a file's line, which is a minimum size.
@@ -126,9 +138,14 @@ func fileOf(line string) [2]string {
 func (l *Log) String() string { return l.text }
 
 // WithoutFile returns the fingerprint for a position that has no file.
-func (l *Log) WithoutFile() string { return l.lines }
+func (l *Log) WithoutFile() string {
+	if l.text == "" {
+		return Fingerprint{Txns: l.txns}.String()
+	}
+	return l.text[len(l.file):strings.LastIndexByte(l.text, '\n')]
+}
 
-// Begin opens a transaction whose GTID event is at an offset. gtid is "" if it is anonymous.
+// Begin opens a transaction whose first event is at an offset. gtid is "" if it is anonymous.
 func (l *Log) Begin(gtid string, micros int64, offset uint64) {
 	if gtid == "" {
 		gtid = Anonymous
@@ -165,39 +182,22 @@ func (l *Log) Commit() {
 	if t.GTID == "" {
 		return
 	}
-	var kept [Max]string
-	n, sequence := 0, t.sequence()
-	for rest := l.lines; rest != ""; {
-		line := rest
-		if i := strings.IndexByte(rest[1:], '\n'); i >= 0 {
-			line = rest[:i+1]
+	l.txns = supersede(l.txns, t)
+	l.buffer = appendOffset(t.appendLine(l.buffer[:0]), l.offset)
+	start := l.block.Len() - len(l.text)
+	if l.spare > 0 && len(l.buffer) <= l.block.Cap()-l.block.Len() {
+		l.spare--
+	} else {
+		if len(l.txns) > 1 {
+			l.buffer = appendOffset(appendLines(l.buffer[:0], l.txns), l.offset)
 		}
-		rest = rest[len(line):]
-		if strings.HasPrefix(line[1:], sequence) && (t.Kind != Empty || isEmpty(line)) {
-			continue
+		if size := len(l.file) + len(l.buffer); size > l.block.Cap()-l.block.Len() {
+			l.block.Reset()
+			l.block.Grow(max(blockSize, 4*size))
 		}
-		if kept[n], n = line, n+1; n == Max {
-			n = copy(kept[:], kept[1:])
-		}
+		start, l.spare = l.block.Len(), len(l.txns)/4
+		l.block.WriteString(l.file)
 	}
-	l.buffer = append(l.buffer[:0], l.file...)
-	for _, line := range kept[:n] {
-		l.buffer = append(l.buffer, line...)
-	}
-	l.buffer = t.appendLine(l.buffer)
-	end := len(l.buffer)
-	l.buffer = appendOffset(l.buffer, l.offset)
-	if l.block.Cap()-l.block.Len() < len(l.buffer) {
-		l.block.Reset()
-		l.block.Grow(blockSize)
-	}
-	start := l.block.Len()
 	l.block.Write(l.buffer)
-	l.text = l.block.String()[start:]
-	l.lines, l.resumed, t.GTID = l.text[len(l.file):end], "", ""
-}
-
-func isEmpty(line string) bool {
-	_, values, _ := strings.Cut(line, " ")
-	return values != "" && values[0] == '0'+byte(Empty)
+	l.text, l.resumed.File, t.GTID = l.block.String()[start:], "", ""
 }

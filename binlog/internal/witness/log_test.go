@@ -3,6 +3,8 @@ package witness
 import (
 	"bytes"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 )
 
@@ -30,7 +32,10 @@ func TestLog_KeepsLastOfEachSource(t *testing.T) {
 		{"1-1-5", Captured, "[11-1-1 1-1-5]"},
 		{"2-1-1", Captured, "[11-1-1 1-1-5 2-1-1]"},
 		{"3-1-1", Captured, "[11-1-1 1-1-5 2-1-1 3-1-1]"},
-		{"4-1-1", Captured, "[1-1-5 2-1-1 3-1-1 4-1-1]"},
+		{"4-1-1", Captured, "[11-1-1 1-1-5 2-1-1 3-1-1 4-1-1]"},
+		{"u:tag:1", Captured, "[11-1-1 1-1-5 2-1-1 3-1-1 4-1-1 u:tag:1]"},
+		{"u:1", Captured, "[11-1-1 1-1-5 2-1-1 3-1-1 4-1-1 u:tag:1 u:1]"},
+		{"2-1-2", Captured, "[11-1-1 1-1-5 3-1-1 4-1-1 u:tag:1 u:1 2-1-2]"},
 	} {
 		commit(&l, step.gtid, step.kind)
 		f := Parse(l.String())
@@ -38,8 +43,36 @@ func TestLog_KeepsLastOfEachSource(t *testing.T) {
 		for _, txn := range f.Txns {
 			got = append(got, txn.GTID)
 		}
-		if fmt.Sprint(got) != step.want || f.File != file || f.Offset != 400 || f.String() != l.String() {
+		if fmt.Sprint(got) != step.want || f.File != file || f.Offset != 400 || !f.Verified {
 			t.Errorf("after %s: got %q, want %s", step.gtid, l.String(), step.want)
+		}
+	}
+}
+
+// The fingerprint of a stream with many sources has each one's last transaction, and stays small.
+func TestLog_ManySources(t *testing.T) {
+	var l Log
+	l.SetFile(file)
+	const sources = 300
+	last := map[int]string{}
+	for i := range 1500 {
+		domain := min(i, i*i%sources)
+		last[domain] = fmt.Sprintf("%d-1-%d", domain, i+1)
+		if commit(&l, last[domain], Captured); i%97 != 0 {
+			continue
+		}
+		for _, text := range []string{l.String(), l.WithoutFile()} {
+			f := Parse(text)
+			var got []string
+			for _, txn := range f.Txns {
+				got = append(got, txn.GTID)
+			}
+			if slices.Sort(got); !slices.Equal(got, slices.Sorted(maps.Values(last))) || f.Verified != (f.File == file) {
+				t.Fatalf("after %d commits: got %q", i+1, text)
+			}
+			if size := len(f.String()); len(text) > size*3/2 {
+				t.Fatalf("after %d commits: got %d bytes for a fingerprint of %d", i+1, len(text), size)
+			}
 		}
 	}
 }
@@ -127,12 +160,19 @@ func TestTxn_ChecksumHidesValues(t *testing.T) {
 }
 
 func BenchmarkLog(b *testing.B) {
-	var l Log
-	l.SetFile("1700000000 0 aaaaaaaa-0000-0000-0000-000000000001  binlog.000001")
-	b.ReportAllocs()
-	for b.Loop() {
-		l.Begin("aaaaaaaa-0000-0000-0000-000000000001:123456789", 1700000000000000, 1<<29)
-		l.AddEvent(Captured, 1700000000, nil)
-		l.Commit()
+	for _, retired := range []int{0, 3, 100} {
+		b.Run(fmt.Sprint("retired=", retired), func(b *testing.B) {
+			var l Log
+			l.SetFile("1700000000 0 aaaaaaaa-0000-0000-0000-000000000001  binlog.000001")
+			for i := range retired {
+				commit(&l, fmt.Sprintf("bbbbbbbb-0000-0000-0000-%012d:123456789", i), Captured)
+			}
+			b.ReportAllocs()
+			for b.Loop() {
+				l.Begin("aaaaaaaa-0000-0000-0000-000000000001:123456789", 1700000000000000, 1<<29)
+				l.AddEvent(Captured, 1700000000, nil)
+				l.Commit()
+			}
+		})
 	}
 }
