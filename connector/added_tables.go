@@ -342,6 +342,9 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	tables, unknown := loaded.Tables(), []*schema.Table(nil)
 	_, err = s.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {
 		flavor := s.info.Flavor.Dialect()
+		if d.Executed && schema.MayBeSkipped(d, flavor) { // if it created the database, later DDL creates each table
+			return false
+		}
 		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool {
 			touched := schema.Touches(d, flavor, t.ID)
 			// Without atomic DDL, the binlog does not show whether CREATE TABLE IF NOT EXISTS was skipped.

@@ -2,6 +2,7 @@ package connector
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/schema"
 )
 
 // In row format, MariaDB logs the rename of a temporary table like that of a base table.
@@ -193,5 +195,25 @@ func TestCreateIfNotExists_UnseenTable(t *testing.T) {
 			l.run(t, configure(created), len(want)+1, "", nil)
 			l.wrote(t, append(want, want[0])...)
 		})
+	}
+}
+
+// MariaDB logs a CREATE DATABASE that it has skipped. Snapshot signals need the existing tables.
+func TestCreateIfNotExists_AddedDatabase(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	db, added := server.Database(t), server.Database(t)
+	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY)", "INSERT INTO "+db+".t VALUES (1)", "CREATE TABLE "+added+".idle (id INT PRIMARY KEY)")
+	l := newLive()
+	run := func(databases string, records int) {
+		l.run(t, liveConfig(t, server, databases+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7820",
+			"schema.history.internal.store.only.captured.tables.ddl", "true"), records, "", nil)
+	}
+	run(db, 1)
+	server.Exec(t, "CREATE DATABASE IF NOT EXISTS "+added, "INSERT INTO "+db+".t VALUES (2)")
+	run("("+db+"|"+added+")", 2)
+	tables, err := l.store.Tables(t.Context(), math.MaxInt32)
+	if err != nil || !slices.ContainsFunc(tables, func(t *schema.Table) bool { return t.ID.Name == "idle" && !t.Dropped }) {
+		t.Errorf("got %v and %v, want the definition of table idle", tables, err)
 	}
 }
