@@ -30,7 +30,7 @@ type handover struct {
 	// positions of all its read views.
 	progress *event.Progress
 	covers   []binlog.ExecutedSet // the transactions visible in each read view
-	windows  []binlog.ExecutedSet // the transactions whose rows the snapshot has omitted
+	ends     []binlog.ExecutedSet // covers, and the transactions whose rows the snapshot has omitted
 	tables   map[schema.ID][]event.Part
 	// inView[i] reports whether the current transaction was visible in the snapshot's read view
 	// i.
@@ -48,13 +48,13 @@ func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*
 		if err != nil {
 			return nil, err
 		}
-		if h.covers = append(h.covers, c); v.Omitted == nil || v.Window == "" {
+		if h.covers, h.ends = append(h.covers, c), append(h.ends, c); v.Omitted == nil || v.Window == "" {
 			continue
 		}
 		if c, err = binlog.NewCover(event.Position{Flavor: v.Low.Flavor, GTIDs: event.GTIDText(v.Window)}); err != nil {
 			return nil, err
 		}
-		h.windows = append(h.windows, c)
+		h.ends = append(h.ends, c)
 	}
 	for _, t := range p.Tables {
 		if h.tables[t.ID] = t.Parts; p.Replay {
@@ -198,7 +198,7 @@ func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {
 // finishIfPassed stops the deduplication once p is past the binlog position of every read view
 // of the snapshot, and past the changes whose rows it has omitted.
 func (h *handover) finishIfPassed(p event.Position) error {
-	for _, c := range slices.Concat(h.covers, h.windows) {
+	for _, c := range h.ends {
 		if done, err := c.PassedBy(p); !done || err != nil {
 			return err
 		}
