@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"go.uber.org/zap"
-
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 )
@@ -49,13 +47,17 @@ func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) 
 // witnessTimeout limits the search for the last transactions of a new position.
 const witnessTimeout = time.Minute
 
-// Fingerprint returns the event.Position.Fingerprint for positions up to end, which is the
-// current end of the server's binlog. If end has the fingerprint of another server, the result keeps
+// ErrIncompleteFingerprint accompanies a valid fingerprint that lacks the last transaction of some source.
+var ErrIncompleteFingerprint = errors.New("cannot read the last transactions of the binlog")
+
+// Fingerprint returns the event.Position.Fingerprint for positions up to end, whose file and offset are
+// the current end of the server's binlog. If end has the fingerprint of another server, the result keeps
 // its witnesses, so that the next dump compares them.
 func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string, err error) {
 	cfg = cfg.withDefaults()
 	kept := witness.Parse(end.Fingerprint).Txns
 	f := witness.Fingerprint{Txns: kept}
+	var incomplete error
 	if len(kept) == 0 {
 		limited, cancel := context.WithTimeout(ctx, witnessTimeout)
 		defer cancel()
@@ -64,14 +66,14 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 		case ctx.Err() != nil, limited.Err() == nil && Retryable(err) && !errors.Is(err, errEndOfBinlog):
 			return "", err
 		default: // an unreadable binlog or a slow link must not prevent a start
-			cfg.Logger.Warn("cannot read the last transactions of the binlog; a restore may go undetected until the next transaction", zap.Error(err))
+			incomplete = fmt.Errorf("%w: %s", ErrIncompleteFingerprint, err.Error())
 		}
 	}
 	f.Verified = len(kept) == 0
 	if f.File, err = describeFile(ctx, cfg, end); err != nil {
 		return "", err
 	}
-	return f.String(), nil
+	return f.String(), incomplete
 }
 
 // describeFile returns the first line of a fingerprint for positions up to end.

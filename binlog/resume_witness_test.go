@@ -395,11 +395,10 @@ func testRestoredPrimary(t *testing.T, l *live) {
 	})
 	f("the last transaction is unreadable", true, func() {
 		r.rebuild(0, oldRow(1))
-		core, logs := observer.New(zap.WarnLevel)
 		cfg, end := r.config(r.t), r.position(r.t)
-		cfg.Logger, end.GTIDs = zap.New(core), event.GTIDText("malformed")
-		if f, err := Fingerprint(r.t.Context(), cfg, end); f == "" || err != nil || logs.Len() != 1 {
-			r.t.Errorf("got %q, %v and %v, want a fingerprint and a warning", f, err, logs.All())
+		end.GTIDs = event.GTIDText("malformed")
+		if f, err := Fingerprint(r.t.Context(), cfg, end); f == "" || !errors.Is(err, ErrIncompleteFingerprint) {
+			r.t.Errorf("got %q and %v, want an incomplete fingerprint", f, err)
 		}
 	})
 	f("from the archive to the server", true, func() {
@@ -435,6 +434,19 @@ func testRestoredPrimary(t *testing.T, l *live) {
 				r.expectStop(cfg, "archive")
 			}
 		}
+	})
+	f("within the archive long after the seam", false, func() {
+		var others []replayed
+		for seq := 1; seq <= 3*maxSeamSegments; seq++ {
+			others = append(others, replayed{source: 1, seq: seq, time: 9, sql: "INSERT INTO t VALUES (0)" + strings.Repeat(", (RAND()*2e9)", 1500)})
+		}
+		cfg := r.archived(oldRow(2), oldRow(3), oldRow(4))
+		r.rebuild(3)
+		start := r.position(r.t)
+		r.log(append(others, newRow(4))...)
+		r.record(cfg.Archive, start)
+		r.rebuild(5, oldRow(6))
+		r.expectStop(cfg, "archive")
 	})
 	f("a deleted file is being read", false, func() {
 		mysqlOnly()

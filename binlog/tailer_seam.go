@@ -90,7 +90,7 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		if !next.First.SameFilter(origin) {
 			found.want.Kind = min(found.want.Kind, witness.Uncaptured)
 		}
-		err = t.scanArchive(ctx, next.First.Name, next.Last.Name, &txnScanner{visit: found.visit})
+		err = t.searchArchive(ctx, *next, &found)
 		results = append(results, found)
 	}
 	for _, found := range results {
@@ -99,6 +99,29 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		}
 	}
 	return err
+}
+
+// searchArchive looks for a witness in a range, from the segment in which its transaction begins.
+func (t *Tailer) searchArchive(ctx context.Context, r archive.Range, w *witnessSearch) error {
+	target := event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(w.want.GTID)}
+	if isAhead(target, r.Last.End) {
+		return nil
+	}
+	reaches := func(h *archive.Header) (bool, error) { return archive.Covers(h.End, target) }
+	name, err := searchRange(ctx, t.cfg.Archive, r, reaches)
+	if err != nil {
+		return err
+	}
+	h, err := t.cfg.Archive.ReadHeader(ctx, name)
+	if err != nil {
+		return err
+	}
+	if target.GTIDs = h.Start.GTIDs; target.GTIDs != nil { // the transaction may begin in an earlier segment
+		if name, err = searchRange(ctx, t.cfg.Archive, r, reaches); err != nil {
+			return err
+		}
+	}
+	return t.scanArchive(ctx, name, r.Last.Name, &txnScanner{visit: w.visit})
 }
 
 // readAfterSeam returns the first transactions of the open timeline after a seam, one per source.

@@ -86,27 +86,40 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 		s.deps.Logger.Info("the server does not have the stored file and offset; resuming by GTID set", zap.Stringer("position", pos))
 		pos.File, pos.Offset = "", 0
 	}
-	if pos.Server != info.ServerID {
-		info.Position.Fingerprint = pos.Fingerprint
-		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info)
+	// Release 0.3 stored no fingerprint, and the stream would add no witness for an idle source.
+	if pos.Server != info.ServerID || pos.Fingerprint == "" && pos.GTIDs != nil {
+		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info, pos)
 	}
 	return pos, err
 }
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that
 // was not read from its binlog. The connector may keep such a position for long if the server is
-// idle. It keeps the witnesses of info.Position.
-func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo) (string, error) {
-	previous := info.Position.Fingerprint
+// idle. The witnesses are those of pos, or else the transactions before its GTIDs. The zero
+// Position stands for the end of the binlog.
+func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (string, error) {
 	if !s.cfg.Snapshot.Streams() {
-		return previous, nil
+		return pos.Fingerprint, nil
 	}
-	if err := source.InspectBinlogEnd(ctx, srv, &info); err != nil {
+	err := source.InspectBinlogEnd(ctx, srv, &info)
+	if pos.GTIDs != nil {
+		info.Position.GTIDs, info.Position.Fingerprint = pos.GTIDs, pos.Fingerprint
+	} else if err == nil {
+		err = source.InspectGTIDSets(ctx, srv, &info)
+	}
+	if err != nil {
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
-	cfg := srv.BinlogConfig(s.cfg.Source(), info)
-	cfg.Logger, info.Position.Fingerprint = s.deps.Logger, previous
-	return binlog.Fingerprint(ctx, cfg, info.Position)
+	fingerprint, err := binlog.Fingerprint(ctx, srv.BinlogConfig(s.cfg.Source(), info), info.Position)
+	if errors.Is(err, binlog.ErrIncompleteFingerprint) {
+		s.warnUndetectedRestore(err)
+		return fingerprint, nil
+	}
+	return fingerprint, err
+}
+
+func (s *session) warnUndetectedRestore(cause error) {
+	s.deps.Logger.Warn("a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
 }
 
 // adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some

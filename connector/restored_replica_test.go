@@ -75,3 +75,44 @@ func TestRun_ReplicaOfRestoredPrimary(t *testing.T) {
 		})
 	}
 }
+
+// A position has a witness for an idle primary, even if the connector has read none of its transactions.
+func TestRun_RestoredIdlePrimary(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	for _, version := range []mysqltest.Version{mysqltest.MariaDB1011, mysqltest.MySQL97} {
+		t.Run(string(version), func(t *testing.T) {
+			server := mysqltest.Start(t, version, mysqltest.Own())
+			server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT, pad TEXT)")
+			r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`)}
+			for _, upgraded := range []bool{false, true} {
+				r.restore("")
+				r.replicate(1, 2)
+				server.Exec(t, "FLUSH BINARY LOGS")
+				r.begin()
+				if upgraded {
+					r.dropFingerprint(t)
+					set := "SET gtid_next='bbbbbbbb-0000-0000-0000-000000000001:1', original_commit_timestamp=1"
+					if server.Flavor == mysqltest.MariaDB {
+						set = "SET server_id=8, gtid_domain_id=1, gtid_seq_no=1"
+					}
+					other := []string{set, "SET timestamp=1700000000", "INSERT INTO d.t VALUES (0, '')"}
+					server.Exec(t, other...)
+					r.expectRows(0)
+					r.restore("")
+					server.Exec(t, other...)
+				} else {
+					r.restore("")
+				}
+				r.replicate(1)
+				set := "SET gtid_next='aaaaaaaa-0000-0000-0000-000000000001:2'"
+				if server.Flavor == mysqltest.MariaDB {
+					set = "SET server_id=9, gtid_seq_no=2"
+				}
+				server.Exec(t, set, "SET timestamp=2000000000", "INSERT INTO d.t VALUES (102, '')")
+				r.replicate(3)
+				r.expectStop()
+			}
+		})
+	}
+}

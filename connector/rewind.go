@@ -44,6 +44,8 @@ type ResetPlan struct {
 	Summary string
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
 	Archived bool
+
+	fingerprintErr error // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }
 
 // Rewind plans a reset to the first transaction, in binlog order, that committed at or after a
@@ -63,9 +65,6 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 	proven, err := s.planRewind(ctx, cfg, level, rewind.Request{Position: plan.State.Position, Archived: plan.Archived, History: history})
 	if err == nil {
 		proven.State.Signals = plan.State.Signals
-		if !plan.Archived { // the REST API then responds exactly as Kafka Connect does
-			proven.Summary = ""
-		}
 		proven.Summary = strings.TrimSpace(plan.Summary + " " + proven.Summary)
 		return proven, nil
 	}
@@ -128,14 +127,21 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 		state.Signals.Handled = []event.Position{found.End}
 	}
 	state.Position, state.Schema = found.Position, found.Version
-	if state.Position.Fingerprint, err = binlog.Fingerprint(ctx, request.Binlog, probe.info.Position); err != nil {
+	state.Position.Fingerprint, err = binlog.Fingerprint(ctx, request.Binlog, probe.info.Position)
+	if err != nil && !errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		return ResetPlan{}, err
 	}
-	summary := summarizeRewind(found, last.Signals)
-	if request.Position.IsZero() { // otherwise Move has described the position's origin
-		summary = cmp.Or(describeArchived(found, tables), describeServer(login)) + " " + summary
+	var summary string
+	switch {
+	case request.Position.IsZero():
+		summary = cmp.Or(describeArchived(found, tables), describeServer(login)) + " " + summarizeRewind(found, last.Signals)
+	case request.Archived: // Move has described the origin; without an archive, the REST API responds as Kafka Connect does
+		summary = summarizeRewind(found, last.Signals)
 	}
-	return ResetPlan{State: state, Tables: found.Tables, Summary: summary}, nil
+	if err != nil {
+		summary += " Warning: a restored primary may go undetected until the connector has read one of its transactions (" + err.Error() + ")."
+	}
+	return ResetPlan{State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary), fingerprintErr: err}, nil
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.

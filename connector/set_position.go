@@ -78,6 +78,9 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 		s.deps.Logger.Warn("cannot prove the table definitions at the signal's position", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil
 	}
+	if plan.fingerprintErr != nil {
+		s.warnUndetectedRestore(plan.fingerprintErr)
+	}
 	next.Position, next.Schema, next.Revision, next.ContractRevision = plan.State.Position, plan.State.Schema, plan.State.Revision, plan.State.ContractRevision
 	return next, s.storeTables(ctx, plan.Tables)
 }

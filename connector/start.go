@@ -433,7 +433,7 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables [
 		return err
 	}
 	if b.state.Position.Fingerprint == "" { // snapshot.mode=recovery keeps the stored one
-		if b.state.Position.Fingerprint, err = s.readFingerprint(ctx, s.srv, s.info); err != nil {
+		if b.state.Position.Fingerprint, err = s.readFingerprint(ctx, s.srv, s.info, event.Position{}); err != nil {
 			return err
 		}
 	}
