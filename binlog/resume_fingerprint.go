@@ -44,8 +44,11 @@ func parseFingerprint(p event.Position, server string) (_ fingerprint, ok bool) 
 	return fingerprint{fileIdentity{parts[4], uint32(created)}, size, server, parts[3]}, true
 }
 
-// witnessTimeout limits the search for the last transactions of a new position.
-const witnessTimeout = time.Minute
+// The limits of the search for the last transactions of a new position.
+const (
+	witnessTimeout  = time.Minute
+	witnessAttempts = 3
+)
 
 // ErrIncompleteFingerprint accompanies a valid fingerprint that lacks the last transaction of some source.
 var ErrIncompleteFingerprint = errors.New("cannot read the last transactions of the binlog")
@@ -61,16 +64,20 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 	if len(kept) == 0 {
 		limited, cancel := context.WithTimeout(ctx, witnessTimeout)
 		defer cancel()
-		switch f, err = readLastWitnesses(limited, cfg, end); {
-		case err == nil:
-		case ctx.Err() != nil, limited.Err() == nil && Retryable(err) && !errors.Is(err, errEndOfBinlog):
-			return "", err
-		default: // an unreadable binlog or a slow link must not prevent a start
+		for range witnessAttempts {
+			if f, err = readLastWitnesses(limited, cfg, end); err == nil || !Retryable(err) || limited.Err() != nil {
+				break
+			}
+		}
+		if err != nil { // an unreadable file or a slow link must not prevent a start
 			incomplete = fmt.Errorf("%w: %s", ErrIncompleteFingerprint, err.Error())
 		}
 	}
 	f.Verified = len(kept) == 0
-	if f.File, err = describeFile(ctx, cfg, end); err != nil {
+	switch f.File, err = describeFile(ctx, cfg, end); { // this also fails if the server is unreachable
+	case errors.Is(err, ErrPurged):
+		return "", fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, end.File)
+	case err != nil:
 		return "", err
 	}
 	return f.String(), incomplete

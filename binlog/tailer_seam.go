@@ -22,7 +22,7 @@ type seam struct {
 	next  *archive.Range // nil for the server
 }
 
-// maxSeamSegments limits the segments that are searched for a transaction.
+// maxSeamSegments limits the segments that are searched for the first transactions after a seam.
 const maxSeamSegments = 16
 
 // checkSeams returns an [ErrReplaced] if the chosen chain leads to a seam between two histories. It
@@ -107,21 +107,21 @@ func (t *Tailer) searchArchive(ctx context.Context, r archive.Range, w *witnessS
 	if isAhead(target, r.Last.End) {
 		return nil
 	}
-	reaches := func(h *archive.Header) (bool, error) { return archive.Covers(h.End, target) }
-	name, err := searchRange(ctx, t.cfg.Archive, r, reaches)
+	last, err := searchRange(ctx, t.cfg.Archive, r, func(h *archive.Header) (bool, error) { return archive.Covers(h.End, target) })
 	if err != nil {
 		return err
 	}
-	h, err := t.cfg.Archive.ReadHeader(ctx, name)
-	if err != nil {
-		return err
-	}
-	if target.GTIDs = h.Start.GTIDs; target.GTIDs != nil { // the transaction may begin in an earlier segment
-		if name, err = searchRange(ctx, t.cfg.Archive, r, reaches); err != nil {
+	first := last
+	for ; first != r.First.Name; first.Index-- {
+		h, err := t.cfg.Archive.ReadHeader(ctx, first)
+		if err != nil {
 			return err
 		}
+		if !h.Continues || first != last && h.Complete > 0 {
+			break
+		}
 	}
-	return t.scanArchive(ctx, name, r.Last.Name, &txnScanner{visit: w.visit})
+	return t.scanArchive(ctx, first, last, &txnScanner{visit: w.visit})
 }
 
 // readAfterSeam returns the first transactions of the open timeline after a seam, one per source.
@@ -150,7 +150,8 @@ func (t *Tailer) readAfterSeam(ctx context.Context, start event.Position) (txns 
 	hasSource := func(x *witness.Txn) bool {
 		return slices.ContainsFunc(txns, func(w witness.Txn) bool { return w.Kind != witness.Empty && w.Source() == x.Source() })
 	}
-	err := t.scanArchive(ctx, first, r.Last.Name, &txnScanner{capture: t.cfg.Capture, visit: func(s *txnScanner) bool {
+	last := archive.Name{Chain: first.Chain, Index: min(r.Last.Name.Index, first.Index+maxSeamSegments-1)}
+	err := t.scanArchive(ctx, first, last, &txnScanner{capture: t.cfg.Capture, visit: func(s *txnScanner) bool {
 		switch id := s.reader.lastGTID.gtid; {
 		case id == nil || before.containsGTID(id) || read.containsGTID(id) || !t.cfg.isCompared(&s.txn):
 			s.skip()
@@ -174,7 +175,7 @@ func (t *Tailer) readAfterSeam(ctx context.Context, start event.Position) (txns 
 
 // scanArchive scans consecutive segments of one chain.
 func (t *Tailer) scanArchive(ctx context.Context, name, last archive.Name, s *txnScanner) (err error) {
-	for end := min(last.Index, name.Index+maxSeamSegments-1); name.Index <= end && err == nil && !s.done; name.Index++ {
+	for ; name.Index <= last.Index && err == nil && !s.done; name.Index++ {
 		readErr := t.cfg.Archive.ScanEvents(ctx, name, func(_ string, e archive.Event) {
 			if err != nil || s.done {
 				return

@@ -87,7 +87,7 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 		pos.File, pos.Offset = "", 0
 	}
 	// Release 0.3 stored no fingerprint, and the stream would add no witness for an idle source.
-	if pos.Server != info.ServerID || pos.Fingerprint == "" && pos.GTIDs != nil {
+	if pos.Server != info.ServerID || pos.Fingerprint == "" {
 		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info, pos)
 	}
 	return pos, err
@@ -95,8 +95,8 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that
 // was not read from its binlog. The connector may keep such a position for long if the server is
-// idle. The witnesses are those of pos, or else the transactions before its GTIDs. The zero
-// Position stands for the end of the binlog.
+// idle. The witnesses are those of pos, or else the transactions before its GTIDs. A position
+// without GTIDs gets those at the end of the binlog.
 func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (string, error) {
 	if !s.cfg.Snapshot.Streams() {
 		return pos.Fingerprint, nil
@@ -110,7 +110,11 @@ func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info 
 	if err != nil {
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
-	fingerprint, err := binlog.Fingerprint(ctx, srv.BinlogConfig(s.cfg.Source(), info), info.Position)
+	cfg := srv.BinlogConfig(s.cfg.Source(), info)
+	if cfg.Sources = s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
+		cfg.Fallback.Required = s.cfg.Sources.Allows
+	}
+	fingerprint, err := binlog.Fingerprint(ctx, cfg, info.Position)
 	if errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		s.warnUndetectedRestore(err)
 		return fingerprint, nil

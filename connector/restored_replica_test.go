@@ -2,6 +2,7 @@ package connector
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"cdcd/internal/testenv/daemontest"
@@ -92,18 +93,9 @@ func TestRun_RestoredIdlePrimary(t *testing.T) {
 				r.begin()
 				if upgraded {
 					r.dropFingerprint(t)
-					set := "SET gtid_next='bbbbbbbb-0000-0000-0000-000000000001:1', original_commit_timestamp=1"
-					if server.Flavor == mysqltest.MariaDB {
-						set = "SET server_id=8, gtid_domain_id=1, gtid_seq_no=1"
-					}
-					other := []string{set, "SET timestamp=1700000000", "INSERT INTO d.t VALUES (0, '')"}
-					server.Exec(t, other...)
-					r.expectRows(0)
-					r.restore("")
-					server.Exec(t, other...)
-				} else {
-					r.restore("")
+					r.run(t, r.cfg, 0, "streaming", nil)
 				}
+				r.restore("")
 				r.replicate(1)
 				set := "SET gtid_next='aaaaaaaa-0000-0000-0000-000000000001:2'"
 				if server.Flavor == mysqltest.MariaDB {
@@ -112,6 +104,27 @@ func TestRun_RestoredIdlePrimary(t *testing.T) {
 				server.Exec(t, set, "SET timestamp=2000000000", "INSERT INTO d.t VALUES (102, '')")
 				r.replicate(3)
 				r.expectStop()
+			}
+		})
+	}
+}
+
+// A binlog file that was deleted without PURGE BINARY LOGS does not prevent a start after it.
+func TestRun_DeletedOlderFile(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	for _, version := range []mysqltest.Version{mysqltest.MariaDB1011, mysqltest.MySQL97} {
+		t.Run(string(version), func(t *testing.T) {
+			server := mysqltest.Start(t, version, mysqltest.Own())
+			server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT, pad TEXT)", "FLUSH BINARY LOGS")
+			r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`), live: newLive()}
+			if err := os.Remove(r.value("SELECT @@log_bin_basename") + ".000001"); err != nil {
+				t.Skip("the server's files are not accessible: ", err)
+			}
+			r.run(t, r.cfg, 1, "", func() { r.insert(1) })
+			r.wrote(t, `{"id":1,"pad":""}`)
+			if r.logs.FilterMessageSnippet("may go undetected").Len() != 1 {
+				t.Errorf("got %v, want a warning", r.logs.All())
 			}
 		})
 	}

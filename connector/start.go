@@ -96,7 +96,8 @@ func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChang
 		err = s.contractTables(b.tracker).CheckAll(ctx)
 	}
 	if err == nil {
-		err = s.storeStartChanges(ctx, b, stateChanged)
+		fingerprinted := t.state.Position.Fingerprint == "" && b.state.Position.Fingerprint != ""
+		err = s.storeStartChanges(ctx, b, stateChanged || fingerprinted)
 	}
 	if err != nil {
 		b.close()
@@ -115,9 +116,9 @@ func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChang
 	return b, nil
 }
 
-// storeStartChanges stores a new server, configuration, key encoding or message epoch now, because an
-// idle connector commits nothing. This is unnecessary when resuming inside a source transaction:
-// a commit follows soon.
+// storeStartChanges stores a new server, configuration, key encoding, message epoch or fingerprint now,
+// because an idle connector commits nothing. This is unnecessary when resuming inside a source
+// transaction: a commit follows soon.
 func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stateChanged bool) error {
 	moved, err := s.adoptServer(b)
 	if err != nil {
