@@ -162,6 +162,7 @@ func TestLabels_QuestionMarkStaysConfirmed(t *testing.T) {
 }
 
 func TestLabels_DDLInAnotherDatabase(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	forLabelServers(t, func(t *testing.T, server *mysqltest.Server, db string) {
 		t.Helper()

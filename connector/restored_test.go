@@ -304,6 +304,7 @@ func TestRun_RestoredPrimaryInList(t *testing.T) {
 
 // After a failover, a position can be ahead of its offset in one domain. That is not a reset.
 func TestTranslate_DomainAheadOfOffset(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
 	cfg := liveConfig(t, server, `d\.t`)

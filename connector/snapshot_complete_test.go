@@ -395,6 +395,7 @@ func TestSnapshot_ReloadedWithoutStreamedInserts(t *testing.T) {
 
 // A table from a database outside the schema history has no definition until its first change.
 func TestSnapshot_ReplacedFromUntrackedDatabase(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	cases := map[string]func(*snapshotRig){}
 	for _, kind := range []string{"initial", "incremental", "blocking"} {
 		swap := func(r *snapshotRig, between func()) {
@@ -447,6 +448,7 @@ func TestSnapshot_WarnsOfUnreadRows(t *testing.T) {
 
 // A view shows a table that is swapped in as it was when the view was opened, without an error.
 func TestSnapshot_SwapInsideView(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	const warning = "a table was replaced before a snapshot ended"
 	complete := func(s event.State) bool { return !hasSnapshots(s) }
 	// prepare requests a snapshot of t and u, and runs statements before its first query.

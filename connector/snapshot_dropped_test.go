@@ -108,11 +108,7 @@ func dropOptions() []dropOption {
 // The database changes before every statement with which a snapshot opens a view or reads rows.
 func TestSnapshot_StreamDropsChanges(t *testing.T) {
 	t.Parallel()
-	short := []string{
-		"unchanged/initial", "unchanged/blocking", "unchanged/backfill", "unchanged/repair", "filter/watermarks",
-		"moves/read-only", "skip-c-moves/resumed", "letters/blocking", "skip-u-contract/initial", "hot-moves/initial", "initial-only/initial",
-		"gtid-source-moves/read-only",
-	}
+	short := []string{"unchanged/initial", "unchanged/backfill", "filter/watermarks", "moves/read-only", "letters/blocking"}
 	for _, version := range daemontest.Variants(mysqltest.MySQL97, mysqltest.MariaDB1011) {
 		t.Run(string(version), func(t *testing.T) {
 			t.Parallel()

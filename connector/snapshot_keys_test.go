@@ -20,6 +20,7 @@ const (
 
 // Rows change between two views of an initial snapshot.
 func TestSnapshot_KeysBetweenViews(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	initialOnly := func(r *snapshotRig, statement string) {
 		r.props = append(r.props, "snapshot.mode", "initial_only")
 		r.interrupt("initial")

@@ -84,6 +84,9 @@ func TestRename_BeforeUnreadDDL(t *testing.T) {
 			"CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, stock INT); " + insert + "DROP TABLE t", stock},
 		"base, wider column": {"ALTER TABLE u CHANGE stock price BIGINT; " + replace + insert + reload, `{"id":1,"price":5}`},
 	} {
+		if !daemontest.Everything() && name != "temporary swap" && name != "gh-ost twice" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			db, script := server.Database(t), strings.ReplaceAll(c.script, "other", server.Database(t))
 			server.Exec(t, "USE "+db, "CREATE TABLE t (id INT PRIMARY KEY, price INT)", "CREATE TABLE u (id INT PRIMARY KEY, stock INT)", "INSERT INTO t VALUES (0, 0)")
@@ -140,8 +143,9 @@ func TestRename_RowMetadataChanges(t *testing.T) {
 
 // MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
 func TestCreateIfNotExists_UnseenTable(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
-	for _, version := range daemontest.Variants(mysqltest.MySQL80, mysqltest.MySQL97, mysqltest.MySQL57) {
+	for _, version := range []mysqltest.Version{mysqltest.MySQL80, mysqltest.MySQL97, mysqltest.MySQL57} {
 		t.Run(string(version), func(t *testing.T) {
 			server := mysqltest.Shared(t, version)
 			db, untracked, empty := server.Database(t), server.Database(t), server.Database(t)

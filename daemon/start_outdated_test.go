@@ -24,6 +24,7 @@ import (
 )
 
 func TestStart_DeferredEditHidesColumn(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	n, shop := startShop(t, levelOneDirectory(t))
 	runs := func() bool { return len(n.runner.manager.Runs()) == 1 }

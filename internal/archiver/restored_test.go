@@ -13,6 +13,7 @@ import (
 
 // The restored server lacks the archive's last file, and has passed its GTIDs.
 func TestArchiver_RestoredPrimaryBeginsTimeline(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	f := startFixture(t)
 	backup := f.server.Backup(t)
