@@ -85,7 +85,7 @@ func startRecovery(t *testing.T, s setup, props map[string]string) *recovery {
 	r.name = r.addConnector("r", r.props)
 	r.start()
 	r.publish()
-	if r.since = time.Now(); r.server.Flavor == mysqltest.MariaDB {
+	if r.since = time.Now(); r.server.Flavor == mysqltest.MariaDB || daemontest.Everything() { // its server may be new
 		r.markTime()
 	}
 	return r
