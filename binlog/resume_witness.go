@@ -246,24 +246,32 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 		return file, err
 	}
 	err = h.query(ctx, func(q queryFunc) (failed error) {
+		var deleted error // set while file is unreadable
 		follows := func(i int) bool {
 			gtids, err := gtidsBefore(ctx, q, h.cfg.Flavor, h.files[i].name)
-			if err != nil { // the file may have been purged after the listing
-				failed = fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+			if err != nil {
+				if err = explainUnreadable(ctx, q, h.files[i].name); errors.Is(err, errDeletedFile) {
+					deleted = err
+					return false // a later file may have the transaction
+				}
+				failed = err
 				return true
 			}
 			passed, err := archive.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
 			if failed = cmp.Or(failed, err); !passed {
-				file = h.files[i] // each such call has a later file
+				file, deleted = h.files[i], nil // each such call has a later file
 			}
 			return passed
 		}
 		if last := len(h.files) - 1; last >= 0 && follows(last) {
 			sort.Search(last, follows)
 		}
-		return failed
+		return cmp.Or(failed, deleted)
 	})
-	return file, err
+	if err != nil {
+		return listedFile{}, err
+	}
+	return file, nil
 }
 
 // compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
@@ -275,7 +283,9 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 		if w.want, w.tolerance = want, h.tolerance; !h.cfg.isCompared(&want) {
 			continue
 		}
-		if w.file, err = h.findFile(ctx, want.GTID); err != nil {
+		if w.file, err = h.findFile(ctx, want.GTID); errors.Is(err, errDeletedFile) {
+			h.cfg.warnUncompared(err)
+		} else if err != nil {
 			return nil, err
 		}
 		if byFile[w.file] == nil {
@@ -302,6 +312,10 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 	return all, nil
 }
 
+func (c Config) warnUncompared(cause error) {
+	c.Logger.Warn("a restored primary may go undetected, because this server's transactions cannot be compared", zap.Error(cause))
+}
+
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
 func (c Config) isCompared(w *witness.Txn) bool {
 	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && (c.Fallback.Required == nil || c.Fallback.Required(w.Source()))
@@ -318,6 +332,10 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		return p.Fingerprint, nil
 	}
 	h, err := inspectHistory(ctx, cfg)
+	if errors.Is(err, errDeletedFile) {
+		cfg.warnUncompared(err)
+		return p.Fingerprint, nil
+	}
 	if err != nil {
 		return "", err
 	}
@@ -364,13 +382,16 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 	if err != nil {
 		return f, err
 	}
+	var deleted error
 	byFile := map[listedFile][]string{}
 	for _, id := range last {
 		if !cfg.isCompared(&witness.Txn{GTID: id}) {
 			continue
 		}
 		file, err := h.findFile(ctx, id)
-		if err != nil {
+		if errors.Is(err, errDeletedFile) {
+			deleted = err
+		} else if err != nil {
 			return f, err
 		}
 		byFile[file] = append(byFile[file], id)
@@ -387,7 +408,7 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 			return f, err
 		}
 	}
-	return f, nil
+	return f, deleted
 }
 
 // readWitnesses identifies transactions of one file, each of which is the last of its source in executed.

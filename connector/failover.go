@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/internal/fallback"
 	"cdcd/event"
+	"cdcd/offsets"
 	"cdcd/source"
 )
 
@@ -87,10 +88,16 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 		pos.File, pos.Offset = "", 0
 	}
 	// Release 0.3 stored no fingerprint, and the stream would add no witness for an idle source.
-	if pos.Server != info.ServerID || pos.Fingerprint == "" {
+	if pos.Server != info.ServerID || pos.Fingerprint == "" && s.storesFingerprints() {
 		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info, pos)
 	}
 	return pos, err
+}
+
+// storesFingerprints reports whether the next session can read a fingerprint that this one stores.
+func (s *session) storesFingerprints() bool {
+	store, ok := s.deps.Store.(Clustered)
+	return !ok || store.Level() >= offsets.Level4 || s.isTransactional()
 }
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that

@@ -117,15 +117,30 @@ func TestRun_DeletedOlderFile(t *testing.T) {
 		t.Run(string(version), func(t *testing.T) {
 			server := mysqltest.Start(t, version, mysqltest.Own())
 			server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT, pad TEXT)", "FLUSH BINARY LOGS")
-			r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`), live: newLive()}
+			r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`)}
+			r.begin()
+			earlier := r.live
 			if err := os.Remove(r.value("SELECT @@log_bin_basename") + ".000001"); err != nil {
 				t.Skip("the server's files are not accessible: ", err)
 			}
+			expectWarning := func() {
+				t.Helper()
+				if r.logs.FilterMessageSnippet("may go undetected").Len() != 1 {
+					t.Errorf("got %v, want a warning", r.logs.All())
+				}
+			}
+			r.live = newLive()
 			r.run(t, r.cfg, 1, "", func() { r.insert(1) })
 			r.wrote(t, `{"id":1,"pad":""}`)
-			if r.logs.FilterMessageSnippet("may go undetected").Len() != 1 {
-				t.Errorf("got %v, want a warning", r.logs.All())
-			}
+			expectWarning()
+
+			// After a failover, the witness in that file cannot be compared.
+			state := earlier.state()
+			state.Position.Server = "another"
+			earlier.store.Mirror(state)
+			r.live = earlier
+			r.expectRows(1)
+			expectWarning()
 		})
 	}
 }

@@ -96,8 +96,7 @@ func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChang
 		err = s.contractTables(b.tracker).CheckAll(ctx)
 	}
 	if err == nil {
-		fingerprinted := t.state.Position.Fingerprint == "" && b.state.Position.Fingerprint != ""
-		err = s.storeStartChanges(ctx, b, stateChanged || fingerprinted)
+		err = s.storeStartChanges(ctx, b, t.state.Position, stateChanged)
 	}
 	if err != nil {
 		b.close()
@@ -119,16 +118,23 @@ func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChang
 // storeStartChanges stores a new server, configuration, key encoding, message epoch or fingerprint now,
 // because an idle connector commits nothing. This is unnecessary when resuming inside a source
 // transaction: a commit follows soon.
-func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stateChanged bool) error {
+func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stored event.Position, stateChanged bool) error {
 	moved, err := s.adoptServer(b)
 	if err != nil {
 		return err
 	}
-	err = s.applyConfig(ctx, b)
-	if err == nil && (moved || b.reconfigured || stateChanged && !b.initial) && b.state.Split == nil {
-		err = s.storeState(ctx, b.state)
+	switch err := s.applyConfig(ctx, b); {
+	case err != nil || b.state.Split != nil:
+		return err
+	case moved || b.reconfigured || stateChanged && !b.initial:
+		return s.storeState(ctx, b.state)
+	case stored.Fingerprint == "" && b.state.Position.Fingerprint != "" && !b.initial && b.snapshot == nil:
+		state := b.state // with the stored position, because the archive may need its file and offset
+		stored.Fingerprint = state.Position.Fingerprint
+		state.Position = stored
+		return s.storeState(ctx, state)
 	}
-	return err
+	return nil
 }
 
 // discardsPosition reports whether snapshot.mode replaces the stored position with a new snapshot.
