@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"cdcd/event"
 	"cdcd/internal/gtid"
 )
@@ -137,19 +135,9 @@ func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file
 	return nil, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
 }
 
-// errDeletedFile is an errConnectionLost that persists until an operator purges the file.
-var errDeletedFile = fmt.Errorf("%w: the server lists a binlog file that it cannot read", errConnectionLost)
-
-// explainUnreadable returns the error for a listed file that a query could not read.
-func explainUnreadable(ctx context.Context, query queryFunc, file string) error {
-	switch result, err := compareFileSize(ctx, query, file, 0); {
-	case err != nil:
-		return fmt.Errorf("%w: %s", errConnectionLost, err.Error())
-	case result == offsetFileGone:
-		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, file)
-	}
-	return fmt.Errorf("%w: %s", errDeletedFile, file)
-}
+// isDeleted reports whether the server cannot open f, usually because it was deleted without PURGE
+// BINARY LOGS. Any other file has at least a header.
+func (f listedFile) isDeleted() bool { return f.size == 0 }
 
 // retention describes the part of its binlog that a server still has.
 type retention struct {
@@ -166,7 +154,7 @@ func inspectRetention(ctx context.Context, cfg Config) (r retention, err error) 
 		if err != nil {
 			return err
 		}
-		if len(files) == 0 {
+		if files = slices.DeleteFunc(files, listedFile.isDeleted); len(files) == 0 {
 			return fmt.Errorf("%w: it lists no files", ErrDump)
 		}
 		last := files[len(files)-1]
@@ -192,15 +180,11 @@ func inspectRetention(ctx context.Context, cfg Config) (r retention, err error) 
 func (r *retention) loadMariaDBGTIDs(ctx context.Context, query queryFunc) error {
 	// A replica that was restored from a backup has the backup's GTIDs only in gtid_slave_pos.
 	rows, err := query(ctx, PlaceQuery(r.first)+", CONCAT(@@GLOBAL.gtid_slave_pos, ',', @@GLOBAL.gtid_binlog_state)")
-	const fileNotFound = 29 // EE_FILENOTFOUND
-	if refused, ok := errors.AsType[*mysql.MyError](err); ok && refused.Code == fileNotFound {
-		return explainUnreadable(ctx, query, r.first.File)
-	}
 	if err != nil {
 		return err
 	}
 	if len(rows) != 1 || len(rows[0]) != 2 || !rows[0][0].Valid {
-		return explainUnreadable(ctx, query, r.first.File)
+		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, r.first.File)
 	}
 	r.first.GTIDs, r.end.GTIDs = event.GTIDText(rows[0][0].String), event.GTIDText(rows[0][1].String)
 	r.executed, r.latest = gtid.MariaDBSet{}, map[[2]uint32]uint64{}

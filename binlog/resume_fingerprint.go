@@ -65,7 +65,7 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 		limited, cancel := context.WithTimeout(ctx, witnessTimeout)
 		defer cancel()
 		for range witnessAttempts {
-			if f, err = readLastWitnesses(limited, cfg, end); !Retryable(err) || errors.Is(err, errDeletedFile) || limited.Err() != nil {
+			if f, err = readLastWitnesses(limited, cfg, end); err == nil || !Retryable(err) || limited.Err() != nil {
 				break
 			}
 		}

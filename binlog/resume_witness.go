@@ -206,7 +206,8 @@ type serverHistory struct {
 	retention
 
 	cfg       Config
-	files     []listedFile
+	files     []listedFile // without the deleted ones
+	deleted   bool         // some listed files were deleted
 	tolerance witness.Tolerance
 	galera    bool
 }
@@ -219,6 +220,10 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 	return h, h.query(ctx, func(q queryFunc) (err error) {
 		if h.files, err = listBinlogFiles(ctx, q); err != nil {
 			return err
+		}
+		if i := slices.IndexFunc(h.files, listedFile.isDeleted); i >= 0 {
+			cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.files[i].name))
+			h.files, h.deleted = slices.DeleteFunc(h.files, listedFile.isDeleted), true
 		}
 		rows, err := q(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
 		for _, cell := range slices.Concat(rows...) {
@@ -246,32 +251,24 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 		return file, err
 	}
 	err = h.query(ctx, func(q queryFunc) (failed error) {
-		var deleted error // set while file is unreadable
 		follows := func(i int) bool {
 			gtids, err := gtidsBefore(ctx, q, h.cfg.Flavor, h.files[i].name)
-			if err != nil {
-				if err = explainUnreadable(ctx, q, h.files[i].name); errors.Is(err, errDeletedFile) {
-					deleted = err
-					return false // a later file may have the transaction
-				}
-				failed = err
+			if err != nil { // the file may have been purged after the listing
+				failed = fmt.Errorf("%w: %s", errConnectionLost, err.Error())
 				return true
 			}
 			passed, err := archive.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
 			if failed = cmp.Or(failed, err); !passed {
-				file, deleted = h.files[i], nil // each such call has a later file
+				file = h.files[i] // each such call has a later file
 			}
 			return passed
 		}
 		if last := len(h.files) - 1; last >= 0 && follows(last) {
 			sort.Search(last, follows)
 		}
-		return cmp.Or(failed, deleted)
+		return failed
 	})
-	if err != nil {
-		return listedFile{}, err
-	}
-	return file, nil
+	return file, err
 }
 
 // compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
@@ -283,9 +280,7 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 		if w.want, w.tolerance = want, h.tolerance; !h.cfg.isCompared(&want) {
 			continue
 		}
-		if w.file, err = h.findFile(ctx, want.GTID); errors.Is(err, errDeletedFile) {
-			h.cfg.warnUncompared(err)
-		} else if err != nil {
+		if w.file, err = h.findFile(ctx, want.GTID); err != nil {
 			return nil, err
 		}
 		if byFile[w.file] == nil {
@@ -312,10 +307,6 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 	return all, nil
 }
 
-func (c Config) warnUncompared(cause error) {
-	c.Logger.Warn("a restored primary may go undetected, because this server's transactions cannot be compared", zap.Error(cause))
-}
-
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
 func (c Config) isCompared(w *witness.Txn) bool {
 	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && (c.Fallback.Required == nil || c.Fallback.Required(w.Source()))
@@ -332,10 +323,6 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		return p.Fingerprint, nil
 	}
 	h, err := inspectHistory(ctx, cfg)
-	if errors.Is(err, errDeletedFile) {
-		cfg.warnUncompared(err)
-		return p.Fingerprint, nil
-	}
 	if err != nil {
 		return "", err
 	}
@@ -348,7 +335,7 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		switch want, file := found.want, found.file.name; {
 		case found.differs:
 			return "", reusedGTIDError(want, p)
-		case file != "" && found.offset == 0: // a lagging server may log it later
+		case (file != "" || h.deleted) && found.offset == 0: // a lagging server may log it later, or the file may return
 			f.Verified = false
 		case file == h.end.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
 			f.Txns[i], f.Offset = found.logged, found.offset
@@ -382,16 +369,13 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 	if err != nil {
 		return f, err
 	}
-	var deleted error
 	byFile := map[listedFile][]string{}
 	for _, id := range last {
 		if !cfg.isCompared(&witness.Txn{GTID: id}) {
 			continue
 		}
 		file, err := h.findFile(ctx, id)
-		if errors.Is(err, errDeletedFile) {
-			deleted = err
-		} else if err != nil {
+		if err != nil {
 			return f, err
 		}
 		byFile[file] = append(byFile[file], id)
@@ -408,7 +392,7 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 			return f, err
 		}
 	}
-	return f, deleted
+	return f, nil
 }
 
 // readWitnesses identifies transactions of one file, each of which is the last of its source in executed.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 )
@@ -141,6 +142,22 @@ func TestRun_DeletedOlderFile(t *testing.T) {
 			r.live = earlier
 			r.expectRows(1)
 			expectWarning()
+
+			// The start adds a fingerprint, and keeps the offset in a purged file for the archive.
+			r.dropFingerprint(t)
+			before := r.state().Position
+			server.Exec(t, "FLUSH BINARY LOGS")
+			r.await("the purge", func() bool {
+				_, _ = server.KillDumps(t.Context(), server.DB(t))
+				server.Exec(t, "PURGE BINARY LOGS TO 'binlog.000003'")
+				_, err := os.Stat(r.value("SELECT @@log_bin_basename") + ".000002")
+				return err != nil
+			})
+			var first event.Position
+			r.run(t, r.cfg, 1, "", func() { first = r.state().Position })
+			if before.File == "" || first.String() != before.String() || first.Fingerprint == "" {
+				t.Errorf("got %s with fingerprint %q, want %s with one", first, first.Fingerprint, before)
+			}
 		})
 	}
 }

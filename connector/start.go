@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -123,15 +124,16 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stored e
 	if err != nil {
 		return err
 	}
-	switch err := s.applyConfig(ctx, b); {
-	case err != nil || b.state.Split != nil:
+	if err := s.applyConfig(ctx, b); err != nil || b.state.Split != nil {
 		return err
-	case moved || b.reconfigured || stateChanged && !b.initial:
-		return s.storeState(ctx, b.state)
-	case stored.Fingerprint == "" && b.state.Position.Fingerprint != "" && !b.initial && b.snapshot == nil:
-		state := b.state // with the stored position, because the archive may need its file and offset
-		stored.Fingerprint = state.Position.Fingerprint
+	}
+	state := b.state
+	if !moved && !b.initial && b.snapshot == nil { // the archive may need the stored file and offset
+		stateChanged = stateChanged || stored.Fingerprint == "" && state.Position.Fingerprint != ""
+		stored.Fingerprint = cmp.Or(stored.Fingerprint, state.Position.Fingerprint)
 		state.Position = stored
+	}
+	if moved || b.reconfigured || stateChanged && !b.initial {
 		return s.storeState(ctx, state)
 	}
 	return nil
