@@ -135,8 +135,8 @@ func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file
 	return nil, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
 }
 
-// isDeleted reports whether the server cannot open f, usually because it was deleted without PURGE
-// BINARY LOGS. Any other file has at least a header.
+// isDeleted reports whether f was deleted without PURGE BINARY LOGS. MySQL also lists other files that
+// it cannot open with size 0.
 func (f listedFile) isDeleted() bool { return f.size == 0 }
 
 // retention describes the part of its binlog that a server still has.

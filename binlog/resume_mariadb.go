@@ -84,7 +84,7 @@ type mariaDBBinlog struct {
 
 func inspectMariaDBBinlog(ctx context.Context, query queryFunc) (b mariaDBBinlog, _ error) {
 	files, err := listBinlogFiles(ctx, query)
-	if err != nil || len(files) == 0 {
+	if files = slices.DeleteFunc(files, listedFile.isDeleted); err != nil || len(files) == 0 {
 		return b, cmp.Or(err, fmt.Errorf("%w: it lists no files", ErrDump))
 	}
 	b.firstFile = files[0].name

@@ -207,7 +207,7 @@ type serverHistory struct {
 
 	cfg       Config
 	files     []listedFile // without the deleted ones
-	deleted   bool         // some listed files were deleted
+	deleted   string       // the first listed file that was deleted, if any
 	tolerance witness.Tolerance
 	galera    bool
 }
@@ -222,8 +222,8 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 			return err
 		}
 		if i := slices.IndexFunc(h.files, listedFile.isDeleted); i >= 0 {
-			cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.files[i].name))
-			h.files, h.deleted = slices.DeleteFunc(h.files, listedFile.isDeleted), true
+			h.deleted = h.files[i].name
+			h.files = slices.DeleteFunc(h.files, listedFile.isDeleted)
 		}
 		rows, err := q(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
 		for _, cell := range slices.Concat(rows...) {
@@ -273,6 +273,9 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 
 // compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
 func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []witnessSearch, err error) {
+	if h.deleted != "" {
+		h.cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.deleted))
+	}
 	all := make([]witnessSearch, len(txns))
 	byFile := map[listedFile]map[string]*witnessSearch{}
 	for i, want := range txns {
@@ -335,7 +338,7 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		switch want, file := found.want, found.file.name; {
 		case found.differs:
 			return "", reusedGTIDError(want, p)
-		case (file != "" || h.deleted) && found.offset == 0: // a lagging server may log it later, or the file may return
+		case (file != "" || h.deleted != "") && found.offset == 0: // a lagging server may log it later, or the file may return
 			f.Verified = false
 		case file == h.end.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
 			f.Txns[i], f.Offset = found.logged, found.offset
@@ -369,11 +372,9 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 	if err != nil {
 		return f, err
 	}
+	last = slices.DeleteFunc(last, func(id string) bool { return !cfg.isCompared(&witness.Txn{GTID: id}) })
 	byFile := map[listedFile][]string{}
 	for _, id := range last {
-		if !cfg.isCompared(&witness.Txn{GTID: id}) {
-			continue
-		}
 		file, err := h.findFile(ctx, id)
 		if err != nil {
 			return f, err
@@ -391,6 +392,9 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 		if err != nil && !errors.Is(err, ErrPurged) { // the file may have been purged after the listing
 			return f, err
 		}
+	}
+	if h.deleted != "" && len(f.Txns) < len(last) {
+		return f, fmt.Errorf("the server cannot open binlog file %s", h.deleted)
 	}
 	return f, nil
 }

@@ -214,7 +214,7 @@ func TestTailer_RevertedMachineWithoutGTIDs(t *testing.T) {
 				s := r.open(t, first)
 				s.until(t)
 				read.Start = s.last
-				s.Close()
+				_ = s.Close()
 				archived.Start = r.record(openRecordArchive(t, 4096), first.Start)
 
 				log(3, oldRow(3).sql)

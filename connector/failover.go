@@ -118,7 +118,7 @@ func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info 
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
 	cfg := srv.BinlogConfig(s.cfg.Source(), info)
-	if cfg.Logger, cfg.Sources = s.deps.Logger, s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
+	if cfg.Sources = s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
 		cfg.Fallback.Required = s.cfg.Sources.Allows
 	}
 	fingerprint, err := binlog.Fingerprint(ctx, cfg, info.Position)
