@@ -60,6 +60,9 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 
 // Adopt implements [binlog.Tables].
 func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Change {
+	if !w.HasGiven() { // this runs for every statement
+		return nil
+	}
 	before := w.Table(id)
 	changes := w.Tracker.Adopt(txn, id)
 	if len(changes) > 0 {

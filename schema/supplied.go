@@ -15,6 +15,9 @@ func (t *Tracker) Give(tb *Table) {
 	t.supplied = append(t.supplied, tb)
 }
 
+// HasGiven reports whether a definition from [Tracker.Give] awaits its transaction.
+func (t *Tracker) HasGiven() bool { return len(t.supplied) > 0 }
+
 // Transaction provides the ID of a binlog transaction. The ID is the same each time the binlog
 // is read. An interface lets the ID be computed lazily: [Tracker.Adopt] runs for every
 // statement but rarely needs the ID.
@@ -23,7 +26,7 @@ type Transaction interface{ ID() string }
 // Adopt switches a table to the definition that [Tracker.Give] registered for transaction txn,
 // if there is one. Call it in that transaction, before [Tracker.Resolve].
 func (t *Tracker) Adopt(txn Transaction, id ID) []Change {
-	if len(t.supplied) == 0 {
+	if !t.HasGiven() {
 		return nil
 	}
 	group := txn.ID()

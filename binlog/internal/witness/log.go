@@ -41,9 +41,13 @@ func Parse(s string) (f Fingerprint) {
 // domain, that leaves the last transaction that is not empty, and the last empty one after it.
 func supersede(txns []Txn, t *Txn) []Txn {
 	sequence := t.sequence()
+	if n := len(txns); n > 0 && t.Kind != Empty && txns[n-1].Kind != Empty && txns[n-1].belongsTo(sequence) {
+		txns[n-1] = *t // the usual case
+		return txns
+	}
 	for i := len(txns) - 1; i >= 0; i-- { // an active source is near the end
 		old := &txns[i]
-		if !strings.HasPrefix(old.GTID, sequence) || old.sequence() != sequence {
+		if !old.belongsTo(sequence) {
 			continue
 		}
 		earliest := old.Kind != Empty

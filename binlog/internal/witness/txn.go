@@ -61,6 +61,12 @@ func (t *Txn) sequence() string {
 	return t.GTID[:strings.IndexByte(t.GTID, '-')+1]
 }
 
+// belongsTo reports whether t has the given sequence. A tag begins another one, and never with a digit.
+func (t *Txn) belongsTo(sequence string) bool {
+	rest, ok := strings.CutPrefix(t.GTID, sequence)
+	return ok && (rest == "" || rest[0] <= '9')
+}
+
 // Tolerance selects the differences that two copies of a transaction may have.
 type Tolerance uint8
 
