@@ -273,9 +273,6 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 
 // compare searches the binlog for witnesses, and returns a result for each. It reads no file twice.
 func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []witnessSearch, err error) {
-	if h.deleted != "" {
-		h.cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.deleted))
-	}
 	all := make([]witnessSearch, len(txns))
 	byFile := map[listedFile]map[string]*witnessSearch{}
 	for i, want := range txns {
@@ -306,6 +303,9 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 		if err := s.scanDump(ctx, h.cfg, event.Position{File: file.name}, file); err != nil && !errors.Is(err, ErrPurged) {
 			return nil, fmt.Errorf("find the last transactions in binlog file %s: %w", file.name, err)
 		}
+	}
+	if h.deleted != "" && slices.ContainsFunc(all, func(w witnessSearch) bool { return w.offset == 0 && h.cfg.isCompared(&w.want) }) {
+		h.cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.deleted))
 	}
 	return all, nil
 }

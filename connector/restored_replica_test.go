@@ -3,11 +3,14 @@ package connector
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/offsets"
 )
 
 // A connector reads a replica. It survives failovers and a rebuild with the same history, and stops
@@ -121,9 +124,7 @@ func TestRun_DeletedOlderFile(t *testing.T) {
 			r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`)}
 			r.begin()
 			earlier := r.live
-			if err := os.Remove(r.value("SELECT @@log_bin_basename") + ".000001"); err != nil {
-				t.Skip("the server's files are not accessible: ", err)
-			}
+			r.deleteFile(1)
 			expectWarning := func() {
 				t.Helper()
 				if r.logs.FilterMessageSnippet("may go undetected").Len() != 1 {
@@ -143,21 +144,84 @@ func TestRun_DeletedOlderFile(t *testing.T) {
 			r.expectRows(1)
 			expectWarning()
 
+			// The connector now has a witness in the second file, so the comparison is complete.
+			state = r.state()
+			state.Position.Server = "another"
+			r.store.Mirror(state)
+			r.insert(2)
+			r.expectRows(1, 2)
+			if warnings := r.logs.FilterMessageSnippet("may go undetected"); warnings.Len() > 0 {
+				t.Errorf("got %v, want no warning", warnings.All())
+			}
+
 			// The start adds a fingerprint, and keeps the offset in a purged file for the archive.
 			r.dropFingerprint(t)
 			before := r.state().Position
-			server.Exec(t, "FLUSH BINARY LOGS")
-			r.await("the purge", func() bool {
-				_, _ = server.KillDumps(t.Context(), server.DB(t))
-				server.Exec(t, "PURGE BINARY LOGS TO 'binlog.000003'")
-				_, err := os.Stat(r.value("SELECT @@log_bin_basename") + ".000002")
-				return err != nil
-			})
+			r.flushAndPurge(2)
 			var first event.Position
-			r.run(t, r.cfg, 1, "", func() { first = r.state().Position })
+			r.run(t, r.cfg, 2, "", func() { first = r.state().Position })
 			if before.File == "" || first.String() != before.String() || first.Fingerprint == "" {
 				t.Errorf("got %s with fingerprint %q, want %s with one", first, first.Fingerprint, before)
 			}
 		})
 	}
+}
+
+// On MariaDB, a deleted first file does not prevent a resume by GTID from an earlier, purged file.
+func TestRun_DeletedFileAfterPurgedPosition(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT, pad TEXT)")
+	r := &restorable{t: t, server: server, cfg: liveConfig(t, server, `d\.t`)}
+	r.begin()
+	behind := r.live
+	r.insert(1)
+	r.begin()
+	r.flushAndPurge(1)
+	server.Exec(t, "FLUSH BINARY LOGS")
+	r.deleteFile(2)
+
+	state := r.state()
+	stored := Offsets{Delivery: config.Disabled, Raft: Stored{State: state, Tables: state.Schema}}
+	history, _ := r.store.Tables(t.Context(), state.Schema)
+	plan, err := stored.Move(t.Context(), r.cfg, offsets.Newest, Target(r.backup()))
+	if err == nil {
+		plan, err = stored.Prove(t.Context(), r.cfg, offsets.Newest, history, plan)
+	}
+	if err != nil || !strings.Contains(plan.Summary, "cannot open binlog file binlog.000002") {
+		t.Errorf("got summary %q, %v; want a warning that names the deleted file", plan.Summary, err)
+	}
+
+	r.insert(2)
+	r.expectRows(2)
+
+	// A connector that has not read the purged transaction must not continue after it.
+	r.live = behind
+	r.run(t, r.cfg, 1, "session ended; restarting from the last stored state", nil)
+	if r.out.Len() > 0 || !strings.Contains(fmt.Sprint(r.logs.TakeAll()), "binlog.000002' not found") {
+		t.Errorf("got records %q, want an error that names the deleted file", r.out.String())
+	}
+}
+
+func (r *restorable) filePath(number int) string {
+	return fmt.Sprintf("%s.%06d", r.value("SELECT @@log_bin_basename"), number)
+}
+
+// deleteFile deletes a binlog file without PURGE BINARY LOGS.
+func (r *restorable) deleteFile(number int) {
+	if err := os.Remove(r.filePath(number)); err != nil {
+		r.t.Skip("the server's files are not accessible: ", err)
+	}
+}
+
+// flushAndPurge closes and purges the current binlog file, which has the given number.
+func (r *restorable) flushAndPurge(number int) {
+	r.server.Exec(r.t, "FLUSH BINARY LOGS")
+	r.await("the purge", func() bool {
+		_, _ = r.server.KillDumps(r.t.Context(), r.server.DB(r.t))
+		r.server.Exec(r.t, fmt.Sprintf("PURGE BINARY LOGS TO 'binlog.%06d'", number+1))
+		_, err := os.Stat(r.filePath(number))
+		return err != nil
+	})
 }

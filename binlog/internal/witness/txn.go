@@ -61,7 +61,8 @@ func (t *Txn) sequence() string {
 	return t.GTID[:strings.IndexByte(t.GTID, '-')+1]
 }
 
-// belongsTo reports whether t has the given sequence. A tag begins another one, and never with a digit.
+// belongsTo reports whether t has the given sequence. A tagged GTID has its own sequence, and a tag
+// never starts with a digit.
 func (t *Txn) belongsTo(sequence string) bool {
 	rest, ok := strings.CutPrefix(t.GTID, sequence)
 	return ok && (rest == "" || rest[0] <= '9')
