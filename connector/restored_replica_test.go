@@ -150,8 +150,8 @@ func TestRun_DeletedOlderFile(t *testing.T) {
 			r.store.Mirror(state)
 			r.insert(2)
 			r.expectRows(1, 2)
-			if warnings := r.logs.FilterMessageSnippet("may go undetected"); warnings.Len() > 0 {
-				t.Errorf("got %v, want no warning", warnings.All())
+			if r.logs.FilterMessageSnippet("searching the binlog").Len() == 0 || r.logs.FilterMessageSnippet("may go undetected").Len() > 0 {
+				t.Errorf("got %v, want a search without a warning", r.logs.All())
 			}
 
 			// The start adds a fingerprint, and keeps the offset in a purged file for the archive.
