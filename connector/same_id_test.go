@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
@@ -17,8 +18,10 @@ type twins struct {
 	a, b *mysqltest.Server
 }
 
+// both logs the statements on both servers with the same time, as replication does.
 func (w twins) both(statements ...string) {
 	w.t.Helper()
+	statements = append([]string{fmt.Sprint("SET timestamp=", time.Now().Unix())}, statements...)
 	w.on(w.a, statements...)
 	w.on(w.b, statements...)
 }
