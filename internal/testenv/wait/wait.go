@@ -1,0 +1,78 @@
+// Package wait lets a test wait for an event instead of sleeping.
+//
+// A timeout here only detects a hang. It is never a performance requirement, because tests also
+// run on busy machines. To test a delay or a deadline, use testing/synctest and package virtual.
+package wait
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+)
+
+// Timeout is the time after which Until considers an event missing.
+const Timeout = 2 * time.Minute
+
+// Limits of the interval between two checks of a condition.
+const (
+	minInterval = time.Millisecond
+	maxInterval = 200 * time.Millisecond
+)
+
+// Until polls cond until it is true, and fails the test after [Timeout]. The description is a
+// clause such as "the connector streams".
+func Until(t testing.TB, description string, cond func() bool) {
+	t.Helper()
+	UntilAlive(t, Timeout, description, nil, cond)
+}
+
+// UntilAlive is like Until with the given timeout. It also fails the test when ended is closed,
+// which signals the exit of the process that would cause the event. ended may be nil.
+//
+// The test runner recognizes the timeout message when it decides on a rerun.
+func UntilAlive(t testing.TB, timeout time.Duration, description string, ended <-chan struct{}, cond func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), timeout) // cleanups wait too
+	defer cancel()
+	if poll(ctx, ended, cond) {
+		return
+	}
+	if ctx.Err() == nil {
+		t.Fatalf("the process ended while waiting until %s", description)
+	}
+	t.Fatalf("not %s after %s", description, timeout)
+}
+
+// Within polls cond, and reports whether it became true before the timeout.
+func Within(timeout time.Duration, cond func() bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return poll(ctx, nil, cond)
+}
+
+// Retry calls f until it succeeds or ctx ends. The error includes the last error of f.
+func Retry(ctx context.Context, f func() error) error {
+	var err error
+	if poll(ctx, nil, func() bool { err = f(); return err == nil }) {
+		return nil
+	}
+	return fmt.Errorf("%w (last: %w)", ctx.Err(), err)
+}
+
+// poll reports whether cond became true before ctx ended or ended was closed. It polls less
+// often as the wait grows or if cond is slow, to leave CPU time for the code under test.
+func poll(ctx context.Context, ended <-chan struct{}, cond func() bool) bool {
+	start := time.Now()
+	for check := start; !cond(); check = time.Now() {
+		interval := max(2*time.Since(check), time.Since(start)/10, minInterval)
+		select {
+		case <-time.After(min(interval, maxInterval)):
+		case <-ended:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
