@@ -11,10 +11,6 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// ErrUnavailable indicates that the machine lacks a prerequisite. Tests skip on this error
-// instead of failing.
-var ErrUnavailable = errors.New("not available on this machine")
-
 // Logf logs one line of progress.
 type Logf func(format string, args ...any)
 
@@ -31,6 +27,8 @@ type Item struct {
 	Recipe string
 	// Make fills dir and returns a one-line description of the contents.
 	Make func(ctx context.Context, dir string) (string, error)
+	// Core is true if make test uses the item. Every other item is an integration.
+	Core bool
 }
 
 // Entry is an item that is in the cache.
@@ -50,8 +48,12 @@ func Dir() (string, error) {
 }
 
 // Get returns the item's cache entry, building it first if necessary. If several processes call
-// Get concurrently, one builds the item and the others wait.
+// Get concurrently, one builds the item and the others wait. Get refuses an integration in a
+// tier that uses none, even if it is cached.
 func (i Item) Get(ctx context.Context) (Entry, error) {
+	if err := CheckIntegration(i.Name); err != nil && !i.Core {
+		return Entry{}, err
+	}
 	cache, err := Dir()
 	if err != nil {
 		return Entry{}, err

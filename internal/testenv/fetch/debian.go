@@ -116,3 +116,11 @@ func Install(ctx context.Context, packages ...string) error {
 	install := []string{"DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y", "install", "--no-install-recommends"}
 	return runCommand(ctx, "", "env", append(install, packages...)...)
 }
+
+// InstallJava installs Java and Maven with [Install] if either is missing.
+func InstallJava(ctx context.Context) error {
+	if requireCommands("", "java", "mvn") == nil {
+		return nil
+	}
+	return Install(ctx, "default-jre-headless", "maven")
+}

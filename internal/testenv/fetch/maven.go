@@ -4,6 +4,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+
+	"cdcd/internal/testenv/machine"
 )
 
 // Jars copies the dependencies of a pom.xml into dir.
@@ -25,5 +27,15 @@ func runMaven(ctx context.Context, dir string, args ...string) error {
 	if err := requireCommands("default-jre-headless and maven", "java", "mvn"); err != nil {
 		return err
 	}
+	// Maven does not lock its local repository.
+	cache, err := Dir()
+	if err != nil {
+		return err
+	}
+	lock, err := machine.Lock(ctx, filepath.Join(cache, "maven.lock"))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }()
 	return runCommand(ctx, dir, "mvn", append([]string{"-q", "-B"}, args...)...)
 }

@@ -18,16 +18,5 @@ func runCommand(ctx context.Context, dir, name string, args ...string) error {
 	return nil
 }
 
-// requireCommands returns ErrUnavailable, with the packages to install, if a command is
-// missing.
-func requireCommands(packages string, commands ...string) error {
-	for _, c := range commands {
-		if _, err := exec.LookPath(c); err != nil {
-			return fmt.Errorf("%w: no %s (install %s)", ErrUnavailable, c, packages)
-		}
-	}
-	return nil
-}
-
 // outputTail returns the last 2000 bytes.
 func outputTail(b []byte) []byte { return b[max(0, len(b)-2000):] }

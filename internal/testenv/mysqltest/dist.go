@@ -111,7 +111,7 @@ func (p programs) findLibrary(pattern string) string {
 // dataTemplate returns an initialised data directory. The caller must copy it before use.
 func (p programs) dataTemplate(ctx context.Context) (string, error) {
 	recipe := strings.Join([]string{p.Got, strings.Join(p.initArgs, " "), strings.Join(p.scripts, " "), p.users}, "\n")
-	item := fetch.Item{Name: p.item.Name + "-data", Recipe: recipe, Make: p.createTemplate}
+	item := fetch.Item{Name: p.item.Name + "-data", Recipe: recipe, Make: p.createTemplate, Core: p.item.Core}
 	e, err := item.Get(ctx)
 	return filepath.Join(e.Dir, "data"), err
 }

@@ -13,7 +13,7 @@ import (
 // (9.7.4 at the time of writing), so it is logged after the download.
 func mysql97Dist() dist {
 	return dist{
-		item:     debianItem("mysql-9.7", "sid", "mysql-server-core", "mysql-client-core", "libc6"),
+		item:     core(debianItem("mysql-9.7", "sid", "mysql-server-core", "mysql-client-core", "libc6")),
 		mysqld:   "usr/sbin/mysqld",
 		share:    "usr/share/mysql",
 		plugins:  "usr/lib/mysql/plugin",
@@ -66,7 +66,7 @@ func mariadb118Dist() dist {
 // mariadb1011Dist describes MariaDB 10.11, from the packages of Debian 12.
 func mariadb1011Dist() dist {
 	return dist{
-		item:     debianItem("mariadb-10.11", "bookworm", "mariadb-server-core", "mariadb-client-core", "libc6"),
+		item:     core(debianItem("mariadb-10.11", "bookworm", "mariadb-server-core", "mariadb-client-core", "libc6")),
 		mysqld:   "usr/sbin/mariadbd",
 		share:    "usr/share/mysql",
 		plugins:  "usr/lib/mysql/plugin",
@@ -139,6 +139,12 @@ const mariadbUsers = "DELETE FROM mysql.global_priv WHERE User = '' OR User = 'r
 // bootstrapArgs returns the arguments for a server that is initialised from SQL on standard
 // input.
 func bootstrapArgs() []string { return []string{"--bootstrap", "--innodb-log-file-size=32M"} }
+
+// core marks an item as one that make test uses.
+func core(item fetch.Item) fetch.Item {
+	item.Core = true
+	return item
+}
 
 // debianItem returns a cache item of unpacked Debian packages.
 func debianItem(name, suite string, packages ...string) fetch.Item {

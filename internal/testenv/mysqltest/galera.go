@@ -6,9 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/wait"
 )
 
 // stateTransferScript copies the donor's files to a joining node on the same machine. MariaDB's
@@ -54,7 +55,7 @@ func StartGalera(t testing.TB, flags ...string) (a, b *Server) {
 		return got, errors.Join(err, os.WriteFile(filepath.Join(dir, "wsrep_sst_local"), []byte(stateTransferScript), 0o700))
 	}
 	provider, err := item.Get(t.Context())
-	skipOrFail(t, MariaDB1011, err)
+	fetch.Require(t, err)
 	// The server searches PATH for the script.
 	if err := os.Setenv("PATH", os.Getenv("PATH")+":"+provider.Dir); err != nil { //nolint:usetesting // t.Setenv is unavailable in parallel tests
 		t.Fatal(err)
@@ -75,17 +76,12 @@ func StartGalera(t testing.TB, flags ...string) (a, b *Server) {
 			"--wsrep-provider-options=gcache.size=8M;evs.suspect_timeout=PT60S;evs.inactive_timeout=PT90S;evs.install_timeout=PT60S;"+
 				"gmcast.listen_addr=tcp://"+address+";ist.recv_addr="+reserveAddress(),
 		), Flags(flags...))
-		skipOrFail(t, MariaDB1011, err)
+		fetch.Require(t, err)
 		t.Cleanup(func() { _ = s.Close() })
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-			err := s.execOnNewConn(t.Context(), []string{"SELECT 1 FROM mysql.db"}) // refused until the node has synchronized
-			if err == nil {
-				return s
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("the Galera node is not ready: %v", err)
-			}
-		}
+		wait.Until(t, "the Galera node is ready", func() bool {
+			return s.execOnNewConn(t.Context(), []string{"SELECT 1 FROM mysql.db"}) == nil // refused until the node has synchronized
+		})
+		return s
 	}
 	first := reserveAddress()
 	return startNode(first, ""), startNode(reserveAddress(), first)

@@ -58,6 +58,9 @@ func Open(ctx context.Context, v Version, logf func(format string, args ...any),
 	if err != nil {
 		return nil, err
 	}
+	if err := fetch.CheckIntegration(string(v)); err != nil && !spec.dist.item.Core { // also for Docker
+		return nil, err
+	}
 	c := config{logf: logf}
 	if logf == nil {
 		c.logf = func(string, ...any) {}

@@ -41,7 +41,7 @@ func Shared(t testing.TB, v Version, opts ...Option) *Server {
 	t.Helper()
 	skipRare(t, v)
 	s, err := shared.findOrStart(v, opts)
-	skipOrFail(t, v, err)
+	fetch.Require(t, err)
 	return s
 }
 

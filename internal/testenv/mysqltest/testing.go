@@ -3,7 +3,6 @@ package mysqltest
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"os"
 	"testing"
@@ -18,7 +17,7 @@ func Start(t testing.TB, v Version, opts ...Option) *Server {
 	t.Helper()
 	skipRare(t, v)
 	f, err := idle.acquireServer(t.Context(), v, opts)
-	skipOrFail(t, v, err)
+	fetch.Require(t, err)
 	s := f.server // a copy, because the test may modify it
 	t.Cleanup(func() {
 		if err := idle.releaseServer(t, f); err != nil {
@@ -37,16 +36,6 @@ func skipRare(t testing.TB, v Version) {
 	}
 	if spec.rare && os.Getenv("CDCD_TEST_ALL") == "" {
 		t.Skipf("%s runs only with CDCD_TEST_ALL=1 (make test-all)", v)
-	}
-}
-
-func skipOrFail(t testing.TB, v Version, err error) {
-	t.Helper()
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run %s: %v", v, err)
-	}
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

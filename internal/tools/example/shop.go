@@ -96,7 +96,7 @@ func (s *shop) startMySQL(ctx context.Context, logf fetch.Logf) error {
 func (s *shop) startKafka(ctx context.Context, logf fetch.Logf) (err error) {
 	config := kafkatest.Config{Own: true}
 	if s.kafka, err = kafkatest.Open(ctx, config, logf); errors.Is(err, fetch.ErrUnavailable) {
-		if err := fetch.Install(ctx, "default-jre-headless", "maven"); err != nil {
+		if err := fetch.InstallJava(ctx); err != nil {
 			return err
 		}
 		s.kafka, err = kafkatest.Open(ctx, config, logf)

@@ -1,4 +1,4 @@
-// Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
+// Command fetch downloads the dependencies of all test tiers and of the benchmarks, so that
 // no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
 // Debezium, Helm, the Python deserializers and npm packages. CDCD_TEST_ALL adds older and newer
 // servers, and a Kubernetes API server. Cached items are not downloaded again. As root, it also
@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/testenv/browsertest"
 	"cdcd/internal/testenv/connecttest"
@@ -38,24 +40,31 @@ func main() {
 	}
 }
 
+// maxDownloads is the number of items that are fetched at the same time.
+const maxDownloads = 3
+
 // run downloads every test dependency. One that is unavailable on this machine is reported but
-// is not an error, because the tests that need it are skipped.
+// is not an error, because the other tests can still run.
 func run(ctx context.Context) error {
-	if err := fetch.Install(ctx, missingPackages()...); err != nil {
+	if err := errors.Join(fetch.InstallJava(ctx), fetch.Install(ctx, missingPackages()...)); err != nil {
 		return err
 	}
-	var failed error
-	get := func(name string, fetchIt func() (string, error)) {
-		began := time.Now()
-		got, err := fetchIt()
-		switch {
-		case errors.Is(err, fetch.ErrUnavailable):
-			fmt.Printf("%-14s skipped: %v\n", name, err)
-		case err != nil:
-			failed = errors.Join(failed, fmt.Errorf("%s: %w", name, err))
-		default:
-			fmt.Printf("%-14s %s, %v\n", name, got, time.Since(began).Round(time.Millisecond))
-		}
+	var downloads errgroup.Group
+	downloads.SetLimit(maxDownloads)
+	get := func(name string, fetchItem func() (string, error)) {
+		downloads.Go(func() error {
+			start := time.Now()
+			got, err := fetchItem()
+			if err == nil {
+				fmt.Printf("%-14s %s, %v\n", name, got, time.Since(start).Round(time.Second))
+				return nil
+			}
+			fmt.Printf("%-14s %v\n", name, err)
+			if errors.Is(err, fetch.ErrUnavailable) {
+				return nil
+			}
+			return fmt.Errorf("cannot fetch %s", name)
+		})
 	}
 	for _, v := range mysqltest.Versions() {
 		if !mysqltest.Rare(v) || os.Getenv("CDCD_TEST_ALL") != "" {
@@ -91,24 +100,16 @@ func run(ctx context.Context) error {
 	}
 	get("Chromium", browsertest.FindChromium)
 	get("npm packages", func() (string, error) { return browsertest.FetchModules(ctx) })
-	return failed
+	return downloads.Wait()
 }
 
 // missingPackages returns the Debian packages of the missing programs that cannot run from the cache.
 func missingPackages() (packages []string) {
-	if !hasCommand("java") || !hasCommand("mvn") {
-		packages = append(packages, "default-jre-headless", "maven")
-	}
 	if _, err := browsertest.FindChromium(); errors.Is(err, fetch.ErrUnavailable) {
 		packages = append(packages, "chromium", "fonts-dejavu-core")
 	}
-	if !hasCommand("npm") {
+	if _, err := exec.LookPath("npm"); err != nil {
 		packages = append(packages, "npm")
 	}
 	return packages
-}
-
-func hasCommand(command string) bool {
-	_, err := exec.LookPath(command)
-	return err == nil
 }

@@ -8,7 +8,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,10 +29,6 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	python, err := pythontest.Fetch(ctx, fetch.Announce)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		fmt.Fprintln(os.Stderr, "python: skipped:", err)
-		return nil
-	}
 	if err != nil {
 		return err
 	}
