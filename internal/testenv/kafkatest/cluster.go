@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"cdcd/internal/testenv/wait"
+
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -124,7 +126,7 @@ func (c *Cluster) Create(ctx context.Context, topic string, partitions int, conf
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
 		var createErr error
-		err := retryUntilSuccess(ctx, func() error {
+		err := wait.Retry(ctx, func() error {
 			_, createErr = a.CreateTopic(ctx, int32(partitions), replicas, values, topic)
 			if errors.Is(createErr, kerr.InvalidReplicationFactor) {
 				return createErr
@@ -134,7 +136,7 @@ func (c *Cluster) Create(ctx context.Context, topic string, partitions int, conf
 		if err := cmp.Or(err, createErr); err != nil {
 			return fmt.Errorf("create topic %s: %w", topic, err)
 		}
-		return retryUntilSuccess(ctx, func() error { return checkLeaders(ctx, a, topic, partitions) })
+		return wait.Retry(ctx, func() error { return checkLeaders(ctx, a, topic, partitions) })
 	})
 }
 
@@ -167,12 +169,19 @@ func (c *Cluster) waitForBroker(ctx context.Context, i int) error {
 		return err
 	}
 	defer cl.Close()
-	err = retryUntilSuccess(ctx, func() error { return checkRegistered(ctx, cl.SeedBrokers()[0], b.addr()) })
-	if err == nil {
+	local, isLocal := b.(*process)
+	err = wait.Retry(ctx, func() error {
+		if isLocal && local.hasExited() {
+			cancel()
+			return errors.New("the broker has exited")
+		}
+		return checkRegistered(ctx, cl.SeedBrokers()[0], b.addr())
+	})
+	switch {
+	case err == nil:
 		return nil
-	}
-	if l, ok := b.(interface{ logTail() string }); ok {
-		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, l.logTail())
+	case isLocal:
+		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, local.logTail())
 	}
 	return fmt.Errorf("wait for the broker at %s: %w", b.addr(), err)
 }
@@ -221,21 +230,4 @@ func (c *Cluster) sharedAdmin() (*kadm.Client, error) {
 
 func newClient(seeds []string) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryTimeout(5*time.Second))
-}
-
-// retryUntilSuccess calls f until it succeeds or the context ends.
-func retryUntilSuccess(ctx context.Context, f func() error) error {
-	tick := time.NewTicker(25 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := f()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%w (last: %w)", ctx.Err(), err)
-		case <-tick.C:
-		}
-	}
 }

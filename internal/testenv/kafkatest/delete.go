@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/internal/testenv/wait"
+
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -14,7 +16,7 @@ func (c *Cluster) Delete(ctx context.Context, topics ...string) error {
 		if _, err := a.DeleteTopics(ctx, topics...); err != nil {
 			return fmt.Errorf("delete topics %v: %w", topics, err)
 		}
-		return retryUntilSuccess(ctx, func() error {
+		return wait.Retry(ctx, func() error {
 			left, err := a.ListTopics(ctx)
 			if err == nil && slices.ContainsFunc(topics, left.Has) {
 				err = fmt.Errorf("at least one of the topics %v still exists", topics)

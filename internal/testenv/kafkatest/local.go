@@ -35,7 +35,7 @@ var pom string
 func (r Release) jarsItem() fetch.Item {
 	recipe := strings.Replace(pom, string(Newest), string(r), 1)
 	return fetch.Item{
-		Name: "kafka-" + string(r), Recipe: recipe,
+		Name: "kafka-" + string(r), Recipe: recipe, Core: r == Newest,
 		Make: func(ctx context.Context, dir string) (string, error) {
 			return "Kafka " + string(r), fetch.Jars(ctx, dir, []byte(recipe))
 		},
@@ -234,6 +234,15 @@ func (p *process) killAndRemove() error {
 		err = errors.Join(err, p.dir.Remove())
 	}
 	return err
+}
+
+func (p *process) hasExited() bool {
+	select {
+	case <-p.running.Done():
+		return true
+	default:
+		return false
+	}
 }
 
 func (p *process) logTail() string { return machine.LogTail(p.logFile()) }

@@ -13,11 +13,11 @@ import (
 type Config struct {
 	// Brokers is the number of brokers. The default is 1.
 	Brokers int
-	// Own requests real, dedicated brokers that the test may kill or measure, so neither the
-	// brokers in CDCD_TEST_KAFKA nor kfake are used. Setting any field below implies Own.
-	Own bool
 	// TransactionVersion is the cluster's transaction.version, 1 or 2. The default is 2.
 	TransactionVersion int
+	// Own requests dedicated brokers that the test may kill, configure or measure. Setting any
+	// field below implies Own.
+	Own bool
 	// Release is the Kafka version. The default is Newest.
 	Release Release
 	// ZooKeeper uses ZooKeeper instead of KRaft. It sets Release to [Oldest], because Kafka 4
@@ -36,12 +36,15 @@ type Config struct {
 
 // needsOwnBrokers reports whether the configuration requires dedicated brokers.
 func (c Config) needsOwnBrokers() bool {
-	return c.Own || c.Metered || c.Release != "" || c.ZooKeeper || c.TransactionVersion != 0 || len(c.Properties) > 0 || c.Heap != "" || len(c.JVM) > 0
+	return c.Own || c.Metered || c.Release != "" || c.ZooKeeper || len(c.Properties) > 0 || c.Heap != "" || len(c.JVM) > 0
 }
+
+// canBorrow reports whether a broker of a [Pool] satisfies the configuration.
+func (c Config) canBorrow() bool { return !c.needsOwnBrokers() && c.Brokers <= 1 }
 
 // withDefaults returns c with defaults for the unset fields.
 func (c Config) withDefaults() Config {
-	c.Own = c.needsOwnBrokers()
+	c.Own = c.needsOwnBrokers() || c.TransactionVersion != 0 // the version of an external cluster is unknown
 	c.Brokers = max(1, c.Brokers)
 	if c.ZooKeeper {
 		c.Release = Oldest
@@ -72,7 +75,7 @@ func Open(ctx context.Context, config Config, logf func(format string, args ...a
 	}
 	config = config.withDefaults()
 	var reasons []error
-	for _, p := range []provider{useExternal, startInDocker, startLocal, startEmbedded} {
+	for _, p := range []provider{useExternal, startInDocker, startLocal} {
 		c, err := p(ctx, config, logf)
 		if errors.Is(err, fetch.ErrUnavailable) {
 			reasons = append(reasons, err)

@@ -44,8 +44,8 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 const sessionTimeoutSetting = "broker.session.timeout.ms"
 
 // commonSettings returns the settings for all brokers in a cluster of n: single-partition
-// internal topics, a short broker session timeout, frequent compaction, and no automatic topic
-// creation.
+// internal topics, a short broker session timeout, frequent compaction and checks for timed-out
+// transactions, and no automatic topic creation.
 func commonSettings(n int) map[string]string {
 	p := map[string]string{
 		"auto.create.topics.enable":        "false",
@@ -54,6 +54,9 @@ func commonSettings(n int) map[string]string {
 		"group.initial.rebalance.delay.ms": "0",
 		"log.cleaner.backoff.ms":           "100",
 		"log.cleaner.dedupe.buffer.size":   "2097152",
+		"log.segment.delete.delay.ms":      "1000",
+
+		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "100",
 	}
 	replicas, isr := strconv.Itoa(min(3, n)), strconv.Itoa(max(1, min(3, n)-1))
 	for _, topic := range []string{"offsets.topic", "transaction.state.log", "share.coordinator.state.topic"} {

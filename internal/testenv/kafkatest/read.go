@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/testenv/wait"
+
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -107,13 +109,12 @@ type partition struct {
 
 // awaitStableOffsets is like lastStableOffsets, but waits for leader elections. An overloaded broker
 // can miss its heartbeats, and then briefly leads no partition.
-func (c *Cluster) awaitStableOffsets(ctx context.Context, topics []string) (map[partition]int64, error) {
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		ends, err := c.lastStableOffsets(ctx, topics)
-		if !isElection(err) || time.Now().After(deadline) {
-			return ends, err
-		}
-	}
+func (c *Cluster) awaitStableOffsets(ctx context.Context, topics []string) (ends map[partition]int64, err error) {
+	wait.Within(30*time.Second, func() bool {
+		ends, err = c.lastStableOffsets(ctx, topics)
+		return !isElection(err)
+	})
+	return ends, err
 }
 
 func isElection(err error) bool {

@@ -2,25 +2,24 @@ package kafkatest
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
 	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/testenv/wait"
 )
 
-// Start starts a cluster and stops it when the test ends. It skips the test if no suitable
-// cluster is available.
+// Start returns an empty cluster for the duration of the test. It borrows the broker from the
+// run's [Pool] if the configuration allows that. It skips the test if no cluster is available.
 func Start(t testing.TB, config Config) *Cluster {
 	t.Helper()
+	if socket := os.Getenv(poolEnv); socket != "" && config.canBorrow() && os.Getenv(externalEnv) == "" {
+		return borrow(t, socket, config.withDefaults().TransactionVersion)
+	}
 	c, err := Open(t.Context(), config, fetch.Announce)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run Kafka: %v", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	closeAfter(t, c)
 	return c
 }
@@ -60,12 +59,12 @@ func (c *Cluster) Settle(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if err := retryUntilSuccess(ctx, func() error {
+	if err := wait.Retry(ctx, func() error {
 		a, err := c.sharedAdmin()
 		if err != nil {
 			return err
 		}
-		open, err := a.ListTransactions(ctx, nil, []string{"Ongoing", "PrepareCommit", "PrepareAbort"})
+		open, err := listOpenTransactions(ctx, a)
 		if err == nil && len(open) > 0 {
 			err = fmt.Errorf("open transactions: %d", len(open))
 		}
