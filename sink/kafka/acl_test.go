@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -37,7 +37,7 @@ func authorizing(t *testing.T, version int) *kafkatest.Cluster {
 	return c
 }
 
-// setACL lets everybody do something, or forbids it, and returns when that counts.
+// setACL allows or denies an operation for all users, and waits until the broker applies the ACL.
 func setACL(t *testing.T, c *kafkatest.Cluster, kind kmsg.ACLResourceType, name string, op kmsg.ACLOperation, permission kmsg.ACLPermissionType) {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers()...))
@@ -54,17 +54,13 @@ func setACL(t *testing.T, c *kafkatest.Cluster, kind kmsg.ACLResourceType, name 
 	if err != nil || resp.Results[0].ErrorCode != 0 {
 		t.Fatalf("set an ACL: %v, %+v", err, resp)
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		all, err := kadm.NewClient(cl).DescribeACLs(t.Context(), kadm.NewACLs().AnyResource(name).Allow("User:*").AllowHosts("*").
-			Deny("User:*").DenyHosts("*").Operations(op).ResourcePatternType(kmsg.ACLResourcePatternTypeLiteral))
-		if err == nil && len(all) > 0 {
-			time.Sleep(100 * time.Millisecond)
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the ACL does not count: %v", err)
-		}
-	}
+	filter := kmsg.NewPtrDescribeACLsRequest()
+	filter.ResourceType, filter.ResourceName, filter.ResourcePatternType = kind, &name, acl.ResourcePatternType
+	filter.Principal, filter.Host, filter.Operation, filter.PermissionType = &acl.Principal, &acl.Host, op, permission
+	wait.Until(t, "the broker applies the ACL", func() bool {
+		found, err := filter.RequestWith(t.Context(), cl)
+		return err == nil && len(found.Resources) > 0
+	})
 }
 
 // TestRights takes each right away that the sinks need: the connector ends with a

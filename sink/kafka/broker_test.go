@@ -88,19 +88,19 @@ func TestLeadersKilled(t *testing.T) {
 	})
 }
 
-// outage kills a broker, and returns when it is back and records flow.
+// outage kills and restarts a broker, and waits until commits resume.
 func outage(t *testing.T, c *kafkatest.Cluster, broker int, told *commits) {
 	t.Helper()
 	told.awaitMore(t)
 	err := c.Kill(broker)
-	time.Sleep(300 * time.Millisecond)
+	time.Sleep(300 * time.Millisecond) //nolint:forbidigo // the length of the outage
 	if err := errors.Join(err, c.Resume(t.Context(), broker)); err != nil {
 		t.Error(err)
 	}
 	told.awaitMore(t)
 }
 
-// load writes until trouble returns, and checks what is there.
+// load writes records until trouble returns, and then checks the topic.
 func load(t *testing.T, c *kafkatest.Cluster, replicas int16, trouble func(*commits)) {
 	t.Helper()
 	var told commits
@@ -116,12 +116,14 @@ func load(t *testing.T, c *kafkatest.Cluster, replicas int16, trouble func(*comm
 		defer close(over)
 		trouble(&told)
 	}()
+	pace := time.NewTicker(time.Millisecond)
+	defer pace.Stop()
 	n := 0
 	for loading := true; loading; n += 50 {
 		select {
 		case <-over:
 			loading = false
-		case <-time.After(time.Millisecond):
+		case <-pace.C:
 		}
 		numbered(t, k, topic, n, 50, 50)
 	}

@@ -3,12 +3,12 @@ package kafka
 import (
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
 
@@ -38,17 +38,18 @@ func forgetful(c *kfake.Cluster) *atomic.Int32 {
 	return left
 }
 
-// askLeaders has the leaders asked for until the cluster remembers its topics.
+// askLeaders requests metadata refreshes until the cluster reports its topics again.
 func askLeaders(t *testing.T, k *Kafka, left *atomic.Int32) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); left.Load() > 0; time.Sleep(time.Millisecond) {
-		k.mu.Lock()
-		k.requestRefresh()
-		k.mu.Unlock()
-		if time.Now().After(deadline) {
-			t.Fatal("the leaders are not asked for")
+	wait.Until(t, "the sink refreshes its metadata", func() bool {
+		if left.Load() == 0 {
+			return true
 		}
-	}
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.requestRefresh()
+		return false
+	})
 }
 
 // TestForgetfulBroker: a broker that starts, or lags behind, is no deletion of a topic.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
 
@@ -150,12 +151,12 @@ func TestCloseInSilence(t *testing.T) {
 		return nil, nil, false
 	})
 	numbered(t, k, orders, 1, 1, 1)
-	await(t, "the broker has received the request", received.Load)
+	wait.Until(t, "the broker has received the request", received.Load)
 	go func() {
 		_ = k.Close()
 		closed.Store(true)
 	}()
-	await(t, "Close has returned", closed.Load)
+	wait.Until(t, "Close has returned", closed.Load)
 }
 
 // TestOutage breaks the network for a while: memory is bounded, Append blocks,
@@ -174,12 +175,11 @@ func TestOutage(t *testing.T) {
 	numbered(t, k, orders, 0, 100, 7)
 	flush(t, k)
 	n.setDown(true)
-	time.AfterFunc(time.Second, func() { n.setDown(false) })
-	start := time.Now()
+	recovery := time.AfterFunc(time.Second, func() { n.setDown(false) })
 	numbered(t, k, orders, 100, 4000, 7)
 	flush(t, k)
-	if time.Since(start) < time.Second {
-		t.Error("the outage was not met")
+	if recovery.Stop() {
+		t.Error("Flush returned during the outage")
 	}
 	checkCommits(t, told.all(), 4100)
 	checkNumbered(t, consume(t, c.ListenAddrs(), 4100, "orders"), 4100)
@@ -207,19 +207,23 @@ func TestMovingLeaders(t *testing.T) {
 	moved := make(chan struct{})
 	go func() {
 		defer close(moved)
+		moves := time.NewTicker(5 * time.Millisecond)
+		defer moves.Stop()
 		for {
 			select {
 			case <-stop:
 				return
-			case <-time.After(5 * time.Millisecond):
+			case <-moves.C:
 				c.ShufflePartitionLeaders()
 			}
 		}
 	}()
 	k := open(t, c.ListenAddrs(), nil)
+	pace := time.NewTicker(5 * time.Millisecond)
+	defer pace.Stop()
 	for i := range 60 {
 		numbered(t, k, &format.Topic{Name: "orders"}, i*50, 50, 11)
-		time.Sleep(5 * time.Millisecond)
+		<-pace.C
 	}
 	close(stop)
 	<-moved
@@ -245,9 +249,11 @@ func writeAll(t *testing.T, c *kfake.Cluster) {
 	var told commits
 	k := open(t, c.ListenAddrs(), func(c *Config) { c.OnCommit = told.add })
 	orders := &format.Topic{Name: "orders"}
+	pace := time.NewTicker(time.Millisecond)
+	defer pace.Stop()
 	for i := range 100 {
 		numbered(t, k, orders, i*10, 10, 7)
-		time.Sleep(time.Millisecond)
+		<-pace.C
 	}
 	flush(t, k)
 	checkCommits(t, told.all(), 1000)

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
 
@@ -29,7 +30,18 @@ func fakeCluster(t testing.TB, opts ...kfake.Opt) *kfake.Cluster {
 	return c
 }
 
-// commits records what OnCommit was told.
+// dialFunc is the type of Config.Dial.
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// virtualCluster starts an embedded Kafka on an in-memory network, for use in a synctest bubble.
+// Clients must connect with the returned function.
+func virtualCluster(t testing.TB, opts ...kfake.Opt) (*kfake.Cluster, dialFunc) {
+	t.Helper()
+	var network kfake.VirtualNetwork
+	return fakeCluster(t, append(opts, kfake.ListenFn(network.Listen))...), network.DialContext
+}
+
+// commits records the positions that were passed to OnCommit.
 type commits struct {
 	mu sync.Mutex
 	ns []uint64
@@ -47,15 +59,12 @@ func (c *commits) all() []uint64 {
 	return append([]uint64(nil), c.ns...)
 }
 
-// awaitMore returns when some more boundaries were told.
+// awaitMore waits for 1,000 more commits. Any goroutine may call it.
 func (c *commits) awaitMore(t testing.TB) {
 	t.Helper()
-	for n, i := len(c.all()), 0; len(c.all()) < n+1000; i++ {
-		if i > 6000 {
-			t.Error("no boundary was reached for a minute")
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
+	want := len(c.all()) + 1000
+	if !wait.Within(wait.Timeout, func() bool { return len(c.all()) >= want }) {
+		t.Errorf("got %d commits, want %d", len(c.all()), want)
 	}
 }
 
@@ -147,9 +156,9 @@ func consume(t testing.TB, brokers []string, n int, topics ...string) []*kgo.Rec
 	return got
 }
 
-func poll(t testing.TB, cl *kgo.Client, wait time.Duration) []*kgo.Record {
+func poll(t testing.TB, cl *kgo.Client, timeout time.Duration) []*kgo.Record {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), wait)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	return cl.PollFetches(ctx).Records()
 }

@@ -3,11 +3,12 @@ package kafka
 import (
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // TestHealth_IdleRecovers says that Kafka answers again when nothing is written:
@@ -25,9 +26,9 @@ func TestHealth_IdleRecovers(t *testing.T) {
 		mustTransact(t, x, shop, 0, 1)
 		fault := c.Fault(kfake.Fault{Keys: []kmsg.Key{key}, Err: code, Count: -1})
 		disturb(x)
-		await(t, "it fails", func() bool { return fault.Hits() > 1 && !well.Load() })
+		wait.Until(t, "it fails", func() bool { return fault.Hits() > 1 && !well.Load() })
 		fault.Remove()
-		await(t, "it recovers", well.Load)
+		wait.Until(t, "it recovers", well.Load)
 	}
 	f(kmsg.EndTxn, kerr.CoordinatorNotAvailable, func(x *Transactional) {
 		if err := transact(t.Context(), x, shop, 1, 2); err != nil {
@@ -39,13 +40,4 @@ func TestHealth_IdleRecovers(t *testing.T) {
 		defer x.k.mu.Unlock()
 		x.k.requestRefresh()
 	})
-}
-
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !cond(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not after 10 s: %s", what)
-		}
-	}
 }

@@ -42,6 +42,7 @@ func TestRecords(t *testing.T) {
 			c := fakeCluster(t, kfake.SeedTopics(1, "orders"))
 			k := open(t, c.ListenAddrs(), func(c *Config) { c.Compression = codec })
 			orders := &format.Topic{Name: "orders"}
+			start := time.Now()
 			long := strings.Repeat("abcdefgh", 10_000)
 			in := batchOf(orders, "a", "1", "-", "2", "b", "-", "-", "-", "", "", "c", long)
 			in.Records[0].Headers = header("__debezium.newkey", "x")
@@ -56,7 +57,7 @@ func TestRecords(t *testing.T) {
 				if got := Compression(r.Attrs.CompressionType()); got != codec {
 					t.Errorf("record %d came in codec %s", i, got)
 				}
-				if age := time.Since(r.Timestamp); age < -time.Second || age > time.Minute {
+				if r.Timestamp.Before(start.Add(-time.Second)) || r.Timestamp.After(time.Now().Add(time.Second)) {
 					t.Errorf("record %d is of %s", i, r.Timestamp)
 				}
 				if i == 0 && (len(r.Headers) != 1 || r.Headers[0].Key != "__debezium.newkey" || string(r.Headers[0].Value) != "x") {

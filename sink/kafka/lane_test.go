@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 // The second lane takes half of the partitions with large batches, but no first batch of a
@@ -106,9 +108,9 @@ func TestLease_SlowLink(t *testing.T) {
 		l.client.throttle.until = map[int32]time.Time{0: time.Now().Add(time.Minute)}
 		const size = 4 << 20
 		go func() {
-			time.Sleep(time.Minute)
+			virtual.Sleep(time.Minute)
 			for range size / (16 << 10) {
-				time.Sleep(time.Second)
+				virtual.Sleep(time.Second)
 				_, _ = io.CopyN(io.Discard, far, 16<<10)
 			}
 		}()

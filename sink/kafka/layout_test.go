@@ -3,40 +3,40 @@ package kafka
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/sink/format"
 )
 
 // TestIdle: clients that have nothing to send do not ask for brokers again and again.
 func TestIdle(t *testing.T) {
 	t.Parallel()
-	c := fakeCluster(t, kfake.SeedTopics(1, "orders"))
-	for range 10 {
-		flush(t, openWith(t, c))
-	}
-	var asked atomic.Int32
-	c.ControlKey(int16(kmsg.Metadata), func(kmsg.Request) (kmsg.Response, error, bool) {
-		c.KeepControl()
-		asked.Add(1)
-		return nil, nil, false
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t, kfake.SeedTopics(1, "orders"))
+		for range 10 {
+			k := open(t, c.ListenAddrs(), func(c *Config) { c.Dial = dial })
+			numbered(t, k, shop, 0, 1, 1)
+			flush(t, k)
+		}
+		var asked atomic.Int32
+		c.ControlKey(int16(kmsg.Metadata), func(kmsg.Request) (kmsg.Response, error, bool) {
+			c.KeepControl()
+			asked.Add(1)
+			return nil, nil, false
+		})
+		virtual.Sleep(time.Second)
+		if n := asked.Load(); n > 3 {
+			t.Errorf("10 clients asked for metadata %d times in a second", n)
+		}
 	})
-	time.Sleep(time.Second)
-	if n := asked.Load(); n > 3 {
-		t.Errorf("10 clients asked for metadata %d times in a second", n)
-	}
 }
 
 // openWith opens a sink that has written a record.
-func openWith(t *testing.T, c *kfake.Cluster) *Kafka {
-	t.Helper()
-	k := open(t, c.ListenAddrs(), nil)
-	numbered(t, k, &format.Topic{Name: "orders"}, 0, 1, 1)
-	return k
-}
 
 // TestMovedBroker has a broker come back at another address.
 func TestMovedBroker(t *testing.T) {

@@ -168,7 +168,7 @@ func TestPipelining_LeaderKilled(t *testing.T) {
 			m.atFullWindow(topic.Name, func(conn *monitoredConn) {
 				leader, conn.loseResponses = slices.Index(c.Brokers(), conn.RemoteAddr().String()), true
 				_, _ = conn.Conn.Write(conn.withheld[:len(conn.withheld)/2])
-				time.Sleep(100 * time.Millisecond) // lets the leader replicate the first batches
+				time.Sleep(100 * time.Millisecond) //nolint:forbidigo // the time of the fault: the leader may replicate the first batches
 				if err := c.Kill(leader); err != nil {
 					t.Error(err)
 				}

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -134,11 +135,12 @@ func TestReader_WaitsForTheTopic(t *testing.T) {
 		t.Errorf("read %q", got)
 	}
 	c.Close()
-	began := time.Now()
-	if _, err := r.Read(t.Context(), 1, time.Hour, nil); err == nil || errors.Is(err, ErrMissingTopic) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if _, err := r.Read(ctx, 1, time.Hour, nil); err == nil || errors.Is(err, ErrMissingTopic) {
 		t.Errorf("no broker: %v", err)
 	}
-	if time.Since(began) > time.Minute {
+	if ctx.Err() != nil {
 		t.Error("it waited for a broker that is gone")
 	}
 }

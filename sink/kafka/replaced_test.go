@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -14,6 +15,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/sink/format"
 )
 
@@ -48,27 +50,29 @@ func TestReplacedBrokers(t *testing.T) {
 
 // TestThrottled sends nothing to a broker before its pause is over.
 func TestThrottled(t *testing.T) {
-	c := fakeCluster(t, kfake.SeedTopics(1, "orders"))
-	var until atomic.Int64
-	var early atomic.Int32
-	c.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
-		c.KeepControl()
-		if time.Now().UnixNano() < until.Load() {
-			early.Add(1)
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t, kfake.SeedTopics(1, "orders"))
+		var until atomic.Int64
+		var early atomic.Int32
+		c.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
+			c.KeepControl()
+			if time.Now().UnixNano() < until.Load() {
+				early.Add(1)
+			}
+			return nil, nil, false
+		})
+		x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Dial = dial })
+		mustTransact(t, x, &format.Topic{Name: "orders"}, 0, 1)
+		resp := kmsg.NewPtrProduceResponse()
+		resp.ThrottleMillis = 300
+		start := time.Now()
+		x.k.client.throttle.recordResponse(x.coordinator.broker, resp, start)
+		until.Store(start.Add(300 * time.Millisecond).UnixNano())
+		mustTransact(t, x, &format.Topic{Name: "orders"}, 1, 2)
+		if early.Load() > 0 || virtual.Since(start) < 300*time.Millisecond {
+			t.Errorf("sent after %s", virtual.Since(start))
 		}
-		return nil, nil, false
 	})
-	x, _ := owned(t, c.ListenAddrs(), &raft{}, nil)
-	mustTransact(t, x, &format.Topic{Name: "orders"}, 0, 1)
-	resp := kmsg.NewPtrProduceResponse()
-	resp.ThrottleMillis = 300
-	start := time.Now()
-	x.k.client.throttle.recordResponse(x.coordinator.broker, resp, start)
-	until.Store(start.Add(300 * time.Millisecond).UnixNano())
-	mustTransact(t, x, &format.Topic{Name: "orders"}, 1, 2)
-	if early.Load() > 0 || time.Since(start) < 300*time.Millisecond {
-		t.Errorf("sent after %s", time.Since(start))
-	}
 }
 
 // TestThrottled_IsSaid once for a while: every answer of a busy connector has a pause.

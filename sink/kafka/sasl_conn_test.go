@@ -6,34 +6,38 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/sink/format"
 )
 
 // TestSession has logins that hold for a moment. After that a broker closes the connection
 // at the next request, and leaves open what became of it: no request begins so late.
 func TestSession(t *testing.T) {
-	c := fakeCluster(t, kfake.EnableSASL(), kfake.Superuser("PLAIN", "u", "p"), kfake.SeedTopics(4, "orders"))
-	var round, late atomic.Int32
-	x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) {
-		c.SASL = SASL{Mechanism: "PLAIN", User: "u", Password: "p"}
-		c.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
-			return &expiringConn{Conn: conn, round: &round, late: &late, openedIn: round.Load()}, err
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t, kfake.EnableSASL(), kfake.Superuser("PLAIN", "u", "p"), kfake.SeedTopics(4, "orders"))
+		var round, late atomic.Int32
+		x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) {
+			c.SASL = SASL{Mechanism: "PLAIN", User: "u", Password: "p"}
+			c.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				conn, err := dial(ctx, network, address)
+				return &expiringConn{Conn: conn, round: &round, late: &late, openedIn: round.Load()}, err
+			}
+		})
+		for n := range 3 {
+			mustTransact(t, x, &format.Topic{Name: "orders"}, n, n+1)
+			virtual.Sleep(loginLifetime) // every login expires
+			round.Add(1)
+		}
+		if late.Load() > 0 {
+			t.Errorf("%d requests on connections whose login has expired", late.Load())
 		}
 	})
-	for n := range 3 {
-		mustTransact(t, x, &format.Topic{Name: "orders"}, n, n+1)
-		time.Sleep(loginLifetime) // every login expires; a longer pause does no harm
-		round.Add(1)
-	}
-	if late.Load() > 0 {
-		t.Errorf("%d requests on connections whose login has expired", late.Load())
-	}
 }
 
 const loginLifetime = 200 * time.Millisecond

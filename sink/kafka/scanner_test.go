@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 )
 
 // scanFixture is a topic whose records repeat their key in a header.
@@ -168,16 +169,16 @@ func TestScanner_CompactedTopic(t *testing.T) {
 				cl := f.newClient(kgo.ProducerBatchCompression(kgo.GzipCompression()), kgo.TransactionalID(itoa(i)))
 				f.check(cl.BeginTransaction())
 				f.produce(cl, 0, 1000, key)
-				time.Sleep(100 * time.Millisecond) // the marker starts a new segment
+				time.Sleep(100 * time.Millisecond) //nolint:forbidigo // exceeds the broker's segment.ms, so the marker starts a new segment
 				f.check(cl.EndTransaction(t.Context(), key != "aborted"))
 			}
-			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+			if !wait.Within(wait.Timeout, func() bool {
 				keys, err := f.scan(nil)
-				if f.check(err); keys == "a c b d" {
-					return
-				}
+				f.check(err)
+				return keys == "a c b d"
+			}) {
+				f.expectKeys("a c b d", nil)
 			}
-			f.expectKeys("a c b d", nil)
 		})
 	}
 }

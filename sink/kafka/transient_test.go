@@ -9,6 +9,8 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 // TestReportFailure_GracePeriod checks that a transient error is logged only if it persists,
@@ -25,7 +27,7 @@ func TestReportFailure_GracePeriod(t *testing.T) {
 				if successBetween {
 					k.markRecovered()
 				}
-				time.Sleep(gap)
+				virtual.Sleep(gap)
 			}
 			if logs.Len() != want || events != attempts {
 				t.Errorf("%s: got %d warnings and %d events, want %d and %d", name, logs.Len(), events, want, attempts)

@@ -16,6 +16,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -182,18 +183,11 @@ func checkCompacted(t *testing.T, c *kafkatest.Cluster) {
 	for n := range 400 {
 		mustTransact(t, x, topic, n, n+1)
 		if n%100 == 99 {
-			time.Sleep(150 * time.Millisecond) // a segment is closed by the next append
+			time.Sleep(150 * time.Millisecond) //nolint:forbidigo // exceeds the broker's segment.ms, so the next append closes the segment
 		}
 	}
 	_ = x.Close()
-	deadline := time.Now().Add(30 * time.Second)
-	for left := 1000; left > 200; {
-		if time.Now().After(deadline) {
-			t.Fatalf("not compacted: %d states are left", left)
-		}
-		time.Sleep(200 * time.Millisecond)
-		left = countStates(t, x)
-	}
+	wait.Until(t, "the state topic is compacted", func() bool { return countStates(t, x) <= 200 })
 	x, last := owned(t, brokers, r, nil)
 	tables, err := x.Tables(t.Context())
 	if last != 400 || err != nil || len(tables) != 1 {
@@ -301,7 +295,7 @@ func checkKilled(t *testing.T, c *kafkatest.Cluster) {
 	go func() {
 		defer close(over)
 		for range 2 {
-			time.Sleep(700 * time.Millisecond)
+			time.Sleep(700 * time.Millisecond) //nolint:forbidigo // the interval between faults, which may hit any step
 			markers.Lock()
 			err := c.Kill(0)
 			markers.Unlock()

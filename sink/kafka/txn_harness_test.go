@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -150,6 +151,17 @@ func mustFlush(t testing.TB, x *Transactional) {
 	}
 }
 
+// awaitStreamed waits until the brokers have acknowledged all records of a source transaction
+// that is sent before it is complete.
+func awaitStreamed(t testing.TB, x *Transactional) {
+	t.Helper()
+	wait.Until(t, "the open transaction's records are written", func() bool {
+		x.k.mu.Lock()
+		defer x.k.mu.Unlock()
+		return x.batcher.isStreaming() && x.batcher.active.pending == 0
+	})
+}
+
 // committedRecords reads what a reader with isolation.level=read_committed sees,
 // which should be n records.
 func committedRecords(t testing.TB, brokers []string, topic string, n int) []*kgo.Record {
@@ -216,6 +228,7 @@ func persist(t testing.TB, brokers []string, r *raft, topic *format.Topic, to in
 	return takeovers, err
 }
 
+// attempt takes over, and writes the remaining transactions up to number to-1.
 func attempt(t testing.TB, brokers []string, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) error {
 	t.Helper()
 	x, err := OpenTransactional(t.Context(), txnConfig(t, brokers))
@@ -227,11 +240,13 @@ func attempt(t testing.TB, brokers []string, r *raft, topic *format.Topic, to in
 	if err := x.Takeover(t.Context(), r); err != nil {
 		return err
 	}
+	pace := time.NewTicker(time.Millisecond)
+	defer pace.Stop()
 	for n := int(r.reached()); n < to; n++ {
 		if err := transact(t.Context(), x, topic, n, n+1); err != nil {
 			return err
 		}
-		time.Sleep(time.Millisecond)
+		<-pace.C
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // pacedBatcher drives a txnBatcher with a simulated clock. Nothing is sent.
@@ -86,17 +88,19 @@ func TestPacing_Requests(t *testing.T) {
 	var committed commits
 	x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Interval, c.Dial, c.OnCommit = interval, m.dial, committed.add })
 	start := time.Now()
+	pace := time.NewTicker(5 * time.Millisecond)
+	defer pace.Stop()
 	for i := range n {
 		if err := transact(t.Context(), x, shop, i, i+1); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(5 * time.Millisecond)
+		<-pace.C
 	}
-	await(t, "the last transaction is committed", func() bool {
+	wait.Until(t, "the last transaction is committed", func() bool {
 		all := committed.all()
 		return len(all) > 0 && all[len(all)-1] == n
 	})
-	limit := 1 + int(time.Since(start)/interval)
+	limit := 1 + int(time.Since(start)/interval) //nolint:forbidigo // a slow machine only raises the limit
 	checkTxns(t, c.ListenAddrs(), "orders", n)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,11 +30,12 @@ func TestTxnRotation(t *testing.T) {
 	for n := 0; w.left() > 0; n++ {
 		start := time.Now()
 		one(t, x, topic, n)
-		took = append(took, time.Since(start))
+		took = append(took, time.Since(start)) //nolint:forbidigo // only logged
 	}
 	at := slices.IndexFunc(w.owners, func(p producer) bool { return p.id != w.owners[0].id })
+	total := time.Since(began) //nolint:forbidigo // only logged
 	t.Logf("%d transactions in %s; the one that rotated took %s, the one after %s, the median is %s",
-		len(took), time.Since(began), took[at-1], took[at], middle(took))
+		len(took), total, took[at-1], took[at], middle(took))
 	w.verify(c.Brokers(), topic.Name)
 }
 

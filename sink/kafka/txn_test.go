@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -14,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -83,7 +86,7 @@ func checkFencing(t *testing.T, brokers []string, topic *format.Topic) {
 			t.Fatal(err)
 		}
 	}
-	time.Sleep(50 * time.Millisecond)
+	awaitStreamed(t, old)
 	x, last := owned(t, brokers, r, nil)
 	if last != 3 {
 		t.Fatalf("taken over at %d", last)
@@ -130,13 +133,18 @@ func TestTxnSplit(t *testing.T) {
 		var told commits
 		r := &raft{}
 		x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.OnCommit = told.add })
+		pace := time.NewTicker(time.Millisecond)
+		defer pace.Stop()
 		for n := range 30 {
 			for i := range perTxn {
 				b := batchOf(shop, "key-"+itoa(i), itoa(n)+strings.Repeat(" ", n%7))
 				if err := x.Append(t.Context(), b); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(time.Millisecond)
+				<-pace.C
+			}
+			if n%3 == 2 { // on a slow machine, the commits could all end up in a few Kafka transactions
+				wait.Until(t, "the complete transactions are committed", func() bool { return slices.Contains(told.all(), uint64(n)) })
 			}
 			if err := x.Commit(t.Context(), at(n+1)); err != nil {
 				t.Fatal(err)
@@ -197,53 +205,59 @@ func TestTxnStream(t *testing.T) {
 
 // TestTxnQuiet moves the position without records: now and then, and on Flush.
 func TestTxnQuiet(t *testing.T) {
-	c := fakeCluster(t)
-	var told commits
-	r := &raft{}
-	x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.OnCommit, c.Quiet = told.add, 100*time.Millisecond })
-	start := time.Now()
-	for n := uint64(1); time.Since(start) < 350*time.Millisecond; n++ {
-		if err := x.Commit(t.Context(), at(n)); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t)
+		var told commits
+		r := &raft{}
+		x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.Dial, c.OnCommit, c.Quiet = dial, told.add, 100*time.Millisecond })
+		start := time.Now()
+		for n := uint64(1); virtual.Since(start) < 350*time.Millisecond; n++ {
+			if err := x.Commit(t.Context(), at(n)); err != nil {
+				t.Fatal(err)
+			}
+			virtual.Sleep(time.Millisecond)
+		}
+		if n := len(told.all()); n < 2 || n > 4 {
+			t.Errorf("%d commits in 350 ms", n)
+		}
+		if err := x.Commit(t.Context(), at(9999)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Millisecond)
-	}
-	if n := len(told.all()); n < 2 || n > 4 {
-		t.Errorf("%d commits in 350 ms", n)
-	}
-	if err := x.Commit(t.Context(), at(9999)); err != nil {
-		t.Fatal(err)
-	}
-	mustFlush(t, x)
-	checkCommits(t, told.all(), 9999)
+		mustFlush(t, x)
+		checkCommits(t, told.all(), 9999)
+	})
 }
 
 // TestTxnOversize fails, and says what to do, before the broker aborts what is
 // streamed.
 func TestTxnOversize(t *testing.T) {
-	c := fakeCluster(t)
-	x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Size, c.Timeout = 100, 500*time.Millisecond })
-	if err := x.Append(t.Context(), batchOf(shop, "key-1", strings.Repeat("9", 200))); err != nil {
-		t.Fatal(err)
-	}
-	<-x.k.ctx.Done()
-	if err := x.Flush(t.Context()); !errors.Is(err, ErrOversize) {
-		t.Fatal(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t)
+		x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Dial, c.Size, c.Timeout = dial, 100, 500*time.Millisecond })
+		if err := x.Append(t.Context(), batchOf(shop, "key-1", strings.Repeat("9", 200))); err != nil {
+			t.Fatal(err)
+		}
+		<-x.k.ctx.Done()
+		if err := x.Flush(t.Context()); !errors.Is(err, ErrOversize) {
+			t.Fatal(err)
+		}
+	})
 }
 
 // TestTxnSplit_Paused: where nothing came for a while, as from a server that stood still,
 // the connector is to go on from the last part.
 func TestTxnSplit_Paused(t *testing.T) {
-	c := fakeCluster(t)
-	x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Size, c.Timeout, c.Split = 100, 500*time.Millisecond, true })
-	if err := x.Append(t.Context(), batchOf(shop, "key-1", strings.Repeat("9", 200))); err != nil {
-		t.Fatal(err)
-	}
-	<-x.k.ctx.Done()
-	if err := x.Flush(t.Context()); !needsTakeover(err) || errors.Is(err, ErrOversize) {
-		t.Fatal(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := virtualCluster(t)
+		x, _ := owned(t, c.ListenAddrs(), &raft{}, func(c *TxnConfig) { c.Dial, c.Size, c.Timeout, c.Split = dial, 100, 500*time.Millisecond, true })
+		if err := x.Append(t.Context(), batchOf(shop, "key-1", strings.Repeat("9", 200))); err != nil {
+			t.Fatal(err)
+		}
+		<-x.k.ctx.Done()
+		if err := x.Flush(t.Context()); !needsTakeover(err) || errors.Is(err, ErrOversize) {
+			t.Fatal(err)
+		}
+	})
 }
 
 // TestTxnSplit_Oversize divides what takes too long, where it was told that it may
@@ -254,6 +268,8 @@ func TestTxnSplit_Oversize(t *testing.T) {
 		c := fakeCluster(t, opts...)
 		r := &raft{}
 		x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.Size, c.Timeout, c.Split = 100, 500*time.Millisecond, true })
+		pace := time.NewTicker(5 * time.Millisecond)
+		defer pace.Stop()
 		part := 0
 		for n := 0; part < 2; n++ {
 			if err := x.Append(t.Context(), batchOf(shop, "key", itoa(n))); err != nil {
@@ -264,7 +280,7 @@ func TestTxnSplit_Oversize(t *testing.T) {
 			if x.Offer(s) {
 				part++
 			}
-			time.Sleep(5 * time.Millisecond)
+			<-pace.C
 		}
 		mustFlush(t, x)
 		_ = x.Close()

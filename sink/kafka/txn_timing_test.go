@@ -148,7 +148,7 @@ func (l *latencies) committed(s event.State) {
 	defer l.mu.Unlock()
 	l.kafka++
 	for len(l.done) < int(s.Position.Offset) {
-		l.done = append(l.done, time.Since(l.due[len(l.done)]))
+		l.done = append(l.done, time.Since(l.due[len(l.done)])) //nolint:forbidigo // the benchmark's measurement
 	}
 }
 

@@ -4,10 +4,13 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
 
@@ -22,6 +25,20 @@ func TestTxnTopicDeleted(t *testing.T) {
 			t.Run("made again", func(t *testing.T) { checkTopicDeleted(t, c, unique(t), true) })
 		})
 	}
+}
+
+// awaitLeaders waits until the leaders of all partitions of a topic serve requests.
+func awaitLeaders(t *testing.T, c *kafkatest.Cluster, topic string) {
+	t.Helper()
+	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	wait.Until(t, "the partition leaders are ready", func() bool {
+		ends, err := kadm.NewClient(cl).ListEndOffsets(t.Context(), topic)
+		return err == nil && len(ends[topic]) > 0 && ends.Error() == nil
+	})
 }
 
 func checkTopicDeleted(t *testing.T, c *kafkatest.Cluster, topic *format.Topic, again bool) {
@@ -41,11 +58,11 @@ func checkTopicDeleted(t *testing.T, c *kafkatest.Cluster, topic *format.Topic, 
 	if err := half(x); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(300 * time.Millisecond) // it is streamed
+	awaitStreamed(t, x)
 	c.DeleteTopics(t, topic.Name)
 	if again {
 		c.CreateTopic(t, topic.Name, 4, nil)
-		time.Sleep(500 * time.Millisecond) // it takes records, so no request has to fail
+		awaitLeaders(t, c, topic.Name) // so that no request has to fail
 	}
 	err := half(x)
 	if err == nil {
