@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	jsonprinter "cdcd/sink/printer/json"
@@ -134,7 +135,7 @@ func TestAppend_SystemTime(t *testing.T) {
 		plan := planOf(t, config, table)
 		var b format.Batch
 		for i, pause := range []time.Duration{0, 1, 999 * time.Microsecond, time.Microsecond, time.Hour, 7} {
-			<-time.After(pause)
+			virtual.Sleep(pause)
 			if _, err := plan.Append(&b, &event.Rows{Table: table, Op: event.Create, Reader: &sliceReader{changes: []rowChange{{after: benchRow(1)}}}}); err != nil {
 				t.Fatal(err)
 			}

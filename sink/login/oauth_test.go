@@ -55,17 +55,25 @@ func token(t *testing.T, o *OAuth) string {
 	return text
 }
 
+// checkRefreshTime checks that a one-hour token, requested since start, is refreshed after
+// about 48 minutes.
+func checkRefreshTime(t *testing.T, o *OAuth, start time.Time) {
+	t.Helper()
+	if o.refreshAt.Before(start.Add(47*time.Minute)) || o.refreshAt.After(time.Now().Add(49*time.Minute)) {
+		t.Errorf("a one-hour token is refreshed after %s", o.refreshAt.Sub(start))
+	}
+}
+
 // TestOAuth_Renews: a token is used again, and replaced before it expires; where the
 // endpoint is away then, the old one serves to its end.
 func TestOAuth_Renews(t *testing.T) {
+	start := time.Now()
 	e := newEndpoint(t, `{"access_token":"t#","expires_in":3600}`)
 	o := e.client()
 	if a, b := token(t, o), token(t, o); a != "t1" || b != "t1" {
 		t.Errorf("%s, then %s", a, b)
 	}
-	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
-		t.Errorf("a token of an hour is renewed in %s", left)
-	}
+	checkRefreshTime(t, o, start)
 	o.refreshAt = time.Now()
 	if got := token(t, o); got != "t2" {
 		t.Errorf("renewed: %s", got)
@@ -83,12 +91,11 @@ func TestOAuth_Renews(t *testing.T) {
 
 // TestOAuth_Expiry: where the endpoint does not say how long a token lives, the token does.
 func TestOAuth_Expiry(t *testing.T) {
+	start := time.Now()
 	claims := base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, time.Now().Add(time.Hour).Unix()))
 	o := newEndpoint(t, `{"access_token":"e30.`+claims+`.x"}`).client()
 	token(t, o)
-	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
-		t.Errorf("renewed in %s", left)
-	}
+	checkRefreshTime(t, o, start)
 	unknown := newEndpoint(t, `{"id_token":"t#"}`)
 	o = unknown.client()
 	if a, b := token(t, o), token(t, o); a != "t1" || b != "t2" {
@@ -98,11 +105,10 @@ func TestOAuth_Expiry(t *testing.T) {
 
 // Version 1 of Microsoft Entra's endpoint returns expires_in as a string.
 func TestOAuth_ExpiresInAsString(t *testing.T) {
+	start := time.Now()
 	o := newEndpoint(t, `{"access_token":"t#","expires_in":"3599"}`).client()
 	token(t, o)
-	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
-		t.Errorf("renewed in %s", left)
-	}
+	checkRefreshTime(t, o, start)
 	if got := token(t, newEndpoint(t, `{"access_token":"t#","expires_in":{}}`).client()); got != "t1" {
 		t.Errorf("with an invalid expires_in: %s", got)
 	}

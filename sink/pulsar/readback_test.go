@@ -13,6 +13,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 
 	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
 
@@ -83,14 +84,14 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 	trim := func(c *sinkTest) {
 		c.broker.Admin(c, "DELETE", "namespaces/"+c.path("retention"), "")
 		c.admin("PUT", "/unload", "")
-		c.waitFor("the deletion", func() bool {
+		wait.Until(c, "the topic is deleted", func() bool {
 			c.admin("POST", "/trim", "")
 			return strings.Contains(c.admin("GET", "/internalStats", ""), `"numberOfEntries":0,`)
 		})
 	}
 	compact := func(c *sinkTest) {
 		c.admin("PUT", "/compaction", "")
-		c.waitFor("compaction", func() bool { return strings.Contains(c.admin("GET", "/compaction", ""), "SUCCESS") })
+		wait.Until(c, "the topic is compacted", func() bool { return strings.Contains(c.admin("GET", "/compaction", ""), "SUCCESS") })
 	}
 	remove := func(c *sinkTest) { c.admin("DELETE", "?force=true", "") }
 	for name, test := range map[string]struct {

@@ -19,6 +19,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/pulsartest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/target"
 )
 
@@ -120,16 +121,6 @@ func (t *sinkTest) editMarks(edit func(*marks)) {
 	m, _ := parseMarks(t.state.Marks)
 	edit(&m)
 	t.state.Marks = m.encode()
-}
-
-// waitFor polls a condition that the broker establishes in the background.
-func (t *sinkTest) waitFor(what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }
 
 // admin sends a request about the topic t.
@@ -314,7 +305,7 @@ func TestSink_BrokerFaults(t *testing.T) {
 			c.close(s)
 		}
 	})
-	c.waitFor("the end of the sessions' goroutines", func() bool {
+	wait.Until(c, "the sessions' goroutines end", func() bool {
 		var profile strings.Builder
 		c.must(pprof.Lookup("goroutine").WriteTo(&profile, 1))
 		return !strings.Contains(profile.String(), `"test":"sessions"`)
@@ -358,7 +349,7 @@ func TestSink_TopicSizeLimitKeepsOrder(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t))
 	c.broker.CreateTopic(t, c.path("t"), 0)
 	c.admin("POST", "/maxMessageSize", "300000")
-	c.waitFor("the policy", func() bool { return c.admin("GET", "/maxMessageSize", "") == "300000" })
+	wait.Until(c, "the policy applies", func() bool { return c.admin("GET", "/maxMessageSize", "") == "300000" })
 	c.admin("PUT", "/unload", "") // loading applies the policy
 	records := []testRecord{change("0", 0), change("0", 7), change("0", 14), change("0", 21)}
 	for i, size := range []int{200_000, 400_000, 200_000, 200_000} {
