@@ -21,6 +21,8 @@ import (
 	"cdcd/internal/status"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 	"cdcd/sink/registry"
 	"cdcd/sink/target"
@@ -43,7 +45,7 @@ func TestLatency_AbortedSession(t *testing.T) {
 			if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 				t.Fatal(err)
 			}
-			time.Sleep(10 * time.Second)
+			virtual.Sleep(10 * time.Second)
 		}
 		sink.catchUp(len(sink.Commits))
 		if count, sum, _ := m.latency.Histogram(); count != 2 || sum != 23+21 {
@@ -70,7 +72,7 @@ func TestActivity_Errors(t *testing.T) {
 		c, unavailable := New(parsed(t), Deps{Metrics: m}), &registry.UnavailableError{Err: io.EOF}
 		c.setSourceHealth(io.EOF)
 		c.setSinkHealth(io.EOF)
-		time.Sleep(time.Minute)
+		virtual.Sleep(time.Minute)
 		m.endSession()
 		for _, err := range []error{snapshot.ErrOld, errDefinitionRead, errPositionSet, unavailable} {
 			class, _ := classifyError(err)
@@ -175,9 +177,7 @@ func expectSnapshotError(t *testing.T, server *mysqltest.Server, logged string) 
 		}
 	}
 	l.inbox = func(c *Connector) {
-		for !c.inbox.IsOpen() && ctx.Err() == nil {
-			time.Sleep(time.Millisecond)
-		}
+		wait.Within(l.limit, func() bool { return c.inbox.IsOpen() || ctx.Err() != nil })
 		_ = c.Signal(ctx, request) // the connector may stop before it responds
 	}
 	l.run(t, liveConfig(t, server, `d\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, logged, nil)

@@ -16,7 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/retry"
+	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
 
@@ -140,12 +140,17 @@ func (g *archiveRig) killDumps() {
 
 // purge ends all dumps, and deletes the binlog files before the current one.
 func (g *archiveRig) purge() {
-	ctx, stop := context.WithTimeout(g.t.Context(), g.limit)
-	defer stop()
-	for file := g.end().File; g.query("SHOW BINARY LOGS") != file; g.check(retry.Sleep(ctx, 2*time.Millisecond)) {
+	g.t.Helper()
+	file := g.end().File
+	purged := func() bool { return g.query("SHOW BINARY LOGS") == file }
+	wait.Until(g.t, "the binlog files are purged", func() bool {
+		if purged() {
+			return true
+		}
 		g.killDumps()
 		g.query("FLUSH LOCAL ENGINE LOGS; PURGE BINARY LOGS TO '" + file + "'")
-	}
+		return purged()
+	})
 }
 
 // moveToArchive leaves every transaction only in the archive.

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -29,7 +30,7 @@ func TestCommitLag_RegistryUnavailable(t *testing.T) {
 		if err := session(failingEncoder{}); !errors.Is(err, pipelinetest.ErrEncode) {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Minute)
+		virtual.Sleep(time.Minute)
 		if got := sink.metrics.commits.Seconds(); got != 62 {
 			t.Errorf("%v s while the registry is unavailable, want 62", got)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 )
 
@@ -64,7 +65,7 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		first := append(changed(2*time.Second), changed(time.Second)...)
 		session(first...)
 		f("just read", 2)
-		time.Sleep(5 * time.Minute)
+		virtual.Sleep(5 * time.Minute)
 		f("refused for five minutes", 302)
 		sink.catchUp(1)
 		f("the first is committed", 301)
@@ -76,7 +77,7 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		session(append(first[4:], changed(0)...)...)
 		sink.catchUp(1)
 		f("committed behind another session", 0)
-		time.Sleep(time.Second)
+		virtual.Sleep(time.Second)
 		f("the last one waits", 1)
 		sink.catchUp(1)
 		f("all is committed", 0)
@@ -129,7 +130,7 @@ func TestCommitLag_LongSnapshot(t *testing.T) {
 		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
-		time.Sleep(5 * time.Second)
+		virtual.Sleep(5 * time.Second)
 		if read, commit := m.lagSeconds(), m.commits.Seconds(); read != 0 || commit != 5 {
 			t.Errorf("got a read lag of %v s and a commit lag of %v s, want 0 and 5", read, commit)
 		}

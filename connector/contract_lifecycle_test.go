@@ -70,8 +70,9 @@ func foldRewind(r *foldRig) {
 	const text = "{topic: v1, table: d.u, key: [code], fields: [{name: code, type: int32}, {name: v, type: int32, from: [%s]}]}"
 	r.publish(fmt.Sprintf(text, "v, w"))
 	r.finish()
-	at := time.Now().Truncate(time.Second).Add(time.Second) // MariaDB logs whole seconds
-	time.Sleep(time.Until(at))
+	// MariaDB logs whole seconds.
+	at := time.Now().Truncate(time.Second).Add(time.Second)
+	time.Sleep(time.Until(at)) //nolint:forbidigo // the server's clock must reach that second
 	r.exec("UPDATE d.u SET v = 1 WHERE id = 1", "ALTER TABLE d.u CHANGE v w INT NOT NULL", "UPDATE d.u SET w = 1 WHERE id = 2")
 	r.finish()
 	r.publish(fmt.Sprintf(text, "w"))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -140,25 +140,30 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 
 	l := newLive()
 	l.inbox = func(c *Connector) {
-		awaitKeys := func(n float64) {
-			for deadline := time.Now().Add(30 * time.Second); !logsCascades && metricSum(t, c.deps.Metrics.cascadingKeys) != n; time.Sleep(10 * time.Millisecond) {
-				if time.Now().After(deadline) {
-					t.Errorf("timed out waiting for a gauge of %v", n)
-					return
-				}
+		gauge := c.deps.Metrics.cascadingKeys
+		awaitGauge := func(n float64) {
+			if !wait.Within(wait.Timeout, func() bool { return metricSum(t, gauge) == n }) {
+				t.Errorf("timed out waiting for a gauge of %v", n)
 			}
 		}
-		for c.Status().State.Snapshot == nil && c.Status().State.N < 2 && c.Status().Phase != Failed {
-			time.Sleep(10 * time.Millisecond)
+		awaitKeys := func(n float64) {
+			if !logsCascades {
+				awaitGauge(n)
+			}
 		}
+		wait.Within(wait.Timeout, func() bool {
+			s := c.Status()
+			return s.State.Snapshot != nil || s.State.N >= 2 || s.Phase == Failed
+		})
 		awaitKeys(1)
 		server.Exec(t, "DELETE FROM "+db+".parent", "ALTER TABLE "+db+".c1 COMMENT 'unrelated'",
 			"ALTER TABLE "+db+".c2 ADD CONSTRAINT later FOREIGN KEY (p) REFERENCES "+db+".parent (id) ON UPDATE SET NULL")
 		awaitKeys(2)
+		gauge.Set(-1) // the next check overwrites this after it has logged its warnings
 		server.Exec(t, "ALTER TABLE "+db+".c1 DROP FOREIGN KEY fk_c1")
 		awaitKeys(1)
 		if logsCascades {
-			time.Sleep(2 * cascadeCheckDelay) // a wrong warning would appear by now
+			awaitGauge(0)
 		}
 		server.Exec(t, "INSERT INTO "+db+".c2 VALUES (99, NULL)")
 	}

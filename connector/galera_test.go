@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 const sessionEnded = "session ended; restarting from the last stored state"
@@ -170,7 +171,7 @@ func TestRun_GaleraWithOldDomain(t *testing.T) {
 		r := &restorable{t: t, server: node}
 		node.Exec(t, "FLUSH LOCAL BINARY LOGS")
 		purge, db := "PURGE BINARY LOGS TO '"+r.value("SHOW MASTER STATUS")+"'", node.DB(t)
-		r.await("the purge", func() bool {
+		wait.Until(r.t, "the files are purged", func() bool {
 			_, _ = node.KillDumps(t.Context(), db)
 			_, err := db.ExecContext(t.Context(), purge+"; FLUSH LOCAL BINARY LOGS DELETE_DOMAIN_ID=(0)")
 			return err == nil

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -72,20 +72,18 @@ func TestGaps_Live(t *testing.T) {
 	l := newLive()
 	l.inbox = func(c *Connector) {
 		says := func(replica bool) {
-			for t.Context().Err() == nil {
-				s := c.Status()
-				why := fmt.Sprint(s.Ready())
-				if strings.Contains(why, ignores) && strings.Contains(why, replicates) == replica {
-					if s.Reason() != nil {
-						t.Errorf("it would be tried on other nodes: %v", s.Reason())
-					}
-					return
-				}
-				if s.Phase == Failed || s.Phase == Stopped {
-					t.Errorf("%s; ready: %s", s.Phase, why)
-					return
-				}
-				time.Sleep(5 * time.Millisecond)
+			var s Status
+			var why string
+			matches := func() bool { return strings.Contains(why, ignores) && strings.Contains(why, replicates) == replica }
+			wait.Within(wait.Timeout, func() bool {
+				s = c.Status()
+				why = fmt.Sprint(s.Ready())
+				return matches() || s.Phase == Failed || s.Phase == Stopped
+			})
+			if !matches() {
+				t.Errorf("%s; ready: %s", s.Phase, why)
+			} else if s.Reason() != nil {
+				t.Errorf("it would be tried on other nodes: %v", s.Reason())
 			}
 		}
 		says(true)

@@ -2,12 +2,12 @@ package connector
 
 import (
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
@@ -32,9 +32,7 @@ func TestAdviseKafka(t *testing.T) {
 		}
 		for range 2 {
 			end := c.advisor.adviseTarget(t.Context(), out, tracker.Tables(), 0)
-			for deadline := time.Now().Add(10 * time.Second); said.Len() == 0 && time.Now().Before(deadline); {
-				time.Sleep(time.Millisecond)
-			}
+			wait.Until(t, "a warning is logged", func() bool { return said.Len() > 0 })
 			end()
 		}
 		if err := out.Close(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 )
 
 // stage is a manager of connectors that reach no server, and end when they are let.
@@ -60,26 +61,18 @@ func (s *stage) build(j Job) (*Connector, error) {
 	return c, nil
 }
 
-// until lets whoever was told to end do so, until something holds.
-func (s *stage) until(what string, holds func() bool) {
+// until lets canceled connectors exit until cond is true. It calls cond with the manager's lock
+// held.
+func (s *stage) until(description string, cond func() bool) {
 	s.t.Helper()
-	deadline := time.After(10 * time.Second)
-	for {
+	wait.Until(s.t, description, func() bool {
 		s.m.mu.Lock()
+		defer s.m.mu.Unlock()
 		for _, end := range s.ends {
 			end()
 		}
-		ok := holds()
-		s.m.mu.Unlock()
-		if ok {
-			return
-		}
-		select {
-		case <-time.After(time.Millisecond):
-		case <-deadline:
-			s.t.Fatalf("not within 10 s: %s", what)
-		}
-	}
+		return cond()
+	})
 }
 
 // are checks what was built so far.

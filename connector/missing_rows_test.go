@@ -73,9 +73,12 @@ func (w *warningRig) send(kind, data string) {
 	w.check(w.connector.Signal(ctx, w.parse("log", "{}"))) // streaming has resumed
 }
 
+// await writes a row every 5 ms until done returns true.
 func (w *warningRig) await(what string, done func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(w.limit); !done(); time.Sleep(5 * time.Millisecond) {
+	pace := time.NewTicker(5 * time.Millisecond)
+	defer pace.Stop()
+	for deadline := time.Now().Add(w.limit); !done(); <-pace.C {
 		if time.Now().After(deadline) {
 			w.t.Fatalf("timeout waiting for %s; the warning is %q", what, w.connector.Status().Incomplete)
 		}

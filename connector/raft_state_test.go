@@ -24,8 +24,8 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
-	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 	"cdcd/snapshot"
@@ -216,7 +216,10 @@ func TestRaftOnly_SignalWaitsForRaft(t *testing.T) {
 // electingStore takes a minute to flush.
 type electingStore struct{ *Memory }
 
-func (electingStore) Flush(ctx context.Context) error { return retry.Sleep(ctx, time.Minute) }
+func (electingStore) Flush(ctx context.Context) error {
+	virtual.Sleep(time.Minute)
+	return ctx.Err()
+}
 
 func TestRaftOnly_SignalOutlastsElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/stdout"
 )
 
@@ -56,16 +56,17 @@ func TestRun_RefusedForAMoment(t *testing.T) {
 	}
 	l.inbox = func(c *Connector) {
 		says := func(phase Phase, text string) {
-			for s := c.Status(); t.Context().Err() == nil; s = c.Status() {
+			var s Status
+			matches := func() bool {
 				why := s.Reason()
-				if s.Phase == phase && (text == "") == (why == nil) && (why == nil || strings.Contains(why.Error(), text)) {
-					return
-				}
-				if s.Phase == Failed || s.Phase == Stopped {
-					t.Errorf("%s, %v; want %s, %q", s.Phase, why, phase, text)
-					return
-				}
-				time.Sleep(5 * time.Millisecond)
+				return s.Phase == phase && (text == "") == (why == nil) && (why == nil || strings.Contains(why.Error(), text))
+			}
+			wait.Within(wait.Timeout, func() bool {
+				s = c.Status()
+				return matches() || s.Phase == Failed || s.Phase == Stopped
+			})
+			if !matches() {
+				t.Errorf("%s, %v; want %s, %q", s.Phase, s.Reason(), phase, text)
 			}
 		}
 		says(Running, "")

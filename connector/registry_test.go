@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
@@ -63,9 +63,10 @@ func TestRun_Registry(t *testing.T) {
 	}
 }
 
+// waitPhase waits until c is in phase p. Any goroutine may call it.
 func waitPhase(t *testing.T, c *Connector, p Phase) {
 	t.Helper()
-	for c.Status().Phase != p && t.Context().Err() == nil {
-		time.Sleep(5 * time.Millisecond)
+	if !wait.Within(wait.Timeout, func() bool { return c.Status().Phase == p }) {
+		t.Errorf("the phase is %s, want %s", c.Status().Phase, p)
 	}
 }

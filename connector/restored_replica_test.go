@@ -10,6 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -218,7 +219,7 @@ func (r *restorable) deleteFile(number int) {
 // flushAndPurge closes and purges the current binlog file, which has the given number.
 func (r *restorable) flushAndPurge(number int) {
 	r.server.Exec(r.t, "FLUSH BINARY LOGS")
-	r.await("the purge", func() bool {
+	wait.Until(r.t, "the files are purged", func() bool {
 		_, _ = r.server.KillDumps(r.t.Context(), r.server.DB(r.t))
 		r.server.Exec(r.t, fmt.Sprintf("PURGE BINARY LOGS TO 'binlog.%06d'", number+1))
 		_, err := os.Stat(r.filePath(number))

@@ -10,13 +10,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
 
@@ -34,15 +34,6 @@ type restorable struct {
 func (r *restorable) value(query string) string {
 	r.t.Helper()
 	return pair{t: r.t}.value(r.server, query)
-}
-
-func (r *restorable) await(what string, done func() bool) {
-	r.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			r.t.Fatalf("timeout while waiting for %s", what)
-		}
-	}
 }
 
 // backup returns the GTIDs that a backup would contain.
@@ -67,7 +58,7 @@ func (r *restorable) restore(gtids string) {
 	if r.server.Flavor == mysqltest.MariaDB && r.value("SELECT @@secure_timestamp") == "YES" {
 		clock = "DO SLEEP(1); "
 	}
-	r.await("the reset", func() bool { // MariaDB refuses it until the last dump has ended
+	wait.Until(r.t, "the binlog is reset", func() bool { // MariaDB refuses it until the last dump has ended
 		db := r.server.DB(r.t)
 		defer db.Close()
 		_, _ = r.server.KillDumps(r.t.Context(), db)
@@ -243,7 +234,7 @@ func testSameHistoryContinues(r *restorable) {
 	if strings.HasPrefix(r.server.Version, "11.") {
 		r.server.Exec(r.t, "SET GLOBAL slave_connections_needed_for_purge=0")
 	}
-	r.await("the purge", func() bool {
+	wait.Until(r.t, "the files are purged", func() bool {
 		db := r.server.DB(r.t)
 		defer db.Close()
 		_, _ = r.server.KillDumps(r.t.Context(), db)
@@ -277,7 +268,7 @@ func testRestoredDataDirectory(r *restorable) {
 	r.insert(2, 3)
 	r.expectRows(1, 2, 3)
 	created := r.value("SELECT UNIX_TIMESTAMP()")
-	r.await("the next second", func() bool { return r.value("SELECT UNIX_TIMESTAMP()") != created })
+	wait.Until(r.t, "the next second begins", func() bool { return r.value("SELECT UNIX_TIMESTAMP()") != created })
 	restart(func() error { return copyDirectory(saved, data) })
 	r.insert(4, 5, 6)
 	r.expectStop()

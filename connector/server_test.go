@@ -185,9 +185,18 @@ func TestServer_ContextEndsAStatement(t *testing.T) {
 	s := open(t, serverConfig(mysqltest.Start(t, mysqltest.MySQL97)))
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	start := time.Now()
-	if _, err := s.Query(ctx, "SELECT SLEEP(20)"); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) > 10*time.Second {
-		t.Errorf("%v after %v", err, time.Since(start))
+	done := make(chan error, 1)
+	go func() {
+		_, err := s.Query(ctx, "SELECT SLEEP(600)")
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v", err)
+		}
+	case <-time.After(50 * time.Second): // before the query timeout would end it
+		t.Error("the statement did not end with its context")
 	}
 }
 

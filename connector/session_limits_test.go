@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
 
@@ -59,6 +60,7 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 		_ = tailer.Close()
 		return err
 	}
+	observer := server.DB(t)
 	idle := func(use func(context.Context, *source.Server) error) func(context.Context, config.Config) error {
 		return func(ctx context.Context, cfg config.Config) error {
 			cfg.InitialStatements = []string{"SET SESSION wait_timeout = 1"}
@@ -67,7 +69,18 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 				return err
 			}
 			defer s.Close()
-			time.Sleep(4 * time.Second) // a question would begin the wait anew
+			id, err := s.Query(ctx, "SELECT CONNECTION_ID()")
+			if err != nil {
+				return err
+			}
+			// Another session checks, because a query would restart the idle timeout.
+			if !wait.Within(wait.Timeout, func() bool {
+				var n int
+				err := observer.QueryRowContext(ctx, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = "+id[0][0].String).Scan(&n)
+				return err == nil && n == 0
+			}) {
+				return errors.New("the server did not close the idle session")
+			}
 			return use(ctx, s)
 		}
 	}

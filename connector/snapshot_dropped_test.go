@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -20,6 +19,7 @@ import (
 	"cdcd/internal/repair"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -284,9 +284,7 @@ func (r *dropRig) repairAll(ctx context.Context, c *Connector) {
 	for id := range uint64(dropRows) {
 		request.Keys = append(request.Keys, repair.Key{Tuples: [][]event.Value{{{Kind: event.Int, Num: id + 1}}}})
 	}
-	for ctx.Err() == nil && c.Status().Phase != Running {
-		time.Sleep(time.Millisecond)
-	}
+	wait.Within(wait.Timeout, func() bool { return ctx.Err() != nil || c.Status().Phase == Running })
 	if _, err := c.inbox.Repair(ctx, request); err != nil {
 		r.t.Error(err)
 	}

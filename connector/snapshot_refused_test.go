@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
@@ -19,10 +19,10 @@ func ends(t *testing.T, cfg config.Config) (why, wrote string) {
 	return endsBehind(t, NewMemory(event.State{}), cfg)
 }
 
-// endsBehind is ends with what is stored.
+// endsBehind is like ends, but starts from the state in store.
 func endsBehind(t *testing.T, store *Memory, cfg config.Config) (why, wrote string) {
 	t.Helper()
-	ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, stop := context.WithTimeout(t.Context(), wait.Timeout)
 	defer stop()
 	var out strings.Builder
 	c := New(cfg, Deps{Store: store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {

@@ -24,7 +24,7 @@ func TestOpenClient_SlowSecretStore(t *testing.T) {
 	}))
 	defer server.Close()
 	cfg := registry.Config{Name: "key", URLs: []string{server.URL + "/down", server.URL}, Patience: time.Second, Reload: func() (registry.Config, error) {
-		time.Sleep(2 * time.Second)
+		time.Sleep(2 * time.Second) //nolint:forbidigo // the reload must outlast the timeout of a real HTTP request
 		return registry.Config{Header: http.Header{"Authorization": {"Bearer rotated"}}}, nil
 	}}
 	_, err := registry.New(cfg).ID(t.Context(), registry.Schema{Subject: "s", Text: `"int"`})

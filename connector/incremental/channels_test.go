@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/kafka"
 )
 
@@ -39,7 +40,7 @@ func newChannelsTest(t *testing.T, cfg config.SignalConfig, open TopicOpener) *c
 // run runs the channels; end ends them and waits.
 func (h *channelsTest) run(begin *event.Signals) (end func()) { return h.c.Start(h.t.Context(), begin) }
 
-// next takes a signal as the stream does, and makes it durable.
+// next receives a signal as the stream does, and marks it durable.
 func (h *channelsTest) next() Request {
 	h.t.Helper()
 	select {
@@ -50,22 +51,17 @@ func (h *channelsTest) next() Request {
 			h.c.Inbox.Durable(&event.Signals{Taken: h.n})
 		}
 		return a
-	case <-time.After(20 * time.Second):
+	case <-time.After(wait.Timeout):
 		h.t.Fatal("no signal comes")
 	}
 	return Request{}
 }
 
-// until waits for something to hold.
-func (h *channelsTest) until(holds func() bool) {
+// until waits until cond is true. It prints the log after a timeout.
+func (h *channelsTest) until(cond func() bool) {
 	h.t.Helper()
-	deadline := time.After(20 * time.Second)
-	for !holds() {
-		select {
-		case <-time.After(time.Millisecond):
-		case <-deadline:
-			h.t.Fatalf("not within 20 s; logged: %v", h.logs.All())
-		}
+	if !wait.Within(wait.Timeout, cond) {
+		h.t.Fatalf("not within %s; logged: %v", wait.Timeout, h.logs.All())
 	}
 }
 

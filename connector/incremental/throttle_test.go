@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
@@ -30,11 +31,11 @@ func TestThrottle_DelaysOnlyChunks(t *testing.T) {
 				if _, err := e.Next(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				if waited := time.Since(before); pending && waited > 0 {
+				if waited := virtual.Since(before); pending && waited > 0 {
 					t.Fatalf("%+v: a change waited for %v", limits, waited)
 				}
 			}
-			if took := time.Since(start); took != want {
+			if took := virtual.Since(start); took != want {
 				t.Errorf("%+v: took %v, want %v", limits, took, want)
 			}
 		})

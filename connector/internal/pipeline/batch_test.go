@@ -11,6 +11,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -54,7 +55,7 @@ func TestBatch_SourceFails(t *testing.T) {
 			items := []event.Item{event.Begin{}, &event.Rows{Table: table}, event.Commit{}, event.Begin{}, &event.Rows{Table: table}}
 			began := time.Now()
 			err := runToEnd(t.Context(), testConfig(&pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: items, Err: broken}}, sink, pipelinetest.Numbered{Fail: 1}, 1<<20))
-			if took := time.Since(began); !errors.Is(err, broken) || took != after || len(sink.Seen) != want || len(sink.Commits) != want {
+			if took := virtual.Since(began); !errors.Is(err, broken) || took != after || len(sink.Seen) != want || len(sink.Commits) != want {
 				t.Errorf("%v after %s, with records %v and %d boundaries", err, took, sink.Seen, len(sink.Commits))
 			}
 		})
@@ -104,7 +105,7 @@ func TestBatch_HoldsNothingBack(t *testing.T) {
 			p := testConfig(&pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: items, Err: pipelinetest.ErrBlock}, Stalls: stalls}, sink, awaitedPlan{ctx: ctx}, 1<<20)
 			p.StoreTables = func(ctx context.Context, _ []*schema.Table) error { <-ctx.Done(); return ctx.Err() }
 			go func() { done <- runToEnd(ctx, p) }()
-			<-time.After(after)
+			virtual.Sleep(after)
 			synctest.Wait()
 			if want := []bool{stalls || len(next) > 0}; len(sink.Seen) != 1 || !slices.Equal(sink.More, want) {
 				t.Errorf("%s: records %v, boundaries %v, want one record and %v", name, sink.Seen, sink.More, want)

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/printer/json"
@@ -28,7 +29,7 @@ func (r *slowRow) Next(_, after []event.Value) (bool, error) {
 	if r.read {
 		return false, nil
 	}
-	time.Sleep(r.takes)
+	virtual.Sleep(r.takes)
 	for i := range after {
 		after[i] = event.Value{Kind: event.Null}
 	}
