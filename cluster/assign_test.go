@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
 )
 
@@ -54,7 +55,7 @@ type slowRunner struct {
 
 func (r slowRunner) Assign(_ []Assignment, granted bool) {
 	if granted {
-		time.Sleep(testGrant / 2)
+		virtual.Sleep(testGrant / 2)
 	} else {
 		r.revoked <- time.Now()
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -14,7 +15,7 @@ func levelOneCluster(t *testing.T) []*Node {
 	t.Helper()
 	nodes := started(t, three(t))
 	for _, n := range nodes {
-		eventually(t, "the cluster is founded", func() bool { return n.clusterLevel() == offsets.Newest })
+		wait.Until(t, "the cluster is founded", func() bool { return n.clusterLevel() == offsets.Newest })
 		n.fsm.mu.Lock()
 		index := n.fsm.state.Index()
 		n.fsm.state = offsets.New()

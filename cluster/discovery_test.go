@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/cluster/internal/wire"
+	"cdcd/internal/testenv/wait"
 )
 
 // impostor is a node of a cluster that has begun, and says what the test wants.
@@ -84,7 +85,7 @@ func TestDiscovery_OnlyTheLeaderIsBelieved(t *testing.T) {
 			self.OnFatal = func(err error) { t.Errorf("it ended: %v", err) }
 			behind := poses(t, cfgs[1], c.view(self.NodeID), func() (rejoinReply, error) { return rejoinReply{}, c.answer })
 			n := started(t, []Config{self})[0]
-			eventually(t, "it goes on asking", func() bool { return behind.greeted.Load() > 3 })
+			wait.Until(t, "it goes on asking", func() bool { return behind.greeted.Load() > 3 })
 			if n.gate.isOpen() || n.Ready() == nil || n.fatalError() != nil {
 				t.Fatalf("the gate is open, or it ended: %v, %v", n.Ready(), n.fatalError())
 			}
@@ -102,7 +103,7 @@ func (i *impostor) votes(t *testing.T, cfg Config, of string, in uint64) bool {
 	t.Helper()
 	req := &raft.RequestVoteRequest{RPCHeader: header(i, cfg.NodeID), Term: in, LastLogIndex: 99, LastLogTerm: in - 1}
 	var resp raft.RequestVoteResponse
-	eventually(t, "it answers", func() bool { // a connection of before its start is of no use
+	wait.Until(t, "it answers", func() bool { // a connection of before its start is of no use
 		return i.transport.RequestVote(raft.ServerID(of), raft.ServerAddress(of), req, &resp) == nil
 	})
 	return resp.Granted
@@ -133,16 +134,16 @@ func TestDiscovery_NoVoteBeforeTheLog(t *testing.T) {
 	self, other := cfgs[0], cfgs[1]
 	leader := poses(t, other, map[string]any{}, func() (rejoinReply, error) { return rejoinReply{From: 9}, nil })
 	n := started(t, []Config{self})[0]
-	eventually(t, "raft may talk", n.gate.isOpen)
+	wait.Until(t, "raft may talk", n.gate.isOpen)
 	if leader.votes(t, other, self.NodeID, 2) {
 		t.Fatal("it voted without a log")
 	}
 	leader.sends(t, other, self.NodeID, 2, 1, 5)
-	eventually(t, "it has applied what there is", func() bool { return n.raft.AppliedIndex() == 5 })
+	wait.Until(t, "it has applied what there is", func() bool { return n.raft.AppliedIndex() == 5 })
 	closed(t, n)
 
 	n = started(t, []Config{self})[0]
-	eventually(t, "it says what it waits for", func() bool { return n.waitReason.Load() != nil })
+	wait.Until(t, "it says what it waits for", func() bool { return n.waitReason.Load() != nil })
 	if leader.votes(t, other, self.NodeID, 3) {
 		t.Fatal("it voted after a restart, without the log")
 	}
@@ -150,8 +151,8 @@ func TestDiscovery_NoVoteBeforeTheLog(t *testing.T) {
 		t.Fatalf("it asked %d times", asked)
 	}
 	leader.sends(t, other, self.NodeID, 3, 6, 9)
-	eventually(t, "it is a node like any other", func() bool { return n.waitReason.Load() == nil })
-	eventually(t, "it votes", func() bool { return leader.votes(t, other, self.NodeID, 4) })
+	wait.Until(t, "it is a node like any other", func() bool { return n.waitReason.Load() == nil })
+	wait.Until(t, "it votes", func() bool { return leader.votes(t, other, self.NodeID, 4) })
 	closed(t, n)
 
 	n = started(t, []Config{self})[0]
@@ -170,11 +171,11 @@ func TestDiscovery_NewNodeBecomesAVoter(t *testing.T) {
 	cfg.Peers = map[string]string{"n4": cfg.Listen, known.cfg.NodeID: known.cfg.Listen}
 	n := started(t, []Config{cfg})[0]
 	n.Run(t.Context(), &recorder{node: n})
-	eventually(t, "it waits to be made a member", func() bool { return n.gate.isOpen() && n.Ready() != nil })
+	wait.Until(t, "it waits to be made a member", func() bool { return n.gate.isOpen() && n.Ready() != nil })
 	if _, err := callLeader(soon(t), known, "join", (*Node).serveJoin, member{Node: "n4", Address: cfg.Listen}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it votes", func() bool {
+	wait.Until(t, "it votes", func() bool {
 		s, err := known.findMember("n4")
 		return err == nil && s.Suffrage == raft.Voter && n.Ready() == nil && !n.votes.closed.Load()
 	})
@@ -194,7 +195,7 @@ func TestReturn_WaitsForTheMajority(t *testing.T) {
 	forgot := others[0].cfg.NodeID
 	leader.liveness.startTerm(time.Now().Add(-time.Hour)) // nobody lives
 	demoted := leader.raft.DemoteVoter(raft.ServerID(forgot), 0, 0)
-	eventually(t, "it is not committed", func() bool {
+	wait.Until(t, "it is not committed", func() bool {
 		s, err := leader.findMember(forgot)
 		return err == nil && s.Suffrage != raft.Voter
 	})
@@ -269,7 +270,7 @@ func TestDiscovery_FirstStartCutShort(t *testing.T) {
 	}
 	nodes := started(t, cfgs)
 	split(t, nodes)
-	eventually(t, "all are ready", func() bool {
+	wait.Until(t, "all are ready", func() bool {
 		for _, n := range nodes {
 			if n.Ready() != nil || !n.gate.isOpen() {
 				return false

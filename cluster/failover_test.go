@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -127,7 +128,7 @@ func teamOf(t *testing.T, cfgs []Config) *team {
 // owner waits until one node has the connector, with a session, and no other one.
 func (m *team) owner(t *testing.T, above offsets.Generation) (owner *Node, a Assignment) {
 	t.Helper()
-	eventually(t, "one node has the connector", func() bool {
+	wait.Until(t, "one node has the connector", func() bool {
 		owner = nil
 		for _, n := range m.nodes {
 			if got, ok := m.runners[n].has("c"); ok && !got.HandingOver && got.Generation > above {
@@ -171,7 +172,7 @@ func TestFailover_ConnectorOfALostNodeMoves(t *testing.T) {
 func TestFailover_LeaveHandsOver(t *testing.T) {
 	m := newTeam(t)
 	leaving, before := m.owner(t, 0)
-	eventually(t, "the others are known to live", func() bool {
+	wait.Until(t, "the others are known to live", func() bool {
 		live := 0
 		for _, one := range leaving.View(soon(t)).Members {
 			if one.Live {
@@ -186,7 +187,7 @@ func TestFailover_LeaveHandsOver(t *testing.T) {
 	if next, _ := m.owner(t, before.Generation); next == leaving {
 		t.Fatal("it still has the connector")
 	}
-	eventually(t, "the leaving node has nothing", func() bool { _, ok := m.runners[leaving].has("c"); return !ok })
+	wait.Until(t, "the leaving node has nothing", func() bool { _, ok := m.runners[leaving].has("c"); return !ok })
 }
 
 func TestFailover_NoGrantWithoutTheOthers(t *testing.T) {
@@ -197,7 +198,7 @@ func TestFailover_NoGrantWithoutTheOthers(t *testing.T) {
 			closed(t, n)
 		}
 	}
-	eventually(t, "its grant has ended", func() bool { _, ok := m.runners[owner].has("c"); return !ok })
+	wait.Until(t, "its grant has ended", func() bool { _, ok := m.runners[owner].has("c"); return !ok })
 }
 
 // TestFailover_NodeThatIsCutOffFromTheServer: the node lives, and others may reach
@@ -220,7 +221,7 @@ func TestFailover_PausedIsNowhere(t *testing.T) {
 	if err := owner.Apply(soon(t), offsets.SetTarget{Connector: "c", Target: offsets.Paused}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it runs nowhere", func() bool { return owner.View(soon(t)).Connectors["c"].Node == "" })
+	wait.Until(t, "it runs nowhere", func() bool { return owner.View(soon(t)).Connectors["c"].Node == "" })
 	if err := owner.Apply(soon(t), offsets.SetTarget{Connector: "c"}); err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +239,7 @@ func TestDiscovery_LostFolderIsTakenBack(t *testing.T) {
 	cfg.DataDir = t.TempDir()
 	back := started(t, []Config{cfg})[0]
 	back.Run(t.Context(), &recorder{node: back, opened: map[offsets.Generation]bool{}})
-	eventually(t, "it has the log and a vote", func() bool {
+	wait.Until(t, "it has the log and a vote", func() bool {
 		v := leader.View(soon(t))
 		voters := 0
 		for _, one := range v.Members {
@@ -261,7 +262,7 @@ func TestDiscovery_LeaderLosesItsFolder(t *testing.T) {
 	cfg.DataDir = t.TempDir()
 	back := started(t, []Config{cfg})[0]
 	back.Run(t.Context(), &recorder{node: back, opened: map[offsets.Generation]bool{}})
-	eventually(t, "it is back", func() bool {
+	wait.Until(t, "it is back", func() bool {
 		v := others[0].View(soon(t))
 		all := 0
 		for _, one := range v.Members {
@@ -288,7 +289,7 @@ func TestReturn_TheLeaderKnows(t *testing.T) {
 	}
 	id := others[0].cfg.NodeID
 	closed(t, others[0])
-	eventually(t, "it is taken back", func() bool {
+	wait.Until(t, "it is taken back", func() bool {
 		is, err := others[1].serveBack(soon(t), member{Node: id, Boot: "another"})
 		return err == nil && is.Member
 	})

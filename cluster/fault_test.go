@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -142,7 +143,7 @@ func TestStore_HangingWriteEndsTheNode(t *testing.T) {
 	}
 	f.hang.Store(nil)
 	close(hang)
-	eventually(t, "raft ends", func() bool { return n.bolt.Close() == nil })
+	wait.Until(t, "raft ends", func() bool { return n.bolt.Close() == nil })
 }
 
 // TestStore_FailedVoteIsNoPanic lets an election come to a store that cannot

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestFutures_WaitsForAbandonedCalls(t *testing.T) {
@@ -11,14 +13,14 @@ func TestFutures_WaitsForAbandonedCalls(t *testing.T) {
 		var fs futures
 		f := func(late, want time.Duration) {
 			t.Helper()
-			if fs.runWithTimeout(time.Second, func() error { time.Sleep(time.Second + late); return nil }) == nil {
+			if fs.runWithTimeout(time.Second, func() error { virtual.Sleep(time.Second + late); return nil }) == nil {
 				t.Error("a late call is in time")
 			}
 			began := time.Now()
-			if fs.wait(); time.Since(began) != want {
-				t.Errorf("waited %v, want %v", time.Since(began), want)
+			if fs.wait(); virtual.Since(began) != want {
+				t.Errorf("waited %v, want %v", virtual.Since(began), want)
 			}
-			time.Sleep(late)
+			virtual.Sleep(late)
 		}
 		f(time.Millisecond, time.Millisecond)
 		f(time.Hour, futuresGrace)

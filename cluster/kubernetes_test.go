@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -84,12 +85,12 @@ func TestStatefulSet(t *testing.T) {
 	}
 	awaitVoter := func(n *Node) {
 		t.Helper()
-		eventually(t, n.cfg.NodeID+" is ready", func() bool { return n.CheckVoter() == nil })
+		wait.Until(t, n.cfg.NodeID+" is ready", func() bool { return n.CheckVoter() == nil })
 	}
 	var nodes []*Node
 	for _, cfg := range cfgs {
 		n := startPod(cfg)
-		eventually(t, "the lookup fails", func() bool { return strings.Contains(fmt.Sprint(n.CheckVoter()), "no such host") })
+		wait.Until(t, "the lookup fails", func() bool { return strings.Contains(fmt.Sprint(n.CheckVoter()), "no such host") })
 		nodes = append(nodes, n)
 	}
 	for _, cfg := range cfgs {
@@ -119,7 +120,7 @@ func TestStatefulSet(t *testing.T) {
 
 	closed(t, nodes[1])
 	closed(t, nodes[2])
-	eventually(t, "a node without a majority is not ready", func() bool { return nodes[0].CheckVoter() != nil })
+	wait.Until(t, "a node without a majority is not ready", func() bool { return nodes[0].CheckVoter() != nil })
 }
 
 func TestCheckVoter_BehindTheLeader(t *testing.T) {
@@ -128,7 +129,7 @@ func TestCheckVoter_BehindTheLeader(t *testing.T) {
 	if n.CheckVoter() == nil {
 		t.Error("ready before the first heartbeat")
 	}
-	eventually(t, "the node is ready", func() bool { return n.heartbeater.sendHeartbeat(soon(t), false) == nil && n.CheckVoter() == nil })
+	wait.Until(t, "the node is ready", func() bool { return n.heartbeater.sendHeartbeat(soon(t), false) == nil && n.CheckVoter() == nil })
 	if n.heartbeater.leaderApplied.Swap(1000) == 0 {
 		t.Error("the leader reports no index")
 	}

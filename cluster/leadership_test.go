@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -17,12 +18,12 @@ func TestLeadership_StoodStill(t *testing.T) {
 	nodes := started(t, three(t))
 	leader, others := split(t, nodes)
 	beat := heartbeat{Node: others[0].cfg.NodeID, Boot: "b"}
-	eventually(t, "it gives a grant", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
+	wait.Until(t, "it gives a grant", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
 	leader.lead.mu.Lock()
 	woke := time.Now() // under the lock, because watchPauses may react as soon as it is released
 	leader.lead.lastTick = woke.Add(-time.Hour)
 	leader.lead.mu.Unlock()
-	eventually(t, "it leads again", func() bool {
+	wait.Until(t, "it leads again", func() bool {
 		_, err := leader.serveBeat(soon(t), beat)
 		if err != nil && !errors.Is(err, ErrNotLeader) {
 			t.Fatalf("after the pause: %v", err)
@@ -31,7 +32,7 @@ func TestLeadership_StoodStill(t *testing.T) {
 	})
 	leader.liveness.mu.Lock()
 	defer leader.liveness.mu.Unlock()
-	if began := leader.liveness.leaderSince; began.Before(woke) || time.Until(began) > 0 {
+	if began := leader.liveness.leaderSince; began.Before(woke) || began.After(time.Now()) {
 		t.Errorf("its term began %s after it woke", began.Sub(woke))
 	}
 }
@@ -84,7 +85,7 @@ func TestLeadership_PauseDuringVerification(t *testing.T) {
 
 func TestServeBeat_MembersOnly(t *testing.T) {
 	leader, _ := split(t, started(t, three(t)))
-	eventually(t, "it is ready", func() bool { return leader.isActiveLeader() })
+	wait.Until(t, "it is ready", func() bool { return leader.isActiveLeader() })
 	if _, err := leader.serveBeat(soon(t), heartbeat{Node: "n9", Boot: "b"}); !errors.Is(err, ErrUnknownNode) {
 		t.Errorf("a stranger: %v", err)
 	}
@@ -96,7 +97,7 @@ func TestRemove_FinishesWhatWasBegun(t *testing.T) {
 	nodes := started(t, three(t))
 	leader, others := split(t, nodes)
 	gone := others[0].cfg.NodeID
-	eventually(t, "it is ready", func() bool { return leader.isActiveLeader() })
+	wait.Until(t, "it is ready", func() bool { return leader.isActiveLeader() })
 	if err := leader.Apply(soon(t), offsets.SetLive{Nodes: map[string]bool{gone: true}}); err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +110,7 @@ func TestRemove_FinishesWhatWasBegun(t *testing.T) {
 	if leader.hasStoredNode(gone) {
 		t.Error("it is still remembered")
 	}
-	eventually(t, "it says so itself", func() bool { return errors.Is(others[0].Ready(), errRemoved) })
+	wait.Until(t, "it says so itself", func() bool { return errors.Is(others[0].Ready(), errRemoved) })
 	if err := dialled(t, leader).Remove(soon(t), gone); !errors.Is(err, ErrUnknownNode) {
 		t.Errorf("once more: %v", err)
 	}
@@ -133,7 +134,7 @@ func TestLeadership_VerificationDuringTransfer(t *testing.T) {
 		cfgs[i].Timing.Call = time.Second
 	}
 	leader, others := split(t, started(t, cfgs))
-	eventually(t, "it is ready", leader.isActiveLeader)
+	wait.Until(t, "it is ready", leader.isActiveLeader)
 	// The target hangs when it receives the transfer, which is then in progress until it times out.
 	var received atomic.Bool
 	others[0].raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
@@ -144,7 +145,7 @@ func TestLeadership_VerificationDuringTransfer(t *testing.T) {
 		return false
 	}))
 	leader.raft.LeadershipTransferToServer(raft.ServerID(others[0].cfg.NodeID), raft.ServerAddress(others[0].cfg.Listen))
-	eventually(t, "the transfer is in progress", received.Load)
+	wait.Until(t, "the transfer is in progress", received.Load)
 
 	term := leader.lead.nextTerm() // as after a pause
 	leader.establishLeadership(soon(t), term)

@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -20,7 +21,7 @@ func TestLevel_NewCluster(t *testing.T) {
 		t.Errorf("a node alone begins with level %d", l)
 	}
 	for _, n := range started(t, three(t)) {
-		eventually(t, "all begin with the newest level", func() bool { return n.clusterLevel() == offsets.Newest })
+		wait.Until(t, "all begin with the newest level", func() bool { return n.clusterLevel() == offsets.Newest })
 	}
 }
 
@@ -41,7 +42,7 @@ func TestLevel_Finalize(t *testing.T) {
 		t.Fatalf("finalized before the node was heard: %v", err)
 	}
 	n.Run(t.Context(), &recorder{node: n, opened: map[offsets.Generation]bool{}})
-	eventually(t, "the view says that it can be finalized", func() bool {
+	wait.Until(t, "the view says that it can be finalized", func() bool {
 		v, err := client.View(soon(t))
 		return err == nil && v.Level == offsets.Level1 && v.Next() == offsets.Newest
 	})

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // TestCanLose_NewLeaderDoesNotKnow: a leader that has heard nobody yet must not say
@@ -46,7 +48,7 @@ func TestTransfer_RepeatedAtTheNextLeader(t *testing.T) {
 	if _, err := leader.serveTransfer(soon(t), member{From: leader.cfg.NodeID}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "another node leads", func() bool { return leader.leaderID() != "" && leader.leaderID() != leader.cfg.NodeID })
+	wait.Until(t, "another node leads", func() bool { return leader.leaderID() != "" && leader.leaderID() != leader.cfg.NodeID })
 }
 
 // TestTransfer_OnlyALeaderKnows: a node that is taken for the leader must not say

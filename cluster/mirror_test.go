@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
 )
 
@@ -28,7 +29,7 @@ type raftlike struct {
 }
 
 func (r *raftlike) apply(_ context.Context, c offsets.Command) error {
-	time.Sleep(r.takes)
+	virtual.Sleep(r.takes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var err error
@@ -79,7 +80,7 @@ func TestMirror_OneCommandAnIntervalWithTheNewest(t *testing.T) {
 			m.putLocked(entry("a", 1, n+1))
 			m.putLocked(entry("b", 1, 100+n))
 			m.mu.Unlock()
-			time.Sleep(99 * time.Millisecond)
+			virtual.Sleep(99 * time.Millisecond)
 		}
 		m.close()
 		if got := r.ns("a"); !slices.Equal(got, []uint64{1, 11, 21, 31, 35}) {
@@ -104,7 +105,7 @@ func TestMirror_NeverWaits(t *testing.T) {
 		for n := range uint64(100) {
 			m.put(entry("a", 1, n+1))
 		}
-		if d := time.Since(began); d != 0 {
+		if d := virtual.Since(began); d != 0 {
 			t.Fatalf("it took %s", d)
 		}
 		if err := m.flush(t.Context(), sessionKey{"a", 1}); err != nil {
@@ -138,9 +139,9 @@ func TestMirror_FailureIsTriedAgainWithTheNewest(t *testing.T) {
 		m := mirroring(t, r)
 		m.put(entry("a", 1, 5))
 		m.put(entry("b", 1, 6))
-		time.Sleep(time.Millisecond)
+		virtual.Sleep(time.Millisecond)
 		m.put(entry("a", 1, 7)) // while 5 is under way
-		time.Sleep(5 * time.Second)
+		virtual.Sleep(5 * time.Second)
 		if a, b := r.ns("a"), r.ns("b"); !slices.Equal(a, []uint64{7}) || !slices.Equal(b, []uint64{6}) {
 			t.Fatalf("sent of a: %v, of b: %v", a, b)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -158,7 +159,7 @@ func TestMetrics_LeaveWithTheNode(t *testing.T) {
 	if _, err := Open(t.Context(), other); err == nil {
 		t.Fatal("two nodes on one registry")
 	}
-	eventually(t, "the one of before is ready", func() bool { return n.Ready() == nil })
+	wait.Until(t, "the one of before is ready", func() bool { return n.Ready() == nil })
 }
 
 func TestStatus_ShowsWhatIsStored(t *testing.T) {

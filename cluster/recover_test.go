@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -36,7 +37,7 @@ func lost(t *testing.T) (survivor Config, others []Config) {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
-		eventually(t, "the follower has the offset", func() bool { return cmp.Equal(stored(n), offset(3)) })
+		wait.Until(t, "the follower has the offset", func() bool { return cmp.Equal(stored(n), offset(3)) })
 	}
 	for _, n := range nodes {
 		closed(t, n)
@@ -89,7 +90,7 @@ func TestRecover_LostMajority(t *testing.T) {
 		if err := c.Join(soon(t), cfg.NodeID, cfg.Listen); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "it votes and has the offset", func() bool {
+		wait.Until(t, "it votes and has the offset", func() bool {
 			s, err := alone.findMember(cfg.NodeID)
 			return err == nil && s.Suffrage == 0 && cmp.Equal(stored(n), offset(3))
 		})

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -31,7 +32,7 @@ type slowConn struct {
 }
 
 func (c slowConn) Write(b []byte) (int, error) {
-	time.Sleep(time.Duration(len(b)) * time.Second / time.Duration(c.rate))
+	time.Sleep(time.Duration(len(b)) * time.Second / time.Duration(c.rate)) //nolint:forbidigo // simulates the bandwidth of a real connection
 	return c.Conn.Write(b)
 }
 
@@ -73,7 +74,7 @@ func TestTransport_LargeEntriesOverASlowLink(t *testing.T) {
 	if err := leader.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a leader", func() bool { return leader.State() == raft.Leader })
+	wait.Until(t, "a node leads", func() bool { return leader.State() == raft.Leader })
 	for range entries {
 		if err := leader.Apply(make([]byte, offsets.MaxEntry), enough).Error(); err != nil {
 			t.Fatal(err)

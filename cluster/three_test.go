@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -28,7 +29,7 @@ func started(t *testing.T, cfgs []Config) []*Node {
 // split waits for a leader that is ready, and returns it and the others.
 func split(t *testing.T, nodes []*Node) (leader *Node, others []*Node) {
 	t.Helper()
-	eventually(t, "a node leads", func() bool {
+	wait.Until(t, "a node leads", func() bool {
 		leader, others = nil, nil
 		for _, n := range nodes {
 			if n.raft.State() == raft.Leader && n.Ready() == nil {
@@ -56,7 +57,7 @@ func TestThreeNodes_ElectAndReplicate(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range others {
-		eventually(t, "the follower has the offset", func() bool { return cmp.Equal(stored(n), offset(3)) })
+		wait.Until(t, "the follower has the offset", func() bool { return cmp.Equal(stored(n), offset(3)) })
 		if err := n.Apply(soon(t), put); err != nil {
 			t.Fatalf("Apply by way of a follower: %v", err)
 		}
@@ -83,7 +84,7 @@ func TestThreeNodes_LaggingNodeTakesSnapshot(t *testing.T) {
 	fill(t, leader)
 	snapshotted(t, leader)
 	late := started(t, []Config{away.cfg})[0]
-	eventually(t, "the late node has it all", func() bool { return snapshotOf(t, late) == snapshotOf(t, leader) })
+	wait.Until(t, "the late node has it all", func() bool { return snapshotOf(t, late) == snapshotOf(t, leader) })
 }
 
 // keepLittleLog makes the next snapshot cut off the log.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestWatchdog(t *testing.T) {
@@ -17,19 +19,19 @@ func TestWatchdog(t *testing.T) {
 		began, late := time.Now(), make(chan error, 1)
 		defer watchdog(time.Second, func(err error) { late <- err })()
 		stop := watchdog(time.Second, func(error) { t.Error("one that was stopped expired") })
-		time.Sleep(time.Second - 1)
+		virtual.Sleep(time.Second - 1)
 		stop()
-		if err := <-late; err.Error() != "timed out after 1s" || time.Since(began) != time.Second {
-			t.Errorf("after %v: %v", time.Since(began), err)
+		if err := <-late; err.Error() != "timed out after 1s" || virtual.Since(began) != time.Second {
+			t.Errorf("after %v: %v", virtual.Since(began), err)
 		}
-		time.Sleep(time.Hour)
+		virtual.Sleep(time.Hour)
 	})
 }
 
 // standStill stops this process for a while, and so all tests that run beside the caller. It
 // returns when the timers that are due have fired.
 func standStill(d time.Duration) error {
-	defer time.Sleep(50 * time.Millisecond)
+	defer time.Sleep(50 * time.Millisecond) //nolint:forbidigo // the pause is real, and so are the timers
 	return exec.Command("sh", "-c", fmt.Sprintf("kill -STOP $PPID; sleep %f; kill -CONT $PPID", d.Seconds())).Run()
 }
 

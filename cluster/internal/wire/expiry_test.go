@@ -35,14 +35,15 @@ func TestExpiry_IsSaidOnceADay(t *testing.T) {
 // TestExpiry_OfTheNearest: a CA may run out before the certificates that it signed.
 func TestExpiry_OfTheNearest(t *testing.T) {
 	ca := newAuthority(t)
-	for life, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 9 * time.Hour: time.Hour} {
-		files := ca.issue(t, "n1", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(life) })
+	expiry := time.Now().Truncate(time.Second).Add(30 * time.Minute)
+	for notAfter, want := range map[time.Time]time.Time{expiry: expiry, expiry.Add(9 * time.Hour): ca.cert.NotAfter} {
+		files := ca.issue(t, "n1", func(c *x509.Certificate) { c.NotAfter = notAfter })
 		c, err := openCredentials(files, func(*x509.Certificate) error { return nil }, zap.NewNop())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if left := time.Until(c.currentKeys().until); left > want || left < want-30*time.Second {
-			t.Errorf("a certificate for %s is good for %s", life, left)
+		if got := c.currentKeys().until; !got.Equal(want) {
+			t.Errorf("a certificate that expires at %s is valid until %s, want %s", notAfter, got, want)
 		}
 	}
 }

@@ -21,6 +21,8 @@ import (
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // authority signs the certificates of nodes.
@@ -324,7 +326,7 @@ func TestWire_CertificateOfAnotherCARefused(t *testing.T) {
 	n1 := wired(t, &b, wireOf(&b, "n1", foreign))
 	force(t, n1, TLS{ca.file, foreign.Cert, foreign.Key}) // accepts n2, but is not accepted
 	refused(t, n1, "n2", ErrCertificate, "see that node's log for the reason", foreign.Cert)
-	eventually(t, "the refusal is logged", func() bool { return logs.Len() > 0 })
+	wait.Until(t, "the refusal is logged", func() bool { return logs.Len() > 0 })
 	if why := fmt.Sprint(logs.All()[0].ContextMap()["error"]); !strings.Contains(why, "the certificate of n1") || !strings.Contains(why, "unknown authority") {
 		t.Errorf("logged is %q", why)
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // addressBook is where the nodes of a test are.
@@ -259,7 +261,7 @@ func TestWire_ManySilentClients(t *testing.T) {
 	for _, c := range silent {
 		c.Close()
 	}
-	eventually(t, "a node gets through", func() bool {
+	wait.Until(t, "a node gets through", func() bool {
 		c, err := n1.Dial(soon(t), "n2", ForRaft)
 		if err == nil {
 			c.Close()
@@ -291,7 +293,7 @@ func TestWire_DialEndsWithContext(t *testing.T) {
 				_, err := n1.Dial(t.Context(), "n2", ForRaft)
 				dialling <- err
 			}()
-			eventually(t, "the dial waits for an answer", func() bool { return tracked(n1) == 1 })
+			wait.Until(t, "the dial waits for an answer", func() bool { return tracked(n1) == 1 })
 			closedWire(t, n1)
 			if err := <-dialling; !errors.Is(err, net.ErrClosed) {
 				t.Errorf("dial while the wire is closed: %v", err)
@@ -324,7 +326,7 @@ func TestWire_ClosedConnectionsAreForgotten(t *testing.T) {
 			if _, err := n1.Dial(soon(t), "n3", ForRaft); err == nil {
 				t.Error("another node was reached")
 			}
-			eventually(t, "all are forgotten", func() bool { return tracked(n1)+tracked(n2) == 0 })
+			wait.Until(t, "all are forgotten", func() bool { return tracked(n1)+tracked(n2) == 0 })
 		})
 	}
 }
@@ -339,7 +341,7 @@ func TestWire_FewWaitToBeAccepted(t *testing.T) {
 		}
 		waiting = append(waiting, c)
 	}
-	eventually(t, "the last is in the queue", n2.listeners[ForCalls].isFull)
+	wait.Until(t, "the last is in the queue", n2.listeners[ForCalls].isFull)
 	if _, err := n1.Dial(soon(t), "n2", ForCalls); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
@@ -403,7 +405,7 @@ func TestWire_RefusalsDoNotFloodTheLog(t *testing.T) {
 	b.nodes.Store("n3", w.nodeAddress("n2"))
 	w.cfg.Cluster = "test"
 	refused(t, w, "n3", ErrOtherNode)
-	eventually(t, "both reasons are logged", func() bool {
+	wait.Until(t, "both reasons are logged", func() bool {
 		return logs.FilterMessageSnippet("a different cluster").Len() > 0 && logs.FilterMessageSnippet("a different node").Len() > 0
 	})
 	if logs.Len() > dials/2 {
