@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 func openRecordArchive(t testing.TB, segmentBytes int) *archive.Archive {
@@ -59,7 +60,7 @@ func startLiveRecording(t *testing.T, cfg Config) *liveRecording {
 
 func (r *liveRecording) awaitEnd(t *testing.T, l *live) {
 	t.Helper()
-	eventually(t, "the archive reaches the end of the binlog", func() bool {
+	wait.Until(t, "the archive reaches the end of the binlog", func() bool {
 		select {
 		case <-r.done:
 			t.Fatal(r.err)

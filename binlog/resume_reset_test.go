@@ -13,6 +13,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 const (
@@ -402,7 +403,7 @@ func testReusedPositions(t *testing.T, r reloadable) {
 			t.Fatal(err)
 		}
 		opened := r.row(t, "SELECT UNIX_TIMESTAMP() AS now")["now"]
-		eventually(t, "the next second", func() bool { return r.row(t, "SELECT UNIX_TIMESTAMP() AS now")["now"] != opened })
+		wait.Until(t, "the next second begins", func() bool { return r.row(t, "SELECT UNIX_TIMESTAMP() AS now")["now"] != opened })
 		r.reload(t, primaryUUID+":1")
 		r.replicate(t, primaryUUID, 5, 6, 7, 8)
 		if err := nextError(t, s); !errors.Is(err, ErrPurged) {

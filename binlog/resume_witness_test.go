@@ -15,6 +15,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 )
 
@@ -53,7 +54,7 @@ func (r *replica) rebuild(dumped int, txns ...replayed) {
 	if r.Version[0] == '9' {
 		reset = strings.Replace(reset, "MASTER", "BINARY LOGS AND GTIDS", 1)
 	}
-	eventually(r.t, "the reset", func() bool { // MariaDB refuses it until the last dump has ended
+	wait.Until(r.t, "the binlog is reset", func() bool { // MariaDB refuses it until the last dump has ended
 		db := r.DB(r.t)
 		defer db.Close()
 		if r.Flavor == mysqltest.MariaDB {

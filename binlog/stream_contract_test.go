@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/testenv/virtual"
 )
 
 // openStreamFunc returns a stream that ends after raws.
@@ -40,7 +41,7 @@ func TestStream_Dump(t *testing.T) {
 		server.Go(func() {
 			defer far.Close()
 			for chunk := range slices.Chunk(dumpPackets(raws), 1000) {
-				time.Sleep(time.Second)
+				virtual.Sleep(time.Second)
 				if _, err := far.Write(chunk); err != nil {
 					return
 				}
@@ -107,7 +108,7 @@ func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 		deadline := time.Now().Add(timeout)
 		s.SetDeadline(deadline)
 		events, err := s.Next(t.Context())
-		if late := time.Since(deadline); late > 0 || late < 0 && len(events) == 0 && err == nil {
+		if late := virtual.Since(deadline); late > 0 || late < 0 && len(events) == 0 && err == nil {
 			t.Fatalf("Next returned %d events %s after its deadline", len(events), late)
 		}
 		return events, err
@@ -118,7 +119,7 @@ func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 		cancel()
 		start := time.Now()
 		events, err := s.Next(ctx)
-		if time.Since(start) > 0 {
+		if virtual.Since(start) > 0 {
 			t.Fatal("Next waited")
 		}
 		if errors.Is(err, context.Canceled) {

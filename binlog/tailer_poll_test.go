@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/mysqlpacket"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/virtual"
 )
 
 // TestTailer_PollsABacklog: polls that are cut off anywhere lose nothing, in TLS too, and at
@@ -77,7 +78,7 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 			tailer.reader = &reader{stream: dump, txn: txn}
 			began := time.Now()
 			item, more, err := tailer.Poll(t.Context(), began.Add(time.Second))
-			if waited := time.Since(began); item != nil || err != nil || more != want || want != (waited == time.Second) {
+			if waited := virtual.Since(began); item != nil || err != nil || more != want || want != (waited == time.Second) {
 				t.Errorf("%s: %v, more %t, %v, after %s", name, item, more, err, waited)
 			}
 			if err := errors.Join(tailer.Close(), far.Close()); err != nil {

@@ -12,13 +12,14 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 )
 
 // killDumps ends the dump threads of this test's Tailer, once there are any.
 func (l *live) killDumps(t testing.TB) {
 	t.Helper()
-	eventually(t, "a dump thread", func() bool {
+	wait.Until(t, "a dump thread runs", func() bool {
 		n := 0
 		for _, p := range l.rows(t, "SHOW PROCESSLIST") {
 			if strings.HasPrefix(p["Command"], "Binlog Dump") {
@@ -35,25 +36,10 @@ func (l *live) killDumps(t testing.TB) {
 // reads, and some threads have not noticed yet that their client is gone.
 func (l *live) purge(t testing.TB, file string) {
 	t.Helper()
-	eventually(t, "purge", func() bool {
+	wait.Until(t, "the files are purged", func() bool {
 		l.session(t, "PURGE BINARY LOGS TO '"+file+"'")
 		return l.row(t, "SHOW BINARY LOGS")["Log_name"] == file
 	})
-}
-
-// eventually polls until ok.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(liveDeadline)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not within %s", what, liveDeadline)
-		}
-	}
 }
 
 func quick(c *Config) { c.Heartbeat, c.ReadTimeout = 100*time.Millisecond, time.Second }
@@ -220,7 +206,7 @@ func TestTailer_Stalls(t *testing.T) {
 			start := l.position(t)
 			l.large(t, largeMiB)
 			s := l.firstRows(t, start)
-			<-time.After(3 * s.cfg.ReadTimeout) // this is what is tested
+			time.Sleep(3 * s.cfg.ReadTimeout) //nolint:forbidigo // the stall of a real connection is the input
 			queued := 0
 			for n := 2; ; n++ {
 				queued = max(queued, reflect.ValueOf(s.reader.stream.(*dumpStream).packets).Elem().FieldByName("buf").Len())
@@ -340,13 +326,14 @@ func TestTailer_HangingServer(t *testing.T) {
 	defer lis.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	began := time.Now()
+	hang := time.AfterFunc(wait.Timeout, func() { _ = lis.Close() }) // resets the connection
 	s, err := Open(ctx, Config{
 		Flavor: event.MySQL, Host: "127.0.0.1", Port: uint16(lis.Addr().(*net.TCPAddr).Port), ServerID: 1,
 		Start: event.Position{File: testFile, Offset: 4}, Tables: schema.New(), Capture: captured,
+		ConnectTimeout: time.Hour, ReadTimeout: time.Hour,
 	})
-	if err == nil || time.Since(began) > 5*time.Second {
-		t.Errorf("after %s: %v", time.Since(began), err)
+	if !hang.Stop() || err == nil {
+		t.Errorf("Open did not fail when its context ended: %v", err)
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)

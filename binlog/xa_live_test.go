@@ -9,6 +9,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // prepare leaves a prepared branch after a session that has ended.
@@ -22,7 +23,7 @@ func (l *live) prepare(t testing.TB, name string, statements ...string) {
 func (l *live) decide(t testing.TB, verb, name string) {
 	t.Helper()
 	var err error
-	eventually(t, "XA "+verb+" "+name, func() bool {
+	wait.Until(t, "XA "+verb+" "+name, func() bool {
 		_, err = l.db.ExecContext(t.Context(), "XA "+verb+" '"+name+"'")
 		return err == nil
 	})
