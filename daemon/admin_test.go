@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -59,7 +60,7 @@ func TestResume_StartsWhatHasFailed(t *testing.T) {
 
 // TestReportedSince_Never: a node that has sent no report yet has the largest age there is.
 func TestReportedSince_Never(t *testing.T) {
-	if reportedSince(cluster.ConnectorView{ReportAge: time.Since(time.Time{}).Seconds()}, time.Now()) {
+	if reportedSince(cluster.ConnectorView{ReportAge: time.Duration(math.MaxInt64).Seconds()}, time.Now()) {
 		t.Error("no report counts as a new one")
 	}
 }

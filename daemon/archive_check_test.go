@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 )
 
 func TestExamineArchive_DirectoryMustBeShared(t *testing.T) {
@@ -23,7 +24,7 @@ func TestExamineArchive_DirectoryMustBeShared(t *testing.T) {
 		}
 		return fmt.Sprint(r), fatal
 	}
-	await(t, "the node's response", func() bool { report, _ := examine(dir); return !strings.Contains(report, "verify that node n1") })
+	wait.Until(t, "the node responds", func() bool { report, _ := examine(dir); return !strings.Contains(report, "verify that node n1") })
 	if report, fatal := examine(dir); fatal || !strings.Contains(report, "node n1 shares") || !strings.Contains(report, "cannot verify that node down") {
 		t.Errorf("shared directory: %s", report)
 	}

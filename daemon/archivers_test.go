@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -28,8 +29,8 @@ func TestArchivers_Selection(t *testing.T) {
 		"once": shopWith(property.Map{"database.port": port, "cdcd.archive.enabled": "true", "snapshot.mode": "initial_only"}),
 	})
 	report := d.archiveReportOf
-	await(t, "only one connector has an archiver", func() bool { return report("on") != nil && report("off") == nil && report("once") == nil })
-	await(t, "the key is generated", func() bool { return logs.FilterMessageSnippet("back it up").Len() == 1 })
+	wait.Until(t, "only one connector has an archiver", func() bool { return report("on") != nil && report("off") == nil && report("once") == nil })
+	wait.Until(t, "the key is generated", func() bool { return logs.FilterMessageSnippet("back it up").Len() == 1 })
 }
 
 func TestArchivers_GrownClusterRefusesDefaults(t *testing.T) {
@@ -59,11 +60,11 @@ func TestRunner_ConnectorStartsWithoutArchiveDirectory(t *testing.T) {
 	d, _, logs := startNode(t, singleYAML(t, dir), map[string]property.Map{
 		"shop": shopWith(property.Map{"database.port": silentPort(t), "connect.timeout.ms": "50", "cdcd.archive.enabled": "true"}),
 	})
-	await(t, "the archiver reports the error", func() bool {
+	wait.Until(t, "the archiver reports the error", func() bool {
 		r := d.archiveReportOf("shop")
 		return r != nil && r.Unlisted && strings.Contains(r.Error, "create the archive directory")
 	})
-	await(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
+	wait.Until(t, "the connector connects to the server", func() bool { return logs.FilterMessageSnippet("session ended").Len() > 0 })
 }
 
 func (d *Daemon) archiveReportOf(name string) *cluster.ArchiveReport {
@@ -82,7 +83,7 @@ func startArchivingNode(t *testing.T, data string) (*Daemon, property.Map) {
 
 func (d *Daemon) awaitArchiver(t *testing.T, state, message string) {
 	t.Helper()
-	await(t, "the archiver is "+state, func() bool {
+	wait.Until(t, "the archiver is "+state, func() bool {
 		r := d.archiveReportOf("shop")
 		return r != nil && r.State == state && strings.Contains(r.Error, message)
 	})
@@ -93,7 +94,7 @@ func TestArchivers_CrashLoopEndsUntilRestart(t *testing.T) {
 	data := t.TempDir()
 	d, props := startArchivingNode(t, data)
 	var notes map[string]startNote
-	await(t, "the start is recorded", func() bool {
+	wait.Until(t, "the start is recorded", func() bool {
 		notes, _ = readStartNotes(data, archiverStartsFile)
 		return notes["shop"].Attempts == 1
 	})
@@ -110,7 +111,7 @@ func TestArchivers_CrashLoopEndsUntilRestart(t *testing.T) {
 	if err := (Admin{d.node}).SetTarget(t.Context(), "shop", offsets.Paused); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the leader reports the paused connector's archiver", func() bool {
+	wait.Until(t, "the leader reports the paused connector's archiver", func() bool {
 		c := d.node.View(t.Context()).Connectors["shop"]
 		return c.Node == "" && c.Source != nil && c.Source.Archive != nil
 	})
@@ -145,7 +146,7 @@ func TestArchivers_FrontierOfStoppedConnector(t *testing.T) {
 	for _, step := range [][2]uint64{{200, 900}, {50, 50}} {
 		sc := StoredConnector{store: connectWorker{node: d.node}.offsetStore("shop"), level: offsets.Newest}
 		check(sc.Reset(t.Context(), event.State{N: 1, Position: at(step[0])}))
-		await(t, fmt.Sprint("the frontier is ", step[1]), func() bool {
+		wait.Until(t, fmt.Sprint("the frontier is ", step[1]), func() bool {
 			running := d.monitors.running.Load()
 			if running == nil || !(*running)["shop"].stopped {
 				return false

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
+	"cdcd/internal/testenv/wait"
 )
 
 // guardedNode runs a crashGuard as the starter does, with a simulated clock and disk.
@@ -224,12 +225,12 @@ func TestStarter_SkipsOutdatedAssignment(t *testing.T) {
 	s := openStarter(t.Context(), m, t.TempDir(), func(string) uint64 { return 7 }, zap.NewNop())
 	defer s.close()
 	s.assign([]connector.Job{{Name: "a", Generation: 1, Revision: 6}, {Name: "b", Generation: 1, Revision: 7}}, true)
-	await(t, "a connector starts", func() bool { return len(m.Runs()) > 0 })
+	wait.Until(t, "a connector starts", func() bool { return len(m.Runs()) > 0 })
 	if runs := m.Runs(); len(runs) != 1 || runs[0].Name != "b" {
 		t.Errorf("started %v, want only b", runs)
 	}
 	s.assign([]connector.Job{{Name: "a", Generation: 1, Revision: 7}, {Name: "b", Generation: 1, Revision: 7}}, true)
-	await(t, "both connectors start", func() bool { return len(m.Runs()) == 2 })
+	wait.Until(t, "both connectors start", func() bool { return len(m.Runs()) == 2 })
 }
 
 func TestRunner_PanicWhileLoadingAConfiguration(t *testing.T) {

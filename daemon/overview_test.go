@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/internal/status"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -17,7 +18,7 @@ func TestOverview_ConnectorLifecycle(t *testing.T) {
 	d, _, _ := startNode(t, singleYAML(t, t.TempDir()), map[string]property.Map{"shop": props, "bad": invalid})
 	ctx, admin := t.Context(), Admin{d.node}
 	awaitState := func(state string) (detail status.Detail) {
-		await(t, "the connector is "+state, func() bool {
+		wait.Until(t, "the connector is "+state, func() bool {
 			detail, _ = d.runner.board.Detail(ctx, "shop")
 			return detail.State == state && detail.Stale == ""
 		})

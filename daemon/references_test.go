@@ -12,6 +12,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/property"
 	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -38,7 +39,7 @@ func TestUnresolved_IsReported(t *testing.T) {
 	r := &runner{starter: d.runner.starter, loads: map[string]*loadAverage{}}
 	for name, unresolved := range want {
 		var report cluster.Report
-		await(t, name+" has failed", func() bool { report = r.Reports()[name]; return report.Phase == "failed" })
+		wait.Until(t, name+" has failed", func() bool { report = r.Reports()[name]; return report.Phase == "failed" })
 		if report.Unresolved != unresolved {
 			t.Errorf("%s: %+v", name, report)
 		}

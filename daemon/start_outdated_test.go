@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 	"cdcd/sink/target"
 )
@@ -28,22 +29,22 @@ func TestStart_DeferredEditHidesColumn(t *testing.T) {
 	t.Parallel()
 	n, shop := startShop(t, levelOneDirectory(t))
 	runs := func() bool { return len(n.runner.manager.Runs()) == 1 }
-	await(t, "the connector runs", runs)
+	wait.Until(t, "the connector runs", runs)
 	n.update("shop.json", shop("a", "debezium.version", "3.7", "column.exclude.list", "shop.customers.email"))
 	isHeld := func() bool {
 		c := n.Components()[ConnectorPrefix+"shop"]
 		return !runs() && c != nil && strings.Contains(fmt.Sprint(c.Ready()), "does not run the stored configuration")
 	}
-	await(t, "the connector stops", isHeld)
+	wait.Until(t, "the connector stops", isHeld)
 	n.restartWith("watch: true", "watch: false")
-	await(t, "the connector is held after a restart", isHeld)
+	wait.Until(t, "the connector is held after a restart", isHeld)
 
 	s, err := LoadSettings(filepath.Join(n.root.path, "cdcd.yaml"), zap.NewNop())
 	n.must(err)
 	client, err := cluster.Dial(t.Context(), s.Config.ClusterConfig())
 	n.must(err)
 	n.must(client.Finalize(t.Context()), client.Close())
-	await(t, "the edited connector runs", func() bool {
+	wait.Until(t, "the edited connector runs", func() bool {
 		all := n.runner.manager.Runs()
 		if len(all) > 0 && !strings.Contains(string(all[0].Config), "column.exclude.list") {
 			t.Fatal("the stored configuration runs")
@@ -61,7 +62,7 @@ func TestStart_PeerHasEditedFile(t *testing.T) {
 	for _, id := range []string{"n1", "n2"} {
 		owner.must(owner.node.Apply(t.Context(), offsets.Drain{Node: id, Drained: true}))
 	}
-	await(t, "n0 runs the connector", func() bool { return len(owner.runner.manager.Runs()) == 1 })
+	wait.Until(t, "n0 runs the connector", func() bool { return len(owner.runner.manager.Runs()) == 1 })
 	var wg sync.WaitGroup
 	for _, n := range nodes {
 		wg.Go(n.stop)
@@ -83,7 +84,7 @@ func TestStart_PeerHasEditedFile(t *testing.T) {
 	release := sync.OnceFunc(func() { close(submit); wg.Wait() })
 	defer release()
 	startWatchNodes(owner)
-	await(t, "n0 waits or starts the connector", func() bool {
+	wait.Until(t, "n0 waits or starts the connector", func() bool {
 		waits := owner.logs.FilterMessageSnippet("waiting for other nodes to submit").Len() > 0
 		return waits && len(owner.runner.starter.listRuns()) > 0 || len(owner.runner.manager.Runs()) > 0
 	})
@@ -92,7 +93,7 @@ func TestStart_PeerHasEditedFile(t *testing.T) {
 	}
 	release()
 	editor.must(err)
-	await(t, "n0 runs the edit", func() bool {
+	wait.Until(t, "n0 runs the edit", func() bool {
 		all := owner.runner.manager.Runs()
 		return len(all) > 0 && strings.Contains(string(all[0].Config), "column.exclude.list")
 	})

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -18,6 +17,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/property"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -60,11 +60,6 @@ func singleYAML(t *testing.T, data string) string {
 	return fmt.Sprintf("node: {id: n1, data: %q}\ncluster: {name: test, listen: %q, timing: wan}\n", data, daemontest.Address(t))
 }
 
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	daemontest.Until(t, time.Minute, what, nil, cond)
-}
-
 // TestUnfinalized_Files starts a node with an unchanged, a changed and a new file that all
 // need a higher level.
 func TestUnfinalized_Files(t *testing.T) {
@@ -94,8 +89,8 @@ func TestUnfinalized_Files(t *testing.T) {
 	if !isNewer("unchanged") || isNewer("changed") || isNewer("new") {
 		t.Fatalf("stored with the newer property: unchanged %t, changed %t, new %t", isNewer("unchanged"), isNewer("changed"), isNewer("new"))
 	}
-	await(t, "/readyz names the refused files", func() bool { return refused("file of connector changed") && refused("connector new") })
-	await(t, "the stored connector starts with a warning", func() bool {
+	wait.Until(t, "/readyz names the refused files", func() bool { return refused("file of connector changed") && refused("connector new") })
+	wait.Until(t, "the stored connector starts with a warning", func() bool {
 		return logs.FilterMessageSnippet("older release").FilterField(zap.String("connector", "unchanged")).Len() > 0
 	})
 
@@ -107,7 +102,7 @@ func TestUnfinalized_Files(t *testing.T) {
 	if err := client.Finalize(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the files are stored", func() bool {
+	wait.Until(t, "the files are stored", func() bool {
 		return isNewer("changed") && isNewer("new") && !refused("file of connector changed") && !refused("file of connector new")
 	})
 }
@@ -121,7 +116,7 @@ func TestStart_EditedFile(t *testing.T) {
 	files := map[string]property.Map{"edited": props, "unchanged": props}
 	awaitBoth := func(t *testing.T, d *Daemon) {
 		t.Helper()
-		await(t, "both connectors run", func() bool { return len(d.runner.manager.Runs()) == 2 })
+		wait.Until(t, "both connectors run", func() bool { return len(d.runner.manager.Runs()) == 2 })
 	}
 	t.Run("first start", func(t *testing.T) {
 		d, _, _ := startNode(t, yaml, files)
@@ -131,7 +126,7 @@ func TestStart_EditedFile(t *testing.T) {
 	var started map[string]startNote
 	delaySubmission := zap.Hooks(func(e zapcore.Entry) error {
 		if strings.Contains(e.Message, "file replaces the configuration") {
-			await(t, "a connector starts", func() bool {
+			wait.Until(t, "a connector starts", func() bool {
 				started, _ = readStartNotes(data, startsFile)
 				return len(started) > 0
 			})

@@ -31,7 +31,7 @@ type timed struct {
 }
 
 func (q *timed) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
-	defer func(begun time.Time) { q.spent += time.Since(begun) }(time.Now())
+	defer func(begun time.Time) { q.spent += time.Since(begun) }(time.Now()) //nolint:forbidigo // only logged
 	return q.Querier.Ask(ctx, statements...)
 }
 
@@ -65,7 +65,7 @@ func TestManyTables(t *testing.T) {
 	if err := schema.Load(t.Context(), asked, tr); err != nil {
 		t.Fatal(err)
 	}
-	loaded, spent := time.Since(begun), processor(t)-spent
+	loaded, spent := time.Since(begun), processor(t)-spent //nolint:forbidigo // only logged
 	_ = all.Close()
 	loading := peakOf(t)
 	t.Logf("loaded %d tables in %v, of which it waited %v for the server; cdcd's processor %v", len(tr.Tables()), loaded, asked.spent, spent)
@@ -73,7 +73,7 @@ func TestManyTables(t *testing.T) {
 	if err := s.PutTables(t.Context(), tr.Versions()); err != nil {
 		t.Fatal(err)
 	}
-	stored := time.Since(begun)
+	stored := time.Since(begun) //nolint:forbidigo // only logged
 	begun = time.Now()
 	version := tr.Version()
 	tr.Forget()

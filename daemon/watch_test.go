@@ -19,6 +19,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 )
 
@@ -99,7 +100,7 @@ func (n *watchNode) poll(times int) {
 
 // settle polls for long enough to apply any change, including a removal.
 func (n *watchNode) settle() {
-	await(n.t, "the files are submitted", func() bool {
+	wait.Until(n.t, "the files are submitted", func() bool {
 		n.poll(2 + removalPolls + retryPolls)
 		return !n.watcher.dirty
 	})
@@ -171,16 +172,16 @@ func TestWatch_RunsInBackground(t *testing.T) {
 	n.interval = 10 * time.Millisecond
 	startWatchNodes(n)
 	n.mount("shop.json", shop("a"), "invalid.json", "{")
-	await(t, "the connector starts", func() bool { return len(n.runner.manager.Runs()) == 1 })
+	wait.Until(t, "the connector starts", func() bool { return len(n.runner.manager.Runs()) == 1 })
 	status := func(path string) int {
 		resp, err := http.Get("http://" + n.Addr() + path)
 		n.must(err)
 		defer resp.Body.Close()
 		return resp.StatusCode
 	}
-	await(t, "only the node is ready", func() bool { return status("/readyz/node") == 200 && status("/readyz") == 503 })
+	wait.Until(t, "only the node is ready", func() bool { return status("/readyz/node") == 200 && status("/readyz") == 503 })
 	n.mount()
-	await(t, "the connector stops", func() bool { return len(n.runner.manager.Runs()) == 0 })
+	wait.Until(t, "the connector stops", func() bool { return len(n.runner.manager.Runs()) == 0 })
 	d := n.Daemon
 	n.stop()
 	if err := d.checkNodeReady(); !strings.Contains(fmt.Sprint(err), "shutting down") {
@@ -263,7 +264,7 @@ func TestWatch_KeepsPauseAndPosition(t *testing.T) {
 	n, shop := startShop(t, t.TempDir())
 	n.must(Admin{n.node}.SetTarget(t.Context(), "shop", offsets.Paused))
 	position := event.Position{Flavor: event.MySQL, File: "binlog.000007", Offset: 4}
-	await(t, "the connector is unassigned", func() bool { return n.node.View(t.Context()).Connectors["shop"].Node == "" })
+	wait.Until(t, "the connector is unassigned", func() bool { return n.node.View(t.Context()).Connectors["shop"].Node == "" })
 	restNode{t: t, worker: connectWorker{node: n.node}}.storePosition(position)
 	n.update("shop.json", shop("b"))
 	n.expect("b")
@@ -428,7 +429,7 @@ func TestWatch_DeletionNeedsEveryMember(t *testing.T) {
 	n.expect("a")
 	last.mount()
 	last.restartWith("watch: false", "watch: true")
-	await(t, "the connector is deleted", func() bool {
+	wait.Until(t, "the connector is deleted", func() bool {
 		n.settle()
 		props, _ := n.stored()
 		return len(props) == 0
@@ -439,7 +440,7 @@ func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
 	t.Parallel()
 	shop := shopFiles(t)
 	nodes := startWatchCluster(t, shop("a"))
-	await(t, "the connector is assigned", func() bool { return nodes[0].node.View(t.Context()).Connectors["shop"].Generation > 0 })
+	wait.Until(t, "the connector is assigned", func() bool { return nodes[0].node.View(t.Context()).Connectors["shop"].Generation > 0 })
 	// A paused connector needs no handover when a node stops.
 	nodes[0].must(nodes[0].node.Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}))
 	version, revision := "a", nodes[0].expect("a")
@@ -450,7 +451,7 @@ func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
 		if n.mount(); file != "" {
 			n.mount("shop.json", shop(file))
 		}
-		await(t, "the change is applied", func() bool {
+		wait.Until(t, "the change is applied", func() bool {
 			n.settle()
 			props, _ := n.stored()
 			return want == version || props["topic.prefix"] != version
@@ -484,12 +485,12 @@ func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
 	// Only n0 sees an edit. The stale majority must not revert it while n0 is down.
 	step(0, "e", "e")
 	nodes[0].stop()
-	await(t, "n0 is down", func() bool { v := nodes[1].node.View(t.Context()); return !v.Stale && !v.Members[0].Live })
+	wait.Until(t, "n0 is down", func() bool { v := nodes[1].node.View(t.Context()); return !v.Stale && !v.Members[0].Live })
 	step(1, "a", "e")
 
 	// A change without a leader is applied later, and a stale node that restarts changes nothing.
 	nodes[2].stop()
-	await(t, "there is no leader", func() bool { return nodes[1].node.Ready() != nil })
+	wait.Until(t, "there is no leader", func() bool { return nodes[1].node.Ready() != nil })
 	nodes[1].mount("shop.json", shop("a"), "other.json", strings.Replace(shop("other"), `"shop"`, `"other"`, 1))
 	nodes[1].poll(retryPolls)
 	startWatchNodes(nodes[2])

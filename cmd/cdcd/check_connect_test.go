@@ -27,6 +27,7 @@ import (
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // surroundings are what a connector works with, in which a test puts faults. Whatever
@@ -110,8 +111,8 @@ func (s *surroundings) sound() {
 	}
 }
 
-// fault has a fault found, and mended by what is printed. With it come properties of the
-// connector that the others do not have, as name, value, …
+// fault checks that a fault is reported and that the printed fix repairs it. props holds
+// additional connector properties as pairs of name and value.
 func (s *surroundings) fault(level, says string, props ...string) {
 	s.t.Helper()
 	began := time.Now()
@@ -123,15 +124,10 @@ func (s *surroundings) fault(level, says string, props ...string) {
 	var found []finding
 	var exit int
 	is := func(there bool) bool {
-		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(100 * time.Millisecond) { // brokers take a moment to know
+		return wait.Within(wait.Timeout, func() bool { // brokers apply changes asynchronously
 			found, exit = s.check(with)
-			if slices.ContainsFunc(found, about) == there {
-				return true
-			}
-			if time.Now().After(deadline) {
-				return false
-			}
-		}
+			return slices.ContainsFunc(found, about) == there
+		})
 	}
 	if !is(true) {
 		s.t.Errorf("%s: not found, but %+v", says, found)

@@ -23,6 +23,7 @@ import (
 	"cdcd/connector"
 	"cdcd/daemon"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/snapshot"
 )
 
@@ -116,7 +117,7 @@ func TestStatus_OfANode(t *testing.T) {
 	}
 }
 
-// watching is cdcd status --watch on a terminal, which ends before the test does.
+// watching runs cdcd status --watch on a terminal until end is called.
 func watching(t *testing.T, p *paper, node string) (end func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -129,23 +130,17 @@ func watching(t *testing.T, p *paper, node string) (end func()) {
 			if err != nil {
 				t.Errorf("it was asked to end: %v", err)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(wait.Timeout):
 			t.Error("it does not end")
 		}
 	}
 }
 
-// shows waits until a terminal does.
+// shows waits until the terminal shows text.
 func (p *paper) shows(t *testing.T, text string) {
 	t.Helper()
-	deadline, tick := time.After(20*time.Second), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for !strings.Contains(p.seen(), text) {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("the terminal does not show %q, but\n%s", text, p.seen())
-		}
+	if !wait.Within(wait.Timeout, func() bool { return strings.Contains(p.seen(), text) }) {
+		t.Fatalf("the terminal does not show %q, but\n%s", text, p.seen())
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
@@ -125,14 +126,14 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 			mu.Lock()
 			now = s
 			mu.Unlock()
-			time.Sleep(redrawInterval)
+			virtual.Sleep(redrawInterval)
 			synctest.Wait()
 			if got := stderr.seen(); got != want {
 				t.Errorf("the terminal shows %q, want %q", got, want)
 			}
 		}
 		f(nil, "")
-		time.Sleep(9500 * time.Millisecond)
+		virtual.Sleep(9500 * time.Millisecond)
 		f(copyAt(began, 100), "d.t  [#..........]  10%  100 rows  1.0 kB  10/s  1m30s left\n")
 		screen.log.Warn("hot", zap.String("a", "b"))
 		const warning = `warn: hot: {"a": "b"}` + "\n"
@@ -148,7 +149,7 @@ func TestTailScreen_EndsBeforeTheCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stderr := &paper{columns: 60, height: 24}
 		end := newTailScreen(&bytes.Buffer{}, stderr, true).watchSnapshot(func() *snapshot.Status { return copyAt(time.Now().Add(-10*time.Second), 500) })
-		time.Sleep(3 * redrawInterval)
+		virtual.Sleep(3 * redrawInterval)
 		end()
 		if got := stderr.seen(); got != "interrupted with 1 table left: read 500 rows from 1 table, 5.0 kB, in 10s (50 rows/s)\n" {
 			t.Errorf("the terminal shows %q", got)
