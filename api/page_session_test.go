@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cdcd/api/access"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
 )
 
@@ -78,9 +79,9 @@ func TestSession_Expires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newPageNode("key", pageRules())
 		b := newBrowser(t, n).login(operatorToken)
-		time.Sleep(12*time.Hour - time.Second)
+		virtual.Sleep(12*time.Hour - time.Second)
 		b.get("/ui", 200)
-		time.Sleep(time.Second)
+		virtual.Sleep(time.Second)
 		b.get("/ui", 303)
 		b.get(b.submit(b.submit(pauseShop, ""), "token="+operatorToken), 200)
 		if n.all["shop"].Target != offsets.Running || n.logs.Len() != 1 {

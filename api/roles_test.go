@@ -65,15 +65,14 @@ func TestRefusedChanges_OmitReads(t *testing.T) {
 	}
 }
 
-// leaderless is a cluster without a majority. It records how long a call may wait.
+// leaderless is a cluster without a majority. It records the deadline of a call.
 type leaderless struct {
 	connectors
-	timeout time.Duration
+	deadline time.Time
 }
 
 func (l *leaderless) wait(ctx context.Context) error {
-	deadline, _ := ctx.Deadline()
-	l.timeout = time.Until(deadline)
+	l.deadline, _ = ctx.Deadline()
 	return connector.ErrUnavailable
 }
 
@@ -105,9 +104,10 @@ func TestNoMajority_WaitsTenSeconds(t *testing.T) {
 		"GET /connectors": "", "GET /connectors/shop/offsets": "", "DELETE /connectors/shop": "", "DELETE /connectors/shop/offsets": "",
 		"PUT /connectors/shop/pause": "", "PUT /connectors/shop/config": props, "POST /connectors": `{"name":"shop","config":` + props + `}`,
 	} {
-		l := &leaderless{}
-		if w := sendAs(t, closedHandler(l), "admin", line, body); w.Code != http.StatusServiceUnavailable || l.timeout <= 0 || l.timeout > 10*time.Second {
-			t.Errorf("%s: %d, with a timeout of %s", line, w.Code, l.timeout)
+		l, start := &leaderless{}, time.Now()
+		w := sendAs(t, closedHandler(l), "admin", line, body)
+		if w.Code != http.StatusServiceUnavailable || !l.deadline.After(start) || l.deadline.After(time.Now().Add(10*time.Second)) {
+			t.Errorf("%s: %d, with a timeout of %s", line, w.Code, l.deadline.Sub(start))
 		}
 	}
 }

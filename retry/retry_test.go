@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestBackoff_Delays(t *testing.T) {
@@ -18,7 +20,7 @@ func TestBackoff_Delays(t *testing.T) {
 			var got []time.Duration
 			last := time.Now()
 			err := b.Do(t.Context(), func() (bool, error) {
-				got, last = append(got, time.Since(last)), time.Now()
+				got, last = append(got, virtual.Since(last)), time.Now()
 				if len(got) == resetAt {
 					b.Reset()
 				}
@@ -39,7 +41,7 @@ func TestContextEndsTheWait(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(io.EOF)
 	for _, d := range []time.Duration{0, time.Hour} {
-		if err := Sleep(ctx, d); !errors.Is(err, io.EOF) {
+		if err := Sleep(ctx, d); !errors.Is(err, io.EOF) { //nolint:forbidigo // the function under test
 			t.Errorf("Sleep(%v): %v", d, err)
 		}
 		b := Backoff{Min: d}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 )
 
@@ -20,12 +21,12 @@ type slowSession struct {
 }
 
 func (s slowSession) Stream(ctx context.Context, query string, row func([]byte) error) error {
-	time.Sleep(s.queryTime)
+	virtual.Sleep(s.queryTime)
 	return s.served.Stream(ctx, query, row)
 }
 
 func (s slowSession) StreamAll(_ context.Context, statements string, row func([]byte) error, end func(int)) error {
-	time.Sleep(s.prefetchTime)
+	virtual.Sleep(s.prefetchTime)
 	results := [][]byte{packet("1")}
 	for range strings.Count(statements, rollbackToSavepoint) {
 		results = append(results, make([]byte, groupRowBytes+1), packet("t", "CREATE"))

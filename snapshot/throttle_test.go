@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
@@ -25,7 +26,7 @@ type meteredSession struct {
 
 func (s *meteredSession) Stream(ctx context.Context, query string, row func([]byte) error) error {
 	start := time.Now()
-	defer func() { s.stalled.CompareAndSwap(false, time.Since(start) > 0) }()
+	defer func() { s.stalled.CompareAndSwap(false, virtual.Since(start) > 0) }()
 	return s.served.Stream(ctx, query, func(packet []byte) error {
 		s.rows.Add(1)
 		s.bytes.Add(int64(len(packet)))
@@ -70,7 +71,7 @@ func runThrottled(t *testing.T, s *meteredSession, workers int, cfg Config) (run
 	if progress.Rows != int64(want) {
 		t.Errorf("committed %d rows, want %d", progress.Rows, want)
 	}
-	run.took = time.Since(start)
+	run.took = virtual.Since(start)
 	return run
 }
 
@@ -90,7 +91,7 @@ func (run *throttledRun) readView(ctx context.Context, cfg Config) (*event.Progr
 			opened = time.Now()
 		}
 		if c, ok := item.(event.Commit); ok {
-			run.longestGap, run.longestTransaction = max(run.longestGap, time.Since(committed)), max(run.longestTransaction, time.Since(opened))
+			run.longestGap, run.longestTransaction = max(run.longestGap, virtual.Since(committed)), max(run.longestTransaction, virtual.Since(opened))
 			progress, committed, opened = c.Snapshot, time.Now(), time.Time{}
 			r.Durable(progress)
 		}

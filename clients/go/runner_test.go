@@ -205,7 +205,7 @@ func (r *runner) race(ctx context.Context, tx *sql.Tx, s step) (got any, err err
 	}
 	var second sync.WaitGroup
 	second.Go(func() { got, err = r.run(ctx, step{Do: "apply", Record: s.Record}) })
-	time.Sleep(100 * time.Millisecond)
+	time.Sleep(100 * time.Millisecond) //nolint:forbidigo // how long the lock is held; the result is the same in either order
 	commitErr := tx.Commit()
 	second.Wait()
 	return got, errors.Join(err, commitErr)

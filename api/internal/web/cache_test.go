@@ -8,6 +8,7 @@ import (
 
 	"cdcd/api/internal/web/view"
 	"cdcd/internal/status"
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestPageCache_LimitsRendering(t *testing.T) {
@@ -16,7 +17,7 @@ func TestPageCache_LimitsRendering(t *testing.T) {
 		pollForMinute := func(users int) (renders int) {
 			for i := range 30 * users {
 				c.load(view.Page{User: strconv.Itoa(i % users)}, pageState{}, func() []byte { renders++; return nil })
-				time.Sleep(2 * time.Second / time.Duration(users))
+				virtual.Sleep(2 * time.Second / time.Duration(users))
 			}
 			return renders
 		}
