@@ -3,7 +3,10 @@
 // test depend on the machine's load, so the linter forbids time.Sleep and time.Since in tests.
 package virtual
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Sleep is time.Sleep. It panics outside a bubble.
 func Sleep(d time.Duration) {
@@ -17,9 +20,10 @@ func Since(t time.Time) time.Duration {
 	return time.Since(t)
 }
 
-// requireBubble panics on the real clock. The clock of a bubble starts in the year 2000.
+// requireBubble panics on the real clock. Only that clock has a monotonic reading, which
+// Time.String prints as "m=".
 func requireBubble() {
-	if time.Now().Year() > 2020 {
+	if strings.Contains(time.Now().String(), " m=") {
 		panic("package virtual is used outside a synctest bubble; wait for an event with package wait")
 	}
 }

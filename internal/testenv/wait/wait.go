@@ -7,6 +7,7 @@ package wait
 import (
 	"context"
 	"fmt"
+	"iter"
 	"testing"
 	"time"
 )
@@ -58,6 +59,30 @@ func Retry(ctx context.Context, f func() error) error {
 		return nil
 	}
 	return fmt.Errorf("%w (last: %w)", ctx.Err(), err)
+}
+
+// Ticks paces a workload. It yields 0 immediately, and then the next number after each interval
+// until ctx ends. Like a time.Ticker, it drops the ticks that a slow loop body misses.
+func Ticks(ctx context.Context, interval time.Duration) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for i := 0; ctx.Err() == nil && yield(i); i++ {
+			select {
+			case <-ticker.C:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+// NextSecond waits until the next second has begun, and returns its start. It separates binlog
+// timestamps, which have no fraction.
+func NextSecond() time.Time {
+	const coarseClockLag = 20 * time.Millisecond // a server may read a clock that the kernel updates once per tick
+	next := time.Now().Truncate(time.Second).Add(time.Second)
+	time.Sleep(time.Until(next) + coarseClockLag)
+	return next
 }
 
 // poll reports whether cond became true before ctx ended or ended was closed. It polls less
