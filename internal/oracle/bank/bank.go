@@ -133,7 +133,7 @@ func (b *Bank) Lag(arrived func(id int) bool) time.Duration {
 	if oldest.IsZero() {
 		return 0
 	}
-	return time.Since(oldest)
+	return time.Since(oldest) //nolint:forbidigo // the lag is a measurement
 }
 
 // Sum returns an error if the sum of all balances has changed.

@@ -265,7 +265,7 @@ func (d *Daemon) Stop() (code int, took time.Duration) {
 		d.t.Errorf("cdcd is still running %s after SIGTERM", StopTimeout)
 		d.Kill()
 	}
-	return d.ExitCode(), time.Since(began)
+	return d.ExitCode(), time.Since(began) //nolint:forbidigo // callers only report the duration
 }
 
 // Signal sends the running process a signal.

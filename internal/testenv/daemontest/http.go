@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // Attach returns a Daemon for a process that is managed elsewhere. Only the methods that send
@@ -116,17 +118,5 @@ const timeoutFactor = 4
 // description. Take care when changing either.
 func Until(t testing.TB, limit time.Duration, description string, ended <-chan struct{}, cond func() bool) {
 	t.Helper()
-	limit *= timeoutFactor
-	deadline := time.After(limit)
-	for began := time.Now(); !cond(); began = time.Now() {
-		// A costly condition, such as reading a topic, must leave CPU time for the daemon.
-		interval := min(max(2*time.Since(began), 20*time.Millisecond), 200*time.Millisecond)
-		select {
-		case <-time.After(interval):
-		case <-ended:
-			t.Fatalf("the process ended while waiting until %s", description)
-		case <-deadline:
-			t.Fatalf("not %s after %s", description, limit)
-		}
-	}
+	wait.UntilAlive(t, limit*timeoutFactor, description, ended, cond)
 }

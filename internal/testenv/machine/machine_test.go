@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // parentEnv makes the test binary a parent that starts a child, says its
@@ -54,7 +56,7 @@ func TestStart_DiesWithParent(t *testing.T) {
 	}
 	_ = parent.Process.Kill()
 	_ = parent.Wait()
-	waitFor(t, "the child to die", func() bool { return gone(child) })
+	wait.Until(t, "the child has exited", func() bool { return gone(child) })
 }
 
 // gone tells whether a process has ended; one that nobody has reaped yet has.
@@ -71,17 +73,6 @@ func state(pid int) string {
 	return state
 }
 
-func waitFor(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
-	for !f() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-}
-
 // TestStop_KillsTheDeaf stops a process that obeys, and one that is frozen.
 func TestStop_KillsTheDeaf(t *testing.T) {
 	f := func(frozen bool) {
@@ -90,11 +81,13 @@ func TestStop_KillsTheDeaf(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		timeout := wait.Timeout
 		if frozen {
+			timeout = 100 * time.Millisecond
 			_ = syscall.Kill(p.PID(), syscall.SIGSTOP)
-			waitFor(t, "the freeze", func() bool { return state(p.PID()) == "T" })
+			wait.Until(t, "the process is frozen", func() bool { return state(p.PID()) == "T" })
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		if err := p.Stop(ctx); (err != nil) != frozen {
 			t.Errorf("stop, frozen %v: %v", frozen, err)

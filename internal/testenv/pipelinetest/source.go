@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/schema"
 )
 
@@ -50,7 +51,7 @@ func (s *Scripted) Close() error { return nil }
 // but never delivers it.
 type Backlog struct {
 	Scripted
-	Stalls bool
+	Stalls bool // requires a synctest bubble
 }
 
 // Poll implements [event.Poller].
@@ -63,7 +64,7 @@ func (b *Backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, boo
 		return item, false, err
 	}
 	if b.Stalls {
-		<-time.After(time.Until(deadline))
+		virtual.Sleep(-virtual.Since(deadline))
 	}
 	return nil, b.Stalls, nil
 }

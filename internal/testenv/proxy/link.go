@@ -167,7 +167,7 @@ func sleepUntil(ctx context.Context, due time.Time) error {
 	if due.IsZero() {
 		return nil
 	}
-	timer := time.NewTimer(time.Until(due))
+	timer := time.NewTimer(time.Until(due)) //nolint:forbidigo // the delay is the injected fault
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/wait"
 )
 
 // Direction selects one or both directions of a connection.
@@ -122,14 +123,12 @@ func (p *Proxy) Heal() {
 
 func (p *Proxy) listenLocked() {
 	var c net.ListenConfig
-	ln, err := c.Listen(context.Background(), "tcp", p.Addr())
-	for range 50 { // retry: another test may briefly bind the port to probe it
-		if !errors.Is(err, syscall.EADDRINUSE) {
-			break
-		}
-		time.Sleep(20 * time.Millisecond)
+	var ln net.Listener
+	var err error
+	wait.Within(wait.Timeout, func() bool { // another test may briefly bind the port to probe it
 		ln, err = c.Listen(context.Background(), "tcp", p.Addr())
-	}
+		return !errors.Is(err, syscall.EADDRINUSE)
+	})
 	if err != nil {
 		p.t.Errorf("proxy for %s: %v", p.target, err)
 		return

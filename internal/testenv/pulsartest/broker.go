@@ -15,6 +15,7 @@ import (
 
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/wait"
 )
 
 const startTimeout = 3 * time.Minute
@@ -140,19 +141,18 @@ func (b *Broker) Restart(ctx context.Context) error {
 func (b *Broker) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	for {
-		_, err := b.request(ctx, http.MethodGet, "namespaces/public/default", "")
-		if err == nil {
-			return nil
-		}
+	var exitErr error
+	err := wait.Retry(ctx, func() error {
 		select {
 		case <-b.process.Done():
-			return errors.New("the broker exited")
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), err)
-		case <-time.After(100 * time.Millisecond):
+			exitErr = errors.New("the broker exited")
+			return nil
+		default:
+			_, err := b.request(ctx, http.MethodGet, "namespaces/public/default", "")
+			return err
 		}
-	}
+	})
+	return errors.Join(exitErr, err)
 }
 
 // PID returns the process id of a private broker.

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -18,6 +17,7 @@ import (
 	"cdcd/internal/objectstore"
 	_ "cdcd/internal/testenv/awstest" // hides the developer's AWS settings from the server's clients
 	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/wait"
 )
 
 // Server is an S3 server on the loopback address. Only Bucket is safe for concurrent use.
@@ -94,21 +94,21 @@ func (s *Server) Restart() {
 	}
 }
 
-func (s *Server) waitForPort() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	for ctx.Err() == nil {
-		if conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.addr); err == nil {
+// waitForPort reports whether the server opens its port before it exits.
+func (s *Server) waitForPort() (open bool) {
+	wait.Within(wait.Timeout, func() bool {
+		if conn, err := new(net.Dialer).DialContext(context.Background(), "tcp", s.addr); err == nil {
 			conn.Close()
-			return true
+			open = true
 		}
 		select {
 		case <-s.process.Done():
-			return false
-		case <-time.After(10 * time.Millisecond):
+			return true
+		default:
+			return open
 		}
-	}
-	return false
+	})
+	return open
 }
 
 // Pause suspends the running server. Connections are accepted but get no response.
