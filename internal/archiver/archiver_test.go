@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/gtid"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 func forEachServer(t *testing.T, test func(*fixture)) {
@@ -101,7 +102,7 @@ func TestArchiver_ResetBeginsTimeline(t *testing.T) {
 		f.start()
 		f.awaitEnd()
 		f.stop()
-		time.Sleep(time.Second) // the resolution of a file's creation time
+		wait.NextSecond() // the resolution of a file's creation time
 		f.server.Exec(t, "RESET MASTER")
 		for _, v := range []string{"new-row-1", "new-row-2", "new-row-3"} { // the same offsets and GTIDs
 			f.insert("a", v)

@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // archiveRows stores each value in its own segment.
@@ -52,7 +53,10 @@ func TestArchiver_LosesSegmentsOfRunningChain(t *testing.T) {
 	f.expectValues(first, "row-1", "row-2", "row-3")
 	f.awaitEnd()
 
-	time.Sleep(3 * pollInterval) // a listing follows the start of a chain
+	end := f.end()
+	f.awaitTracker("the listing that follows the start of a chain", func(t *tracker) bool {
+		return reached(t.end, end) && t.covered && !t.detached && !t.listed.IsZero()
+	})
 	f.removeSegments(0, len(f.segments()))
 	f.insert("a", "next")
 	f.expectValues(first, "row-1", "row-2", "row-3")
@@ -111,9 +115,10 @@ func TestArchiver_StopsWhileDiskHangs(t *testing.T) {
 	unlock := sync.OnceFunc(f.archiver.listing.Unlock)
 	defer unlock()
 	f.archiver.tracker.requestListing()
-	time.Sleep(3 * pollInterval)
+	polls := f.polls.Load()
+	wait.Within(3*pollInterval, func() bool { return f.polls.Load() > polls }) // unless the watcher is already blocked
 	go func() { f.stop(); close(stopped) }()
-	time.Sleep(flushTimeout)
+	time.Sleep(flushTimeout) //nolint:forbidigo // the archiver's real timeout is the test's input
 	unlock()
 	select {
 	case <-stopped:
@@ -160,7 +165,9 @@ func TestArchiver_ServerIDConflict(t *testing.T) {
 	f.start()
 	rival.start()
 	f.await("the conflict", func(s *Status) bool { return s.State == Retrying && errors.Is(s.Err, binlog.ErrServerID) })
-	for until := time.Now().Add(6 * time.Second); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
+	conflict, cancel := context.WithTimeout(t.Context(), 6*time.Second)
+	defer cancel()
+	for range wait.Ticks(conflict, 50*time.Millisecond) {
 		f.insert("a", "row")
 	}
 	rival.stop()
@@ -181,17 +188,27 @@ func TestArchiver_SegmentRate(t *testing.T) {
 		f.store(f.end())
 		began := time.Now()
 		f.start()
+		tick := time.Tick(25 * time.Millisecond)
 		for range 40 {
 			f.insert("b", "uncaptured")
-			time.Sleep(25 * time.Millisecond)
+			<-tick
 		}
 		n := f.awaitEnd().Segments
-		if elapsed := time.Since(began); n > int(elapsed/f.settings.SegmentAge) {
+		if elapsed := time.Since(began); n > int(elapsed/f.settings.SegmentAge) { //nolint:forbidigo // a lower bound
 			f.t.Errorf("got %d segments in %v", n, elapsed)
 		}
 		f.stop()
 		f.start()
-		time.Sleep(3 * heartbeat)
+		var last time.Time
+		for range 3 {
+			f.awaitTracker("a heartbeat", func(t *tracker) bool {
+				if !t.idle || !t.readUpTo.After(last) {
+					return false
+				}
+				last = t.readUpTo
+				return true
+			})
+		}
 		if now := f.awaitEnd().Segments; now != n {
 			f.t.Errorf("an idle server added %d segments", now-n)
 		}

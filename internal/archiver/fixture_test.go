@@ -24,6 +24,7 @@ import (
 	"cdcd/internal/monitor"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
 
@@ -38,7 +39,8 @@ type fixture struct {
 	archiver *Archiver
 	stop     func()
 	diskFull atomic.Bool
-	onDisk   func() // called before the free space is read; may be nil
+	polls    atomic.Int64 // calls of Config without a refresh
+	onDisk   func()       // called before the free space is read; may be nil
 
 	mu     sync.Mutex
 	cfg    *Config
@@ -92,7 +94,10 @@ func (f *fixture) configure(props map[string]string) {
 	f.locked(func() { f.cfg, f.stored.Revision = cfg, cfg.Revision })
 }
 
-func (f *fixture) Config(bool) (cfg *Config, _ error) {
+func (f *fixture) Config(refresh bool) (cfg *Config, _ error) {
+	if !refresh {
+		f.polls.Add(1)
+	}
 	f.locked(func() { cfg = f.cfg })
 	return cfg, nil
 }
@@ -176,17 +181,22 @@ func (f *fixture) purge() {
 	})
 }
 
-func (f *fixture) await(what string, done func(*Status) bool) *Status {
+// await returns the first status that meets a condition.
+func (f *fixture) await(what string, done func(*Status) bool) (s *Status) {
 	f.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		s := f.archiver.Status()
-		if done(s) {
-			return s
-		}
-		if time.Now().After(deadline) {
-			f.t.Fatalf("timeout while waiting for %s: %+v", what, s)
-		}
+	if !wait.Within(wait.Timeout, func() bool { s = f.archiver.Status(); return done(s) }) {
+		f.t.Fatalf("timeout while waiting for %s: %+v", what, s)
 	}
+	return s
+}
+
+// awaitTracker waits for state that the status omits. It calls done with the tracker's lock held.
+func (f *fixture) awaitTracker(what string, done func(*tracker) bool) {
+	f.t.Helper()
+	f.await(what, func(*Status) (ok bool) {
+		f.archiver.tracker.update(func(t *tracker) { ok = done(t) })
+		return ok
+	})
 }
 
 // awaitEnd waits until the status reports the server's whole binlog as archived.

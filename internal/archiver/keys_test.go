@@ -5,10 +5,10 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"cdcd/binlog"
 	"cdcd/internal/archive"
+	"cdcd/internal/testenv/wait"
 )
 
 const otherKey = "BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBA="
@@ -63,7 +63,7 @@ func TestArchiver_ResetWithoutKeyIsGap(t *testing.T) {
 		f.start()
 		f.archiveRows("old-row")
 		f.stop()
-		time.Sleep(time.Second) // the resolution of a file's creation time
+		wait.NextSecond() // the resolution of a file's creation time
 		f.server.Exec(f.t, "RESET MASTER")
 		f.insert("a", "new-row") // the same offsets and GTID
 		f.archiveWithoutKey()

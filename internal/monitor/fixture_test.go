@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -15,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
 
@@ -81,22 +81,20 @@ func (f *fixture) check() *Status {
 }
 
 // expect checks until the problems start with the given texts. "!" marks a blocking problem.
-func (f *fixture) expect(want ...string) *Status {
+func (f *fixture) expect(want ...string) (s *Status) {
 	f.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		s := f.check()
+	if !wait.Within(wait.Timeout, func() bool {
+		s = f.check()
 		matches := len(s.Problems) == len(want)
 		for i := 0; matches && i < len(want); i++ {
 			text, blocking := strings.CutPrefix(want[i], "!")
 			matches = s.Problems[i].Blocking == blocking && strings.HasPrefix(s.Problems[i].String(), text)
 		}
-		if matches {
-			return s
-		}
-		if time.Now().After(deadline) {
-			f.t.Fatalf("got problems %v, want %q", s.Problems, want)
-		}
+		return matches
+	}) {
+		f.t.Fatalf("got problems %v, want %q", s.Problems, want)
 	}
+	return s
 }
 
 // end returns the end of the server's binlog.

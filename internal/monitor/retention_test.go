@@ -63,6 +63,8 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 			f.rotate()
 			f.monitor = New(f, &Limiter{}, f.monitor.log) // as on another node, which has not seen the rotation
 			var deadline time.Time
+			rotated, tick := time.Now(), time.Tick(retention/40)
+			kept := rotated // the start of the last rotation that did not purge the file
 			for f.has(f.pos.File) {
 				s := f.check()
 				if !s.RetentionChecked {
@@ -71,13 +73,14 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 				if s.Purge.file != "" {
 					deadline = s.Purge.Deadline
 				}
-				time.Sleep(retention / 40)
+				<-tick
 				f.write()
+				kept, rotated = rotated, time.Now()
 				f.rotate()
 			}
-			early := time.Since(deadline)
-			t.Logf("the deadline was %v before the purge", early)
-			if early < 0 || early > retention/40+10*time.Second {
+			purged := time.Now()
+			t.Logf("the deadline was %v before the purge", purged.Sub(deadline))
+			if deadline.After(purged) || deadline.Before(kept.Add(-10*time.Second)) {
 				t.Error("the deadline is wrong")
 			}
 			if s := f.expect("the server no longer has the binlog after"); s.Purge.Seconds() != 0 {
@@ -220,7 +223,7 @@ func TestPurge_Restart(t *testing.T) {
 			if s := f.expect("cannot check replication and binlog retention"); s.RetentionChecked || !s.Purge.Deadline.Equal(before) {
 				t.Errorf("while the server is down: %+v", s)
 			}
-			time.Sleep(3 * time.Second)
+			time.Sleep(3 * time.Second) //nolint:forbidigo // the server's downtime is the test's input
 			if err := f.server.Resume(t.Context(), "--binlog-expire-logs-seconds=3600"); err != nil {
 				t.Fatal(err)
 			}
