@@ -16,6 +16,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestWriter_HeadersAcrossCuts(t *testing.T) {
@@ -108,7 +109,7 @@ func TestWriter_LaterCommitsDoNotDelayFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, want := newSegmentRig(t, 0).newWriter(WriterConfig{}), time.Now().Add(time.Hour)
 		w.Mark(sampleBoundary(1), 1)
-		time.Sleep(time.Minute)
+		virtual.Sleep(time.Minute)
 		if w.Mark(sampleBoundary(2), 2); !w.Due().Equal(want) {
 			t.Errorf("due at %v, want %v", w.Due(), want)
 		}

@@ -9,17 +9,19 @@ import (
 	"testing/synctest"
 	"time"
 	"weak"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 // A buffer stays referenced for as long as Kafka is unavailable.
 func TestReleaseAfterUse_StopsForReferencedBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const cycles = "/gc/cycles/forced:gc-cycles"
-		time.Sleep(time.Until(time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC))) // collections have real timestamps
+		virtual.Sleep(200 * 365 * 24 * time.Hour) // collections have real timestamps
 		b := make([]byte, Threshold)
 		before := readMetric(cycles)
 		releaseAfterUse(weak.Make(&b[0]), releaseDelay)
-		time.Sleep(time.Hour)
+		virtual.Sleep(time.Hour)
 		if n := readMetric(cycles) - before; n == 0 || n > 20 {
 			t.Errorf("got %d collections in an hour, want 1 to 20", n)
 		}

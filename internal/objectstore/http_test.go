@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 // TestHTTPClient_Progress uses a fake clock and an in-memory connection.
@@ -32,13 +34,13 @@ func TestHTTPClient_Progress(t *testing.T) {
 				defer server.Close()
 				r, _ := http.ReadRequest(bufio.NewReader(server))
 				for range 4 {
-					time.Sleep(test.upload)
+					virtual.Sleep(test.upload)
 					_, _ = io.CopyN(io.Discard, r.Body, partSize/2)
 				}
-				time.Sleep(test.commit)
+				virtual.Sleep(test.commit)
 				for _, text := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n", "a", "b"} {
 					_, _ = io.WriteString(server, text)
-					time.Sleep(test.download)
+					virtual.Sleep(test.download)
 				}
 			}()
 			client := httpClient{&http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}, 10 * time.Second}
@@ -46,13 +48,13 @@ func TestHTTPClient_Progress(t *testing.T) {
 			response, err := client.Do(r)
 			if err == nil {
 				defer response.Body.Close()
-				time.Sleep(test.caller)
+				virtual.Sleep(test.caller)
 				_, err = io.ReadAll(response.Body)
 			}
 			if _, stall := errors.AsType[stallError](err); stall != test.fails || !stall && err != nil {
 				t.Errorf("%s: error = %v", name, err)
 			}
-			time.Sleep(time.Hour) // lets the server finish
+			virtual.Sleep(time.Hour) // lets the server finish
 		})
 	}
 }

@@ -127,6 +127,7 @@ func testFailedUpload(t *testing.T, s objectstore.Store) { //nolint:thelper // a
 }
 
 func testListAndDelete(t *testing.T, s objectstore.Store) { //nolint:thelper // a test body
+	start := time.Now()
 	keys := []string{"a-b/c", "a.b", "a/b/c", "a/bc", "a0", "b +%é"}
 	for _, key := range keys {
 		must(t, s.Put(t.Context(), key, strings.NewReader(key)))
@@ -137,7 +138,7 @@ func testListAndDelete(t *testing.T, s objectstore.Store) { //nolint:thelper // 
 	wantKeys(t, s, "none/")
 	for o, err := range s.List(t.Context(), "") {
 		must(t, err)
-		if o.Size != 5 || time.Since(o.Modified).Abs() > time.Hour {
+		if o.Size != 5 || o.Modified.Sub(start).Abs() > time.Hour {
 			t.Errorf("first object = %+v", o)
 		}
 		break

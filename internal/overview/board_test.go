@@ -14,6 +14,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/status"
+	"cdcd/internal/testenv/virtual"
 )
 
 // fakeCluster has connectors that ran first on n1 and then on n2.
@@ -72,7 +73,7 @@ func TestBoard_ReadersShareRequests(t *testing.T) {
 				for range 30 {
 					d, found := b.Detail(disconnected, strconv.Itoa(i))
 					expect(t, "true healthy", found, d.Health)
-					time.Sleep(2 * time.Second)
+					virtual.Sleep(2 * time.Second)
 				}
 			})
 		}
@@ -88,16 +89,16 @@ func TestBoard_KeepsLastKnownData(t *testing.T) {
 		f, b := newFake(v)
 		b.Detail(t.Context(), "shop")
 		f.hangs.Store(true)
-		time.Sleep(time.Minute)
+		virtual.Sleep(time.Minute)
 		d, _ := b.Detail(t.Context(), "shop")
 		expect(t, "true n2", d.Stale != "", d.Tables[0].Table)
 
 		stored := entry{Target: "running", Node: "n2"}
 		v.Stale, v.Connectors = true, map[string]entry{"shop": stored, "broken": stored}
 		f.view.Store(&v)
-		time.Sleep(time.Minute - activityTimeout)
+		virtual.Sleep(time.Minute - activityTimeout)
 		o := b.Overview(t.Context())
-		expect(t, "true 1m0s unknown denied", o.Stale != "", time.Since(o.Time), o.Nodes[0].Health, o.Connectors[0].Problem)
+		expect(t, "true 1m0s unknown denied", o.Stale != "", virtual.Since(o.Time), o.Nodes[0].Health, o.Connectors[0].Problem)
 		s := o.Connectors[1]
 		expect(t, "unknown ? 840", s.Health, figure(s.LagSeconds), figure(s.SecondsUntilLoss))
 	})
@@ -110,11 +111,11 @@ func TestBoard_History(t *testing.T) {
 		go b.Run(t.Context())
 		for _, c.Error = range []string{"", "sink: down", "", "sink: down"} {
 			f.view.Store(new(viewOf(c)))
-			time.Sleep(time.Minute)
+			virtual.Sleep(time.Minute)
 		}
 		pause(&c)
 		f.view.Store(new(viewOf(c)))
-		time.Sleep(2*time.Hour + time.Second)
+		virtual.Sleep(2*time.Hour + time.Second)
 
 		peer, restarted := newFake(viewOf(c))
 		peer.histories = b.Histories()
@@ -160,14 +161,14 @@ func TestBoard_PersistentError(t *testing.T) {
 		for _, c := range []entry{failed, {Target: "running", Node: "n2"}, failed} {
 			f.view.Store(new(viewOf(c)))
 			b.Overview(t.Context())
-			time.Sleep(time.Minute)
+			virtual.Sleep(time.Minute)
 		}
 		peer, restarted := newFake(viewOf(failed))
 		peer.histories = b.Histories()
 		go restarted.Run(t.Context())
 		synctest.Wait()
 		e := restarted.Histories()["shop"].Errors[0]
-		expect(t, "1 3m0s true", e.Count, time.Since(e.Time), strings.HasSuffix(e.Message, "the fix"))
+		expect(t, "1 3m0s true", e.Count, virtual.Since(e.Time), strings.HasSuffix(e.Message, "the fix"))
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"cdcd/connector"
 	"cdcd/event"
 	"cdcd/internal/status"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/snapshot"
 )
 
@@ -116,7 +117,7 @@ func TestReporter_DoesNotWaitForProblems(t *testing.T) {
 		go r.WatchProblems(t.Context(), func() []error { return <-problems })
 		for _, text := range []string{"rejected", "expired"} {
 			problems <- []error{errors.New(text)}
-			time.Sleep(time.Minute)
+			virtual.Sleep(time.Minute)
 			expect(t, text, r.NodeReport(time.Now()).Problems[0])
 		}
 	})

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cdcd/internal/testenv/virtual"
 )
 
 func TestAcquire_AfterLargeRow(t *testing.T) {
@@ -29,12 +31,12 @@ func TestAcquire_AfterLargeRow(t *testing.T) {
 			for range 3 {
 				waiters.Go(func() {
 					_, err := l.Acquire(ctx, 0, Usage{}, nil)
-					if took := time.Since(start); took != tc.want || (err != nil) != tc.cancel {
+					if took := virtual.Since(start); took != tc.want || (err != nil) != tc.cancel {
 						t.Errorf("%s: got %v after %v, want %v", name, err, took, tc.want)
 					}
 				})
 			}
-			time.Sleep(after)
+			virtual.Sleep(after)
 			if l.Set(tc.limits); tc.cancel {
 				cancel()
 			}
@@ -55,7 +57,7 @@ func TestSettle_IgnoresQueryFromBeforeChange(t *testing.T) {
 func TestReserve_IdleTimeAllowsNoBurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := New(Limits{Rows: 10})
-		time.Sleep(time.Hour)
+		virtual.Sleep(time.Hour)
 		if g := l.Reserve(1000, Usage{}); g.Rows != 10 || l.Ready() {
 			t.Errorf("granted %d rows, ready %t", g.Rows, l.Ready())
 		}

@@ -220,7 +220,8 @@ func TestRead_RateLimit(t *testing.T) {
 	f.produce(f.producer(kgo.ProducerBatchCompression(kgo.NoCompression())), record(strings.Repeat("a", 50_000)))
 	start := time.Now()
 	err := f.Read(t.Context(), "t", nil, Offsets{1}, new(visits).add)
-	if check(t, err); time.Since(start) < 200*time.Millisecond {
-		t.Errorf("half a second's budget was read in %s", time.Since(start))
+	check(t, err)
+	if took := time.Since(start); took < 200*time.Millisecond { //nolint:forbidigo // a lower bound
+		t.Errorf("half a second's budget was read in %s", took)
 	}
 }
