@@ -17,7 +17,6 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
-	"cdcd/retry"
 )
 
 // TestContracts kills the daemon under load, before and during the backfill of an added contract.
@@ -85,12 +84,15 @@ func (r *contractRig) startLoad() (stop func()) {
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
+		tick := time.Tick(10 * time.Millisecond)
 		for left := 20; left > 0; {
 			if err := r.workload.Commit(r.t.Context()); err != nil {
 				r.t.Error(err)
 				return
 			}
-			if retry.Sleep(ctx, 10*time.Millisecond) != nil {
+			select {
+			case <-tick:
+			case <-ctx.Done():
 				left--
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/oracle/watch"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // suspects are all daemons with a bug.
@@ -94,7 +95,7 @@ func zombieOfAStart(r *rig) {
 	h.Release()
 	r.write(2)
 	r.arrives()
-	r.soon(3*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
+	wait.Within(3*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
 	r.d.Kill()
 	r.arrives()
 	other.Kill()
@@ -119,7 +120,7 @@ func zombieOfAStop(r *rig) {
 	h.Release()
 	r.write(2)
 	r.arrives()
-	r.soon(3*time.Second, func() bool { r.write(1); return r.d.Part(r.db).Phase == "failed" })
+	wait.Within(3*time.Second, func() bool { r.write(1); return r.d.Part(r.db).Phase == "failed" })
 	r.d.Kill()
 	r.arrives()
 	other.Kill()
@@ -135,7 +136,7 @@ func zombieOfABatch(r *rig) {
 	r.arrives()
 	r.d.Signal(syscall.SIGCONT)
 	h.Release()
-	r.soon(5*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
+	wait.Within(5*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
 	r.d.Kill()
 	r.arrives()
 	other.Kill()
@@ -156,7 +157,7 @@ func lateCommit(r *rig) {
 	stored.Release()
 	r.held(second)
 	h.Release()
-	r.soon(3*time.Second, func() bool { return r.tap.Beyond(before) })
+	wait.Within(3*time.Second, func() bool { return r.tap.Beyond(before) })
 	r.d.Kill()
 	second.Drop()
 	r.d.Start()
@@ -170,7 +171,7 @@ func largeBehindCommit(r *rig) {
 	h := r.reach(kmsg.EndTxn, proxy.Response, running)
 	r.write(1)
 	r.writeLarge(300, 1)
-	r.soon(3*time.Second, func() bool { return r.d.Metric("cdcd_records_total") > 300 })
+	wait.Within(3*time.Second, func() bool { return r.d.Metric("cdcd_records_total") > 300 })
 	h.Release()
 	r.arrives()
 }
@@ -200,7 +201,7 @@ func neighbours(r *rig) {
 	r.d.Connector(db, props)
 	r.d.Kill()
 	r.d.Start()
-	r.soon(20*time.Second, func() bool { return r.d.Part(db).Phase == "running" && r.d.Part(r.db).Phase == "running" })
+	wait.Within(20*time.Second, func() bool { return r.d.Part(db).Phase == "running" && r.d.Part(r.db).Phase == "running" })
 	arrivals := watch.StartArrivalTracker(r.t, r.kafka, db+"."+db+".a")
 	commitOther := func(id int) {
 		r.exec(fmt.Sprintf("INSERT INTO %s.a VALUES (%d)", db, id))
@@ -234,10 +235,10 @@ func cutInside(r *rig) {
 	h := r.proxy.Hold(kmsg.Produce, proxy.Response)
 	r.writeLarge(800, 48<<10)
 	r.held(h)
-	r.soon(2*time.Second, func() bool { return r.d.Metric("cdcd_records_total") > 100 })
+	wait.Within(2*time.Second, func() bool { return r.d.Metric("cdcd_records_total") > 100 })
 	front.Cut()
 	front.Heal()
 	h.Release()
 	r.arrives()
-	r.soon(3*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
+	wait.Within(3*time.Second, func() bool { return len(r.tap.Twice()) > 0 })
 }

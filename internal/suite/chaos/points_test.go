@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // when tells which frame of an API is meant: the next one of a daemon that runs,
@@ -212,7 +213,7 @@ func switched(r *rig) {
 func brokerKilled(key kmsg.Key, d proxy.Direction) func(*rig) {
 	return func(r *rig) {
 		h := r.reach(key, d, running)
-		r.soon(10*time.Second, func() bool { return r.transaction() != "PrepareCommit" })
+		wait.Within(10*time.Second, func() bool { return r.transaction() != "PrepareCommit" })
 		r.fault()
 		if err := r.kafka.Kill(0); err != nil {
 			r.t.Fatal(err)

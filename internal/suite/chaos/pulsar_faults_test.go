@@ -47,7 +47,7 @@ func (r *pulsarRig) inject(f pulsarFault) bool {
 
 // recordOutage counts a fault whose outage has just ended.
 func (r *pulsarRig) recordOutage(kind string, owner *clustertest.Node, start time.Time) {
-	outage := time.Since(start)
+	outage := time.Since(start) //nolint:forbidigo // a reported measurement
 	r.tally.Fault(kind)
 	r.tally.Outage(kind, outage)
 	r.t.Logf("%s %s: %s: %.1f s", start.Format(time.TimeOnly), owner.ID, kind, outage.Seconds())

@@ -114,7 +114,9 @@ func (r *pulsarRig) exec(statements ...string) {
 func (r *pulsarRig) placement() daemontest.Placement { return r.View().Connectors[r.db] }
 
 // sleepUpTo waits for a random time, to vary the timing of a fault.
-func (r *pulsarRig) sleepUpTo(d time.Duration) { time.Sleep(time.Duration(r.rng.Int64N(int64(d)))) }
+func (r *pulsarRig) sleepUpTo(d time.Duration) {
+	time.Sleep(time.Duration(r.rng.Int64N(int64(d)))) //nolint:forbidigo // the timing of a fault is the test's input
+}
 
 // expectMessage starts reading at the end of a partition. The returned function waits for a
 // message whose key contains key, and closes the reader.

@@ -68,7 +68,7 @@ func (s *storm) restart(starts *watch.Tally) {
 		s.t.Fatal(err)
 	}
 	starts.Fault(kind)
-	starts.Outage(kind, time.Since(started))
+	starts.Outage(kind, time.Since(started)) //nolint:forbidigo // a reported measurement
 	if s.rng.IntN(4) == 0 {
 		return
 	}

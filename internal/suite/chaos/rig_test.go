@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { mysqltest.Wrap(m).Run() }
@@ -83,7 +84,7 @@ func newRig(t *testing.T, g ground, kind, binary string, extra map[string]string
 	if binary == "" {
 		r.delivered()
 	} else { // a mutant may be late with the last one
-		r.soon(10*time.Second, func() bool { return r.tap.Complete(r.last - 1) })
+		wait.Within(10*time.Second, func() bool { return r.tap.Complete(r.last - 1) })
 	}
 	return r
 }
@@ -168,23 +169,9 @@ func (r *rig) delivered() {
 	r.d.Until(60*time.Second, fmt.Sprintf("%d transactions arrived", r.last), func() bool { return r.tap.Complete(r.last) })
 }
 
-// soon waits for a condition, but not for long, and reports whether it came.
-func (r *rig) soon(limit time.Duration, cond func() bool) bool {
-	deadline, tick := time.After(limit), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			return false
-		}
-	}
-	return true
-}
-
 // arrives waits for everything that was committed, but not for long.
 func (r *rig) arrives() {
-	r.soon(10*time.Second, func() bool { return r.tap.Complete(r.last) })
+	wait.Within(10*time.Second, func() bool { return r.tap.Complete(r.last) })
 }
 
 // check holds what arrived against what was committed, and every transaction
@@ -261,7 +248,7 @@ func (r *rig) leader(topic string) (broker int) {
 func (r *rig) aborted() {
 	r.t.Helper()
 	state := ""
-	if !r.soon(20*time.Second, func() bool { state = r.transaction(); return state == "CompleteAbort" }) {
+	if !wait.Within(20*time.Second, func() bool { state = r.transaction(); return state == "CompleteAbort" }) {
 		r.t.Fatalf("the transaction is not aborted but %q", state)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
-	"cdcd/retry"
+	"cdcd/internal/testenv/wait"
 )
 
 // topology is two replicas and their primary, in the order of database.hostname.
@@ -103,9 +103,11 @@ func (r *listRun) startInserts() {
 	rows, done := 0, make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && retry.Sleep(ctx, 5*time.Millisecond) == nil {
+		for range wait.Ticks(ctx, 5*time.Millisecond) {
 			rows++
-			_, err = db.ExecContext(r.t.Context(), "INSERT INTO "+r.db+".busy VALUES (?)", rows)
+			if _, err = db.ExecContext(r.t.Context(), "INSERT INTO "+r.db+".busy VALUES (?)", rows); err != nil {
+				break
+			}
 		}
 		done <- err
 	}()

@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/retry"
 )
 
 // storm is a daemon under load, with everything between it and the others in the
@@ -139,19 +140,16 @@ func (s *storm) one(x trouble) {
 	s.tally.Outage(x.kind, at.Sub(began))
 }
 
-// after waits for a while.
-func (s *storm) after(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-s.t.Context().Done():
-	}
+// sleep sets the start or the length of a fault. It returns early if the test ends.
+func (s *storm) sleep(d time.Duration) {
+	_ = retry.Sleep(s.t.Context(), d) //nolint:forbidigo // the timing of a fault is the test's input
 }
 
 // upTo is a random while.
 func (s *storm) upTo(d time.Duration) time.Duration { return time.Duration(s.rng.Int64N(int64(d))) }
 
 func (s *storm) kill() bool {
-	s.after(s.upTo(300 * time.Millisecond))
+	s.sleep(s.upTo(300 * time.Millisecond))
 	s.d.Kill()
 	s.d.Start()
 	return true
@@ -185,7 +183,7 @@ func (s *storm) meddle(h *proxy.Hold) bool {
 		h.Drop()
 		return true
 	}
-	s.after(s.upTo(time.Second))
+	s.sleep(s.upTo(time.Second))
 	h.Release()
 	return true
 }
@@ -221,28 +219,28 @@ func (s *storm) lateFrame() bool {
 	if h == nil {
 		return true
 	}
-	s.after(s.upTo(3 * time.Second))
+	s.sleep(s.upTo(3 * time.Second))
 	h.Release()
 	return true
 }
 
 func (s *storm) delay() bool {
 	s.front.Broker(0).Delay(20*time.Millisecond + s.upTo(150*time.Millisecond))
-	s.after(s.upTo(2 * time.Second))
+	s.sleep(s.upTo(2 * time.Second))
 	s.front.Heal()
 	return true
 }
 
 func (s *storm) cutKafka() bool {
 	s.front.Cut()
-	s.after(s.upTo(time.Second))
+	s.sleep(s.upTo(time.Second))
 	s.front.Heal()
 	return true
 }
 
 func (s *storm) cutMySQL() bool {
 	s.source.Cut()
-	s.after(s.upTo(time.Second))
+	s.sleep(s.upTo(time.Second))
 	s.source.Heal()
 	return true
 }
@@ -258,7 +256,7 @@ func (s *storm) killDump() bool {
 
 func (s *storm) pause() bool {
 	s.d.Signal(syscall.SIGSTOP)
-	s.after(s.upTo(3 * time.Second))
+	s.sleep(s.upTo(3 * time.Second))
 	s.d.Signal(syscall.SIGCONT)
 	return true
 }

@@ -170,13 +170,14 @@ func (d *binlogPurger) purgeTo(file string) {
 		d.t.Fatalf("the archive ends in %q, but the server has %v", file, files)
 	}
 	d.save(files[:end])
-	blocked := time.Now()
+	blocked := time.Tick(2 * time.Second)
 	daemontest.Until(d.t, 15*time.Second, "purged up to "+file, nil, func() bool {
-		if time.Since(blocked) > 2*time.Second {
+		select {
+		case <-blocked:
 			if _, err := d.server.KillDumps(d.t.Context(), d.sql); err != nil {
 				d.t.Fatal(err)
 			}
-			blocked = time.Now()
+		default:
 		}
 		_, err := d.sql.ExecContext(d.t.Context(), "PURGE BINARY LOGS TO '"+file+"'")
 		const backupLockBusy = 4085 // MySQL rejects a purge during DDL

@@ -146,11 +146,8 @@ func (o *outage) waitFor(c *outageConnector, description string, cond func(daemo
 	o.t.Helper()
 	o.Until(o.timeout, c.name+" "+description, func() bool {
 		var ok bool
-		if p, ok = o.View().Connectors[c.name]; ok && cond(p) {
-			return true
-		}
-		time.Sleep(80 * time.Millisecond) // frequent status requests would slow the nodes down
-		return false
+		p, ok = o.View().Connectors[c.name]
+		return ok && cond(p)
 	})
 	return p
 }

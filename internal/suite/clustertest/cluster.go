@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // Config describes a test cluster.
@@ -146,21 +147,14 @@ func (c *Cluster) Ready() {
 // Until polls a condition. On timeout it logs each node's status and fails the test.
 func (c *Cluster) Until(limit time.Duration, description string, cond func() bool) {
 	c.t.Helper()
-	deadline := time.Now().Add(limit)
-	daemontest.Until(c.t, limit+time.Minute, description, nil, func() bool {
-		if cond() {
-			return true
-		}
-		if time.Now().Before(deadline) {
-			return false
-		}
-		for _, n := range c.Nodes {
-			_, body := n.Get("/status")
-			c.t.Logf("%s, running %v: %s", n.ID, n.Running(), body)
-		}
-		c.t.Fatalf("not %s after %s", description, limit)
-		return false
-	})
+	if wait.Within(limit, cond) {
+		return
+	}
+	for _, n := range c.Nodes {
+		_, body := n.Get("/status")
+		c.t.Logf("%s, running %v: %s", n.ID, n.Running(), body)
+	}
+	c.t.Fatalf("not %s after %s", description, limit)
 }
 
 // View returns the cluster status as the raft leader reports it, from the first node that can

@@ -43,7 +43,7 @@ func TestFailover(t *testing.T) {
 	}
 	written := stop()
 	m.Until(time.Minute, "every transaction has arrived", func() bool { return m.pulses.Records() >= written*m.perPulse })
-	m.after(settled)
+	m.sleep(settled)
 	if n := m.pulses.Records(); n != written*m.perPulse {
 		t.Errorf("%d records of %d rows arrived", n, written*m.perPulse)
 	}
@@ -187,7 +187,7 @@ func (m *measurement) fail(leading bool, how string, end func(*Node)) {
 	m.Until(60*time.Second, "recovered from: "+kind, func() bool { _, ok := m.pulses.Arrived(id); return ok })
 	at, _ := m.pulses.Arrived(id)
 	m.tally.Outage(kind, at.Sub(struck))
-	m.after(settled)
+	m.sleep(settled)
 	m.ages.Outage(kind, m.oldest(struck, at))
 	m.Until(30*time.Second, "it has ended", func() bool { return !n.Running() })
 	if how == "stopped" && n.ExitCode() != 0 {
@@ -207,7 +207,7 @@ func (m *measurement) roll() {
 		m.Ready()
 	}
 	over := time.Now()
-	m.after(settled)
+	m.sleep(settled)
 	m.ages.Fault("rolling restart")
 	m.ages.Outage("rolling restart", m.oldest(began, over))
 }
@@ -241,7 +241,7 @@ func (m *measurement) arranged(leading bool) (owner *Node) {
 		if out, err := owner.Command("cluster", "transfer", to.ID); err != nil {
 			m.t.Logf("transfer to %s: %v: %s", to.ID, err, out)
 		}
-		m.after(500 * time.Millisecond)
+		m.sleep(500 * time.Millisecond)
 		return false
 	})
 	return owner

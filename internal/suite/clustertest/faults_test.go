@@ -10,6 +10,7 @@ import (
 
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // troubles are all that is drawn from.
@@ -68,7 +69,7 @@ func (s *storm) purged() bool {
 // killed kills nodes, and starts them again when others have taken over, or
 // sooner.
 func (s *storm) killed(nodes ...*Node) bool {
-	s.after(s.upTo(300 * time.Millisecond))
+	s.sleep(s.upTo(300 * time.Millisecond))
 	for _, n := range nodes {
 		n.Kill()
 	}
@@ -90,7 +91,7 @@ func (s *storm) twoKilled() bool {
 		n.Kill()
 	}
 	s.mark()
-	s.after(s.upTo(2 * s.silence))
+	s.sleep(s.upTo(2 * s.silence))
 	for _, n := range nodes {
 		n.Start()
 	}
@@ -101,7 +102,7 @@ func (s *storm) twoKilled() bool {
 func (s *storm) paused(n *Node, d time.Duration) bool {
 	n.Pause()
 	s.mark()
-	s.after(d)
+	s.sleep(d)
 	n.Resume()
 	return true
 }
@@ -177,7 +178,7 @@ func (s *storm) meddle(h *proxy.Hold) bool {
 		h.Drop()
 		return true
 	}
-	s.after(s.upTo(time.Second))
+	s.sleep(s.upTo(time.Second))
 	h.Release()
 	return true
 }
@@ -225,7 +226,7 @@ func (s *storm) lateFrame() bool {
 func (s *storm) stopped(n *Node) bool {
 	s.mark()
 	n.Stop()
-	s.after(s.upTo(time.Second))
+	s.sleep(s.upTo(time.Second))
 	n.Start()
 	return true
 }
@@ -329,10 +330,7 @@ func (s *storm) diskFull() bool {
 		s.t.Fatal(err)
 	}
 	s.mark()
-	deadline := time.Now().Add(2 * s.silence)
-	for s.small.Running() && time.Now().Before(deadline) {
-		s.after(50 * time.Millisecond)
-	}
+	wait.Within(2*s.silence, func() bool { return !s.small.Running() })
 	if err := os.Remove(filler); err != nil {
 		s.t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 	"cdcd/internal/oracle/checker"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/retry"
+	"cdcd/internal/testenv/wait"
 )
 
 const (
@@ -39,7 +39,7 @@ type invoiceLoad struct {
 
 // run writes until ctx ends. An unavailable server is not an error.
 func (l *invoiceLoad) run(ctx context.Context) error {
-	for retry.Sleep(ctx, 100*time.Millisecond) == nil {
+	for range wait.Ticks(ctx, 100*time.Millisecond) {
 		var refused *mysql.MySQLError
 		const shutdown, interrupted = 1053, 1317
 		if err := l.step(context.WithoutCancel(ctx)); errors.As(err, &refused) && refused.Number != shutdown && refused.Number != interrupted {

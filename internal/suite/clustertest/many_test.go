@@ -36,14 +36,14 @@ func TestMany(t *testing.T) {
 		n.Start()
 	}
 	c.Until(4*time.Minute, "every connector runs", paced(func() bool { return running(c.View(), "") == connectors }))
-	first := time.Since(began)
+	first := time.Since(began) //nolint:forbidigo // the baseline for the failover, on the same machine
 	t.Logf("all %d run %s after the first start", connectors, first.Round(time.Millisecond))
 	lost := c.Others(c.Leader())[0]
 	before := c.View()
 	lost.Kill()
 	began = time.Now()
 	c.Until(time.Minute, "every connector runs on another node", paced(func() bool { return running(c.View(), lost.ID) == connectors }))
-	took := time.Since(began)
+	took := time.Since(began) //nolint:forbidigo // the speed of the failover is the requirement
 	t.Logf("%d connectors were on the lost node; all run elsewhere after %s", connectors-running(before, lost.ID), took.Round(time.Millisecond))
 	for _, n := range c.Others(lost) {
 		peak, err := machine.PeakRSS(n.PID())
@@ -58,16 +58,17 @@ func TestMany(t *testing.T) {
 	}
 }
 
-// paced asks seldom: to show hundreds of connectors is work, which is not to be
-// measured.
+// paced calls cond at most four times per second, because the status of hundreds of connectors
+// is expensive enough to distort the measurement.
 func paced(cond func() bool) func() bool {
-	asked := time.Now()
+	tick := time.Tick(250 * time.Millisecond)
 	return func() bool {
-		if time.Since(asked) < 250*time.Millisecond {
+		select {
+		case <-tick:
+			return cond()
+		default:
 			return false
 		}
-		asked = time.Now()
-		return cond()
 	}
 }
 

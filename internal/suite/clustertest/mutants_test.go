@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/oracle/mutant"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // suspect is a cluster of daemons with a bug.
@@ -109,7 +110,7 @@ func (m suspect) attack(s *storm, seed uint64) (made int, halted bool) {
 			s.tally.Fault(m.name)
 			made++
 		}
-		s.soon(20*time.Second, func() bool {
+		wait.Within(20*time.Second, func() bool {
 			halted = s.View().Connectors[s.db].Phase == "failed"
 			return halted || s.arrived(s.upcoming)
 		})
@@ -121,7 +122,7 @@ func (m suspect) attack(s *storm, seed uint64) (made int, halted bool) {
 // a mutant does not deliver is waited for a while only.
 func (s *storm) interim() *checker.Report {
 	s.t.Helper()
-	s.soon(30*time.Second, func() bool { return s.tap.Complete(s.bank.Entries()) })
+	wait.Within(30*time.Second, func() bool { return s.tap.Complete(s.bank.Entries()) })
 	for _, n := range s.Nodes {
 		n.Kill()
 	}
@@ -130,13 +131,6 @@ func (s *storm) interim() *checker.Report {
 		s.t.Fatal(err)
 	}
 	return report
-}
-
-// soon waits for a condition, but not for long.
-func (s *storm) soon(limit time.Duration, cond func() bool) {
-	for deadline := time.Now().Add(limit); !cond() && time.Now().Before(deadline); {
-		s.after(20 * time.Millisecond)
-	}
 }
 
 // lateTakeover stops a node that is about to become the owner in Kafka, and has it
@@ -180,10 +174,10 @@ func (s *storm) lateBatch() bool {
 func (s *storm) followed(n *Node, h *proxy.Hold) {
 	n.Pause()
 	s.mark()
-	s.soon(20*s.silence, func() bool { return s.arrived(s.upcoming) })
+	wait.Within(20*s.silence, func() bool { return s.arrived(s.upcoming) })
 	n.Resume()
 	h.Release()
-	s.after(2 * time.Second)
+	s.sleep(2 * time.Second)
 	s.mark()
 }
 
@@ -206,13 +200,13 @@ func (s *storm) staleCommit() bool {
 		return false
 	}
 	s.mark()
-	s.soon(5*time.Second, func() bool { return s.arrived(s.upcoming) })
+	wait.Within(5*time.Second, func() bool { return s.arrived(s.upcoming) })
 	if first := held(kmsg.Produce); first != nil {
 		first.Release()
 	}
 	second := held(kmsg.Produce)
 	stale.Release()
-	s.after(200 * time.Millisecond)
+	s.sleep(200 * time.Millisecond)
 	n.Kill()
 	if second != nil {
 		second.Drop()
@@ -229,7 +223,7 @@ func (s *storm) slowCommit() bool {
 		return false
 	}
 	s.mark()
-	s.after(500 * time.Millisecond)
+	s.sleep(500 * time.Millisecond)
 	h.Release()
 	return true
 }

@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
 )
 
 // section is what a node's configuration says about the others.
@@ -83,8 +84,8 @@ func (e *ear) answer(conn net.Conn) {
 	}
 }
 
-// reaches tells whether an answer comes from an address.
-func reaches(t *testing.T, address string) bool {
+// reaches reports whether an address responds. It waits only briefly if no response is expected.
+func reaches(t *testing.T, address string, expected bool) bool {
 	t.Helper()
 	var d net.Dialer
 	conn, err := d.DialContext(t.Context(), "tcp", address)
@@ -92,7 +93,11 @@ func reaches(t *testing.T, address string) bool {
 		return false
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(150 * time.Millisecond)); err != nil {
+	timeout := 150 * time.Millisecond
+	if expected {
+		timeout = wait.Timeout
+	}
+	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := fmt.Fprintln(conn, "hello"); err != nil {
@@ -112,7 +117,7 @@ func TestNetwork(t *testing.T) {
 		for from, s := range sections {
 			for to, address := range s.Cluster.Peers {
 				want := from == to || between || from != n.ID && to != n.ID
-				if got := reaches(t, address); got != want {
+				if got := reaches(t, address, want); got != want {
 					t.Errorf("%s: %s reaches %s: %v", name, from, to, got)
 				}
 			}
@@ -129,7 +134,7 @@ func TestNetwork(t *testing.T) {
 	n.Silence(proxy.Response)
 	f("deaf", false)
 	f("healed", true)
-	if got := reaches(t, n.MySQL.Addr()); !got {
+	if got := reaches(t, n.MySQL.Addr(), true); !got {
 		t.Error("MySQL is not reached")
 	}
 }
@@ -143,8 +148,12 @@ func TestNetwork_OneWay(t *testing.T) {
 		t.Helper()
 		before := ears[to.ID].lines.Load()
 		one.Silence(d)
-		reaches(t, from.out[to.ID].Addr())
-		if got := ears[to.ID].lines.Load() > before; got != arrives {
+		reaches(t, from.out[to.ID].Addr(), false)
+		received := func() bool { return ears[to.ID].lines.Load() > before }
+		if arrives {
+			wait.Within(wait.Timeout, received)
+		}
+		if got := received(); got != arrives {
 			t.Errorf("a %s of %s vanishes: what %s says to %s arrives: %v", d, one.ID, from.ID, to.ID, got)
 		}
 		one.Heal()
@@ -181,7 +190,7 @@ func TestHold(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer cl.Close()
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 		defer cancel()
 		return cl.Ping(ctx)
 	}
@@ -195,7 +204,7 @@ func TestHold(t *testing.T) {
 		}
 		done <- err
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	h := c.Hold(ctx, metadata)
 	if h == nil {

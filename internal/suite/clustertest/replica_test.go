@@ -147,6 +147,8 @@ func TestPausedConnector_TimeUntilPurge(t *testing.T) {
 		}
 		needed := files[len(files)-1]
 		var warned, zero time.Time
+		var kept, rotated time.Time // kept is the start of the last rotation that did not purge the file
+		tick := time.Tick(250 * time.Millisecond)
 		for id := 0; slices.Contains(files, needed); id++ {
 			if id == 30 { // the next leader does not know when the file was completed
 				r.Leader().Stop()
@@ -159,14 +161,16 @@ func TestPausedConnector_TimeUntilPurge(t *testing.T) {
 				zero = time.Now()
 			}
 			r.primary.Exec(t, fmt.Sprintf("INSERT INTO shop.t VALUES (%d)", id))
-			time.Sleep(250 * time.Millisecond)
+			<-tick
+			kept, rotated = rotated, time.Now()
 			r.replica.Exec(t, "FLUSH LOCAL BINARY LOGS")
 			if files, err = r.replica.Binlogs(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if zero.IsZero() || warned.IsZero() || time.Since(zero) > 30*time.Second || time.Since(warned) < time.Minute {
-			t.Errorf("warned at %v, zero at %v, purged at %v", warned, zero, time.Now())
+		purged := time.Now()
+		if zero.IsZero() || warned.IsZero() || kept.Sub(zero) > 30*time.Second || purged.Sub(warned) < time.Minute {
+			t.Errorf("warned at %v, zero at %v, purged at %v", warned, zero, purged)
 		}
 		t.Logf("warned %v and reached zero %v before the purge", time.Since(warned), time.Since(zero))
 
@@ -194,8 +198,9 @@ func TestHealthyServers_NoWarning(t *testing.T) {
 			t.Fatal(code, body)
 		}
 		r.awaitState("primary", "running")
+		tick := time.Tick(time.Minute)
 		for range 10 {
-			time.Sleep(time.Minute)
+			<-tick
 			r.primary.Exec(t, "FLUSH LOCAL BINARY LOGS")
 			r.replica.Exec(t, "FLUSH LOCAL BINARY LOGS", "FLUSH LOCAL RELAY LOGS")
 		}

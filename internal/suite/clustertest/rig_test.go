@@ -21,6 +21,8 @@ import (
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/wait"
+	"cdcd/retry"
 )
 
 func TestMain(m *testing.M) { mysqltest.Wrap(m).Run() }
@@ -134,12 +136,9 @@ func (r *rig) arrived(id int) bool {
 	return ok
 }
 
-// after waits for a while.
-func (r *rig) after(d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-r.t.Context().Done():
-	}
+// sleep sets the start or the length of a fault or a measurement. It returns early if the test ends.
+func (r *rig) sleep(d time.Duration) {
+	_ = retry.Sleep(r.t.Context(), d) //nolint:forbidigo // the timing of a fault is the test's input
 }
 
 // delivered waits until everything that was committed has arrived.
@@ -148,16 +147,15 @@ func (r *rig) delivered(limit time.Duration) {
 	r.Until(limit, "every transaction has arrived", func() bool { return r.tap.Complete(r.bank.Entries()) })
 }
 
-// caughtUp decides I8, at a time when nothing is broken any more and the load
-// goes on: within 30 s the connector is less than 5 s behind.
+// caughtUp checks I8 after the last fault, while the load continues: within 30 s, the connector
+// must be less than 5 s behind.
 func (r *rig) caughtUp() {
 	r.t.Helper()
 	began := time.Now()
-	for lag := time.Hour; lag >= 5*time.Second; r.after(50 * time.Millisecond) {
-		if lag = r.bank.Lag(r.arrived); time.Since(began) > 30*time.Second && lag >= 5*time.Second {
-			r.t.Errorf("I8: %s behind, 30 s after the last fault", lag.Round(time.Millisecond))
-			return
-		}
+	var lag time.Duration
+	if !wait.Within(30*time.Second, func() bool { lag = r.bank.Lag(r.arrived); return lag < 5*time.Second }) {
+		r.t.Errorf("I8: %s behind, 30 s after the last fault", lag.Round(time.Millisecond))
+		return
 	}
 	r.t.Logf("I8: less than 5 s behind %s after the last fault", time.Since(began).Round(time.Millisecond))
 }

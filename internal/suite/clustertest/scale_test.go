@@ -76,11 +76,12 @@ func (s *scale) change(tables int) {
 	s.missing += tables
 }
 
-// arrive waits for all changes. It looks seldom: that is work for the broker.
+// arrive waits for all changes. It polls less often with many topics, to limit the load on the broker.
 func (s *scale) arrive() {
 	s.t.Helper()
+	tick := time.Tick(time.Duration(len(s.changes)) * 100 * time.Microsecond)
 	s.Until(5*time.Minute, "all changes have arrived", func() bool {
-		time.Sleep(time.Duration(len(s.changes)) * 100 * time.Microsecond)
+		<-tick
 		records, _ := s.tail.Next(s.t.Context()) // topics come with their first record
 		s.missing -= len(records)
 		return s.missing <= 0
@@ -95,7 +96,7 @@ func (s *scale) measure(what string, nodes []*Node, do func()) {
 	s.t.Helper()
 	before, began := s.usage(nodes), time.Now()
 	do()
-	took, after := time.Since(began), s.usage(nodes)
+	took, after := time.Since(began), s.usage(nodes) //nolint:forbidigo // a reported measurement
 	s.t.Logf("%-28s %6.1f s, CPU %6.2f s, %6d requests to Kafka, %4d MB in the largest node",
 		what, took.Seconds(), (after.cpu - before.cpu).Seconds(), after.requests-before.requests, after.peak/1e6)
 }
@@ -156,8 +157,8 @@ func TestScale_Connectors(t *testing.T) {
 	s.change(connectors)
 	s.arrive()
 	const seconds = 20
-	time.Sleep(seconds / 2 * time.Second) // the last positions are stored
-	s.measure("idle", s.Nodes[:1], func() { time.Sleep(seconds * time.Second) })
+	time.Sleep(seconds / 2 * time.Second)                                        //nolint:forbidigo // excludes the storing of the last positions from the measurement
+	s.measure("idle", s.Nodes[:1], func() { time.Sleep(seconds * time.Second) }) //nolint:forbidigo // the period of a measurement
 	s.measure("a change a second of each", s.Nodes[:1], func() {
 		tick := time.Tick(time.Second)
 		for range seconds {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 )
 
 // storm is a rig in the way of faults that are drawn.
@@ -95,13 +96,10 @@ func (s *storm) upTo(d time.Duration) time.Duration { return time.Duration(s.rng
 // for a while.
 func (s *storm) over() {
 	if s.rng.IntN(2) == 0 {
-		s.after(s.upTo(s.silence + s.grant))
+		s.sleep(s.upTo(s.silence + s.grant))
 		return
 	}
-	deadline := time.Now().Add(4 * s.silence)
-	for !s.arrived(s.upcoming) && time.Now().Before(deadline) {
-		s.after(20 * time.Millisecond)
-	}
+	wait.Within(4*s.silence, func() bool { return s.arrived(s.upcoming) })
 }
 
 // any is one of nodes.

@@ -22,6 +22,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/pulsartest"
 	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/testenv/wait"
 )
 
 // These steps of TestUpgrade_NewFeatures need connectors of their own, because they change the
@@ -94,8 +95,7 @@ func (u *upgraded) rewindServerFile() {
 	u.command(0, "connectors", "resume", name)
 	u.awaitRows(topic, 1)
 	u.server.Exec(u.t, "INSERT INTO "+table+" (id) VALUES (2)")
-	u.after(2 * time.Second)
-	to := time.Now().Format(time.RFC3339)
+	to := wait.NextSecond().Format(time.RFC3339)
 	u.server.Exec(u.t, "INSERT INTO "+table+" (id) VALUES (3)")
 	u.awaitRows(topic, 3)
 	u.command(0, "connectors", "stop", name)
@@ -261,7 +261,7 @@ func (u *upgraded) publishToPulsar() {
 	u.Until(featureTimeout, "a streamed message has an id", func() bool {
 		return len(consumer.Chan()) > 0 && (<-consumer.Chan()).Properties()["cdcd.message.id"] != ""
 	})
-	u.after(3 * time.Second) // stores a position after the snapshot, which would otherwise repeat
+	u.sleep(3 * time.Second) // stores a position after the snapshot, which would otherwise repeat
 	from, owner := u.executedGTIDs(), u.Owner(name)
 	u.awaitNextTransaction()
 	owner.Kill()

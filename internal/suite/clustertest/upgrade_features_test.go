@@ -137,7 +137,6 @@ func (u *upgraded) awaitResponse(connector, path, pattern string) {
 func (u *upgraded) awaitRecords(topic string, n int) (records []kafkatest.Record) {
 	u.t.Helper()
 	u.Until(featureTimeout, fmt.Sprint(n, " records in ", topic), func() bool {
-		u.after(200 * time.Millisecond)
 		records, _ = u.kafka.Read(u.t.Context(), topic) // the first record creates the topic
 		return len(records) >= n
 	})

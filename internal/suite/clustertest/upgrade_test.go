@@ -201,7 +201,8 @@ func (r *rig) failover() {
 	id := r.bank.Upcoming()
 	r.Until(90*time.Second, "another node has taken over", func() bool { return r.arrived(id) })
 	r.tally.Fault("owner killed")
-	r.tally.Outage("owner killed", time.Since(began))
+	at, _ := r.tap.Arrived(id)
+	r.tally.Outage("owner killed", at.Sub(began))
 	n.Start()
 	r.Ready()
 }
