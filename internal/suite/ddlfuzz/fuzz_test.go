@@ -31,13 +31,12 @@ func TestSequences(t *testing.T) {
 				n = allSequences
 			}
 			b := newBench(t, v)
-			started := time.Now()
 			failed := 0
 			for i := range n {
 				if !b.sequence(t, seed+uint64(i), failed < shortenAtMost) {
 					failed++
 				}
-				if d, ok := t.Deadline(); ok && time.Until(d) < time.Minute {
+				if d, ok := t.Deadline(); ok && time.Now().Add(time.Minute).After(d) {
 					t.Errorf("the time is over; the other %d are left out", n-i-1)
 					break
 				}
@@ -46,8 +45,8 @@ func TestSequences(t *testing.T) {
 					break
 				}
 			}
-			t.Logf("%s: %d sequences, %d failed; DDL: %d accepted, %d refused; changes of rows: %d accepted, %d refused, %d rows decoded; the server went down %d times; %s",
-				v, b.sequences, failed, b.accepted[false], b.refused[false], b.accepted[true], b.refused[true], b.rows, b.crashes, time.Since(started).Round(time.Second))
+			t.Logf("%s: %d sequences, %d failed; DDL: %d accepted, %d refused; changes of rows: %d accepted, %d refused, %d rows decoded; the server went down %d times",
+				v, b.sequences, failed, b.accepted[false], b.refused[false], b.accepted[true], b.refused[true], b.rows, b.crashes)
 			b.logRefusals(t)
 		})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // A start that reloads the definitions fails after it has written the schema history. The next
@@ -48,8 +49,7 @@ func backfillCreatedInBacklog(r *backfillRig) {
 func backfillRewindAcrossDDL(r *backfillRig) {
 	r.create(3, "$d.a", "$d.b", "$d.staging")
 	r.startFromFile()
-	pause(r.t.Context(), time.Second) // binlog timestamps have whole seconds
-	to := time.Now().Format(time.RFC3339)
+	to := wait.NextSecond().Format(time.RFC3339)
 	r.exec("ALTER TABLE $d.b ADD w INT")
 	r.include("a|renamed")
 	r.apply()

@@ -18,6 +18,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/target"
 )
 
@@ -362,8 +363,7 @@ func backfillFailover(r *backfillRig) {
 func backfillReset(r *backfillRig) {
 	r.create(3, "$d.a", "$d.b")
 	r.startFromFile()
-	pause(r.t.Context(), time.Second) // binlog timestamps have whole seconds
-	to := time.Now().Format(time.RFC3339)
+	to := wait.NextSecond().Format(time.RFC3339)
 	r.exec("UPDATE $d.b SET v = 1")
 	r.include("a")
 	r.apply()

@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // with returns props with changes.
@@ -196,7 +197,7 @@ func purge(t *testing.T, server *mysqltest.Server) (first, last string) {
 	db := server.DB(t)
 	logs := binlogs(t, db)
 	last = logs[len(logs)-1]
-	eventually(t, "the server deletes its binlog", func() bool {
+	wait.Until(t, "the server deletes its binlog", func() bool {
 		mustExec(t, db, "PURGE BINARY LOGS TO '"+last+"'")
 		first = binlogs(t, db)[0]
 		return first == last

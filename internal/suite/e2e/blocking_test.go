@@ -26,7 +26,7 @@ func blockingKilled(t *testing.T, version mysqltest.Version) {
 	d.Start()
 	d.Ready()
 	r.write()
-	pause(r.ctx, 100*time.Millisecond)
+	d.Until(30*time.Second, "a change is published", func() bool { return d.Metric("cdcd_records_total") > 0 })
 	mustExec(t, r.db, `INSERT INTO load_db.signals VALUES ('1', 'execute-snapshot', '{"type":"blocking","data-collections":["load_db.t.*"]}')`)
 
 	const copying, ended = "starting a blocking snapshot", "the blocking snapshot has ended"

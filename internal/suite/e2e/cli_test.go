@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 func TestCLI_Version(t *testing.T) {
@@ -208,20 +209,6 @@ func ends(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// eventually polls a condition.
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	deadline, tick := time.After(30*time.Second), time.NewTicker(50*time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not in time: %s", what)
-		}
-	}
-}
-
 // tail from now prints what is changed while it runs, and warns of a table that
 // is not there.
 func TestCLI_TailFromNow(t *testing.T) {
@@ -231,8 +218,8 @@ func TestCLI_TailFromNow(t *testing.T) {
 	url := loginURL(t, server, "cli_now", allGrants)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)")
 	cmd, out := follower(t, "tail", "--mysql", url, "--tables", db+".t,"+db+".u", "--format", "json")
-	eventually(t, "the warning", func() bool { return strings.Contains(out.String(), `"entry": "`+db+`.u"`) })
-	eventually(t, "a change", func() bool {
+	wait.Until(t, "the warning is logged", func() bool { return strings.Contains(out.String(), `"entry": "`+db+`.u"`) })
+	wait.Until(t, "a change is printed", func() bool {
 		server.Exec(t, "INSERT INTO "+db+".t (note) VALUES ('x')")
 		return strings.Contains(out.String(), `"op":"c"`)
 	})
@@ -253,8 +240,8 @@ func TestCLI_TailSnapshot(t *testing.T) {
 			server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)", "INSERT INTO "+db+".t VALUES (1,'a'),(2,'b'),(3,'c')")
 			args := []string{"tail", "--mysql", url, "--tables", db + ".t", "--snapshot", "--format", "json"}
 			cmd, out := follower(t, args...)
-			eventually(t, "the copy", func() bool { return strings.Contains(out.String(), "initial snapshot completed") })
-			eventually(t, "a change", func() bool {
+			wait.Until(t, "the snapshot completes", func() bool { return strings.Contains(out.String(), "initial snapshot completed") })
+			wait.Until(t, "a change is printed", func() bool {
 				server.Exec(t, "INSERT INTO "+db+".t (note) VALUES ('x')")
 				return strings.Contains(out.String(), `"op":"c"`)
 			})
@@ -295,16 +282,16 @@ func TestCLI_Dev(t *testing.T) {
 	t.Setenv("TMPDIR", temp)
 	cmd, out := follower(t, "dev", "--mysql", url, "--tables", db+".t", "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0", "--prefix", "dev")
 	where := regexp.MustCompile(`kafka\.bootstrap\.servers=(\S+)\nhttp=http://(\S+)\nstatus\.page=(\S+)\n`)
-	eventually(t, "the addresses", func() bool { return where.MatchString(out.String()) })
+	wait.Until(t, "the addresses are printed", func() bool { return where.MatchString(out.String()) })
 	found := where.FindStringSubmatch(out.String())
 	d := &daemon{t: t, Daemon: daemontest.Attach(t, found[2])}
 	d.streams("dev")
-	eventually(t, "the connector on the status page, without a login", func() bool {
+	wait.Until(t, "the status page shows the connector without a login", func() bool {
 		_, body := d.Get(strings.TrimPrefix(found[3], "http://"+found[2]))
 		return strings.Contains(body, "/ui/connector?name=dev")
 	})
 	server.Exec(t, "INSERT INTO "+db+".t VALUES (1, '"+secretRow+"')")
-	eventually(t, "the record", func() bool {
+	wait.Until(t, "the record is published", func() bool {
 		_, body := d.Get("/metrics")
 		return strings.Contains(body, `cdcd_records_total{connector="dev"} 1`)
 	})

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // letterFixture is a connector with dead letters on the table t. A transform rejects a row whose
@@ -162,15 +164,18 @@ func TestDeadLetters_RandomKills(t *testing.T) {
 }
 
 // killAfterRecords kills the daemon once it has passed n records to the producer. It polls
-// without a pause, because the daemon would otherwise finish first.
+// without a backoff, because the daemon would otherwise finish first.
 func (f *letterFixture) killAfterRecords(n int) {
 	f.t.Helper()
-	for deadline := time.Now().Add(time.Minute); f.Metric("cdcd_records_total") < float64(n); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			f.t.Fatalf("the daemon did not produce %d records", n)
+	ctx, cancel := context.WithTimeout(f.t.Context(), wait.Timeout)
+	defer cancel()
+	for range wait.Ticks(ctx, time.Millisecond) {
+		if f.Metric("cdcd_records_total") >= float64(n) {
+			f.Kill()
+			return
 		}
 	}
-	f.Kill()
+	f.t.Fatalf("the daemon did not produce %d records", n)
 }
 
 func TestDeadLetters_SignalsAndRuns(t *testing.T) {

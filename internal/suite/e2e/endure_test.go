@@ -7,9 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"cdcd/internal/testenv/wait"
 )
 
 // endurance is a workload that goes on when its server is killed: each
@@ -69,16 +70,13 @@ func (e *endurance) attempt(h *history, count *int) error {
 	return err
 }
 
-// count asks how many transactions happened, until the server answers.
+// count returns the number of committed transactions. It retries until the server responds.
 func (e *endurance) count(h *history) (n int, err error) {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); <-tick.C {
-		if err = e.db.QueryRow("SELECT n FROM load_db.counts WHERE name='" + h.name + "'").Scan(&n); err == nil {
-			return n, nil
-		}
-	}
-	return 0, err
+	wait.Within(wait.Timeout, func() bool {
+		err = e.db.QueryRow("SELECT n FROM load_db.counts WHERE name='" + h.name + "'").Scan(&n)
+		return err == nil
+	})
+	return n, err
 }
 
 // load runs the workload in the background; the function that it returns stops

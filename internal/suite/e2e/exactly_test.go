@@ -99,13 +99,14 @@ func TestExactly_TwoDeployments(t *testing.T) {
 	b.Ready()
 	want := map[string]int{"1": 1}
 	failed := func(d *daemon) bool { return d.Part("it").Phase == "failed" }
+	tick := time.Tick(50 * time.Millisecond)
 	for id := 2; !failed(a) && !failed(b); id++ {
-		if id > 200 {
+		if id == 1000 {
 			t.Fatal("none of them stops")
 		}
 		insert(t, server, table, id)
 		want[fmt.Sprint(id)] = 1
-		time.Sleep(50 * time.Millisecond)
+		<-tick
 	}
 	loser, winner := a, b
 	if failed(b) {

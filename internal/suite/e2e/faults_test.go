@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // under starts a daemon that follows the workload's tables under load.
@@ -231,7 +232,7 @@ func TestFaults_DiskFull(t *testing.T) {
 	d.Start() // while there is still no space
 	select {
 	case <-d.Done():
-	case <-time.After(20 * time.Second):
+	case <-time.After(wait.Timeout):
 		t.Error("cdcd starts on a full disk and goes on")
 		d.Kill()
 	}

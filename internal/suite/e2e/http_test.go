@@ -40,7 +40,7 @@ func TestHTTP_SlowAndLargeClients(t *testing.T) {
 			began := time.Now()
 			insert(t, server, db+".t", next)
 			d.delivers(kafka, "it."+db+".t", rows)
-			took = append(took, time.Since(began))
+			took = append(took, time.Since(began)) //nolint:forbidigo // a reported measurement
 		}
 		slices.Sort(took)
 		t.Logf("%s: a row arrives after %s, the slowest after %s", what, took[len(took)/2].Round(time.Millisecond), took[len(took)-1].Round(time.Millisecond))

@@ -68,10 +68,11 @@ func TestMetrics_ExactCounts(t *testing.T) {
 			}
 
 			count, sum := f.Metric("cdcd_end_to_end_latency_seconds_count"), f.Metric("cdcd_end_to_end_latency_seconds_sum")
-			if count != 4 || sum <= 0 || sum > 4*time.Since(start).Seconds() {
+			end := time.Now()
+			if count != 4 || sum <= 0 || sum > 4*end.Sub(start).Seconds() {
 				t.Errorf("got %v observations with a sum of %v s, want 4", count, sum)
 			}
-			if last := int64(f.Metric("cdcd_last_event_timestamp_seconds")); last < start.Unix() || last > time.Now().Unix() {
+			if last := int64(f.Metric("cdcd_last_event_timestamp_seconds")); last < start.Unix() || last > end.Unix() {
 				t.Errorf("the last event is at %d, and the changes started at %d", last, start.Unix())
 			}
 		})

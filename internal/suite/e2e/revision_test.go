@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // revised is a table whose rows count their changes, and a consumer that goes by revisions.
@@ -60,8 +61,8 @@ func (r *revised) leap() {
 	r.server.Exec(r.t, "SET timestamp = UNIX_TIMESTAMP() + 86400",
 		"/*!80001 SET original_commit_timestamp = UNIX_TIMESTAMP() * 1000000 */", r.change())
 	r.settle("a change from tomorrow")
-	if ahead := time.Until(time.UnixMicro(r.rows[1].revision)); ahead < 23*time.Hour {
-		r.t.Fatalf("the revision is %v ahead", ahead)
+	if at := time.UnixMicro(r.rows[1].revision); at.Before(time.Now().Add(23 * time.Hour)) {
+		r.t.Fatalf("the revision is from %v, want tomorrow", at)
 	}
 }
 
@@ -135,12 +136,11 @@ func (r *revised) crash() {
 	defer load.Wait()
 	defer stop()
 	load.Go(func() {
-		for i := 0; loaded.Err() == nil; i++ {
+		for i := range wait.Ticks(loaded, 3*time.Millisecond) {
 			if _, err := db.ExecContext(r.t.Context(), r.change()+fmt.Sprint(" WHERE id > ", i%revisedRows)); err != nil {
 				r.t.Error(err)
 				return
 			}
-			time.Sleep(2 * time.Millisecond)
 		}
 	})
 	kills, rng := 3, rand.New(rand.NewPCG(daemontest.Seed(r.t), 0))
@@ -148,7 +148,7 @@ func (r *revised) crash() {
 		kills = 30
 	}
 	for range kills {
-		time.Sleep(time.Duration(rng.IntN(300)) * time.Millisecond)
+		pause(r.t.Context(), time.Duration(rng.IntN(300))*time.Millisecond)
 		r.Kill()
 		r.Start()
 		r.Ready()

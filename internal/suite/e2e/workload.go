@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"cdcd/retry"
 )
 
 // workload changes rows at random, in a way that lets a consumer detect missing and reordered
@@ -81,12 +83,11 @@ func (w *workload) run(ctx context.Context, changes int, rest time.Duration) err
 	return g.Wait()
 }
 
-// pause waits for d or until ctx ends.
+// pause waits for d or until ctx ends. It sets the time of a fault, or the gap between the
+// transactions of a workload. Unlike a ticker, that gap leaves CPU time for the daemon even if
+// the transactions are slow.
 func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
+	_ = retry.Sleep(ctx, d) //nolint:forbidigo // the duration is the test's input
 }
 
 // runTransaction commits n changes. It ignores cancellation, because after an interrupted

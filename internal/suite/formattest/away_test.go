@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/proxy"
 	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/registry"
 )
 
@@ -115,14 +116,13 @@ func (r *rig) load(t *testing.T, db string, faults []fault) (end func()) {
 	conns := r.mysql.DB(t)
 	var writing sync.WaitGroup
 	writing.Go(func() {
-		for ctx.Err() == nil {
+		for range wait.Ticks(ctx, 20*time.Millisecond) {
 			for _, f := range faults {
 				if err := insert(ctx, conns, db+"."+f.name); err != nil && ctx.Err() == nil {
 					t.Errorf("insert: %v", err)
 					return
 				}
 			}
-			time.Sleep(10 * time.Millisecond)
 		}
 	})
 	end = func() { cancel(); writing.Wait() }
@@ -141,17 +141,15 @@ func (r *rig) waits(t *testing.T, d *daemontest.Daemon, f fault, db string) {
 	t.Helper()
 	r.mysql.Exec(t, "ALTER TABLE "+db+"."+f.name+" ADD b INT")
 	var why string
-	for range 1000 {
-		if _, why = d.Get("/readyz"); strings.Contains(why, f.topic(db)+"-value") {
-			break
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	wait.Within(wait.Timeout, func() bool {
+		_, why = d.Get("/readyz")
+		return strings.Contains(why, f.topic(db)+"-value")
+	})
 	mentions(t, why, f.topic(db)+"-value", f.reason)
 	r.idle(t, f.name)
 }
 
-// idle checks that a connector has no transaction of Kafka open, again and again for a while.
+// idle samples Kafka's open transactions ten times, and checks that the connector has none.
 func (r *rig) idle(t *testing.T, connector string) {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...))
@@ -160,6 +158,7 @@ func (r *rig) idle(t *testing.T, connector string) {
 		return
 	}
 	defer cl.Close()
+	tick := time.Tick(200 * time.Millisecond)
 	for range 10 {
 		open, err := kadm.NewClient(cl).ListTransactions(t.Context(), nil, []string{"Ongoing"})
 		if err != nil {
@@ -172,7 +171,7 @@ func (r *rig) idle(t *testing.T, connector string) {
 				return
 			}
 		}
-		time.Sleep(200 * time.Millisecond)
+		<-tick
 	}
 }
 
@@ -184,16 +183,16 @@ func (r *rig) count(t *testing.T, db string, f fault) (rows int) {
 	return rows
 }
 
-// arrive waits until a topic has so many records.
+// arrive waits until a topic has at least the given number of records.
 func (r *rig) arrive(t *testing.T, d *daemontest.Daemon, topic string, rows int) {
 	t.Helper()
 	tail, n := r.kafka.Tail(topic), 0
-	for range 1200 {
+	if wait.Within(wait.Timeout, func() bool {
 		records, err := tail.Next(t.Context())
-		if n += len(records); err == nil && n >= rows {
-			return
-		}
-		time.Sleep(50 * time.Millisecond)
+		n += len(records)
+		return err == nil && n >= rows
+	}) {
+		return
 	}
 	_, why := d.Get("/readyz")
 	t.Errorf("%s has %d records, not %d: %s", topic, n, rows, why)

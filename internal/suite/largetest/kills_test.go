@@ -1,6 +1,7 @@
 package largetest
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"net/http/httptest"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/registry"
 )
 
@@ -51,7 +53,7 @@ func testKills(t *testing.T, f *fixture) {
 			if f.awaitLargeValue(time.Duration(rounds*rounds) * time.Second) {
 				busy++
 			}
-			time.Sleep(time.Duration(random.IntN(30*rounds*rounds)) * time.Millisecond)
+			time.Sleep(time.Duration(random.IntN(30*rounds*rounds)) * time.Millisecond) //nolint:forbidigo // the timing of a fault is the test's input
 			faults[i%len(faults)]()
 		}
 		for _, r := range readers {
@@ -66,14 +68,18 @@ func testKills(t *testing.T, f *fixture) {
 	}
 }
 
-// awaitLargeValue reports whether a connector writes a large value within the timeout.
+// awaitLargeValue reports whether a connector writes a large value within the timeout. It polls
+// without a backoff, so that the next fault can interrupt the write.
 func (f *fixture) awaitLargeValue(timeout time.Duration) bool {
 	samples := regexp.MustCompile(`cdcd_large_value(s|_parts)_total\{.*\} [1-9].*`)
 	count := func() string {
 		_, body := f.Get("/metrics")
 		return strings.Join(samples.FindAllString(body, -1), "")
 	}
-	for before, start := count(), time.Now(); time.Since(start) < timeout; time.Sleep(10 * time.Millisecond) {
+	before := count()
+	ctx, cancel := context.WithTimeout(f.t.Context(), timeout)
+	defer cancel()
+	for range wait.Ticks(ctx, 10*time.Millisecond) {
 		if count() != before {
 			return true
 		}

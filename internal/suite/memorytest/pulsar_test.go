@@ -73,7 +73,8 @@ func TestMemory_PulsarOutage(t *testing.T) {
 				f.checkUsage(phase)
 			}
 			f.awaitPosition()
-			f.checkUsage(fmt.Sprint("caught up in ", time.Since(start).Round(time.Second)))
+			t.Logf("caught up in %v", time.Since(start).Round(time.Second))
+			f.checkUsage("caught up")
 			checker.RunPulsar(t, checker.Config{Server: f.server, Tables: tables}, checker.Pulsar{Broker: broker, Namespace: namespace}).Check(t)
 		})
 	}
@@ -82,9 +83,9 @@ func TestMemory_PulsarOutage(t *testing.T) {
 // insertFor inserts rows at a fixed rate. A slow server extends the duration.
 func (f *fixture) insertFor(duration time.Duration) {
 	f.t.Helper()
-	start := time.Now()
-	for due := time.Duration(0); due <= duration; due += insertInterval {
-		time.Sleep(due - time.Since(start))
+	tick := time.Tick(insertInterval)
+	for range duration / insertInterval {
+		<-tick
 		f.exec(insertRows)
 	}
 }

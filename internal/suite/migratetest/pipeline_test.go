@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 const (
@@ -97,12 +98,11 @@ func (c clusters) startPipeline(t *testing.T, name string, server *mysqltest.Ser
 	var writer sync.WaitGroup
 	db := server.DB(t)
 	writer.Go(func() {
-		for ctx.Err() == nil {
+		for range wait.Ticks(ctx, 20*time.Millisecond) {
 			if err := p.insertRows(db); err != nil {
 				t.Error(err)
 				return
 			}
-			time.Sleep(20 * time.Millisecond)
 		}
 	})
 	p.stopWriting = func() { cancel(); writer.Wait() }

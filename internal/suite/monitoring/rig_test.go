@@ -101,9 +101,10 @@ func (r *rig) await(description string, check func() error) {
 			r.t.Log(err)
 		}
 	}()
+	tick := time.Tick(400 * time.Millisecond) // a check runs dozens of queries
 	daemontest.Until(r.t, 15*time.Second, description, nil, func() bool {
 		if err = check(); err != nil {
-			time.Sleep(250 * time.Millisecond) // a check runs dozens of queries
+			<-tick
 		}
 		return err == nil
 	})

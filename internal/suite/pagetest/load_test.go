@@ -15,7 +15,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/machine"
-	"cdcd/retry"
+	"cdcd/internal/testenv/wait"
 )
 
 const (
@@ -57,7 +57,7 @@ func (s *shop) measurePages(t *testing.T, connectors []string) {
 	leader := s.Leader()
 	server := s.Others(leader)[0]
 	origin := "http://" + server.HTTP()
-	time.Sleep(period / 4) // lets the connectors finish starting
+	time.Sleep(period / 4) //nolint:forbidigo // excludes the connectors' start from the measurement
 	without := s.measureCPU(t, period)
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -65,13 +65,14 @@ func (s *shop) measurePages(t *testing.T, connectors []string) {
 	defer pages.Wait()
 	defer cancel()
 	var refreshes atomic.Int64
+	stagger := time.Tick(refreshInterval / openPages)
 	for i := range openPages {
 		client, path := newSession(t, origin), "/ui"
 		if i%2 == 1 {
 			path = connectorPath(connectors[i/2%len(connectors)])
 		}
 		pages.Go(func() {
-			for delay := time.Duration(0); retry.Sleep(ctx, delay) == nil; delay = refreshInterval {
+			for range wait.Ticks(ctx, refreshInterval) {
 				if err := loadPage(t.Context(), client, http.MethodGet, origin+path, ""); err != nil {
 					t.Error(err)
 					return
@@ -79,7 +80,7 @@ func (s *shop) measurePages(t *testing.T, connectors []string) {
 				refreshes.Add(1)
 			}
 		})
-		time.Sleep(refreshInterval / openPages)
+		<-stagger
 	}
 	refreshes.Store(0)
 	with := s.measureCPU(t, period)
@@ -105,7 +106,7 @@ func (s *shop) measureCPU(t *testing.T, period time.Duration) (percent []float64
 		return used
 	}
 	before := read()
-	time.Sleep(period)
+	time.Sleep(period) //nolint:forbidigo // the period of a measurement
 	for i, after := range read() {
 		percent = append(percent, 100*(after-before[i]).Seconds()/period.Seconds())
 	}

@@ -15,7 +15,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/retry"
+	"cdcd/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { mysqltest.Main(m) }
@@ -144,7 +144,8 @@ func (s *shop) startLoad(t *testing.T) {
 	var writer sync.WaitGroup
 	t.Cleanup(writer.Wait)
 	writer.Go(func() {
-		for step := 0.0; retry.Sleep(ctx, 500*time.Millisecond) == nil; step++ {
+		for i := range wait.Ticks(ctx, 500*time.Millisecond) {
+			step := float64(i)
 			rows := int(20 + 8*math.Sin(step/70) + 4*math.Sin(step/11))
 			for _, statement := range []string{
 				formatInsert("shop.orders", rows), formatInsert("shop.order_items", 3*rows), formatInsert("shop.carts", rows+5),

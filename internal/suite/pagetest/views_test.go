@@ -52,8 +52,8 @@ func (u *user) saveScreenshot(name string) {
 }
 
 func (s *suite) testStatusViews(t *testing.T) {
-	time.Sleep(time.Duration(daemontest.Setting(t, "CDCD_SCREENSHOTS_DELAY", 0)) * time.Second)
-	u := s.newUser(t, s.Others(s.Owner("orders"))[0].Daemon) // the details must come from another node
+	time.Sleep(time.Duration(daemontest.Setting(t, "CDCD_SCREENSHOTS_DELAY", 0)) * time.Second) //nolint:forbidigo // fills the charts for screenshots; 0 by default
+	u := s.newUser(t, s.Others(s.Owner("orders"))[0].Daemon)                                    // the details must come from another node
 	u.logIn(operatorToken, "/ui")
 	u.WaitText(rowSelector("payments")+":first-child .problem", "contract")
 	u.auditView("overview")

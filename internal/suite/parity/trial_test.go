@@ -224,6 +224,7 @@ func (c *trial) settle(d *daemontest.Daemon) (want, got []golden.Record) {
 		if len(w) != len(want) || len(g) != len(got) {
 			want, got, since = w, g, time.Now()
 		}
+		//nolint:forbidigo // a case has no last record to wait for, and the two counts may differ
 		return time.Since(since) > still && (len(want) > 0 && len(want) == len(got) || time.Since(began) > hope)
 	})
 	return want, got

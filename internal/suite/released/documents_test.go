@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // binary is the program that the documents are tried with: this one, or that of the
@@ -90,7 +91,7 @@ func TestDocuments_Compose(t *testing.T) {
 	r.copies("compose/shop.json", "connectors.d/shop.json")
 	r.does("compose/running.txt")
 	const after = `"after":{"id":1,"customer":"Ada","amount":"BOI=","status":"new","note":null,`
-	daemontest.Until(t, patience, "there is a record with "+after, nil, func() bool {
+	daemontest.Until(t, exampleTimeout, "there is a record with "+after, nil, func() bool {
 		records, err := kafka.Read(t.Context(), "demo.shop.orders")
 		return err == nil && len(records) == 1 && strings.Contains(string(records[0].Value), after)
 	})
@@ -161,12 +162,8 @@ func changing(t *testing.T, server *mysqltest.Server) (stop func()) {
 	db, done := server.DB(t), make(chan struct{})
 	go func() {
 		defer close(done)
-		for ctx.Err() == nil {
+		for range wait.Ticks(ctx, 50*time.Millisecond) {
 			_, _ = db.ExecContext(ctx, "INSERT INTO shop.orders (note) VALUES ('x')") // ctx may end it
-			select {
-			case <-time.After(50 * time.Millisecond):
-			case <-ctx.Done():
-			}
 		}
 	}()
 	return func() { cancel(); <-done }

@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // reader is somebody who does what the documents show.
@@ -113,22 +114,22 @@ func (r *reader) end() {
 	r.started = nil
 }
 
-// patience is how long an example may take until it says what it should.
-const patience = 20 * time.Second
+// exampleTimeout limits one command of an example.
+const exampleTimeout = 20 * time.Second
 
-// try runs one example: again and again if it only looks, until it says all that it has to.
-func (r *reader) try(example string, says []string) {
+// try runs one example. It repeats a read-only example until the output contains every string.
+func (r *reader) try(example string, want []string) {
 	r.t.Helper()
-	run, looks := r.runner(example)
-	for began := time.Now(); ; pause(r.t, 50*time.Millisecond) {
-		out, ok := run()
-		lacks := lacking(out, says)
-		if ok && lacks == "" {
-			return
-		}
-		if !looks || time.Since(began) > patience {
-			r.t.Fatalf("%s\nfails, or does not say %q:\n%s", example, lacks, out)
-		}
+	run, readOnly := r.runner(example)
+	var out, missing string
+	var ok bool
+	wait.Within(wait.Timeout, func() bool {
+		out, ok = run()
+		missing = lacking(out, want)
+		return ok && missing == "" || !readOnly
+	})
+	if !ok || missing != "" {
+		r.t.Fatalf("%s\nfailed, or did not print %q:\n%s", example, missing, out)
 	}
 }
 
@@ -171,14 +172,6 @@ func lacking(out string, says []string) string {
 	return ""
 }
 
-func pause(t *testing.T, d time.Duration) {
-	t.Helper()
-	select {
-	case <-time.After(d):
-	case <-t.Context().Done():
-	}
-}
-
 // shell is a line as a shell runs it.
 func (r *reader) shell(ctx context.Context, line string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "sh", "-c", line)
@@ -188,7 +181,7 @@ func (r *reader) shell(ctx context.Context, line string) *exec.Cmd {
 
 // command runs a line; who is asked for the connector's name types it.
 func (r *reader) command(line string) (out string, ok bool) {
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), exampleTimeout)
 	defer cancel()
 	cmd := r.shell(ctx, line)
 	cmd.Stdin = strings.NewReader("shop\n")
@@ -232,7 +225,7 @@ func (r *reader) ends(f *follower) {
 func (r *reader) request(method, line string) (out string, ok bool) {
 	r.t.Helper()
 	path, body, _ := strings.Cut(line, " ")
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), exampleTimeout)
 	defer cancel()
 	q, err := http.NewRequestWithContext(ctx, method, "http://"+r.http+path, strings.NewReader(body))
 	if err != nil {

@@ -82,7 +82,7 @@ func keepFeatures(t *testing.T) {
 	})
 	s.d.Kill()
 	s.slow.Heal()
-	pause(t, 2*time.Second) // a delayed commit may still reach the broker
+	time.Sleep(2 * time.Second) //nolint:forbidigo // only when recording: a delayed commit may still reach the broker
 	keep(t, s.kafka, []*daemontest.Daemon{s.d}, slices.Collect(maps.Keys(all)))
 }
 

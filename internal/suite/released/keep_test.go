@@ -152,7 +152,7 @@ func (c *threeNodes) drainAndKeep() {
 	})
 	c.runCommand("connectors", "pause", "orders")
 	c.Until(30*time.Second, "the connectors are at rest", func() bool { return c.View().Connectors["orders"].Node == "" })
-	time.Sleep(3 * time.Second) // the last decisions reach every node
+	time.Sleep(3 * time.Second) //nolint:forbidigo // only when recording: the last raft entries reach every node
 	var daemons []*daemontest.Daemon
 	for _, n := range c.Nodes {
 		n.Kill()

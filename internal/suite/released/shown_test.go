@@ -9,14 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"cdcd/connector/property"
 	"cdcd/internal/suite/released"
+	"cdcd/internal/testenv/wait"
 )
 
-// has fails the test when something stays away that the release has shown: a file of the
-// documents has a line for each.
+// has waits until look returns every line that the named fixture recorded for the release.
 func has(t *testing.T, release released.Release, name string, look func() []string) {
 	t.Helper()
 	path := fixturePath(release, "docs/"+name)
@@ -30,16 +29,13 @@ func has(t *testing.T, release released.Release, name string, look func() []stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); ; pause(t, 50*time.Millisecond) {
+	var missing []string
+	if !wait.Within(wait.Timeout, func() bool {
 		now := look()
-		gone := slices.DeleteFunc(strings.Split(strings.TrimSpace(string(text)), "\n"), func(line string) bool { return slices.Contains(now, line) })
-		if len(gone) == 0 {
-			return
-		}
-		if time.Since(began) > patience {
-			t.Errorf("missing since release %s:\n%s", release, strings.Join(gone, "\n"))
-			return
-		}
+		missing = slices.DeleteFunc(strings.Split(strings.TrimSpace(string(text)), "\n"), func(line string) bool { return slices.Contains(now, line) })
+		return len(missing) == 0
+	}) {
+		t.Errorf("missing since release %s:\n%s", release, strings.Join(missing, "\n"))
 	}
 }
 

@@ -25,6 +25,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { mysqltest.Main(m) }
@@ -153,13 +154,13 @@ func (p *player) step(i int, s step) {
 	}
 }
 
-// ask sends a request until the answer is as it is to be, or the time is over.
+// ask repeats a request until the response meets the step's conditions, or the timeout expires.
 func (p *player) ask(s step) (r response, raw any) {
 	limit := 30 * time.Second
 	if s.Within > 0 {
 		limit = time.Duration(s.Within * float64(time.Second))
 	}
-	for end := time.Now().Add(limit); ; time.Sleep(30 * time.Millisecond) {
+	if !wait.Within(limit, func() bool {
 		r, raw = p.send(s)
 		holds := true
 		for pointer, want := range s.Until {
@@ -169,14 +170,11 @@ func (p *player) ask(s step) (r response, raw any) {
 			}
 			holds = holds && meets(got, p.names.expanded(want))
 		}
-		if holds {
-			return r, raw
-		}
-		if time.Now().After(end) {
-			p.t.Errorf("%s %s: not %v after %s", s.Request.Method, s.Request.Path, s.Until, limit)
-			return r, raw
-		}
+		return holds
+	}) {
+		p.t.Errorf("%s %s: not %v after %s", s.Request.Method, s.Request.Path, s.Until, limit)
 	}
+	return r, raw
 }
 
 func meets(got, want any) bool {

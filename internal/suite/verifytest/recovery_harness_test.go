@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // readProcedures returns the commands of the runbook's recovery procedures, keyed by anchor.
@@ -93,10 +94,7 @@ func startRecovery(t *testing.T, s setup, props map[string]string) *recovery {
 
 // markTime sets the time of a rewind to the next second, and waits for it. MariaDB's events and
 // the creation time of a binlog file have no fraction.
-func (r *recovery) markTime() {
-	r.since = time.Now().Truncate(time.Second).Add(time.Second)
-	time.Sleep(time.Until(r.since))
-}
+func (r *recovery) markTime() { r.since = wait.NextSecond() }
 
 // reconfigure changes the connector's file, which includes the current server's address.
 func (r *recovery) reconfigure(props map[string]string) {

@@ -123,7 +123,7 @@ func (f *fixture) changeItems(count int) *atomic.Int64 {
 	go func() {
 		defer close(done)
 		for started := time.Now(); f.t.Context().Err() == nil; {
-			time.Sleep(time.Duration(changed.Load())*time.Millisecond - time.Since(started))
+			time.Sleep(time.Duration(changed.Load())*time.Millisecond - time.Since(started)) //nolint:forbidigo // paces rows, whose number varies by statement
 			statement := []string{
 				"UPDATE %s.items SET n = n + 1 WHERE id BETWEEN %d AND %[2]d + 19",
 				"DELETE FROM %s.items WHERE id BETWEEN %d AND %[2]d + 1",
@@ -168,8 +168,9 @@ func TestScale_NoFalseFindingUnderLoadAndCompaction(t *testing.T) {
 	f.start()
 	started, changed := time.Now(), f.changeItems(count)
 	runs, compacted := 0, f.watchCompaction(topic)
+	deadline := started.Add(time.Duration(shortOrLong(2, 10)) * time.Minute)
 	for ; runs < shortOrLong(3, 20) || !compacted(); runs++ {
-		if time.Since(started) > time.Duration(shortOrLong(2, 10))*time.Minute {
+		if time.Now().After(deadline) {
 			t.Fatal("timed out waiting for the log cleaner")
 		}
 		f.verify("--rows-per-second", fmt.Sprint(shortOrLong(6000, 100_000))).want(0)

@@ -61,8 +61,9 @@ func (s *site) record(t *testing.T, g group, worker *connecttest.Worker) recordi
 		must(t, worker.Submit(r.id, s.forDebezium(r)))
 		t.Cleanup(func() { worker.Delete(r.id) })
 	}
+	tick := time.Tick(time.Second) // frequent status requests would slow the worker down
 	alive := func() {
-		time.Sleep(time.Second) // asking keeps the worker busy
+		<-tick
 		for _, r := range runs {
 			if status := worker.Status(r.id); status.State == "FAILED" {
 				t.Fatalf("%s: %s", r.id, status.Trace)
