@@ -85,7 +85,7 @@ func TestDiscovery_OnlyTheLeaderIsBelieved(t *testing.T) {
 			self.OnFatal = func(err error) { t.Errorf("it ended: %v", err) }
 			behind := poses(t, cfgs[1], c.view(self.NodeID), func() (rejoinReply, error) { return rejoinReply{}, c.answer })
 			n := started(t, []Config{self})[0]
-			wait.Until(t, "it goes on asking", func() bool { return behind.greeted.Load() > 3 })
+			wait.Until(t, "the node has retried", func() bool { return behind.greeted.Load() > 3 })
 			if n.gate.isOpen() || n.Ready() == nil || n.fatalError() != nil {
 				t.Fatalf("the gate is open, or it ended: %v, %v", n.Ready(), n.fatalError())
 			}
@@ -143,7 +143,7 @@ func TestDiscovery_NoVoteBeforeTheLog(t *testing.T) {
 	closed(t, n)
 
 	n = started(t, []Config{self})[0]
-	wait.Until(t, "it says what it waits for", func() bool { return n.waitReason.Load() != nil })
+	wait.Until(t, "the node reports why it waits", func() bool { return n.waitReason.Load() != nil })
 	if leader.votes(t, other, self.NodeID, 3) {
 		t.Fatal("it voted after a restart, without the log")
 	}

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 	"cdcd/source"
@@ -108,6 +109,7 @@ func TestDDLWarnings(t *testing.T) {
 
 // The warning must appear exactly on the servers whose binlog lacks the cascaded change.
 func TestCascadeWarnings(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
@@ -141,15 +143,14 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 	l := newLive()
 	l.inbox = func(c *Connector) {
 		gauge := c.deps.Metrics.cascadingKeys
-		awaitGauge := func(n float64) {
+		awaitKeys := func(n float64) {
+			if logsCascades {
+				n = 0
+			}
 			if !wait.Within(wait.Timeout, func() bool { return metricSum(t, gauge) == n }) {
 				t.Errorf("timed out waiting for a gauge of %v", n)
 			}
-		}
-		awaitKeys := func(n float64) {
-			if !logsCascades {
-				awaitGauge(n)
-			}
+			gauge.Set(-1) // the next check overwrites this after it has logged its warnings
 		}
 		wait.Within(wait.Timeout, func() bool {
 			s := c.Status()
@@ -159,12 +160,8 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 		server.Exec(t, "DELETE FROM "+db+".parent", "ALTER TABLE "+db+".c1 COMMENT 'unrelated'",
 			"ALTER TABLE "+db+".c2 ADD CONSTRAINT later FOREIGN KEY (p) REFERENCES "+db+".parent (id) ON UPDATE SET NULL")
 		awaitKeys(2)
-		gauge.Set(-1) // the next check overwrites this after it has logged its warnings
 		server.Exec(t, "ALTER TABLE "+db+".c1 DROP FOREIGN KEY fk_c1")
 		awaitKeys(1)
-		if logsCascades {
-			awaitGauge(0)
-		}
 		server.Exec(t, "INSERT INTO "+db+".c2 VALUES (99, NULL)")
 	}
 	l.until(t, cfg, func() bool { return strings.Contains(l.out.String(), `{"id":99,`) })

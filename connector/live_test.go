@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,7 +51,10 @@ func liveConfig(t *testing.T, s *mysqltest.Server, tables string, changes ...str
 	if s.Flavor == mysqltest.MariaDB {
 		class, noTLS = "io.debezium.connector.mariadb.MariaDbConnector", "disable"
 	}
+	// Parallel tests share servers, and a server disconnects a replica whose ID another one uses.
+	serverID := 1<<30 + crc32.ChecksumIEEE([]byte(t.Name()))>>4
 	return parsed(t, append([]string{
+		"database.server.id", fmt.Sprint(serverID),
 		"connector.class", class, "database.hostname", s.Host, "database.port", strconv.Itoa(s.Port),
 		"database.user", s.User, "database.password", s.Password, "table.include.list", tables, "database.ssl.mode", noTLS,
 		"value.converter", "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable", "false",

@@ -22,7 +22,10 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/redact"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
+	"cdcd/internal/testenv/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
@@ -83,6 +86,22 @@ func (f *archiveFixture) position() event.Position {
 	return info.Position
 }
 
+// awaitCheckpoint waits for the checkpoint event that MariaDB adds to a new binlog file in the
+// background. It would otherwise move the end of the binlog at a random time.
+func (f *archiveFixture) awaitCheckpoint() {
+	if f.server.Flavor != mysqltest.MariaDB {
+		return
+	}
+	db, file := f.server.DB(f.t), f.position().File
+	wait.Until(f.t, "MariaDB has written a checkpoint", func() bool {
+		const eventType, info = 2, 5
+		events, err := mysqltest.Query(f.t.Context(), db, "SHOW BINLOG EVENTS IN '"+file+"'")
+		f.check(err)
+		last := events[len(events)-1]
+		return last[eventType].String == "Binlog_checkpoint" && last[info].String == file
+	})
+}
+
 // record stores a chain from start to the end of the binlog.
 func (f *archiveFixture) record(start event.Position, origin archive.Origin) {
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
@@ -123,7 +142,7 @@ func (f *archiveFixture) wantRows(flags, want string) {
 		}
 	}
 	printed, err := f.server.Binlog(f.t.Context(), path)
-	f.check(err)
+	fetch.Require(f.t, err)
 	defer printed.Close()
 	text, err := io.ReadAll(printed)
 	f.check(err)
@@ -137,6 +156,7 @@ func (f *archiveFixture) wantRows(flags, want string) {
 }
 
 func TestArchiveCommands(t *testing.T) {
+	tier.Slow(t)
 	versions, plain := []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB118}, []mysqltest.Version{mysqltest.MySQL80}
 	if os.Getenv("CDCD_TEST_ALL") != "" {
 		versions, plain = mysqltest.Versions(), append(plain, mysqltest.MySQL56)
@@ -167,10 +187,12 @@ func testArchiveCommands(t *testing.T, server *mysqltest.Server) {
 		switch at = append(at, f.position()); id {
 		case 2: // each change also starts a file
 			server.Exec(t, "SET GLOBAL binlog_checksum = NONE /*M! , GLOBAL log_bin_compress = ON */")
+			f.awaitCheckpoint()
 		case 5:
 			f.record(start, archive.Origin{})
 		case 6:
 			server.Exec(t, "SET GLOBAL binlog_checksum = CRC32 /*M! , GLOBAL log_bin_compress = OFF */")
+			f.awaitCheckpoint()
 		}
 	}
 	f.record(at[4], archive.Origin{})

@@ -36,8 +36,6 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// openWith opens a sink that has written a record.
-
 // TestMovedBroker has a broker come back at another address.
 func TestMovedBroker(t *testing.T) {
 	t.Parallel()

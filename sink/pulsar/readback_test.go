@@ -84,7 +84,7 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 	trim := func(c *sinkTest) {
 		c.broker.Admin(c, "DELETE", "namespaces/"+c.path("retention"), "")
 		c.admin("PUT", "/unload", "")
-		wait.Until(c, "the topic is deleted", func() bool {
+		wait.Until(c, "the messages are deleted", func() bool {
 			c.admin("POST", "/trim", "")
 			return strings.Contains(c.admin("GET", "/internalStats", ""), `"numberOfEntries":0,`)
 		})

@@ -55,7 +55,13 @@ func Within(timeout time.Duration, cond func() bool) bool {
 // Retry calls f until it succeeds or ctx ends. The error includes the last error of f.
 func Retry(ctx context.Context, f func() error) error {
 	var err error
-	if poll(ctx, nil, func() bool { err = f(); return err == nil }) {
+	succeeded := poll(ctx, nil, func() bool {
+		if err == nil || ctx.Err() == nil { // a call after the end of ctx would replace the useful error
+			err = f()
+		}
+		return err == nil
+	})
+	if succeeded {
 		return nil
 	}
 	return fmt.Errorf("%w (last: %w)", ctx.Err(), err)
@@ -96,7 +102,7 @@ func poll(ctx context.Context, ended <-chan struct{}, cond func() bool) bool {
 		case <-ended:
 			return false
 		case <-ctx.Done():
-			return false
+			return cond() // the process may have stalled since the last check
 		}
 	}
 	return true

@@ -25,7 +25,7 @@ func (r *fatalRecorder) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// internal/tools/rerun depends on these messages.
+// internal/tools/runtests depends on these messages.
 func TestUntilAlive_Messages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		exited := make(chan struct{})
