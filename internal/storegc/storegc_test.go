@@ -21,6 +21,7 @@ import (
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/testenv/tier"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
@@ -106,7 +107,7 @@ func (f *fixture) run(wantErr string, remaining ...string) Summary {
 
 func TestRun_DeletesOnlyUnreferencedObjects(t *testing.T) {
 	t.Parallel()
-	c := kafkatest.Start(t, kafkatest.Config{Own: true})
+	c := kafkatest.Start(t, kafkatest.Config{})
 	for _, topic := range []string{"directory", "s3"} {
 		t.Run(topic, func(t *testing.T) {
 			config := objectstore.Config{URL: "file://" + t.TempDir()}
@@ -160,6 +161,7 @@ func TestRun_GracePeriod(t *testing.T) {
 }
 
 func TestRun_UnreadableTopicPreventsAllDeletion(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	f := newFakeFixture(t)
 	keys := f.put(oldKey("a", 1), oldKey("b", 1), oldKey("missing", 1))

@@ -16,6 +16,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -23,12 +24,10 @@ import (
 
 // TestTxnBroker has a real Kafka judge, at both levels of the protocol.
 func TestTxnBroker(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half a minute")
-	}
+	tier.Slow(t)
 	for version := 1; version <= 2; version++ {
 		t.Run("tv="+itoa(version), func(t *testing.T) {
-			c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: version})
+			c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: version, Own: true})
 			brokers := c.Brokers()
 			t.Run("codecs", func(t *testing.T) { checkTxnCodecs(t, brokers) })
 			t.Run("zombie", func(t *testing.T) { checkFencing(t, brokers, unique(t)) })

@@ -25,7 +25,7 @@ func newStage(t *testing.T) *stage {
 	t.Helper()
 	g := &stage{
 		script: newScript(t), server: mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own()),
-		kafka: kafkatest.Start(t, kafkatest.Config{Own: true}),
+		kafka: kafkatest.Start(t, kafkatest.Config{}),
 	}
 	for _, name := range []string{"it.d.a", "it.d.b"} {
 		g.kafka.CreateTopic(t, name, 2, nil)

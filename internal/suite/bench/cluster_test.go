@@ -31,6 +31,8 @@ func startCluster(t *testing.T, brokers int) *cluster {
 		"file.delete.delay.ms": "0", // so that a run's data is not flushed to disk during the next run
 		// Restore Kafka's defaults, so that a busy broker is not fenced and an idle one uses little CPU.
 		"broker.heartbeat.interval.ms": "2000", "broker.session.timeout.ms": "9000", "log.cleaner.backoff.ms": "15000",
+		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "10000", "metadata.max.idle.interval.ms": "500",
+		"log.segment.delete.delay.ms": "60000",
 	}})
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.Brokers()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {

@@ -25,7 +25,7 @@ func TestContracts(t *testing.T) {
 	if daemontest.Everything() {
 		versions, kills = append(versions, mysqltest.MariaDB1011), 40
 	}
-	kafka := kafkatest.StartPrompt(t, 2, 1)
+	kafka := kafkatest.Start(t, kafkatest.Config{})
 	for _, version := range versions {
 		t.Run(string(version), func(t *testing.T) {
 			r := newContractRig(t, mysqltest.Start(t, version), kafka)

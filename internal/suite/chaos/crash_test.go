@@ -36,7 +36,7 @@ func TestCrash(t *testing.T) {
 	server := mysqltest.Start(t, mysqltest.MySQL97)
 	for _, level := range levels {
 		t.Run(fmt.Sprintf("tv=%d", level), func(t *testing.T) {
-			g := ground{t, server, kafkatest.StartPrompt(t, level, 1), watch.NewTally()}
+			g := ground{t, server, kafkatest.Start(t, kafkatest.Config{TransactionVersion: level, Own: true}), watch.NewTally()}
 			defer g.tally.Print(t)
 			judge(t, walk(t, g, level, points()))
 		})
@@ -51,7 +51,7 @@ func TestCrash_Leaders(t *testing.T) {
 	state, coordinator := (*rig).stateTopic, func(*rig) string { return "__transaction_state" }
 	for _, level := range []int{2, 1} {
 		t.Run(fmt.Sprintf("tv=%d", level), func(t *testing.T) {
-			g := ground{t, server, kafkatest.StartPrompt(t, level, 3), watch.NewTally()}
+			g := ground{t, server, kafkatest.Start(t, kafkatest.Config{TransactionVersion: level, Brokers: 3, Own: true}), watch.NewTally()}
 			defer g.tally.Print(t)
 			judge(t, walk(t, g, level, []point{
 				{name: "leader of the state killed", run: leaderKilled(state), alone: true},

@@ -35,7 +35,7 @@ func TestMutants(t *testing.T) {
 	grounds := map[int]ground{}
 	for _, m := range suspects() {
 		if _, ok := grounds[m.level]; !ok {
-			grounds[m.level] = ground{t, server, kafkatest.StartPrompt(t, m.level, 1), watch.NewTally()}
+			grounds[m.level] = ground{t, server, kafkatest.Start(t, kafkatest.Config{TransactionVersion: m.level, Own: true}), watch.NewTally()}
 		}
 		t.Run(m.name, func(t *testing.T) {
 			m.caught(t, grounds[m.level])

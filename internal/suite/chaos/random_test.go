@@ -2,12 +2,12 @@ package chaos
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 )
@@ -41,13 +41,13 @@ func TestRandom(t *testing.T) {
 	}
 }
 
-// binary is a daemon with the race detector, where that is asked for and there is a C
-// compiler; "" for the usual one.
+// binary builds cdcd with the race detector if w.race is set. Otherwise it returns "".
 func (w weather) binary(t *testing.T) string {
 	t.Helper()
-	if _, err := exec.LookPath("gcc"); err != nil || !w.race {
+	if !w.race {
 		return ""
 	}
+	fetch.Command(t, "gcc")
 	t.Setenv("GORACE", "exitcode=0") // the log tells
 	path, err := daemontest.Build(t.Context(), t.TempDir(), "-race")
 	if err != nil {
@@ -71,7 +71,7 @@ func checkRaces(t *testing.T, log string) {
 func (w weather) run(t *testing.T, seed uint64) {
 	t.Helper()
 	server := mysqltest.Start(t, w.version, mysqltest.Own())
-	s := newStorm(t, server, kafkatest.StartPrompt(t, w.level, 1), w.binary(t), seed)
+	s := newStorm(t, server, kafkatest.Start(t, kafkatest.Config{TransactionVersion: w.level, Own: true}), w.binary(t), seed)
 	s.bank.Big = w.big
 	defer s.tally.Print(t)
 	stop := startLoad(t, s.bank, seed)

@@ -191,7 +191,7 @@ func TestServerList(t *testing.T) {
 	if daemontest.Everything() {
 		versions = append(versions, mysqltest.MySQL80, mysqltest.MySQL97)
 	}
-	kafka := kafkatest.StartPrompt(t, 2, 1)
+	kafka := kafkatest.Start(t, kafkatest.Config{})
 	for _, v := range versions {
 		t.Run(string(v), func(t *testing.T) {
 			top := startTopology(t, v, kafka)

@@ -47,7 +47,7 @@ config:
 
 func TestThreePods_NothingLostOrDuplicated(t *testing.T) {
 	requireChroot(t)
-	kafka, server := kafkatest.StartPrompt(t, 2, 1), mysqltest.Start(t, mysqltest.MySQL97)
+	kafka, server := kafkatest.Start(t, kafkatest.Config{}), mysqltest.Start(t, mysqltest.MySQL97)
 	db := server.Database(t)
 	topic := func(table string) string { return db + "." + db + "." + table }
 	load, err := bank.Open(t.Context(), server.DB(t), db)

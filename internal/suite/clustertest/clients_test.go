@@ -28,7 +28,7 @@ func TestClients(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	python := pythontest.Interpreter(t)
-	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.StartPrompt(t, 2, 1)
+	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Start(t, kafkatest.Config{})
 	db := server.Database(t)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY)")
 	kept := daemontest.Capturing(server, db, 1)

@@ -73,7 +73,7 @@ func testContainmentOnSingleNode(t *testing.T, binary string) {
 	t.Helper()
 	server := mysqltest.Start(t, mysqltest.MySQL97)
 	db := createCrashTables(t, server)
-	c := New(t, Config{Binary: binary, Nodes: 1, Kafka: kafkatest.StartPrompt(t, 2, 1), MySQL: server, Connectors: map[string]map[string]string{
+	c := New(t, Config{Binary: binary, Nodes: 1, Kafka: kafkatest.Start(t, kafkatest.Config{}), MySQL: server, Connectors: map[string]map[string]string{
 		db + "-kills": capturingTable(server, db, "kills", 7100), db + "-sound": capturingTable(server, db, "sound", 7101),
 	}})
 	c.Start()

@@ -30,7 +30,7 @@ func TestMany(t *testing.T) {
 		maps.Copy(props, map[string]string{"database.server.id": fmt.Sprint(8001 + i), "topic.prefix": fmt.Sprintf("%s-%d", db, i)})
 		all[fmt.Sprintf("%s-%d", db, i)] = props
 	}
-	c := New(t, Config{Kafka: kafkatest.StartPrompt(t, 2, 1), MySQL: server, Connectors: all})
+	c := New(t, Config{Kafka: kafkatest.Start(t, kafkatest.Config{}), MySQL: server, Connectors: all})
 	began := time.Now()
 	for _, n := range c.Nodes {
 		n.Start()

@@ -19,7 +19,7 @@ import (
 // TestRewind rewinds across an ALTER TABLE on each node, and changes the connector during a search.
 func TestRewind(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
-	r := &rig{t: t, kafka: kafkatest.StartPrompt(t, 2, 1), server: mysqltest.Start(t, mysqltest.MySQL97)}
+	r := &rig{t: t, kafka: kafkatest.Start(t, kafkatest.Config{}), server: mysqltest.Start(t, mysqltest.MySQL97)}
 	r.db = r.server.Database(t)
 	table, props := r.db+".t", daemontest.Capturing(r.server, r.db, 1)
 	props["database.server.id"], props["database.hostname"], props["database.port"] = "7001", r.server.Host, fmt.Sprint(r.server.Port)

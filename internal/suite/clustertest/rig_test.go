@@ -1,7 +1,6 @@
 package clustertest
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -27,40 +26,41 @@ import (
 
 func TestMain(m *testing.M) { mysqltest.Wrap(m).Run() }
 
-// rig is a cluster that captures a bank, with everybody who looks on.
+// rig is a cluster that captures a bank, with the watchers that check it.
 type rig struct {
 	*Cluster
 	t      *testing.T
 	kafka  *kafkatest.Cluster
 	server *mysqltest.Server
 	sql    *sql.DB
-	db     string // which names the connector too
+	db     string // also the connector's name
 	bank   *bank.Bank
 	tap    *watch.ArrivalTracker
 	tally  *watch.Tally
 	stable *watch.StableOffsetWatcher
 	honest *watch.OwnershipWatcher
-	small  *Node // whose disk can be filled, nil where there is none
+	small  *Node // the node whose disk can be filled, or nil
 
 	features *features // nil unless addFeatures was called
 }
 
-// options are what rigs differ in.
+// options configures a rig.
 type options struct {
 	binary, timing string
-	level, brokers int // of Kafka
+	level, brokers int // Kafka's transaction.version and number of brokers
+	killsKafka     bool
 	kafkaRoundTrip time.Duration
 	props          map[string]string
 	small          bool       // one node has a small disk
 	flags          []string   // of the MySQL server
-	before         func(*rig) // what is done before the cluster starts
+	before         func(*rig) // called before the cluster starts
 }
 
-// newRig starts servers and a cluster, and returns when it captures.
+// newRig starts servers and a cluster, and waits until the connector streams.
 func newRig(t *testing.T, o options) *rig {
 	t.Helper()
 	r := &rig{
-		t: t, kafka: kafkatest.StartPrompt(t, cmp.Or(o.level, 2), max(1, o.brokers)), tally: watch.NewTally(),
+		t: t, kafka: kafkatest.Start(t, kafkatest.Config{TransactionVersion: o.level, Brokers: o.brokers, Own: o.killsKafka}), tally: watch.NewTally(),
 		server: mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags(o.flags...)),
 	}
 	r.sql, r.db = r.server.DB(t), r.server.Database(t)
@@ -85,7 +85,7 @@ func newRig(t *testing.T, o options) *rig {
 	if o.before != nil {
 		o.before(r)
 	}
-	r.look()
+	r.startWatchers()
 	r.Start()
 	r.Owner(r.db)
 	if err := r.bank.Fill(t.Context()); err != nil {
@@ -94,8 +94,8 @@ func newRig(t *testing.T, o options) *rig {
 	return r
 }
 
-// look has everybody look on from before the start.
-func (r *rig) look() {
+// startWatchers starts the watchers. It must be called before the cluster starts.
+func (r *rig) startWatchers() {
 	r.t.Helper()
 	r.tap = watch.StartArrivalTracker(r.t, r.kafka, r.topic("ledger"))
 	topics := []string{r.stateTopic()}

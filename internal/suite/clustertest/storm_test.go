@@ -28,6 +28,7 @@ type storm struct {
 // with everything else do not upset.
 func newStorm(t *testing.T, o options, seed uint64) *storm {
 	t.Helper()
+	o.killsKafka = true
 	o.timing = "wan"
 	s := &storm{
 		rig: newRig(t, o), rng: rand.New(rand.NewPCG(seed, 0)),

@@ -225,9 +225,6 @@ func TestDeadLetters_SignalsAndRuns(t *testing.T) {
 func TestDeadLetters_SizeLimits(t *testing.T) {
 	t.Parallel()
 	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Start(t, kafkatest.Config{})
-	if kafka.Fake() != nil {
-		t.Skip("needs a broker that recompresses records")
-	}
 	for i, delivery := range []string{"required", "disabled"} {
 		t.Run(delivery, func(t *testing.T) {
 			f := newLetterFixture(t, server, kafka, 8430+i, map[string]string{

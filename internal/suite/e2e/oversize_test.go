@@ -21,7 +21,7 @@ const oversizeRows = 60_000
 func TestOversize(t *testing.T) {
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL97)
-	cluster := kafkatest.Start(t, kafkatest.Config{Own: true})
+	cluster := kafkatest.Start(t, kafkatest.Config{})
 	slow := proxy.StartKafka(t, cluster.Brokers()...)
 	f := func(policy string, check func(t *testing.T, d *daemon, topic string)) {
 		t.Run(policy, func(t *testing.T) {

@@ -29,7 +29,7 @@ func TestSnapshot_ManyTables(t *testing.T) {
 		topics = append(topics, "it.load_db."+name(i))
 	}
 	server.Exec(t, statements...)
-	kafka := kafkatest.Start(t, kafkatest.Config{Own: true})
+	kafka := kafkatest.Start(t, kafkatest.Config{})
 	d := newDaemon(t, kafka.Bootstrap(), properties(server, map[string]string{
 		"snapshot.mode": "initial", "signal.data.collection": "load_db.signals", "topic.creation.default.partitions": "1",
 	}))

@@ -20,7 +20,7 @@ func TestFinished(t *testing.T) {
 
 func testFinished(t *testing.T, release released.Release) {
 	t.Helper()
-	s := newStages(t, release, kafkatest.Start(t, kafkatest.Config{Own: true}))
+	s := newStages(t, release, kafkatest.Start(t, kafkatest.Config{}))
 	for _, way := range s.ways {
 		way.Heal()
 	}

@@ -169,19 +169,18 @@ func (c *Cluster) waitForBroker(ctx context.Context, i int) error {
 		return err
 	}
 	defer cl.Close()
-	local, isLocal := b.(*process)
 	err = wait.Retry(ctx, func() error {
-		if isLocal && local.hasExited() {
+		if p, ok := b.(*process); ok && p.hasExited() {
 			cancel()
 			return errors.New("the broker has exited")
 		}
 		return checkRegistered(ctx, cl.SeedBrokers()[0], b.addr())
 	})
-	switch {
-	case err == nil:
+	if err == nil {
 		return nil
-	case isLocal:
-		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, local.logTail())
+	}
+	if l, ok := b.(interface{ logTail() string }); ok {
+		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, l.logTail())
 	}
 	return fmt.Errorf("wait for the broker at %s: %w", b.addr(), err)
 }

@@ -176,7 +176,7 @@ func (p *process) pid() int     { return p.running.PID() }
 func (p *process) start(ctx context.Context) error {
 	if p.config.ZooKeeper {
 		select {
-		case <-time.After(time.Until(p.killed.Add(zooKeeperSessionTimeout * 3 / 2))):
+		case <-time.After(time.Until(p.killed.Add(zooKeeperSessionTimeout * 3 / 2))): //nolint:forbidigo // ZooKeeper does not report the expiry
 		case <-ctx.Done():
 			return ctx.Err()
 		}

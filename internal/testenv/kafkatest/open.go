@@ -58,7 +58,7 @@ func (c Config) withDefaults() Config {
 		c.Heap = "512m"
 	}
 	if len(c.JVM) == 0 {
-		c.JVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
+		c.JVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"}
 	}
 	return c
 }

@@ -16,8 +16,8 @@ import (
 // poolEnv is the environment variable with the path of the pool's socket.
 const poolEnv = "CDCD_TEST_KAFKA_POOL"
 
-// maxIdle is the maximum number of unused brokers in a pool. Each uses 4% of a core.
-const maxIdle = 3
+// maxIdle is the maximum number of unused brokers in a pool. Each uses 300 MB and some CPU time.
+const maxIdle = 2
 
 // Pool shares brokers among the test processes of a run. It lends a broker to one test at a
 // time, because tests compare fixed topic names with recordings. It starts a broker only if all

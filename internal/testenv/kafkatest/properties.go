@@ -20,6 +20,7 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 		// The controller fences a broker that stalls on a busy machine. If that is the only one, no
 		// partition has a leader, and the coordinator drops transaction markers (KAFKA-20734).
 		p[sessionTimeoutSetting] = "30000"
+		p[heartbeatSetting] = "1000" // no other broker could take over, and heartbeats are most of an idle broker's work
 	}
 	if zk != nil {
 		p["broker.id"] = strconv.Itoa(n.node)
@@ -33,6 +34,7 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 		p["node.id"] = strconv.Itoa(n.node)
 		p["controller.quorum.voters"] = strings.Join(voters, ",")
 		p["listeners"] = fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", n.client.Addr(), n.controller.Addr())
+		p["metadata.max.idle.interval.ms"] = "0" // an idle controller writes no records
 		p["controller.listener.names"] = "CONTROLLER"
 		p["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"
 	}
@@ -41,7 +43,10 @@ func serverProperties(config Config, nodes []*process, i int, zk *process) strin
 	return Format(p)
 }
 
-const sessionTimeoutSetting = "broker.session.timeout.ms"
+const (
+	sessionTimeoutSetting = "broker.session.timeout.ms"
+	heartbeatSetting      = "broker.heartbeat.interval.ms"
+)
 
 // commonSettings returns the settings for all brokers in a cluster of n: single-partition
 // internal topics, a short broker session timeout, frequent compaction and checks for timed-out
@@ -49,14 +54,14 @@ const sessionTimeoutSetting = "broker.session.timeout.ms"
 func commonSettings(n int) map[string]string {
 	p := map[string]string{
 		"auto.create.topics.enable":        "false",
-		"broker.heartbeat.interval.ms":     "200",
+		heartbeatSetting:                   "200",
 		sessionTimeoutSetting:              "1000",
 		"group.initial.rebalance.delay.ms": "0",
-		"log.cleaner.backoff.ms":           "100",
+		"log.cleaner.backoff.ms":           "500",
 		"log.cleaner.dedupe.buffer.size":   "2097152",
 		"log.segment.delete.delay.ms":      "1000",
 
-		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "100",
+		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "250",
 	}
 	replicas, isr := strconv.Itoa(min(3, n)), strconv.Itoa(max(1, min(3, n)-1))
 	for _, topic := range []string{"offsets.topic", "transaction.state.log", "share.coordinator.state.topic"} {

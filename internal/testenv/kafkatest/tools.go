@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"cdcd/internal/testenv/fetch"
 )
 
 // Tools returns a directory with the commands kafka-acls, kafka-configs and kafka-topics. It
@@ -12,9 +14,7 @@ import (
 func Tools(t testing.TB) string {
 	t.Helper()
 	jars, err := Jars(t.Context())
-	if err != nil {
-		t.Skip(err)
-	}
+	fetch.Require(t, err)
 	dir, archiveFlag := t.TempDir(), ""
 	// Start faster with the JVM class archive, which exists only after a local broker has run.
 	if classes := (Config{}).classArchivePath(jars + "-quick"); fileExists(classes) {

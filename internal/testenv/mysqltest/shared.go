@@ -68,7 +68,7 @@ func poolKey(v Version, opts []Option) string {
 	for _, o := range opts {
 		o(&c)
 	}
-	return fmt.Sprint(v, c.own, strings.Join(c.flags, " "))
+	return fmt.Sprint(v, strings.Join(c.flags, " "))
 }
 
 func (p *pool) close() error {

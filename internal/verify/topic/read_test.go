@@ -102,7 +102,7 @@ func (f fixture) wantReadAt(want string, offsets ...int64) {
 func TestRead_Transactions(t *testing.T) {
 	clusters := []*kafkatest.Cluster{kafkatest.Fake(t)}
 	if daemontest.Everything() {
-		clusters = append(clusters, kafkatest.Start(t, kafkatest.Config{Own: true}), kafkatest.Start(t, kafkatest.Config{Release: kafkatest.Oldest}))
+		clusters = append(clusters, kafkatest.Start(t, kafkatest.Config{}), kafkatest.Start(t, kafkatest.Config{Release: kafkatest.Oldest}))
 	}
 	for _, cluster := range clusters {
 		f := newFixture(t, cluster, 1, Config{})

@@ -46,7 +46,7 @@ func TestRecord(t *testing.T) {
 		t.Skip("runs only with CDCD_CORPUS_RECORD=1")
 	}
 	s := newSite(t)
-	worker := connecttest.Start(t, kafkatest.Start(t, kafkatest.Config{Own: true}), connecttest.Config{
+	worker := connecttest.Start(t, kafkatest.Start(t, kafkatest.Config{}), connecttest.Config{
 		Version: connecttest.Newest, Scripting: true, Avro: true, JVM: []string{"-Xmx2g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"},
 	})
 	for _, g := range groups(load(t)) {
