@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/fetch"
+
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 )
@@ -148,10 +150,7 @@ func TestStore_Types(t *testing.T) {
 
 // TestStore_Keytool reads what Java's own tool writes.
 func TestStore_Keytool(t *testing.T) {
-	keytool, err := exec.LookPath("keytool")
-	if err != nil {
-		t.Skip("keytool is not installed")
-	}
+	keytool := fetch.Command(t, "keytool")
 	for _, kind := range []string{"PKCS12", "JKS"} {
 		t.Run(kind, func(t *testing.T) {
 			dir := t.TempDir()
@@ -176,10 +175,7 @@ func TestStore_Keytool(t *testing.T) {
 
 // TestStore_OpenSSL reads what openssl puts together, and says what Java would not trust.
 func TestStore_OpenSSL(t *testing.T) {
-	openssl, err := exec.LookPath("openssl")
-	if err != nil {
-		t.Skip("openssl is not installed")
-	}
+	openssl := fetch.Command(t, "openssl")
 	f := folder{t.TempDir()}
 	ca := issue(t, "ca", nil)
 	own := issue(t, "db.example", ca)

@@ -2,7 +2,6 @@ package pulsar
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -32,17 +31,9 @@ func TestMain(m *testing.M) {
 // sharedBroker starts the package's broker on first use.
 func sharedBroker(t testing.TB) *pulsartest.Broker {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Pulsar")
-	}
 	p := &packageBroker
 	p.once.Do(func() { p.broker, p.err = pulsartest.Open(context.WithoutCancel(t.Context()), pulsartest.Config{}) })
-	if errors.Is(p.err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run Pulsar: %v", p.err)
-	}
-	if p.err != nil {
-		t.Fatal(p.err)
-	}
+	fetch.Require(t, p.err)
 	return p.broker
 }
 

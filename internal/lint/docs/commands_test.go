@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 )
 
@@ -204,7 +205,7 @@ func (c checker) jq(args []string) error {
 		return nil
 	}
 	return c.optional("jq", func(c checker) error {
-		c.needProgram("jq")
+		fetch.Command(c, "jq")
 		_, err := c.run("jq", append(variables, "-n", "empty | ("+args[filter]+")")...)
 		return err
 	})

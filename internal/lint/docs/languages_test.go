@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"go/format"
-	"os/exec"
 	"regexp"
 	"strings"
+
+	"cdcd/internal/testenv/fetch"
 
 	protoparser "github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
@@ -46,7 +47,7 @@ func parseGo(text string) error {
 // java parses statements, class members, or a file, with javac's parser.
 func (c checker) java(text string) error {
 	return c.optional("java", func(c checker) error {
-		c.needProgram("java")
+		fetch.Command(c, "java")
 		imports, body := splitImports(text)
 		var errs []error
 		for _, frame := range []string{"%sclass Sample { void run() { %s } }", "%sclass Sample { %s }"} {
@@ -67,16 +68,10 @@ func splitImports(text string) (imports, body string) {
 
 func (c checker) python(text string) error {
 	return c.optional("python", func(c checker) error {
-		c.needProgram("python3")
+		fetch.Command(c, "python3")
 		_, err := c.run("python3", "-m", "ast", c.write("sample.py", text))
 		return err
 	})
-}
-
-func (c checker) needProgram(name string) {
-	if _, err := exec.LookPath(name); err != nil {
-		c.Skip(err)
-	}
 }
 
 func (c checker) ruby(text string) error {

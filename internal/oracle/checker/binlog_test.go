@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // step is what a client does, and the changes that the source commits with it,
@@ -104,6 +106,7 @@ func steps() []step {
 // What the parser makes of the binlogs of real servers is what was done to them,
 // in the order of the commits, and with the positions that the servers name.
 func TestParser_RealServers(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		name    string
 		version mysqltest.Version
@@ -140,9 +143,7 @@ func read(t *testing.T, s *mysqltest.Server) (*source, *image) {
 		}
 	}
 	src, err := readBinlogs(t.Context(), s, tables, m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	return src, m
 }
 

@@ -9,10 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pythontest"
@@ -27,6 +29,32 @@ func trackClientFiles(t *testing.T) {
 	t.Helper()
 	check(t, filepath.Walk(clients, func(_ string, _ fs.FileInfo, err error) error { return err }))
 }
+
+// TestLibraries runs each library's own tests, with the scenarios in clients/testdata.
+func TestLibraries(t *testing.T) {
+	trackClientFiles(t)
+	for _, language := range []string{"java", "go", "python"} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			requireTools(t, language)
+			run(t, exec.Command("make", "-C", clients, "test-"+language))
+		})
+	}
+}
+
+// requireTools skips the test if a program that builds or runs the language is missing.
+func requireTools(t *testing.T, language string) {
+	t.Helper()
+	if language == "python" {
+		pythontest.Interpreter(t)
+	}
+	for _, tool := range map[string][]string{"go": {"gcc"}, "java": {"javac", "mvn"}}[language] {
+		fetch.Command(t, tool)
+	}
+}
+
+// builtExamples holds the languages whose examples this process has built.
+var builtExamples sync.Map
 
 func TestConsumers_EndWithTheTablesContent(t *testing.T) {
 	trackClientFiles(t)
@@ -103,7 +131,7 @@ func writeScenarios(t *testing.T, all []scenario) string {
 	return folder
 }
 
-// example builds a language's example. The test is skipped where the tools are missing.
+// example builds a language's example. It skips the test if the tools are missing.
 func example(t *testing.T, language, name string) *exec.Cmd {
 	t.Helper()
 	if language == "python" {
@@ -111,12 +139,11 @@ func example(t *testing.T, language, name string) *exec.Cmd {
 		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+clients+"/python/src")
 		return cmd
 	}
-	for _, tool := range map[string][]string{"go": {"gcc"}, "java": {"javac", "mvn"}}[language] {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skip(err)
-		}
+	requireTools(t, language)
+	if _, built := builtExamples.Load(language); !built {
+		run(t, exec.Command("make", "-C", clients, "example-"+language))
+		builtExamples.Store(language, true)
 	}
-	run(t, exec.Command("make", "-C", clients, "example-"+language))
 	if language == "go" {
 		return exec.Command(clients + "/go/example/" + map[string]string{"Shipping": "example", "Documents": "documents/documents"}[name])
 	}

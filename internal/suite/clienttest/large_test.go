@@ -2,7 +2,6 @@ package clienttest
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http/httptest"
@@ -220,10 +219,7 @@ func (l *largeTopics) checkExample(t *testing.T, example *exec.Cmd, group, store
 func (l *largeTopics) checkBakdata(t *testing.T) {
 	t.Parallel()
 	classPath, err := javatest.FetchBakdata(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	check(t, err)
+	fetch.Require(t, err)
 	var want []string
 	for _, r := range l.kafka.Consume(t, l.topics["s3"]...) {
 		checksum := fmt.Sprintf("%x", sha256.Sum256(r.Value))

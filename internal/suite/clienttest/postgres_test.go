@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
 )
 
@@ -21,7 +22,7 @@ func startPostgres(t *testing.T, databases []string) map[string]object {
 	found, err := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	check(t, err)
 	if len(found) == 0 {
-		t.Run("postgres", func(t *testing.T) { t.Skip("no Postgres here: apt-get install postgresql") })
+		t.Run("postgres", func(t *testing.T) { t.Skipf("%v: no Postgres (install postgresql)", fetch.ErrUnavailable) })
 		return nil
 	}
 	data, err := os.MkdirTemp("", "cdcd-postgres") //nolint:usetesting // another user must reach it

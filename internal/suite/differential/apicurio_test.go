@@ -2,7 +2,6 @@ package differential
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -26,11 +25,7 @@ const apicurioConverter = "io.apicurio.registry.utils.converter.AvroConverter"
 // from the schema text, so equal records also have equal schemas.
 func TestApicurio(t *testing.T) {
 	jars, err := registrytest.Clients(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	registry := httptest.NewServer(http.HandlerFunc(serveChecksumIDs))
 	defer registry.Close()
 	r := newRound(t, javatest.Start(t, filepath.Join(jars, "*")))

@@ -2,7 +2,6 @@ package differential
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -82,11 +81,7 @@ func TestGraalJS(t *testing.T) {
 	jars, err := fetch.Item{Name: "graaljs", Recipe: graalPOM, Make: func(ctx context.Context, dir string) (string, error) {
 		return "GraalJS", fetch.Jars(ctx, dir, []byte(graalPOM))
 	}}.Get(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	cases := uint64(1000)
 	if os.Getenv("CDCD_SEED") != "" {
 		cases = 1

@@ -3,7 +3,6 @@ package formattest
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -43,12 +42,7 @@ func (r *rig) python(t *testing.T, topics ...string) []change {
 func (r *rig) java(t *testing.T, records int, topics ...string) (all []change) {
 	t.Helper()
 	clients, err := registrytest.Clients(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	kafka, err := kafkatest.Jars(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"cdcd/daemon"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/promtest"
 
@@ -28,7 +29,7 @@ type composeService struct {
 func composeServices(t *testing.T) map[string]composeService {
 	t.Helper()
 	var file struct{ Services map[string]composeService }
-	skipOrFail(t, yaml.Unmarshal([]byte(read(t, checkout, "docker-compose.yml")), &file))
+	fetch.Require(t, yaml.Unmarshal([]byte(read(t, checkout, "docker-compose.yml")), &file))
 	return file.Services
 }
 
@@ -44,11 +45,11 @@ func (s composeService) linkMounts(t *testing.T) (root string, volumes []string)
 			continue
 		}
 		source, err := filepath.Abs(filepath.Join(checkout, parts[0]))
-		skipOrFail(t, err)
+		fetch.Require(t, err)
 		_, err = os.Stat(source)
-		skipOrFail(t, err)
-		skipOrFail(t, os.MkdirAll(filepath.Dir(root+parts[1]), 0o755))
-		skipOrFail(t, os.Symlink(source, root+parts[1]))
+		fetch.Require(t, err)
+		fetch.Require(t, os.MkdirAll(filepath.Dir(root+parts[1]), 0o755))
+		fetch.Require(t, os.Symlink(source, root+parts[1]))
 	}
 	return root, volumes
 }
@@ -77,7 +78,7 @@ func TestCompose_FilesLoadAndDoNotCollide(t *testing.T) {
 
 	load := func(service string) daemon.Config {
 		config, err := daemon.LoadConfig(roots[service] + "/etc/cdcd/cdcd.yaml")
-		skipOrFail(t, err)
+		fetch.Require(t, err)
 		return config
 	}
 	single, node := load("cdcd"), load("n1")
@@ -88,7 +89,7 @@ func TestCompose_FilesLoadAndDoNotCollide(t *testing.T) {
 		}
 	}
 	binary, err := daemontest.Binary()
-	skipOrFail(t, err)
+	fetch.Require(t, err)
 	for _, dir := range []string{roots["cdcd"] + single.Connectors.Directory, roots["n1"] + node.Connectors.Directory, checkout + "/deploy/avro.d"} {
 		var connector struct {
 			Name   string
@@ -96,7 +97,7 @@ func TestCompose_FilesLoadAndDoNotCollide(t *testing.T) {
 		}
 		file := only(t, dir, "*")
 		run(t, ".", binary, "check", file)
-		skipOrFail(t, json.Unmarshal([]byte(read(t, file)), &connector))
+		fetch.Require(t, json.Unmarshal([]byte(read(t, file)), &connector))
 		unique("connector", connector.Name)
 		unique("server id", connector.Config["database.server.id"])
 		unique("topic prefix", connector.Config["topic.prefix"])
@@ -107,7 +108,7 @@ func TestCompose_FilesLoadAndDoNotCollide(t *testing.T) {
 		Providers   []struct{ Options struct{ Path string } }
 	}
 	for _, kind := range []string{"datasources", "dashboards"} {
-		skipOrFail(t, yaml.Unmarshal([]byte(read(t, only(t, roots["grafana"], "etc/grafana/provisioning", kind, "*.yaml"))), &grafana))
+		fetch.Require(t, yaml.Unmarshal([]byte(read(t, only(t, roots["grafana"], "etc/grafana/provisioning", kind, "*.yaml"))), &grafana))
 	}
 	if len(grafana.Providers) != 1 || len(grafana.Datasources) != 1 || grafana.Datasources[0].URL != "http://prometheus:9090" {
 		t.Fatalf("Grafana needs one dashboard provider and Prometheus: %+v", grafana)
@@ -132,7 +133,7 @@ func prepareCompose(t *testing.T, e engine) (dir string) {
 	dir = t.TempDir()
 	run(t, checkout, "cp", "-r", "docker-compose.yml", "deploy", dir)
 	_, final, _ := strings.Cut(read(t, checkout, "Dockerfile"), "FROM scratch")
-	skipOrFail(t, os.WriteFile(dir+"/Dockerfile", []byte("FROM compiled AS build\nFROM scratch"+final), 0o644))
+	fetch.Require(t, os.WriteFile(dir+"/Dockerfile", []byte("FROM compiled AS build\nFROM scratch"+final), 0o644))
 	return dir
 }
 

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 
@@ -17,7 +18,7 @@ import (
 func TestContainers(t *testing.T) {
 	if os.Getenv("CDCD_TEST_CRASH") != "" {
 		mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
-		skipOrFail(t, syscall.Kill(os.Getpid(), syscall.SIGKILL))
+		fetch.Require(t, syscall.Kill(os.Getpid(), syscall.SIGKILL))
 	}
 	withEngine(t, func(e engine) {
 		openServer(t, mysqltest.MariaDB1011)
@@ -50,8 +51,8 @@ func runInDocker(t *testing.T, name, tests string) {
 func openServer(t *testing.T, v mysqltest.Version, flags ...string) *mysqltest.Server {
 	t.Helper()
 	s, err := mysqltest.Open(t.Context(), v, t.Logf, mysqltest.Flags(flags...))
-	skipOrFail(t, err)
-	t.Cleanup(func() { skipOrFail(t, s.Close()) })
+	fetch.Require(t, err)
+	t.Cleanup(func() { fetch.Require(t, s.Close()) })
 	return s
 }
 
@@ -66,7 +67,7 @@ func testReplica(t *testing.T) {
 	source, replica := openServer(t, mysqltest.MySQL97), openServer(t, mysqltest.MySQL97, "--server-id=2", "--super-read-only")
 	wantContainers(t, 2)
 	replica.Follow(t, source)
-	skipOrFail(t, replica.Restart(t.Context(), "--server-id=3"))
+	fetch.Require(t, replica.Restart(t.Context(), "--server-id=3"))
 	source.Exec(t, "CREATE DATABASE d")
 	replica.CatchUp(t, source)
 	var got string
@@ -87,16 +88,16 @@ func testPublishedPorts(t *testing.T) {
 		t.Errorf("want two published ports, both on the loopback address:\n%s", out)
 	}
 	server.Exec(t, "CREATE DATABASE kept")
-	skipOrFail(t, server.Restart(t.Context()))
+	fetch.Require(t, server.Restart(t.Context()))
 	server.Exec(t, "USE kept")
 
 	kafka.CreateTopic(t, "rows", 1, nil)
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.TransactionalID("t"))
-	skipOrFail(t, err)
+	fetch.Require(t, err)
 	defer client.Close()
-	skipOrFail(t, client.BeginTransaction())
-	skipOrFail(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "rows"}).FirstErr())
-	skipOrFail(t, client.EndTransaction(t.Context(), kgo.TryCommit))
+	fetch.Require(t, client.BeginTransaction())
+	fetch.Require(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "rows"}).FirstErr())
+	fetch.Require(t, client.EndTransaction(t.Context(), kgo.TryCommit))
 	kafka.Settle(t) // fails if the broker cannot reach its advertised address
 }
 

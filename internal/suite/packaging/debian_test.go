@@ -2,7 +2,6 @@ package packaging
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -105,12 +104,7 @@ func bareDebian(t *testing.T) string {
 			return "Debian 12", fetch.Debootstrap(ctx, dir, "bookworm", "systemctl")
 		},
 	}.Get(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	return entry.Dir
 }
 

@@ -3,7 +3,6 @@ package packaging
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -52,13 +51,13 @@ func withEngine(t *testing.T, f func(engine)) {
 	}
 	fetchEngine(t) // while the network is available
 	dir, err := machine.TempDir()
-	skipOrFail(t, err)
-	t.Cleanup(func() { skipOrFail(t, dir.Remove()) })
+	fetch.Require(t, err)
+	t.Cleanup(func() { fetch.Require(t, dir.Remove()) })
 	_, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
 	cmd := exec.Command("unshare", append(unshare, setup+`"$@"; exit`, "sh", os.Args[0], "-test.v", "-test.timeout=15m", "-test.run=^"+t.Name()+"$/"+subtests)...)
-	cmd.Env = append(os.Environ(), engineEnv+"="+dir.Path)
+	cmd.Env = append(os.Environ(), engineEnv+"="+dir.Path, "CDCD_TEST_KAFKA_POOL=") // the pool's brokers are outside the namespace
 	process, err := machine.StartLogged(cmd, filepath.Join(dir.Path, "test.log"))
-	skipOrFail(t, err)
+	fetch.Require(t, err)
 	<-process.Done()
 	out := read(t, dir.Path, "test.log")
 	t.Log(out)
@@ -67,20 +66,10 @@ func withEngine(t *testing.T, f func(engine)) {
 	}
 }
 
-func skipOrFail(t *testing.T, err error) {
-	t.Helper()
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func fetchEngine(t *testing.T) engine {
 	t.Helper()
 	must := func(result string, err error) string {
-		skipOrFail(t, err)
+		fetch.Require(t, err)
 		return result
 	}
 	debian := func(name, packages string) string {
@@ -107,11 +96,11 @@ func (e engine) start(t *testing.T, dir string) {
 	const wrapper = `#!/bin/sh
 exec unshare --mount sh -ec 'mount -t tmpfs none /opt; mount --bind "$0/usr" /usr; exec "$@"' '%s' %s "$@"`
 	for _, program := range []string{"/usr/sbin/dockerd", "/usr/bin/docker"} {
-		skipOrFail(t, os.WriteFile(filepath.Join(dir, filepath.Base(program)), fmt.Appendf(nil, wrapper, e.programs, program), 0o755))
+		fetch.Require(t, os.WriteFile(filepath.Join(dir, filepath.Base(program)), fmt.Appendf(nil, wrapper, e.programs, program), 0o755))
 	}
 	// Docker's DNS server needs iptables inside each container's network.
-	skipOrFail(t, os.Symlink("/usr/sbin/iptables-legacy", filepath.Join(dir, "iptables")))
-	skipOrFail(t, os.WriteFile(filepath.Join(dir, "daemon.json"), []byte("{}"), 0o644))
+	fetch.Require(t, os.Symlink("/usr/sbin/iptables-legacy", filepath.Join(dir, "iptables")))
+	fetch.Require(t, os.WriteFile(filepath.Join(dir, "daemon.json"), []byte("{}"), 0o644))
 	socket, cgroup, log := "unix://"+dir+"/socket", "cdcd-test-"+rand.Text(), filepath.Join(dir, "engine.log")
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH")+":/usr/sbin")
 	t.Setenv("DOCKER_HOST", socket)
@@ -122,7 +111,7 @@ exec unshare --mount sh -ec 'mount -t tmpfs none /opt; mount --bind "$0/usr" /us
 		"--pidfile", dir+"/pid", "-H", socket, "-H", engineTCP, "--tls=false", "--iptables=false", "--dns=127.0.0.1",
 		"--cgroup-parent", cgroup, "--shutdown-timeout=1")
 	process, err := machine.StartLogged(cmd, log)
-	skipOrFail(t, err)
+	fetch.Require(t, err)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
 		defer cancel()

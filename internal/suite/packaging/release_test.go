@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 )
 
 // ordinaryBuild and unusualBuild clone the repository $1 and write a release to $2.
@@ -99,10 +100,7 @@ func checkPlatform(t *testing.T, dist, goos, goarch string) {
 // checkEmulatedTail reads a row with the arm64 binary, from a snapshot and from the binlog.
 func checkEmulatedTail(t *testing.T, binary string) {
 	t.Helper()
-	qemu, err := exec.LookPath("qemu-aarch64-static")
-	if err != nil {
-		t.Skip("QEMU is missing: apt-get install qemu-user-static")
-	}
+	qemu := fetch.Command(t, "qemu-aarch64-static")
 	url := startDatabase(t).Replace("mysql://cdcd:choose-one@db.example:3306")
 	for _, start := range []string{"--snapshot", "--from=earliest"} {
 		out := run(t, t.TempDir(), qemu, binary, "tail", "--mysql", url, "--tables=shop.orders", "--format=json", "--max=1", start)

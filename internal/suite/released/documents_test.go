@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"cdcd/internal/suite/released"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/wait"
@@ -132,9 +132,7 @@ func TestDocuments_Cluster(t *testing.T) {
 // for each node.
 func certify(t *testing.T, nodes []*reader) {
 	t.Helper()
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip(err)
-	}
+	fetch.Command(t, "openssl")
 	first := nodes[0]
 	first.dir = filepath.Join(first.dir, "tls")
 	once, each, _ := strings.Cut(first.text("cluster/certificates.sh"), "\n\n")

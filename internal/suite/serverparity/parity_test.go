@@ -16,6 +16,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/debeziumtest"
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pulsartest"
 )
@@ -83,9 +84,7 @@ func TestDebeziumServer(t *testing.T) {
 	if !daemontest.Everything() {
 		t.Skip("set CDCD_TEST_ALL to run Debezium Server")
 	}
-	if _, err := exec.LookPath("jq"); err != nil {
-		t.Skip(err)
-	}
+	fetch.Command(t, "jq")
 	broker := pulsartest.Start(t, pulsartest.Config{})
 	for name, properties := range map[string]string{"defaults": "", "unwrapped": unwrapped, "bytes": byteValues} {
 		t.Run(name, func(t *testing.T) { compareAndMigrate(t, broker, properties) })

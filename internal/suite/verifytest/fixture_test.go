@@ -3,7 +3,6 @@ package verifytest
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -41,10 +40,7 @@ func sharedKafka(t *testing.T) *kafkatest.Cluster {
 		config := kafkatest.Config{Properties: map[string]string{"log.cleaner.backoff.ms": "200"}}
 		shared.kafka, shared.err = kafkatest.Open(context.WithoutCancel(t.Context()), config, nil)
 	})
-	if errors.Is(shared.err, fetch.ErrUnavailable) {
-		t.Skip(shared.err)
-	}
-	check(t, shared.err)
+	fetch.Require(t, shared.err)
 	return shared.kafka
 }
 

@@ -2,7 +2,6 @@ package browsertest
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -22,11 +21,11 @@ type Browser struct {
 func Start(t testing.TB) *Browser {
 	t.Helper()
 	path, err := FindChromium()
-	requireTool(t, err)
+	fetch.Require(t, err)
 	modules, err := FetchModules(t.Context())
-	requireTool(t, err)
+	fetch.Require(t, err)
 	axe, err := os.ReadFile(filepath.Join(modules, "axe-core", "axe.min.js"))
-	requireTool(t, err)
+	fetch.Require(t, err)
 
 	// The default options already disable background networking, sync and the first run.
 	ctx, cancel := chromedp.NewContext(context.WithoutCancel(t.Context()), chromedp.WithAllocatorOptions(
@@ -43,14 +42,4 @@ func Start(t testing.TB) *Browser {
 		t.Fatalf("start %s: %v", path, err)
 	}
 	return &Browser{ctx: ctx, axe: string(axe)}
-}
-
-func requireTool(t testing.TB, err error) {
-	t.Helper()
-	if errors.Is(err, fetch.ErrUnavailable) && os.Getenv(chromiumVariable) == "" {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -1,7 +1,7 @@
 // Package browsertest drives headless Chromium in tests.
 //
-// CDCD_CHROMIUM names the browser; by default it is found on PATH. Without a browser or npm, a
-// test is skipped, unless CDCD_CHROMIUM is set. The browser can reach only 127.0.0.1.
+// CDCD_CHROMIUM names the browser; by default it is found on PATH. The browser can reach only
+// 127.0.0.1.
 //
 // package-lock.json pins axe-core, and eslint and TypeScript for make lint. npm installs them
 // from the machine's configured registry into the cache of package fetch. They run on Node.js 18,

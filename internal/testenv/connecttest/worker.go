@@ -60,12 +60,7 @@ func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	w := &Worker{t: t, config: config}
 	t.Cleanup(w.close)
 	err := w.setUp(t.Context(), kafka)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	w.Resume()
 	return w
 }

@@ -1,7 +1,6 @@
 package daemontest
 
 import (
-	"errors"
 	"testing"
 
 	"cdcd/internal/suite/released"
@@ -13,11 +12,6 @@ import (
 func Released(t testing.TB, release released.Release) string {
 	t.Helper()
 	path, err := release.Program(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	return path
 }

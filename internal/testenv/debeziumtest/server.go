@@ -42,12 +42,7 @@ func Start(t testing.TB, config Config) *Server {
 	t.Helper()
 	s, log := &Server{Dir: t.TempDir()}, new(daemontest.Log)
 	err := s.start(t.Context(), config, log)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run Debezium Server: %v", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	t.Cleanup(func() {
 		if s.Kill(); t.Failed() {
 			t.Logf("log of Debezium Server:\n%s", log.Tail(8<<10))

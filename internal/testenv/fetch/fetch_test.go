@@ -5,10 +5,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
+
+	"cdcd/internal/testenv/tier"
 )
 
 func TestDebianMirror(t *testing.T) {
@@ -34,6 +37,7 @@ func TestDebianMirror(t *testing.T) {
 // another recipe, and then for one whose making fails.
 func TestItem_MadeOnce(t *testing.T) {
 	t.Setenv("CDCD_CACHE", t.TempDir())
+	t.Setenv(tier.IntegrationsEnv, "")
 	var made atomic.Int32
 	item := Item{Name: "thing", Recipe: "one\nand more", Make: func(_ context.Context, dir string) (string, error) {
 		made.Add(1)
@@ -62,5 +66,22 @@ func TestItem_MadeOnce(t *testing.T) {
 		if _, err := broken.Get(t.Context()); !errors.Is(err, boom) {
 			t.Errorf("a failed making gave %v", err)
 		}
+	}
+}
+
+func TestItem_TierRefusesCachedIntegration(t *testing.T) {
+	t.Setenv("CDCD_CACHE", t.TempDir())
+	t.Setenv(tier.IntegrationsEnv, "")
+	item := Item{Name: "broker", Make: func(context.Context, string) (string, error) { return "", nil }}
+	if _, err := item.Get(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(tier.IntegrationsEnv, "0")
+	if _, err := item.Get(t.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), tier.Deferred) {
+		t.Errorf("integration: %v, want a deferred test", err)
+	}
+	item.Core = true
+	if _, err := item.Get(t.Context()); err != nil {
+		t.Errorf("core item: %v", err)
 	}
 }

@@ -2,6 +2,5 @@
 // They never see the user's kubeconfig, Helm settings or environment. There are no controllers
 // and no kubelet, so no pod runs.
 //
-// Helm and the server are downloaded with micromamba. Without it a test is skipped, or fails if
-// CDCD_REQUIRE_HELM is set.
+// Helm and the server are downloaded with micromamba.
 package kubetest

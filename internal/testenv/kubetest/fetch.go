@@ -2,8 +2,6 @@ package kubetest
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -61,10 +59,7 @@ func kubeconformItem() fetch.Item {
 func itemDir(t testing.TB, item fetch.Item) string {
 	t.Helper()
 	entry, err := item.Get(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) && os.Getenv("CDCD_REQUIRE_HELM") == "" {
-		t.Skip(err)
-	}
-	must(t, err)
+	fetch.Require(t, err)
 	return entry.Dir
 }
 

@@ -1,7 +1,6 @@
 package mysqltest
 
 import (
-	"errors"
 	"strconv"
 	"testing"
 
@@ -17,11 +16,6 @@ func (s *Server) ClientCommand(t testing.TB, name string) []string {
 		t.Skip(err)
 	}
 	tools, err := p.fetchTools(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	return tools.newCommand(t.Context(), "usr/bin/"+name, "--no-defaults", "-h"+s.Host, "-P"+strconv.Itoa(s.Port), "-u"+s.User).Args
 }

@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 
 	"go.uber.org/goleak"
 )
@@ -17,6 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(mysqltest.Wrap(m)) }
 // TestServer starts each server and looks at what every user of the package
 // relies on: rows are logged, and data survives a restart and a crash.
 func TestServer(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) { testServer(t, v) })
 	}
@@ -92,6 +95,7 @@ func TestStart_WithFlags(t *testing.T) {
 // TestServer_Binlog reads a row in the binlogs of a server that runs, and of one
 // that was killed.
 func TestServer_Binlog(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
 			s := mysqltest.Start(t, v, mysqltest.Own())
@@ -127,9 +131,7 @@ func printed(t *testing.T, s *mysqltest.Server, name string) string {
 func open(t *testing.T, s *mysqltest.Server, name string) io.Reader {
 	t.Helper()
 	r, err := s.Binlog(t.Context(), name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	return r
 }

@@ -2,7 +2,6 @@ package promtest
 
 import (
 	"context"
-	"errors"
 	"os/exec"
 	"strings"
 	"testing"
@@ -35,10 +34,7 @@ func Promtool(t testing.TB, input string, args ...string) (string, error) {
 func command(t testing.TB, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	entry, err := download(t.Context())
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skip(err)
-	}
-	must(t, err)
+	fetch.Require(t, err)
 	line, err := fetch.DebianProgram(entry.Dir, program, args...)
 	must(t, err)
 	return exec.CommandContext(t.Context(), line[0], line[1:]...)

@@ -57,12 +57,7 @@ type Broker struct {
 func Start(t testing.TB, config Config) *Broker {
 	t.Helper()
 	b, err := Open(t.Context(), config)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run Pulsar: %v", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	t.Cleanup(func() {
 		if err := b.Close(); err != nil {
 			t.Errorf("close Pulsar: %v", err)

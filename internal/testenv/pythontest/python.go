@@ -3,7 +3,6 @@ package pythontest
 import (
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -21,12 +20,7 @@ var requirements string
 func Interpreter(t testing.TB) string {
 	t.Helper()
 	python, err := Fetch(t.Context(), fetch.Announce)
-	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("cannot run Python with confluent-kafka: %v", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	fetch.Require(t, err)
 	return python
 }
 

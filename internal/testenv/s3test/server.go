@@ -16,6 +16,7 @@ import (
 
 	"cdcd/internal/objectstore"
 	_ "cdcd/internal/testenv/awstest" // hides the developer's AWS settings from the server's clients
+	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
 	"cdcd/internal/testenv/wait"
 )
@@ -35,7 +36,7 @@ type Server struct {
 func Start(t testing.TB) *Server {
 	t.Helper()
 	entry, err := serverItem().Get(t.Context())
-	must(t, err)
+	fetch.Require(t, err)
 	port, err := machine.ReservePort()
 	must(t, err)
 	t.Cleanup(func() { must(t, port.Release()) })

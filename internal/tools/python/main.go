@@ -1,9 +1,6 @@
 // Command python runs the tests' Python interpreter with the given arguments:
 //
 //	go run ./internal/tools/python -m ruff format .
-//
-// If Python is unavailable on this machine, it prints a message and succeeds, just as the tests
-// that need Python are skipped.
 package main
 
 import (
