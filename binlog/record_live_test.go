@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 )
 
@@ -72,6 +73,7 @@ func (r *liveRecording) awaitEnd(t *testing.T, l *live) {
 }
 
 func TestRecord_Live(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	versions := lanes
 	if os.Getenv("CDCD_TEST_ALL") != "" {
@@ -121,6 +123,7 @@ func TestRecord_Live(t *testing.T) {
 }
 
 func TestRecord_ResetDuringIdleDump(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	l := reloadable{onServer(t, mysqltest.Start(t, mysqltest.MySQL97))}
 	l.session(t, "CREATE TABLE t (id INT PRIMARY KEY)")

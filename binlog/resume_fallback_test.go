@@ -6,11 +6,13 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // TestTailer_DeletesWhatWasRead: a server at rest rotates, and deletes files from which
 // nothing is missing.
 func TestTailer_DeletesWhatWasRead(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range lanes {
 		t.Run(string(v), func(t *testing.T) {
 			l := onShared(t, v)

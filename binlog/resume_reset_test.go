@@ -13,6 +13,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 )
 
@@ -100,6 +101,7 @@ func sequence(first, last int) (numbers []int) {
 // TestTailer_BinlogReset checks that a file and offset are used only if they are still the
 // position that was read.
 func TestTailer_BinlogReset(t *testing.T) {
+	tier.Slow(t)
 	versions := []mysqltest.Version{mysqltest.MySQL97}
 	if os.Getenv("CDCD_TEST_ALL") != "" {
 		versions = append(versions, mysqltest.MySQL80, mysqltest.MySQL57, mysqltest.MySQL56)

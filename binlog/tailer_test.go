@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
 )
@@ -91,6 +92,7 @@ func TestTailer_Heartbeats(t *testing.T) {
 }
 
 func TestTailer_ServerRestarts(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range lanes {
 		t.Run(string(v), func(t *testing.T) {
 			l := onServer(t, mysqltest.Start(t, v, mysqltest.Own()))
@@ -200,6 +202,7 @@ func TestTailer_KilledInTransaction(t *testing.T) {
 // TestTailer_Stalls: a consumer that waits longer than the read timeout slows
 // the server down and breaks nothing.
 func TestTailer_Stalls(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range lanes {
 		t.Run(string(v), func(t *testing.T) {
 			l := onShared(t, v)

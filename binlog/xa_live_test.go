@@ -9,6 +9,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 )
 
@@ -53,6 +54,7 @@ func xaModes(t *testing.T, f func(*testing.T, *live)) {
 // with the connection broken in between. Each boundary is then resumed from,
 // with nothing held.
 func TestLive_XAInterleaved(t *testing.T) {
+	tier.Slow(t)
 	xaModes(t, func(t *testing.T, l *live) {
 		t.Helper()
 		l.session(t, "CREATE TABLE t (id INT PRIMARY KEY, s TEXT)", "CREATE TABLE skip LIKE t")
@@ -127,6 +129,7 @@ func resumed(t *testing.T, l *live, dir string, place event.Position, want []str
 // TestLive_XARestart: a prepared branch outlives its server, in both ways to
 // end it.
 func TestLive_XARestart(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range lanes {
 		t.Run(string(v), func(t *testing.T) {
 			l := onServer(t, mysqltest.Start(t, v, mysqltest.Own()))
@@ -154,6 +157,7 @@ func TestLive_XARestart(t *testing.T) {
 
 // TestLive_XAPurged: the group that prepared a branch is gone from the binlog.
 func TestLive_XAPurged(t *testing.T) {
+	tier.Slow(t)
 	xaModes(t, func(t *testing.T, l *live) {
 		t.Helper()
 		l.session(t, "CREATE TABLE t (id INT PRIMARY KEY, s TEXT)")

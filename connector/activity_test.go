@@ -21,6 +21,7 @@ import (
 	"cdcd/internal/status"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/virtual"
 	"cdcd/internal/testenv/wait"
 	"cdcd/schema"
@@ -147,6 +148,7 @@ func TestStatus_Planned(t *testing.T) {
 }
 
 func TestActivity_SnapshotCannotStart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	t.Run("without GTIDs", func(t *testing.T) {
 		expectSnapshotError(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF")), "cannot start the requested incremental snapshot")

@@ -16,10 +16,12 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
 func TestArchive(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cases := []struct {
 		name, lanes string // the first letter of each lane

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -28,6 +29,7 @@ func onServers(t *testing.T, f func(t *testing.T, server *mysqltest.Server)) {
 // A blocking snapshot of a table that is written to, whose sink dies again and again,
 // gives each row once, and of each row all changes in order.
 func TestBlocking_Died(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	t.Run("MySQL without GTIDs", func(t *testing.T) {
 		diesAgain(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF")))
@@ -159,6 +161,7 @@ func TestBlocking_Tables(t *testing.T) {
 // Signals come while the tables are written to: the stream stops for each blocking
 // snapshot in turn, and the increments that were asked for before go on afterwards.
 func TestBlocking_Signals(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	onServers(t, func(t *testing.T, server *mysqltest.Server) {
 		t.Helper()
@@ -341,6 +344,7 @@ func TestBlocking_GivenUp(t *testing.T) {
 // Statements that change a table while it is copied leave the reader of the topic with
 // the rows that the server has, and no row comes twice.
 func TestBlocking_TableChangesMeanwhile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	onServers(t, func(t *testing.T, server *mysqltest.Server) {
 		t.Helper()

@@ -9,10 +9,12 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
 func TestContractBackfill(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	scenarios := map[string]func(*foldRig){
 		"edits": foldEdits, "initial": foldInitial, "edited-during-initial": foldEditedDuringInitial,

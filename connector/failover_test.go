@@ -7,6 +7,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/source"
 )
 
@@ -61,6 +62,7 @@ func (p pair) own(statements ...string) {
 // own is not missed at the source if gtid.source.* leaves it out, and is not
 // published; every other change comes once.
 func TestRun_FailsOver(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) { testFailover(t, newPair(t, v)) })

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // growing is a table whose rows carry a version that every change raises by one, and
@@ -141,6 +142,7 @@ func (g *growing) done(last int) func() bool {
 // Rows that are copied while they change come in order with their changes, none twice,
 // whatever tells where a chunk was read, and however often the connector begins anew.
 func TestIncremental_BesideChanges(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
@@ -196,6 +198,7 @@ func TestIncremental_BesideChanges(t *testing.T) {
 // A table whose key is another one in the middle of its copy is copied whole, in the
 // order of the new key, and rows that were emptied away do not come again.
 func TestIncremental_TableChangesMeanwhile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
 		for name, c := range map[string]struct{ key, statement string }{

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -117,6 +118,7 @@ func (l *loading) begin(at moment, times int, statements, tables []string, n int
 // at whatever moment they come: rows after them get the columns that they have.
 // Swapped tables look alike, so that no row tells that they were.
 func TestFirst_TablesChangeMeanwhile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) { testMeanwhile(t, newLoading(t, mysqltest.Start(t, v, mysqltest.Own()))) })

@@ -9,12 +9,14 @@ import (
 
 	"cdcd/connector/incremental"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/source"
 )
 
 // TestOdd: what somebody has set for all sessions of a server changes nothing of what a
 // connector answers for: copies of each kind, the stream, and the heartbeat's statement.
 func TestOdd(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -70,6 +71,7 @@ func unreadIn(t *testing.T, cfg config.Config, from source.ServerInfo, database 
 // A definition that the server has now is taken for rows that it is proven for: by
 // their full metadata, or by the binlog after them.
 func TestProve(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, metadata := range []string{"MINIMAL", "FULL"} {
 		t.Run(metadata, func(t *testing.T) {

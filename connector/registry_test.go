@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
@@ -21,6 +22,7 @@ import (
 // TestRun_Registry: a registry that is away is waited for, with the reason, and no change is
 // lost; a schema that it refuses stops the connector, with table, subject and reason.
 func TestRun_Registry(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	var status atomic.Int32
 	status.Store(http.StatusServiceUnavailable)

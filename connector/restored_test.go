@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
@@ -137,6 +138,7 @@ func (l *live) dropFingerprint(t *testing.T) {
 
 // TestRun_RestoredServer uses a new Connector for each run, as a restart or another node does.
 func TestRun_RestoredServer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	type variant struct {
 		version mysqltest.Version

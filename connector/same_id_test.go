@@ -9,6 +9,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // twins are two MariaDB servers with the same server_id. They log the same transactions under
@@ -46,6 +47,7 @@ func (w twins) anew(more int) {
 // binlogs: a connector that moves from one to the other goes on after the position's
 // GTIDs, whatever lies at its file and offset.
 func TestRun_SameServerID(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	w := twins{t, mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own()), mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())}
 	w.anew(0)

@@ -6,11 +6,13 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // TestPublishFound_OperatorPosition checks that a start from an operator's position publishes no
 // DROP or CREATE statements. No snapshot follows, so a consumer that applied them would lose its rows.
 func TestPublishFound_OperatorPosition(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	f := func(t *testing.T, server *mysqltest.Server) {
 		t.Helper()

@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/source"
 )
@@ -20,6 +21,7 @@ import (
 // TestSessionLimits: a session has the server's limits until its first statement lifts them.
 // What they do to it by then neither ends a connector nor has it wait.
 func TestSessionLimits(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // keyless is a copy of a table without a key, which one query reads.
@@ -17,6 +18,7 @@ func keyless(c *copied) { c.exec("ALTER TABLE d.t DROP PRIMARY KEY") }
 // least once, what is durable by then comes again, and a little more; exactly once
 // nothing is durable before the last row.
 func TestCopy_KeylessBreaks(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
 	for mode, times := range map[string]int{"exactly-once": 1, "at-least-once": 2} {

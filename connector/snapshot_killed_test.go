@@ -9,6 +9,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // midway is a copy that is disturbed while the server sends the rows of its fifth query:
@@ -114,6 +115,7 @@ func (c *copied) reads() map[int]int {
 // TestCopy_ServerDisturbs ends a query, its connection and the server itself in the
 // middle of the rows: the copy goes on, and each row comes once.
 func TestCopy_ServerDisturbs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	kill := func(what string) func(*midway, string) {
 		return func(m *midway, connection string) { m.exec("KILL " + what + connection) }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // twice are the rows that were read or created while they were there.
@@ -113,6 +114,7 @@ func (c *copied) blocked(statement string) bool {
 // TestCopy_WithoutGTIDs: a view is tied to its place by a lock, for a moment or until the
 // copy ends, or it is refused.
 func TestCopy_WithoutGTIDs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--gtid-mode=OFF", "--enforce-gtid-consistency=OFF"))
 	t.Run("under writes", func(t *testing.T) { newCopied(t, server, "snapshot.max.threads", "2").underWrites(t) })

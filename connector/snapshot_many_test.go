@@ -9,10 +9,12 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // TestCopy_ManyTables copies one row of each of many tables, by two sessions.
 func TestCopy_ManyTables(t *testing.T) {
+	tier.Slow(t)
 	tables := 500
 	if daemontest.Everything() {
 		tables = 10_000

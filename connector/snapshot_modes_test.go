@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -87,6 +88,7 @@ func (r *restarted) purged(in, behind int) {
 // again when the server has deleted the binlog that comes next. "-" is a run without
 // records, and no records are a run that fails.
 func TestSnapshotMode_Restarts(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
 	f := func(name, why string, runs [3]string, properties ...string) {

@@ -6,11 +6,13 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // TestCopy_AlterWaitsForOneQuery has a table altered while the server sends rows of it:
 // the statement waits for these, and no further query of rows is answered before it.
 func TestCopy_AlterWaitsForOneQuery(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
 	began, ended := 0, 0
@@ -38,6 +40,7 @@ func TestCopy_AlterWaitsForOneQuery(t *testing.T) {
 // TestCopy_FailsOver moves to the replica in the middle of a copy: the rest is read
 // there, and every change comes once.
 func TestCopy_FailsOver(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {

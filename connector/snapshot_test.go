@@ -19,6 +19,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
@@ -186,6 +187,7 @@ func (c *copied) held(columns string) map[int]string {
 // Statements that change a table while it is copied, before any of its queries, leave
 // the reader of the topic with the rows that the server has.
 func TestCopy_TableChangesMeanwhile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {

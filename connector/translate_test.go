@@ -9,6 +9,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -16,6 +17,7 @@ import (
 // TestTranslate_Sources has a server that took the place of another one, with
 // transactions of its own: one that was deleted, one that is still there.
 func TestTranslate_Sources(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const local, before = "aaaaaaaa-0000-0000-0000-000000000001", "aaaaaaaa-0000-0000-0000-000000000002"
 	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())

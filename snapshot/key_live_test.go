@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -298,6 +299,7 @@ func checkPlaceSameAsQueries(t *testing.T, kt *keyTable, _ keyCase) {
 
 // TestKeys_OnServers runs each check on each kind of key; the last one deletes rows.
 func TestKeys_OnServers(t *testing.T) {
+	tier.Slow(t)
 	rows := 200
 	if daemontest.Everything() {
 		rows = 900

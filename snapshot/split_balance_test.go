@@ -8,6 +8,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // uniformCases are keys that lie evenly between the smallest and the largest.
@@ -61,6 +62,7 @@ const unbalanced = 2
 
 // TestSplit_Balances: parts of keys that lie evenly have about the same size.
 func TestSplit_Balances(t *testing.T) {
+	tier.Slow(t)
 	rows := 1500
 	if daemontest.Everything() {
 		rows = 20_000

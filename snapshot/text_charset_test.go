@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -18,6 +19,7 @@ import (
 // server has, and reads them from the binlog and as a snapshot does: both have what
 // the server makes of them.
 func TestText_EveryCharacter(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
 			if v != mysqltest.MySQL97 && v != mysqltest.MariaDB118 {

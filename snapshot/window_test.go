@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -27,6 +28,7 @@ func (c *counting) Again() event.RowReader { again := *c; return &again }
 // TestWindow_Bounded notes so many keys and no more: which rows were touched is not
 // known then, of one transaction or of several.
 func TestWindow_Bounded(t *testing.T) {
+	tier.Slow(t)
 	table := of("t")
 	f := func(name string, vague bool, transactions ...int64) {
 		t.Helper()

@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // awsFixture is a node whose secrets are in AWS, and a server behind two RDS endpoints.
@@ -88,6 +89,7 @@ func (f *awsFixture) expect(line string, parts ...string) {
 }
 
 func TestAWS_EveryConnectionUsesANewToken(t *testing.T) {
+	tier.Slow(t)
 	versions := []mysqltest.Version{mysqltest.MariaDB1011}
 	if daemontest.Everything() {
 		versions = append(versions, mysqltest.MySQL80)

@@ -27,6 +27,7 @@ import (
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 )
 
@@ -183,6 +184,7 @@ func (s *surroundings) mend(fix string, props map[string]string) {
 
 // TestCheckConnect puts faults into a MySQL, a broker, a schema registry and a connector.
 func TestCheckConnect(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := around(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.FullMetadata()), kafkatest.Fake(t))
 	s.sound()
@@ -218,6 +220,7 @@ func faultsOfMySQL(t *testing.T, s *surroundings) {
 
 // TestCheckConnect_MariaDB does the same with MariaDB, whose variables last until a restart.
 func TestCheckConnect_MariaDB(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.FullMetadata(), mysqltest.Own())
 	s := around(t, server, kafkatest.Fake(t))

@@ -14,6 +14,7 @@ import (
 
 	"cdcd/daemon"
 	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/offsets"
 )
 
@@ -82,6 +83,7 @@ func TestRun_WithoutALeader(t *testing.T) {
 // TestRun_LackingNodeRunsNothing: a node that lacks what a connector refers to would fail
 // to run it, while another one runs it.
 func TestRun_LackingNodeRunsNothing(t *testing.T) {
+	tier.Slow(t)
 	folders, nodes, password := pair(t)
 	defer func() { _ = nodes[1].Stop(t.Context()) }()
 	if err := errors.Join(nodes[0].Stop(t.Context()), os.Remove(password)); err != nil {

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/testenv/tier"
 	"cdcd/sink/registry"
 )
 
 func TestOpenClient_SlowSecretStore(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/down") {

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
 func TestReplication(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {

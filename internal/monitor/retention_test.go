@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -47,6 +48,7 @@ func (f *fixture) has(file string) bool {
 
 // TestPurge_DeadlinePrecedesPurge rotates the binlog until the server purges the needed file.
 func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	retention := 4 * time.Second
 	if os.Getenv("CDCD_TEST_ALL") != "" {
@@ -94,6 +96,7 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 }
 
 func TestPurge_NeededFile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
@@ -167,6 +170,7 @@ func TestPurge_NeededFile(t *testing.T) {
 }
 
 func TestPurge_Settings(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range mysqltest.Versions() {
 		t.Run(string(v), func(t *testing.T) {
@@ -209,6 +213,7 @@ func TestPurge_Settings(t *testing.T) {
 
 // A file that ends with a shutdown is older than the next one by the downtime.
 func TestPurge_Restart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -66,6 +67,7 @@ func setACL(t *testing.T, c *kafkatest.Cluster, kind kmsg.ACLResourceType, name 
 // TestRights takes each right away that the sinks need: the connector ends with a
 // message that names it.
 func TestRights(t *testing.T) {
+	tier.Slow(t)
 	for _, version := range daemontest.Variants(2, 1) {
 		t.Run("tv="+itoa(version), func(t *testing.T) { checkRights(t, authorizing(t, version)) })
 	}

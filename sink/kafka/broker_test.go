@@ -9,15 +9,14 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
 
 // TestBroker has a real Kafka judge what kfake may be lenient with.
 func TestBroker(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
+	tier.Slow(t)
 	brokers := kafkatest.Start(t, kafkatest.Config{}).Brokers()
 	for codec := None; codec <= Zstd; codec++ {
 		t.Run("codec="+codec.String(), func(t *testing.T) { checkCodec(t, brokers, codec) })
@@ -63,9 +62,7 @@ func checkLimit(t *testing.T, brokers []string) {
 // TestBrokerKilled kills the broker twice in the middle of a load: nothing is
 // lost and nothing is there twice.
 func TestBrokerKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
+	tier.Slow(t)
 	c := kafkatest.Start(t, kafkatest.Config{Own: true})
 	load(t, c, 1, func(told *commits) {
 		for range 2 {
@@ -77,9 +74,7 @@ func TestBrokerKilled(t *testing.T) {
 // TestLeadersKilled kills each of three brokers in turn, while the two others
 // take over what it leads.
 func TestLeadersKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes most of a minute")
-	}
+	tier.Slow(t)
 	c := kafkatest.Start(t, kafkatest.Config{Brokers: 3, Own: true})
 	load(t, c, 3, func(told *commits) {
 		for i := range 3 {
@@ -116,7 +111,7 @@ func load(t *testing.T, c *kafkatest.Cluster, replicas int16, trouble func(*comm
 		defer close(over)
 		trouble(&told)
 	}()
-	pace := time.NewTicker(time.Millisecond)
+	pace := time.NewTicker(4 * time.Millisecond)
 	defer pace.Stop()
 	n := 0
 	for loading := true; loading; n += 50 {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 )
 
@@ -99,6 +100,7 @@ func (f scanFixture) expectError(want string, afterFirst func()) {
 }
 
 func TestScanner_RealBroker(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := authorizing(t, 2)
 	t.Run("codecs", func(t *testing.T) {

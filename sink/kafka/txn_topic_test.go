@@ -10,6 +10,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/internal/testenv/wait"
 	"cdcd/sink/format"
 )
@@ -18,6 +19,7 @@ import (
 // has it made again or not: what is seen in the new topic is whole transactions,
 // and those that were not committed before are all there.
 func TestTxnTopicDeleted(t *testing.T) {
+	tier.Slow(t)
 	for _, version := range daemontest.Variants(2, 1) {
 		t.Run("tv="+itoa(version), func(t *testing.T) {
 			c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: version})

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"cdcd/internal/testenv/tier"
 )
 
 const (
@@ -242,6 +244,7 @@ func TestRefused_Explained(t *testing.T) {
 
 // TestAway: what may pass is tried for as long as patience lasts.
 func TestAway(t *testing.T) {
+	tier.Slow(t)
 	f := func(want string, urls ...string) {
 		t.Helper()
 		t.Run(want, func(t *testing.T) {

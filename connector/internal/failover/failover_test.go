@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -81,6 +82,7 @@ func (p *pair) isBehind(i int, state event.State) bool {
 }
 
 func TestCandidates(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/tier"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,6 +19,7 @@ import (
 // aborted, two at a time, is that of a read_committed consumer and of the broker's
 // list; and Kafka transactions are joined as they were.
 func TestLog_RealKafka(t *testing.T) {
+	tier.Slow(t)
 	for _, level := range []int{1, 2} {
 		t.Run(fmt.Sprintf("transaction.version=%d", level), func(t *testing.T) {
 			k := kafkatest.Start(t, kafkatest.Config{TransactionVersion: level})

@@ -17,9 +17,6 @@ func TestMain(m *testing.M) { mysqltest.Main(m) }
 
 // The subtests share a broker and a JVM, which take seconds to start.
 func TestPulsar(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Pulsar")
-	}
 	s := &suite{broker: pulsartest.Start(t, pulsartest.Config{})}
 	jars, err := pulsartest.Fetch(t.Context())
 	must(t, err)

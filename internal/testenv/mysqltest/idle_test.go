@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 )
 
 // TestStart_AsNew: a server serves one test after the other, and no test finds what
 // another one left. One with other settings, an undecided transaction, or a source that it replicates
 // serves no more.
 func TestStart_AsNew(t *testing.T) {
+	tier.Slow(t)
 	const binlog = "--max-binlog-size=1M" // for servers that no other test has
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MySQL80, mysqltest.MariaDB1011, mysqltest.MariaDB118} {
 		last := 0
