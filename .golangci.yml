@@ -112,7 +112,8 @@ linters:
       analyze-types: true
       forbid:
         - {pattern: '^fmt\.Print(|f|ln)$', msg: write to the writer that is passed in}
-        - {pattern: '^time\.Sleep$', msg: wait in a select that also watches the context}
+        - {pattern: '^time\.Sleep$', msg: 'wait in a select that also watches the context; in tests, use package wait or virtual'}
+        - {pattern: '^(time\.(Since|Until)|retry\.Sleep)$', msg: 'in tests, use package wait or virtual'}
         - {pattern: '^context\.(Background|TODO)$', msg: use the context that is passed in}
         - {pattern: '^os\.Exit$', msg: 'return an error; main maps it to the exit code'}
         - {pattern: '^cobra\.Command\.Set\w+Template$', msg: a template adds 9 MB of unused methods to the binary}
@@ -189,10 +190,26 @@ linters:
   exclusions:
     generated: strict
     rules:
-      # Tests may be long and complex, switch on only the relevant cases, sleep,
-      # print, and connect to servers that they started.
+      # Tests may be long and complex, switch on only the relevant cases, and
+      # connect to servers that they started.
       - path: _test\.go$
-        linters: [exhaustive, forbidigo, funlen, gocognit, gosec, noctx]
+        linters: [exhaustive, funlen, gocognit, gosec, noctx]
+      # Of the forbidden functions, tests and their harnesses must avoid only those of the
+      # real clock: a sleep or an assertion about elapsed time fails on a busy machine.
+      - path: _test\.go$|^internal/(testenv|oracle|suite|lint|tools)/
+        text: use of `(fmt|context|os|cobra|zap|prometheus)\.
+        linters: [forbidigo]
+      # The product and the tools measure time.
+      - path-except: _test\.go$|^internal/(testenv|oracle|suite)/
+        text: use of `(time\.(Since|Until)|(retry\.)?Sleep)`
+        linters: [forbidigo]
+      # Benchmarks measure time, and these two packages implement the replacements.
+      - path: ^internal/(suite/bench|testenv/(wait|virtual))/
+        linters: [forbidigo]
+      # A test may log a duration.
+      - source: \.Logf\(
+        text: use of `time\.Since`
+        linters: [forbidigo]
       # All transform constructors share one signature.
       - path: ^sink/transform/
         text: "^opaque: 'new"
@@ -202,9 +219,9 @@ linters:
       - source: ^\s*defer .*\.Close\(\)$
         linters: [errcheck]
       # These packages support the tests, the demo and the benchmarks. They start
-      # processes with trusted arguments and print to the terminal.
+      # processes with trusted arguments.
       - path: ^internal/(testenv|oracle|suite|lint|tools)/
-        linters: [forbidigo, gosec]
+        linters: [gosec]
       # main owns the terminal, the root context and the exit code.
       - path: ^cmd/
         text: (context\.(Background|TODO)|os\.Exit)
