@@ -4,42 +4,33 @@ GO    ?= go
 TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
-# The packages for make test. The slowest come first, so that the others run alongside them.
-PKGS ?= ./connector ./sink/kafka ./binlog ./cluster ./cmd/cdcd ./snapshot \
-	./internal/suite/e2e ./internal/suite/clustertest ./internal/suite/chaos ./internal/suite/rest ./...
-LIST = $(shell $(GO) list $(PKGS))
-# These packages are tested without the race detector. Their code is sequential or, under
-# internal, they test cdcd as a separate process. The tests of connector run schema's
-# concurrent loader with the detector.
-PLAIN := cdcd/internal/% cdcd/digits cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
-	cdcd/binlog/internal/column cdcd/connector/config cdcd/connector/configfile cdcd/connector/internal/rewind \
-	cdcd/keystore cdcd/schema cdcd/sink/contract cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape \
-	cdcd/sink/transform cdcd/textfile
-# The race detector needs a C compiler; without one the tests still run. Third-party parsers
-# (JSON, regexp, SQL) and test-only libraries are not instrumented, because they would take most
-# of the compile and run time. Inlining is disabled in them (-l), so that the detector still
-# sees the synchronisation in the packages that they call.
-UNWATCHED := encoding/json regexp strconv github.com/pingcap/tidb/pkg/parser/... \
-	github.com/twmb/franz-go/... github.com/ory/dockertest/... github.com/docker/... \
-	github.com/gogo/... google.golang.org/protobuf/...
-RACE ?= $(if $(shell command -v "$${CC:-gcc}"),-race $(UNWATCHED:%='-gcflags=%=-race=false -l'))
-# The number of packages tested in parallel, and of parallel tests in each package. Most tests
-# spend their time waiting, and each may start its own servers.
-PROCS ?= 3
-PARALLEL ?= 2
+# The packages to test. The slowest come first, so that the others run alongside them.
+PKGS ?= $(addprefix ./internal/suite/,e2e clustertest chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
+	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
+ALL_PKGS = $(filter ./...,$(PKGS))
+# The number of packages tested in parallel, and of parallel tests in each package. Higher values
+# cost CPU time, because servers and workloads run for as long as their test does. The
+# tests of make test mostly wait.
+PROCS ?= $(if $(filter test,$@),4,3)
+PARALLEL ?= $(if $(filter test,$@),3,2)
 # The timeout for the tests of one package.
 TIMEOUT ?= 40m
-# The name of the only test to run.
+# The name of the only test to run, from any tier.
 ONLY =
-# An empty directory for internal/tools/rerun. make test writes the events of each step to
-# <step>.json there, and finally the names of the failed steps to the file failed.
+# A directory for the results. make test-integrations omits the tests that passed there.
 RESULTS =
-# tests runs the step $1: the packages $3 with the flags $2. make lint vets them.
-tests = $(if $(strip $3),$(TOOL) gotestsum --format pkgname $(if $(RESULTS),--jsonfile "$(RESULTS)/$1.json") -- \
-	$2 -vet=off -shuffle=on $(if $(ONLY),-run '^$(ONLY)$$') \
-	-timeout=$(TIMEOUT) -p $(PROCS) -parallel $(PARALLEL) $3,true) || failed="$$failed $1"
-# TestCombination is not built with the race detector, so it needs a step of its own.
-COMBINATION = $(and $(RACE),$(filter TestCombination,$(or $(ONLY),TestCombination)),$(filter cdcd/connector,$(LIST)))
+# RERUN=1 reruns up to three failed tests once; see CONTRIBUTING.md.
+RERUN =
+# Test servers keep their data in /dev/shm if it has 8 GB free. make test-all writes too much for that.
+IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
+# runtests runs the tier $1.
+runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))} $(GO) run ./internal/tools/runtests \
+	-tier=$1 -p=$(PROCS) -parallel=$(PARALLEL) -timeout=$(TIMEOUT) -only='$(ONLY)' -results='$(RESULTS)' $(if $(RERUN),-rerun) $(PKGS)
+
+# These targets share one set of compiled packages. -trimpath lets another checkout use them too.
+# None needs DWARF, and the compiler and linker are faster with more memory.
+FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
+demo test test-race test-integrations test-all fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
 
 # No test may query the EC2 instance metadata service.
 export AWS_EC2_METADATA_DISABLED = true
@@ -47,7 +38,7 @@ export AWS_EC2_METADATA_DISABLED = true
 .DEFAULT_GOAL := help
 
 help: ## list these commands
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-15s %s\n", $$1, $$2}'
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-18s %s\n", $$1, $$2}'
 
 demo example: export CDCD_TEST_DOCKER ?= pull
 
@@ -60,23 +51,20 @@ example: ## start examples/shop: MySQL, Kafka, cdcd and two services; it prints 
 example-%:
 	@$(GO) run ./internal/tools/example $*
 
-# Test servers keep their data in /dev/shm if it has 8 GB free. make test-all writes too much for that.
-IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
+test: ## run the unit tests and the main job on MySQL, MariaDB and Kafka (PKGS=./binlog selects packages)
+	@$(call runtests,core)
 
-test: fetch ## run the tests against real servers (PKGS=./binlog selects packages)
-	$(if $(RACE),,@echo 'no C compiler found: the tests run without the race detector')
-	@$(TOOL) gotestsum --version
-	@failed=; export CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))}; \
-	$(call tests,race,$(RACE),$(filter-out $(PLAIN),$(LIST))); \
-	$(call tests,plain,,$(filter $(PLAIN),$(LIST))); \
-	$(call tests,combination,-run '^TestCombination$$',$(COMBINATION)); \
-	$(if $(filter ./...,$(PKGS)),$(MAKE) -C clients test,true) || failed="$$failed clients"; \
-	$(if $(RESULTS),echo $$failed > "$(RESULTS)/failed";) \
-	test -z "$$failed"
+test-race: ## run the tests of all concurrent packages with the race detector
+	@$(call runtests,race)
+
+test-integrations: $(if $(ALL_PKGS),fetch) ## run the remaining tests: fault injection, Pulsar, S3, Debezium, other server versions and more
+	@$(call runtests,integrations)
 
 test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
-test-all: test combinations differential ## run the tests on older servers too (MySQL 5.6 and 5.7, MariaDB 10.5 and 11.4), with an hour of fault injection
+test-all: $(if $(ALL_PKGS),fetch) ## run all tiers with the long forms, older servers and an hour of fault injection
+	@$(call runtests,all)
+	$(MAKE) combinations differential
 
 combinations: ## run 50,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
@@ -120,6 +108,7 @@ lint-go:
 	$(TOOL) golangci-lint config verify
 	$(TOOL) golangci-lint run ./...
 	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
+	@! git grep -nE '^\s*<-time\.After\(|time\.Now\(\)\.Sub\(' -- '*_test.go' internal/testenv || { echo 'use package wait or virtual'; exit 1; }
 	$(GO) run ./internal/tools/api
 	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
 
@@ -166,7 +155,7 @@ release: PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 package release:
 	GO="$(GO)" PLATFORMS="$(PLATFORMS)" MAINTAINER="$(MAINTAINER)" deploy/package/build.sh "$(BIN)" "$(DIST)" $(FORMATS)
 
-fetch: ## download the test servers that are not cached yet
+fetch: ## download the servers and tools of all tiers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo example test test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
+.PHONY: help demo example test test-race test-integrations test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch

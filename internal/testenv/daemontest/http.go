@@ -114,7 +114,7 @@ const timeoutFactor = 4
 // Until polls cond until it is true. It fails the test if the channel is closed first, or after
 // a timeout of limit*timeoutFactor. Choose a limit that suits an idle machine.
 //
-// internal/tools/rerun recognizes flaky tests by the timeout message, which includes the
+// internal/tools/runtests recognizes flaky tests by the timeout message, which includes the
 // description. Take care when changing either.
 func Until(t testing.TB, limit time.Duration, description string, ended <-chan struct{}, cond func() bool) {
 	t.Helper()

@@ -37,7 +37,7 @@ func (l *Log) Tail(n int) string {
 var crashMarker = regexp.MustCompile(`(?i)panic|fatal error: |DATA RACE`)
 
 // ReportCrash logs the first panic or data race in the output if the test has failed. Otherwise
-// only the end of the output is printed, and internal/tools/rerun could miss the crash and
+// only the end of the output is printed, and internal/tools/runtests could miss the crash and
 // treat the test as flaky.
 func (l *Log) ReportCrash(t testing.TB) {
 	t.Helper()

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"cdcd/internal/testenv/tier"
 )
 
 func writeFile(t *testing.T, path, text string) {
@@ -27,6 +29,7 @@ func checkError(t *testing.T, err error, want string) {
 
 // TestSuite checks the decisions on the real output of testdata/suite.
 func TestSuite(t *testing.T) {
+	tier.Slow(t)
 	binary := filepath.Join(t.TempDir(), "suite.test")
 	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", binary, "./testdata/suite").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -38,14 +41,11 @@ func TestSuite(t *testing.T) {
 	command := strings.TrimSpace(string(test2json)) + " -p %s " + binary + " -test.v=test2json -test.run '^Test(%s)$' %s"
 	t.Setenv("CDCD_SEED", "")
 
-	// runSuite returns a results directory like that of a failed make test.
-	runSuite := func(t *testing.T, pkg, tests, flags string) string {
+	// runSuite returns the results of a failed run.
+	runSuite := func(t *testing.T, pkg, tests, flags string) *results {
 		t.Helper()
-		dir := t.TempDir()
 		events, _ := exec.Command("sh", "-c", fmt.Sprintf(command, pkg, tests, flags)).Output() // the tests fail
-		writeFile(t, filepath.Join(dir, "plain.json"), string(events))
-		writeFile(t, filepath.Join(dir, "failed"), "plain\n")
-		return dir
+		return mustParse(t, string(events))
 	}
 
 	for _, c := range []struct{ pkg, tests, flags, want string }{
@@ -68,14 +68,14 @@ func TestSuite(t *testing.T) {
 		{tests: "Hang", flags: "-test.timeout=50ms", want: "suite: did not finish"},
 	} {
 		t.Run(c.tests, func(t *testing.T) {
-			_, err := selectReruns(runSuite(t, cmp.Or(c.pkg, "suite"), c.tests, c.flags))
+			_, err := selectReruns(runSuite(t, cmp.Or(c.pkg, "suite"), c.tests, c.flags), maxReruns)
 			checkError(t, err, c.want)
 		})
 	}
 
 	t.Run("TestMain fails", func(t *testing.T) {
 		t.Setenv("SUITE_FAIL_MAIN", "1")
-		_, err := selectReruns(runSuite(t, "suite", "Injected", ""))
+		_, err := selectReruns(runSuite(t, "suite", "Injected", ""), maxReruns)
 		checkError(t, err, "suite: failed outside of its tests")
 	})
 
@@ -85,15 +85,12 @@ func TestSuite(t *testing.T) {
 		{"Flaky|SkippedOnRerun", "TestSkippedOnRerun/sub did not run"},
 	} {
 		t.Run("rerun "+c.tests, func(t *testing.T) {
-			t.Chdir(t.TempDir())
 			t.Setenv("SUITE_STATE", t.TempDir())
-			t.Setenv("MAKEFLAGS", "")
-			recipe := strings.Replace(fmt.Sprintf(command, "$(PKGS)", "$(ONLY:Test%=%)", "> $(RESULTS)/plain.json"), "$'", "$$'", 1)
-			writeFile(t, "Makefile", "test:\n\t"+recipe+"\n")
-			dir := runSuite(t, "suite", c.tests, "")
-			checkError(t, rerunFailures(t.Context(), dir, t.Output()), c.want)
-			const want = "suite TestFlaky: not ready after 4ms\n"
-			if flaky, err := os.ReadFile(filepath.Join(dir, "flaky")); string(flaky) != want {
+			r := suiteRunner(t)
+			jobs := r.plan(mustList(t, r.patterns...), nil)
+			checkError(t, r.rerunFailures(t.Context(), jobs, runSuite(t, suitePackage, c.tests, "")), c.want)
+			const want = suitePackage + " TestFlaky: not ready after 4ms\n"
+			if flaky, err := os.ReadFile(filepath.Join(r.results, "flaky")); string(flaky) != want {
 				t.Errorf("flaky tests: %q (%v), want %q", flaky, err, want)
 			}
 		})
@@ -108,28 +105,22 @@ func TestSelectReruns_OtherFailures(t *testing.T) {
 		{"Action":"fail","Package":"p","Test":"TestA"}
 		{"Action":"output","Package":"p","Output":"FAIL\n"}
 		{"Action":"fail","Package":"p"}`
-	for name, c := range map[string]struct{ steps, events, want string }{
-		"none":              {"race", "", ""},
-		"client libraries":  {"race clients", "", "step clients failed"},
-		"empty results":     {"race plain", "", "step plain failed outside"},
-		"no failed step":    {"", "", "outside of its steps"},
-		"build failure":     {"race", `{"Action":"build-fail","ImportPath":"q"}`, "does not build"},
-		"killed package":    {"race", `{"Action":"start","Package":"q"}`, "q: did not finish"},
-		"early exit":        {"race", strings.NewReplacer(`"p"`, `"q"`, "FAIL", "exit status 1").Replace(timedOut), "q: the test binary exited early"},
-		"unfinished test":   {"race", `{"Action":"run","Package":"p","Test":"TestB"}`, "TestB: did not finish"},
-		"truncated results": {"race", `{"Action":"sta`, "unexpected EOF"},
-		"panic in TestMain": {"race", `{"Action":"output","Package":"p","Output":"panic: bug\n"}`, "panic or data race"},
-		"race in TestMain":  {"race", `{"Action":"output","Package":"p","Output":"WARNING: DATA RACE\n"}`, "panic or data race"},
+	for name, c := range map[string]struct{ events, want string }{
+		"none":              {"", ""},
+		"build failure":     {`{"Action":"build-fail","ImportPath":"q"}`, "does not build"},
+		"killed package":    {`{"Action":"start","Package":"q"}`, "q: did not finish"},
+		"early exit":        {strings.NewReplacer(`"p"`, `"q"`, "FAIL", "exit status 1").Replace(timedOut), "q: the test binary exited early"},
+		"unfinished test":   {`{"Action":"run","Package":"p","Test":"TestB"}`, "TestB: did not finish"},
+		"panic in TestMain": {`{"Action":"output","Package":"p","Output":"panic: bug\n"}`, "panic or data race"},
+		"race in TestMain":  {`{"Action":"output","Package":"p","Output":"WARNING: DATA RACE\n"}`, "panic or data race"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			writeFile(t, filepath.Join(dir, "failed"), c.steps)
-			writeFile(t, filepath.Join(dir, "race.json"), timedOut+c.events)
-			writeFile(t, filepath.Join(dir, "plain.json"), "")
-			_, err := selectReruns(dir)
+			_, err := selectReruns(mustParse(t, timedOut+c.events), maxReruns)
 			checkError(t, err, c.want)
 		})
 	}
-	_, err := selectReruns(t.TempDir())
-	checkError(t, err, "make test did not finish")
+	_, err := selectReruns(mustParse(t, ""), maxReruns)
+	checkError(t, err, "failed outside of its tests")
+	_, err = selectReruns(mustParse(t, timedOut), 0) // earlier tiers have used all reruns
+	checkError(t, err, "the limit is 0")
 }

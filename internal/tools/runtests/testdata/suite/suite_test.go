@@ -1,4 +1,4 @@
-// Package suite contains tests that fail in known ways, for the tests of rerun.
+// Package suite contains tests that fail in known ways, for the tests of runtests.
 package suite
 
 import (

@@ -31,8 +31,7 @@ var (
 	// harnessLog matches the messages that zaptest and the test harnesses pass to t.Log.
 	harnessLog = regexp.MustCompile(`^(\d{4}-\S+\t[A-Z]+\t|CDCD_SEED=\d+$|log of cdcd \S+:|not ready in cdcd \S+: |\S+, running (true|false): )`)
 	// timeout matches the first line of a message about an expired wait or a port collision.
-	timeout = regexp.MustCompile(`^not .*after \d|(^|: )not (within \d|in time)|^waited in vain` +
-		`|context deadline exceeded|i/o timeout|address already in use`)
+	timeout = regexp.MustCompile(`^not .*after \d|(^|: )not within \d|context deadline exceeded|i/o timeout|address already in use`)
 	// violation matches a test message that reports a want/got diff, or a broken invariant from
 	// internal/oracle/checker or internal/oracle/watch.
 	violation = regexp.MustCompile(`^(I\d+( \w+)?|views|bank): |violation|-want|\+want`)

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Tiers.
+const (
+	coreTier         = "core"         // make test
+	raceTier         = "race"         // make test-race
+	integrationsTier = "integrations" // make test-integrations
+	allTiers         = "all"          // make test-all
+)
+
+// mainJob returns the tests of the suites that make test runs. They run the real binary against
+// MySQL, MariaDB and Kafka. The other tests of the suites belong to make test-integrations.
+func mainJob() map[string][]string {
+	return map[string][]string{
+		"cdcd/internal/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables"},
+		"cdcd/internal/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
+	}
+}
+
+// job is a package to test.
+type job struct {
+	testPackage
+	race     bool
+	flags    []string // additional flags for the test binary
+	required []string // tests that must pass
+}
+
+// plan returns the jobs of a tier. earlier holds the results of the preceding tiers, if any.
+func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
+	for _, p := range packages {
+		j := job{testPackage: p, race: p.concurrent && o.tier != coreTier}
+		switch {
+		case o.only != "":
+			j.flags = []string{"-test.run=" + namePattern(o.only)}
+		case o.tier == coreTier && p.isSuite():
+			if j.required = mainJob()[p.ImportPath]; j.required == nil {
+				continue
+			}
+			j.flags = []string{"-test.short", "-test.run=" + namePattern(j.required...)}
+		case o.tier == coreTier:
+			j.flags = []string{"-test.short"}
+		case o.tier == raceTier && !p.concurrent:
+			continue
+		case o.tier == integrationsTier:
+			done, all := earlier.completed(p.ImportPath)
+			if all && !p.isSuite() {
+				continue
+			}
+			if len(done) > 0 {
+				j.flags = []string{"-test.skip=" + namePattern(done...)}
+			}
+		}
+		jobs = append(jobs, j)
+	}
+	return jobs
+}
+
+// namePattern returns a pattern for -run or -skip that matches exactly these tests or subtests.
+func namePattern(names ...string) string {
+	patterns := slices.Clone(names)
+	for i, name := range names {
+		patterns[i] = "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+	}
+	return strings.Join(patterns, "|")
+}
