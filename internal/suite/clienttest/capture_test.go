@@ -26,7 +26,7 @@ type capture struct {
 	properties   map[string]string
 	registry     string
 	tables       []string
-	target       string // the dialect that make test tries besides SQLite
+	target       string // the dialect that the short form tries besides SQLite
 	replacesNull bool   // the converter writes a column's default for NULL, and has no setting against it
 
 	changes    []kafkatest.Record // by revision
