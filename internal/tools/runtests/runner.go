@@ -25,7 +25,8 @@ type runner struct {
 	out io.Writer
 }
 
-// runTier runs the tier's tests. The results are nil if it started none.
+// runTier runs the tier's tests. The results are nil if it started none or was
+// interrupted.
 func (r runner) runTier(ctx context.Context) (*results, error) {
 	packages, err := listPackages(ctx, r.patterns)
 	if err != nil {
@@ -43,7 +44,7 @@ func (r runner) runTier(ctx context.Context) (*results, error) {
 		return nil, errors.New("the race detector needs a C compiler; install gcc or set CC")
 	}
 	res, failed := r.runJobs(ctx, jobs, filepath.Join(r.results, r.tier))
-	if res == nil {
+	if res == nil || ctx.Err() != nil {
 		return nil, failed
 	}
 	printFailures(r.out, res)
