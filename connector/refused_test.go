@@ -35,7 +35,7 @@ func TestBegin_ForgetsTheReason(t *testing.T) {
 // that was changed is taken up from where the configuration leads.
 func TestRun_RefusedForAMoment(t *testing.T) {
 	t.Parallel()
-	server := mysqltest.Shared(t, mysqltest.MySQL97)
+	server := mysqltest.Start(t, mysqltest.MySQL97) // the test disconnects all clients
 	db := server.Database(t)
 	user := "u" + db[max(0, len(db)-20):]
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY)", "CREATE USER "+user+" IDENTIFIED BY 'one'",

@@ -120,7 +120,7 @@ func TestBadInput_StatementOnCapturedTable(t *testing.T) {
 	t.Parallel()
 	for i, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
-			server := mysqltest.Shared(t, v)
+			server := mysqltest.Start(t, v) // the statements would also stop the connectors of other tests
 			db := server.Database(t)
 			server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY, note TEXT)", "CREATE TABLE "+db+".u (id INT)")
 			kafka := kafkatest.Fake(t)

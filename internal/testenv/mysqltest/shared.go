@@ -37,6 +37,10 @@ type entry struct {
 // Shared returns a server that is shared by all tests in the process that request the same
 // version and options. The first call starts it. Each test must use its own [Server.Database]
 // and leave the server running. The package's TestMain must call Main.
+//
+// All connectors on a server read the same binlog. A parallel test must use [Start] instead if
+// it changes a global variable, kills sessions, or logs anything that stops a connector, such
+// as DML in statement format.
 func Shared(t testing.TB, v Version, opts ...Option) *Server {
 	t.Helper()
 	skipRare(t, v)
