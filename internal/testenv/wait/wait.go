@@ -42,7 +42,7 @@ func UntilAlive(t testing.TB, timeout time.Duration, description string, ended <
 	if ctx.Err() == nil {
 		t.Fatalf("the process ended while waiting until %s", description)
 	}
-	t.Fatalf("not %s after %s", description, timeout)
+	t.Fatalf("timed out after %s waiting until %s", timeout, description)
 }
 
 // Within polls cond, and reports whether it became true before the timeout.

@@ -37,7 +37,7 @@ func TestUntilAlive_Messages(t *testing.T) {
 		}{
 			{nil, true, ""},
 			{exited, true, ""},
-			{nil, false, "not ready after 1m0s"},
+			{nil, false, "timed out after 1m0s waiting until ready"},
 			{exited, false, "the process ended while waiting until ready"},
 		} {
 			r := &fatalRecorder{TB: t}

@@ -31,15 +31,15 @@ var (
 	// harnessLog matches the messages that zaptest and the test harnesses pass to t.Log.
 	harnessLog = regexp.MustCompile(`^(\d{4}-\S+\t[A-Z]+\t|CDCD_SEED=\d+$|log of cdcd \S+:|not ready in cdcd \S+: |\S+, running (true|false): )`)
 	// timeout matches the first line of a message about an expired wait or a port collision.
-	timeout = regexp.MustCompile(`^not .*after \d|(^|: )not within \d|context deadline exceeded|i/o timeout|address already in use`)
+	timeout = regexp.MustCompile(`^timed out after \d|(^|: )not within \d|context deadline exceeded|i/o timeout|address already in use`)
 	// violation matches a test message that reports a want/got diff, or a broken invariant from
 	// internal/oracle/checker or internal/oracle/watch.
 	violation = regexp.MustCompile(`^(I\d+( \w+)?|views|bank): |violation|-want|\+want`)
 	// daemonWait matches any timeout message of daemontest.Until. startupWait matches only
 	// timeouts while a server or connector starts. A test may be rerun only after a startup
 	// timeout, because any other timeout could mean that a record was lost.
-	daemonWait  = regexp.MustCompile(`^not .*after \d`)
-	startupWait = regexp.MustCompile(`^not ((.* )?(ready|leads|runs|streams?|answers|placed|reads? the binlog)|a node runs \S+) after \d`)
+	daemonWait  = regexp.MustCompile(`^timed out after \d`)
+	startupWait = regexp.MustCompile(`^timed out after \S+ waiting until ((.* )?(ready|leads|runs|streams?|answers|placed|reads? the binlog)|a node runs \S+)$`)
 	// recordCheck matches a failure message about comparing records or waiting for them. Such a
 	// test is never rerun, because even a timeout could mean that a record was lost.
 	recordCheck = regexp.MustCompile(`\b(want|differs?|arrived?s?|records?|rows?|changes?|transactions?|written|complete)\b`)

@@ -89,7 +89,7 @@ func TestSuite(t *testing.T) {
 			r := suiteRunner(t)
 			jobs := r.plan(mustList(t, r.patterns...), nil)
 			checkError(t, r.rerunFailures(t.Context(), jobs, runSuite(t, suitePackage, c.tests, "")), c.want)
-			const want = suitePackage + " TestFlaky: not ready after 4ms\n"
+			const want = suitePackage + " TestFlaky: timed out after 4ms waiting until ready\n"
 			if flaky, err := os.ReadFile(filepath.Join(r.results, "flaky")); string(flaky) != want {
 				t.Errorf("flaky tests: %q (%v), want %q", flaky, err, want)
 			}
@@ -101,7 +101,7 @@ func TestSuite(t *testing.T) {
 func TestSelectReruns_OtherFailures(t *testing.T) {
 	const timedOut = `{"Action":"start","Package":"p"}
 		{"Action":"run","Package":"p","Test":"TestA"}
-		{"Action":"output","Package":"p","Test":"TestA","Output":"    a_test.go:1: not ready after 2m0s\n"}
+		{"Action":"output","Package":"p","Test":"TestA","Output":"    a_test.go:1: timed out after 2m0s waiting until ready\n"}
 		{"Action":"fail","Package":"p","Test":"TestA"}
 		{"Action":"output","Package":"p","Output":"FAIL\n"}
 		{"Action":"fail","Package":"p"}`
