@@ -14,7 +14,6 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/proxy"
-	"cdcd/internal/testenv/wait"
 )
 
 // Config describes a test cluster.
@@ -144,17 +143,21 @@ func (c *Cluster) Ready() {
 	})
 }
 
-// Until polls a condition. On timeout it logs each node's status and fails the test.
+// Until is like [daemontest.Until], but also logs each node's status if the wait fails the test.
 func (c *Cluster) Until(limit time.Duration, description string, cond func() bool) {
 	c.t.Helper()
-	if wait.Within(limit, cond) {
-		return
-	}
-	for _, n := range c.Nodes {
-		_, body := n.Get("/status")
-		c.t.Logf("%s, running %v: %s", n.ID, n.Running(), body)
-	}
-	c.t.Fatalf("not %s after %s", description, limit)
+	met := false
+	defer func() {
+		if met {
+			return
+		}
+		for _, n := range c.Nodes {
+			_, body := n.Get("/status")
+			c.t.Logf("%s, running %v: %s", n.ID, n.Running(), body)
+		}
+	}()
+	daemontest.Until(c.t, limit, description, nil, cond)
+	met = true
 }
 
 // View returns the cluster status as the raft leader reports it, from the first node that can
