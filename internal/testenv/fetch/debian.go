@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 )
@@ -101,26 +100,4 @@ func (s aptState) unpackPackages(ctx context.Context, dir, name string) (version
 		return "", fmt.Errorf("apt downloaded %d packages but not %s", len(debs), name)
 	}
 	return url.PathUnescape(version)
-}
-
-// Install installs packages on the machine, for programs that cannot run from the cache. Without
-// root or apt-get it does nothing, and the later downloads report the missing prerequisites.
-func Install(ctx context.Context, packages ...string) error {
-	if aptGet, _ := exec.LookPath("apt-get"); aptGet == "" || len(packages) == 0 || os.Getuid() != 0 {
-		return nil
-	}
-	Announce("installing %s ...", strings.Join(packages, ", "))
-	if err := runCommand(ctx, "", "apt-get", "-q", "update"); err != nil {
-		return err
-	}
-	install := []string{"DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y", "install", "--no-install-recommends"}
-	return runCommand(ctx, "", "env", append(install, packages...)...)
-}
-
-// InstallJava installs Java and Maven with [Install] if either is missing.
-func InstallJava(ctx context.Context) error {
-	if requireCommands("", "java", "mvn") == nil {
-		return nil
-	}
-	return Install(ctx, "default-jre-headless", "maven")
 }

@@ -80,10 +80,7 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 			return err
 		}
 		if slices.Contains(o.patterns, "./...") {
-			stop, err := prefetch(ctx)
-			if err != nil {
-				return err
-			}
+			stop := prefetch(ctx)
 			defer stop()
 		}
 	}
@@ -115,14 +112,14 @@ func (o options) usesIntegrations() bool {
 
 // prefetch downloads the servers of make test while the tests compile. It ignores failed
 // downloads, because a test that needs the server repeats the download and reports the error.
-func prefetch(ctx context.Context) (stop func(), err error) {
+func prefetch(ctx context.Context) (stop func()) {
 	if err := fetch.InstallJava(ctx); err != nil {
-		return nil, err
+		fetch.Announce("%v", err) // Docker or the environment may still provide Kafka
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { _, _ = mysqltest.Fetch(ctx, mysqltest.MySQL97) })
 	running.Go(func() { _, _ = mysqltest.Fetch(ctx, mysqltest.MariaDB1011) })
 	running.Go(func() { _, _ = kafkatest.Fetch(ctx) })
-	return func() { cancel(); running.Wait() }, nil
+	return func() { cancel(); running.Wait() }
 }
