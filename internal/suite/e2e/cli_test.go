@@ -309,7 +309,7 @@ func TestCLI_StopsWhileServersAreDown(t *testing.T) {
 	db := server.Database(t)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY, note TEXT)")
 	broker := daemontest.Address(t)
-	d := newDaemon(t, broker, following(t, server, db, 7601, map[string]string{
+	d := newDaemon(t, broker, following(t, server, db, 7792, map[string]string{
 		"exactly.once.support": "disabled", "include.schema.changes": "false",
 	}))
 	d.discreet()

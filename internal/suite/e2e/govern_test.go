@@ -65,7 +65,7 @@ func TestGovern(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
 	db, kafka := server.Database(t), kafkatest.Fake(t)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY, note TEXT)")
-	props := following(t, server, db, 7711, nil)
+	props := following(t, server, db, 7791, nil)
 	d := newDaemon(t, kafka.Bootstrap(), props)
 	d.discreet()
 	d.Start()
