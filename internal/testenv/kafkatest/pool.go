@@ -24,7 +24,7 @@ const maxIdle = 2
 // others are in use.
 //
 // A loan is one connection to the pool's socket. The test sends the transaction version and
-// receives a [loan]. It resets the broker when it ends, and then sends true. If the connection
+// receives a [loan]. In its cleanup, the test resets the broker and sends true. If the connection
 // closes earlier, the pool stops the broker.
 type Pool struct {
 	dir      *machine.Dir
@@ -98,7 +98,7 @@ func (p *Pool) lend(ctx context.Context, conn net.Conn) {
 	}
 	var reset bool
 	if peer.Encode(loan{Address: b.Bootstrap()}) != nil || peer.Decode(&reset) != nil || !reset {
-		_ = b.Close() // the broker's data is removed as abandoned if this fails
+		_ = b.Close() // if Close fails, a later run removes the data
 		return
 	}
 	p.put(b)

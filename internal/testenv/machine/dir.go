@@ -23,7 +23,16 @@ func TempDir() (*Dir, error) { return tempDir(os.TempDir()) }
 
 // DataDir is like TempDir, but for server data. It uses CDCD_TEST_DATA as the parent if that is
 // set, so that tests can avoid disk I/O with an in-memory file system.
-func DataDir() (*Dir, error) { return tempDir(cmp.Or(os.Getenv("CDCD_TEST_DATA"), os.TempDir())) }
+func DataDir() (*Dir, error) { return tempDir(dataParent()) }
+
+func dataParent() string { return cmp.Or(os.Getenv("CDCD_TEST_DATA"), os.TempDir()) }
+
+// RemoveAbandoned removes the directories that [TempDir] and [DataDir] created for processes that
+// have exited.
+func RemoveAbandoned() {
+	removeAbandoned(os.TempDir())
+	removeAbandoned(dataParent())
+}
 
 func tempDir(parent string) (*Dir, error) {
 	removeAbandoned(parent)

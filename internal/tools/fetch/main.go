@@ -1,8 +1,8 @@
 // Command fetch downloads the dependencies of all test tiers and of the benchmarks, so that
 // no test waits for a download: MySQL, MariaDB, Kafka, Pulsar, a schema registry, an S3 server,
 // Debezium, Helm, the Python deserializers and npm packages. CDCD_TEST_ALL adds older and newer
-// servers, and a Kubernetes API server. Cached items are not downloaded again. As root, it also
-// installs Java, Maven, Chromium and npm if they are missing.
+// servers, and a Kubernetes API server. Cached items are not downloaded again. It installs Java
+// and Maven if they are missing, as root or through sudo. As root, it also installs Chromium and npm.
 package main
 
 import (
@@ -47,7 +47,7 @@ const maxDownloads = 3
 // is not an error, because the other tests can still run.
 func run(ctx context.Context) error {
 	if err := errors.Join(fetch.InstallJava(ctx), fetch.Install(ctx, missingPackages()...)); err != nil {
-		return err
+		fmt.Println(err)
 	}
 	var downloads errgroup.Group
 	downloads.SetLimit(maxDownloads)

@@ -84,12 +84,13 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 			defer stop()
 		}
 	}
+	defer machine.RemoveAbandoned() // interrupted tests do not run their cleanups
 	dir, err := machine.TempDir()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, dir.Remove()) }()
-	if o.results == "" || o.only != "" { // the result of one test must not pass for that of its package
+	if o.results == "" || o.only != "" { // a single test must not mark its package as complete
 		o.results = dir.Path
 	}
 	pool, err := kafkatest.StartPool(ctx)
@@ -113,13 +114,14 @@ func (o options) usesIntegrations() bool {
 // prefetch downloads the servers of make test while the tests compile. It ignores failed
 // downloads, because a test that needs the server repeats the download and reports the error.
 func prefetch(ctx context.Context) (stop func()) {
-	if err := fetch.InstallJava(ctx); err != nil {
-		fetch.Announce("%v", err) // Docker or the environment may still provide Kafka
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { _, _ = mysqltest.Fetch(ctx, mysqltest.MySQL97) })
 	running.Go(func() { _, _ = mysqltest.Fetch(ctx, mysqltest.MariaDB1011) })
+	// Wait for the installation, because it may ask for a password.
+	if err := fetch.InstallJava(ctx); err != nil {
+		fetch.Announce("%v", err) // Docker may still provide Kafka
+	}
 	running.Go(func() { _, _ = kafkatest.Fetch(ctx) })
 	return func() { cancel(); running.Wait() }
 }
