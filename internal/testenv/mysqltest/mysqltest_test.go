@@ -71,6 +71,7 @@ func TestShared_GivenByItsAddress(t *testing.T) {
 	if one, two := s.Database(t), s.Database(t); one == two {
 		t.Errorf("two databases are called %s", one)
 	}
+	t.Run("leave an idle server", func(t *testing.T) { mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own()) })
 	t.Setenv("CDCD_TEST_MARIADB_DSN", s.DSN())
 	given := mysqltest.Start(t, mysqltest.MariaDB1011)
 	if given.Addr() != s.Addr() || given.PID() != 0 {

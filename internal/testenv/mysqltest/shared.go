@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -72,7 +71,11 @@ func poolKey(v Version, opts []Option) string {
 	for _, o := range opts {
 		o(&c)
 	}
-	return fmt.Sprint(v, strings.Join(c.flags, " "))
+	var externalDSN string
+	if spec, err := lookupSpec(v); err == nil && !c.own {
+		externalDSN = os.Getenv(spec.dsnEnv)
+	}
+	return fmt.Sprintf("%s %q %s", v, c.flags, externalDSN)
 }
 
 func (p *pool) close() error {
