@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // After kill -9 at random moments no change is missing, and none comes twice.
@@ -25,31 +26,31 @@ func TestResume_KilledUnderLoad(t *testing.T) {
 			if !daemontest.Everything() {
 				kills = 4
 			}
-			if duplicates := killed(t, v, kills, nil); duplicates > 0 {
-				t.Errorf("%d changes came twice", duplicates)
-			}
+			killUnderLoad(t, v, kills, false)
 		})
 	}
 }
 
-// Without Kafka transactions what was not stored is read and sent again, and
-// nothing is missing either. A process that lives for less than a second stores little:
-// each kill has all of it come once more.
+// Without Kafka transactions, the changes after the stored position are sent again, and none is
+// lost.
 func TestResume_AtLeastOnce(t *testing.T) {
 	t.Parallel()
-	if killed(t, mysqltest.MySQL97, 8, map[string]string{"exactly.once.support": "disabled"}) == 0 {
-		t.Error("no change came twice: was it killed at all?")
-	}
+	killUnderLoad(t, mysqltest.MySQL97, 8, true)
 }
 
-// killed kills a daemon under load so many times, and returns how many changes came
-// twice.
-func killed(t *testing.T, v mysqltest.Version, kills int, props map[string]string) (duplicates int) {
+// killUnderLoad kills a daemon at random moments under load, and compares the topics with the
+// tables. With atLeastOnce it continues until a kill has caused a duplicate; otherwise a
+// duplicate fails the test.
+func killUnderLoad(t *testing.T, v mysqltest.Version, kills int, atLeastOnce bool) {
 	t.Helper()
 	server := mysqltest.Start(t, v)
 	kafka := kafkatest.Start(t, kafkatest.Config{})
 	w := newWorkload(t, server.DB(t), 3, 500, uint64(len(v)))
-	d := newDaemon(t, kafka.Bootstrap(), properties(server, props))
+	props := properties(server, nil)
+	if atLeastOnce {
+		props["exactly.once.support"] = "disabled"
+	}
+	d := newDaemon(t, kafka.Bootstrap(), props)
 	d.Start()
 	d.Ready()
 	ctx, stop := context.WithCancel(t.Context())
@@ -58,16 +59,25 @@ func killed(t *testing.T, v mysqltest.Version, kills int, props map[string]strin
 	for range kills {
 		killLater(d)
 	}
-	d.Ready()
-	d.arrives(300) // however slow its starts were, one kill is under load
-	d.Kill()
-	d.Start()
+	c := w.consumer(kafka)
+	// On a slow machine, all of the kills above may have hit a daemon that was still starting.
+	wait.Until(t, "a kill interrupts the delivery of changes", func() bool {
+		d.Ready()
+		d.arrives(300)
+		d.Kill()
+		d.Start()
+		c.consume(t)
+		return !atLeastOnce || c.duplicates() > 0
+	})
 	stop()
 	if err := <-load; err != nil {
 		t.Fatal(err)
 	}
 	d.Ready()
-	return complete(t, d, kafka, w)
+	complete(t, d, c, w)
+	if n := c.duplicates(); n > 0 && !atLeastOnce {
+		t.Errorf("%d changes came twice", n)
+	}
 }
 
 // killLater lets the daemon run for a random while, kills it and starts it.
@@ -79,19 +89,19 @@ func killLater(d *daemon) {
 	d.Start()
 }
 
-// finish is complete, and fails when a change came twice.
+// finish is like complete, but also fails the test on a duplicate.
 func finish(t *testing.T, d *daemon, kafka *kafkatest.Cluster, w *workload) {
 	t.Helper()
-	if duplicates := complete(t, d, kafka, w); duplicates > 0 {
-		t.Errorf("%d changes came twice", duplicates)
+	c := w.consumer(kafka)
+	complete(t, d, c, w)
+	if n := c.duplicates(); n > 0 {
+		t.Errorf("%d changes came twice", n)
 	}
 }
 
-// complete waits for the last change, compares everything, and returns how many
-// changes came twice.
-func complete(t *testing.T, d *daemon, kafka *kafkatest.Cluster, w *workload) (duplicates int) {
+// complete waits for the last change, and compares the topics with the tables.
+func complete(t *testing.T, d *daemon, c *consumer, w *workload) {
 	t.Helper()
-	c := w.consumer(kafka)
 	t.Cleanup(func() {
 		if t.Failed() {
 			w.explain(t, c.tables)
@@ -108,8 +118,15 @@ func complete(t *testing.T, d *daemon, kafka *kafkatest.Cluster, w *workload) (d
 	w.checkTables(t, c.tables)
 	changes, reads := 0, 0
 	for _, r := range c.tables {
-		changes, reads, duplicates = changes+r.changes, reads+len(r.reads), duplicates+r.duplicates
+		changes, reads = changes+r.changes, reads+len(r.reads)
 	}
-	t.Logf("%d records arrived, %d of them of copied rows, %d again", changes, reads, duplicates)
-	return duplicates
+	t.Logf("%d records arrived, %d of them of copied rows, %d again", changes, reads, c.duplicates())
+}
+
+// duplicates returns the number of changes that the consumer has read more than once.
+func (c *consumer) duplicates() (n int) {
+	for _, r := range c.tables {
+		n += r.duplicates
+	}
+	return n
 }

@@ -209,9 +209,13 @@ func TestRevisions_AtLeastOnce(t *testing.T) {
 		r.crash()
 		r.settle("crashes")
 	}
-	if r.repeated == 0 {
-		t.Error("no record came twice with one revision")
-	}
+	wait.Until(t, "a record is repeated with the same revision", func() bool {
+		if r.repeated == 0 { // no kill came between a write and the storing of its position
+			r.crash()
+			r.settle("crashes")
+		}
+		return r.repeated > 0
+	})
 }
 
 // TestRevisions_Upgrade: a connector of release 0.1 has revisions once its cluster cannot go
