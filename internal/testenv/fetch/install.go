@@ -11,10 +11,10 @@ import (
 // Install installs packages on the machine, for programs that cannot run from the cache. Without
 // root or apt-get it does nothing, and the later downloads report the missing prerequisites.
 func Install(ctx context.Context, packages ...string) error {
-	if len(packages) == 0 || os.Getuid() != 0 || requireCommands("", "apt-get") != nil {
-		return nil
+	if len(packages) > 0 && os.Getuid() == 0 && requireCommands("", "apt-get") == nil {
+		return aptInstall(ctx, nil, packages)
 	}
-	return aptInstall(ctx, nil, packages)
+	return nil
 }
 
 // InstallJava installs Java and Maven if either is missing. Unlike [Install], it uses sudo if
