@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cdcd/internal/testenv/fetch"
 )
@@ -78,7 +79,7 @@ func Open(ctx context.Context, config Config, logf func(format string, args ...a
 	for _, p := range []provider{useExternal, startInDocker, startLocal} {
 		c, err := p(ctx, config, logf)
 		if errors.Is(err, fetch.ErrUnavailable) {
-			reasons = append(reasons, err)
+			reasons = slices.Insert(reasons, 0, err) // the last provider is the easiest to install
 			continue
 		}
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cdcd/internal/testenv/fetch"
 )
@@ -72,7 +73,7 @@ func Open(ctx context.Context, v Version, logf func(format string, args ...any),
 	for _, p := range []provider{useExternal, startInDocker, startLocal} {
 		s, err := p(ctx, spec, c)
 		if errors.Is(err, fetch.ErrUnavailable) {
-			reasons = append(reasons, err)
+			reasons = slices.Insert(reasons, 0, err) // the last provider is the easiest to install
 			continue
 		}
 		if err != nil {

@@ -47,13 +47,16 @@ func main() {
 	flag.StringVar(&o.only, "only", "", "run only the test with this `name`, even if it belongs to another tier")
 	flag.StringVar(&o.results, "results", "", "save the results in `dir`; the integrations tier omits the tests that passed there")
 	flag.BoolVar(&o.rerun, "rerun", false, "rerun up to three failed tests once, if that cannot hide a bug")
-	flag.IntVar(&o.procs, "p", 3, "the number of packages to test in parallel")
-	flag.IntVar(&o.parallel, "parallel", 2, "the number of parallel tests in each package")
+	flag.IntVar(&o.procs, "p", 3, "the number of packages to test in parallel (PROCS)")
+	flag.IntVar(&o.parallel, "parallel", 2, "the number of parallel tests in each package (PARALLEL)")
 	flag.DurationVar(&o.timeout, "timeout", 40*time.Minute, "the timeout for the tests of one package")
 	flag.Parse()
 	o.patterns = flag.Args()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
 	err := run(ctx, o, os.Stdout)
+	if ctx.Err() != nil {
+		err = errors.New("interrupted")
+	}
 	stop()
 	exit(err)
 }
@@ -70,6 +73,9 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	start := time.Now()
 	if !slices.Contains([]string{coreTier, raceTier, integrationsTier, allTiers}, o.tier) {
 		return fmt.Errorf("unknown tier %q", o.tier)
+	}
+	if o.procs < 1 || o.parallel < 1 {
+		return errors.New("PROCS and PARALLEL must be positive integers")
 	}
 	if o.usesIntegrations() {
 		if err := os.Unsetenv(tier.IntegrationsEnv); err != nil {

@@ -35,6 +35,9 @@ type job struct {
 func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 	for _, p := range packages {
 		j := job{testPackage: p, race: p.concurrent && o.tier != coreTier}
+		if o.tier == raceTier && o.namesPackages() {
+			j.race = !p.isSuite()
+		}
 		switch {
 		case o.only != "":
 			j.flags = []string{"-test.run=" + namePattern(o.only)}
@@ -45,7 +48,7 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 			j.flags = []string{"-test.short", "-test.run=" + namePattern(j.required...)}
 		case o.tier == coreTier:
 			j.flags = []string{"-test.short"}
-		case o.tier == raceTier && !p.concurrent:
+		case o.tier == raceTier && !j.race:
 			continue
 		case o.tier == integrationsTier:
 			done, all := earlier.completed(p.ImportPath)
@@ -59,6 +62,11 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 		jobs = append(jobs, j)
 	}
 	return jobs
+}
+
+// namesPackages reports whether the user listed the packages without a wildcard.
+func (o options) namesPackages() bool {
+	return !slices.ContainsFunc(o.patterns, func(pattern string) bool { return strings.Contains(pattern, "...") })
 }
 
 // namePattern returns a pattern for -run or -skip that matches exactly these tests or subtests.

@@ -53,6 +53,20 @@ func (l *eventLog) add(line []byte) error {
 	return err
 }
 
+// printOmitted names the packages that have no job, and the reason.
+func printOmitted(out io.Writer, packages []testPackage, jobs []job) {
+	for _, p := range packages {
+		if slices.ContainsFunc(jobs, func(j job) bool { return j.ImportPath == p.ImportPath }) {
+			continue
+		}
+		reason := "its tests passed in an earlier tier"
+		if p.isSuite() {
+			reason = "run it with make test-integrations PKGS=" + p.ImportPath
+		}
+		_, _ = fmt.Fprintf(out, "skip          %s: %s\n", p.ImportPath, reason)
+	}
+}
+
 // printFailures prints the output of the tests and packages that failed or did not finish.
 func printFailures(out io.Writer, r *results) {
 	for _, id := range r.started {
@@ -70,29 +84,36 @@ func printSummary(out io.Writer, r *results, elapsed time.Duration) {
 
 // checkComplete returns an error that names the tests that should have run but did not.
 func (o options) checkComplete(jobs []job, r *results) error {
-	var missing []string
+	missing := map[string][]string{} // test names by reason
+	add := func(id testID, reason string) { missing[reason] = append(missing[reason], id.String()) }
 	for _, id := range r.started {
 		if r.outcomes[id] == unavailable || r.outcomes[id] == deferred && o.usesIntegrations() {
-			missing = append(missing, fmt.Sprintf("%s: %s", id, skipMessage(r.output[id])))
+			add(id, skipMessage(r.output[id]))
 		}
 	}
 	for _, j := range jobs {
 		if id := (testID{pkg: j.ImportPath}); r.outcomes[id] == "" {
-			missing = append(missing, fmt.Sprintf("%s: go test ended before this package", id))
+			add(id, "go test ended early")
 		}
 		for _, name := range j.required {
 			if id := (testID{j.ImportPath, name}); !slices.Contains([]string{passed, failed, unavailable}, r.outcomes[id]) {
-				missing = append(missing, fmt.Sprintf("%s: the main job requires it", id))
+				add(id, "required by the main job")
 			}
 		}
 	}
 	switch {
 	case len(missing) > 0:
-		return fmt.Errorf("these tests did not run:\n  %s", strings.Join(missing, "\n  "))
-	case r.count(passed)+r.count(failed) == 0:
-		return errors.New("no test ran")
+		var text strings.Builder
+		for _, reason := range slices.Sorted(maps.Keys(missing)) {
+			fmt.Fprintf(&text, "\n  %s:\n    %s", reason, strings.Join(missing[reason], "\n    "))
+		}
+		return fmt.Errorf("these tests did not run:%s", text.String())
+	case r.count(passed)+r.count(failed) > 0:
+		return nil
+	case o.only != "":
+		return fmt.Errorf("no test named %q ran; ONLY takes one exact name", o.only)
 	}
-	return nil
+	return errors.New("no test ran")
 }
 
 // writeSlowest lists the ten slowest packages of all tiers in the file dir/slowest.

@@ -99,11 +99,13 @@ func (r *results) add(e event) {
 
 // skipMessage returns the messages of a skipped test on one line.
 func skipMessage(output []byte) string {
-	var words []string
+	var lines []string
 	for _, m := range messagePattern.FindAllSubmatch(output, -1) {
-		words = append(words, strings.Fields(string(m[1]))...)
+		for line := range strings.Lines(string(m[1])) {
+			lines = append(lines, strings.TrimSpace(line))
+		}
 	}
-	return strings.Join(words, " ")
+	return strings.Join(lines, "; ")
 }
 
 func classifySkip(message string) string {

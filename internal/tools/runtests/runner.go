@@ -37,8 +37,11 @@ func (r runner) runTier(ctx context.Context) (*results, error) {
 		return nil, err
 	}
 	jobs := r.plan(packages, earlier)
+	if r.namesPackages() {
+		printOmitted(r.out, packages, jobs)
+	}
 	if len(jobs) == 0 {
-		return nil, errors.New("these packages have no tests in this tier; make test-integrations runs all others")
+		return nil, errors.New("no test ran")
 	}
 	if !hasCCompiler() && slices.ContainsFunc(jobs, func(j job) bool { return j.race }) {
 		return nil, errors.New("the race detector needs a C compiler; install gcc or set CC")
@@ -48,6 +51,9 @@ func (r runner) runTier(ctx context.Context) (*results, error) {
 		return nil, failed
 	}
 	printFailures(r.out, res)
+	if res.buildFailed {
+		failed = errors.New("the build failed")
+	}
 	if failed != nil && r.rerun {
 		failed = r.rerunFailures(ctx, jobs, res)
 	}

@@ -74,14 +74,28 @@ func TestRunTier_EachTestRunsOnce(t *testing.T) {
 	expect(coreTier, "0", "absent", "",
 		"TestServers pass", "TestServers/core_(1.0) pass", "TestServers/other deferred", "TestSlow deferred", "TestUnit pass")
 	expect(integrationsTier, "1", "sh", "", "TestServers pass", "TestServers/other pass", "TestSlow pass")
-	expect(integrationsTier, "1", "absent", "TestServers/other: not available on this machine: no absent",
+	expect(integrationsTier, "1", "absent", "not available on this machine: no absent:\n    cdcd/internal/tools/runtests/testdata/tiers TestServers/other",
 		"TestServers pass", "TestServers/other unavailable", "TestSlow pass")
-	expect(integrationsTier, "0", "sh", "TestServers/other: a test with sh runs in a later tier",
+	expect(integrationsTier, "0", "sh", "a test with sh runs in a later tier:\n    cdcd/internal/tools/runtests/testdata/tiers TestServers/other",
 		"TestServers pass", "TestServers/other deferred", "TestSlow pass")
 	r.only = "TestMisspelled"
-	expect(coreTier, "1", "sh", "no test ran")
+	expect(coreTier, "1", "sh", `no test named "TestMisspelled" ran`)
 	if text, err := os.ReadFile(filepath.Join(r.results, "slowest")); !strings.Contains(string(text), "testdata/tiers") {
 		t.Errorf("slowest packages: %q (%v)", text, err)
+	}
+}
+
+func TestPlan_NamedPackages(t *testing.T) {
+	o := options{tier: raceTier, patterns: []string{"cdcd/digits", "cdcd/internal/suite/e2e"}}
+	packages := mustList(t, o.patterns...)
+	jobs := o.plan(packages, nil)
+	if len(jobs) != 1 || jobs[0].ImportPath != "cdcd/digits" || !jobs[0].race {
+		t.Errorf("got jobs %+v, want digits with the race detector", jobs)
+	}
+	var out strings.Builder
+	printOmitted(&out, packages, jobs)
+	if want := "skip          cdcd/internal/suite/e2e: run it with make test-integrations PKGS=cdcd/internal/suite/e2e\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }
 
@@ -89,7 +103,7 @@ func TestPlan_Repository(t *testing.T) {
 	packages := mustList(t, "cdcd/...")
 	planned := func(tier string) map[string]job {
 		jobs := map[string]job{}
-		for _, j := range (options{tier: tier}).plan(packages, mustParse(t, "")) {
+		for _, j := range (options{tier: tier, patterns: []string{"cdcd/..."}}).plan(packages, mustParse(t, "")) {
 			jobs[strings.TrimPrefix(j.ImportPath, "cdcd/")] = j
 		}
 		return jobs
@@ -116,10 +130,10 @@ func TestPlan_Repository(t *testing.T) {
 
 func TestCheckComplete(t *testing.T) {
 	r := mustParse(t, `{"Action":"pass","Package":"p"} {"Action":"pass","Package":"p","Test":"TestA"} {"Action":"skip","Package":"p","Test":"TestB"}`)
-	for name, want := range map[string]string{"TestA": "", "TestB": "p TestB: the main job", "TestRenamed": "p TestRenamed: the main job"} {
+	for name, want := range map[string]string{"TestA": "", "TestB": "required by the main job:\n    p TestB", "TestRenamed": "main job:\n    p TestRenamed"} {
 		checkError(t, options{}.checkComplete([]job{{testPackage: testPackage{ImportPath: "p"}, required: []string{name}}}, r), want)
 	}
-	checkError(t, options{}.checkComplete([]job{{testPackage: testPackage{ImportPath: "q"}}}, r), "q: go test ended before")
+	checkError(t, options{}.checkComplete([]job{{testPackage: testPackage{ImportPath: "q"}}}, r), "go test ended early:\n    q")
 }
 
 func TestReadResults_TruncatedFile(t *testing.T) {
