@@ -76,7 +76,7 @@ func killUnderLoad(t *testing.T, v mysqltest.Version, kills int, atLeastOnce boo
 	d.Ready()
 	complete(t, d, c, w)
 	if n := c.duplicates(); n > 0 && !atLeastOnce {
-		t.Errorf("%d changes came twice", n)
+		t.Errorf("%d duplicate changes", n)
 	}
 }
 
@@ -95,7 +95,7 @@ func finish(t *testing.T, d *daemon, kafka *kafkatest.Cluster, w *workload) {
 	c := w.consumer(kafka)
 	complete(t, d, c, w)
 	if n := c.duplicates(); n > 0 {
-		t.Errorf("%d changes came twice", n)
+		t.Errorf("%d duplicate changes", n)
 	}
 }
 
@@ -120,7 +120,7 @@ func complete(t *testing.T, d *daemon, c *consumer, w *workload) {
 	for _, r := range c.tables {
 		changes, reads = changes+r.changes, reads+len(r.reads)
 	}
-	t.Logf("%d records arrived, %d of them of copied rows, %d again", changes, reads, c.duplicates())
+	t.Logf("%d records arrived: %d snapshot rows, %d duplicates", changes, reads, c.duplicates())
 }
 
 // duplicates returns the number of changes that the consumer has read more than once.

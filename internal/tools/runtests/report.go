@@ -110,8 +110,13 @@ func (o options) checkComplete(jobs []job, r *results) error {
 		return fmt.Errorf("these tests did not run:%s", text.String())
 	case r.count(passed)+r.count(failed) > 0:
 		return nil
-	case o.only != "":
+	case o.only != "" && r.count(skipped) == 0:
 		return fmt.Errorf("no test named %q ran; ONLY takes one exact name", o.only)
+	}
+	for _, id := range r.started {
+		if id.name != "" && r.outcomes[id] == skipped {
+			return fmt.Errorf("no test ran; %s was skipped: %s", id, skipMessage(r.output[id]))
+		}
 	}
 	return errors.New("no test ran")
 }

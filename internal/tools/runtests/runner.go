@@ -41,7 +41,7 @@ func (r runner) runTier(ctx context.Context) (*results, error) {
 		printOmitted(r.out, packages, jobs)
 	}
 	if len(jobs) == 0 {
-		return nil, errors.New("no test ran")
+		return nil, errors.New("these packages have no tests in this tier; make test-integrations runs the remaining tests")
 	}
 	if !hasCCompiler() && slices.ContainsFunc(jobs, func(j job) bool { return j.race }) {
 		return nil, errors.New("the race detector needs a C compiler; install gcc or set CC")
