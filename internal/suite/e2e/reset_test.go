@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -54,15 +55,21 @@ func times(t *testing.T, kafka *kafkatest.Cluster, topic string) map[string]int 
 	return seen
 }
 
-// delivers waits until a topic holds that many ids, and checks how often each is there.
+// delivers waits until a topic contains each id at least as often as wanted, and then checks that
+// it contains no other record.
 func (d *daemon) delivers(kafka *kafkatest.Cluster, topic string, want map[string]int) {
 	d.t.Helper()
 	var got map[string]int
 	d.Until(20*time.Second, fmt.Sprintf("%v in %s", want, topic), func() bool {
 		got = times(d.t, kafka, topic)
-		return len(got) >= len(want)
+		for id, count := range want {
+			if got[id] < count {
+				return false
+			}
+		}
+		return true
 	})
-	if fmt.Sprint(got) != fmt.Sprint(want) {
+	if !maps.Equal(got, want) {
 		d.t.Errorf("%s holds %v, want %v", topic, got, want)
 	}
 }
