@@ -84,10 +84,12 @@ func (p pair) testDelayAndLag() {
 		t.Fatal(err)
 	}
 	defer lock.Close()
-	exec(t, replica, "START REPLICA")
 	if strings.HasPrefix(replica.Version, "9.") { // the lag counts from the commit, which SET timestamp does not change
 		primary.Exec(t, "SET SESSION original_commit_timestamp = (UNIX_TIMESTAMP() - 600) * 1000000", "INSERT INTO shop.t VALUES ('old')")
 	}
+	// The replica measures its clock offset when it connects, and subtracts it from the lag. Start it
+	// after the inserts, so that a slow measurement cannot reduce the lag below their age.
+	exec(t, replica, "START REPLICA")
 	if s := f.expect("!replication lags on the default channel"); s.Channels[0].Lag < 10*time.Minute {
 		t.Errorf("lag %v", s.Channels[0].Lag)
 	}

@@ -58,41 +58,58 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
 			f := startPrimary(t, v, retention)
-			f.write()
-			if left := f.expect().Purge.Seconds(); left < retention.Seconds()-1 {
-				t.Errorf("%v s are left of the current file", left)
-			}
-			f.rotate()
-			f.monitor = New(f, &Limiter{}, f.monitor.log) // as on another node, which has not seen the rotation
-			var deadline time.Time
-			rotated, tick := time.Now(), time.Tick(retention/40)
-			kept := rotated // the start of the last rotation that did not purge the file
-			for f.has(f.pos.File) {
-				s := f.check()
-				if !s.RetentionChecked {
-					t.Fatal(s.Problems)
-				}
-				if s.Purge.file != "" {
-					deadline = s.Purge.Deadline
-				}
-				<-tick
-				f.write()
-				kept, rotated = rotated, time.Now()
-				f.rotate()
-			}
-			purged := time.Now()
-			t.Logf("the deadline was %v before the purge", purged.Sub(deadline))
-			if deadline.After(purged) || deadline.Before(kept.Add(-10*time.Second)) {
-				t.Error("the deadline is wrong")
-			}
-			if s := f.expect("the server no longer has the binlog after"); s.Purge.Seconds() != 0 {
-				t.Errorf("%v s are left", s.Purge.Seconds())
-			}
-			if f.logs.FilterMessageSnippet("at any time").Len() != 1 {
-				t.Errorf("no single warning before the purge: %v", f.logs.All())
+			for !f.checkDeadline(retention) {
+				f.pos = f.end()
 			}
 		})
 	}
+}
+
+// checkDeadline compares the deadline and the warning with the purge of the current file. It returns
+// false if the test stalled for so long that no check could log the warning.
+func (f *fixture) checkDeadline(retention time.Duration) bool {
+	t := f.t
+	f.write()
+	earliest := time.Now().Add(retention)
+	if deadline := f.expect().Purge.Deadline; deadline.Before(earliest) {
+		t.Errorf("the deadline of the current file is %v too early", earliest.Sub(deadline))
+	}
+	f.rotate()
+	f.monitor = New(f, &Limiter{}, f.monitor.log) // as on another node, which has not seen the rotation
+	f.logs.TakeAll()
+	var deadline, checked time.Time
+	rotated, tick := time.Now(), time.Tick(retention/40)
+	kept := rotated // the start of the last rotation that did not purge the file
+	for f.has(f.pos.File) {
+		<-tick
+		f.write()
+		checked = time.Now()
+		s := f.check()
+		if !s.RetentionChecked {
+			t.Fatal(s.Problems)
+		}
+		if s.Purge.file != "" {
+			deadline = s.Purge.Deadline
+		}
+		kept, rotated = rotated, time.Now()
+		f.rotate()
+	}
+	purged := time.Now()
+	t.Logf("the deadline was %v before the purge", purged.Sub(deadline))
+	if deadline.After(purged) || deadline.Before(kept.Add(-10*time.Second)) {
+		t.Error("the deadline is wrong")
+	}
+	if s := f.expect("the server no longer has the binlog after"); s.Purge.Seconds() != 0 {
+		t.Errorf("%v s are left", s.Purge.Seconds())
+	}
+	warnings := f.logs.FilterMessageSnippet("at any time").Len()
+	if warnings == 0 && purged.Sub(checked) > time.Second { // only a check in the last second must warn
+		return false
+	}
+	if warnings != 1 {
+		t.Errorf("no single warning before the purge: %v", f.logs.All())
+	}
+	return true
 }
 
 func TestPurge_NeededFile(t *testing.T) {
@@ -246,8 +263,9 @@ func TestPurge_SkewedClock(t *testing.T) {
 		f := startPrimary(t, mysqltest.MariaDB1011, time.Hour)
 		f.write()
 		before := f.expect().Purge.Deadline
+		latest := time.Now().Add(time.Hour) // the check reads the server's clock after its own
 		f.server.Exec(t, "SET timestamp = UNIX_TIMESTAMP() "+skew, "FLUSH BINARY LOGS")
-		if deadline := f.expect().Purge.Deadline; deadline.After(before) || deadline.Before(before.Add(-5*time.Second)) {
+		if deadline := f.expect().Purge.Deadline; deadline.After(latest) || deadline.Before(before.Add(-5*time.Second)) {
 			t.Errorf("skew %s: the deadline moved by %v", skew, deadline.Sub(before))
 		}
 	}
