@@ -75,8 +75,15 @@ func TestRun_RefusedForAMoment(t *testing.T) {
 		server.Exec(t, "SET GLOBAL offline_mode=OFF", "INSERT INTO "+db+".t VALUES (1)")
 		says(Running, "")
 		server.Exec(t, "ALTER USER "+user+" IDENTIFIED BY 'two'")
-		if _, err := server.KillDumps(t.Context(), pool); err != nil {
-			t.Error(err)
+		// The connector is running once it has sent the dump request, which the server may not have read yet.
+		if !wait.Within(wait.Timeout, func() bool {
+			killed, err := server.KillDumps(t.Context(), pool)
+			if err != nil {
+				t.Error(err)
+			}
+			return killed > 0 || err != nil
+		}) {
+			t.Error("timed out waiting for the connector's dump")
 		}
 		says(Starting, "login refused")
 		rotated.Store(true)

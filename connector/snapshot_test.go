@@ -14,12 +14,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/internal/testenv/tier"
+	"cdcd/internal/testenv/wait"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
@@ -264,9 +264,7 @@ func TestCopy_EndsItsConnections(t *testing.T) {
 	if err := c.Run(t.Context()); !errors.Is(err, errUnwritable) {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(10 * time.Second); others() > before; { // it takes the server a moment
-		if time.Now().After(end) {
-			t.Fatalf("%d connections are left", others()-before)
-		}
+	if !wait.Within(wait.Timeout, func() bool { return others() <= before }) {
+		t.Fatalf("%d connections are left", others()-before)
 	}
 }

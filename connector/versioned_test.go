@@ -128,7 +128,8 @@ func TestVersioned_Tables_Live(t *testing.T) {
 	}
 	create := func(prefix string) {
 		for name, definition := range versionedTables {
-			server.Exec(t, "CREATE TABLE lives."+prefix+name+" "+definition)
+			// Without USE, the column name u counts as DDL on the table u of every parallel test.
+			server.Exec(t, "USE lives", "CREATE TABLE "+prefix+name+" "+definition)
 		}
 	}
 	create("copied_")
@@ -145,7 +146,9 @@ func TestVersioned_Tables_Live(t *testing.T) {
 			"INSERT INTO made_short (id) VALUES (999)")
 	})
 	copied := func() bool { return l.state().Signals != nil && len(l.state().Signals.Tables) == 0 }
-	l.until(t, cfg, copied)
+	if !copied() { // the last commit may have completed the snapshot, and an idle connector commits nothing
+		l.until(t, cfg, copied)
+	}
 	reads := strings.Count(l.out.String(), `"op":"r"`)
 	server.Exec(t, "USE lives", "UPDATE signals SET id = 'again'", "DELETE FROM signals", "INSERT INTO made_short (id) VALUES (998)")
 	l.start(t, cfg, "", func() bool { return strings.Contains(l.out.String(), `"id":998`) && copied() }, nil)
