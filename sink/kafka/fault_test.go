@@ -23,7 +23,7 @@ func TestTransientErrors(t *testing.T) {
 		t.Run(err.Message, func(t *testing.T) {
 			c := fakeCluster(t, kfake.SeedTopics(4, "orders"))
 			c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: err, Count: 3})
-			writeAll(t, c)
+			writeAll(t, c, nil)
 		})
 	}
 	f(kerr.UnknownTopicOrPartition)
@@ -45,7 +45,7 @@ func TestRenew(t *testing.T) {
 		t.Run(err.Message, func(t *testing.T) {
 			c := fakeCluster(t, kfake.SeedTopics(4, "orders"))
 			c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: err, Count: 1})
-			writeAll(t, c)
+			writeAll(t, c, nil)
 		})
 	}
 	f(kerr.OutOfOrderSequenceNumber)
@@ -63,7 +63,10 @@ func TestRenewInDoubt(t *testing.T) {
 		kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.OutOfOrderSequenceNumber},
 	)
 	k := open(t, c.ListenAddrs(), nil)
-	numbered(t, k, &format.Topic{Name: "orders"}, 0, 1, 1)
+	if err := k.Append(t.Context(), batchOf(shop, "key-0", "0")); err != nil {
+		t.Fatal(err)
+	}
+	_ = k.Commit(t.Context(), at(1)) // the sink may have stopped already
 	var refused *ProduceError
 	if err := k.Wait(t.Context()); !errors.As(err, &refused) || refused.Class != Renew {
 		t.Fatalf("got %v", err)
@@ -113,10 +116,10 @@ func TestLostResponses(t *testing.T) {
 		}
 		return nil, nil, false
 	})
-	writeAll(t, c)
-	if requests.Load() < 10 {
-		t.Errorf("only %d requests", requests.Load())
-	}
+	// A slow sink would otherwise send all rounds in too few requests.
+	writeAll(t, c, func(round int) {
+		wait.Until(t, "the broker has received a request for every ten rounds", func() bool { return int(requests.Load()) > round/10 })
+	})
 }
 
 // TestSilence has the broker append and not answer: the exchange ends at its
@@ -236,15 +239,18 @@ func TestDeliveryTimeout(t *testing.T) {
 	c := fakeCluster(t, kfake.SeedTopics(1, "orders"))
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotEnoughReplicas, Count: -1})
 	k := open(t, c.ListenAddrs(), func(c *Config) { c.DeliveryTimeout = 200 * time.Millisecond })
-	numbered(t, k, &format.Topic{Name: "orders"}, 0, 1, 1)
+	if err := k.Append(t.Context(), batchOf(shop, "key-0", "0")); err != nil {
+		t.Fatal(err)
+	}
+	_ = k.Commit(t.Context(), at(1)) // the sink may have stopped already
 	if err := k.Flush(t.Context()); !errors.Is(err, ErrDeliveryTimeout) || !errors.Is(err, kafkago.NotEnoughReplicas) {
 		t.Fatalf("got %v", err)
 	}
 }
 
 // writeAll writes 1000 records in small requests to topic orders and checks
-// that they are there once, in order.
-func writeAll(t *testing.T, c *kfake.Cluster) {
+// that they are there once, in order. It calls afterRound, if not nil, after each of 100 rounds.
+func writeAll(t *testing.T, c *kfake.Cluster, afterRound func(round int)) {
 	t.Helper()
 	var told commits
 	k := open(t, c.ListenAddrs(), func(c *Config) { c.OnCommit = told.add })
@@ -253,6 +259,9 @@ func writeAll(t *testing.T, c *kfake.Cluster) {
 	defer pace.Stop()
 	for i := range 100 {
 		numbered(t, k, orders, i*10, 10, 7)
+		if afterRound != nil {
+			afterRound(i)
+		}
 		<-pace.C
 	}
 	flush(t, k)

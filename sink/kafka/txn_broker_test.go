@@ -311,7 +311,7 @@ func checkKilled(t *testing.T, c *kafkatest.Cluster) {
 		default:
 		}
 		n += 200
-		times, err := persist(t, c.Brokers(), r, topic, n, func(l txnProtocol) txnProtocol { return decided{l, markers} })
+		times, err := persist(t, txnConfig(t, c.Brokers()), r, topic, n, func(l txnProtocol) txnProtocol { return decided{l, markers} })
 		if err != nil {
 			t.Fatal(err)
 		}

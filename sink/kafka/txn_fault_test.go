@@ -3,10 +3,12 @@ package kafka
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -75,7 +77,7 @@ func TestTxnFaults(t *testing.T) {
 		for _, f := range faults {
 			t.Run("tv="+itoa(version)+"/"+f.key.Name()+"/"+f.err.Message, func(t *testing.T) {
 				t.Parallel()
-				checkFault(t, version, f)
+				synctest.Test(t, func(t *testing.T) { checkFault(t, version, f) })
 			})
 		}
 	}
@@ -94,13 +96,14 @@ func TestTxnFaults(t *testing.T) {
 	f(2, fault{kmsg.EndTxn, kerr.NotCoordinator, 0}, fault{kmsg.EndTxn, kerr.CoordinatorNotAvailable, 0})
 }
 
-// checkFault has the API fail once, or for ever, after some transactions.
+// checkFault has the API fail once, or for ever, after some transactions. It needs a synctest
+// bubble, because the number of Kafka transactions and of polls for markers depends on the clock.
 func checkFault(t *testing.T, version int, f fault) {
 	t.Helper()
-	c := fakeCluster(t, levelOpts(version)...)
+	c, dial := virtualCluster(t, levelOpts(version)...)
 	seen, from := 0, 1
 	if f.key == kmsg.Produce || f.key == kmsg.EndTxn || f.key == kmsg.AddPartitionsToTxn {
-		from = 2 // in the middle of the stream; on a busy machine there are few more
+		from = 2 // in the middle of the stream
 	}
 	count := 1
 	if f.costs < 0 {
@@ -110,8 +113,9 @@ func checkFault(t *testing.T, version int, f fault) {
 		seen++
 		return seen >= from
 	}})
-	r := &raft{}
-	n, err := persist(t, c.ListenAddrs(), r, shop, 30, func(l txnProtocol) txnProtocol { return l })
+	cfg := txnConfig(t, c.ListenAddrs())
+	cfg.Dial = dial
+	n, err := persist(t, cfg, &raft{}, shop, 30, func(l txnProtocol) txnProtocol { return l })
 	switch {
 	case hit.Hits() == 0:
 		t.Error("the fault was not met")
@@ -125,5 +129,5 @@ func checkFault(t *testing.T, version int, f fault) {
 	case n != f.costs:
 		t.Errorf("%d takeovers, want %d", n, f.costs)
 	}
-	checkTxns(t, c.ListenAddrs(), "orders", 30)
+	checkTxns(t, c.ListenAddrs(), "orders", 30, kgo.Dialer(dial))
 }

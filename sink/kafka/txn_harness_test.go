@@ -164,10 +164,10 @@ func awaitStreamed(t testing.TB, x *Transactional) {
 
 // committedRecords reads what a reader with isolation.level=read_committed sees,
 // which should be n records.
-func committedRecords(t testing.TB, brokers []string, topic string, n int) []*kgo.Record {
+func committedRecords(t testing.TB, brokers []string, topic string, n int, opts ...kgo.Opt) []*kgo.Record {
 	t.Helper()
-	cl, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(50*time.Millisecond))
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(50*time.Millisecond))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,10 +181,10 @@ func committedRecords(t testing.TB, brokers []string, topic string, n int) []*kg
 
 // checkTxns verifies that transactions 0..n-1 are there once, whole, and in
 // order for each key.
-func checkTxns(t testing.TB, brokers []string, topic string, n int) {
+func checkTxns(t testing.TB, brokers []string, topic string, n int, opts ...kgo.Opt) {
 	t.Helper()
 	byKey := map[string][]int{}
-	for _, r := range committedRecords(t, brokers, topic, n*perTxn) {
+	for _, r := range committedRecords(t, brokers, topic, n*perTxn, opts...) {
 		var v int
 		if _, err := fmt.Sscan(string(r.Value), &v); err != nil {
 			t.Fatal(err)
@@ -215,11 +215,11 @@ func difference(got []int) string {
 
 // persist writes transactions up to number to-1, taking over as often as the
 // sink asks for it, until another error ends it. It returns how often that was.
-func persist(t testing.TB, brokers []string, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) (takeovers int, err error) {
+func persist(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) (takeovers int, err error) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Minute)
 	for ; time.Now().Before(deadline); takeovers++ {
-		err = attempt(t, brokers, r, topic, to, wrap)
+		err = attempt(t, cfg, r, topic, to, wrap)
 		if _, ok := errors.AsType[*ResolveError](err); !ok {
 			break
 		}
@@ -229,9 +229,9 @@ func persist(t testing.TB, brokers []string, r *raft, topic *format.Topic, to in
 }
 
 // attempt takes over, and writes the remaining transactions up to number to-1.
-func attempt(t testing.TB, brokers []string, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) error {
+func attempt(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) error {
 	t.Helper()
-	x, err := OpenTransactional(t.Context(), txnConfig(t, brokers))
+	x, err := OpenTransactional(t.Context(), cfg)
 	if err != nil {
 		return err
 	}

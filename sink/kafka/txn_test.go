@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
@@ -265,34 +266,36 @@ func TestTxnSplit_Paused(t *testing.T) {
 func TestTxnSplit_Oversize(t *testing.T) {
 	fakeLevels(t, func(t *testing.T, opts ...kfake.Opt) {
 		t.Helper()
-		c := fakeCluster(t, opts...)
-		r := &raft{}
-		x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.Size, c.Timeout, c.Split = 100, 500*time.Millisecond, true })
-		pace := time.NewTicker(5 * time.Millisecond)
-		defer pace.Stop()
-		part := 0
-		for n := 0; part < 2; n++ {
-			if err := x.Append(t.Context(), batchOf(shop, "key", itoa(n))); err != nil {
-				t.Fatal(err)
+		synctest.Test(t, func(t *testing.T) {
+			c, dial := virtualCluster(t, opts...)
+			r := &raft{}
+			x, _ := owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.Dial, c.Size, c.Timeout, c.Split = dial, 100, 500*time.Millisecond, true })
+			pace := time.NewTicker(5 * time.Millisecond)
+			defer pace.Stop()
+			part := 0
+			for n := 0; part < 2; n++ {
+				if err := x.Append(t.Context(), batchOf(shop, "key", itoa(n))); err != nil {
+					t.Fatal(err)
+				}
+				s := at(0)
+				s.Split = &event.Split{Group: "g", Part: part + 1, Events: n + 1}
+				if x.Offer(s) {
+					part++
+				}
+				<-pace.C
 			}
-			s := at(0)
-			s.Split = &event.Split{Group: "g", Part: part + 1, Events: n + 1}
-			if x.Offer(s) {
-				part++
+			mustFlush(t, x)
+			_ = x.Close()
+			owned(t, c.ListenAddrs(), r, func(c *TxnConfig) { c.Dial = dial })
+			split := r.claim.Last.State.Split
+			if split == nil || split.Part != 2 || split.Events == 0 {
+				t.Fatalf("the state is %+v", r.claim.Last.State)
 			}
-			<-pace.C
-		}
-		mustFlush(t, x)
-		_ = x.Close()
-		owned(t, c.ListenAddrs(), r, nil)
-		split := r.claim.Last.State.Split
-		if split == nil || split.Part != 2 || split.Events == 0 {
-			t.Fatalf("the state is %+v", r.claim.Last.State)
-		}
-		got := committedRecords(t, c.ListenAddrs(), "orders", split.Events)
-		if len(got) != split.Events {
-			t.Fatalf("%d records are seen, the state says %d", len(got), split.Events)
-		}
+			got := committedRecords(t, c.ListenAddrs(), "orders", split.Events, kgo.Dialer(dial))
+			if len(got) != split.Events {
+				t.Fatalf("%d records are seen, the state says %d", len(got), split.Events)
+			}
+		})
 	})
 }
 
