@@ -51,7 +51,7 @@ func calm(cfgs []Config) []Config {
 }
 
 func TestClient_GovernsThroughAnyNode(t *testing.T) {
-	m := teamOf(t, calm(quick(three(t))))
+	m := teamOf(t, elected(t, steady(three(t))))
 	for _, door := range m.nodes {
 		t.Run(door.cfg.NodeID, func(t *testing.T) {
 			c := dialled(t, door)

@@ -13,7 +13,7 @@ import (
 // TestDeliver_ThroughAnyNode: a message reaches the node that has the connector once,
 // whoever is asked, and what becomes of it comes back. It is not in the raft log.
 func TestDeliver_ThroughAnyNode(t *testing.T) {
-	m := teamOf(t, calm(quick(three(t))))
+	m := teamOf(t, elected(t, steady(three(t))))
 	owner, _ := m.owner(t, 0)
 	r := m.runners[owner]
 	r.took = nil

@@ -108,12 +108,12 @@ type team struct {
 
 func newTeam(t *testing.T) *team {
 	t.Helper()
-	return teamOf(t, quick(three(t)))
+	return teamOf(t, started(t, quick(three(t))))
 }
 
-func teamOf(t *testing.T, cfgs []Config) *team {
+func teamOf(t *testing.T, nodes []*Node) *team {
 	t.Helper()
-	m := &team{nodes: started(t, cfgs), runners: map[*Node]*recorder{}}
+	m := &team{nodes: nodes, runners: map[*Node]*recorder{}}
 	for _, n := range m.nodes {
 		m.runners[n] = &recorder{node: n, opened: map[offsets.Generation]bool{}}
 		n.Run(t.Context(), m.runners[n])
@@ -276,11 +276,17 @@ func TestDiscovery_LeaderLosesItsFolder(t *testing.T) {
 
 // TestReturn_TheLeaderKnows: what a node is told is committed.
 func TestReturn_TheLeaderKnows(t *testing.T) {
-	m := newTeam(t)
+	cfgs := steady(three(t))
+	for i := range cfgs {
+		cfgs[i].Timing.Grant, cfgs[i].Timing.Silence = 300*time.Millisecond, 500*time.Millisecond
+	}
+	m := teamOf(t, elected(t, cfgs))
 	leader, others := split(t, m.nodes)
 	if _, err := others[0].serveReturn(soon(t), member{Node: "n9"}); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("a follower answers: %v", err)
 	}
+	// serveBack would spend half of its timeout waiting for this.
+	wait.Until(t, "the leader knows which nodes are live", func() bool { _, err := leader.isLive("n9"); return err == nil })
 	for _, n := range others {
 		is, err := n.serveBack(soon(t), member{Node: "n9"})
 		if err != nil || is.Member {

@@ -57,11 +57,11 @@ func (f *faulty) SetUint64(key []byte, v uint64) error {
 
 // breakable is a node that leads on a store that can be broken, and what
 // OnFatal was told.
-func breakable(t *testing.T, cfg Config) (*Node, *faulty, <-chan error) {
+func breakable(t *testing.T, cfg Config, timeouts diskTimeouts) (*Node, *faulty, <-chan error) {
 	t.Helper()
 	f, fatal := &faulty{}, make(chan error, 9)
 	cfg.OnFatal = func(err error) { fatal <- err }
-	n, err := open(t.Context(), cfg, diskTimeouts{write: 300 * time.Millisecond, shutdown: 200 * time.Millisecond}, func(s store) store {
+	n, err := open(t.Context(), cfg, timeouts, func(s store) store {
 		f.store = s
 		return f
 	})
@@ -91,7 +91,7 @@ var put = offsets.PutConnector{Connector: "c", Config: []byte("{}")}
 
 func TestStore_FailedWriteEndsTheNode(t *testing.T) {
 	cfg := single(t)
-	n, f, fatal := breakable(t, cfg)
+	n, f, fatal := breakable(t, cfg, defaultDiskTimeouts())
 	f.failure.Store(new(errors.New("input/output error")))
 	if err := n.Apply(soon(t), put); !errors.Is(err, ErrStorage) {
 		t.Fatalf("Apply: %v", err)
@@ -114,7 +114,7 @@ func TestStore_FailedWriteEndsTheNode(t *testing.T) {
 }
 
 func TestStore_FullDiskIsNamed(t *testing.T) {
-	n, f, fatal := breakable(t, single(t))
+	n, f, fatal := breakable(t, single(t), defaultDiskTimeouts())
 	f.failure.Store(new(error(&os.PathError{Op: "write", Path: "raft.db", Err: syscall.ENOSPC})))
 	_ = n.Apply(soon(t), put)
 	if err := told(t, fatal); !errors.Is(err, ErrDiskFull) {
@@ -129,7 +129,7 @@ func TestStorageError_KnowsAFullDiskByItsText(t *testing.T) {
 }
 
 func TestStore_HangingWriteEndsTheNode(t *testing.T) {
-	n, f, fatal := breakable(t, single(t))
+	n, f, fatal := breakable(t, single(t), diskTimeouts{write: 300 * time.Millisecond, shutdown: 200 * time.Millisecond})
 	hang := make(chan struct{})
 	f.hang.Store(&hang)
 	if err := n.Apply(soon(t), put); !errors.Is(err, ErrStorage) || !errors.Is(err, ErrOutcomeUnknown) {
@@ -151,7 +151,7 @@ func TestStore_HangingWriteEndsTheNode(t *testing.T) {
 func TestStore_FailedVoteIsNoPanic(t *testing.T) {
 	cfgs := three(t)
 	nodes := started(t, cfgs[1:])
-	n, f, fatal := breakable(t, cfgs[0])
+	n, f, fatal := breakable(t, cfgs[0], defaultDiskTimeouts())
 	f.votes.Store(true)
 	f.failure.Store(new(errors.New("input/output error")))
 	leader, _ := split(t, append(nodes, n))
@@ -163,7 +163,7 @@ func TestStore_FailedVoteIsNoPanic(t *testing.T) {
 
 func TestLog_UnknownCommandHalts(t *testing.T) {
 	cfg := single(t)
-	n, _, fatal := breakable(t, cfg)
+	n, _, fatal := breakable(t, cfg, defaultDiskTimeouts())
 	frame, err := offsets.Encode(put)
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
+	"cdcd/internal/testenv/machine"
 	"cdcd/offsets"
 )
 
@@ -121,21 +121,17 @@ func copied(t testing.TB, dir string) string {
 	return to
 }
 
-// freePorts returns addresses that nobody listens on.
+// freePorts returns unused addresses, which are reserved until the test ends.
 func freePorts(t testing.TB, count int) []string {
 	t.Helper()
 	var addresses []string
-	var listeners []net.Listener
 	for range count {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		p, err := machine.ReservePort()
 		if err != nil {
 			t.Fatal(err)
 		}
-		listeners = append(listeners, l)
-		addresses = append(addresses, l.Addr().String())
-	}
-	for _, l := range listeners {
-		l.Close()
+		t.Cleanup(func() { _ = p.Release() })
+		addresses = append(addresses, p.Addr())
 	}
 	return addresses
 }

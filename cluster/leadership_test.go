@@ -15,7 +15,7 @@ import (
 // TestLeadership_StoodStill: a paused leader may have been replaced. Its first grant after the
 // pause must follow a new verification, which restarts the liveness timers.
 func TestLeadership_StoodStill(t *testing.T) {
-	nodes := started(t, three(t))
+	nodes := elected(t, steady(three(t)))
 	leader, others := split(t, nodes)
 	beat := heartbeat{Node: others[0].cfg.NodeID, Boot: "b"}
 	wait.Until(t, "it gives a grant", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
@@ -84,7 +84,7 @@ func TestLeadership_PauseDuringVerification(t *testing.T) {
 }
 
 func TestServeBeat_MembersOnly(t *testing.T) {
-	leader, _ := split(t, started(t, three(t)))
+	leader, _ := split(t, elected(t, steady(three(t))))
 	wait.Until(t, "it is ready", func() bool { return leader.isActiveLeader() })
 	if _, err := leader.serveBeat(soon(t), heartbeat{Node: "n9", Boot: "b"}); !errors.Is(err, ErrUnknownNode) {
 		t.Errorf("a stranger: %v", err)

@@ -13,7 +13,7 @@ import (
 // TestCanLose_NewLeaderDoesNotKnow: a leader that has heard nobody yet must not say
 // that they are lost.
 func TestCanLose_NewLeaderDoesNotKnow(t *testing.T) {
-	leader, others := split(t, started(t, three(t))) // without heartbeats: they do not run connectors
+	leader, others := split(t, elected(t, steady(three(t)))) // without heartbeats: they do not run connectors
 	gone, err := leader.findMember(others[0].cfg.NodeID)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestCanLose_NewLeaderDoesNotKnow(t *testing.T) {
 // TestTransfer_RepeatedAtTheNextLeader: who did not get the answer asks the next
 // leader, which must not hand over again.
 func TestTransfer_RepeatedAtTheNextLeader(t *testing.T) {
-	leader, others := split(t, started(t, calm(three(t))))
+	leader, others := split(t, elected(t, steady(three(t))))
 	term := leader.raft.CurrentTerm()
 	if _, err := leader.serveTransfer(soon(t), member{From: others[0].cfg.NodeID}); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestTransfer_RepeatedAtTheNextLeader(t *testing.T) {
 // TestTransfer_OnlyALeaderKnows: a node that is taken for the leader must not say
 // that it is.
 func TestTransfer_OnlyALeaderKnows(t *testing.T) {
-	leader, others := split(t, started(t, calm(three(t))))
+	leader, others := split(t, elected(t, steady(three(t))))
 	for _, m := range []member{{Node: others[0].cfg.NodeID}, {From: leader.cfg.NodeID}} {
 		if _, err := others[0].serveTransfer(soon(t), m); !errors.Is(err, ErrNotLeader) {
 			t.Fatalf("%+v of a follower: %v", m, err)
@@ -63,7 +63,7 @@ func TestTransfer_OnlyALeaderKnows(t *testing.T) {
 }
 
 func TestJoin_ChangesTheAddressOfAVoter(t *testing.T) {
-	leader, others := split(t, started(t, calm(three(t))))
+	leader, others := split(t, elected(t, steady(three(t))))
 	moved, closed := others[0].cfg.NodeID, freePorts(t, 1)[0]
 	for range 2 {
 		if _, err := leader.serveJoin(soon(t), member{Node: moved, Address: closed}); err != nil {

@@ -11,7 +11,7 @@ func (r *recorder) Respond(ctx context.Context, connector string, request []byte
 }
 
 func TestRequest_ThroughAnyNode(t *testing.T) {
-	m := teamOf(t, calm(quick(three(t))))
+	m := teamOf(t, elected(t, steady(three(t))))
 	owner, _ := m.owner(t, 0)
 	for _, n := range m.nodes {
 		client := dialled(t, n)

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"errors"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
@@ -22,6 +24,35 @@ func started(t *testing.T, cfgs []Config) []*Node {
 		}
 		t.Cleanup(func() { closed(t, n) })
 		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+// steady sets timeouts that do not expire during a test, so that a stall changes neither the leader
+// nor a connector's node. Such a cluster needs [elected] to get its first leader.
+func steady(cfgs []Config) []Config {
+	for i := range cfgs {
+		cfgs[i].Timing = Timing{
+			Heartbeat: time.Minute, Election: time.Minute, Lease: time.Minute,
+			Beat: 20 * time.Millisecond, Call: enough, Grant: time.Minute, Silence: 2 * time.Minute,
+		}
+	}
+	return cfgs
+}
+
+// elected starts a new cluster, and starts its first election without waiting for a timeout.
+func elected(t *testing.T, cfgs []Config) []*Node {
+	t.Helper()
+	nodes := started(t, cfgs)
+	for _, n := range nodes {
+		// A failed node skips the leadership transfer in Close, which would wait for closed peers.
+		t.Cleanup(func() { n.fail(errors.New("the test has ended")) })
+		wait.Until(t, "the node has bootstrapped", n.gate.isOpen)
+	}
+	from, to := nodes[1], nodes[0].cfg.NodeID
+	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from.cfg.NodeID)}}
+	if err := from.transport.TimeoutNow(raft.ServerID(to), raft.ServerAddress(to), req, &raft.TimeoutNowResponse{}); err != nil {
+		t.Fatal(err)
 	}
 	return nodes
 }
