@@ -94,9 +94,13 @@ func TestRun_LackingNodeRunsNothing(t *testing.T) {
 		t.FailNow()
 	}
 	defer func() { _ = again.Stop(t.Context()) }()
-	if err := again.Components()["cluster"].Ready(); err == nil || !strings.HasPrefix(err.Error(), "connector shop: a reference in the configuration cannot be resolved on this node") {
-		t.Errorf("the node is ready: %v", err)
-	}
+	daemontest.Until(t, 30*time.Second, "the node reports the unresolved reference", nil, func() bool {
+		err := again.Components()["cluster"].Ready() // reports a missing leader first
+		if err == nil {
+			t.Fatal("the node is ready")
+		}
+		return strings.HasPrefix(err.Error(), "connector shop: a reference in the configuration cannot be resolved on this node")
+	})
 	daemontest.Until(t, 30*time.Second, "the connector is on the other node", nil, func() bool {
 		return again.Node().View(t.Context()).Connectors["shop"].Node == "n2"
 	})

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,18 +13,14 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/signal"
 	"cdcd/daemon"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
 )
 
 // configured is a file for a node that is alone, and what the node is told.
 func configured(t *testing.T) (path string, cfg cluster.Config) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	l.Close()
+	address := daemontest.Address(t)
 	path = filepath.Join(t.TempDir(), "cdcd.yaml")
 	text := fmt.Sprintf("node: {id: n1, data: ./data}\nhttp: {listen: '127.0.0.1:0'}\ncluster: {name: test, listen: %q}\nkafka: {bootstrap.servers: '127.0.0.1:1'}\nconnectors: .\n", address)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
