@@ -105,10 +105,13 @@ func delayed(key kmsg.Key, d proxy.Direction) func(*rig) {
 // timedOut keeps a frame until the broker has aborted the transaction.
 func timedOut(key kmsg.Key, d proxy.Direction) func(*rig) {
 	return func(r *rig) {
+		// The daemon may time out too. Its next takeover would replace the aborted state.
+		takeover := r.proxy.Hold(kmsg.InitProducerID, proxy.Request)
 		h := r.reach(key, d, running)
 		r.aborted()
 		r.fault()
 		h.Release()
+		takeover.Release()
 		r.recovered()
 	}
 }
@@ -177,7 +180,7 @@ func (r *rig) forgetAgain() {
 // commits goes on.
 func switched(r *rig) {
 	r.fault()
-	n := r.d.Part(r.db).N
+	n := r.readCommitNumber()
 	for _, mode := range []string{"disabled", "required", "disabled", "required"} {
 		r.write(2)
 		r.delivered()
@@ -197,12 +200,19 @@ func switched(r *rig) {
 		if mode == "disabled" {
 			r.may(first, r.last)
 		}
-		if next := r.d.Part(r.db).N; next <= n {
+		if next := r.readCommitNumber(); next <= n {
 			r.t.Errorf("%s: commit %d follows commit %d", mode, next, n)
 		} else {
 			n = next
 		}
 	}
+}
+
+// readCommitNumber retries, because a status request that times out reports 0.
+func (r *rig) readCommitNumber() (n uint64) {
+	r.t.Helper()
+	r.d.Until(30*time.Second, "the status has a commit number", func() bool { n = r.d.Part(r.db).N; return n > 0 })
+	return n
 }
 
 // brokerKilled kills the broker at a frame, and not while it writes the markers
