@@ -97,7 +97,7 @@ func reaches(t *testing.T, address string, expected bool) bool {
 	if expected {
 		timeout = wait.Timeout
 	}
-	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := fmt.Fprintln(conn, "hello"); err != nil {

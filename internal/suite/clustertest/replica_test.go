@@ -86,6 +86,16 @@ func (r *replicaRig) pause() {
 	r.awaitState("shop", "paused")
 }
 
+// readGeneration retries, because the view is empty if the leader responds late.
+func (r *replicaRig) readGeneration() (generation uint64) {
+	r.t.Helper()
+	r.Until(30*time.Second, "the leader reports the generation", func() bool {
+		generation = r.View().Connectors["shop"].Generation
+		return generation > 0
+	})
+	return generation
+}
+
 func TestStalledReplica(t *testing.T) {
 	t.Parallel()
 	onEachFlavor(t, func(r *replicaRig) {
@@ -113,12 +123,12 @@ func TestStalledReplica(t *testing.T) {
 			t.Errorf("cdcd check --connect: %v: %s", err, out)
 		}
 
-		generation := r.View().Connectors["shop"].Generation
+		generation := r.readGeneration()
 		r.replica.Exec(t, "START REPLICA")
 		started := time.Now()
 		owner.Ready()
 		t.Logf("cleared after %v", time.Since(started))
-		if now := r.View().Connectors["shop"].Generation; now != generation || r.Owner("shop") != owner {
+		if r.readGeneration() != generation || r.Owner("shop") != owner {
 			t.Error("the connector has moved")
 		}
 
@@ -126,7 +136,9 @@ func TestStalledReplica(t *testing.T) {
 		r.replica.Exec(t, "STOP REPLICA SQL_THREAD", "SET GLOBAL binlog_expire_logs_seconds = 7200")
 		r.pause()
 		r.awaitStatus(`shop +stopped +(1h59m|2h)`)
-		if left := metric(r.Leader(), untilPurge); left < 7000 || left > 7200 {
+		var left float64 // the status above may be the previous owner's report
+		r.Until(30*time.Second, "the leader monitors the server", func() bool { left = metric(r.Leader(), untilPurge); return left >= 0 })
+		if left < 7000 || left > 7200 {
 			t.Errorf("the leader reports %v s until the purge", left)
 		}
 		r.Ready()

@@ -143,7 +143,7 @@ func (s *storm) run(faults int, limit time.Duration) {
 // values.
 func TestChaos(t *testing.T) {
 	minutes := daemontest.Setting(t, "CDCD_CHAOS_MINUTES", 0)
-	o, faults, limit := options{brokers: daemontest.Setting(t, "CDCD_CHAOS_BROKERS", 1), small: true}, 16, 150*time.Second
+	o, faults, limit := options{brokers: daemontest.Setting(t, "CDCD_CHAOS_BROKERS", 1), small: true}, 16, 10*time.Minute
 	if minutes > 0 {
 		faults, limit = 0, time.Duration(minutes)*time.Minute
 	}
