@@ -99,6 +99,7 @@ func (r *rig) topics(t *testing.T, d *daemontest.Daemon, prefix string) (all []t
 		records, err := r.kafka.Read(t.Context(), prefix+".types.last")
 		return err == nil && len(records) == 1
 	})
+	r.kafka.Settle(t) // the other topics may still lack the transaction's markers
 	cl, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...))
 	if err != nil {
 		t.Fatal(err)
@@ -134,8 +135,9 @@ func (r *rig) refused(t *testing.T) {
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (1, 1)", "ALTER TABLE "+db+".t ADD b INT NOT NULL")
 	d.Logs("violates BACKWARD compatibility")
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (2, 2, 2)")
-	d.Until(time.Minute, "the connector failed", func() bool { return d.Part("refused").Phase == "failed" })
-	mentions(t, d.Part("refused").Error, subject, "table "+db+".t", "column b", "READER_FIELD_MISSING_DEFAULT_VALUE", "409", "compatibility")
+	var part daemontest.Part
+	d.Until(time.Minute, "the connector failed", func() bool { part = d.Part("refused"); return part.Phase == "failed" })
+	mentions(t, part.Error, subject, "table "+db+".t", "column b", "READER_FIELD_MISSING_DEFAULT_VALUE", "409", "compatibility")
 	if err := r.registry.Relax(t.Context(), subject); err != nil {
 		t.Fatal(err)
 	}
