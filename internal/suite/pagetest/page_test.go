@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/internal/testenv/browsertest"
 	"cdcd/internal/testenv/daemontest"
@@ -48,7 +49,14 @@ func (s *suite) testLeaderKilled(t *testing.T) {
 	leader.Kill()
 	u.logIn(operatorToken, connectorPath("customers")) // usually before the election ends
 	u.follow("#pause")
-	u.WaitText("#state", "paused")
+	u.WaitText("#state", "paused") // the target state, which the connector reaches later
+	for _, n := range s.Others(leader) {
+		n.Until(20*time.Second, "the connector has stopped on "+n.ID, func() bool {
+			status, _ := n.Status()
+			p := status.Cluster.Connectors["customers"]
+			return p.Target == "paused" && p.Node == "" && status.Connectors()["customers"].Phase == ""
+		})
+	}
 	s.primary.Exec(t, formatInsert(table, 2))
 
 	stranded.WaitText("#offline", "out of date")
