@@ -114,7 +114,10 @@ func TestInterruption_DuringTheScan(t *testing.T) {
 
 	release = f.startBlocked(primary, "--timeout", "3s")
 	f.Do("PUT", "/connectors/"+name+"/pause")
-	f.Until(time.Minute, "the connector is paused", func() bool { return f.Part(name).Phase != "running" })
+	f.Until(time.Minute, "the connector is paused", func() bool {
+		status, ok := f.Status()
+		return ok && status.Connectors()[name].Phase != "running"
+	})
 	release("UPDATE items SET n = 3").want(2).wantOutput("timed out", "waiting for the connector")
 	f.Do("PUT", "/connectors/"+name+"/resume")
 	f.awaitStreaming(name)
