@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/wait"
 )
 
 // Config configures a daemon.
@@ -221,11 +222,11 @@ func (d *Daemon) newCommand(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Command runs cdcd with args and the daemon's configuration, and returns its output. It times
-// out after ten seconds.
+// Command runs cdcd with args and the daemon's configuration, and returns its output. Its
+// timeout only detects a hang.
 func (d *Daemon) Command(args ...string) (out string, err error) {
 	d.t.Helper()
-	return d.CommandWithin(10*time.Second, args...)
+	return d.CommandWithin(wait.Timeout, args...)
 }
 
 // CommandWithin is like Command, with the given timeout.

@@ -23,7 +23,7 @@ func Attach(t testing.TB, address string) *Daemon {
 }
 
 // Get sends a GET request. The status code is 0 if the daemon does not respond.
-func (d *Daemon) Get(path string) (code int, body string) { return d.sendGet(path, 3*time.Second) }
+func (d *Daemon) Get(path string) (code int, body string) { return d.Do(http.MethodGet, path) }
 
 // Do sends a request without a body. The status code is 0 if the daemon does not respond.
 func (d *Daemon) Do(method, path string) (code int, body string) {
