@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // TestField runs what other tools are known to get wrong: testdata/field, which says
@@ -103,7 +104,7 @@ func (c fieldCase) execute(t *testing.T, file string) {
 
 func (c fieldCase) properties(i int) map[string]string {
 	props := properties(c.server, map[string]string{
-		"database.server.id": fmt.Sprint(7100 + i), "database.include.list": c.name, "topic.prefix": "field",
+		"database.server.id": fmt.Sprint(9600 + i), "database.include.list": c.name, "topic.prefix": "field",
 		"include.schema.changes": "false", "decimal.handling.mode": "string", "topic.creation.default.partitions": "1",
 	})
 	maps.Copy(props, c.config)
@@ -114,12 +115,17 @@ func (c fieldCase) properties(i int) map[string]string {
 func (c fieldCase) check(t *testing.T, kafka *kafkatest.Cluster) {
 	t.Helper()
 	var got []string
-	for _, r := range kafka.Consume(t) { // all topics, also those that should not be there
-		if name, ok := strings.CutPrefix(r.Topic, "field."+c.name+"."); ok && name != "finished" {
-			got = append(got, fieldLine(t, name, r))
-		}
-	}
 	want := strings.Split(strings.TrimSpace(c.read(t, "want.txt")), "\n")
+	// A Kafka transaction becomes visible one partition at a time. The comparison reports a timeout.
+	wait.Within(wait.Timeout, func() bool {
+		got = nil
+		for _, r := range kafka.Consume(t) { // all topics, also those that should not be there
+			if name, ok := strings.CutPrefix(r.Topic, "field."+c.name+"."); ok && name != "finished" {
+				got = append(got, fieldLine(t, name, r))
+			}
+		}
+		return len(got) >= len(want) || t.Failed()
+	})
 	for i := range max(len(want), len(got)) {
 		if i >= len(want) || i >= len(got) || want[i] != got[i] {
 			t.Errorf("the records from line %d on:\n%s\nwant:\n%s", i+1,
