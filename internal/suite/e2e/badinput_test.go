@@ -68,11 +68,12 @@ func TestBadInput_Source(t *testing.T) {
 	})
 }
 
-// tries waits until a connector says why it waits to try again.
+// tries waits until a connector's error contains the first text, and checks that it contains the
+// others and will be retried. An earlier error may be the node's, such as a missing leader.
 func (d *daemon) tries(connector string, texts ...string) {
 	d.t.Helper()
-	d.Until(30*time.Second, connector+" says why it waits", func() bool { return d.Part(connector).Error != "" })
-	p := d.Part(connector)
+	var p daemontest.Part
+	d.Until(30*time.Second, connector+" reports "+texts[0], func() bool { p = d.Part(connector); return strings.Contains(p.Error, texts[0]) })
 	mentions(d.t, connector, p.Error, texts...)
 	if p.Phase != "starting" {
 		d.t.Errorf("%s is %s, want starting: it may pass", connector, p.Phase)

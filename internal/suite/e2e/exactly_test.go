@@ -98,19 +98,22 @@ func TestExactly_TwoDeployments(t *testing.T) {
 	b.Start()
 	b.Ready()
 	want := map[string]int{"1": 1}
-	failed := func(d *daemon) bool { return d.Part("it").Phase == "failed" }
+	loser, winner := a, b
+	oneFailed := func() bool {
+		if b.Part("it").Phase == "failed" {
+			loser, winner = b, a
+			return true
+		}
+		return a.Part("it").Phase == "failed"
+	}
 	tick := time.Tick(50 * time.Millisecond)
-	for id := 2; !failed(a) && !failed(b); id++ {
+	for id := 2; !oneFailed(); id++ {
 		if id == 1000 {
 			t.Fatal("none of them stops")
 		}
 		insert(t, server, table, id)
 		want[fmt.Sprint(id)] = 1
 		<-tick
-	}
-	loser, winner := a, b
-	if failed(b) {
-		loser, winner = b, a
 	}
 	loser.fails("it", "an unknown session has written to this connector's topics", "--to last", "cdcd offsets reset --connector it --to kafka")
 	insert(t, server, table, 1000)

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // What may be in no line of a log, no error and no metric.
@@ -72,11 +73,18 @@ func checkDiscreet(t *testing.T, text string) {
 // every one of the texts, and that the daemon says that it is not ready.
 func (d *daemon) fails(connector string, texts ...string) {
 	d.t.Helper()
-	d.Until(30*time.Second, connector+" failed", func() bool { return d.Part(connector).Phase == "failed" })
-	mentions(d.t, connector, d.Part(connector).Error, texts...)
+	mentions(d.t, connector, d.awaitFailure(connector), texts...)
 	if code, body := d.Get("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "connector "+connector+": failed") {
 		d.t.Errorf("/readyz is %d %s", code, body)
 	}
+}
+
+// awaitFailure waits until a connector has failed, and returns its error.
+func (d *daemon) awaitFailure(connector string) string {
+	d.t.Helper()
+	var p daemontest.Part
+	d.Until(30*time.Second, connector+" failed", func() bool { p = d.Part(connector); return p.Phase == "failed" })
+	return p.Error
 }
 
 func mentions(t *testing.T, what, text string, parts ...string) {
@@ -101,7 +109,7 @@ func cdcd(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, path, args...)
 	var out, errs strings.Builder

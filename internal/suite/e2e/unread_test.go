@@ -102,7 +102,7 @@ func (u *unread) schema(verb string, args ...string) (code int, text string) {
 // asked returns the transaction that the reason of the stop asks about.
 func (u *unread) asked() string {
 	u.t.Helper()
-	reason := u.Part("it").Error
+	reason := u.awaitFailure("it")
 	m := regexp.MustCompile(`--connector it --table \S+ --from (\S+) --file`).FindStringSubmatch(reason)
 	if m == nil {
 		u.t.Fatalf("no command in %s", reason)
@@ -238,7 +238,13 @@ func TestUnread_OperatorOfACluster(t *testing.T) {
 	u.daemon = nodes[0]
 	u.sql("INSERT INTO t VALUES (1,1,'x')")
 	u.holds(`{"id":1,"a":1,"e":"x"}`)
-	u.governs("stop", "it")
+	stop := func() {
+		u.governs("stop", "it")
+		for _, n := range nodes {
+			n.rests("stopped")
+		}
+	}
+	stop()
 	u.sql(append(slices.Clone(unfolded), "INSERT INTO t VALUES (2,2,'y',2)", "ALTER TABLE t ADD late INT", "INSERT INTO t VALUES (3,3,'x',3,3)")...)
 	u.governs("resume", "it")
 	u.Until(time.Minute, "it failed on one of them", func() bool {
@@ -259,10 +265,7 @@ func TestUnread_OperatorOfACluster(t *testing.T) {
 	mentions(t, "while it is placed", text, "stop it first, with cdcd connectors stop it")
 	_, text = u.schema("show")
 	mentions(t, "show", text, "-- "+u.table+", version ", "definition unknown: ALTER TABLE "+u.table)
-	u.governs("stop", "it")
-	for _, n := range nodes {
-		n.rests("stopped")
-	}
+	stop()
 	u.sets(from, "id INT PRIMARY KEY, a INT, e ENUM('x','y'), extra BIGINT", "Run cdcd connectors resume it.")
 	u.governs("resume", "it")
 	u.holds(`{"id":1,"a":1,"e":"x"}`, `{"id":2,"a":2,"e":"y","extra":2}`, `{"id":3,"a":3,"e":"x","extra":3,"late":3}`)
