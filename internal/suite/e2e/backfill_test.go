@@ -48,17 +48,18 @@ func backfillKilled(t *testing.T, version mysqltest.Version) {
 	d.Kill()
 	d.Start()
 	progress, read := regexp.MustCompile(`"signal":\s*"`+newTables+`",\s*"rows":\s*(\d+)`), 0
+	finished := func() bool { return strings.Contains(d.Log.String(), "incremental snapshot of a table finished") }
 	d.Until(3*time.Minute, "a third of the backfill", func() bool {
 		_, body := d.Get("/status")
 		if match := progress.FindStringSubmatch(body); match != nil {
 			read, _ = strconv.Atoi(match[1])
 		}
-		return read > rows/3
+		return read > rows/3 || finished() // the status omits a finished backfill
 	})
 	d.Kill()
 	t.Logf("killed after %d of %d rows", read, rows)
 	d.Start()
-	d.Until(3*time.Minute, "the end of the backfill", func() bool { return strings.Contains(d.Log.String(), "incremental snapshot of a table finished") })
+	d.Until(3*time.Minute, "the end of the backfill", finished)
 	r.rest(t)
 	finish(t, d, r.kafka, r.workload)
 }
@@ -146,6 +147,7 @@ func backfillRenames(r *backfillRig) {
 	// The stream reads these statements after the first new name is gone.
 	r.create(3, "$d.d")
 	r.run("connectors", "pause", "it")
+	r.rests("paused")
 	r.exec("RENAME TABLE $d.c TO $d.in_first", "RENAME TABLE $d.in_first TO $d.in_second", "RENAME TABLE $d.d TO $d.in_d", "DROP TABLE $d.in_d")
 	r.run("connectors", "resume", "it")
 	r.expect(3, "in_second")

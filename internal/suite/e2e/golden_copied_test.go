@@ -100,6 +100,12 @@ func (b *copiedBench) copy(t *testing.T, cases []*golden.Case) {
 	d.Start()
 	d.Until(2*time.Minute, "all read the binlog", func() bool { return b.dumps(t, false) >= readers[false] && b.dumps(t, true) >= readers[true] })
 	for _, c := range cases {
+		if golden.Streams(c.Config) { // the count above includes the short dumps that precede a snapshot
+			streaming := regexp.MustCompile(`"msg":"streaming".*"connector":"` + regexp.QuoteMeta(c.Name) + `"`)
+			d.Until(2*time.Minute, c.Name+" streams", func() bool { return streaming.MatchString(d.Log.String()) })
+		}
+	}
+	for _, c := range cases {
 		if golden.Streams(c.Config) {
 			executeFile(t, conns[c.Name], c, "run.sql")
 		}

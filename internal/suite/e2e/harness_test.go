@@ -94,17 +94,18 @@ func (c *consumer) consume(t *testing.T) []kafkatest.Record {
 	return records
 }
 
-// arrived tells whether the newest version of every key was seen.
+// arrived reports whether the last record of every key is its newest version. With at-least-once
+// delivery, repeated older versions can follow that version for a while.
 func (w *workload) arrived(tables map[string]*replay) bool {
 	for _, h := range w.tables {
 		r := tables[h.name]
 		for key, version := range h.version {
-			_, present := r.rows[key]
+			last, present := r.rows[key]
 			_, seen := r.seen[key]
 			if w.hasSnapshot && !seen && !h.present[key] {
 				continue // deleted before the copy
 			}
-			if r.seen[key] != version || present != h.present[key] {
+			if r.seen[key] != version || present != h.present[key] || present && last.Version != version {
 				return false
 			}
 		}

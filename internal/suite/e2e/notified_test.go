@@ -2,11 +2,13 @@ package e2e
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/wait"
 )
 
 // notified turns notifications on, into a topic of their own.
@@ -16,7 +18,13 @@ var notified = map[string]string{"notification.enabled.channels": "sink", "notif
 // had not been: once, each table once, with as many rows as its topic has of the copy.
 func checkNotified(t *testing.T, kafka *kafkatest.Cluster, w *workload) {
 	t.Helper()
-	records, err := kafka.Read(t.Context(), append(w.topics(), notified["notification.sink.topic.name"])...)
+	topic := notified["notification.sink.topic.name"]
+	wait.Until(t, "the last notification arrived", func() bool {
+		records, _ := kafka.Read(t.Context(), topic) // the topic may not exist yet
+		return slices.ContainsFunc(records, func(r kafkatest.Record) bool { return strings.Contains(string(r.Value), `"COMPLETED"`) })
+	})
+	kafka.Settle(t)
+	records, err := kafka.Read(t.Context(), append(w.topics(), topic)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -17,6 +19,7 @@ import (
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/wait"
 )
 
 // rewindRig is a connector on the table r.t of a server whose commit times the test sets.
@@ -79,7 +82,7 @@ func (r *rewindRig) commitAt(second int64, statements ...string) {
 	at, last := r.epoch.Unix()+second, len(statements)-1
 	db := r.server.DB(r.t)
 	db.SetMaxOpenConns(1)
-	defer db.Close() // detaches a prepared XA branch
+	defer db.Close()
 	all := slices.Concat([]string{fmt.Sprintf("SET @a=1 /*!80020 , binlog_transaction_compression=ON, original_commit_timestamp=%d000000 */", at)},
 		statements[:last], []string{fmt.Sprint("SET TIMESTAMP=", at)}, statements[last:])
 	for _, s := range all {
@@ -87,6 +90,24 @@ func (r *rewindRig) commitAt(second int64, statements ...string) {
 			r.t.Fatalf("%s: %v", s, err)
 		}
 	}
+	if strings.HasPrefix(statements[last], "XA PREPARE") {
+		r.closeSession(db) // another session cannot finish the branch until then
+	}
+}
+
+// closeSession closes a pool of one connection, and waits until the server has ended the session.
+func (r *rewindRig) closeSession(db *sql.DB) {
+	r.t.Helper()
+	var id string
+	if err := errors.Join(db.QueryRowContext(r.t.Context(), "SELECT CONNECTION_ID()").Scan(&id), db.Close()); err != nil {
+		r.t.Fatal(err)
+	}
+	observer := r.server.DB(r.t)
+	defer observer.Close()
+	wait.Until(r.t, "the session has ended", func() bool {
+		sessions, err := mysqltest.Query(r.t.Context(), observer, "SHOW PROCESSLIST")
+		return err == nil && !slices.ContainsFunc(sessions, func(s []sql.NullString) bool { return s[0].String == id })
+	})
 }
 
 // drain returns the changes up to a new marker row, and checks that their revisions rise.

@@ -54,6 +54,10 @@ func TestSignals_EveryChannel(t *testing.T) {
 		t.Fatal(err)
 	}
 	copied("the file")
+	d.Until(20*time.Second, "the line is erased", func() bool { // a restart would repeat it until then
+		text, _ := os.ReadFile(file + ".taken") // cdcd removes the file afterwards
+		return strings.TrimSpace(string(text)) == ""
+	})
 	d.restarts()
 	d.streams("it")
 	writer, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...))

@@ -86,7 +86,8 @@ func TestSnapshot_Keyless(t *testing.T) {
 	copied := func() float64 { return d.Metric("cdcd_records_total") }
 	for range 2 {
 		d.Start()
-		d.Until(30*time.Second, "copies", func() bool { return copied() > 1000 })
+		// If the snapshot was committed before the first kill, the second process only streams.
+		d.Until(30*time.Second, "copies", func() bool { return copied() > 1000 || strings.Contains(d.Log.String(), `"streaming"`) })
 		d.Kill()
 		if n := len(read()); n != 0 && n != rows {
 			t.Errorf("%d rows are seen in between", n)

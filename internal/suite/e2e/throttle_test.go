@@ -37,6 +37,15 @@ func TestThrottle_ChangedWhileRunning(t *testing.T) {
 				t.Fatal(out, err)
 			}
 		}
+		signal := func(data string) { // "streaming" is logged before the connector accepts signals
+			d.Until(time.Minute, "the signal is accepted", func() bool {
+				out, err := d.Command("connectors", "signal", "it", "--type", "execute-snapshot", "--data", data)
+				if err != nil && !strings.Contains(out, "the connector is not streaming") {
+					t.Fatal(out, err)
+				}
+				return err == nil
+			})
+		}
 		setLimits := func(rows, bytes string) { // alternates between REST and the CLI
 			props[rowLimit], props[byteLimit] = rows, bytes
 			if changes++; changes%2 == 0 {
@@ -64,7 +73,7 @@ func TestThrottle_ChangedWhileRunning(t *testing.T) {
 		complete(rows)
 
 		setLimits("0", "1") // one row takes over eight minutes
-		command("signal", "it", "--type", "execute-snapshot", "--data", `{"data-collections":["load_db.t"]}`)
+		signal(`{"data-collections":["load_db.t"]}`)
 		awaitFirstRows(rows)
 		server.Exec(t, "INSERT INTO load_db.log VALUES (1)")
 		streamed := counter(t, kafka, "it.load_db.log")
@@ -72,7 +81,7 @@ func TestThrottle_ChangedWhileRunning(t *testing.T) {
 		complete(2 * rows)
 
 		setLimits("0", "1000")
-		command("signal", "it", "--type", "execute-snapshot", "--data", `{"type":"blocking","data-collections":["load_db.t"]}`)
+		signal(`{"type":"blocking","data-collections":["load_db.t"]}`)
 		awaitFirstRows(2 * rows)
 		complete(3 * rows)
 		for _, text := range []string{"starting the initial snapshot", "starting a blocking snapshot"} {
