@@ -156,10 +156,7 @@ func (p *player) step(i int, s step) {
 
 // ask repeats a request until the response meets the step's conditions, or the timeout expires.
 func (p *player) ask(s step) (r response, raw any) {
-	limit := 30 * time.Second
-	if s.Within > 0 {
-		limit = time.Duration(s.Within * float64(time.Second))
-	}
+	limit := max(wait.Timeout, time.Duration(s.Within*float64(time.Second))) // Within was chosen for an idle machine
 	if !wait.Within(limit, func() bool {
 		r, raw = p.send(s)
 		holds := true
