@@ -115,7 +115,10 @@ func (r *rig) skipRowEvent(name string) {
 	r.t.Helper()
 	r.put("/connectors/" + name + "/stop")
 	r.Until(time.Minute, "the connector has stopped", func() bool {
-		return !slices.ContainsFunc(r.Nodes, func(n *clustertest.Node) bool { return n.Part(name).Phase != "" })
+		return !slices.ContainsFunc(r.Nodes, func(n *clustertest.Node) bool {
+			s, ok := n.Status()
+			return !ok || s.Connectors()[name].Phase != ""
+		})
 	})
 	r.awaitAlerts("CdcdConnectorPaused " + name)
 	table := name + ".unknown"
