@@ -92,8 +92,8 @@ func TestMemory_RecordOver2GiBStopsConnector(t *testing.T) {
 	f.daemon.Start()
 	f.publishSmallRow()
 	f.exec(f.inserts())
-	f.daemon.Until(time.Minute, "the connector fails", func() bool { return f.daemon.Part(f.database).Error != "" })
-	message := f.daemon.Part(f.database).Error
+	var message string
+	f.daemon.Until(time.Minute, "the connector fails", func() bool { message = f.daemon.Part(f.database).Error; return message != "" })
 	for _, want := range []string{"exceed 2 GiB", "table " + f.database + ".large", "binlog binlog."} {
 		if !strings.Contains(message, want) {
 			t.Errorf("the error %q does not contain %q", message, want)
