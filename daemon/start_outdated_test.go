@@ -56,6 +56,20 @@ func TestStart_DeferredEditHidesColumn(t *testing.T) {
 // Two nodes start together. Only the one that does not run the connector has the edit.
 func TestStart_PeerHasEditedFile(t *testing.T) {
 	t.Parallel()
+	checkWaitsForPeer(t, "file replaces the configuration", true)
+}
+
+// A starting node votes before it can list its edits.
+func TestStart_PeerCannotListEditsYet(t *testing.T) {
+	t.Parallel()
+	checkWaitsForPeer(t, "HTTP server started", false) // as the leader, it would assign nothing yet
+}
+
+// checkWaitsForPeer restarts a cluster, and blocks the node with an edited file when it logs the
+// given message. The owner must not run the old configuration meanwhile. If awaitAssignment is set,
+// the node stays blocked until the owner has been assigned the connector.
+func checkWaitsForPeer(t *testing.T, message string, awaitAssignment bool) {
+	t.Helper()
 	shop := shopFiles(t)
 	nodes := startWatchCluster(t, shop("a"))
 	owner, editor := nodes[0], nodes[1]
@@ -75,7 +89,7 @@ func TestStart_PeerHasEditedFile(t *testing.T) {
 	submit := make(chan struct{})
 	core, _ := observer.New(zap.InfoLevel)
 	log := zap.New(core, zap.Hooks(func(e zapcore.Entry) error {
-		if strings.Contains(e.Message, "file replaces the configuration") {
+		if strings.Contains(e.Message, message) {
 			<-submit
 		}
 		return nil
@@ -86,7 +100,7 @@ func TestStart_PeerHasEditedFile(t *testing.T) {
 	startWatchNodes(owner)
 	wait.Until(t, "n0 waits or starts the connector", func() bool {
 		waits := owner.logs.FilterMessageSnippet("waiting for other nodes to submit").Len() > 0
-		return waits && len(owner.runner.starter.listRuns()) > 0 || len(owner.runner.manager.Runs()) > 0
+		return waits && (!awaitAssignment || len(owner.runner.starter.listRuns()) > 0) || len(owner.runner.manager.Runs()) > 0
 	})
 	if len(owner.runner.manager.Runs()) > 0 {
 		t.Fatal("n0 runs the old configuration while n1 submits the edit")

@@ -124,50 +124,66 @@ func (s submission) isReplacedByFile(f configfile.Connector) bool {
 // peerEditTimeout limits how long a starting node waits for other nodes to submit their files.
 const peerEditTimeout = 30 * time.Second
 
+// peerEdits describes the edited files that another node is about to submit.
+type peerEdits struct {
+	node       string
+	starting   bool // the node cannot list its edits yet, so any connector may have one
+	connectors []string
+}
+
 // awaitPeerEdits holds the connectors whose edited files another node is about to submit, and
 // releases all others. It runs once at startup, because nodes often start together.
 func (r *runner) awaitPeerEdits(ctx context.Context) {
-	var peers []string
+	var peers []peerEdits
 	self := r.node.Status().Node
 	r.node.Read(func(s *offsets.State) {
-		peers = slices.DeleteFunc(s.Nodes(), func(id string) bool { return id == self })
+		for _, id := range s.Nodes() {
+			if id != self {
+				peers = append(peers, peerEdits{node: id})
+			}
+		}
 	})
 	for logged, deadline := false, time.Now().Add(peerEditTimeout); ctx.Err() == nil; _ = retry.Sleep(ctx, startsInterval) {
-		var edited []string
-		peers, edited = r.requestEdits(ctx, peers)
-		if len(edited) > 0 && time.Now().After(deadline) {
-			r.log.Warn("other nodes have not submitted their edited connector files; starting with the stored configurations", zap.Strings("nodes", peers), zap.Strings("connectors", edited))
-			edited = nil
+		peers = r.refreshEdits(ctx, peers)
+		var nodes, edited []string
+		var holdAll bool
+		for _, p := range peers {
+			nodes, edited, holdAll = append(nodes, p.node), append(edited, p.connectors...), holdAll || p.starting
+		}
+		if len(peers) > 0 && time.Now().After(deadline) {
+			r.log.Warn("other nodes have not submitted their edited connector files; starting with the stored configurations", zap.Strings("nodes", nodes), zap.Strings("connectors", edited))
+			peers, edited, holdAll = nil, nil, false
 		}
 		if r.node.Sync(ctx) != nil { // a released connector must find its new configuration
 			continue
 		}
-		r.starter.setHeldByPeers(func(name string) bool { return slices.Contains(edited, name) })
-		if len(edited) == 0 {
+		r.starter.setHeldByPeers(func(name string) bool { return holdAll || slices.Contains(edited, name) })
+		if len(peers) == 0 {
 			return
 		}
 		if !logged {
 			logged = true
-			r.log.Info("waiting for other nodes to submit their edited connector files", zap.Strings("nodes", peers), zap.Strings("connectors", edited))
+			r.log.Info("waiting for other nodes to submit their edited connector files", zap.Strings("nodes", nodes), zap.Strings("connectors", edited))
 		}
 	}
 }
 
-// requestEdits returns the nodes that are about to submit edited files, and the files' connectors.
-// It ignores nodes that are down or run an older release.
-func (r *runner) requestEdits(ctx context.Context, nodes []string) (editing, connectors []string) {
+// refreshEdits queries the given nodes, and returns those that may still submit edited files. It
+// ignores nodes that are down or run an older release. After a timeout, a node's previous response
+// still applies.
+func (r *runner) refreshEdits(ctx context.Context, peers []peerEdits) []peerEdits {
 	ctx, cancel := context.WithTimeout(ctx, peerFileTimeout)
 	defer cancel()
-	edits := make([][]string, len(nodes))
 	var wg sync.WaitGroup
-	for i, node := range nodes {
-		wg.Go(func() { _ = boardSource{r}.requestNode(ctx, node, "", connectorRequest{Edits: true}, &edits[i]) })
+	for i, p := range peers {
+		wg.Go(func() {
+			var connectors []string
+			err := boardSource{r}.requestNode(ctx, p.node, "", connectorRequest{Edits: true}, &connectors)
+			if err == nil || ctx.Err() == nil {
+				peers[i].starting, peers[i].connectors = errors.Is(err, cluster.ErrNotStreaming), connectors
+			}
+		})
 	}
 	wg.Wait()
-	for i, node := range nodes {
-		if len(edits[i]) > 0 {
-			editing, connectors = append(editing, node), append(connectors, edits[i]...)
-		}
-	}
-	return editing, connectors
+	return slices.DeleteFunc(peers, func(p peerEdits) bool { return !p.starting && len(p.connectors) == 0 })
 }
