@@ -83,6 +83,21 @@ func TestLeadership_PauseDuringVerification(t *testing.T) {
 	}
 }
 
+// A request can arrive after a pause, before the leader has detected the pause. All heartbeats
+// then look old, so the leader would accept a twin of a live node.
+func TestMembership_RefusedAfterPause(t *testing.T) {
+	n := &Node{cfg: Config{Timing: Timing{Heartbeat: time.Second}}}
+	paused := time.Now().Add(-time.Minute)
+	n.lead.tick(paused, time.Second)
+	n.lead.markEstablished(n.lead.nextTerm(), paused)
+	if _, err := n.serveReturn(t.Context(), member{Node: "n2", Boot: "twin"}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("return: got %v, want %v", err, ErrNotLeader)
+	}
+	if _, err := n.serveRemove(t.Context(), member{Node: "n2"}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("remove: got %v, want %v", err, ErrNotLeader)
+	}
+}
+
 func TestServeBeat_MembersOnly(t *testing.T) {
 	leader, _ := split(t, elected(t, steady(three(t))))
 	wait.Until(t, "it is ready", func() bool { return leader.isActiveLeader() })

@@ -68,9 +68,9 @@ func (n *Node) serveJoin(ctx context.Context, m member) (nothing, error) {
 }
 
 func (n *Node) serveRemove(ctx context.Context, m member) (nothing, error) {
-	if !n.lead.isEstablished() {
+	if !n.isActiveLeader() {
 		// A new leader may not have applied the whole raft log yet, so its list of nodes may be
-		// outdated.
+		// outdated. After a pause, it does not know which nodes are live.
 		return nothing{}, ErrNotLeader
 	}
 	n.membershipMu.Lock()
@@ -197,7 +197,7 @@ func (n *Node) serveBack(ctx context.Context, m member) (rejoinReply, error) {
 // serveReturn readmits a member that lost its data directory. The member must not vote with an
 // incomplete raft log, so the leader commits its demotion to non-voter before responding.
 func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
-	if !n.lead.isEstablished() {
+	if !n.isActiveLeader() { // after a pause, a live node's last heartbeat looks old
 		return rejoinReply{}, ErrNotLeader
 	}
 	boot, err := n.liveness.liveBootID(m.Node, time.Now())
