@@ -65,8 +65,8 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
+	endChannels := s.runChannels(ctx, s.at.state.Signals) // first, so that a running connector accepts signals
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	endChannels := s.runChannels(ctx, s.at.state.Signals)
 	result, err := pipeline.Run(ctx, p)
 	err = errors.Join(s.explainPurged(ctx, err), src.Close())
 	paused := result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached))

@@ -27,25 +27,13 @@ type Channels struct {
 	Logger    *zap.Logger
 }
 
-// Start polls the signal topic and the signal file until the returned function is called.
+// Start opens the Inbox, and forwards signals from the topic and the file to it until the returned
+// function is called. It logs and retries read errors. The signal topic is read from
+// initial.Offset, or from the beginning if initial is nil.
 func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	var done sync.WaitGroup
-	done.Go(func() {
-		defer panics.Recover(ctx, nil)
-		c.run(ctx, initial)
-	})
-	return func() { cancel(); done.Wait() }
-}
-
-// run marks the Inbox as open and forwards signals from the topic and the file to it until ctx
-// ends. It logs and retries read errors. The signal topic is read from initial.Offset, or from
-// the beginning if initial is nil.
-func (c *Channels) run(ctx context.Context, initial *event.Signals) {
 	c.Inbox.open.Store(true)
-	defer c.Inbox.open.Store(false)
 	var channels sync.WaitGroup
-	defer channels.Wait()
 	log := c.Logger
 	if path := c.Config.File; path != "" {
 		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: healthLogger{log: log.With(zap.String("file", path))}}
@@ -64,7 +52,11 @@ func (c *Channels) run(ctx context.Context, initial *event.Signals) {
 			c.consumeTopic(ctx, t, from)
 		})
 	}
-	<-ctx.Done()
+	return func() {
+		cancel()
+		channels.Wait()
+		c.Inbox.open.Store(false)
+	}
 }
 
 // pollLoop calls poll at every poll interval until ctx ends.

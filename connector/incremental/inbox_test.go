@@ -42,6 +42,17 @@ func TestSignal_WhatBecomesOfIt(t *testing.T) {
 	}
 }
 
+func TestInbox_OpenWhenChannelsStart(t *testing.T) {
+	h := newChannelsTest(t, config.SignalConfig{}, nil)
+	end := h.run(nil)
+	if !h.c.Inbox.IsOpen() {
+		t.Error("the inbox is closed after Start has returned")
+	}
+	if end(); h.c.Inbox.IsOpen() {
+		t.Error("the inbox is open after the channels have ended")
+	}
+}
+
 // TestInbox_Durable: who waits is told once, by a state that has taken the signal.
 func TestInbox_Durable(t *testing.T) {
 	b, told := NewInbox(), map[uint64]int{}
