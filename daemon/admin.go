@@ -129,8 +129,8 @@ func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 	}
 }
 
-// awaitEnded waits until a stopped connector has flushed its pending records. It ignores status
-// reports older than this call, because the connector may have started after they were sent.
+// awaitEnded waits until a stopped connector is unassigned and has flushed its pending records. It
+// ignores older status reports, because the connector may have started after they were sent.
 func (a Admin) awaitEnded(ctx context.Context, name string) error {
 	var stoppingErr error
 	requestedAt := time.Now()
@@ -140,8 +140,12 @@ func (a Admin) awaitEnded(ctx context.Context, name string) error {
 			return errors.Join(stoppingErr, err)
 		}
 		switch c := v.Connectors[name]; {
-		case c.Node != "":
+		case c.Node != "" && c.Target == offsets.Running.String():
 			return fmt.Errorf("connector %s runs on node %s: stop it first, with cdcd connectors stop %s", name, c.Node, message.ShellWord(name))
+		case c.Node != "":
+			requestedAt = time.Time{}
+		case requestedAt.IsZero(): // the leader has just unassigned it
+			requestedAt = time.Now()
 		case c.Phase != cluster.PhaseEnding && reportedSince(c, requestedAt):
 			return nil
 		}

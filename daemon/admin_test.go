@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,5 +63,17 @@ func TestResume_StartsWhatHasFailed(t *testing.T) {
 func TestReportedSince_Never(t *testing.T) {
 	if reportedSince(cluster.ConnectorView{ReportAge: time.Duration(math.MaxInt64).Seconds()}, time.Now()) {
 		t.Error("no report counts as a new one")
+	}
+}
+
+// cdcd connectors stop returns before the leader unassigns the connector.
+func TestAwaitEnded_WaitsForUnassignment(t *testing.T) {
+	p := &placing{target: offsets.Stopped}
+	if err := (Admin{p}).awaitEnded(t.Context(), "shop"); err != nil || p.asked <= 2 {
+		t.Errorf("stopped connector: got %v after %d requests, want nil after the unassignment", err, p.asked)
+	}
+	err := Admin{&placing{target: offsets.Running}}.awaitEnded(t.Context(), "shop")
+	if err == nil || !strings.Contains(err.Error(), "stop it first") {
+		t.Errorf("running connector: got %v, want a request to stop it", err)
 	}
 }

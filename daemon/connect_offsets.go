@@ -62,7 +62,7 @@ func (c connectWorker) awaitStopped(ctx context.Context, name string) error {
 	if err != nil || v.Connectors[name].Target == offsets.Running.String() {
 		return err
 	}
-	return errors.Join(c.awaitUnplaced(ctx, name), c.awaitEnded(ctx, name))
+	return c.awaitEnded(ctx, name)
 }
 
 // firstEventOffset is the offset of the first event in a binlog file.
@@ -126,7 +126,7 @@ func (c connectWorker) openStopped(ctx context.Context, name string) (*StoredCon
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(c.awaitUnplaced(ctx, name), c.awaitEnded(ctx, name)); err != nil {
+	if err := c.awaitEnded(ctx, name); err != nil {
 		return nil, wrapUnavailable(err)
 	}
 	h := &StoredConnector{store: c.offsetStore(name), config: cfg, settings: c.settings}
