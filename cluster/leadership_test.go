@@ -84,9 +84,9 @@ func TestLeadership_PauseDuringVerification(t *testing.T) {
 }
 
 // A request can arrive after a pause, before the leader has detected the pause. All heartbeats
-// then look old, so the leader would accept a twin of a live node.
-func TestMembership_RefusedAfterPause(t *testing.T) {
-	n := &Node{cfg: Config{Timing: Timing{Heartbeat: time.Second}}}
+// then look old, so the leader would accept a twin of a live node, or report that node as down.
+func TestLeadership_RequestsRefusedAfterPause(t *testing.T) {
+	n := &Node{cfg: Config{Timing: Timing{Heartbeat: time.Second}}, raft: opened(t, single(t)).raft}
 	paused := time.Now().Add(-time.Minute)
 	n.lead.tick(paused, time.Second)
 	n.lead.markEstablished(n.lead.nextTerm(), paused)
@@ -95,6 +95,9 @@ func TestMembership_RefusedAfterPause(t *testing.T) {
 	}
 	if _, err := n.serveRemove(t.Context(), member{Node: "n2"}); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("remove: got %v, want %v", err, ErrNotLeader)
+	}
+	if _, err := n.serveView(t.Context(), nothing{}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("view: got %v, want %v", err, ErrNotLeader)
 	}
 }
 

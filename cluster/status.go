@@ -217,7 +217,7 @@ func (n *Node) serveView(ctx context.Context, _ nothing) (View, error) {
 	if err := n.awaitFuture(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
 		return View{}, err
 	}
-	if !n.lead.isEstablished() {
+	if !n.isActiveLeader() { // after a pause, live nodes look down
 		return View{}, fmt.Errorf("%w yet", ErrNotLeader)
 	}
 	return n.localView(n.liveness, time.Now()), nil
