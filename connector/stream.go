@@ -65,7 +65,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
-	endChannels := s.runChannels(ctx, s.at.state.Signals) // first, so that a running connector accepts signals
+	endChannels := s.runChannels(ctx, s.at.state.Signals) // before the status reports that the stream runs
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
 	result, err := pipeline.Run(ctx, p)
 	err = errors.Join(s.explainPurged(ctx, err), src.Close())

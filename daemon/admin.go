@@ -129,6 +129,9 @@ func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 	}
 }
 
+// errStopFirst means that a request needs a stopped connector, but the connector is running.
+var errStopFirst = errors.New("stop it first")
+
 // awaitEnded waits until a stopped connector is unassigned and has flushed its pending records. It
 // ignores older status reports, because the connector may have started after they were sent.
 func (a Admin) awaitEnded(ctx context.Context, name string) error {
@@ -141,7 +144,7 @@ func (a Admin) awaitEnded(ctx context.Context, name string) error {
 		}
 		switch c := v.Connectors[name]; {
 		case c.Node != "" && c.Target == offsets.Running.String():
-			return fmt.Errorf("connector %s runs on node %s: stop it first, with cdcd connectors stop %s", name, c.Node, message.ShellWord(name))
+			return fmt.Errorf("connector %s runs on node %s: %w, with cdcd connectors stop %s", name, c.Node, errStopFirst, message.ShellWord(name))
 		case c.Node != "":
 			requestedAt = time.Time{}
 		case requestedAt.IsZero(): // the leader has just unassigned it

@@ -77,3 +77,29 @@ func TestAwaitEnded_WaitsForUnassignment(t *testing.T) {
 		t.Errorf("running connector: got %v, want a request to stop it", err)
 	}
 }
+
+// scriptedViews is a cluster that returns the given states of connector shop, and then repeats the last.
+type scriptedViews struct {
+	leaderClient
+
+	states []cluster.ConnectorView
+}
+
+func (s *scriptedViews) LeaderView(context.Context) (cluster.View, error) {
+	c := s.states[0]
+	if len(s.states) > 1 {
+		s.states = s.states[1:]
+	}
+	return cluster.View{Connectors: map[string]cluster.ConnectorView{"shop": c}}, nil
+}
+
+// A request for the offsets needs no stopped connector.
+func TestAwaitStopped_Resumed(t *testing.T) {
+	views := &scriptedViews{states: []cluster.ConnectorView{
+		{Target: offsets.Paused.String(), Node: "n1"},
+		{Target: offsets.Running.String(), Node: "n1"},
+	}}
+	if err := (connectWorker{Admin: Admin{views}}).awaitStopped(t.Context(), "shop"); err != nil {
+		t.Error(err)
+	}
+}

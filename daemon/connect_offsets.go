@@ -62,7 +62,10 @@ func (c connectWorker) awaitStopped(ctx context.Context, name string) error {
 	if err != nil || v.Connectors[name].Target == offsets.Running.String() {
 		return err
 	}
-	return c.awaitEnded(ctx, name)
+	if err := c.awaitEnded(ctx, name); !errors.Is(err, errStopFirst) {
+		return err
+	}
+	return nil // it was resumed
 }
 
 // firstEventOffset is the offset of the first event in a binlog file.
