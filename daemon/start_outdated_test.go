@@ -105,6 +105,13 @@ func checkWaitsForPeer(t *testing.T, message string, awaitAssignment bool) {
 	if len(owner.runner.manager.Runs()) > 0 {
 		t.Fatal("n0 runs the old configuration while n1 submits the edit")
 	}
+	starter := owner.runner.starter
+	starter.mu.Lock()
+	held := starter.heldByPeers("shop")
+	starter.mu.Unlock()
+	if !held {
+		t.Error("n0 does not hold the connector while it waits")
+	}
 	release()
 	editor.must(err)
 	wait.Until(t, "n0 runs the edit", func() bool {
