@@ -28,11 +28,11 @@ func TestBackfill_Killed(t *testing.T) { raidOne(t, mysqltest.MySQL97, backfillK
 
 func backfillKilled(t *testing.T, version mysqltest.Version) {
 	t.Helper()
-	rows, rate := 10_000, "5000" // the limit leaves time for the second kill
+	rows, rate, killAfter := 10_000, "100", 100 // the limit leaves time for the second kill
 	if daemontest.Everything() {
-		rows, rate = 1_000_000, ""
+		rows, rate, killAfter = 1_000_000, "", 300_000
 	}
-	r := newRaid(t, version, 1, rows, map[string]string{"table.exclude.list": "load_db.t0", "cdcd.snapshot.max.rows.per.second": rate})
+	r := newRaid(t, version, 1, rows, map[string]string{"table.exclude.list": "load_db.t0", rowLimit: rate})
 	d := r.d
 	r.write()
 	d.Start()
@@ -49,16 +49,24 @@ func backfillKilled(t *testing.T, version mysqltest.Version) {
 	d.Start()
 	progress, read := regexp.MustCompile(`"signal":\s*"`+newTables+`",\s*"rows":\s*(\d+)`), 0
 	finished := func() bool { return strings.Contains(d.Log.String(), "incremental snapshot of a table finished") }
-	d.Until(3*time.Minute, "a third of the backfill", func() bool {
+	d.Until(3*time.Minute, "the backfill has made progress", func() bool {
 		_, body := d.Get("/status")
 		if match := progress.FindStringSubmatch(body); match != nil {
 			read, _ = strconv.Atoi(match[1])
 		}
-		return read > rows/3 || finished() // the status omits a finished backfill
+		return read > killAfter
 	})
 	d.Kill()
+	if finished() {
+		t.Fatal("the backfill finished before the kill")
+	}
 	t.Logf("killed after %d of %d rows", read, rows)
 	d.Start()
+	d.streams("it")
+	props[rowLimit] = ""
+	if code, body := d.Configure("it", props); code != http.StatusOK {
+		t.Fatal(code, body)
+	}
 	d.Until(3*time.Minute, "the end of the backfill", finished)
 	r.rest(t)
 	finish(t, d, r.kafka, r.workload)

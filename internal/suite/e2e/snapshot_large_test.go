@@ -1,14 +1,18 @@
 package e2e
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/proxy"
 )
 
 // wide is a table of 300 columns.
@@ -68,8 +72,8 @@ func TestSnapshot_Sizes(t *testing.T) {
 	}
 }
 
-// TestSnapshot_Keyless kills the process while it copies a table without a key: a reader
-// that reads what is committed sees none of its rows, or each of them once.
+// TestSnapshot_Keyless kills the process twice while it copies a table without a key. A
+// read_committed consumer sees no rows until the copy completes, and then each row once.
 func TestSnapshot_Keyless(t *testing.T) {
 	t.Parallel()
 	const rows = 150_000
@@ -78,19 +82,33 @@ func TestSnapshot_Keyless(t *testing.T) {
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT, note TEXT)", fmt.Sprintf("INSERT INTO %s.t WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i+1 FROM n WHERE i<%d)"+
 		" SELECT /*+ SET_VAR(cte_max_recursion_depth=%d) */ i, REPEAT('x', 100) FROM n", db, rows, rows))
 	kafka := kafkatest.Start(t, kafkatest.Config{})
-	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7811, map[string]string{"snapshot.mode": "initial"}))
+	front := proxy.StartKafka(t, kafka.Brokers()...)
+	d := newDaemon(t, front.Brokers()[0], following(t, server, db, 7811, map[string]string{"snapshot.mode": "initial"}))
 	read := func() []kafkatest.Record {
 		records, _ := kafka.Read(t.Context(), "it."+db+".t")
 		return records
 	}
-	copied := func() float64 { return d.Metric("cdcd_records_total") }
 	for range 2 {
+		commit := front.Hold(kmsg.EndTxn, proxy.Request)
 		d.Start()
-		// If the snapshot was committed before the first kill, the second process only streams.
-		d.Until(30*time.Second, "copies", func() bool { return copied() > 1000 || strings.Contains(d.Log.String(), `"streaming"`) })
+		d.Until(30*time.Second, "the first rows are sent", func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+			defer cancel()
+			held := commit.Wait(ctx) == nil
+			copying := d.Metric("cdcd_records_total") > 1000
+			if held && !copying { // a transaction that precedes the table's rows
+				earlier := commit
+				commit = front.Hold(kmsg.EndTxn, proxy.Request)
+				earlier.Release()
+			}
+			return copying
+		})
 		d.Kill()
-		if n := len(read()); n != 0 && n != rows {
-			t.Errorf("%d rows are seen in between", n)
+		front.Cut() // discards a commit that is still in transit
+		commit.Drop()
+		front.Heal()
+		if n := len(read()); n != 0 {
+			t.Errorf("%d rows are visible before the commit", n)
 		}
 	}
 	d.Start()
