@@ -156,8 +156,7 @@ func (p *player) step(i int, s step) {
 
 // ask repeats a request until the response meets the step's conditions, or the timeout expires.
 func (p *player) ask(s step) (r response, raw any) {
-	limit := max(wait.Timeout, time.Duration(s.Within*float64(time.Second))) // Within was chosen for an idle machine
-	if !wait.Within(limit, func() bool {
+	if !wait.Within(wait.Timeout, func() bool {
 		r, raw = p.send(s)
 		holds := true
 		for pointer, want := range s.Until {
@@ -169,7 +168,7 @@ func (p *player) ask(s step) (r response, raw any) {
 		}
 		return holds
 	}) {
-		p.t.Errorf("%s %s: not %v after %s", s.Request.Method, s.Request.Path, s.Until, limit)
+		p.t.Errorf("%s %s: not %v after %s", s.Request.Method, s.Request.Path, s.Until, wait.Timeout)
 	}
 	return r, raw
 }

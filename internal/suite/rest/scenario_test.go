@@ -25,7 +25,6 @@ type step struct {
 		Headers      map[string]string
 	}
 	Until    map[string]any
-	Within   float64 `json:"within_s"`
 	Save     map[string]string
 	SQL      []string
 	Setup    bool
