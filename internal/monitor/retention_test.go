@@ -58,7 +58,10 @@ func TestPurge_DeadlinePrecedesPurge(t *testing.T) {
 		t.Run(string(v), func(t *testing.T) {
 			t.Parallel()
 			f := startPrimary(t, v, retention)
-			for !f.checkDeadline(retention) {
+			for attempt := 1; !f.checkDeadline(retention); attempt++ {
+				if attempt == 5 {
+					t.Fatal("no warning before any of five purges")
+				}
 				f.pos = f.end()
 			}
 		})
