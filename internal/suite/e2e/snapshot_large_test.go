@@ -72,8 +72,8 @@ func TestSnapshot_Sizes(t *testing.T) {
 	}
 }
 
-// TestSnapshot_Keyless kills the process twice while it copies a table without a key. A
-// read_committed consumer sees no rows until the copy completes, and then each row once.
+// TestSnapshot_Keyless kills the process during the snapshot of a table without a key, and again
+// before its commit. A read_committed consumer sees no rows until then, and each row once afterwards.
 func TestSnapshot_Keyless(t *testing.T) {
 	t.Parallel()
 	const rows = 150_000
@@ -88,20 +88,20 @@ func TestSnapshot_Keyless(t *testing.T) {
 		records, _ := kafka.Read(t.Context(), "it."+db+".t")
 		return records
 	}
-	for range 2 {
+	for _, killAfter := range []float64{1000, rows} {
 		commit := front.Hold(kmsg.EndTxn, proxy.Request)
 		d.Start()
-		d.Until(30*time.Second, "the first rows are sent", func() bool {
+		d.Until(30*time.Second, fmt.Sprint(killAfter, " rows are sent in one transaction"), func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 			defer cancel()
 			held := commit.Wait(ctx) == nil
-			copying := d.Metric("cdcd_records_total") > 1000
-			if held && !copying { // a transaction that precedes the table's rows
+			sent := d.Metric("cdcd_records_total")
+			if held && sent < 1000 { // a transaction that precedes the table's rows
 				earlier := commit
 				commit = front.Hold(kmsg.EndTxn, proxy.Request)
 				earlier.Release()
 			}
-			return copying
+			return sent >= killAfter
 		})
 		d.Kill()
 		front.Cut() // discards a commit that is still in transit
