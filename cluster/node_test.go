@@ -168,7 +168,10 @@ func TestStatus_ShowsWhatIsStored(t *testing.T) {
 	if got := n.Status(); got.Node != "n1" || got.Leader != "n1" || got.State != "Leader" {
 		t.Fatalf("status is %+v", got)
 	}
-	got := n.View(soon(t))
+	got, err := n.LeaderView(soon(t))
+	if err != nil {
+		t.Fatal(err)
+	}
 	want := ConnectorView{Target: "running", Session: 1, Revision: got.Connectors["c"].Revision, N: 7, Position: offset(7).Position.String(), LagSeconds: -1, ReportAge: got.Connectors["c"].ReportAge}
 	if got.Stale || got.Leader != "n1" || len(got.Members) != 1 || got.Connectors["c"] != want {
 		t.Fatalf("the view is %+v", got)

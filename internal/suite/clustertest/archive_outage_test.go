@@ -250,7 +250,7 @@ func (o *outage) purgeArchived() {
 	for _, d := range o.databases {
 		var files []string
 		for _, c := range d.connectors {
-			files = append(files, o.View().Connectors[c.name].Source.Archive.File)
+			files = append(files, o.LeaderView().Connectors[c.name].Source.Archive.File)
 		}
 		if file := slices.Min(files); file > d.binlogs()[0] {
 			d.purgeTo(file)

@@ -46,7 +46,7 @@ func TestArchiver_StatusWithoutKafka(t *testing.T) {
 		n.Start()
 	}
 	archiveAndPurge(r.Nodes[0])
-	owner := r.nodeByID(r.View().Connectors["shop"].Node)
+	owner := r.nodeByID(r.LeaderView().Connectors["shop"].Node)
 	owner.Kill()
 	archiveAndPurge(r.Others(owner)[0])
 	owner.Start()

@@ -181,12 +181,17 @@ func (c *Cluster) View() daemontest.View {
 	return daemontest.View{}
 }
 
+// LeaderView is like View, but waits until a node can reach the leader. Use it outside polling loops.
+func (c *Cluster) LeaderView() (v daemontest.View) {
+	c.t.Helper()
+	c.Until(60*time.Second, "a node leads", func() bool { v = c.View(); return c.nodeByID(v.Leader) != nil })
+	return v
+}
+
 // Leader waits for a leader and returns it.
 func (c *Cluster) Leader() *Node {
 	c.t.Helper()
-	var n *Node
-	c.Until(60*time.Second, "a node leads", func() bool { n = c.nodeByID(c.View().Leader); return n != nil })
-	return n
+	return c.nodeByID(c.LeaderView().Leader)
 }
 
 // Owner waits until a node runs the connector, and returns that node.

@@ -39,7 +39,7 @@ func TestMany(t *testing.T) {
 	first := time.Since(began) //nolint:forbidigo // the baseline for the failover, on the same machine
 	t.Logf("all %d run %s after the first start", connectors, first.Round(time.Millisecond))
 	lost := c.Others(c.Leader())[0]
-	before := c.View()
+	before := c.LeaderView()
 	lost.Kill()
 	began = time.Now()
 	c.Until(time.Minute, "every connector runs on another node", paced(func() bool { return running(c.View(), lost.ID) == connectors }))

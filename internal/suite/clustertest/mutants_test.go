@@ -141,7 +141,7 @@ func (s *storm) lateTakeover() bool {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 4*s.silence)
 	defer cancel()
 	h := s.Hold(ctx, func(k *proxy.Kafka) *proxy.Hold { return k.Hold(kmsg.InitProducerID, proxy.Request) })
-	second := s.nodeByID(s.View().Connectors[s.db].Node)
+	second := s.nodeByID(s.LeaderView().Connectors[s.db].Node)
 	first.Start()
 	if h == nil {
 		return false

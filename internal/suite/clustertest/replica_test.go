@@ -86,16 +86,6 @@ func (r *replicaRig) pause() {
 	r.awaitState("shop", "paused")
 }
 
-// readGeneration retries, because the view is empty if the leader responds late.
-func (r *replicaRig) readGeneration() (generation uint64) {
-	r.t.Helper()
-	r.Until(30*time.Second, "the leader reports the generation", func() bool {
-		generation = r.View().Connectors["shop"].Generation
-		return generation > 0
-	})
-	return generation
-}
-
 func TestStalledReplica(t *testing.T) {
 	t.Parallel()
 	onEachFlavor(t, func(r *replicaRig) {
@@ -123,12 +113,12 @@ func TestStalledReplica(t *testing.T) {
 			t.Errorf("cdcd check --connect: %v: %s", err, out)
 		}
 
-		generation := r.readGeneration()
+		generation := r.LeaderView().Connectors["shop"].Generation
 		r.replica.Exec(t, "START REPLICA")
 		started := time.Now()
 		owner.Ready()
 		t.Logf("cleared after %v", time.Since(started))
-		if r.readGeneration() != generation || r.Owner("shop") != owner {
+		if r.LeaderView().Connectors["shop"].Generation != generation || r.Owner("shop") != owner {
 			t.Error("the connector has moved")
 		}
 

@@ -47,7 +47,10 @@ func TestRewind(t *testing.T) {
 	}
 	stop := func() {
 		r.verb(r.Nodes[0], "stop")
-		r.Until(20*time.Second, "the connector stops", func() bool { c := r.View().Connectors[r.db]; return c.Node == "" && c.Phase == "" })
+		r.Until(20*time.Second, "the connector stops", func() bool {
+			c := r.View().Connectors[r.db]
+			return c.Target == "stopped" && c.Node == "" && c.Phase == ""
+		})
 	}
 	expectRuns(1)
 	for i, n := range r.Nodes {
