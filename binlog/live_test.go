@@ -237,9 +237,9 @@ func TestLive_StatementFormat(t *testing.T) {
 			s := l.tail(t, func(c *Config) {
 				c.Named = func(context.Context, schema.ID) (TableLookup, error) { return TableLookup{There: true}, nil }
 			})
-			l.session(t, "SET binlog_format=STATEMENT", "INSERT INTO skip VALUES (1)", "INSERT INTO t VALUES (123456)")
+			l.session(t, "SET binlog_format=STATEMENT", "INSERT INTO skip VALUES (1)", "INSERT INTO t VALUES (1234567891)")
 			_, err := s.read(t, l.position(t))
-			if !errors.Is(err, ErrStatementDML) || Retryable(err) || strings.Contains(err.Error(), "123456") ||
+			if !errors.Is(err, ErrStatementDML) || Retryable(err) || strings.Contains(err.Error(), "1234567891") ||
 				!strings.Contains(err.Error(), l.name+".t") {
 				t.Errorf("error %v", err)
 			}

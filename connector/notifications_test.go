@@ -31,7 +31,7 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 	}
 	items := pipelinetest.TwoTables(1, 1)
 	progress := event.Notification{ID: "sig-1", Aggregate: event.IncrementalSnapshot, Type: event.InProgress, Data: map[string]string{
-		event.LastProcessedKey: "4711", event.MaximumKey: "4712", event.DataCollections: "d.one",
+		event.LastProcessedKey: "private-1", event.MaximumKey: "private-2", event.DataCollections: "d.one",
 	}}
 	items = slices.Insert(items, len(items)/2, event.Item(progress), event.Item(event.Commit{Position: event.Position{File: "f"}}))
 	core, logs := observer.New(zap.InfoLevel)
@@ -54,7 +54,7 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 		t.Errorf("kept %+v of %+v", kept.list(), progress)
 	}
 	text, err := json.Marshal(logs.FilterMessage("notification").All())
-	if err != nil || !strings.Contains(string(text), "sig-1") || strings.Contains(string(text), "471") {
+	if err != nil || !strings.Contains(string(text), "sig-1") || strings.Contains(string(text), "private") {
 		t.Errorf("logged %s, %v", text, err)
 	}
 }
