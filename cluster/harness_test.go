@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
-	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
 )
 
@@ -126,12 +126,7 @@ func freePorts(t testing.TB, count int) []string {
 	t.Helper()
 	var addresses []string
 	for range count {
-		p, err := machine.ReservePort()
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = p.Release() })
-		addresses = append(addresses, p.Addr())
+		addresses = append(addresses, daemontest.Address(t))
 	}
 	return addresses
 }

@@ -206,6 +206,15 @@ func (c *Cluster) Owner(connector string) *Node {
 	return n
 }
 
+// awaitStopped waits until the leader reports that a connector is stopped and has ended.
+func (c *Cluster) awaitStopped(limit time.Duration, name string) {
+	c.t.Helper()
+	c.Until(limit, name+" is stopped", func() bool {
+		p := c.View().Connectors[name]
+		return p.Target == "stopped" && p.Node == "" && p.Phase == ""
+	})
+}
+
 // nodeByID returns the node with the given ID, or nil.
 func (c *Cluster) nodeByID(id string) *Node {
 	for _, n := range c.Nodes {

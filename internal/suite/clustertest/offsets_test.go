@@ -19,10 +19,7 @@ func TestOffsets(t *testing.T) {
 	for i, to := range []string{"last", "kafka"} {
 		n := r.Nodes[i+1]
 		r.verb(n, "stop")
-		r.Until(20*time.Second, "the connector has ended", func() bool {
-			c := r.View().Connectors[r.db]
-			return c.Target == "stopped" && c.Node == "" && c.Phase == ""
-		})
+		r.awaitStopped(20*time.Second, r.db)
 		if out, err := n.Command("offsets", "show", "--connector", r.db); err != nil || !strings.Contains(out, "next start: resumes") {
 			t.Errorf("%v: %s", err, out)
 		}

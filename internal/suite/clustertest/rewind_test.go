@@ -47,10 +47,7 @@ func TestRewind(t *testing.T) {
 	}
 	stop := func() {
 		r.verb(r.Nodes[0], "stop")
-		r.Until(20*time.Second, "the connector stops", func() bool {
-			c := r.View().Connectors[r.db]
-			return c.Target == "stopped" && c.Node == "" && c.Phase == ""
-		})
+		r.awaitStopped(20*time.Second, r.db)
 	}
 	expectRuns(1)
 	for i, n := range r.Nodes {

@@ -91,7 +91,7 @@ func (u *upgraded) rewindServerFile() {
 		lines = append(lines, "debezium.source."+key+"="+value)
 	}
 	u.command(0, "connectors", "apply", "--stopped", u.writeFile("application.properties", strings.Join(lines, "\n")))
-	u.awaitStopped(name)
+	u.awaitStopped(featureTimeout, name)
 	u.command(0, "connectors", "resume", name)
 	u.awaitRows(topic, 1)
 	u.server.Exec(u.t, "INSERT INTO "+table+" (id) VALUES (2)")
@@ -99,18 +99,10 @@ func (u *upgraded) rewindServerFile() {
 	u.server.Exec(u.t, "INSERT INTO "+table+" (id) VALUES (3)")
 	u.awaitRows(topic, 3)
 	u.command(0, "connectors", "stop", name)
-	u.awaitStopped(name)
+	u.awaitStopped(featureTimeout, name)
 	u.command(0, "offsets", "reset", "--connector", name, "--to", to, "--yes")
 	u.command(0, "connectors", "resume", name)
 	u.match(string(u.awaitRecords(topic, 4)[3].Key), `"id":3`)
-}
-
-func (u *upgraded) awaitStopped(name string) {
-	u.t.Helper()
-	u.Until(featureTimeout, name+" is stopped", func() bool {
-		c := u.View().Connectors[name]
-		return c.Target == "stopped" && c.Node == "" && c.Phase == ""
-	})
 }
 
 // watchDirectory enables connectors.watch in a rolling restart, and then adds a file.

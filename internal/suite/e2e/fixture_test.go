@@ -73,18 +73,10 @@ func checkDiscreet(t *testing.T, text string) {
 // every one of the texts, and that the daemon says that it is not ready.
 func (d *daemon) fails(connector string, texts ...string) {
 	d.t.Helper()
-	mentions(d.t, connector, d.awaitFailure(connector), texts...)
+	mentions(d.t, connector, d.AwaitFailure(30*time.Second, connector), texts...)
 	if code, body := d.Get("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "connector "+connector+": failed") {
 		d.t.Errorf("/readyz is %d %s", code, body)
 	}
-}
-
-// awaitFailure waits until a connector has failed, and returns its error.
-func (d *daemon) awaitFailure(connector string) string {
-	d.t.Helper()
-	var p daemontest.Part
-	d.Until(30*time.Second, connector+" failed", func() bool { p = d.Part(connector); return p.Phase == "failed" })
-	return p.Error
 }
 
 func mentions(t *testing.T, what, text string, parts ...string) {

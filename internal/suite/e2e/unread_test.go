@@ -102,7 +102,7 @@ func (u *unread) schema(verb string, args ...string) (code int, text string) {
 // asked returns the transaction that the reason of the stop asks about.
 func (u *unread) asked() string {
 	u.t.Helper()
-	reason := u.awaitFailure("it")
+	reason := u.AwaitFailure(30*time.Second, "it")
 	m := regexp.MustCompile(`--connector it --table \S+ --from (\S+) --file`).FindStringSubmatch(reason)
 	if m == nil {
 		u.t.Fatalf("no command in %s", reason)

@@ -135,9 +135,7 @@ func (r *rig) refused(t *testing.T) {
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (1, 1)", "ALTER TABLE "+db+".t ADD b INT NOT NULL")
 	d.Logs("violates BACKWARD compatibility")
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (2, 2, 2)")
-	var part daemontest.Part
-	d.Until(time.Minute, "the connector failed", func() bool { part = d.Part("refused"); return part.Phase == "failed" })
-	mentions(t, part.Error, subject, "table "+db+".t", "column b", "READER_FIELD_MISSING_DEFAULT_VALUE", "409", "compatibility")
+	mentions(t, d.AwaitFailure(time.Minute, "refused"), subject, "table "+db+".t", "column b", "READER_FIELD_MISSING_DEFAULT_VALUE", "409", "compatibility")
 	if err := r.registry.Relax(t.Context(), subject); err != nil {
 		t.Fatal(err)
 	}

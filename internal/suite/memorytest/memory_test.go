@@ -92,12 +92,7 @@ func TestMemory_RecordOver2GiBStopsConnector(t *testing.T) {
 	f.daemon.Start()
 	f.publishSmallRow()
 	f.exec(f.inserts())
-	var message string
-	f.daemon.Until(time.Minute, "the connector fails", func() bool {
-		p := f.daemon.Part(f.database)
-		message = p.Error
-		return p.Phase == "failed"
-	})
+	message := f.daemon.AwaitFailure(time.Minute, f.database)
 	for _, want := range []string{"exceed 2 GiB", "table " + f.database + ".large", "binlog binlog."} {
 		if !strings.Contains(message, want) {
 			t.Errorf("the error %q does not contain %q", message, want)

@@ -249,7 +249,7 @@ func (s *stages) begin(early map[string]capture) {
 		"ALTER TABLE shop.ledger CONVERT PARTITION old TO TABLE shop.ledger_2025", insert+"(2, 'Bob')")
 	for name, c := range early {
 		if c.props["table.include.list"] == "shop.altered" {
-			s.d.Until(30*time.Second, name+" failed", func() bool { return s.d.Part(name).Phase == "failed" })
+			s.d.AwaitFailure(30*time.Second, name)
 			continue
 		}
 		s.d.Until(30*time.Second, name+" has written", func() bool { return s.count(name+".shop.accounts") == 2 })

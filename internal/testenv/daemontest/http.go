@@ -54,10 +54,6 @@ func (d *Daemon) Configure(connector string, props map[string]string) (code int,
 	return d.sendRequest(http.MethodPut, "/connectors/"+connector+"/config", bytes.NewReader(text), 15*time.Second)
 }
 
-func (d *Daemon) sendGet(path string, limit time.Duration) (code int, body string) {
-	return d.sendRequest(http.MethodGet, path, http.NoBody, limit)
-}
-
 func (d *Daemon) sendRequest(method, path string, payload io.Reader, limit time.Duration) (code int, body string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.t.Context()), limit)
 	defer cancel()

@@ -58,7 +58,7 @@ type Archive struct {
 
 // Status requests /status. ok is false if the daemon does not respond within a second.
 func (d *Daemon) Status() (s Status, ok bool) {
-	code, body := d.sendGet("/status", time.Second)
+	code, body := d.sendRequest(http.MethodGet, "/status", http.NoBody, time.Second)
 	// Ignore the error. The JSON of some components may not match the Part struct, but no test
 	// reads those components.
 	_ = json.Unmarshal([]byte(body), &s)
@@ -83,4 +83,12 @@ func (s Status) Connectors() map[string]Part {
 func (d *Daemon) Part(connector string) Part {
 	s, _ := d.Status()
 	return s.Parts[connectorPrefix+connector]
+}
+
+// AwaitFailure waits until a connector has failed, and returns its error.
+func (d *Daemon) AwaitFailure(limit time.Duration, connector string) string {
+	d.t.Helper()
+	var p Part
+	d.Until(limit, connector+" failed", func() bool { p = d.Part(connector); return p.Phase == "failed" })
+	return p.Error
 }
