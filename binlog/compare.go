@@ -99,7 +99,7 @@ func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, include
 	}
 	kept, others := sets[0].Divide(included)
 	_, purgedOthers := sets[2].Divide(included)
-	kept.Merge(others.Without(others.Without(sets[1])))
+	kept.Merge(others.Intersect(sets[1]))
 	kept.Merge(purgedOthers)
 	return kept, nil
 }

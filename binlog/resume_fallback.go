@@ -129,13 +129,13 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		return pos, err
 	}
 	own, foreign := cfg.Errant.Divide(cfg.Server)
-	removed, added := intersect(read, foreign).Without(executed), intersect(own, skipped).Without(read)
+	removed, added := read.Intersect(foreign).Without(executed), own.Intersect(skipped).Without(read)
 	if removed.Empty() && added.Empty() {
 		return pos, nil
 	}
 	cfg.Logger.Info("failover: ignoring errant transactions that changed no captured row and no definition",
 		zap.Stringer("missing", removed), zap.Stringer("skipped", added))
-	if unverified := intersect(added, purged); !unverified.Empty() {
+	if unverified := added.Intersect(purged); !unverified.Empty() {
 		cfg.Logger.Warn("skipping purged errant transactions; if the replica was rebuilt since they were classified, run cdcd verify NAME --repair",
 			zap.Stringer("gtids", unverified))
 	}
@@ -189,8 +189,6 @@ func queryGTIDSets(ctx context.Context, cfg Config) (executed, purged *gtid.MySQ
 func (r *retention) mysqlSets() (executed, purged *gtid.MySQLSet) {
 	return r.end.GTIDs.(*gtid.MySQLSet), r.first.GTIDs.(*gtid.MySQLSet)
 }
-
-func intersect(a, b *gtid.MySQLSet) *gtid.MySQLSet { return a.Without(a.Without(b)) }
 
 // checkIncident makes r fail if the archive contains an incident between t.last and the next
 // transaction. MariaDB logs an incident without a GTID, so a dump or chain that is chosen by GTIDs

@@ -144,10 +144,10 @@ func ClassifyErrant(ctx context.Context, cfg Config, ids string) (blocker string
 		return "", err
 	}
 	wanted = wanted.Without(cfg.Errant.GTIDs())
-	if lost := intersect(wanted, purged); !lost.Empty() {
+	if lost := wanted.Intersect(purged); !lost.Empty() {
 		return lost.String(), nil
 	}
-	return classifyDump(ctx, cfg, cfg.Errant, executed, intersect(wanted, executed))
+	return classifyDump(ctx, cfg, cfg.Errant, executed, wanted.Intersect(executed))
 }
 
 // verifyErrant removes the server's own transactions from cfg.Errant if its binlog was replaced since

@@ -225,7 +225,7 @@ func (t *Tailer) skipErrant(ctx context.Context) (bool, error) {
 	}
 	executed, purged := t.detour.server.mysqlSets()
 	own, _ := t.cfg.Errant.Divide(t.cfg.Server)
-	unread, err := Subtract(event.MySQL, intersect(own, purged).String(), t.last.GTIDs.String(), nil)
+	unread, err := Subtract(event.MySQL, own.Intersect(purged).String(), t.last.GTIDs.String(), nil)
 	if unread != "" {
 		err = verifyErrant(ctx, t.cfg, executed, purged)
 	}

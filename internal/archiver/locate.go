@@ -81,7 +81,7 @@ func (a *Archiver) listPurgedHarmless(ctx context.Context, s *server, p point) (
 	if err != nil {
 		return "", err
 	}
-	if own = own.Without(own.Without(unread)); own.Empty() {
+	if own = own.Intersect(unread); own.Empty() {
 		return "", nil
 	}
 	if _, err := binlog.ClassifyErrant(ctx, cfg, ""); err != nil || !cfg.Errant.GTIDs().Includes(own) {

@@ -63,3 +63,6 @@ func (s *MySQLSet) StartsBefore(o *MySQLSet, uuid string) bool {
 		return found && e.sid.serverUUID() == uuid && s.sids[i].intervals[0].first < e.intervals[0].first
 	})
 }
+
+// Intersect returns the GTIDs that are in both sets.
+func (s *MySQLSet) Intersect(o *MySQLSet) *MySQLSet { return s.Without(s.Without(o)) }
