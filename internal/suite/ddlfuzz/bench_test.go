@@ -56,7 +56,7 @@ func newBench(t *testing.T, v mysqltest.Version) *bench {
 // startServer returns a bench that does not read the binlog.
 func startServer(t *testing.T, v mysqltest.Version, option mysqltest.Option) *bench {
 	t.Helper()
-	s := mysqltest.Start(t, v, option, mysqltest.Flags("--innodb-flush-method=nosync", "--sync-binlog=0", "--event-scheduler=OFF"))
+	s := mysqltest.Start(t, v, option, mysqltest.Flags("--innodb-flush-method=nosync", "--sync-binlog=0", "--event-scheduler=ON"))
 	b := &bench{server: s, db: s.DB(t), counts: counts{accepted: map[bool]int{}, refused: map[bool]int{}, refusals: map[string]int{}}}
 	b.in = &inspector{conn: b.connect(t), maria: s.Flavor == mysqltest.MariaDB, names: databaseNames, types: "'BASE TABLE'"}
 	t.Cleanup(func() { _ = b.in.conn.Close() })

@@ -1,8 +1,11 @@
 package ddlfuzz_test
 
 import (
+	"encoding/base64"
+	"encoding/binary"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -137,6 +140,40 @@ func (d *dml) function() {
 	name := d.table(d.object(tb))
 	d.run("CREATE FUNCTION "+name+"() RETURNS INT DETERMINISTIC BEGIN "+d.block(append(d.statements(2), "RETURN 1")...),
 		d.of("SELECT ", "DO ", "SET @r = ", "DELETE FROM "+d.table(tb.key())+" WHERE 0 = ")+name+"()", "DROP FUNCTION "+name)
+}
+
+// scheduledEvent runs statements in the event scheduler, and waits until the server has dropped the event.
+func (d *dml) scheduledEvent() {
+	d.useDefaultMode()
+	name := backquoted(d.any().db) + ".scheduled"
+	const pending = "(SELECT COUNT(*) FROM information_schema.EVENTS WHERE EVENT_NAME = 'scheduled') > 0"
+	d.run("CREATE PROCEDURE "+name+"() WHILE "+pending+" DO COMMIT; DO SLEEP(0.005); END WHILE",
+		"CREATE EVENT "+name+" ON SCHEDULE AT NOW() DO BEGIN "+d.block(append([]string{"SET foreign_key_checks = 0"}, d.statements(3)...)...),
+		"CALL "+name+"()", "DROP PROCEDURE "+name)
+}
+
+// binlogStatement inserts a row with BINLOG statements, as the output of mysqlbinlog does.
+func (d *dml) binlogStatement() {
+	const formatDescription, tableMap, writeRows = 15, 19, 30
+	d.useDefaultMode()
+	tb, _ := d.ownTable("(id TINYINT NOT NULL PRIMARY KEY, n INT)")
+	encode := func(kind byte, fields ...[]byte) []byte {
+		body := slices.Concat(fields...)
+		header := binary.LittleEndian.AppendUint32([]byte{0, 0, 0, 0x60, kind, 1, 0, 0, 0}, uint32(19+len(body)))
+		return slices.Concat(header, make([]byte, 6), body)
+	}
+	statement := func(events ...[]byte) string {
+		return "BINLOG '" + base64.StdEncoding.EncodeToString(slices.Concat(events...)) + "'"
+	}
+	name := func(s string) []byte { return append([]byte{byte(len(s))}, s+"\x00"...) }
+	version := [50]byte{'5', '.', '6', '.', '9'}
+	postHeaders := [35]byte{formatDescription - 1: 92, tableMap - 1: 8, writeRows - 1: 10}
+	noChecksum, idAndFlags := make([]byte, 5), []byte{9, 0, 0, 0, 0, 0, 1, 0}
+	row := binary.LittleEndian.AppendUint32([]byte{0, byte(d.r.IntN(100))}, d.r.Uint32())
+	d.run(statement(encode(formatDescription, []byte{4, 0}, version[:], []byte{0, 0, 0, 0, 19}, postHeaders[:], noChecksum)),
+		d.either("SET gtid_next = AUTOMATIC", ""), "BEGIN",
+		statement(encode(tableMap, idAndFlags, name(tb.db), name(tb.name), []byte{2, 1, 3, 0, 2}), encode(writeRows, idAndFlags, []byte{2, 0, 2, 3}, row)),
+		"COMMIT", "SET timestamp = DEFAULT, foreign_key_checks = 0")
 }
 
 func (d *dml) compound() {

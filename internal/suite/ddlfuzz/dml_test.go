@@ -85,7 +85,7 @@ func (d *dml) form() {
 	}
 	forms := []func(){
 		d.transaction, d.transaction, d.xa, d.locked, d.prepared, d.view, d.view, d.trigger, d.procedure, d.function,
-		d.temporaryTable, d.createAndFill, d.load, d.load, d.truncateTable, d.partialJSON, d.otherEngine,
+		d.temporaryTable, d.createAndFill, d.load, d.load, d.truncateTable, d.partialJSON, d.otherEngine, d.scheduledEvent, d.binlogStatement,
 	}
 	if d.maria {
 		forms = append(forms, d.compound, d.portion, d.versioned, d.sequence, d.delayed)

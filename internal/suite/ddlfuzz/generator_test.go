@@ -22,7 +22,7 @@ type stmt struct {
 type generator struct {
 	r      *rand.Rand
 	maria  bool
-	names  []string // of the databases
+	names  []string // database names
 	serial int
 	use    string
 	modes  []string // sql_mode of the next statement
@@ -340,7 +340,7 @@ func (g *generator) shapeless() {
 		"ANALYZE TABLE "+g.table(tb.key()), "OPTIMIZE TABLE "+g.table(tb.key()), "FLUSH TABLES",
 		"CREATE VIEW "+view+" AS SELECT * FROM "+g.table(tb.key()), "CREATE PROCEDURE "+view+"() SELECT 1",
 		"CREATE TRIGGER "+g.quoted(g.fresh("tr"))+" BEFORE DELETE ON "+g.table(tb.key())+" FOR EACH ROW SET @a = 1",
-		"CREATE EVENT "+g.quoted(g.fresh("e"))+" ON SCHEDULE EVERY 1 DAY DO DROP TABLE x",
+		"CREATE EVENT "+g.quoted(g.fresh("e"))+" ON SCHEDULE EVERY 1 DAY DISABLE DO DROP TABLE x",
 	))
 	if strings.HasPrefix(g.out[0].text, "CREATE VIEW") { // information_schema lists it as a table
 		g.say("DROP VIEW", view)

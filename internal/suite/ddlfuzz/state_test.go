@@ -55,7 +55,7 @@ type inspector struct {
 	maria bool
 	// skipsGenerated marks generated columns as unlogged, as they are on MariaDB 11.8.
 	skipsGenerated bool
-	names          []string // of the databases that state reads
+	names          []string // the databases that state reads
 	types          string   // the values of TABLE_TYPE that state reads, as an SQL list
 }
 
