@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
@@ -32,6 +33,9 @@ func asConflict(err error) error {
 func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) error {
 	if object, _ := cutObjectType(tokens); object.kind == tokenEnd && k != renameTable && k != truncateTable {
 		return errSyntax
+	}
+	if err := checkReserved(k, tokens); err != nil {
+		return err
 	}
 	if k == createTable && len(sourceQuery(tokens)) > 0 {
 		return s.createFromQuery(d, tokens, out)
@@ -67,6 +71,19 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 	}
 	for _, id := range out.Unknown {
 		s.tracker.unknown[id] = "the definition cannot be derived without a server"
+	}
+	return nil
+}
+
+// checkReserved returns an error if an unquoted table name is a word that every server reserves.
+func checkReserved(k statementKind, tokens []token) error {
+	subject, renames := subjectIndex(tokens), k == renameTable || k == alterTable
+	for i := subject; i < len(tokens) && (k.changesNamedTables() || k == truncateTable); i++ {
+		isName := i == subject || renames && tokens[i-1].is("TO") && (k == renameTable || tokens[i-2].is("RENAME"))
+		if t := tokens[i]; isName && nameLen(tokens[i:]) == 1 && !t.isAny(lateReserved...) &&
+			slices.ContainsFunc(parser.Keywords, func(w parser.KeywordsType) bool { return w.Reserved && t.is(w.Word) }) {
+			return fmt.Errorf("%w: %s is a reserved word; quote it", ErrDDL, t.text)
+		}
 	}
 	return nil
 }

@@ -40,6 +40,9 @@ CREATE INDEX i ON u (a)
 CREATE TABLE t (id INT)
 CREATE TABLE u (id INT, ID INT)
 CREATE TABLE u LIKE v
+CREATE TABLE order (id INT)
+RENAME TABLE t TO group
+ALTER TABLE t RENAME TO group
 CREATE TABLE e.u (id INT)
 CREATE TABLE u SELECT c FROM t
 CREATE TABLE u (id INT)|RENAME TABLE t TO u
@@ -158,4 +161,10 @@ func FuzzSession(f *testing.F) {
 			t.Errorf("the tracker changed despite the error %v", err)
 		}
 	})
+}
+
+func TestSession_AcceptsKeywordsAsNames(t *testing.T) {
+	if _, _, err := runScript(t, "CREATE TABLE `order` (id INT)|RENAME TABLE d.order TO d.group|CREATE TABLE rank (id INT)"); err != nil {
+		t.Error(err)
+	}
 }
