@@ -3,6 +3,9 @@ package binlog
 import (
 	"bytes"
 	"fmt"
+	"slices"
+
+	"go.uber.org/zap"
 
 	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/witness"
@@ -22,6 +25,8 @@ type tableBinding struct {
 	// It is nil for other tables.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
+	// mayLackImages is set for a table with only generated columns, which MariaDB 11.8 omits from deletes.
+	mayLackImages bool
 }
 
 func (r *reader) onTableMap(body []byte) error {
@@ -87,6 +92,7 @@ func (r *reader) bindTable(b *tableBinding, body []byte) error {
 		return err
 	}
 	b.plan.mismatch = SchemaError{Table: b.id, Map: m, Before: event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server}}
+	b.mayLackImages = !slices.ContainsFunc(b.table.Columns, func(c schema.Column) bool { return !c.Generated })
 	if times, ok := b.table.RowTimes(); ok && r.cfg.flavor == event.MariaDB {
 		b.period = (*event.Period)(&times)
 	}
@@ -163,6 +169,9 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	if !r.inTxn && r.xa.current == nil {
 		return fmt.Errorf("table %s: rows outside of a transaction", b.id)
 	}
+	if b.mayLackImages && rowsEvents[h.Type].op == event.Delete {
+		r.warnEmptyImages(held)
+	}
 	if r.xa.current != nil {
 		return r.xa.addRows(held)
 	}
@@ -177,6 +186,16 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	}
 	r.yieldOrBuffer(rows)
 	return nil
+}
+
+// warnEmptyImages warns once for each binding if the rows of a delete have no bytes, and cannot be counted.
+func (r *reader) warnEmptyImages(e rawRows) {
+	var h rowsHeader
+	if r.cfg.logger != nil && h.parse(e.header.Type, e.body, e.postHeader) == nil && len(h.images) == 0 {
+		e.binding.mayLackImages = false
+		r.cfg.logger.Warn("the binlog omits how many rows were deleted from a table with only generated columns",
+			zap.Stringer("table", e.binding.id), zap.String("file", r.file), zap.Uint64("offset", e.start))
+	}
 }
 
 // skipOrFail handles a rows event that cannot be decoded. It returns nil if the Config.LeaveOut
