@@ -64,6 +64,8 @@ type serverChecker interface {
 	// CheckChanges corrects the definitions that d created, such as their unknown ENUM and SET labels.
 	// Its error must not be [Retryable], because d has been applied.
 	CheckChanges(d schema.DDL, before event.Position, changes []schema.Change) error
+	// CheckSkippedDML warns if a [TableLookup] may not describe the table as it was at the position.
+	CheckSkippedDML(id schema.ID, before event.Position) error
 }
 
 // skipper is an optional extension of [Tables]; see [schema.Tracker.Skip].

@@ -63,12 +63,27 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 	d.MayUseTemporary = s.threadSpecific && !onBaseTable && !opensNoTable && !e.Fills && !r.tempTables.complete
 	s.threadSpecific = r.tempTables.isFlagUnexplained(s, e, explained) && !onBaseTable
 	d.RowsLeftOut = e.Fills && (r.excludedSource || !r.cfg.capture(e.Tables[0]))
+	if e.Drops {
+		r.warnShadowed(s, e.Tables)
+	}
 	target := r.tempTables.trackStatement(s, e)
 	if target == targetUncertain && (!e.Truncates || r.cfg.capture(e.Tables[0])) {
 		d.Doubt = "the session may have a temporary table of that name, created before cdcd started reading"
 	}
 	r.origin.tags = r.cfg.tagger.extractTags(q.text, r.session)
 	return r.onDDL(h, start, d, s, target)
+}
+
+// warnShadowed warns if a dropped temporary table has the name of a base table, and was created before
+// the Tailer started. The server logs the drop of every temporary table whose statements it has logged.
+func (r *reader) warnShadowed(s dbSession, dropped []schema.ID) {
+	for _, id := range dropped {
+		if r.cfg.logger != nil && !r.tempTables.complete && !r.tempTables.contains(s, id) && r.cfg.tables.Table(id) != nil && !slices.Contains(r.tempTables.reported, id) {
+			r.tempTables.reported = append(r.tempTables.reported, id)
+			r.cfg.logger.Warn("a temporary table has shadowed a base table; cdcd may have applied its DDL to the base table or a copy",
+				zap.Stringer("table", id), zap.String("file", r.file))
+		}
+	}
 }
 
 // normalizeNames converts the table names in e to the letter case that the server stores
@@ -131,19 +146,13 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 		return fmt.Errorf("cannot determine which table the statement changes: %w", ErrStatementUnsure)
 	}
 	named, cached := r.lookups[id]
-	if cached && named.Doubt == "" && t != nil && r.isUnchanged(t) {
-		// The lookup cannot see a trigger that has been dropped since, alone or with its table.
-		if r.cfg.logger != nil {
-			r.cfg.logger.Warn("skipped a statement that changed no system-versioned row; a trigger that no longer exists may have changed non-transactional tables",
-				zap.Stringer("table", id), zap.String("file", r.file))
-		}
-		return nil
-	}
 	switch {
 	case !cached && r.cfg.lookupTable != nil:
 		return &lookupNeededError{id}
 	case !cached:
 		named.Doubt = "the statement may also change other tables"
+	case named.Doubt == "" && t != nil && r.isUnchanged(t):
+		return nil
 	case !named.There && s.threadSpecific:
 		return nil // assume a temporary table, which is never captured
 	case !named.There:
@@ -204,6 +213,9 @@ func (r *reader) handleEventError(ctx context.Context, err error, start uint64, 
 			return r.failAt(start, r.adviseSkip(err))
 		}
 		named, err := r.cfg.lookupTable(ctx, q.table)
+		if checker, ok := r.cfg.tables.(serverChecker); ok && err == nil && named.Doubt == "" {
+			err = checker.CheckSkippedDML(q.table, r.beforeStatement(start))
+		}
 		if err != nil {
 			r.deferred = &deferredEvent{q, start, body}
 			return r.annotateError(start, fmt.Errorf("look up table %s on the server: %w", q.table, err))
@@ -214,6 +226,14 @@ func (r *reader) handleEventError(ctx context.Context, err error, start uint64, 
 		r.lookups[q.table] = named
 	}
 	return nil
+}
+
+// beforeStatement returns the position before the transaction of the statement at an offset.
+func (r *reader) beforeStatement(start uint64) event.Position {
+	if r.txn == nil { // the server logs no GTID events
+		return event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server, File: r.file, Offset: start}
+	}
+	return r.beforeTransaction()
 }
 
 // skippableError is an error in a transaction whose changes cannot be determined, with the

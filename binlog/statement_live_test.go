@@ -7,9 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
-
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
@@ -176,16 +173,11 @@ func TestLive_AutomaticPartition(t *testing.T) {
 	l.session(t, "CREATE TABLE a (id INT) WITH SYSTEM VERSIONING PARTITION BY SYSTEM_TIME INTERVAL 1 HOUR AUTO", "INSERT INTO a VALUES (0)",
 		"CREATE TABLE b (id INT)", "CREATE TABLE c (id INT) ENGINE=Aria", "INSERT INTO c VALUES (0)")
 	const later = "SET timestamp = @@timestamp + 3601"
-	core, logs := observer.New(zap.WarnLevel)
 	s := l.tail(t, func(c *Config) {
-		c.Logger = zap.New(core)
 		c.Named = func(context.Context, schema.ID) (TableLookup, error) { return TableLookup{There: true}, nil }
 	})
 	l.session(t, later, "UPDATE a SET id = 5 WHERE id = 99", later, "DELETE FROM a WHERE id = 99", "INSERT INTO b VALUES (1)")
 	same(t, "rows", s.named(t), "b id=1")
-	if logs.FilterMessageSnippet("a trigger that no longer exists").Len() == 0 {
-		t.Errorf("got %v, want a warning that a dropped trigger may have changed c", logs.All())
-	}
 
 	// Without a lookup, a trigger may have changed c.
 	s = l.tail(t)

@@ -17,6 +17,8 @@ type tempTables struct {
 	// sessions holds what earlier statements reveal about a session. A key with an id marks a base
 	// table that the session has created while it kept the flag.
 	sessions map[tempTableKey]sessionKind
+	// reported lists the tables of warnShadowed. MySQL 5 logs every drop, even in row format.
+	reported []schema.ID
 }
 
 // sessionKind determines how the thread-specific flag of a session's statement is interpreted.

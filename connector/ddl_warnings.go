@@ -6,15 +6,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/confirm"
 	"cdcd/event"
 	"cdcd/internal/panics"
-	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -35,13 +34,14 @@ type warningTracker struct {
 	c        *Connector
 	info     source.ServerInfo
 	backfill *incremental.Backfill // may be nil
+	labels   *confirm.LabelQueue
 }
 
 // withDDLWarnings wraps the schema tracker in cfg with a warningTracker. It returns cfg
 // unchanged if table definitions are read on demand instead of being tracked.
 func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
 	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
-		cfg.Tables = &warningTracker{tracker, s.Connector, info, s.backfill}
+		cfg.Tables = &warningTracker{tracker, s.Connector, info, s.backfill, &s.labels}
 	}
 	return cfg
 }
@@ -49,6 +49,10 @@ func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) bin
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	unlogged := w.UnloggedChanges(d)
+	if d.Doubt != "" && slices.Contains(w.c.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
+		w.warnUnloggedChanges(unlogged, d.Group) // the records are the same for a temporary table and a base table
+		return nil, nil
+	}
 	if w.backfill != nil {
 		w.backfill.NoteDDL(w.Tracker, d)
 	}
@@ -96,80 +100,24 @@ func warnDamagedLabels(log *zap.Logger, id schema.ID, columns []string) {
 	log.Warn("the published ENUM or SET labels may differ from those that the server stores", zap.Stringer("table", id), zap.Strings("columns", columns))
 }
 
-// labelQueue holds the tables that [session.watchLabels] checks next, by table name.
-type labelQueue struct{ tables sync.Map }
-
-// wrap extends a snapshot's check of a definition, which cannot see all labels, so that it queues the table.
-func (q *labelQueue) wrap(same func(*schema.Table, string) (bool, error)) func(*schema.Table, string) (bool, error) {
-	return func(t *schema.Table, create string) (bool, error) {
-		q.tables.Store(t.ID, t)
-		return same(t, create)
-	}
-}
-
-// watchLabels warns of ENUM and SET labels that differ on the server although SHOW CREATE TABLE agrees.
-// It checks the captured tables, and later the queued ones, in the background until stop is called.
+// watchLabels runs [confirm.Checker.WatchLabels] in the background until stop is called.
 func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop func()) {
-	if s.info.Flavor == event.MySQL && !s.info.Release.AtLeast(8, 0, 0) {
-		return func() {}
-	}
 	for _, t := range tables {
 		if publishesRows(s.cfg.Filter, t.ID) {
-			s.labels.tables.Store(t.ID, t)
+			s.labels.Add(t, s.at.state.Position, "")
 		}
 	}
-	cfg, flavor := s.cfg.Source(), s.info.Flavor.Dialect()
-	mayHide := func(c schema.Column) bool { return c.MayHideLabels(flavor) }
+	checker := s.newChecker(new(*s.at)) // the session changes s.at
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer panics.Recover(ctx, nil)
-		warned := map[*schema.Table]bool{}
-		for delay := cascadeCheckDelay; retry.Sleep(ctx, delay) == nil; delay = min(2*delay, time.Minute) {
-			var due []*schema.Table
-			for id := range s.labels.tables.Range {
-				queued, _ := s.labels.tables.LoadAndDelete(id)
-				if t, ok := queued.(*schema.Table); ok && !warned[t] && slices.ContainsFunc(t.Columns, mayHide) {
-					due = append(due, t)
-				}
-			}
-			err := findOtherLabels(ctx, cfg, flavor, due, func(t *schema.Table, column string) {
-				warned[t] = true
-				warnDamagedLabels(s.deps.Logger, t.ID, []string{column})
-			})
-			if err != nil && ctx.Err() == nil {
-				s.deps.Logger.Info("cannot compare the ENUM and SET labels with the server", zap.Error(err))
-			}
-		}
+		checker.WatchLabels(ctx, &s.labels, func(id schema.ID, columns []string) { warnDamagedLabels(s.deps.Logger, id, columns) })
 	})
 	return func() {
 		cancel()
 		wg.Wait()
 	}
-}
-
-// findOtherLabels calls report for each column whose labels differ on the server. It continues after a
-// failed query, because unread DDL may have dropped the column, and returns the first error.
-func findOtherLabels(ctx context.Context, cfg source.Config, flavor schema.Flavor, tables []*schema.Table, report func(*schema.Table, string)) (first error) {
-	if len(tables) == 0 {
-		return nil
-	}
-	srv, err := source.Dial(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = srv.Quit() }()
-	for _, t := range tables {
-		for i := 0; i < len(t.Columns) && ctx.Err() == nil; i++ {
-			if c := &t.Columns[i]; c.MayHideLabels(flavor) {
-				differ, err := c.HasOtherLabels(ctx, srv, t.ID)
-				if first = cmp.Or(first, err); differ {
-					report(t, c.Name)
-				}
-			}
-		}
-	}
-	return first
 }
 
 // Adopt implements [binlog.Tables].
@@ -181,6 +129,7 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 	changes := w.Tracker.Adopt(txn, id)
 	if len(changes) > 0 {
 		w.queueCascadeChecks(changes)
+		w.queueLabelChecks(changes, event.Position{}, "")
 		if now := w.Table(id); before != nil && now != nil && before.HasUnknownLabels() && !before.SameLabels(now) {
 			w.c.warnCorrectedLabels(id)
 		}
@@ -194,6 +143,14 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 			if ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, id) {
 				w.c.cascades.queueCheck(id)
 			}
+		}
+	}
+}
+
+func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.Position, group string) {
+	for _, ch := range changes {
+		if t := w.Table(ch.ID); t != nil && ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, ch.ID) {
+			w.labels.Add(t, before, group)
 		}
 	}
 }

@@ -269,7 +269,8 @@ func TestLabels_WarnsOfHiddenDifferences(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	server := mysqltest.Shared(t, mysqltest.MySQL80)
-	db := server.Database(t)
+	db, moved := server.Database(t), server.Database(t)+".moved"
+	server.Exec(t, "CREATE TABLE "+moved+" (moved ENUM('née')) CHARSET latin1", "ALTER TABLE "+moved+" CONVERT TO CHARACTER SET utf8mb4")
 	server.Exec(t, "USE "+db, "CREATE TABLE t (k INT PRIMARY KEY, swapped ENUM('👍','👎'), intact SET('👍','é')) COLLATE utf8mb4_bin",
 		"CREATE TABLE early (damaged ENUM('a','née'), intact ENUM('','b')) CHARSET latin1", "ALTER TABLE early CONVERT TO CHARACTER SET utf8mb4")
 	const done = "the test has ended"
@@ -290,11 +291,26 @@ func TestLabels_WarnsOfHiddenDifferences(t *testing.T) {
 	l.inbox = func(c *Connector) {
 		defer c.deps.Logger.Info(done)
 		waitFor("[damaged]")
-		server.Exec(t, "USE "+db, "SET sql_log_bin = 0", "ALTER TABLE t MODIFY swapped ENUM('👎','👍')", "SET sql_log_bin = 1")
+		server.Exec(t, "USE "+db, "SET sql_log_bin = 0", "ALTER TABLE t MODIFY swapped ENUM('👎','👍')", "SET sql_log_bin = 1", "RENAME TABLE "+moved+" TO moved")
 		if err := c.Signal(t.Context(), snapshotSignal(t, db+".t", "blocking")); err != nil {
 			t.Error(err)
 		}
-		waitFor("[damaged]", "[swapped]")
+		waitFor("[damaged]", "[moved]", "[swapped]")
 	}
 	l.start(t, liveConfig(t, server, db+".*", "snapshot.mode", "no_data", "include.schema.changes", "false"), done, func() bool { return false }, nil)
+}
+
+func TestLabels_WarnsOfDamagedRows(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MySQL57)
+	db := server.Database(t)
+	server.Exec(t, "USE "+db, "CREATE TABLE t (e ENUM('a','née'), s SET('a','b','née'), intact SET('a','b','c')) CHARSET latin1",
+		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4", "INSERT INTO t VALUES (2, 4, 4), (1, 3, 7), (NULL, 0, 0)")
+	const warning = "the published ENUM or SET labels may differ from those that the server stores"
+	l := newLive()
+	l.run(t, liveConfig(t, server, db+".t", "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, warning, nil)
+	if got := l.logs.FilterMessage(warning).All(); len(got) != 1 || fmt.Sprint(got[0].ContextMap()["columns"]) != "[e s]" {
+		t.Errorf("got %v, want a warning of columns e and s", l.logs.All())
+	}
 }

@@ -172,6 +172,11 @@ func (t *checkedTracker) CheckRename(d *schema.DDL, before event.Position) (bool
 	return t.checker.Rename(t.ctx, d, before)
 }
 
+// CheckSkippedDML calls [confirm.Checker.SkippedDML].
+func (t *checkedTracker) CheckSkippedDML(id schema.ID, before event.Position) error {
+	return t.checker.SkippedDML(t.ctx, id, before)
+}
+
 // errTableQuery ends a session after a temporary failure. The next session applies the DDL again.
 var errTableQuery = errors.New("cannot query the definition of a changed table")
 
@@ -184,5 +189,6 @@ func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, chang
 	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
 	}
+	t.queueLabelChecks(changes, before, d.Group)
 	return nil
 }

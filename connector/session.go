@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
@@ -33,7 +34,7 @@ type session struct {
 	srv       *source.Server
 	info      source.ServerInfo // the server's settings at the start of the session
 	watch     serverWatch
-	labels    labelQueue
+	labels    confirm.LabelQueue
 	out       target.Sink
 	dedup     target.Deduplicator // the sink inside out, or nil if it needs no message ids
 	sealer    conditions.Sealer

@@ -183,7 +183,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 	cfg := snapshot.Config{
 		Sessions: s.at.snapshot.snapshotSessions(), Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
 		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
-		Same: s.labels.wrap(s.at.snapshot.sameTable), Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
+		Same: s.labels.Wrap(s.at.snapshot.sameTable), Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
 		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.isTransactional(),
 		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at),

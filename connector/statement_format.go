@@ -18,7 +18,7 @@ func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (bi
 	if err != nil {
 		return binlog.TableLookup{}, err
 	}
-	defer func() { _ = srv.Close() }()
+	defer func() { _ = srv.Quit() }()
 	info, err := srv.Inspect(ctx)
 	if err != nil {
 		return binlog.TableLookup{}, err

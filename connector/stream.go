@@ -158,7 +158,7 @@ func (s *session) withHandover(stream Source) (Source, error) {
 // withIncremental wraps the stream to process signals and incremental snapshots.
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
-		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.wrap(sameTable(info, s.deps.Logger)),
+		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.deps.Logger)),
 		Inbox: s.inbox, Logger: s.deps.Logger, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
 		SuspendLogOnly: s.suspender().LogOnly,

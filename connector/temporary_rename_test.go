@@ -129,7 +129,8 @@ func TestAmbiguousDDL(t *testing.T) {
 			}
 		}
 	}
-	inOldSession("USE "+db, "SET binlog_format=STATEMENT", "CREATE TEMPORARY TABLE t (id INT PRIMARY KEY, stock INT)")
+	inOldSession("USE "+db, "CREATE TABLE s LIKE t", "SET binlog_format=STATEMENT",
+		"CREATE TEMPORARY TABLE t (id INT PRIMARY KEY, stock INT)", "CREATE TEMPORARY TABLE s LIKE t")
 	l, cfg := newLive(), liveConfig(t, server, db+`\..*`, "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7829")
 	want := []string{`{"id":0,"price":0}`}
 	l.run(t, cfg, 1, "", nil)
@@ -161,14 +162,25 @@ func TestAmbiguousDDL(t *testing.T) {
 	f(`{"id":1,"stock":5}`, 2, 0, "INSERT INTO a VALUES (1, 5)")
 	f(`{"id":2,"price":5}`, 0, 0, "INSERT INTO t VALUES (2, 5)")
 	f(`{"id":3,"price":5}`, 0, 0, "CREATE OR REPLACE TABLE b LIKE t", "INSERT INTO b VALUES (3, 5)")
-	inOldSession("CREATE OR REPLACE TABLE b LIKE t")
-	f(`{"id":4,"price":5}`, 0, 1, "ALTER TABLE b ADD x INT", "INSERT INTO t VALUES (4, 5)")
+	// Later DDL delays the correction. The end of the temporary table reveals the risk.
+	inOldSession("CREATE OR REPLACE TABLE b LIKE s", "DROP TEMPORARY TABLE s")
+	f(`{"id":4,"stock":5,"x":6}`, 1, 0, "ALTER TABLE b ADD x INT", "INSERT INTO b VALUES (4, 5, 6)")
+	if l.logs.FilterMessageSnippet("has shadowed a base table").Len() != 1 {
+		t.Errorf("got %v, want a warning of the temporary table", l.logs.All())
+	}
+
+	// Ordinary migrations and reloads cause no warning, although the connector lags.
+	f(`{"id":4,"price":5}`, 0, 0, "CREATE TABLE o (s TEXT, CONSTRAINT c CHECK (s > ''))", "ALTER TABLE o DROP CONSTRAINT c", "ALTER TABLE o CONVERT TO CHARSET utf8mb4",
+		"CREATE OR REPLACE TABLE b LIKE o", "RENAME TABLE o TO old, b TO o", "DROP TABLE old", "INSERT INTO t VALUES (4, 5)")
 
 	server.Exec(t, "ALTER DATABASE "+db+" CHARSET cp1251")
 	inOldSession("CREATE TABLE c (s VARCHAR(9))")
-	f(`{"s":"é"}`, 1, 0, "INSERT INTO c VALUES ('é')")
-	inOldSession("CREATE TABLE d (s TEXT)") // the connector has restarted since ALTER DATABASE
-	f(`{"s":"è"}`, 1, 0, "INSERT INTO d VALUES ('è')")
+	inOldSession("CREATE TABLE hidden (s VARCHAR(9))", "ALTER TABLE hidden CONVERT TO CHARSET cp1251")
+	f(`{"s":"é"}`, 1, 1, "INSERT INTO c VALUES ('é')")
+	inOldSession("CREATE TABLE d (s VARCHAR(9), ok BOOL)") // the connector has restarted since ALTER DATABASE
+	f(`{"s":"è","ok":true}`, 1, 0, "INSERT INTO d VALUES ('è', 1)")
+	inOldSession("CREATE TABLE g (s TEXT)")
+	f(`{"s":"à","n":1}`, 1, 1, "ALTER TABLE g ADD n INT", "INSERT INTO g VALUES ('à', 1)")
 
 	f(`{"id":5}`, 1, 0, "SET sql_mode=''", "CREATE TABLE e (id INT) ENGINE=TokuDB", "CREATE TABLE m (id INT) ENGINE=MyISAM", "INSERT INTO e VALUES (5)")
 	if got := stored("e").Engine; got != "" {
@@ -179,6 +191,13 @@ func TestAmbiguousDDL(t *testing.T) {
 		"ALTER TABLE k DROP CONSTRAINT n", "INSERT INTO k VALUES (6, 2)")
 	f(`{"id":7,"a":4}`, 0, 0, "ALTER TABLE k DROP PRIMARY KEY", "INSERT INTO k VALUES (7, 4)")
 	if got := stored("k").Key; !slices.Equal(got, []int{1}) {
+		t.Errorf("the key is %v, want column a", got)
+	}
+
+	other := server.Database(t) + ".u" // not captured
+	f(`{"a":2,"ok":true}`, 1, 1, "CREATE TABLE "+other+" (a INT NOT NULL, ok BOOL, UNIQUE u (a), CONSTRAINT u FOREIGN KEY (a) REFERENCES "+db+".t (id))",
+		"ALTER TABLE "+other+" DROP CONSTRAINT u", "RENAME TABLE "+other+" TO u", "INSERT INTO u VALUES (2, 1)")
+	if got := stored("u").Key; !slices.Equal(got, []int{0}) {
 		t.Errorf("the key is %v, want column a", got)
 	}
 }

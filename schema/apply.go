@@ -26,6 +26,9 @@ var ErrRows = errors.New("rows were changed by a statement that was logged in st
 // rejecting its rows. A table that is renamed or copied from it is [Lost] too.
 func (t *Tracker) Apply(d DDL) ([]Change, error) {
 	k, tokens := scanStatement(d, t.flavor)
+	if startsWith(tokens, "OPTIMIZE") {
+		return t.rebuildTables(d), nil
+	}
 	if k == noTableChange {
 		return t.retypeSequence(d)
 	}
@@ -168,6 +171,9 @@ type applier struct {
 	src     *rewritten
 	tables  map[ID]*Table // the changed tables; a nil value marks a removed table
 	changes []Change
+
+	droppedUnique   bool // DROP CONSTRAINT has removed a unique key
+	inheritsCharset bool // the statement uses the character set of a database
 }
 
 func (f *applier) applyStatement(node ast.StmtNode) error {
@@ -246,7 +252,11 @@ func (f *applier) putVersion(kind ChangeKind, tb *Table, previous ID) {
 		kind, previous = SequenceChanged, ID{}
 	}
 	f.tables[tb.ID] = tb
-	f.changes = append(f.changes, Change{Kind: kind, ID: tb.ID, Previous: previous, Table: tb})
+	c := Change{Kind: kind, ID: tb.ID, Previous: previous, Table: tb}
+	if f.tracker.flavor == FlavorMariaDB {
+		c.MayKeepUnique, c.MayUseOldCharset = f.droppedUnique, f.inheritsCharset && f.ddl.Database != ""
+	}
+	f.changes = append(f.changes, c)
 }
 
 // dropEntry removes a table or sequence.

@@ -111,6 +111,7 @@ func (a *alteration) applyEncodings() error {
 	database := a.f.explicitDefault(a.f.databaseEncoding(a.before.ID.Database))
 	e, err := a.f.src.charset.resolve(encoding{a.before.Charset, a.before.Collation}, database)
 	options := e
+	a.f.inheritsCharset = a.f.src.charset.charset == "default" || a.f.src.convert != nil && a.f.src.convert.charset == "default"
 	if err == nil && a.f.src.convert != nil {
 		if e, err = a.f.src.convert.resolve(e, a.f.convertDefault(database)); err == nil {
 			for i := range a.after.Columns {
@@ -164,7 +165,9 @@ func (a *alteration) applyKeySpec(s *ast.AlterTableSpec) error {
 	case ast.AlterTableDropIndex:
 		return a.after.dropIndex(s.Name, s.IfExists)
 	case ast.AlterTableDropCheck: // DROP CONSTRAINT, for any type of constraint
-		a.after.dropUnique(s.Constraint.Name)
+		if i := a.after.findIndex(s.Constraint.Name); i >= 0 && a.after.Indexes[i].Unique {
+			a.after.Indexes, a.f.droppedUnique = slices.Delete(a.after.Indexes, i, i+1), true
+		}
 	case ast.AlterTableRenameIndex:
 		return a.renameIndex(s.FromKey.O, s.ToKey.O)
 	case ast.AlterTableOption:

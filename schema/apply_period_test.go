@@ -17,3 +17,16 @@ func TestDropColumn_WithoutOverlaps(t *testing.T) {
 		}
 	}
 }
+
+// The implicit columns take the positions of dropped period columns until MariaDB rebuilds the table.
+func TestOptimize_MovesImplicitColumns(t *testing.T) {
+	tr := schema.New(schema.WithFlavor(schema.FlavorMariaDB))
+	apply(t, tr, "CREATE TABLE t (s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, made TIMESTAMP(6) NOT NULL, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING",
+		"ALTER TABLE t DROP s, DROP e, DROP PERIOD FOR SYSTEM_TIME")
+	for _, want := range []int{1, 0} {
+		changes, err := tr.Apply(schema.DDL{Database: "d", Statement: "OPTIMIZE TABLE other, d.t NOWAIT"})
+		if got := tr.Table(inD("t")).Column("made"); got != 0 || len(changes) != want || err != nil {
+			t.Errorf("got position %d, %d changes and %v, want position 0 and %d changes", got, len(changes), err, want)
+		}
+	}
+}

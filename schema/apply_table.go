@@ -73,6 +73,9 @@ func (f *applier) buildTable(id ID, s *ast.CreateTableStmt) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if other, err := f.src.charset.resolve(encoding{}, encoding{}); err != nil || other.charset == "" {
+		f.inheritsCharset = id.Database == f.qualifyID(ID{}).Database
+	}
 	tb := &Table{ID: id, Charset: e.charset, Collation: e.collation, Engine: f.tracker.engine}
 	tb.Columns = make([]Column, 0, len(s.Cols))
 	for _, def := range s.Cols {

@@ -32,6 +32,12 @@ type Change struct {
 	Version  Version
 	// Absent means that a Dropped table did not exist, as DROP TABLE IF EXISTS allows.
 	Absent bool
+	// MayKeepUnique means that MariaDB may have applied DROP CONSTRAINT to a foreign key, instead of the
+	// unique key of the same name that Table now lacks.
+	MayKeepUnique bool
+	// MayUseOldCharset means that Table inherits the character set of the session's current database. A
+	// MariaDB session does not notice if another one alters that database.
+	MayUseOldCharset bool
 }
 
 // Stored returns the entries to add to the schema history so that [Tracker.Restore] can

@@ -28,12 +28,17 @@ type Effects struct {
 	// ThreadSpecific means that the server marks the DDL statement as thread-specific even without a
 	// temporary table, because it replaces a table or calls CONNECTION_ID().
 	ThreadSpecific bool
+	// DropsTrigger is the name in DROP TRIGGER, or zero.
+	DropsTrigger ID
 }
 
 // EffectsOf reports which tables a statement affects, based only on its text.
 func EffectsOf(d DDL, flavor Flavor) Effects {
 	head, first := leadingTokens(d, flavor)
 	k, temporary := classify(first), isTemporary(first)
+	if startsWith(first, "DROP", "TRIGGER") {
+		return Effects{DropsTrigger: tableID(afterExists(first[2:]), d.Database)}
+	}
 	if (k == noTableChange || k == unknownKind) && !temporary {
 		return Effects{}
 	}

@@ -219,11 +219,3 @@ func (t *Table) dropIndex(name string, ifExists bool) error {
 	t.Indexes = slices.Delete(t.Indexes, i, i+1)
 	return nil
 }
-
-// dropUnique removes the unique index of the named constraint, if there is one. Other
-// constraints are not tracked.
-func (t *Table) dropUnique(name string) {
-	if i := t.findIndex(name); i >= 0 && t.Indexes[i].Unique {
-		t.Indexes = slices.Delete(t.Indexes, i, i+1)
-	}
-}

@@ -189,9 +189,13 @@ func ReadLabels(ctx context.Context, q Querier, t *Table, scan []int) (_ *Table,
 	return t, failed
 }
 
-// MayHideLabels reports whether the server can store other labels for c although SHOW CREATE TABLE
-// agrees with c. It prints "?" for each emoji, and MySQL truncates a label that is invalid in UTF-8.
-func (c *Column) MayHideLabels(flavor Flavor) bool {
+// MayHideLabels reports whether the server can store other labels for t although SHOW CREATE TABLE
+// agrees with t. It prints "?" for each emoji, and MySQL truncates a label that is invalid in UTF-8.
+func (t *Table) MayHideLabels(flavor Flavor) bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.mayHideLabels(flavor) })
+}
+
+func (c *Column) mayHideLabels(flavor Flavor) bool {
 	return slices.ContainsFunc(c.Members, hasUnprintedRune) || len(c.Members) > 0 && flavor == FlavorMySQL && strings.HasPrefix(c.Charset, "utf8")
 }
 
@@ -199,14 +203,32 @@ func hasUnprintedRune(label string) bool {
 	return strings.ContainsFunc(label, func(r rune) bool { return r > maxPrintedRune })
 }
 
-// HasOtherLabels reports whether the server's labels differ from c's in a way that SHOW CREATE TABLE
-// hides; see [Column.MayHideLabels]. The query reads no rows, and fails before MySQL 8.0.
-func (c *Column) HasOtherLabels(ctx context.Context, q Querier, id ID) (bool, error) {
+// FindOtherLabels returns the columns whose labels differ on the server in a way that SHOW CREATE TABLE
+// hides; see [Table.MayHideLabels]. Set fromRows before MySQL 8.0, which reveals a label only in a row.
+// The result then covers the first 100,000 rows.
+func (t *Table) FindOtherLabels(ctx context.Context, q Querier, flavor Flavor, fromRows bool) (columns []string, _ error) {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.mayHideLabels(flavor) {
+			if differ, err := c.hasOtherLabels(ctx, q, t.ID, fromRows); err != nil {
+				return nil, err
+			} else if differ {
+				columns = append(columns, c.Name)
+			}
+		}
+	}
+	return columns, nil
+}
+
+func (c *Column) hasOtherLabels(ctx context.Context, q Querier, id ID, fromRows bool) (bool, error) {
 	text := convertedLabel
 	if strings.HasPrefix(c.Charset, "utf8") {
 		text = "v" // CONVERT may truncate an invalid label too
 	}
-	rows, err := q.Ask(ctx, c.labelsQuery(id, text))
+	query := c.labelsQuery(id, text)
+	if fromRows {
+		query = c.usedLabelsQuery(id, text)
+	}
+	rows, err := q.Ask(ctx, query)
 	for _, row := range rows {
 		n, _ := strconv.Atoi(row[0].String)
 		if len(row) < 2 || n < 1 || n > len(c.Members) {
@@ -237,6 +259,15 @@ func (c *Column) labelsQuery(id ID, text string) string {
 	return fmt.Sprintf("WITH RECURSIVE labels (n, v) AS (SELECT 0 << 0, NULL UNION ALL SELECT 0, %s FROM %s WHERE FALSE"+
 		" UNION ALL SELECT 2*n+b, %s FROM labels, (SELECT 0 AS b UNION ALL SELECT 1) AS bits WHERE 2*n+b BETWEEN 1 AND %d)"+
 		" SELECT /*+ SET_VAR(cte_max_recursion_depth=1000) */ n, HEX(%s) FROM labels WHERE n > 0", QuoteName(c.Name), Backquoted(id), value, len(c.Members), text)
+}
+
+// usedLabelsQuery is like labelsQuery, but returns only the labels of the table's first rows.
+func (c *Column) usedLabelsQuery(id ID, text string) string {
+	sample := fmt.Sprintf("(SELECT %s AS v FROM %s LIMIT 100000) AS sample", QuoteName(c.Name), Backquoted(id))
+	if c.Type == TypeEnum {
+		return fmt.Sprintf("SELECT DISTINCT v+0, HEX(%s) FROM %s WHERE v+0 > 0", text, sample)
+	}
+	return fmt.Sprintf("SELECT DISTINCT BIT_COUNT(CAST(v AS UNSIGNED)-1)+1, HEX(%s) FROM %s WHERE BIT_COUNT(v) = 1", text, sample)
 }
 
 // labelSearches returns statements that read each label with a "?" from a row that contains it.

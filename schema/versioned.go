@@ -66,6 +66,23 @@ func (t *Table) moveImplicitLast() {
 	t.setKey()
 }
 
+// rebuildTables applies OPTIMIZE TABLE, which rewrites the definition of an InnoDB table.
+func (t *Tracker) rebuildTables(d DDL) []Change {
+	head, _ := leadingTokens(d, t.flavor)
+	f, tokens := &applier{tracker: t, tables: map[ID]*Table{}}, head.allTokens()
+	for _, name := range splitItems(tokens[subjectIndex(tokens):]) {
+		before := f.lookupTable(t.normalizeID(tableID(name, d.Database)))
+		if before == nil || before.Engine != "" {
+			continue
+		}
+		after := before.clone()
+		if after.moveImplicitLast(); !slices.EqualFunc(before.Columns, after.Columns, func(a, b Column) bool { return a.Name == b.Name }) {
+			f.putVersion(Altered, after, ID{})
+		}
+	}
+	return f.commit()
+}
+
 // revealRowTime reports whether an added column declares the implicit row_start or row_end of a table
 // that is already system-versioned. MariaDB 11.7 and later then rename that column in its position.
 func (a *alteration) revealRowTime(name string, n *columnNote) bool {

@@ -29,7 +29,9 @@ type Checker struct {
 
 	namedUntil event.Position // the unread rows before this position have column names
 
-	alteredDatabases []string // the databases of the ALTER DATABASE statements read so far
+	alteredDatabases []string                  // the databases of the ALTER DATABASE statements read so far
+	open             map[schema.ID][]ambiguity // the ambiguities that later DDL has hidden
+	unread           unreadDDL
 }
 
 // dropPermanent returns err only if a retry may help.
@@ -88,8 +90,7 @@ func (c *Checker) surveyLater(ctx context.Context, srv *source.Server, since eve
 // logsNames reports whether all captured rows after a position have column names. It does not read
 // the same part of the binlog twice.
 func (c *Checker) logsNames(ctx context.Context, srv *source.Server, since event.Position) (bool, error) {
-	if !c.namedUntil.IsZero() && c.namedUntil.Server == since.Server && since.File != "" &&
-		binlog.ComparePlaces(since.File, since.Offset, c.namedUntil.File, c.namedUntil.Offset) < 0 {
+	if precedes(since, c.namedUntil) {
 		since = c.namedUntil
 	}
 	c.Logger.Info("checking that the unread rows have column names", zap.Stringer("position", since))

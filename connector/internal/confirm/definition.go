@@ -1,6 +1,7 @@
 package confirm
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -17,32 +18,29 @@ type ambiguity struct {
 	reason string
 	// differs reports whether the server's table contradicts the tracker's assumption.
 	differs func(server, tracked *schema.Table) bool
-	// suspected means that the statement gives cause for a warning even if its table is unreadable.
+	// keywords are those with which a later ALTER TABLE can change the result of differs.
+	keywords []string
+	// suspected means that the statement gives cause for a warning unless the server confirms it.
 	suspected bool
 }
 
 // modeNoEngineSubstitution is a bit of sql_mode. Source: MySQL sql/system_variables.h.
 const modeNoEngineSubstitution = 1 << 30
 
-const reasonTemporary = "the statement may refer to a temporary table that was created before cdcd started reading"
-
 // ChangedTables compares the definitions that an ambiguous statement has just produced with the
 // server. It replaces a wrong definition, and warns if later DDL prevents that. It returns an error
 // only if a retry may help.
 func (c *Checker) ChangedTables(ctx context.Context, d schema.DDL, before event.Position, changes []schema.Change) error {
+	c.unread.dropThrough(d.Group)
 	for _, ch := range changes {
 		switch {
-		case ch.Kind == schema.DatabaseChanged && strings.HasPrefix(schema.Describe(d, c.Tracker.Flavor()), "ALTER DATABASE"):
-			if !slices.Contains(c.alteredDatabases, ch.ID.Database) {
+		case ch.Kind == schema.Truncated:
+		case ch.Kind == schema.DatabaseChanged:
+			if c.isKind(d, "ALTER DATABASE") && !slices.Contains(c.alteredDatabases, ch.ID.Database) {
 				c.alteredDatabases = append(c.alteredDatabases, ch.ID.Database)
 			}
-		case ch.Table == nil || !ch.Table.IsTable() || !c.Binlog.Capture(ch.ID):
-		case ch.Kind == schema.Truncated:
-			if d.MayUseTemporary {
-				c.warnUnconfirmed(ch.ID, d, reasonTemporary)
-			}
-		case ch.Table == c.Tracker.Table(ch.ID):
-			if err := c.confirmTable(ctx, d, before, ch.Table, c.listAmbiguities(d, ch)); err != nil {
+		default:
+			if err := c.confirmChange(ctx, d, before, ch); err != nil {
 				return err
 			}
 		}
@@ -50,91 +48,154 @@ func (c *Checker) ChangedTables(ctx context.Context, d schema.DDL, before event.
 	return nil
 }
 
+// confirmChange checks the ambiguities of a statement, and those that earlier ones have left open.
+func (c *Checker) confirmChange(ctx context.Context, d schema.DDL, before event.Position, ch schema.Change) (err error) {
+	previous := cmp.Or(ch.Previous, ch.ID)
+	open := c.open[previous]
+	if delete(c.open, previous); ch.Table == nil || ch.Table.Dropped || !ch.Table.IsTable() {
+		return nil
+	}
+	for _, a := range c.listAmbiguities(d, ch) {
+		open = append(slices.DeleteFunc(open, func(o ambiguity) bool { return o.reason == a.reason }), a)
+	}
+	if len(open) > 0 && ch.Table == c.Tracker.Table(ch.ID) { // a swap also has intermediate names
+		open, err = c.confirmTable(ctx, d, before, ch.Table, open)
+	}
+	if len(open) > 0 {
+		if c.open == nil {
+			c.open = map[schema.ID][]ambiguity{}
+		}
+		c.open[ch.ID] = open
+	}
+	return err
+}
+
 func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambiguity) {
-	text := strings.ToUpper(d.Statement)
-	if d.MayUseTemporary {
-		list = append(list, ambiguity{reasonTemporary, func(a, b *schema.Table) bool { return a.Difference(b) != "" || charsetsDiffer(a, b) }, true})
+	// A renamed table may have had a name that was not checked.
+	t, renamed := ch.Table, ch.Kind == schema.Renamed
+	if ch.MayKeepUnique {
+		list = append(list, ambiguity{
+			reason:  "DROP CONSTRAINT may have dropped a foreign key instead of a unique key",
+			differs: hasMoreUnique, keywords: []string{"UNIQUE", "KEY", "SERIAL", "DROP"}, suspected: !t.PrimaryKey,
+		})
 	}
-	substitutes := d.SQLMode&modeNoEngineSubstitution == 0 && strings.Contains(text, "ENGINE")
-	if ch.Table.Engine != "" && (substitutes || ch.Kind == schema.Renamed) {
-		list = append(list, ambiguity{"the server may have substituted the storage engine", enginesDiffer, substitutes})
-	}
-	if c.Binlog.Flavor != event.MariaDB {
+	if !c.Binlog.Capture(ch.ID) {
 		return list
 	}
-	// The size of a CHAR or VARCHAR column in the binlog reveals a character set of another width.
-	altered := ch.Kind == schema.Created && slices.Contains(c.alteredDatabases, ch.ID.Database)
-	if altered || slices.ContainsFunc(ch.Table.Columns, isText) {
-		list = append(list, ambiguity{"a session keeps the old character set of its database after ALTER DATABASE", charsetsDiffer, altered})
+	if d.MayUseTemporary { // package binlog warns if the session later drops such a table
+		list = append(list, ambiguity{
+			reason:  "the statement may refer to a temporary table that was created before cdcd started reading",
+			differs: func(a, b *schema.Table) bool { return a.Difference(b) != "" || charsetsDiffer(a, b) }, keywords: []string{"ALTER", "INDEX"},
+		})
 	}
-	if ch.Kind != schema.Created && strings.Contains(text, "DROP") && strings.Contains(text, "CONSTRAINT") {
-		keepsUnique := func(a, b *schema.Table) bool { return countUnique(a) > countUnique(b) }
-		list = append(list, ambiguity{"DROP CONSTRAINT may have dropped a foreign key instead of a unique key", keepsUnique, true})
+	substitutes := d.SQLMode&modeNoEngineSubstitution == 0 && containsAny(d, "ENGINE")
+	if t.Engine != "" && (substitutes || renamed) {
+		builtIn := slices.Contains([]string{"MyISAM", "MRG_MyISAM", "MEMORY", "CSV"}, t.Engine) || t.Engine == "Aria" && c.Binlog.Flavor == event.MariaDB
+		list = append(list, ambiguity{
+			reason:  "the server may have substituted the storage engine",
+			differs: enginesDiffer, keywords: []string{"ENGINE"}, suspected: substitutes && !builtIn,
+		})
+	}
+	if ch.MayUseOldCharset || renamed && c.Binlog.Flavor == event.MariaDB {
+		list = append(list, ambiguity{
+			reason:  "a session keeps the old character set of its database after ALTER DATABASE",
+			differs: charsetsDiffer, keywords: []string{"CHARSET", "CHARACTER", "CHAR SET", "COLLATE", "MODIFY", "CHANGE", "DROP", "RENAME"},
+			suspected: ch.MayUseOldCharset && slices.Contains(c.alteredDatabases, ch.ID.Database),
+		})
 	}
 	return list
 }
 
-// confirmTable replaces t with the server's definition if that resolves an ambiguity differently.
-func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.Position, t *schema.Table, list []ambiguity) error {
-	if len(list) == 0 {
-		return nil
-	}
+// confirmTable replaces t with the server's definition if that resolves an ambiguity differently. It
+// returns the ambiguities to check again at the table's next statement.
+func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.Position, t *schema.Table, list []ambiguity) (open []ambiguity, _ error) {
+	limited, cancel := context.WithTimeout(ctx, optionalTimeout) // later DDL may hold a metadata lock
+	defer cancel()
 	loaded := c.NewTracker()
-	srv, err := source.Dial(ctx, c.Source)
+	srv, err := source.Dial(limited, c.Source)
 	if err == nil {
-		defer func() { _ = srv.Close() }()
-		err = schema.LoadTable(ctx, srv, loaded, t.ID)
+		defer func() { _ = srv.Quit() }()
+		err = schema.LoadTable(limited, srv, loaded, t.ID)
 	}
-	if !source.IsNoSuchTable(err) && c.dropPermanent(err) != nil {
-		return err
+	if err != nil && !source.IsNoSuchTable(err) {
+		if ctx.Err() != nil || !c.IsPermanent(err) && slices.ContainsFunc(list, func(a ambiguity) bool { return a.suspected }) {
+			return nil, err
+		}
+		c.warnUnconfirmed(t.ID, d, list[0].reason, err)
+		return list, nil
 	}
 	current := loaded.Table(t.ID)
-	i := slices.IndexFunc(list, func(a ambiguity) bool {
-		return current == nil && a.suspected || current != nil && a.differs(current, t)
-	})
-	if i < 0 {
-		return nil
-	}
-	unchanged := false
-	if current != nil {
-		ids := []schema.ID{t.ID}
-		if _, unchanged, err = c.findLaterDDL(ctx, srv, before, d.Group, ids, ids); err != nil {
-			return err
+	for _, a := range list {
+		differs := current != nil && a.differs(current, t)
+		changed, hidden := current == nil, current == nil
+		if differs || a.suspected && !hidden {
+			hidden, err = c.hasUnread(ctx, srv, before, d.Group, func(s statement) bool {
+				changed = changed || s.changes(t.ID)
+				return s.changes(t.ID) && c.hides(s.DDL, a)
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+		switch {
+		case differs && !changed && !hidden:
+			replaceDefinition(t, current)
+			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
+				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason))
+			return nil, nil
+		case differs && (!hidden || !changed), a.suspected && hidden:
+			c.warnUnconfirmed(t.ID, d, a.reason, nil)
+		}
+		if a.suspected = false; differs || hidden {
+			open = append(open, a)
 		}
 	}
-	if !unchanged {
-		c.warnUnconfirmed(t.ID, d, list[i].reason)
-		return nil
-	}
-	if current.Difference(t) == "" && !charsetsDiffer(current, t) {
-		current.Columns = t.Columns // keep the declared types, such as BOOL
-	}
-	current.Version = t.Version
-	*t = *current // no other goroutine has the definition yet
-	c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
-		zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", list[i].reason))
-	return nil
+	return open, nil
 }
 
-func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string) {
+// hides reports whether a later statement on a table may change the fact that a depends on.
+func (c *Checker) hides(d schema.DDL, a ambiguity) bool {
+	return !c.isKind(d, "ALTER TABLE", "CREATE INDEX", "DROP INDEX") || len(c.Tracker.Renames(d)) > 0 || containsAny(d, a.keywords...)
+}
+
+func containsAny(d schema.DDL, keywords ...string) bool {
+	text := strings.ToUpper(d.Statement)
+	return slices.ContainsFunc(keywords, func(k string) bool { return strings.Contains(text, k) })
+}
+
+// replaceDefinition overwrites t, which no other goroutine has yet. It keeps the columns that agree with the
+// server's, because the server does not print declared types such as BOOL.
+func replaceDefinition(t, server *schema.Table) {
+	for i, c := range server.Columns {
+		j := t.Column(c.Name)
+		if j < 0 || c.Nullable != t.Columns[j].Nullable || !sameCharset(c, t.Columns[j]) {
+			continue
+		}
+		printed, declared := schema.Table{Columns: server.Columns[i : i+1]}, schema.Table{Columns: t.Columns[j : j+1]}
+		if printed.Difference(&declared) == "" {
+			server.Columns[i] = t.Columns[j]
+		}
+	}
+	server.Version = t.Version
+	*t = *server
+}
+
+func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string, err error) {
 	c.Logger.Warn("cannot confirm the result of an ambiguous statement; the table's records may be wrong",
-		zap.Stringer("table", id), zap.String("position", d.Group), zap.String("reason", reason))
+		zap.Stringer("table", id), zap.String("position", d.Group), zap.String("reason", reason), zap.Error(err))
 }
 
 func enginesDiffer(a, b *schema.Table) bool { return !strings.EqualFold(a.Engine, b.Engine) }
 
 // charsetsDiffer compares the default character sets, and those of the columns with the same name.
 func charsetsDiffer(a, b *schema.Table) bool {
-	return !sameCharset(schema.Column{Charset: a.Charset}, schema.Column{Charset: b.Charset}) ||
-		slices.ContainsFunc(a.Columns, func(x schema.Column) bool {
-			i := b.Column(x.Name)
-			return i >= 0 && !sameCharset(x, b.Columns[i])
-		})
+	return !sameCharset(schema.Column{Charset: a.Charset}, schema.Column{Charset: b.Charset}) || slices.ContainsFunc(a.Columns, func(x schema.Column) bool {
+		i := b.Column(x.Name)
+		return i >= 0 && !sameCharset(x, b.Columns[i])
+	})
 }
 
-func isText(c schema.Column) bool {
-	return slices.Contains([]schema.Type{schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText}, c.Type)
-}
+func hasMoreUnique(a, b *schema.Table) bool { return countUnique(a) > countUnique(b) }
 
 func countUnique(t *schema.Table) (n int) {
 	for _, ix := range t.Indexes {

@@ -143,6 +143,13 @@ func (p *proof) run(ctx context.Context) error {
 			return fmt.Errorf("transaction %s: %w", s.ddl.Group, err)
 		}
 		p.entries = append(p.entries, entriesOf(changes)...)
+		for _, c := range changes {
+			if c.MayKeepUnique && !c.Table.PrimaryKey { // only the server knows the record key
+				unknown := &schema.Table{ID: c.ID, Dropped: true, Unread: p.unknownError(c.ID).Error()}
+				p.tracker.Put(unknown)
+				p.entries = append(p.entries, unknown)
+			}
+		}
 	}
 	return p.simulate()
 }

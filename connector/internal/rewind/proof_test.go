@@ -276,3 +276,13 @@ func TestHistory_EqualIgnoresRedundantIndexes(t *testing.T) {
 		}
 	}
 }
+
+// MariaDB may have dropped a foreign key of the same name, which keeps the record key.
+func TestProof_SkippedDropConstraint(t *testing.T) {
+	m := &model{t: t, lines: []string{"CREATE TABLE a (x INT NOT NULL, UNIQUE n (x))", "ALTER TABLE a DROP CONSTRAINT n"}}
+	p := &proof{steps: []step{{ddl: m.statement(1)}}, entries: m.loadAt(1), tracker: schema.New(schema.WithFlavor(schema.FlavorMariaDB))}
+	err := p.run(t.Context())
+	if got := p.entries.latest()[schema.ID{Database: "d", Name: "a"}]; err != nil || got.Unread == "" {
+		t.Errorf("got %v and %v, want an unknown table", got, err)
+	}
+}

@@ -78,26 +78,15 @@ func (t *Table) DamagedLabels(ctx context.Context) ([]string, error) {
 			return nil, err
 		}
 	}
-	columns := t.onServer.DamagedLabels(t.def)
+	var hidden []string
 	info := &t.db.info
-	if info.Flavor == event.MySQL && !info.Release.AtLeast(8, 0, 0) {
-		return columns, nil
-	}
-	err := t.db.retryQuery(ctx, func(conn *source.Server) error {
-		for i := range t.def.Columns {
-			c := &t.def.Columns[i]
-			if !c.MayHideLabels(info.Flavor.Dialect()) || slices.Contains(columns, c.Name) {
-				continue
-			}
-			if differ, err := c.HasOtherLabels(ctx, conn, t.def.ID); err != nil {
-				return err
-			} else if differ {
-				columns = append(columns, c.Name)
-			}
-		}
-		return nil
+	err := t.db.retryQuery(ctx, func(conn *source.Server) (err error) {
+		hidden, err = t.def.FindOtherLabels(ctx, conn, info.Flavor.Dialect(), !info.Release.AtLeast(8, 0, 0))
+		return err
 	})
-	return columns, t.wrapError(err)
+	columns := append(t.onServer.DamagedLabels(t.def), hidden...)
+	slices.Sort(columns)
+	return slices.Compact(columns), t.wrapError(err)
 }
 
 var partitionClause = regexp.MustCompile(`\n(/\*!\d+)? PARTITION BY `)

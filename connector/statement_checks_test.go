@@ -1,0 +1,74 @@
+package connector
+
+import (
+	"strings"
+	"testing"
+
+	"cdcd/internal/testenv/mysqltest"
+)
+
+// The server shows only the current triggers of a table that was changed in statement format.
+func TestStatementDML_DroppedTrigger(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MariaDB1011) // the statements would stop the connectors of other tests
+	db := server.Database(t)
+	server.Exec(t, "USE "+db, "CREATE TABLE t (id INT)", "CREATE TABLE u (id INT)")
+	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
+	l.run(t, cfg, 0, "", nil)
+	const (
+		trigger = "CREATE TRIGGER g AFTER INSERT ON u FOR EACH ROW INSERT INTO t VALUES (1); "
+		insert  = "SET binlog_format=STATEMENT; INSERT INTO u VALUES (1); SET binlog_format=ROW; "
+	)
+	for i, c := range []struct {
+		script   string
+		warnings int
+	}{
+		{insert + "CREATE TABLE v (id INT); CREATE DATABASE IF NOT EXISTS " + db + "; " + insert, 0},
+		{trigger + insert + "DROP TRIGGER IF EXISTS g; " + insert, 1},
+		{trigger + insert + "DROP TABLE u; CREATE TABLE u (id INT); " + insert, 1},
+	} {
+		server.Exec(t, strings.Split("USE "+db+"; "+c.script+"INSERT INTO t VALUES (2)", "; ")...)
+		l.run(t, cfg, i+1, "", nil)
+		if l.logs.FilterMessageSnippet("a trigger that no longer exists").Len() != c.warnings {
+			t.Errorf("%s: got %v, want %d warnings", c.script, l.logs.All(), c.warnings)
+		}
+	}
+}
+
+// After a procedure has used a temporary table, its TRUNCATE looks like that of another one.
+func TestTruncate_AfterTemporaryTable(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	db := server.Database(t)
+	server.Exec(t, "USE "+db, "CREATE TABLE t (id INT PRIMARY KEY)",
+		"CREATE PROCEDURE reload() BEGIN CREATE OR REPLACE TEMPORARY TABLE s (id INT); INSERT INTO s VALUES (1); TRUNCATE t; INSERT INTO t SELECT * FROM s; END")
+	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
+	l.run(t, cfg, 0, "", nil)
+	server.Exec(t, "CALL "+db+".reload()")
+	l.run(t, cfg, 1, "", nil)
+	l.wrote(t, `{"id":1}`)
+	if l.logs.FilterMessageSnippet("changed rows without row events").Len() != 1 {
+		t.Errorf("got %v, want a warning of the truncation", l.logs.All())
+	}
+
+	// A truncate record would empty the consumers' tables.
+	var err error
+	l.failure, cfg.Format.Skip = &err, nil
+	server.Exec(t, "CALL "+db+".reload()")
+	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "may have a temporary table") {
+		t.Errorf("got %v, want a stop", err)
+	}
+}
+
+func TestDelete_OnlyGeneratedColumns(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MariaDB118)
+	db := server.Database(t)
+	server.Exec(t, "USE "+db, "CREATE TABLE t (a INT AS (1) STORED)", "INSERT INTO t VALUES (), ()")
+	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
+	l.run(t, cfg, 0, "", nil)
+	server.Exec(t, "DELETE FROM "+db+".t")
+	if l.run(t, cfg, 1, "", nil); l.logs.FilterMessageSnippet("how many rows were deleted").Len() != 1 {
+		t.Errorf("got %v, want a warning", l.logs.All())
+	}
+}
