@@ -19,6 +19,9 @@ import (
 // queryTimeout limits each statement on a server that is not in a list.
 const queryTimeout = 30 * time.Second
 
+// errNoBinlog is temporary if the address briefly leads to another server, as in an Aurora failover.
+var errNoBinlog = errors.New("cannot read the binlog")
+
 // server is an inspected database server.
 type server struct {
 	conn     *source.Server
@@ -32,6 +35,7 @@ type server struct {
 	// These fields are set only in a list.
 	replicating bool // it is a replica whose channels all run
 	stopped     bool // it is a replica with a stopped or delayed channel
+	member      bool // it belongs to a Group Replication or Galera cluster
 	detached    bool // it does not receive the changes of its group
 }
 
@@ -95,7 +99,7 @@ func (s *server) inspect(ctx context.Context, login source.Config) (err error) {
 	}
 	// Other settings may fail the connector, but the binlog is still worth keeping.
 	if s.info.Position.IsZero() || s.info.Flavor != login.Flavor {
-		return errors.Join(errors.New("cannot read the binlog"), source.Check(s.info, login))
+		return fmt.Errorf("%w: %w", errNoBinlog, cmp.Or(source.Check(s.info, login), errors.New("the server reports no position")))
 	}
 	s.dump = s.conn.BinlogConfig(login, s.info)
 	rows, err := s.conn.Query(ctx, "SHOW BINARY LOGS")
@@ -132,7 +136,7 @@ func (s *server) inspect(ctx context.Context, login source.Config) (err error) {
 func (s *server) checkReplication(ctx context.Context, cfg *Config) error {
 	r := monitor.CheckReplication(ctx, s.conn, s.info, &cfg.Config)
 	s.replicating = len(r.Channels) > 0 && r.Replication() == "running"
-	s.detached = r.MemberFault() != ""
+	s.member, s.detached = r.Member != nil, r.MemberFault() != ""
 	s.stopped = slices.ContainsFunc(r.Channels, func(c monitor.Channel) bool { return !c.Running() || c.Delay > 0 })
 	switch {
 	case s.oldest.GTIDs == nil:

@@ -3,6 +3,7 @@ package archiver
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,6 +17,7 @@ import (
 const (
 	errUncovered restartError = "the connector needs an earlier part of the binlog"
 	errStalled   restartError = "the server has stalled, and another server of the list is ahead"
+	errDetached  restartError = "the server does not receive the changes of its group"
 	errOtherNode restartError = "the connector's position is from another Galera node"
 )
 
@@ -32,6 +34,10 @@ func (c *chain) watch(ctx context.Context) error {
 			return err
 		} else if !cfg.continues(c.cfg) {
 			return errReconfigured
+		}
+		if stall.shouldLeaveMember(ctx, c.cfg, c.start.server) {
+			c.preferred = source.Endpoint{}
+			return errDetached
 		}
 		if ahead := stall.findReplacement(ctx, c.cfg, c.start.server); ahead != nil {
 			c.preferred = ahead.endpoint
@@ -139,6 +145,27 @@ type stallDetector struct {
 	next     time.Time
 	executed string // the server's GTIDs at the previous comparison
 	behind   bool   // another server was ahead then
+
+	nextMemberCheck time.Time
+}
+
+// shouldLeaveMember reports whether the current server has become detached from its group, and another
+// one is healthy.
+func (d *stallDetector) shouldLeaveMember(ctx context.Context, cfg *Config, current *server) bool {
+	if !current.member || current.detached || time.Now().Before(d.nextMemberCheck) {
+		return false
+	}
+	defer func() { d.nextMemberCheck = time.Now().Add(min(cfg.Source.List.StallTimeout/3, 10*time.Second)) }()
+	now, err := dialServer(ctx, cfg, current.endpoint)
+	if err != nil {
+		return false // findReplacement handles an unusable server
+	}
+	if (servers{now}).close(); !now.detached {
+		return false
+	}
+	all, _ := dialServers(ctx, cfg)
+	all.close()
+	return slices.ContainsFunc(all, func(s *server) bool { return !s.detached && !s.stopped })
 }
 
 // findReplacement returns a server that is ahead of the current one, if that has applied nothing

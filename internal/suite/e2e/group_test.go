@@ -61,6 +61,7 @@ func testDetachedMember(t *testing.T, writer, member *mysqltest.Server, reason s
 			"database.hostname": hosts, "database.server.id": fmt.Sprint(7001 + len(connectors)), "topic.prefix": name, "topic.creation.default.partitions": "1",
 		})
 	}
+	connectors["moving"]["cdcd.archive.enabled"], connectors["moving"]["cdcd.archive.server.id"] = "true", "7100"
 	kafka := kafkatest.Fake(t)
 	d := daemontest.New(t, daemontest.Config{Kafka: kafka.Bootstrap(), Connectors: connectors})
 	d.Start()
@@ -93,7 +94,11 @@ func testDetachedMember(t *testing.T, writer, member *mysqltest.Server, reason s
 			code, body := d.Get("/readyz")
 			return code == http.StatusServiceUnavailable && strings.Contains(body, reason) && hasSample(`cdcd_group_member_healthy{connector="single"} 0`)
 		},
-		"moved":            func() bool { return d.Part("moving").Server == writer.Addr() },
+		"moved": func() bool { return d.Part("moving").Server == writer.Addr() },
+		"moved its archiver": func() bool {
+			status, _ := d.Status()
+			return status.Cluster.Connectors["moving"].Source.Archive.Server == writer.Addr()
+		},
 		"lost its standby": func() bool { return hasSample(`cdcd_failover_candidates{connector="staying"} 0`) },
 	}
 	d.Until(20*time.Second, "the fault is handled", func() bool {
@@ -102,8 +107,8 @@ func testDetachedMember(t *testing.T, writer, member *mysqltest.Server, reason s
 				continue
 			}
 			took := time.Since(began) //nolint:forbidigo // the time is the requirement
-			if t.Logf("%s after %.1f s", name, took.Seconds()); name == "reported" && took > 30*time.Second {
-				t.Error("the report took more than 30 s")
+			if t.Logf("%s after %.1f s", name, took.Seconds()); took > 30*time.Second {
+				t.Errorf("%s after more than 30 s", name)
 			}
 			delete(pending, name)
 		}

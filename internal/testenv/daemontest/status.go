@@ -51,7 +51,7 @@ type Placement struct {
 type Archive struct {
 	State, Node, Error string
 	File               string // every earlier binlog file is archived
-	To                 string
+	To, Server         string
 	Bytes              int64
 	Segments           int
 }
