@@ -92,6 +92,12 @@ func (g *errantRig) expectBlocked() {
 	g.runUntil(g.list(g.replica.Addr(), g.source.Addr()), "no candidate is left", func(s Status) bool {
 		return s.Standbys != nil && s.Standbys.Candidates == 0 && strings.Contains(s.Standbys.Reasons, missing)
 	})
+	g.runUntil(g.list(g.replica.Addr(), g.source.Addr()), "a restarted connector has checked the source", func(s Status) bool {
+		if s.Standbys != nil && s.Standbys.Candidates > 0 {
+			g.t.Error("the first check found a candidate")
+		}
+		return s.Standbys != nil
+	})
 	g.run(g.t, g.list(g.down, g.source.Addr()), 1<<30, sessionEnded, nil)
 	if errs := g.logged(sessionEnded); len(errs) == 0 || !strings.Contains(errs[0], missing) {
 		g.t.Fatalf("got errors %q", errs)

@@ -61,6 +61,11 @@ func (s *session) connectCandidate(ctx context.Context, state event.State) error
 	login.List = s.servers
 	chosen, err := s.selector.Choose(ctx, &s.cfg, login, state)
 	if err != nil {
+		s.updateStatus(func(st *Status) {
+			if st.Standbys != nil && st.Standbys.Candidates > 0 { // the last check is outdated
+				st.Standbys = nil
+			}
+		})
 		return err
 	}
 	s.cfg.Host, s.cfg.Port = chosen.Host, chosen.Port
@@ -68,7 +73,7 @@ func (s *session) connectCandidate(ctx context.Context, state event.State) error
 	if state.Position.IsZero() && s.cfg.Snapshot.Streams() { // a snapshot stores no later result
 		s.selector.ClassifyErrant(ctx, failover.Session{Config: &s.cfg, Login: login, Logger: s.deps.Logger})
 	}
-	s.startWatch(ctx, login)
+	s.startWatch(ctx, login, state)
 	return s.connect(ctx)
 }
 
@@ -88,10 +93,15 @@ func (s *session) reportServer(address string) {
 	s.updateStatus(func(st *Status) { st.Server, st.Standbys = address, nil })
 }
 
-func (s *session) startWatch(ctx context.Context, login source.Config) {
+func (s *session) startWatch(ctx context.Context, login source.Config, stored event.State) {
 	watched := failover.Session{
 		Config: new(s.cfg), Login: login, Logger: s.deps.Logger, Streaming: s.watch.streaming.Load,
-		State:        func() event.State { return s.Status().State },
+		State: func() event.State {
+			if state := s.Status().State; !state.Position.IsZero() {
+				return state
+			}
+			return stored // the first session has not started yet
+		},
 		Disconnected: func() bool { return s.Status().Source != nil },
 		Reload: func() (source.Config, error) {
 			if s.deps.Reread == nil {

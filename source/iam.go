@@ -48,6 +48,8 @@ func (c Config) explainLoginError(err error) error {
 			"database.hostname or driver.iamHost is the RDS endpoint, and the region and system clock are correct: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)
+	case HasCode(err, codeUserLimitReached, codeTooManyUserConnections):
+		return fmt.Errorf("%w; allow at least three connections for each connector", explainDialError(err))
 	}
 	return explainDialError(err)
 }
