@@ -107,12 +107,13 @@ func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop
 			s.labels.Add(t, s.at.state.Position, "")
 		}
 	}
-	checker := s.newChecker(new(*s.at)) // the session changes s.at
+	checker, release := s.newChecker(new(*s.at)), s.info.Release // the session changes s.at
+	checker.Tracker = checker.NewTracker()
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer panics.Recover(ctx, nil)
-		checker.WatchLabels(ctx, &s.labels, func(id schema.ID, columns []string) { warnDamagedLabels(s.deps.Logger, id, columns) })
+		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.deps.Logger, id, columns) })
 	})
 	return func() {
 		cancel()

@@ -309,7 +309,7 @@ func TestLabels_WarnsOfDamagedRows(t *testing.T) {
 		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4", "INSERT INTO t VALUES (2, 4, 4), (1, 3, 7), (NULL, 0, 0)")
 	const warning = "the published ENUM or SET labels may differ from those that the server stores"
 	l := newLive()
-	l.run(t, liveConfig(t, server, db+".t", "snapshot.mode", "no_data", "include.schema.changes", "false"), 1, warning, nil)
+	l.run(t, liveConfig(t, server, db+".t", "snapshot.mode", "initial", "include.schema.changes", "false"), 4, warning, nil)
 	if got := l.logs.FilterMessage(warning).All(); len(got) != 1 || fmt.Sprint(got[0].ContextMap()["columns"]) != "[e s]" {
 		t.Errorf("got %v, want a warning of columns e and s", l.logs.All())
 	}

@@ -23,7 +23,7 @@ func TestStatementDML_DroppedTrigger(t *testing.T) {
 		script   string
 		warnings int
 	}{
-		{insert + "CREATE TABLE v (id INT); CREATE DATABASE IF NOT EXISTS " + db + "; " + insert, 0},
+		{insert + "ALTER TABLE u ADD INDEX (id); CREATE DATABASE IF NOT EXISTS " + db + "; " + insert, 0},
 		{trigger + insert + "DROP TRIGGER IF EXISTS g; " + insert, 1},
 		{trigger + insert + "DROP TABLE u; CREATE TABLE u (id INT); " + insert, 1},
 	} {

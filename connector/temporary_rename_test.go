@@ -181,6 +181,12 @@ func TestAmbiguousDDL(t *testing.T) {
 	f(`{"s":"è","ok":true}`, 1, 0, "INSERT INTO d VALUES ('è', 1)")
 	inOldSession("CREATE TABLE g (s TEXT)")
 	f(`{"s":"à","n":1}`, 1, 1, "ALTER TABLE g ADD n INT", "INSERT INTO g VALUES ('à', 1)")
+	inOldSession("CREATE TABLE h (s TEXT, n INT)", "SET binlog_format=ROW", "INSERT INTO h VALUES ('a', 1)")
+	want = append(want, `{"s":"a","n":1}`)
+	f(`{"s":"à"}`, 1, 0, "ALTER TABLE h DROP n", "INSERT INTO h VALUES ('à')")
+	if got := l.logs.FilterMessageSnippet("replaced the result").All(); len(got) != 1 || got[0].ContextMap()["needs_repair"] != true {
+		t.Errorf("got %v, want a request to repair the earlier row", got)
+	}
 
 	f(`{"id":5}`, 1, 0, "SET sql_mode=''", "CREATE TABLE e (id INT) ENGINE=TokuDB", "CREATE TABLE m (id INT) ENGINE=MyISAM", "INSERT INTO e VALUES (5)")
 	if got := stored("e").Engine; got != "" {

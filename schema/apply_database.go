@@ -72,7 +72,14 @@ func (f *applier) alterDatabase(s *ast.AlterDatabaseStmt) error {
 		f.upgradeDatabase(id)
 		return nil
 	}
-	return f.putDatabase(id, f.databaseEncoding(id.Database))
+	old := f.databaseEncoding(id.Database)
+	if err := f.putDatabase(id, old); err != nil {
+		return err
+	}
+	c := &f.changes[len(f.changes)-1]
+	bothUTF8 := strings.HasPrefix(old.charset, "utf8") && strings.HasPrefix(c.Table.Charset, "utf8")
+	c.MayUseOldCharset = f.tracker.flavor == FlavorMariaDB && old.charset != c.Table.Charset && !bothUTF8
+	return nil
 }
 
 // oldDirectoryPrefix marks a database directory from before MySQL 5.1.

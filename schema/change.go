@@ -36,7 +36,8 @@ type Change struct {
 	// unique key of the same name that Table now lacks.
 	MayKeepUnique bool
 	// MayUseOldCharset means that Table inherits the character set of the session's current database. A
-	// MariaDB session does not notice if another one alters that database.
+	// MariaDB session does not notice if another one alters that database. For DatabaseChanged, it marks
+	// the statement that causes this.
 	MayUseOldCharset bool
 }
 

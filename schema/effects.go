@@ -28,6 +28,8 @@ type Effects struct {
 	// ThreadSpecific means that the server marks the DDL statement as thread-specific even without a
 	// temporary table, because it replaces a table or calls CONNECTION_ID().
 	ThreadSpecific bool
+	// Rebuilds is true for OPTIMIZE TABLE on MariaDB, which can move implicit period columns.
+	Rebuilds bool
 	// DropsTrigger is the name in DROP TRIGGER, or zero.
 	DropsTrigger ID
 }
@@ -40,7 +42,7 @@ func EffectsOf(d DDL, flavor Flavor) Effects {
 		return Effects{DropsTrigger: tableID(afterExists(first[2:]), d.Database)}
 	}
 	if (k == noTableChange || k == unknownKind) && !temporary {
-		return Effects{}
+		return Effects{Rebuilds: flavor == FlavorMariaDB && startsWith(first, "OPTIMIZE")}
 	}
 	if k != changesRows && !temporary {
 		tokens := head.allTokens()

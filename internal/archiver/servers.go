@@ -20,7 +20,7 @@ import (
 const queryTimeout = 30 * time.Second
 
 // errNoBinlog is temporary if the address briefly leads to another server, as in an Aurora failover.
-var errNoBinlog = errors.New("cannot read the binlog")
+var errNoBinlog = errors.New("the server has no binlog to archive")
 
 // server is an inspected database server.
 type server struct {

@@ -29,7 +29,7 @@ type Checker struct {
 
 	namedUntil event.Position // the unread rows before this position have column names
 
-	alteredDatabases []string                  // the databases of the ALTER DATABASE statements read so far
+	alteredDatabases []string                  // the databases whose character set the stream has changed
 	open             map[schema.ID][]ambiguity // the ambiguities that later DDL has hidden
 	unread           unreadDDL
 }

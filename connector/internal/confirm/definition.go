@@ -22,6 +22,8 @@ type ambiguity struct {
 	keywords []string
 	// suspected means that the statement gives cause for a warning unless the server confirms it.
 	suspected bool
+	// earlier means that a difference comes from an earlier statement, so rows may have been misread.
+	earlier bool
 }
 
 // modeNoEngineSubstitution is a bit of sql_mode. Source: MySQL sql/system_variables.h.
@@ -31,12 +33,11 @@ const modeNoEngineSubstitution = 1 << 30
 // server. It replaces a wrong definition, and warns if later DDL prevents that. It returns an error
 // only if a retry may help.
 func (c *Checker) ChangedTables(ctx context.Context, d schema.DDL, before event.Position, changes []schema.Change) error {
-	c.unread.dropThrough(d.Group)
 	for _, ch := range changes {
 		switch {
 		case ch.Kind == schema.Truncated:
 		case ch.Kind == schema.DatabaseChanged:
-			if c.isKind(d, "ALTER DATABASE") && !slices.Contains(c.alteredDatabases, ch.ID.Database) {
+			if ch.MayUseOldCharset && !slices.Contains(c.alteredDatabases, ch.ID.Database) {
 				c.alteredDatabases = append(c.alteredDatabases, ch.ID.Database)
 			}
 		default:
@@ -56,7 +57,11 @@ func (c *Checker) confirmChange(ctx context.Context, d schema.DDL, before event.
 		return nil
 	}
 	for _, a := range c.listAmbiguities(d, ch) {
-		open = append(slices.DeleteFunc(open, func(o ambiguity) bool { return o.reason == a.reason }), a)
+		if i := slices.IndexFunc(open, func(o ambiguity) bool { return o.reason == a.reason }); i >= 0 {
+			open[i].suspected = a.suspected
+		} else {
+			open = append(open, a)
+		}
 	}
 	if len(open) > 0 && ch.Table == c.Tracker.Table(ch.ID) { // a swap also has intermediate names
 		open, err = c.confirmTable(ctx, d, before, ch.Table, open)
@@ -70,13 +75,18 @@ func (c *Checker) confirmChange(ctx context.Context, d schema.DDL, before event.
 	return err
 }
 
+// listAmbiguities includes those that d may have hidden from the check of an earlier statement, because a
+// restart empties c.open.
 func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambiguity) {
-	// A renamed table may have had a name that was not checked.
 	t, renamed := ch.Table, ch.Kind == schema.Renamed
-	if ch.MayKeepUnique {
+	rechecks := func(keywords ...string) bool {
+		return c.Binlog.Flavor == event.MariaDB && ch.Kind != schema.Created && c.Binlog.Capture(ch.ID) && c.hides(d, keywords...)
+	}
+	if ch.MayKeepUnique || !t.PrimaryKey && rechecks("PRIMARY") {
 		list = append(list, ambiguity{
 			reason:  "DROP CONSTRAINT may have dropped a foreign key instead of a unique key",
-			differs: hasMoreUnique, keywords: []string{"UNIQUE", "KEY", "SERIAL", "DROP"}, suspected: !t.PrimaryKey,
+			differs: hasMoreUnique, keywords: []string{"UNIQUE", "KEY", "SERIAL", "DROP"},
+			suspected: ch.MayKeepUnique && !t.PrimaryKey, earlier: !ch.MayKeepUnique,
 		})
 	}
 	if !c.Binlog.Capture(ch.ID) {
@@ -93,13 +103,14 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 		builtIn := slices.Contains([]string{"MyISAM", "MRG_MyISAM", "MEMORY", "CSV"}, t.Engine) || t.Engine == "Aria" && c.Binlog.Flavor == event.MariaDB
 		list = append(list, ambiguity{
 			reason:  "the server may have substituted the storage engine",
-			differs: enginesDiffer, keywords: []string{"ENGINE"}, suspected: substitutes && !builtIn,
+			differs: enginesDiffer, keywords: []string{"ENGINE"}, suspected: substitutes && !builtIn, earlier: !substitutes,
 		})
 	}
-	if ch.MayUseOldCharset || renamed && c.Binlog.Flavor == event.MariaDB {
+	keywords := []string{"CHARSET", "CHARACTER", "CHAR", "COLLATE", "MODIFY", "CHANGE", "DROP", "RENAME"}
+	if ch.MayUseOldCharset || rechecks(keywords...) {
 		list = append(list, ambiguity{
 			reason:  "a session keeps the old character set of its database after ALTER DATABASE",
-			differs: charsetsDiffer, keywords: []string{"CHARSET", "CHARACTER", "CHAR SET", "COLLATE", "MODIFY", "CHANGE", "DROP", "RENAME"},
+			differs: charsetsDiffer, keywords: keywords, earlier: !ch.MayUseOldCharset,
 			suspected: ch.MayUseOldCharset && slices.Contains(c.alteredDatabases, ch.ID.Database),
 		})
 	}
@@ -109,16 +120,17 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 // confirmTable replaces t with the server's definition if that resolves an ambiguity differently. It
 // returns the ambiguities to check again at the table's next statement.
 func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.Position, t *schema.Table, list []ambiguity) (open []ambiguity, _ error) {
-	limited, cancel := context.WithTimeout(ctx, optionalTimeout) // later DDL may hold a metadata lock
-	defer cancel()
-	loaded := c.NewTracker()
-	srv, err := source.Dial(limited, c.Source)
+	loaded, locked := c.NewTracker(), false
+	srv, err := source.Dial(ctx, c.Source)
 	if err == nil {
 		defer func() { _ = srv.Quit() }()
+		limited, cancel := context.WithTimeout(ctx, optionalTimeout) // later DDL may hold a metadata lock
 		err = schema.LoadTable(limited, srv, loaded, t.ID)
+		locked = limited.Err() != nil
+		cancel()
 	}
 	if err != nil && !source.IsNoSuchTable(err) {
-		if ctx.Err() != nil || !c.IsPermanent(err) && slices.ContainsFunc(list, func(a ambiguity) bool { return a.suspected }) {
+		if ctx.Err() != nil || !c.IsPermanent(err) && !locked && c.Binlog.Capture(t.ID) {
 			return nil, err
 		}
 		c.warnUnconfirmed(t.ID, d, list[0].reason, err)
@@ -131,7 +143,7 @@ func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.P
 		if differs || a.suspected && !hidden {
 			hidden, err = c.hasUnread(ctx, srv, before, d.Group, func(s statement) bool {
 				changed = changed || s.changes(t.ID)
-				return s.changes(t.ID) && c.hides(s.DDL, a)
+				return s.changes(t.ID) && c.hides(s.DDL, a.keywords...)
 			})
 			if err != nil {
 				return nil, err
@@ -141,26 +153,27 @@ func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.P
 		case differs && !changed && !hidden:
 			replaceDefinition(t, current)
 			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
-				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason))
+				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason), zap.Bool("needs_repair", a.earlier))
 			return nil, nil
 		case differs && (!hidden || !changed), a.suspected && hidden:
 			c.warnUnconfirmed(t.ID, d, a.reason, nil)
 		}
-		if a.suspected = false; differs || hidden {
+		if a.suspected, a.earlier = false, true; differs || hidden {
 			open = append(open, a)
 		}
 	}
 	return open, nil
 }
 
-// hides reports whether a later statement on a table may change the fact that a depends on.
-func (c *Checker) hides(d schema.DDL, a ambiguity) bool {
-	return !c.isKind(d, "ALTER TABLE", "CREATE INDEX", "DROP INDEX") || len(c.Tracker.Renames(d)) > 0 || containsAny(d, a.keywords...)
+// hides reports whether a statement replaces or renames its table, or alters it with one of the keywords.
+func (c *Checker) hides(d schema.DDL, keywords ...string) bool {
+	return !c.isKind(d, "ALTER TABLE", "CREATE INDEX", "DROP INDEX") || len(c.Tracker.Renames(d)) > 0 || containsAny(d, keywords...)
 }
 
+// containsAny also matches the words in names and literals.
 func containsAny(d schema.DDL, keywords ...string) bool {
-	text := strings.ToUpper(d.Statement)
-	return slices.ContainsFunc(keywords, func(k string) bool { return strings.Contains(text, k) })
+	words := strings.FieldsFunc(strings.ToUpper(d.Statement), func(r rune) bool { return (r < 'A' || r > 'Z') && r != '_' })
+	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(keywords, word) })
 }
 
 // replaceDefinition overwrites t, which no other goroutine has yet. It keeps the columns that agree with the

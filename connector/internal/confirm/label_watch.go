@@ -43,20 +43,26 @@ func (q *LabelQueue) Wrap(same func(*schema.Table, string) (bool, error)) func(*
 }
 
 // WatchLabels reports the ENUM and SET columns of queued tables whose labels differ on the server although
-// SHOW CREATE TABLE agrees. It runs until ctx ends, and does not use c.Tracker.
-func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, report func(id schema.ID, columns []string)) {
-	reported := map[schema.ID]*schema.Table{}
+// SHOW CREATE TABLE agrees. It runs until ctx ends, and needs its own Checker and Tracker.
+//
+// Before MySQL 8.0, the check reads rows. It then runs only once, and only with a snapshot.
+func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source.Release, report func(id schema.ID, columns []string)) {
+	done, fromRows := map[schema.ID]*schema.Table{}, !release.AtLeast(8, 0, 0)
 	for delay := time.Second; retry.Sleep(ctx, delay) == nil; delay = min(2*delay, time.Minute) {
 		var due []queuedTable
 		for id := range q.tables.Range {
 			queued, _ := q.tables.LoadAndDelete(id)
-			if t, ok := queued.(queuedTable); ok && reported[t.ID] != t.Table && t.MayHideLabels(c.Binlog.Flavor.Dialect()) {
+			if t, ok := queued.(queuedTable); ok && done[t.ID] != t.Table && t.MayHideLabels(c.Tracker.Flavor()) && (!fromRows || t.since.IsZero()) {
 				due = append(due, t)
 			}
 		}
-		unchecked := c.compareLabels(ctx, due, func(t *schema.Table, columns []string) {
-			reported[t.ID] = t
-			report(t.ID, columns)
+		unchecked := c.compareLabels(ctx, due, fromRows, func(t *schema.Table, columns []string) {
+			if columns != nil || fromRows {
+				done[t.ID] = t
+			}
+			if columns != nil {
+				report(t.ID, columns)
+			}
 		})
 		for _, t := range unchecked {
 			q.tables.LoadOrStore(t.ID, t)
@@ -64,8 +70,9 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, report func(id
 	}
 }
 
-// compareLabels returns the tables that a temporary error has left unchecked.
-func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, report func(*schema.Table, []string)) (unchecked []queuedTable) {
+// compareLabels calls result with the differing columns of each table. It returns the tables that a
+// temporary error has left unchecked.
+func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, fromRows bool, result func(*schema.Table, []string)) (unchecked []queuedTable) {
 	if len(tables) == 0 {
 		return nil
 	}
@@ -74,24 +81,24 @@ func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, repor
 		return tables
 	}
 	defer func() { _ = srv.Quit() }()
-	var info source.ServerInfo
-	if source.InspectVariables(ctx, srv, &info) != nil {
-		return tables
-	}
 	for i, t := range tables {
-		columns, err := t.FindOtherLabels(ctx, srv, info.Flavor.Dialect(), !info.Release.AtLeast(8, 0, 0))
-		var later map[schema.ID]*schema.DDL // such a statement queues the table again
-		if ids := []schema.ID{t.ID}; err == nil && columns != nil && !t.since.IsZero() {
-			later, _, err = c.findLaterDDL(ctx, srv, t.since, t.group, ids, ids)
+		columns, err := t.FindOtherLabels(ctx, srv, c.Tracker.Flavor(), fromRows)
+		outdated := false // a later statement queues the table again
+		if columns != nil && !t.since.IsZero() {
+			c.unread = unreadDDL{} // the tables are not in binlog order
+			_, err = c.hasUnread(ctx, srv, t.since, t.group, func(s statement) bool {
+				outdated = s.complete && s.changes(t.ID) && !schema.MayBeSkipped(s.DDL, c.Tracker.Flavor())
+				return outdated
+			})
 		}
 		switch {
 		case ctx.Err() != nil, c.dropPermanent(err) != nil:
 			return tables[i:]
-		case source.IsNoSuchTable(err):
+		case outdated, source.IsNoSuchTable(err):
 		case err != nil: // unread DDL may have dropped the column
 			c.Logger.Info("cannot compare the ENUM and SET labels with the server", zap.Stringer("table", t.ID), zap.Error(err))
-		case columns != nil && (later[t.ID] == nil || !c.isKind(*later[t.ID], "ALTER TABLE", "RENAME TABLE", "DROP", "CREATE INDEX")):
-			report(t.Table, columns)
+		default:
+			result(t.Table, columns)
 		}
 	}
 	return nil

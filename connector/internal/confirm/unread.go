@@ -26,6 +26,7 @@ type unreadDDL struct {
 // statement is DDL with the objects that it changes.
 type statement struct {
 	schema.DDL
+	before          event.Position
 	subjects        []schema.ID // tables and databases
 	complete        bool        // it changes no other table
 	triggerDatabase string      // the database of the trigger that it drops
@@ -35,37 +36,45 @@ func (s statement) changes(id schema.ID) bool {
 	return !s.complete || slices.Contains(s.subjects, id) || slices.Contains(s.subjects, schema.ID{Database: id.Database})
 }
 
-func (s statement) size() int { return 256 + 2*len(s.Statement) }
+func (s statement) size() int { return 512 + 2*len(s.Statement) }
 
-// dropThrough removes the statements up to and including a transaction that the stream has reached.
-func (u *unreadDDL) dropThrough(group string) {
-	n := 1 + slices.IndexFunc(u.statements, func(s statement) bool { return s.Group == group })
-	for _, s := range u.statements[:n] {
-		u.bytes -= s.size()
+// dropThrough removes the statements up to and including the transaction group that begins at a position.
+func (u *unreadDDL) dropThrough(at event.Position, group string) {
+	if !precedes(at, u.until) {
+		*u = unreadDDL{until: at}
 	}
-	u.statements = slices.Delete(u.statements, 0, n)
+	for len(u.statements) > 0 && (u.statements[0].Group == group || !precedes(at, u.statements[0].before)) {
+		u.bytes -= u.statements[0].size()
+		u.statements = u.statements[1:]
+	}
 }
 
 // hasUnread reports whether a statement after a position matches, apart from the transaction except. It
-// also returns true if a permanent error or the size limit prevents the search.
+// also returns true if a permanent error prevents the search. The position must not move backwards.
 func (c *Checker) hasUnread(ctx context.Context, srv *source.Server, since event.Position, except string, match func(statement) bool) (bool, error) {
-	u := &c.unread
-	if !precedes(since, u.until) {
-		*u = unreadDDL{until: since}
-	}
-	if u.bytes > maxUnreadBytes || slices.ContainsFunc(u.statements, match) {
+	u, full := &c.unread, false
+	if u.dropThrough(since, except); slices.ContainsFunc(u.statements, match) {
 		return true, nil
 	}
 	end, err := c.surveyLater(ctx, srv, u.until, func(g *binlog.Group) (found bool) {
+		if !full && u.bytes > maxUnreadBytes {
+			u.until, full = g.Before, true
+		}
 		for _, d := range g.DDL {
-			if s, ok := c.parseStatement(d); ok && d.Group != except {
+			s, ok := c.parseStatement(d)
+			if !ok || d.Group == except {
+				continue
+			}
+			if s.before, found = g.Before, found || match(s); !full {
 				u.statements, u.bytes = append(u.statements, s), u.bytes+s.size()
-				found = found || match(s)
 			}
 		}
-		return found || u.bytes > maxUnreadBytes
+		return found
 	})
-	if u.until = end; errors.Is(err, errFound) {
+	if !full {
+		u.until = end
+	}
+	if errors.Is(err, errFound) {
 		return true, nil
 	}
 	return err != nil, c.dropPermanent(err)
@@ -84,7 +93,7 @@ func (c *Checker) parseStatement(d schema.DDL) (statement, bool) {
 
 // isKind reports whether d is of one of the given kinds, such as "ALTER TABLE".
 func (c *Checker) isKind(d schema.DDL, kinds ...string) bool {
-	description := schema.Describe(d, c.Binlog.Flavor.Dialect())
+	description := schema.Describe(d, c.Tracker.Flavor())
 	return slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(description, kind) })
 }
 

@@ -134,6 +134,15 @@ func (p *proof) run(ctx context.Context) error {
 	if err := p.tracker.Restore(p.entries, p.entries.version()); err != nil {
 		return err
 	}
+	if err := p.applySkipped(); err != nil {
+		return err
+	}
+	return p.simulate()
+}
+
+// applySkipped applies the statements that a forward reset skips.
+func (p *proof) applySkipped() error {
+	var uncertain []schema.ID // the tables whose unique keys only the server knows
 	for _, s := range p.steps {
 		if s.read || s.replayed {
 			continue
@@ -144,14 +153,19 @@ func (p *proof) run(ctx context.Context) error {
 		}
 		p.entries = append(p.entries, entriesOf(changes)...)
 		for _, c := range changes {
-			if c.MayKeepUnique && !c.Table.PrimaryKey { // only the server knows the record key
-				unknown := &schema.Table{ID: c.ID, Dropped: true, Unread: p.unknownError(c.ID).Error()}
-				p.tracker.Put(unknown)
-				p.entries = append(p.entries, unknown)
+			if c.MayKeepUnique || slices.Contains(uncertain, c.Previous) {
+				uncertain = append(uncertain, c.ID)
 			}
 		}
 	}
-	return p.simulate()
+	for _, id := range uncertain {
+		if t := p.tracker.Table(id); t != nil && !t.PrimaryKey {
+			unknown := &schema.Table{ID: id, Dropped: true, Unread: p.unknownError(id).Error()}
+			p.tracker.Put(unknown)
+			p.entries = append(p.entries, unknown)
+		}
+	}
+	return nil
 }
 
 // follow applies or skips a statement, as the connector does.
@@ -180,8 +194,8 @@ func (p *proof) undo(i int) bool {
 	if last.ID.IsDatabase() {
 		limit = len(p.entries)
 	}
-	first := len(p.entries)
-	for len(p.entries)-first < limit && p.entries[first-1].ID != (schema.ID{}) && schema.Touches(d, p.flavor, p.entries[first-1].ID) {
+	first, rebuilds := len(p.entries), schema.EffectsOf(d, p.flavor).Rebuilds && last.IsTable()
+	for len(p.entries)-first < limit && p.entries[first-1].ID != (schema.ID{}) && (rebuilds || schema.Touches(d, p.flavor, p.entries[first-1].ID)) {
 		first--
 	}
 	for ; first < len(p.entries); first++ {

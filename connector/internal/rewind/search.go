@@ -90,7 +90,7 @@ func (s *search) visit(g *binlog.Group) error {
 		s.compareTime(g)
 	}
 	for _, d := range g.DDL {
-		if !schema.TouchesAny(d, s.Binlog.Flavor.Dialect()) {
+		if !schema.TouchesAny(d, s.Binlog.Flavor.Dialect()) && !schema.EffectsOf(d, s.Binlog.Flavor.Dialect()).Rebuilds {
 			continue
 		}
 		read, err := s.read.HasTxn(g.Txn)
