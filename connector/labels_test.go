@@ -314,3 +314,25 @@ func TestLabels_WarnsOfDamagedRows(t *testing.T) {
 		t.Errorf("got %v, want a warning of columns e and s", l.logs.All())
 	}
 }
+
+// MariaDB prints "?" for each invalid byte of a binary label.
+func TestLabels_InvalidBytes(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011, mysqltest.FullMetadata())
+	db := server.Database(t)
+	server.Exec(t, "USE "+db, "CREATE TABLE t (k ENUM(0xFF,'?') PRIMARY KEY, v ENUM(0x61FE)) CHARSET binary", "INSERT INTO t VALUES (2, 1)",
+		"CREATE TABLE merged (k ENUM(0xFF,0xFE) PRIMARY KEY) CHARSET binary", "INSERT INTO merged VALUES (1), (2)")
+	l, cfg := newLive(), liveConfig(t, server, db+".t", "snapshot.mode", "initial", "include.schema.changes", "false")
+	l.run(t, cfg, 1, "", nil)
+	server.Exec(t, "INSERT INTO "+db+".t VALUES (1, 1)")
+	l.run(t, cfg, 2, "", nil)
+	wantLabelRows(t, l, "? a\uFFFD", "\uFFFD a\uFFFD")
+
+	var err error
+	l = newLive()
+	l.failure = &err
+	l.run(t, liveConfig(t, server, db+".merged", "snapshot.mode", "initial", "include.schema.changes", "false"), 2, "", nil)
+	if err == nil || !strings.Contains(err.Error(), "labels of a key column") {
+		t.Errorf("got %v, want a stop, because both rows would have one key", err)
+	}
+}

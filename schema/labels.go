@@ -19,6 +19,8 @@ func (c *Column) printedLabel(label string) string {
 	var b strings.Builder
 	for _, r := range strings.TrimRight(label, " ") {
 		switch {
+		case r == utf8.RuneError && c.Charset == "binary": // an invalid byte
+			b.WriteByte('?')
 		case r <= maxPrintedRune || !c.storesAllCharacters():
 			b.WriteRune(r)
 		case c.Charset == "binary": // MariaDB replaces each byte
@@ -176,7 +178,11 @@ func ReadLabels(ctx context.Context, q Querier, t *Table, scan []int) (_ *Table,
 		if !c.UnknownLabels {
 			continue
 		}
-		rows, err := queryRows(ctx, q, 2, c.labelsQuery(t.ID, convertedLabel))
+		text := convertedLabel
+		if c.Charset == "binary" {
+			text = "v" // CONVERT returns "?" for an invalid byte too
+		}
+		rows, err := queryRows(ctx, q, 2, c.labelsQuery(t.ID, text))
 		if err != nil && slices.Contains(scan, i) {
 			rows, err = queryRows(ctx, q, 2, c.labelSearches(t.ID)...)
 		}
@@ -296,6 +302,11 @@ func (c *Column) setLabels(rows [][]string) {
 	for _, row := range rows {
 		n, _ := strconv.Atoi(row[0])
 		label, err := hex.DecodeString(row[1])
+		if c.Charset == "binary" && !utf8.Valid(label) {
+			if label = []byte(string([]rune(string(label)))); slices.Contains(labels, string(label)) { // as in decodeLabels
+				return
+			}
+		}
 		if n < 1 || n > len(labels) || err != nil || !utf8.Valid(label) || c.printedLabel(string(label)) != c.printedLabel(c.Members[n-1]) {
 			return
 		}
