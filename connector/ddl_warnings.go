@@ -24,6 +24,7 @@ import (
 var unloggedReasons = []string{
 	"drop_partition", "truncate_partition", "exchange_partition", "convert_partition", "convert_table",
 	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database", "rename_table",
+	"alter_ignore_table", "engine_blackhole",
 }
 
 // warningTracker wraps the schema tracker and warns of DDL, such as DROP PARTITION, that
@@ -50,7 +51,7 @@ func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) bin
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	unlogged := w.UnloggedChanges(d)
 	if d.Doubt != "" && slices.Contains(w.c.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
-		w.warnUnloggedChanges(unlogged, d.Group) // the records are the same for a temporary table and a base table
+		w.warnUnloggedChanges(unlogged, d) // the records are the same for a temporary table and a base table
 		return nil, nil
 	}
 	if w.backfill != nil {
@@ -67,16 +68,22 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	}
 	for _, ch := range changes {
 		if ch.Kind == schema.Created || ch.Kind == schema.Altered || ch.Kind == schema.Renamed {
-			w.warnChangedValues(d, before[cmp.Or(ch.Previous, ch.ID)], ch.Table)
+			old := before[cmp.Or(ch.Previous, ch.ID)]
+			w.warnChangedValues(d, old, ch.Table)
+			if old != nil && !discardsRows(old) && discardsRows(ch.Table) {
+				unlogged = append(unlogged, schema.UnloggedChange{Table: ch.ID, Operation: "ENGINE BLACKHOLE", Removes: true})
+			}
 		}
 	}
-	w.warnUnloggedChanges(append(unlogged, vacatedNames(changes)...), d.Group)
+	w.warnUnloggedChanges(append(unlogged, renamedAway(w.Renames(d), before)...), d)
 	if !w.c.cfg.Snapshot.NewTables {
 		w.warnRenamed(changes, d.Group)
 	}
 	w.queueCascadeChecks(changes)
 	return changes, nil
 }
+
+func discardsRows(t *schema.Table) bool { return strings.EqualFold(t.Engine, "BLACKHOLE") }
 
 // warnChangedValues warns if SELECT and the topics disagree on a column after a statement. before may be nil.
 func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.Table) {
@@ -156,32 +163,42 @@ func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.
 	}
 }
 
-// vacatedNames returns the old names of renamed tables. It omits a name that the same statement
-// reuses, such as t in an online schema change: RENAME TABLE t TO t_old, t_new TO t.
-func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
-	for _, ch := range changes {
-		if ch.Kind == schema.Renamed && !slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Kind == schema.Renamed && o.ID == ch.Previous }) {
-			vacated = append(vacated, schema.UnloggedChange{Table: ch.Previous, Operation: "RENAME TABLE", Removes: true})
+// renamedAway returns the names in before whose table has another name after a statement. It omits a name
+// that the copy of an online schema change takes.
+func renamedAway(renames []schema.Rename, before map[schema.ID]*schema.Table) (changes []schema.UnloggedChange) {
+	origins := map[schema.ID]schema.ID{} // the first name of each moved table, by its current name
+	var moved []schema.ID
+	for _, r := range renames {
+		origin, again := origins[r.From]
+		if !again {
+			origin, moved = r.From, append(moved, r.From)
+		}
+		delete(origins, r.From)
+		origins[r.To] = origin
+	}
+	for _, id := range moved {
+		if origin, replaced := origins[id]; before[id] != nil && origin != id && !confirm.IsShadowName(origin, id) {
+			changes = append(changes, schema.UnloggedChange{Table: id, Operation: "RENAME TABLE", Removes: true, Adds: replaced})
 		}
 	}
-	return vacated
+	return changes
 }
 
 // warnUnloggedChanges warns that a DDL statement changed rows of captured tables without
 // writing row events. A metric counts every such table, but the log names at most
 // maxLoggedNames tables.
-func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
-	cfg, log := &w.c.cfg, w.c.deps.Logger
+func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
+	cfg, log, position := &w.c.cfg, w.c.deps.Logger, d.Group
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
-		hasRecord := ch.Operation == "TRUNCATE TABLE" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table)
+		hasRecord := ch.Operation == "TRUNCATE TABLE" && d.Doubt == "" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table)
 		// A contract follows its table to another name, or stops the connector.
-		followed := ch.Operation == "RENAME TABLE" && !cfg.Filter.HasChangeTopic(ch.Table)
+		followed := ch.Operation == "RENAME TABLE" && !ch.Adds && !cfg.Filter.HasChangeTopic(ch.Table)
 		return hasRecord || followed || !publishesRows(cfg.Filter, ch.Table)
 	})
 	for i, ch := range changes {
 		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
 		if i < maxLoggedNames {
-			consequence, fix := explainUnlogged(ch, cfg.Filter.HasContract(ch.Table))
+			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table))
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
 				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
 		}
@@ -192,16 +209,18 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 	}
 }
 
-func explainUnlogged(ch schema.UnloggedChange, hasContract bool) (consequence, fix string) {
+func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, fix string) {
 	const stale, missing = "consumers keep the removed rows", "consumers do not receive the added rows"
 	switch {
+	case ch.Adds && ch.Operation == "RENAME TABLE":
+		return "consumers keep the rows of the replaced table", "run cdcd verify --repair, unless the new table is a copy"
 	case ch.Removes && ch.Adds:
 		return stale + " and do not receive the added rows", "take a blocking snapshot of the table, then delete the stale rows in the consumers"
 	case ch.Adds:
 		return missing, "snapshot the table with an execute-snapshot signal"
 	case ch.Operation == "RENAME TABLE":
 		return "consumers keep the rows that were published under the old table name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
-	case ch.Operation == "TRUNCATE TABLE" && !hasContract:
+	case ch.Operation == "TRUNCATE TABLE" && canTruncate:
 		return stale, "delete the stale rows in the consumers; set skipped.operations=none to publish future truncations"
 	}
 	return stale, "delete the stale rows in the consumers; next time, DELETE the rows first"

@@ -56,14 +56,14 @@ func TestDDLWarnings(t *testing.T) {
 			}
 			const key, parts = " (id INT PRIMARY KEY)", " PARTITION BY LIST (id) (PARTITION p1 VALUES IN (1), PARTITION p2 VALUES IN (2), PARTITION p3 VALUES IN (3))"
 			exec("CREATE TABLE $d.p"+key+parts, "CREATE TABLE $o.p"+key+parts, "CREATE TABLE $d.t"+key, "CREATE TABLE $d.last"+key,
-				"CREATE TABLE $d.ghost"+key, "CREATE TABLE $d.outside"+key, "INSERT INTO $d.last VALUES (1)")
+				"CREATE TABLE $d._t_gho"+key, "CREATE TABLE $d.outside"+key, "INSERT INTO $d.last VALUES (1)")
 			cfg := readOnlyConfig(t, server, db, db+`\.(p|t|last|joined|made|missing)`, "snapshot.mode", "initial",
 				"schema.history.internal.store.only.captured.tables.ddl", "true")
 			l := newLive()
 			l.run(t, cfg, 1, "", nil)
 
 			exec("ALTER TABLE $o.p DROP PARTITION p3", "DROP TABLE IF EXISTS $d.missing", "ALTER TABLE $d.t COMMENT 'DROP PARTITION p1'",
-				"RENAME TABLE $d.t TO $d.old, $d.ghost TO $d.t", "DROP TABLE $d.old") // no warning so far
+				"RENAME TABLE $d.t TO $d.old, $d._t_gho TO $d.t", "DROP TABLE $d.old", "RENAME TABLE $d.t TO $d.old, $d.old TO $d.t") // no warning so far
 			exec("alter table `$d`.`p` /* 'literal' */ truncate partition p1", "ALTER TABLE $d.p DROP PARTITION p3",
 				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined",
 				"CREATE TABLE $d.made"+key, "ALTER TABLE $d.made RENAME TO $o.archived")
@@ -71,6 +71,14 @@ func TestDDLWarnings(t *testing.T) {
 			if server.Flavor == mysqltest.MariaDB && v != mysqltest.MariaDB105 {
 				exec("ALTER TABLE $d.p CONVERT PARTITION p2 TO TABLE $d.made", "ALTER TABLE $d.p CONVERT TABLE $d.made TO PARTITION p2 VALUES IN (2)")
 				want = append(want, "CONVERT PARTITION p", "CONVERT PARTITION made", "CONVERT TABLE p", "CONVERT TABLE made")
+			}
+			exec("CREATE TABLE $d.reloaded"+key, "RENAME TABLE $d.t TO $d.old, $d.reloaded TO $d.t, $d.old TO $d.reloaded")
+			if want = append(want, "RENAME TABLE t"); server.Flavor == mysqltest.MariaDB {
+				exec("ALTER IGNORE TABLE $d.t ADD UNIQUE (id)")
+				want = append(want, "ALTER IGNORE TABLE t")
+			} else {
+				exec("ALTER TABLE $d.t ENGINE=BLACKHOLE", "ALTER TABLE $d.t ENGINE=InnoDB")
+				want = append(want, "ENGINE BLACKHOLE t")
 			}
 			exec("ALTER TABLE $d.t DISCARD TABLESPACE", "DROP TABLE $d.t", "DROP DATABASE $d", "CREATE DATABASE $d", "CREATE TABLE $d.last"+key, "INSERT INTO $d.last VALUES (2)")
 			want = append(want, "DISCARD TABLESPACE t", "DROP TABLE t", "DROP DATABASE joined", "DROP DATABASE last", "DROP DATABASE p")

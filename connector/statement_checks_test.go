@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/schema"
 )
 
 // The server shows only the current triggers of a table that was changed in statement format.
@@ -56,7 +57,19 @@ func TestTruncate_AfterTemporaryTable(t *testing.T) {
 	l.failure, cfg.Format.Skip = &err, nil
 	server.Exec(t, "CALL "+db+".reload()")
 	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "may have a temporary table") {
-		t.Errorf("got %v, want a stop", err)
+		t.Fatalf("got %v, want a stop", err)
+	}
+
+	// The printed remedy skips the statement.
+	_, from, _ := strings.Cut(err.Error(), " --from ")
+	supplied, err := schema.New().Define(schema.ID{Database: db, Name: "t"}, "CREATE TABLE t (id INT PRIMARY KEY)")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.store.state.Schema++
+	l.store.tables, l.failure = append(l.store.tables, schema.Given(supplied, strings.Fields(from)[0], l.store.state.Schema)), nil
+	if l.run(t, cfg, 2, "", nil); l.logs.FilterMessageSnippet("changed rows without row events").Len() != 1 {
+		t.Errorf("got %v, want a warning of the skipped truncation", l.logs.All())
 	}
 }
 

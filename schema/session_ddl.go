@@ -53,9 +53,6 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 		return err
 	}
 	out.Unlogged = slices.DeleteFunc(s.tracker.UnloggedChanges(d), func(c UnloggedChange) bool { return s.temporary[c.Table] })
-	if k == alterTable && (tokens[1].is("IGNORE") || tokens[2].is("IGNORE")) { // it deletes the rows that violate a unique key
-		out.Unlogged = append(out.Unlogged, s.tracker.removedRows("ALTER IGNORE TABLE", subjectOf(tokens, d.Database))...)
-	}
 	a := strictApplier{f, s, out}
 	if err := a.checkAndApply(node); err != nil {
 		return asConflict(err)

@@ -26,6 +26,8 @@ func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	o := outline{ddl: d, tokens: tokens}
 	replaces := startsWith(tokens, "CREATE", "OR", "REPLACE")
 	switch {
+	case k == alterTable && indexKeywords(tokens[:subjectIndex(tokens)], "IGNORE") >= 0: // it deletes the rows that violate a unique key
+		return append(t.alteredRows(d, tokens), t.removedRows("ALTER IGNORE TABLE", subjectOf(tokens, d.Database))...)
 	case k == alterTable:
 		return t.alteredRows(d, tokens)
 	case k == truncateTable:

@@ -225,9 +225,13 @@ func isOnlineSchemaChange(names []*renamedName) bool {
 		return false
 	}
 	table, shadow := names[0], names[2] // RENAME TABLE table TO old, shadow TO table
-	name := strings.TrimLeft(shadow.id.Name, "_")
-	base := strings.TrimLeft(table.id.Name, "_")
-	return shadow.before != nil && table.after == shadow.before && name != shadow.id.Name && (name == base+"_gho" || name == base+"_new")
+	return shadow.before != nil && table.after == shadow.before && IsShadowName(shadow.id, table.id)
+}
+
+// IsShadowName reports whether gh-ost or pt-online-schema-change names its copy of a table like shadow.
+func IsShadowName(shadow, table schema.ID) bool {
+	name, base := strings.TrimLeft(shadow.Name, "_"), strings.TrimLeft(table.Name, "_")
+	return name != shadow.Name && (name == base+"_gho" || name == base+"_new")
 }
 
 func selectNames(names []*renamedName, keep func(*renamedName) bool) []*renamedName {
