@@ -131,6 +131,7 @@ type reader struct {
 
 	tempTables *tempTables
 	lookups    map[schema.ID]TableLookup // cached results of lookupTable; cleared by DDL
+	isolated   map[schema.ID]bool        // the tables that were created after the last trigger or foreign key
 
 	// An event cannot be read from the stream twice, so the next two fields remember an event
 	// whose handling failed.
@@ -163,7 +164,7 @@ func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error
 func newReaderAt(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*tableBinding{}, prepared: start.Prepared, xa: cfg.xa,
-		tempTables: cfg.tempTables, lookups: map[schema.ID]TableLookup{}, rows: &rowsAllocator{},
+		tempTables: cfg.tempTables, lookups: map[schema.ID]TableLookup{}, isolated: map[schema.ID]bool{}, rows: &rowsAllocator{},
 	}
 	r.witness.Resume(start.Fingerprint)
 	if r.xa == nil {

@@ -46,6 +46,7 @@ func (r *reader) onDDL(h *header, start uint64, d schema.DDL, s dbSession, targe
 			return err
 		}
 		r.tempTables.noteCreated(s, changes)
+		r.noteIsolated(d, changes)
 	}
 	if len(changes) > 0 && r.xa.current != nil {
 		return errors.New("unexpected DDL in an XA branch")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,11 +68,43 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 		r.warnShadowed(s, e.Tables)
 	}
 	target := r.tempTables.trackStatement(s, e)
+	if target == targetUncertain && schema.KeepsColumns(d, r.cfg.flavor.Dialect()) && r.hasPrimaryKey(e.Tables[0]) && !affectsRows.MatchString(d.Statement) {
+		target = targetBase // the rows are read alike in both cases
+	}
 	if target == targetUncertain && (!e.Truncates || r.cfg.capture(e.Tables[0])) {
 		d.Doubt = "the session may have a temporary table of that name, created before cdcd started reading"
 	}
 	r.origin.tags = r.cfg.tagger.extractTags(q.text, r.session)
 	return r.onDDL(h, start, d, s, target)
+}
+
+// affectsRows matches the statements that keep all columns, but may change how rows are logged.
+var affectsRows = regexp.MustCompile(`(?i)(\b|\d)(ENGINE|UNIQUE|REPLACE)\b`)
+
+func (r *reader) hasPrimaryKey(id schema.ID) bool {
+	t := r.cfg.tables.Table(id)
+	return t != nil && t.PrimaryKey
+}
+
+// mayLinkTables matches every statement after which DML on one table may change another.
+var mayLinkTables = regexp.MustCompile(`(?i)(\b|\d)(TRIGGER|REFERENCES|UNION)\b`)
+
+// noteIsolated maintains r.isolated after a DDL statement.
+func (r *reader) noteIsolated(d schema.DDL, changes []schema.Change) {
+	if len(r.isolated) >= maxLookups {
+		clear(r.isolated)
+	}
+	for _, c := range changes {
+		switch delete(r.isolated, c.Previous); {
+		case c.Kind == schema.Created && c.Table.Engine != "MRG_MyISAM" && !schema.MayBeSkipped(d, r.cfg.flavor.Dialect()):
+			r.isolated[c.ID] = true
+		case c.Kind != schema.Altered && c.Kind != schema.Truncated:
+			delete(r.isolated, c.ID)
+		}
+	}
+	if len(r.isolated) > 0 && mayLinkTables.MatchString(d.Statement) {
+		clear(r.isolated)
+	}
 }
 
 // warnShadowed warns if a dropped temporary table has the name of a base table, and was created before
@@ -151,7 +184,7 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 		return &lookupNeededError{id}
 	case !cached:
 		named.Doubt = "the statement may also change other tables"
-	case named.Doubt == "" && t != nil && r.isUnchanged(t):
+	case named.Doubt == "" && t != nil && (r.isUnchanged(t) || r.isolated[id]):
 		return nil
 	case !named.There && s.threadSpecific:
 		return nil // assume a temporary table, which is never captured
@@ -213,7 +246,7 @@ func (r *reader) handleEventError(ctx context.Context, err error, start uint64, 
 			return r.failAt(start, r.adviseSkip(err))
 		}
 		named, err := r.cfg.lookupTable(ctx, q.table)
-		if checker, ok := r.cfg.tables.(serverChecker); ok && err == nil && named.Doubt == "" {
+		if checker, ok := r.cfg.tables.(serverChecker); ok && err == nil && named.Doubt == "" && !r.isolated[q.table] {
 			err = checker.CheckSkippedDML(q.table, r.beforeStatement(start))
 		}
 		if err != nil {

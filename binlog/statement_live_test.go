@@ -161,6 +161,9 @@ func TestLive_ThreadSpecificBaseTables(t *testing.T) {
 			}
 			l.session(t, "CALL reload()", "INSERT INTO b VALUES (1, 2, 3)")
 			same(t, "procedure", s.named(t), "b id=1 price=2 n=3")
+			l.session(t, "CREATE PROCEDURE reindex() BEGIN CREATE TEMPORARY TABLE x (n INT); CREATE INDEX i ON a (price); ALTER TABLE a DISABLE KEYS; END",
+				"CALL reindex()", "INSERT INTO a VALUES (2, 2)")
+			same(t, "index", s.named(t), "a id=2 price=2")
 			l.session(t, "ALTER TABLE a ADD c BIGINT DEFAULT (CONNECTION_ID())", "INSERT INTO a VALUES (1, 2, 3)")
 			same(t, "CONNECTION_ID", s.named(t), "a id=1 price=2 c=3")
 		})

@@ -211,14 +211,15 @@ func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerI
 	if info.Flavor != event.MySQL || !info.Release.AtLeast(8, 0, 0) || len(ids) <= cascadeBatchSize {
 		return ids, nil
 	}
-	rows, err := q.Ask(ctx, "SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS"+
-		" WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL')")
+	rows, err := q.Ask(ctx, "SELECT CONSTRAINT_SCHEMA, TABLE_NAME"+fromCascadingKeys)
 	children := map[string]bool{}
 	for _, row := range rows {
 		children[strings.ToLower(row[0].String+"."+row[1].String)] = true
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id schema.ID) bool { return !children[strings.ToLower(id.String())] }), err
 }
+
+const fromCascadingKeys = " FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL')"
 
 // cascadeBatchSize is the number of table definitions that are read in one round trip.
 const cascadeBatchSize = 128

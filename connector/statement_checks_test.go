@@ -1,10 +1,13 @@
 package connector
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"cdcd/binlog"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/tier"
 	"cdcd/schema"
 )
 
@@ -27,12 +30,41 @@ func TestStatementDML_DroppedTrigger(t *testing.T) {
 		{insert + "ALTER TABLE u ADD INDEX (id); CREATE DATABASE IF NOT EXISTS " + db + "; " + insert, 0},
 		{trigger + insert + "DROP TRIGGER IF EXISTS g; " + insert, 1},
 		{trigger + insert + "DROP TABLE u; CREATE TABLE u (id INT); " + insert, 1},
+		{"DROP TABLE u; CREATE TABLE u (id INT); " + insert + "DROP TABLE u; ", 0},
 	} {
 		server.Exec(t, strings.Split("USE "+db+"; "+c.script+"INSERT INTO t VALUES (2)", "; ")...)
 		l.run(t, cfg, i+1, "", nil)
 		if l.logs.FilterMessageSnippet("a trigger that no longer exists").Len() != c.warnings {
 			t.Errorf("%s: got %v, want %d warnings", c.script, l.logs.All(), c.warnings)
 		}
+	}
+	var err error
+	l.failure = &err
+	server.Exec(t, strings.Split("USE "+db+"; CREATE TABLE u (id INT); "+trigger+insert+"DROP TABLE u; INSERT INTO t VALUES (2)", "; ")...)
+	if l.run(t, cfg, 5, "", nil); !errors.Is(err, binlog.ErrStatementUnsure) {
+		t.Errorf("got %v, want a stop at the dropped table that had a trigger", err)
+	}
+}
+
+// MySQL 9.6 and later log cascaded changes only in row format.
+func TestStatementDML_Cascade(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MySQL97)
+	db, other := server.Database(t), server.Database(t)
+	child := func(parent string) string {
+		return " (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES " + other + "." + parent + " (id) ON DELETE CASCADE)"
+	}
+	server.Exec(t, "USE "+other, "CREATE TABLE p (id INT PRIMARY KEY)", "CREATE TABLE c"+child("p"), "CREATE TABLE "+db+".t"+child("c"),
+		"INSERT INTO p VALUES (1), (2)", "INSERT INTO c TABLE p", "INSERT INTO "+db+".t VALUES (1)")
+	defer server.Exec(t, "DROP TABLE "+db+".t")
+	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
+	l.run(t, cfg, 0, "", nil)
+	server.Exec(t, "SET binlog_format=STATEMENT", "DELETE FROM "+other+".p WHERE id = 1", "SET binlog_format=ROW", "INSERT INTO "+db+".t VALUES (2)")
+	var err error
+	l.failure = &err
+	if l.run(t, cfg, 1, "", nil); err == nil || !strings.Contains(err.Error(), "cascade to "+db+".t") {
+		t.Errorf("got %v, want a stop", err)
 	}
 }
 

@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cdcd/binlog"
@@ -23,7 +24,32 @@ func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (bi
 	if err != nil {
 		return binlog.TableLookup{}, err
 	}
-	return queryStatementTable(ctx, srv, info, id)
+	lookup, err := queryStatementTable(ctx, srv, info, id)
+	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise watchCascades warns
+		lookup.Doubt, err = findCascade(ctx, srv, id, c.cfg.Filter.Table)
+	}
+	return lookup, err
+}
+
+// findCascade describes a captured table to which the changes of a parent cascade, or returns "".
+func findCascade(ctx context.Context, s source.Querier, parent schema.ID, captured func(schema.ID) bool) (string, error) {
+	keys, err := s.Query(ctx, "SELECT UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, CONSTRAINT_SCHEMA, TABLE_NAME"+fromCascadingKeys)
+	if err != nil {
+		return "", fmt.Errorf("look up foreign keys: %w", err)
+	}
+	children := map[schema.ID][]schema.ID{}
+	for _, k := range keys {
+		id := schema.ID{Database: k[0].String, Name: k[1].String}
+		children[id] = append(children[id], schema.ID{Database: k[2].String, Name: k[3].String})
+	}
+	for queue := []schema.ID{parent}; len(queue) > 0; queue = queue[1:] {
+		if i := slices.IndexFunc(children[queue[0]], captured); i >= 0 {
+			return "its changes cascade to " + children[queue[0]][i].String(), nil
+		}
+		queue = append(queue, children[queue[0]]...)
+		delete(children, queue[0])
+	}
+	return "", nil
 }
 
 func queryStatementTable(ctx context.Context, s source.Querier, info source.ServerInfo, id schema.ID) (binlog.TableLookup, error) {

@@ -28,7 +28,7 @@ func (c *Checker) SkippedDML(ctx context.Context, id schema.ID, before event.Pos
 		})
 	}
 	if changed && ctx.Err() == nil {
-		c.Logger.Warn("skipped DML in statement format; a trigger that no longer exists may have changed captured rows",
+		c.Logger.Warn("DML is in statement format, and a trigger that no longer exists may have changed captured rows",
 			zap.Stringer("table", id), zap.Stringer("position", before), zap.Error(err))
 	}
 	return ctx.Err()
