@@ -147,9 +147,11 @@ func (d *dml) scheduledEvent() {
 	d.useDefaultMode()
 	name := backquoted(d.any().db) + ".scheduled"
 	const pending = "(SELECT COUNT(*) FROM information_schema.EVENTS WHERE EVENT_NAME = 'scheduled') > 0"
-	d.run("CREATE PROCEDURE "+name+"() WHILE "+pending+" DO COMMIT; DO SLEEP(0.005); END WHILE",
-		"CREATE EVENT "+name+" ON SCHEDULE AT NOW() DO BEGIN "+d.block(append([]string{"SET foreign_key_checks = 0"}, d.statements(3)...)...),
-		"CALL "+name+"()", "DROP PROCEDURE "+name)
+	// The server keeps an event whose body it cannot parse again, so the statements are in a procedure.
+	d.run("CREATE PROCEDURE "+name+"() BEGIN "+d.block(d.statements(3)...),
+		"CREATE PROCEDURE "+name+"_wait(n INT) WHILE n > 0 AND "+pending+" DO COMMIT; DO SLEEP(0.005); SET n = n - 1; END WHILE",
+		"CREATE EVENT "+name+" ON SCHEDULE AT NOW() DO BEGIN "+d.block("SET foreign_key_checks = 0", "CALL "+name+"()"),
+		"CALL "+name+"_wait(6000)", "DROP EVENT IF EXISTS "+name, "DROP PROCEDURE "+name+"_wait", "DROP PROCEDURE "+name)
 }
 
 // binlogStatement inserts a row with BINLOG statements, as the output of mysqlbinlog does.
