@@ -22,6 +22,8 @@ var ErrStatementUnsure = errors.New("statement-format DML may have changed captu
 type TableLookup struct {
 	There bool   // the table or view exists
 	Doubt string // why DML on this table may change others; "" if it cannot
+	// Cascade is a captured table to which updates or deletes cascade, or zero.
+	Cascade schema.ID
 }
 
 // catalog is an optional extension of [Tables], implemented by *schema.Tracker. If it is not
@@ -68,7 +70,7 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 		r.warnShadowed(s, e.Tables)
 	}
 	target := r.tempTables.trackStatement(s, e)
-	if target == targetUncertain && schema.KeepsColumns(d, r.cfg.flavor.Dialect()) && r.hasPrimaryKey(e.Tables[0]) && !affectsRows.MatchString(d.Statement) {
+	if target == targetUncertain && r.keepsRowFormat(d, e) {
 		target = targetBase // the rows are read alike in both cases
 	}
 	if target == targetUncertain && (!e.Truncates || r.cfg.capture(e.Tables[0])) {
@@ -81,9 +83,16 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 // affectsRows matches the statements that keep all columns, but may change how rows are logged.
 var affectsRows = regexp.MustCompile(`(?i)(\b|\d)(ENGINE|UNIQUE|REPLACE)\b`)
 
-func (r *reader) hasPrimaryKey(id schema.ID) bool {
-	t := r.cfg.tables.Table(id)
-	return t != nil && t.PrimaryKey
+// keepsRowFormat reports whether a statement changes no column, unique key or engine of a known table.
+func (r *reader) keepsRowFormat(d schema.DDL, e schema.Effects) bool {
+	if !schema.KeepsColumns(d, r.cfg.flavor.Dialect()) || affectsRows.MatchString(d.Statement) {
+		return false
+	}
+	t, text := r.cfg.tables.Table(e.Tables[0]), strings.ToLower(d.Statement)
+	removes := strings.Contains(text, "drop") || strings.Contains(text, "rename")
+	return t != nil && t.PrimaryKey && !slices.ContainsFunc(t.Indexes, func(ix schema.Index) bool {
+		return removes && ix.Unique && strings.Contains(text, strings.ToLower(ix.Name))
+	})
 }
 
 // mayLinkTables matches every statement after which DML on one table may change another.
@@ -145,6 +154,9 @@ func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) 
 			if err := r.checkDMLTarget(s, id, hasCatalog); err != nil {
 				return err
 			}
+			if child := r.lookups[id].Cascade; child.Name != "" && !r.tempTables.contains(s, id) && mayCascade.MatchString(q.text) {
+				return fmt.Errorf("table %s: its changes cascade to %s: %w", id, child, ErrStatementUnsure)
+			}
 		}
 	}
 	if e.Calls && hasCatalog {
@@ -152,6 +164,9 @@ func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) 
 	}
 	return nil
 }
+
+// mayCascade matches all DML that can change existing rows.
+var mayCascade = regexp.MustCompile(`(?i)(\b|\d)(UPDATE|DELETE|REPLACE)\b`)
 
 // changesCaptured reports whether a statement changes a database that contains a captured
 // table. It returns true if the event does not list the changed databases, as on MariaDB.

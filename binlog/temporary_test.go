@@ -65,6 +65,7 @@ func TestReader_Temporary(t *testing.T) {
 	f("after a stored program", []string{"!DROP TABLE u", "CREATE TABLE n (a INT)", "!ALTER TABLE t DROP s"}, "ddl @2 3:d.u", "ddl @4 1:d.n", "ddl @6 7:d.t")
 	f("made before, after DROP TABLE", []string{"!DROP TABLE u", "!ALTER TABLE t RENAME COLUMN s TO z"}, "ddl @2 3:d.u", "ddl @4 7:d.t")
 	f("made before, with a replaced index", []string{"!CREATE OR REPLACE UNIQUE INDEX i ON t (s)"}, "ddl @2 7:d.t")
+	f("made before, with a dropped unique key", []string{"CREATE UNIQUE INDEX uq ON t (s)", "!DROP INDEX uq ON t"}, "ddl @2 2:d.t", "ddl @4 7:d.t")
 	f("made before, beside a default expression", []string{"CREATE TABLE n (a INT DEFAULT (RAND()))", "!ALTER TABLE n RENAME COLUMN a TO z"}, "ddl @2 1:d.n", "ddl @4 7:d.n")
 	f("in a stored program", []string{"!DROP TABLE u", "!CREATE TABLE u LIKE t", "!ALTER TABLE u DROP s"}, "ddl @2 3:d.u", "ddl @4 1:d.u", "ddl @6 2:d.u")
 	f("renamed to what is there", []string{"RENAME TABLE t TO u"}, "ddl @2 7:d.t 7:d.u")

@@ -60,10 +60,12 @@ func TestStatementDML_Cascade(t *testing.T) {
 	defer server.Exec(t, "DROP TABLE "+db+".t")
 	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
 	l.run(t, cfg, 0, "", nil)
+	server.Exec(t, "USE "+other, "SET binlog_format=STATEMENT", "INSERT INTO p VALUES (3)", "INSERT INTO c VALUES (3)", "SET binlog_format=ROW", "INSERT INTO "+db+".t VALUES (3)")
+	l.run(t, cfg, 1, "", nil)
 	server.Exec(t, "SET binlog_format=STATEMENT", "DELETE FROM "+other+".p WHERE id = 1", "SET binlog_format=ROW", "INSERT INTO "+db+".t VALUES (2)")
 	var err error
 	l.failure = &err
-	if l.run(t, cfg, 1, "", nil); err == nil || !strings.Contains(err.Error(), "cascade to "+db+".t") {
+	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "cascade to "+db+".t") {
 		t.Errorf("got %v, want a stop", err)
 	}
 }

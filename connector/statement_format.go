@@ -26,16 +26,16 @@ func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (bi
 	}
 	lookup, err := queryStatementTable(ctx, srv, info, id)
 	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise watchCascades warns
-		lookup.Doubt, err = findCascade(ctx, srv, id, c.cfg.Filter.Table)
+		lookup.Cascade, err = findCascade(ctx, srv, id, c.cfg.Filter.Table)
 	}
 	return lookup, err
 }
 
-// findCascade describes a captured table to which the changes of a parent cascade, or returns "".
-func findCascade(ctx context.Context, s source.Querier, parent schema.ID, captured func(schema.ID) bool) (string, error) {
+// findCascade returns a captured table to which the changes of a parent cascade, or zero.
+func findCascade(ctx context.Context, s source.Querier, parent schema.ID, captured func(schema.ID) bool) (schema.ID, error) {
 	keys, err := s.Query(ctx, "SELECT UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, CONSTRAINT_SCHEMA, TABLE_NAME"+fromCascadingKeys)
 	if err != nil {
-		return "", fmt.Errorf("look up foreign keys: %w", err)
+		return schema.ID{}, fmt.Errorf("look up foreign keys: %w", err)
 	}
 	children := map[schema.ID][]schema.ID{}
 	for _, k := range keys {
@@ -44,12 +44,12 @@ func findCascade(ctx context.Context, s source.Querier, parent schema.ID, captur
 	}
 	for queue := []schema.ID{parent}; len(queue) > 0; queue = queue[1:] {
 		if i := slices.IndexFunc(children[queue[0]], captured); i >= 0 {
-			return "its changes cascade to " + children[queue[0]][i].String(), nil
+			return children[queue[0]][i], nil
 		}
 		queue = append(queue, children[queue[0]]...)
 		delete(children, queue[0])
 	}
-	return "", nil
+	return schema.ID{}, nil
 }
 
 func queryStatementTable(ctx context.Context, s source.Querier, info source.ServerInfo, id schema.ID) (binlog.TableLookup, error) {

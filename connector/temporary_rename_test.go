@@ -187,6 +187,9 @@ func TestAmbiguousDDL(t *testing.T) {
 	if got := l.logs.FilterMessageSnippet("replaced the result").All(); len(got) != 1 || got[0].ContextMap()["needs_repair"] != true {
 		t.Errorf("got %v, want a request to repair the earlier row", got)
 	}
+	// Unlogged DDL does not apply to the rows before it.
+	f(`{"s":"é"}`, 0, 1, "ALTER TABLE h MODIFY s TEXT NOT NULL", "INSERT INTO h VALUES ('é')",
+		"SET sql_log_bin=0", "ALTER TABLE h CONVERT TO CHARSET utf8mb4", "SET sql_log_bin=1")
 
 	f(`{"id":5}`, 1, 0, "SET sql_mode=''", "CREATE TABLE e (id INT) ENGINE=TokuDB", "CREATE TABLE m (id INT) ENGINE=MyISAM", "INSERT INTO e VALUES (5)")
 	if got := stored("e").Engine; got != "" {

@@ -24,6 +24,9 @@ type ambiguity struct {
 	suspected bool
 	// earlier means that a difference comes from an earlier statement, so rows may have been misread.
 	earlier bool
+	// routine means that no statement is known to be ambiguous. A difference is then only reported,
+	// because later unlogged DDL may be its cause.
+	routine bool
 }
 
 // modeNoEngineSubstitution is a bit of sql_mode. Source: MySQL sql/system_variables.h.
@@ -34,16 +37,14 @@ const modeNoEngineSubstitution = 1 << 30
 // only if a retry may help.
 func (c *Checker) ChangedTables(ctx context.Context, d schema.DDL, before event.Position, changes []schema.Change) error {
 	for _, ch := range changes {
-		switch {
-		case ch.Kind == schema.Truncated:
-		case ch.Kind == schema.DatabaseChanged:
-			if ch.MayUseOldCharset && !slices.Contains(c.alteredDatabases, ch.ID.Database) {
-				c.alteredDatabases = append(c.alteredDatabases, ch.ID.Database)
-			}
-		default:
-			if err := c.confirmChange(ctx, d, before, ch); err != nil {
-				return err
-			}
+		if ch.Kind == schema.DatabaseChanged && ch.MayUseOldCharset && !slices.Contains(c.alteredDatabases, ch.ID.Database) {
+			c.alteredDatabases = append(c.alteredDatabases, ch.ID.Database)
+		}
+		if ch.Kind == schema.Truncated {
+			continue
+		}
+		if err := c.confirmChange(ctx, d, before, ch); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -58,7 +59,7 @@ func (c *Checker) confirmChange(ctx context.Context, d schema.DDL, before event.
 	}
 	for _, a := range c.listAmbiguities(d, ch) {
 		if i := slices.IndexFunc(open, func(o ambiguity) bool { return o.reason == a.reason }); i >= 0 {
-			open[i].suspected = a.suspected
+			open[i].suspected, open[i].routine = a.suspected, open[i].routine && a.routine
 		} else {
 			open = append(open, a)
 		}
@@ -86,7 +87,7 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 		list = append(list, ambiguity{
 			reason:  "DROP CONSTRAINT may have dropped a foreign key instead of a unique key",
 			differs: hasMoreUnique, keywords: []string{"UNIQUE", "KEY", "SERIAL", "DROP"},
-			suspected: ch.MayKeepUnique && !t.PrimaryKey, earlier: !ch.MayKeepUnique,
+			suspected: ch.MayKeepUnique && !t.PrimaryKey, earlier: !ch.MayKeepUnique, routine: !ch.MayKeepUnique && !renamed,
 		})
 	}
 	if !c.Binlog.Capture(ch.ID) {
@@ -110,7 +111,7 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 	if ch.MayUseOldCharset || rechecks(keywords...) {
 		list = append(list, ambiguity{
 			reason:  "a session keeps the old character set of its database after ALTER DATABASE",
-			differs: charsetsDiffer, keywords: keywords, earlier: !ch.MayUseOldCharset,
+			differs: charsetsDiffer, keywords: keywords, earlier: !ch.MayUseOldCharset, routine: !ch.MayUseOldCharset && !renamed,
 			suspected: ch.MayUseOldCharset && slices.Contains(c.alteredDatabases, ch.ID.Database),
 		})
 	}
@@ -130,13 +131,23 @@ func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.P
 		cancel()
 	}
 	if err != nil && !source.IsNoSuchTable(err) {
-		if ctx.Err() != nil || !c.IsPermanent(err) && !locked && c.Binlog.Capture(t.ID) {
+		switch i := slices.IndexFunc(list, func(a ambiguity) bool { return !a.routine }); {
+		case ctx.Err() != nil, i >= 0 && !c.IsPermanent(err) && !locked && c.Binlog.Capture(t.ID):
 			return nil, err
+		case i >= 0:
+			c.warnUnconfirmed(t.ID, d, list[i].reason, err)
+		default:
+			c.Logger.Info("cannot compare an altered table with the server", zap.Stringer("table", t.ID), zap.Error(err))
 		}
-		c.warnUnconfirmed(t.ID, d, list[0].reason, err)
 		return list, nil
 	}
-	current := loaded.Table(t.ID)
+	return c.resolveAmbiguities(ctx, srv, d, before, t, loaded.Table(t.ID), list)
+}
+
+// resolveAmbiguities completes confirmTable. current is the server's definition, or nil if the table is gone.
+func (c *Checker) resolveAmbiguities(ctx context.Context, srv *source.Server, d schema.DDL, before event.Position, t, current *schema.Table, list []ambiguity) (
+	open []ambiguity, err error,
+) {
 	for _, a := range list {
 		differs := current != nil && a.differs(current, t)
 		changed, hidden := current == nil, current == nil
@@ -150,7 +161,7 @@ func (c *Checker) confirmTable(ctx context.Context, d schema.DDL, before event.P
 			}
 		}
 		switch {
-		case differs && !changed && !hidden:
+		case differs && !changed && !hidden && !a.routine:
 			replaceDefinition(t, current)
 			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
 				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason), zap.Bool("needs_repair", a.earlier))

@@ -200,7 +200,23 @@ func (p *proof) undo(i int) bool {
 	}
 	for ; first < len(p.entries); first++ {
 		if added, err := p.apply(p.entries[:first], d); err == nil && added.equal(p.entries[first:]) && !p.isRedundant(i, last.ID) {
+			if rebuilds && p.wasRebuilt(i, p.entries[:first], last.ID) {
+				return false
+			}
 			p.entries, p.steps[i].undone = p.entries[:first], true
+			return true
+		}
+	}
+	return false
+}
+
+// wasRebuilt reports whether an OPTIMIZE before step i has already changed a table's definition in h.
+func (p *proof) wasRebuilt(i int, h history, id schema.ID) bool {
+	for _, s := range slices.Backward(p.steps[:i]) {
+		if schema.Touches(s.ddl, p.flavor, id) {
+			break
+		}
+		if added, _ := p.apply(h, s.ddl); added.latest()[id] != nil {
 			return true
 		}
 	}

@@ -292,9 +292,9 @@ func TestProof_UndoesOptimize(t *testing.T) {
 		"CREATE TABLE a (s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, x INT, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING",
 		"ALTER TABLE a DROP s, DROP e, DROP PERIOD FOR SYSTEM_TIME", "OPTIMIZE TABLE a",
 	}}
-	p := &proof{steps: []step{{ddl: m.statement(2)}}, entries: m.loadAt(2), tracker: schema.New(), flavor: schema.FlavorMariaDB}
+	p := &proof{steps: []step{{ddl: m.statement(2)}, {ddl: m.statement(2)}}, entries: m.loadAt(2), tracker: schema.New(), flavor: schema.FlavorMariaDB}
 	added, err := p.apply(p.entries, m.statement(2))
-	if p.entries = append(p.entries, added...); err != nil || !p.undo(0) || p.entries[len(p.entries)-1].Column("x") != 2 {
+	if p.entries = append(p.entries, added...); err != nil || p.undo(1) || !p.undo(0) || p.entries[len(p.entries)-1].Column("x") != 2 {
 		t.Errorf("got %v and %v, want column x in its old position", p.entries, err)
 	}
 }
