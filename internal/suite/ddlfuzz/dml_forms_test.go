@@ -143,15 +143,14 @@ func (d *dml) function() {
 }
 
 // scheduledEvent runs statements in the event scheduler, and waits until the server has dropped the event.
+// It keeps the event after some errors, so the wait also ends if the event's lock is free after a while.
 func (d *dml) scheduledEvent() {
 	d.useDefaultMode()
 	name := backquoted(d.any().db) + ".scheduled"
-	const pending = "(SELECT COUNT(*) FROM information_schema.EVENTS WHERE EVENT_NAME = 'scheduled') > 0"
-	// The server keeps an event whose body it cannot parse again, so the statements are in a procedure.
-	d.run("CREATE PROCEDURE "+name+"() BEGIN "+d.block(d.statements(3)...),
-		"CREATE PROCEDURE "+name+"_wait(n INT) WHILE n > 0 AND "+pending+" DO COMMIT; DO SLEEP(0.005); SET n = n - 1; END WHILE",
-		"CREATE EVENT "+name+" ON SCHEDULE AT NOW() DO BEGIN "+d.block("SET foreign_key_checks = 0", "CALL "+name+"()"),
-		"CALL "+name+"_wait(6000)", "DROP EVENT IF EXISTS "+name, "DROP PROCEDURE "+name+"_wait", "DROP PROCEDURE "+name)
+	const pending = "(SELECT COUNT(*) FROM information_schema.EVENTS WHERE EVENT_NAME = 'scheduled' AND (STATUS = 'ENABLED' OR n > 0 OR NOT IS_FREE_LOCK('event'))) > 0"
+	d.run("CREATE PROCEDURE "+name+"(n INT) WHILE "+pending+" DO COMMIT; DO SLEEP(0.005); SET n = n - 1; END WHILE",
+		"CREATE EVENT "+name+" ON SCHEDULE AT NOW() DO BEGIN "+d.block(append([]string{"DO GET_LOCK('event', 9)", "SET foreign_key_checks = 0"}, d.statements(3)...)...),
+		"CALL "+name+"(300)", "DROP EVENT IF EXISTS "+name, "DROP PROCEDURE "+name)
 }
 
 // binlogStatement inserts a row with BINLOG statements, as the output of mysqlbinlog does.

@@ -381,7 +381,7 @@ func (r *record) checkKey(tb *table) error {
 
 // checkSnapshot takes a snapshot of all tables, and compares its records with SELECT.
 func (c *connectorRun) checkSnapshot(kind string) {
-	if c.catchUp(); c.stuck {
+	if c.catchUp(); !slices.ContainsFunc(c.healthy(), func(tr *trial) bool { return len(tr.last().state.tables) > 0 }) {
 		return
 	}
 	c.request(http.MethodPost, "/signals", `{"type": "execute-snapshot", "data": {"type": "`+kind+`", "data-collections": [".*"]}}`)
