@@ -123,9 +123,11 @@ func (k keyCodec) rangeCondition(after, to Key) string {
 // boundCondition returns an SQL condition that compares the key columns with a bound. For
 // example, with strict="<" and last="<=", the bound (1, 2) yields:
 //
-//	a <= 1 AND (a < 1 OR a = 1 AND b <= 2)
+//	(a < 1 OR a = 1 AND b <= 2)
 //
-// (a, b) <= (1, 2) would be shorter, but the server does not use an index for that form.
+// (a, b) <= (1, 2) would be shorter, but the server does not use an index for that form. The
+// alternatives must not be nested or preceded by a <= 1. MariaDB 10.11 and 11.8 then skip rows if
+// another condition fixes an inner column of the index.
 func boundCondition(parts []keyPart, key Key, strict, last string) string {
 	switch {
 	case key == nil:
@@ -133,9 +135,16 @@ func boundCondition(parts []keyPart, key Key, strict, last string) string {
 	case len(key) == 1:
 		return parts[0].comparisonSQL(last, key[0])
 	}
-	p := &parts[0]
-	return p.comparisonSQL(strict+"=", key[0]) + " AND (" + p.comparisonSQL(strict, key[0]) +
-		" OR " + p.comparisonSQL("=", key[0]) + " AND " + boundCondition(parts[1:], key[1:], strict, last) + ")"
+	alternatives, equal := make([]string, len(key)), ""
+	for i, literal := range key {
+		operator := strict
+		if i == len(key)-1 {
+			operator = last
+		}
+		alternatives[i] = equal + parts[i].comparisonSQL(operator, literal)
+		equal += parts[i].comparisonSQL("=", literal) + " AND "
+	}
+	return "(" + strings.Join(alternatives, " OR ") + ")"
 }
 
 // compare orders two keys as the server does. It returns false if only the server can compare

@@ -150,6 +150,11 @@ func eachOf(t *testing.T, cases []keyCase, rows int, test func(t *testing.T, kt 
 					continue
 				}
 				t.Run(c.name, func(t *testing.T) {
+					if mysqltest.Rare(version) {
+						if _, err := q.Ask(t.Context(), "DROP TABLE IF EXISTS t", "CREATE TABLE t ("+c.columns+")"); err != nil {
+							t.Skipf("this old server does not support the key: %v", err)
+						}
+					}
 					r := rand.New(rand.NewPCG(seed, uint64(len(c.name))))
 					test(t, newKeyTable(t, q, database, c, r, rows), c)
 				})
