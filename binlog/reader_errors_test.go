@@ -59,7 +59,7 @@ func TestReader_Stops(t *testing.T) {
 	stops(t, "commit without begin", mysqlHistory().xid(), nil)
 	stops(t, "begin without end", open().gtid(2), nil, testFile)
 	stops(t, "rows behind DDL that is not understood", mysqlHistory().gtid(1).query("ALTER TABLE t FROBNICATE '"+secret+"'").
-		gtid(2).begin().tableMap(1, "t"), schema.ErrUnknownTable, gtidText(2), "d.t", where)
+		gtid(2).begin().insert("t", 1), schema.ErrUnknownTable, gtidText(2), "d.t", where)
 	stops(t, "statement of no kind", mysqlHistory().gtid(1).query("FROBNICATE '"+secret+"'"), nil, where)
 	stops(t, "XA of no kind", mysqlHistory().gtid(1).query("XA FORGET X'61'"), nil, where)
 	stops(t, "rows that do not fit", open().tableMap(1, "t").add(typeWriteRows, 0, join(le(6, 1), le(2, 1), []byte{2, 0, 3, 7}, []byte(secret))), nil, where, "d.t")

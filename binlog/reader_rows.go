@@ -2,6 +2,7 @@ package binlog
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -48,7 +49,9 @@ func (r *reader) onTableMap(body []byte) error {
 		if err := r.bindTable(b, b.raw); err != nil {
 			b.table, b.err = nil, fmt.Errorf("table %s: %w", id, err)
 		}
-		if b.err != nil && r.cfg.skipRows == nil {
+		// A mismatch matters only if rows follow. MariaDB can log the table map of a failed statement with
+		// the session's next change, even after DDL.
+		if _, mismatch := errors.AsType[*SchemaError](b.err); b.err != nil && !mismatch && r.cfg.skipRows == nil {
 			return b.err
 		}
 	}

@@ -64,7 +64,7 @@ func TestReader_SmallStopsAtDDL(t *testing.T) {
 // TestReader_TableGone: a table map that was seen before does not outlive its table.
 func TestReader_TableGone(t *testing.T) {
 	h := mysqlHistory().gtid(1).begin().insert("t", 1).insert("t", 2).xid().
-		gtid(2).query("RENAME TABLE nobody TO t").gtid(3).begin().tableMap(1, "t")
+		gtid(2).query("RENAME TABLE nobody TO t").gtid(3).begin().insert("t", 3)
 	stops(t, "renamed over", h, schema.ErrUnknownTable)
 }
 

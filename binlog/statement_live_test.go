@@ -179,7 +179,7 @@ func TestLive_AutomaticPartition(t *testing.T) {
 	s := l.tail(t, func(c *Config) {
 		c.Named = func(context.Context, schema.ID) (TableLookup, error) { return TableLookup{There: true}, nil }
 	})
-	l.session(t, later, "UPDATE a SET id = 5 WHERE id = 99", later, "DELETE FROM a WHERE id = 99", "INSERT INTO b VALUES (1)")
+	l.session(t, later, "UPDATE .a SET id = 5 WHERE id = 99", later, "DELETE FROM a WHERE id = 99", "INSERT INTO b VALUES (1)")
 	same(t, "rows", s.named(t), "b id=1")
 
 	// Without a lookup, a trigger may have changed c.
@@ -268,4 +268,23 @@ func TestLive_StatementThrough(t *testing.T) {
 			f("CREATE TABLE "+other+".made AS SELECT * FROM a", nil)
 		})
 	}
+}
+
+// MariaDB logs the table map of a failed statement with the next change of a non-transactional table.
+func TestLive_StaleTableMap(t *testing.T) {
+	l := onShared(t, mysqltest.MariaDB1011)
+	l.session(t, "CREATE TABLE a (id INT PRIMARY KEY)", "CREATE TABLE b (id INT, v INT) ENGINE=MyISAM", "INSERT INTO a VALUES (1), (2)", "INSERT INTO b VALUES (9, 9)")
+	s := l.tail(t)
+	conn, err := l.db.Conn(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	const failing = "UPDATE a LEFT JOIN b USING (id) SET a.id = 5, b.v = 1"
+	for _, q := range []string{"USE " + l.name, failing, "ALTER TABLE b ADD n INT", "INSERT INTO b VALUES (1, 2, 3)"} {
+		if _, err := conn.ExecContext(t.Context(), q); (err != nil) != (q == failing) {
+			t.Fatalf("%s: %v", q, err)
+		}
+	}
+	same(t, "rows", s.named(t), "b id=1 v=2 n=3")
 }

@@ -58,7 +58,7 @@ func rowEffects(tokens []token, database string) Effects {
 	}
 	switch {
 	case verb.isAny("INSERT", "REPLACE"):
-		if startsWith(rest, "INTO") {
+		for startsWith(rest, "INTO") || startsWith(rest, ".") {
 			rest = rest[1:]
 		}
 		id, n := nameAt(rest, database)
@@ -139,7 +139,7 @@ func tableReferences(tokens []token, database string, cteNames map[string]bool) 
 		case t.is("(") && (!expected || i+1 < len(tokens) && tokens[i+1].isAny("SELECT", "WITH", "VALUES", "TABLE")):
 			i += closingParen(tokens[i:]) // skip a condition, a name list or a subquery
 			expected = false
-		case expected && !t.isAny("(", ")", "LATERAL"):
+		case expected && !t.isAny("(", ")", "LATERAL", "."): // .t is in the current database
 			id, n := nameAt(tokens[i:], database)
 			if n != 1 || !cteNames[strings.ToLower(id.Name)] {
 				tables = append(tables, id)
