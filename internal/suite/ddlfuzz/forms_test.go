@@ -125,6 +125,7 @@ func (g *generator) addFirst() string {
 
 // indirectAlter runs DDL through a prepared statement.
 func (g *generator) indirectAlter() {
+	g.rewritten = true // limit: the server logs the character set of EXECUTE, not that of PREPARE
 	g.say("PREPARE ddl FROM", g.str(g.addFirst()))
 	g.say("EXECUTE ddl")
 	g.say("DEALLOCATE PREPARE ddl")

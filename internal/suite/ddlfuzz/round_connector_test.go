@@ -306,7 +306,7 @@ func (c *connectorRun) checkPhase(o oracle, previous, p *phase, records []record
 // restoreVirtualColumns applies a limit: for a multi-table DELETE, MySQL can log wrong values of
 // VIRTUAL columns. They are replaced with those of an earlier row that has the same other values.
 func restoreVirtualColumns(st *state, before content, changes []change) {
-	known := map[string][]string{}
+	known := map[string][][]string{} // several rows can differ only in the magnitude of a BOOLEAN
 	stored := func(k key, row []string) string {
 		row = slices.Clone(row)
 		for i, c := range st.table(k).columns {
@@ -319,14 +319,16 @@ func restoreVirtualColumns(st *state, before content, changes []change) {
 	for _, tb := range st.tables {
 		for text := range before[tb.key()] {
 			row := strings.Split(text, separator)
-			known[stored(tb.key(), row)] = row
+			k := stored(tb.key(), row)
+			known[k] = append(known[k], row)
 		}
 	}
 	for i, ch := range changes {
-		if ch.after != nil {
-			known[stored(ch.table, ch.after)] = ch.after
-		} else if row := known[stored(ch.table, ch.before)]; row != nil {
-			changes[i].before = row
+		isLogged := func(row []string) bool { return slices.Equal(row, ch.before) }
+		if k := stored(ch.table, ch.after); ch.after != nil {
+			known[k] = append(known[k], ch.after)
+		} else if rows := known[stored(ch.table, ch.before)]; rows != nil && !slices.ContainsFunc(rows, isLogged) {
+			changes[i].before = rows[len(rows)-1]
 		}
 	}
 }

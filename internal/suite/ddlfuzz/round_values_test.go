@@ -2,6 +2,7 @@ package ddlfuzz_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -88,6 +89,10 @@ func (o oracle) expectedValue(c *column, s string) string {
 		return uuidText(s)
 	case "json":
 		return jsonText(c, s)
+	case "longtext":
+		return longText(c, s)
+	case "point":
+		return cmp.Or(s, originPoint)
 	}
 	if s == "" && !keyable(c.dataType) && c.dataType != "vector" {
 		return emptyCollection
@@ -95,9 +100,20 @@ func (o oracle) expectedValue(c *column, s string) string {
 	return s
 }
 
-// emptyCollection is a limit: it replaces the empty value that ALTER TABLE stores in a new spatial
-// NOT NULL column.
-const emptyCollection = "00000000010700000000000000"
+// These are limits: they replace the empty value that ALTER TABLE stores in a new spatial NOT NULL column.
+const (
+	emptyCollection = "00000000010700000000000000"
+	originPoint     = "00000000010100000000000000000000000000000000000000"
+)
+
+// longText applies a limit: an empty string in a JSON NOT NULL column is published as {}. MariaDB shows
+// that column as a LONGTEXT.
+func longText(c *column, hexadecimal string) string {
+	if !c.nullable && hexadecimal == "7B7D" {
+		return ""
+	}
+	return hexadecimal
+}
 
 // truthIfBool ignores the magnitude of a TINYINT(1), because information_schema does not show
 // whether it was declared as BOOLEAN, which is published as true or false.
@@ -264,6 +280,9 @@ func (o oracle) publishedValue(c *column, v any) string {
 	}
 	if c.charset == "ascii" { // SELECT returns "?" for other bytes, which only a generated column can store
 		s = strings.ReplaceAll(s, "\uFFFD", "?")
+	}
+	if c.dataType == "longtext" {
+		return longText(c, upperHex([]byte(s)))
 	}
 	return upperHex([]byte(s))
 }
