@@ -186,7 +186,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 		Same: s.labels.Wrap(s.at.snapshot.sameTable), Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
 		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.isTransactional(),
-		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at),
+		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at), MySQL56: !s.info.Release.AtLeast(5, 7, 0),
 	}
 	hazards := s.findThrottleHazards(&cfg)
 	reader, err := snapshot.Open(ctx, cfg)

@@ -84,6 +84,13 @@ func (i *ChunkReader) WithFlavor(flavor event.Flavor) *ChunkReader {
 	return &next
 }
 
+// ForMySQL56 returns a copy of i for a server older than MySQL 5.7.
+func (i *ChunkReader) ForMySQL56() *ChunkReader {
+	next := *i
+	next.order = i.order.forMySQL56()
+	return &next
+}
+
 // WithOutputs returns a copy of i that reads rows for the given outputs. It must follow WithFloats.
 func (i *ChunkReader) WithOutputs(outputs *Outputs) *ChunkReader {
 	next := *i

@@ -55,6 +55,18 @@ func newKeyCodecFor(t *schema.Table, columns []int) (keyCodec, bool) {
 	return k, len(k.parts) > 0
 }
 
+// forMySQL56 returns a codec that does not compare strings with "<". If an index holds only a prefix of
+// the column, MySQL 5.6 omits the smaller values that have the same prefix as the bound.
+func (k keyCodec) forMySQL56() keyCodec {
+	k.parts = slices.Clone(k.parts)
+	for i := range k.parts {
+		k.parts[i].avoidsLess = slices.Contains([]schema.Type{
+			schema.TypeChar, schema.TypeVarchar, schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob,
+		}, k.table.Columns[k.parts[i].column].Type)
+	}
+	return k
+}
+
 // keyOf returns the key of a snapshot or binlog row, which has one value per table column. It
 // returns ErrDamaged if a key value is missing.
 func (k keyCodec) keyOf(row []event.Value) (Key, error) {

@@ -156,7 +156,11 @@ func eachOf(t *testing.T, cases []keyCase, rows int, test func(t *testing.T, kt 
 						}
 					}
 					r := rand.New(rand.NewPCG(seed, uint64(len(c.name))))
-					test(t, newKeyTable(t, q, database, c, r, rows), c)
+					kt := newKeyTable(t, q, database, c, r, rows)
+					if version == mysqltest.MySQL56 {
+						kt.keyCodec, c.slow = kt.forMySQL56(), true // its ranges are often wider than needed
+					}
+					test(t, kt, c)
 				})
 			}
 		})

@@ -27,7 +27,8 @@ type keyPart struct {
 	// values is the number of possible values of a small ENUM or SET, and 0 otherwise. The
 	// server uses an index on such a column only for equality, so ranges are written as IN
 	// lists.
-	values int
+	values     int
+	avoidsLess bool // see keyCodec.forMySQL56
 	// compare orders two literals. It is nil if only the server can compare them.
 	compare func(a, b string) int
 	// between returns an SQL literal between low and high at which to split a key range. Its
@@ -116,6 +117,9 @@ func (p *keyPart) initEnumOrSet(def *schema.Column) bool {
 
 // comparisonSQL returns the condition that compares the column with a literal.
 func (p *keyPart) comparisonSQL(operator, literal string) string {
+	if p.avoidsLess && operator == "<" {
+		return p.name + " <= " + literal + " AND STRCMP(" + p.name + ", " + literal + ") < 0"
+	}
 	n, err := strconv.Atoi(literal)
 	if p.values == 0 || operator == "=" || err != nil {
 		return p.name + " " + operator + " " + literal

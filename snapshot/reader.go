@@ -47,6 +47,7 @@ type Config struct {
 	Meta     event.Meta     // metadata for all rows; the Reader sets Micros and Snapshot
 	Rows     int            // the maximum rows per query; 0 for the default
 	Floats   bool           // read FLOAT at full precision instead of six digits
+	MySQL56  bool           // the server is older than MySQL 5.7
 	Renew    time.Duration  // maximum age of the snapshot's transaction; 0 for no limit
 	// Same reports whether the output of SHOW CREATE TABLE matches the table definition t. It
 	// may return a [DefinitionError] if not, and may be called concurrently.

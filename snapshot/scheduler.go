@@ -115,7 +115,9 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		if err := t.compileDecoder(&cfg); err != nil {
 			return err
 		}
-		t.keys, t.keyed = newKeyCodec(src.Table)
+		if t.keys, t.keyed = newKeyCodec(src.Table); cfg.MySQL56 {
+			t.keys = t.keys.forMySQL56()
+		}
 		t.restoreParts(left[src.Table.ID])
 		w.tables = append(w.tables, t)
 	}

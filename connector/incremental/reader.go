@@ -290,7 +290,11 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 			return err
 		}
 	}
-	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
+	reader := j.increment
+	if !r.info.Release.AtLeast(5, 7, 0) {
+		reader = reader.ForMySQL56()
+	}
+	result.chunk, err = reader.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
 	return err
 }
 
