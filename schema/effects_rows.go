@@ -139,7 +139,10 @@ func tableReferences(tokens []token, database string, cteNames map[string]bool) 
 		case t.is("(") && (!expected || i+1 < len(tokens) && tokens[i+1].isAny("SELECT", "WITH", "VALUES", "TABLE")):
 			i += closingParen(tokens[i:]) // skip a condition, a name list or a subquery
 			expected = false
-		case expected && !t.isAny("(", ")", "LATERAL", "."): // .t is in the current database
+		case expected && !t.isAny("(", ")", "LATERAL"):
+			if t.is(".") { // .t is in the current database, and t may be a keyword
+				i++
+			}
 			id, n := nameAt(tokens[i:], database)
 			if n != 1 || !cteNames[strings.ToLower(id.Name)] {
 				tables = append(tables, id)

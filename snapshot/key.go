@@ -56,7 +56,8 @@ func newKeyCodecFor(t *schema.Table, columns []int) (keyCodec, bool) {
 }
 
 // forMySQL56 returns a codec that does not compare strings with "<". If an index holds only a prefix of
-// the column, MySQL 5.6 omits the smaller values that have the same prefix as the bound.
+// the column, MySQL 5.6 omits the smaller values that have the same prefix as the bound. BINARY and
+// VARBINARY columns are not affected.
 func (k keyCodec) forMySQL56() keyCodec {
 	k.parts = slices.Clone(k.parts)
 	for i := range k.parts {

@@ -282,6 +282,9 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 		defer s.SetSignalSQL(false)
 		defer func() { err = asConditionError(err) }()
 	}
+	if !r.info.Release.AtLeast(5, 7, 0) {
+		j.increment = j.increment.ForMySQL56()
+	}
 	if result.max = j.max; j.max == nil {
 		if result.max, err = j.increment.LastKey(ctx, view); err == nil {
 			result.expected, err = expectedRows(ctx, s, view, j, result.max)
@@ -290,11 +293,7 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 			return err
 		}
 	}
-	reader := j.increment
-	if !r.info.Release.AtLeast(5, 7, 0) {
-		reader = reader.ForMySQL56()
-	}
-	result.chunk, err = reader.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
+	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
 	return err
 }
 

@@ -109,7 +109,7 @@ const (
 // longText applies a limit: an empty string in a JSON NOT NULL column is published as {}. MariaDB shows
 // that column as a LONGTEXT.
 func longText(c *column, hexadecimal string) string {
-	if !c.nullable && hexadecimal == "7B7D" {
+	if !c.nullable && c.collation == "utf8mb4_bin" && hexadecimal == "7B7D" {
 		return ""
 	}
 	return hexadecimal
