@@ -42,7 +42,7 @@ var died = map[string]struct {
 	// row, whatever inconsistent.schema.handling.mode says.
 	"schema_mismatch_warn": {
 		records: []string{`c {"id":1} null {"id":1,"customer":"a","amount":null,"note":null,"secret":null,"created":1577836800000}`},
-		stops:   []string{"binlog.000172:1727", "table schema_mismatch_warn.orders", "the column count is 7 in the binlog but 6 in the definition"},
+		stops:   []string{"binlog.000172:1814", "table schema_mismatch_warn.orders", "the column count is 7 in the binlog but 6 in the definition"},
 	},
 	// Converters that do not take what they get.
 	"key_long_of_int":         {stops: []string{"binlog.000002:1385", "key.converter", "supports only type INT64, not INT32"}},
