@@ -184,24 +184,24 @@ func (r *reader) onRollbackTo(stmt string) error {
 }
 
 // savepointName returns the name in SAVEPOINT name or ROLLBACK [WORK] TO [SAVEPOINT] name. The
-// server logs it in backquotes.
+// server logs it in backquotes or, with ANSI_QUOTES, in double quotes.
 func savepointName(stmt string) string {
-	if _, name, ok := strings.Cut(stmt, "`"); ok {
-		return unquoteName(name)
+	if i := strings.IndexAny(stmt, "`\""); i >= 0 {
+		return unquoteName(stmt[i+1:], stmt[i])
 	}
 	words := strings.Fields(stmt)
 	return words[len(words)-1]
 }
 
-// unquoteName returns s up to the closing backquote, with doubled backquotes unescaped. It
-// returns "" if there is no closing backquote.
-func unquoteName(s string) string {
+// unquoteName returns s up to the closing quote, with doubled quotes unescaped. It returns "" if
+// there is no closing quote.
+func unquoteName(s string, quote byte) string {
 	for i := 0; i < len(s); i++ {
-		if s[i] != '`' {
+		if s[i] != quote {
 			continue
 		}
-		if i+1 == len(s) || s[i+1] != '`' {
-			return strings.ReplaceAll(s[:i], "``", "`")
+		if i+1 == len(s) || s[i+1] != quote {
+			return strings.ReplaceAll(s[:i], string([]byte{quote, quote}), string(quote))
 		}
 		i++
 	}

@@ -106,3 +106,11 @@ func TestMarks_NamesThatDifferByAnAccent(t *testing.T) {
 		t.Errorf("two names: %d, %v, want ErrSavepoint", at, err)
 	}
 }
+
+func TestSavepointName_Quotes(t *testing.T) {
+	for quoted, want := range map[string]string{"a": "a", "`a\"``b`": "a\"`b", "\"a`b\"": "a`b", `"a ""b"`: `a "b`} {
+		if got := savepointName("ROLLBACK TO " + quoted); got != want {
+			t.Errorf("%s: got %q, want %q", quoted, got, want)
+		}
+	}
+}
