@@ -11,7 +11,7 @@ import (
 // statement prints them.
 func (t *Table) ReadsAs(o *Table) bool {
 	sameType := func(a, b Column) bool { return a.storageType() == b.storageType() }
-	return t.Difference(o) == "" && slices.EqualFunc(t.Columns, o.Columns, sameType) && t.DamagedLabels(o) == nil
+	return t.Difference(o) == "" && slices.Equal(t.rowKey(), o.rowKey()) && slices.EqualFunc(t.Columns, o.Columns, sameType) && t.DamagedLabels(o) == nil
 }
 
 // DamagedLabels returns the columns of t, the server's definition, whose labels are not those that the
@@ -39,10 +39,18 @@ func (t *Table) Difference(tracked *Table) string {
 		return fmt.Sprintf("column %s exists only on the server", t.Columns[want].Name)
 	case have < want:
 		return fmt.Sprintf("column %s exists only in the connector", tracked.Columns[have].Name)
-	case !slices.Equal(t.rowKey(), tracked.rowKey()):
+	case !slices.Equal(t.rowKey(), tracked.rowKey()) && !t.hasAlternativeKey(tracked):
 		return describeDifference("the key", t.rowKeyNames(), tracked.rowKeyNames())
 	}
 	return ""
+}
+
+// hasAlternativeKey reports whether neither table has a primary key, and the key of tracked is unique in t
+// too. The server sorts unique indexes, so its first one may differ from the first declared one.
+func (t *Table) hasAlternativeKey(tracked *Table) bool {
+	return !t.PrimaryKey && !tracked.PrimaryKey && slices.ContainsFunc(t.Indexes, func(ix Index) bool {
+		return t.identifiesRows(&ix) && slices.Equal(t.columnsOf(&ix), tracked.Key)
+	})
 }
 
 func describeDifference(what string, server, tracked any) string {

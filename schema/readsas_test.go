@@ -65,3 +65,21 @@ func TestTable_Difference(t *testing.T) {
 		}
 	}
 }
+
+// The server prints an index on a prefix after the other unique indexes.
+func TestDifference_ReorderedUniqueKeys(t *testing.T) {
+	define := func(keys string) *Table {
+		tb, err := New().Define(ID{Database: "d", Name: "t"}, "CREATE TABLE t (a CHAR(9) NOT NULL, b INT NOT NULL, "+keys+")")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return tb
+	}
+	tracked := define("UNIQUE (a(3)), UNIQUE (b)")
+	for keys, same := range map[string]bool{"UNIQUE (b), UNIQUE (a(3))": true, "UNIQUE (b), KEY (a)": false, "PRIMARY KEY (b), UNIQUE (a)": false} {
+		server := define(keys)
+		if got := server.Difference(tracked); (got == "") != same || server.ReadsAs(tracked) {
+			t.Errorf("%s: got the difference %q, and ReadsAs %t", keys, got, server.ReadsAs(tracked))
+		}
+	}
+}
