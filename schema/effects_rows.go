@@ -14,6 +14,9 @@ const maxSparse = 1 << 14
 func (l *lexer) sparseTokens() (tokens []token, complete bool) {
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		last := len(tokens) - 1
+		if t.kind == tokenWord && last >= 0 && tokens[last].is(".") && tokens[last].to == t.from {
+			t.kind = tokenName // a keyword directly after a dot is a name
+		}
 		switch {
 		case t.kind == tokenString, t.kind == tokenNumber, t.isAny("NULL", "DEFAULT"), t.kind == tokenOp && !t.isAny("(", ")", ",", ".", "=", "{", ";"):
 			continue

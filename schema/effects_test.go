@@ -55,6 +55,7 @@ func TestEffectsOf(t *testing.T) {
 	f("DELETE a, b.* FROM a JOIN b USING (id) WHERE a.x = 1", "R d.a d.b")
 	f("DELETE FROM a.* USING a JOIN o.b", "R d.a o.b")
 	f("DELETE QUICK FROM t ORDER BY a LIMIT 1", "R d.t")
+	f("UPDATE a JOIN b ON a.id = b.order JOIN c ON c.id = b.default JOIN e SET e.v=1", "R d.a d.b d.c d.e")
 	f("UPDATE .s JOIN .order o SET o.v=1", "R d.s d.order")
 	f("WITH x AS (SELECT 1) UPDATE t, x SET t.a=1", "R d.t")
 	f("WITH x (a, b) AS (SELECT 1, 2), y AS (SELECT 1) UPDATE t, x, y SET t.a=1", "R d.t")
