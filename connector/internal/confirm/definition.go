@@ -96,7 +96,7 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 	if d.MayUseTemporary { // package binlog warns if the session later drops such a table
 		list = append(list, ambiguity{
 			reason:  "the statement may refer to a temporary table that was created before cdcd started reading",
-			differs: func(a, b *schema.Table) bool { return a.Difference(b) != "" || charsetsDiffer(a, b) }, keywords: []string{"ALTER", "INDEX"},
+			differs: recordsDiffer, keywords: []string{"ALTER", "INDEX"},
 		})
 	}
 	substitutes := d.SQLMode&modeNoEngineSubstitution == 0 && containsAny(d, "ENGINE")
@@ -207,6 +207,11 @@ func replaceDefinition(t, server *schema.Table) {
 func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string, err error) {
 	c.Logger.Warn("cannot confirm the result of an ambiguous statement; the table's records may be wrong",
 		zap.Stringer("table", id), zap.String("position", d.Group), zap.String("reason", reason), zap.Error(err))
+}
+
+// recordsDiffer ignores another key only if the server has merely reordered the unique indexes.
+func recordsDiffer(a, b *schema.Table) bool {
+	return a.Difference(b) != "" || charsetsDiffer(a, b) || !slices.Equal(a.Key, b.Key) && hasMoreUnique(a, b)
 }
 
 func enginesDiffer(a, b *schema.Table) bool { return !strings.EqualFold(a.Engine, b.Engine) }

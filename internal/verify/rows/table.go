@@ -143,6 +143,7 @@ func (t *Table) compareDefinition(ctx context.Context, s source.SnapshotSession)
 	if err := snapshot.CompareDefinition(found, t.def); err != nil {
 		return err
 	}
+	found.Key = t.def.Key // the scan uses this key, even if the server lists another unique index first
 	if t.onServer != nil && t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found) {
 		return snapshot.ErrChanged
 	}
