@@ -15,6 +15,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/client"
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/internal/dial"
 	"cdcd/internal/mysqlpacket"
 )
 
@@ -74,8 +75,7 @@ func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error
 		return nil, nil, err
 	}
 	network, address := cfg.dialAddress()
-	dialer := net.Dialer{Timeout: cfg.ConnectTimeout, KeepAlive: 15 * time.Second}
-	socket, err := dialer.DialContext(ctx, network, address)
+	socket, err := dial.Open(ctx, network, address, cfg.ConnectTimeout)
 	if err != nil {
 		return nil, nil, err
 	}

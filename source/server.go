@@ -16,6 +16,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/binlog"
+	"cdcd/internal/dial"
 	"cdcd/internal/mysqlpacket"
 	"cdcd/schema"
 )
@@ -72,7 +73,7 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 	if err != nil {
 		return nil, err
 	}
-	s, err := dial(ctx, cfg, multiStatements)
+	s, err := dialAndLogIn(ctx, cfg, multiStatements)
 	if err != nil {
 		user := cmp.Or(cfg.UserReference, cfg.User)
 		if e, ok := errors.AsType[*mysql.MyError](err); ok {
@@ -86,7 +87,7 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 	return s, nil
 }
 
-func dial(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
+func dialAndLogIn(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
 	cfg, err := cfg.withToken(ctx) // AWS's response time does not count against the server
 	if err != nil {
 		return nil, err
@@ -112,8 +113,7 @@ func offersNoTLS(err error) bool { return strings.Contains(err.Error(), "does no
 
 // login makes one attempt to connect and authenticate. ctx applies to the entire attempt.
 func login(ctx context.Context, cfg Config, secure *tls.Config, multiStatements bool) (*Server, error) {
-	dialer := net.Dialer{KeepAlive: 15 * time.Second}
-	raw, err := dialer.DialContext(ctx, "tcp", cfg.Address())
+	raw, err := dial.Open(ctx, "tcp", cfg.Address(), 0)
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
