@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"cdcd/event"
 	"cdcd/internal/oracle/mutant"
 )
 
@@ -12,4 +13,13 @@ var _ = mutant.Replace(mutant.MidReconnect, (*Tailer).handleStreamError, func(t 
 		return t.disconnect()
 	}
 	return err
+})
+
+var _ = mutant.Replace(mutant.ForgetRestore, checkMariaDBReuse, func(context.Context, queryFunc, event.Position, string) error { return nil })
+
+var _ = mutant.Replace(mutant.ForgetRestore, verifyFingerprint, func(ctx context.Context, cfg Config, p event.Position) (string, error) {
+	if cfg.Flavor == event.MariaDB {
+		return p.Fingerprint, nil
+	}
+	return verifyFingerprint(ctx, cfg, p)
 })

@@ -1,9 +1,20 @@
 package connector
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/rewind"
+	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/oracle/mutant"
+	"cdcd/offsets"
+	"cdcd/schema"
 	"cdcd/sink/target"
+	"cdcd/source"
 )
 
 var _ = mutant.Replace(mutant.BehindMirror, Decide, func(name string, c target.Claim, known Stored) (event.State, error) {
@@ -24,3 +35,80 @@ var _ = mutant.Replace(mutant.Stubborn, (*Manager).replaceLocked, func(m *Manage
 	m.replaceLocked(s, next, why)
 	s.cancel = cancel
 })
+
+var _ = mutant.Replace(mutant.LossyMirrorAdvice, Decide, func(name string, c target.Claim, known Stored) (event.State, error) {
+	state, err := Decide(name, c, known)
+	if errors.Is(err, ErrStateLost) && known.Fenced {
+		err = fmt.Errorf("%w. The raft log has a position (Kafka commit %d at %s). Resume there with %s (records may repeat unless cdcd was stopped gracefully), or skip all unread changes with %s",
+			ErrStateLost, known.State.N, known.State.Position, target.ResetCommand(name, "last"), target.ResetCommand(name, "now"))
+	}
+	return state, err
+})
+
+var _ = mutant.Replace(mutant.NoReplayAfterReset, (*session).mustReplay, func(s *session, ctx context.Context) (bool, error) {
+	if s.isTransactional() {
+		return false, nil
+	}
+	return s.mustReplay(ctx)
+})
+
+var _ = mutant.Replace(mutant.NoReplayAtLeastOnce, (*session).resumeSnapshot, func(s *session, ctx context.Context, b *startPoint, history []*schema.Table) error {
+	s.renewsView = s.renewsView || s.dedup == nil // the stored progress then counts as exact
+	return s.resumeSnapshot(ctx, b, history)
+})
+
+var _ = mutant.Replace(mutant.ResetDropsDefinitions, Offsets.Prove,
+	func(s Offsets, ctx context.Context, cfg config.Config, level offsets.Level, history []*schema.Table, plan ResetPlan) (ResetPlan, error) {
+		if !plan.Archived {
+			return plan, nil
+		}
+		return s.Prove(ctx, cfg, level, history, plan)
+	})
+
+var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).moveState, func(s *session, ctx context.Context, last event.State, to rewind.Result) (event.State, error) {
+	if len(to.Origins) == 0 {
+		return offsets.Rebase(last, to.Position, offsets.Moved), nil
+	}
+	return s.moveState(ctx, last, to)
+})
+
+var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).forgetChangedTables,
+	func(_ *session, _ context.Context, _ *startPoint, _, fresh []*schema.Table) ([]*schema.Table, error) {
+		return fresh, nil
+	})
+
+var _ = mutant.Replace(mutant.UnknownTableEndsSnapshot, (*snapshotChanges).recordDDL, func(f *snapshotChanges, d event.DDL) {
+	f.recordDDL(d)
+	for _, ch := range d.Changes {
+		if ch.Kind == schema.Lost {
+			f.streamed[ch.ID] = true
+		}
+	}
+})
+
+var _ = mutant.Replace(mutant.ResetDropsConditions, Offsets.Seal, func(s Offsets, plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
+	plan = s.Seal(plan, key, level)
+	plan.Summary, _, _ = strings.Cut(plan.Summary, "Warning: the unfinished snapshots with a condition")
+	return plan
+})
+
+var _ = mutant.Replace(mutant.RenameEndsSnapshot, (*session).handleChangedTables, func(s *session, b *startPoint) {
+	b.snapshot.vacated = nil
+	s.handleChangedTables(b)
+	clear(b.snapshot.missing)
+})
+
+var _ = mutant.Replace(mutant.SwapEndsBackfill, (*snapshotChanges).recordDDL, func(f *snapshotChanges, d event.DDL) {
+	f.recordDDL(d)
+	for _, ch := range d.Changes {
+		if ch.Kind == schema.Dropped {
+			f.streamed[ch.ID] = true
+		}
+		if ch.Kind == schema.Renamed {
+			f.streamed[ch.Previous] = true
+			delete(f.streamed, ch.ID)
+		}
+	}
+})
+
+var _ = mutant.Replace(mutant.SwapEndsBackfill, (*session).checkInterruptedView, func(*session, context.Context, source.ServerInfo) error { return nil })

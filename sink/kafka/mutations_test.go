@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"cdcd/internal/oracle/mutant"
@@ -77,4 +78,13 @@ var _ = mutant.Replace(mutant.Zombie, (*Kafka).handleFailedBatch, func(k *Kafka,
 			return false, nil
 		})
 	}()
+})
+
+var _ = mutant.Replace(mutant.LossyMirrorAdvice, checkOrigin, func(r target.StateRecord, c TxnConfig, kafkaID string) error {
+	if r.Cluster != c.Cluster || r.Kafka == kafkaID {
+		return checkOrigin(r, c, kafkaID)
+	}
+	return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s: a copied state topic may not match the data topics. "+
+		"If the data topics were copied completely, resume from the state topic's binlog position with %s; otherwise use --to last for the position in the raft log, or --to now",
+		ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, target.ResetCommand(c.Connector, "kafka"))
 })

@@ -38,6 +38,36 @@ const (
 	Crashes Bug = "Crashes"
 )
 
+// Each of these bugs reverts the fix of a fault that silently left a topic wrong.
+const (
+	// OmitChangedRows makes a snapshot omit each row that changes in its window, even if the stream
+	// drops that change.
+	OmitChangedRows Bug = "OmitChangedRows"
+	// ForgetRestore resumes by GTID on a restored MariaDB server that has passed the position again.
+	ForgetRestore Bug = "ForgetRestore"
+	// LossyMirrorAdvice advises resets that skip the changes that a mirror of the Kafka cluster lacks.
+	LossyMirrorAdvice Bug = "LossyMirrorAdvice"
+	// NewestChain reads the archive's newest chain even if it lacks a table, and requests no backfill.
+	NewestChain Bug = "NewestChain"
+	// NoReplayAfterReset loses deletes if an exactly-once initial snapshot resumes from raft's state.
+	NoReplayAfterReset Bug = "NoReplayAfterReset"
+	// NoReplayAtLeastOnce loses deletes if an at-least-once initial snapshot resumes.
+	NoReplayAtLeastOnce Bug = "NoReplayAtLeastOnce"
+	// ResetDropsDefinitions decodes the binlog with the server's current table definitions after a
+	// reset to a position.
+	ResetDropsDefinitions Bug = "ResetDropsDefinitions"
+	// UnknownTableEndsSnapshot reports an interrupted blocking snapshot as complete if DDL makes its
+	// table's definition unknown.
+	UnknownTableEndsSnapshot Bug = "UnknownTableEndsSnapshot"
+	// ResetDropsConditions makes a reset to "last" silently cancel the conditional snapshots of an
+	// exactly-once connector.
+	ResetDropsConditions Bug = "ResetDropsConditions"
+	// RenameEndsSnapshot abandons the initial or incremental snapshot of a renamed table.
+	RenameEndsSnapshot Bug = "RenameEndsSnapshot"
+	// SwapEndsBackfill abandons a backfill or a blocking snapshot if two statements swap its table.
+	SwapEndsBackfill Bug = "SwapEndsBackfill"
+)
+
 // Replace declares how to inject a bug. The second argument is a function or method of the
 // calling package. The third is a function literal that replaces it in builds with the bug. The
 // replacement can still call the original:

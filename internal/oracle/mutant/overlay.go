@@ -85,7 +85,7 @@ func (o *overlay) applyMutations(path string) error {
 	return nil
 }
 
-// findFunc returns the declaration of f or (*T).f in dir, and marks its file as changed.
+// findFunc returns the declaration of f, T.f or (*T).f in dir, and marks its file as changed.
 func (o *overlay) findFunc(dir, name string) (*ast.FuncDecl, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -116,7 +116,11 @@ func funcName(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name
 	}
-	return "(" + types.ExprString(f.Recv.List[0].Type) + ")." + f.Name.Name
+	receiver := types.ExprString(f.Recv.List[0].Type)
+	if strings.HasPrefix(receiver, "*") {
+		receiver = "(" + receiver + ")"
+	}
+	return receiver + "." + f.Name.Name
 }
 
 // substituteFunc replaces a function f with a function literal. It renames f to fUnmutated, and

@@ -40,6 +40,8 @@ func TestOverlay_AllBugsAreDeclared(t *testing.T) {
 	for _, bug := range []Bug{
 		BehindMirror, EarlyState, NoSession, BlindEndTxn, MidCommit, AheadPosition,
 		SharedState, MidReconnect, Zombie, Stubborn, AnySession, Crashes,
+		OmitChangedRows, ForgetRestore, LossyMirrorAdvice, NewestChain, NoReplayAfterReset, NoReplayAtLeastOnce,
+		ResetDropsDefinitions, UnknownTableEndsSnapshot, ResetDropsConditions, RenameEndsSnapshot, SwapEndsBackfill,
 	} {
 		if _, err := Overlay(absolute(t, "../../.."), t.TempDir(), bug); err != nil {
 			t.Error(err)

@@ -1,0 +1,13 @@
+package conditions
+
+import (
+	"cdcd/event"
+	"cdcd/internal/oracle/mutant"
+)
+
+var _ = mutant.Replace(mutant.ResetDropsConditions, (*Sealer).Seal, func(s *Sealer, signals *event.Signals) *event.Signals {
+	if s.InSink {
+		return signals
+	}
+	return s.Seal(signals)
+})

@@ -1,0 +1,8 @@
+package publish
+
+import (
+	"cdcd/connector/config"
+	"cdcd/internal/oracle/mutant"
+)
+
+var _ = mutant.Replace(mutant.OmitChangedRows, DropsChanges, func(cfg *config.Config) bool { return !cfg.Snapshot.Streams() })
