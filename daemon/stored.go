@@ -269,7 +269,7 @@ func (sc *StoredConnector) waitStopped(ctx context.Context) error {
 // PlanReset returns the connector state that resetting the offsets would store, without storing
 // it. If the target is an explicit binlog position, it is looked up on the database server.
 func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (event.State, error) {
-	plan, err := sc.planPosition(ctx, to)
+	plan, err := sc.planner().PlanPosition(ctx, to)
 	return plan.State, err
 }
 

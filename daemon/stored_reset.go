@@ -8,13 +8,13 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/property"
-	"cdcd/event"
+	"cdcd/internal/reset"
 )
 
 // Plan is like [StoredConnector.PlanReset], but also accepts a time. Pass the result to
 // [StoredConnector.Apply].
 func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
-	plan, err := sc.planWithDefinitions(ctx, to)
+	plan, err := sc.planner().Plan(ctx, to)
 	if err != nil {
 		return plan, err
 	}
@@ -30,37 +30,8 @@ func (sc *StoredConnector) seal(plan connector.ResetPlan) connector.ResetPlan {
 	return sc.offsets.Seal(plan, key, sc.level)
 }
 
-func (sc *StoredConnector) planWithDefinitions(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
-	if !to.IsTime() {
-		plan, err := sc.planPosition(ctx, to)
-		if err != nil || to == connector.ToLast || plan.State.Position.IsZero() {
-			return plan, err
-		}
-		history, err := sc.History(ctx)
-		if err != nil {
-			return plan, err
-		}
-		return sc.offsets.Prove(ctx, sc.config, sc.level, history, plan)
-	}
-	at, err := to.Time()
-	if err != nil {
-		return connector.ResetPlan{}, err
-	}
-	history, err := sc.History(ctx)
-	if err != nil {
-		return connector.ResetPlan{}, err
-	}
-	return sc.offsets.Rewind(ctx, sc.config, sc.level, history, at)
-}
-
-// planPosition plans a reset to any target but a time.
-func (sc *StoredConnector) planPosition(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
-	switch to {
-	case connector.ToLast, connector.ToKafka, connector.ToNow:
-		state, err := sc.offsets.Reset(to, event.Position{})
-		return connector.ResetPlan{State: state}, err
-	}
-	return sc.offsets.Move(ctx, sc.config, sc.level, to)
+func (sc *StoredConnector) planner() reset.Planner {
+	return reset.Planner{Offsets: sc.offsets, Config: sc.config, Level: sc.level, History: sc.History}
 }
 
 // Apply stores a planned reset. If it fails midway, the connector keeps its position and discards
