@@ -12,8 +12,7 @@ import (
 type conn struct {
 	in, out       *pipe
 	local, remote net.Addr
-
-	beforeWrite, onClose func() // may be nil
+	onClose       func() // may be nil
 }
 
 func newConnPair(address net.Addr) (client, server *conn) {
@@ -32,9 +31,6 @@ func (c *conn) Read(b []byte) (int, error) {
 }
 
 func (c *conn) Write(b []byte) (int, error) {
-	if c.beforeWrite != nil {
-		c.beforeWrite()
-	}
 	n, err := c.out.write(b)
 	return n, c.wrapError("write", err)
 }

@@ -18,10 +18,6 @@ type Link struct {
 
 // Host is a client's attachment to the network.
 type Host struct {
-	// BeforeWrite, if set, is called before the host sends data to an address. It may inject a
-	// fault. Set it before the first Dial.
-	BeforeWrite func(address string)
-
 	network *Network
 
 	mu       sync.Mutex // guards the fields below
@@ -83,9 +79,6 @@ func (h *Host) open(address string) (l *listener, client, server *conn) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		delete(h.conns, client)
-	}
-	if h.BeforeWrite != nil {
-		client.beforeWrite = func() { h.BeforeWrite(address) }
 	}
 	h.conns[client] = address
 	return l, client, server
