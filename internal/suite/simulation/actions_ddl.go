@@ -1,0 +1,98 @@
+package simulation
+
+import (
+	"fmt"
+	"strings"
+)
+
+func ddlActions() []action {
+	table := []argument{anyTable}
+	return []action{
+		{name: "alter", weight: 5, args: []argument{anyTable, oneOf("add-column", "move-column", "index", "key")}, run: inApplication(alterTable)},
+		{name: "hidden-alter", weight: 2, args: table, run: inApplication(alterWithoutLog)},
+		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
+		{name: "drop", weight: 1, args: table, then: []string{"create"}, run: inApplication(func(w *world, args arguments) { dropTable(w, args[0]) })},
+		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], createTable(args[0])) })},
+		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], retiredName(args[0])) })},
+		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, retiredName(args[0]), args[0]) })},
+		{name: "swap", weight: 3, args: []argument{anyTable, oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
+	}
+}
+
+func runDDL(w *world, table, statement string) {
+	w.app.change(unlogged, table, func(stamp) []string { return []string{statement} })
+}
+
+func dropTable(w *world, table string) { runDDL(w, table, "DROP TABLE "+table) }
+
+func ensureTable(w *world, table, create string) {
+	if !w.app.exists(table) {
+		w.app.operate(unlogged, []string{table}, func(stamp) { w.app.exec(create) })
+	}
+}
+
+// alterTable makes a change that keeps all compared values, or reverts that change.
+func alterTable(w *world, args arguments) {
+	table, definition := args[0], w.app.definitions[args[0]]
+	choose := func(isApplied bool, apply, revert string) string {
+		if isApplied {
+			return revert
+		}
+		return apply
+	}
+	clauses := map[string]string{
+		"add-column": choose(strings.Contains(definition, "`extra`"), "ADD COLUMN extra INT NULL AFTER id", "DROP COLUMN extra"),
+		"move-column": choose(strings.Index(definition, "`amount`") < strings.Index(definition, "`version`"),
+			"MODIFY version INT NOT NULL AFTER amount", "MODIFY amount INT NOT NULL AFTER version"),
+		"index": choose(strings.Contains(definition, "`by_amount`"), "ADD INDEX by_amount (amount)", "DROP INDEX by_amount"),
+		"key":   choose(strings.Contains(definition, "PRIMARY KEY"), "ADD PRIMARY KEY (id)", "DROP PRIMARY KEY"),
+	}
+	runDDL(w, table, "ALTER TABLE "+table+" "+clauses[args[1]])
+}
+
+// alterWithoutLog adds a column outside the binlog, and then drops it. cdcd cannot follow the second statement.
+func alterWithoutLog(w *world, args arguments) {
+	w.app.change(unlogged, args[0], func(stamp) []string {
+		catchUp(w)
+		for _, server := range w.db.servers {
+			s := server.connect()
+			w.app.execIn(s, "SET SESSION sql_log_bin = 0", "ALTER TABLE "+args[0]+" ADD COLUMN hidden INT NULL")
+			s.Close()
+		}
+		return []string{"ALTER TABLE " + args[0] + " DROP COLUMN hidden"}
+	})
+}
+
+func renameTable(w *world, from, to string) {
+	if !w.app.exists(from) || w.app.exists(to) {
+		return
+	}
+	w.app.operate(unlogged, []string{from, to}, func(stamp) {
+		w.app.exec("RENAME TABLE " + from + " TO " + to)
+		w.ledger.except(renamedFromCaptured, excuse{table: to})
+	})
+}
+
+// swapTable replaces a table with a copy, as the tools for online schema changes do.
+func swapTable(w *world, args arguments) {
+	table, shadow, retired := args[0], shadowName(args[0]), retiredName(args[0])
+	if !w.app.exists(table) {
+		return
+	}
+	w.app.finish(table, "COMMIT")
+	dropTable(w, retired)
+	ensureTable(w, shadow, "CREATE TABLE "+shadow+" LIKE "+table)
+	w.app.change(written, shadow, func(stamp) []string { return []string{"INSERT INTO " + shadow + " SELECT * FROM " + table} })
+	switch args[1] {
+	case "atomic":
+		w.app.operate(unlogged, []string{table, shadow, retired}, func(stamp) {
+			w.app.exec(fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, retired, shadow))
+		})
+	case "two-renames":
+		renameTable(w, table, retired)
+	case "drop-and-rename":
+		dropTable(w, table)
+	}
+	renameTable(w, shadow, table)
+	dropTable(w, retired)
+}

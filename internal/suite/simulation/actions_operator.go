@@ -1,0 +1,75 @@
+package simulation
+
+import (
+	"fmt"
+	"time"
+
+	"cdcd/offsets"
+)
+
+func operatorActions() []action {
+	setTarget := func(target offsets.Target) func(*world, arguments) {
+		return func(w *world, _ arguments) { w.cluster.setTarget(w.ctx, target) }
+	}
+	send := func(kind string) func(*world, arguments) {
+		return func(w *world, _ arguments) { w.operator.signal(kind, "{}", nil) }
+	}
+	edit := func(w *world, args arguments) { w.operator.edit(args[0]) }
+	resume, maybeRevert := []string{"resume"}, []string{"revert", "wait"}
+	snapshot := []argument{anyTable, oneOf("incremental", "blocking"), oneOf("all", "all", "conditional")}
+	return []action{
+		{name: "wait", run: func(*world, arguments) {}},
+		{name: "pause", weight: 4, then: resume, run: setTarget(offsets.Paused)},
+		{name: "stop", weight: 2, then: resume, run: setTarget(offsets.Stopped)},
+		{name: "delete-connector", weight: 1, then: resume, run: setTarget(deleted)},
+		// It also creates a deleted connector again, and restarts a running or failed one.
+		{name: "resume", weight: 2, run: setTarget(offsets.Running)},
+		{name: "edit", weight: 4, args: []argument{anyEdit}, then: maybeRevert, run: edit},
+		{name: "edit-tables", weight: 3, args: []argument{editOf("tables")}, then: maybeRevert, run: edit},
+		{name: "revert", run: revertEdit},
+		{name: "finalize", weight: 4, needs: func(s settings) bool { return s.level() < offsets.Newest }, run: func(w *world, _ arguments) { w.operator.finalize() }},
+		{name: "snapshot", weight: 8, args: snapshot, run: requestSnapshot},
+		{name: "signal-row", weight: 3, args: snapshot, needs: settings.hasSignalTable, run: insertSignal},
+		{name: "pause-snapshot", weight: 1, then: []string{"resume-snapshot"}, run: send("pause-snapshot")},
+		{name: "resume-snapshot", run: send("resume-snapshot")},
+		{name: "stop-snapshot", weight: 1, run: send("stop-snapshot")},
+	}
+}
+
+func revertEdit(w *world, _ arguments) {
+	if previous := w.operator.previous; previous != nil {
+		w.operator.apply(previous)
+	}
+}
+
+// snapshotData returns the data of an execute-snapshot signal, and the lowest id that it selects.
+func snapshotData(args arguments) (data string, minID int64) {
+	table, kind, conditions := args[0], args[1], ""
+	if args[2] == "conditional" {
+		minID = idAt(3)
+		filter := fmt.Sprint("id >= ", minID)
+		if kind == "blocking" {
+			filter = "SELECT * FROM " + table + " WHERE " + filter
+		}
+		conditions = fmt.Sprintf(`, "additional-conditions": [{"data-collection": %q, "filter": %q}]`, table, filter)
+	}
+	return fmt.Sprintf(`{"type": %q, "data-collections": [%q]%s}`, kind, table, conditions), minID
+}
+
+func requestSnapshot(w *world, args arguments) {
+	data, minID := snapshotData(args)
+	o := obligation{
+		table: args[0], topic: w.cluster.settings.changeTopic(args[0]), minID: minID,
+		stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond), republishes: true,
+	}
+	w.operator.signal("execute-snapshot", data, func() {
+		w.trace.count("snapshot", "accepted")
+		w.ledger.oblige(o)
+	})
+}
+
+func insertSignal(w *world, args arguments) {
+	data, _ := snapshotData(args)
+	insert := fmt.Sprintf("INSERT INTO %s (id, type, data) VALUES ('%s', 'execute-snapshot', '%s')", signalTable, w.operator.nextSignalID(), data)
+	w.app.submit(func() { w.app.operate(written, nil, func(stamp) { w.app.exec(insert) }) })
+}

@@ -1,0 +1,113 @@
+package simulation
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"cdcd/connector"
+	"cdcd/schema"
+)
+
+func resetActions() []action {
+	operationsAgo := []argument{numberBelow(6)}
+	return []action{
+		{name: "reset", weight: 4, args: []argument{oneOf("last", "last", "kafka", "now")}, run: unadvised(func(w *world, args arguments) { w.operator.reset(connector.Target(args[0])) })},
+		{name: "rewind", weight: 2, args: operationsAgo, run: unadvised(func(w *world, args arguments) { rewindTo(w, w.journal.recent(args.number(0))) })},
+		{name: "seek", weight: 2, args: operationsAgo, run: unadvised(seekPosition)},
+		{name: "set-position", weight: 1, args: operationsAgo, run: signalPosition},
+		{name: "remedy", weight: 6, run: func(w *world, _ arguments) { applyRemedy(w) }},
+	}
+}
+
+// unadvised marks an action that overrides the advice of an error about a Kafka mirror.
+func unadvised(run func(*world, arguments)) func(*world, arguments) {
+	return func(w *world, args arguments) {
+		if w.trace.occurred("action", "switch-kafka") {
+			w.ledger.except(lostRecords, excuse{})
+		}
+		run(w, args)
+	}
+}
+
+// rewindTo resets the connector to the second in which an operation began.
+func rewindTo(w *world, o operation) bool {
+	return w.operator.resetAfter(connector.Target(o.began.UTC().Format(time.RFC3339)), max(o.stamp-1, setupStamp))
+}
+
+func seekPosition(w *world, args arguments) {
+	o := w.journal.recent(args.number(0))
+	w.operator.resetAfter(connector.Target(o.position), o.stamp)
+}
+
+func signalPosition(w *world, args arguments) {
+	o := w.journal.recent(args.number(0))
+	data := fmt.Sprintf(`{"gtid_set": %q}`, o.position)
+	if file, offset, _ := strings.Cut(o.position, ":"); !w.db.gtids {
+		data = fmt.Sprintf(`{"binlog_filename": %q, "binlog_position": %s}`, file, offset)
+	}
+	w.operator.excuseMove(o.stamp)
+	w.operator.signal("set-binlog-position", data, nil)
+}
+
+// applyRemedy runs the command that the connector's error prints. It omits the final cdcd verify
+// --repair, which would hide a loss. It reports whether the error is a legitimate stop.
+func applyRemedy(w *world) bool {
+	reason := w.cluster.status().Reason()
+	if reason == nil {
+		return false
+	}
+	message := reason.Error()
+	s, ok := explainStop(w.trace, message)
+	if !ok {
+		return false
+	}
+	w.trace.count("stop", s.phrase)
+	w.trace.printf("REMEDY for: %s", message)
+	if m := regexp.MustCompile(`cdcd schema set .*?--table (\S+) --from '?([^\s']+)`).FindStringSubmatch(message); m != nil {
+		defineTable(w, m[1], m[2])
+	} else if m := regexp.MustCompile(`cdcd offsets reset .*?--to (?:'([^']*)'|([\w:.-]*\w))`).FindStringSubmatch(message); m != nil {
+		followResetAdvice(w, message, m[1]+m[2])
+	} else if s.fix != nil {
+		s.fix(w)
+	} else {
+		w.trace.violate("stop without a remedy", "%s", message)
+		return false
+	}
+	return true
+}
+
+// defineTable sets the definition that a table had in a transaction.
+func defineTable(w *world, table, transaction string) {
+	o := w.journal.find(func(o operation) bool { return w.db.contains(o.position, transaction) })
+	database, name, _ := strings.Cut(table, ".")
+	w.operator.setSchema(schema.ID{Database: database, Name: name}, transaction, o.definitions[table])
+}
+
+// followResetAdvice resets to the first target that an error names, or to a time if the error offers
+// that for a mirror. If the command is refused, it starts over, as the runbook advises.
+func followResetAdvice(w *world, message, to string) {
+	var done bool
+	switch {
+	case to == "TIME", w.operator.onMirror && strings.Contains(message, "--to TIME"):
+		done = rewindTo(w, w.journal.find(func(o operation) bool { return o.stamp > setupStamp }))
+	case to == "last", to == "kafka", to == "now":
+		done = w.operator.reset(connector.Target(to))
+	case strings.Contains(message, "statement format"):
+		done = skipStatement(w, message, to)
+	}
+	if done || w.operator.reset(connector.ToNow) {
+		w.operator.onMirror = false
+	}
+}
+
+// skipStatement resets to the position after the transaction that an error names.
+func skipStatement(w *world, message, to string) bool {
+	if w.db.gtids {
+		return w.operator.resetAfter(connector.Target(to), w.journal.find(func(o operation) bool { return w.db.contains(o.position, to) }).stamp)
+	}
+	at := regexp.MustCompile(`[\w-]+\.\d{6}:\d+`).FindString(message)
+	o := w.journal.find(func(o operation) bool { return w.db.contains(o.position, at) })
+	return w.operator.resetAfter(connector.Target(o.position), o.stamp)
+}

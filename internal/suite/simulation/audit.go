@@ -1,0 +1,94 @@
+package simulation
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
+)
+
+// The verdicts on a topic.
+const (
+	topicEqual   = "equal"
+	topicExcused = "excused"
+)
+
+// audit checks all topics, once the connector has caught up.
+func audit(w *world) {
+	excuseLetters(w)
+	excuseRestores(w)
+	current := w.cluster.settings.outputs()
+	for topic, table := range allOutputs() {
+		if current[topic] != "" {
+			w.trace.result.topics[topic] = auditTopic(w, topic, table)
+			continue
+		}
+		for id, c := range rowChecks(w, topic, table) {
+			auditValues(w, topic, id, c)
+		}
+	}
+	for _, table := range allTables() {
+		digest := fnv.New64()
+		_, _ = fmt.Fprint(digest, w.app.readRows(table))
+		w.trace.result.tables[table] = fmt.Sprintf("%x", digest.Sum64())
+	}
+}
+
+func rowChecks(w *world, topic, table string) map[int64]rowCheck {
+	dropsUpdates := topic != contractTopic && w.trace.occurred("option", "drops=updates")
+	records, checks := decodeRecords(w.broker.read(w.ctx, topic)), map[int64]rowCheck{}
+	for id := range records {
+		checks[id] = rowCheck{history: []change{{}}, records: records[id]}
+	}
+	for id, history := range w.journal.histories(table) {
+		checks[id] = rowCheck{history, records[id], dropsUpdates}
+	}
+	return checks
+}
+
+func auditValues(w *world, topic string, id int64, c rowCheck) {
+	if c.hasWrongValue() {
+		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
+	}
+}
+
+func auditTopic(w *world, topic, table string) (verdict string) {
+	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
+	verdict = topicEqual
+	for _, id := range slices.Sorted(maps.Keys(checks)) {
+		c := checks[id]
+		auditValues(w, topic, id, c)
+		findings := c.compareLast()
+		if findings != nil {
+			verdict = topicExcused
+		}
+		if !w.trace.occurred("option", "delivery=at-least-once") {
+			findings = append(findings, c.compareSequence()...)
+		}
+		for _, o := range obligations {
+			findings = append(findings, c.compareSnapshot(o)...)
+		}
+		for _, f := range findings {
+			f.table, f.topic, f.id = table, topic, id
+			if source := w.ledger.findExcuse(f); source != "" {
+				w.trace.count("excuse", source)
+			} else {
+				w.trace.violate(f.defect.String(), "topic %s, key %d, operation %d: %s", topic, id-firstID, f.stamp, c)
+			}
+		}
+	}
+	if len(checks) > 0 {
+		w.trace.count("topic", verdict)
+	}
+	return verdict
+}
+
+// excuseLetters excuses the rows that the dead letter topic names.
+func excuseLetters(w *world) {
+	for _, r := range w.broker.read(w.ctx, letterTopic) {
+		var l letter
+		check(json.Unmarshal(r.Value, &l))
+		w.ledger.grant(excuse{source: "dead letter", defects: lacksChanges | unfinished, topic: l.Prefix + "." + l.Database + "." + l.Table, id: l.Key.ID})
+	}
+}

@@ -1,0 +1,107 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+)
+
+// rowCheck compares the records of one row in one topic with the states that the row had. It is pure.
+type rowCheck struct {
+	history      []change
+	records      []record
+	dropsUpdates bool // the connector was configured to skip updates at some time
+}
+
+func (c rowCheck) String() string {
+	var states []string
+	for _, ch := range c.history[1:] {
+		states = append(states, fmt.Sprintf("%d:%s", ch.stamp, ch.row))
+	}
+	return fmt.Sprintf("the row had the states %v, and the topic has %v", states, c.records)
+}
+
+// firstState returns the index of the first state from start on that equals r, or -1.
+func (c rowCheck) firstState(r row, start int) int {
+	for i := start; i < len(c.history); i++ {
+		if c.history[i].row == r {
+			return i
+		}
+	}
+	return -1
+}
+
+// hasWrongValue reports whether a record has values that the row never had.
+func (c rowCheck) hasWrongValue() bool {
+	return slices.ContainsFunc(c.records, func(r record) bool { return c.firstState(r.after, 0) < 0 })
+}
+
+func (c rowCheck) isDropped(ch change) bool { return c.dropsUpdates && ch.cause == updated }
+
+// compareLast compares the last record with the current row.
+func (c rowCheck) compareLast() []finding {
+	have, i := lastOf(c.records).after, len(c.history)-1
+	for c.history[i].row != have && c.isDropped(c.history[i]) {
+		i--
+	}
+	want := c.history[i]
+	switch {
+	case want.row == have:
+		return nil
+	case !want.row.exists():
+		return []finding{{defect: extra, stamp: want.stamp}}
+	}
+	// A row that returns with a rename is as old as its first appearance.
+	origin := c.history[c.firstState(want.row, 0)].stamp
+	if !have.exists() {
+		return []finding{{defect: missing, stamp: origin}}
+	}
+	return []finding{{defect: stale, stamp: origin}}
+}
+
+// compareSequence finds the repeats, gaps and reorderings.
+func (c rowCheck) compareSequence() (findings []finding) {
+	at := 0 // the state that a consumer has
+	for n, r := range c.records {
+		next := c.locate(r, at)
+		if next < 0 {
+			next = max(c.locate(r, 0), 0)
+			findings = append(findings, finding{defect: repeat, stamp: c.history[next].stamp})
+		}
+		// The first record also stands for the changes before the snapshot.
+		for i := at + 1; n > 0 && i < next; i++ {
+			if ch := c.history[i]; ch.cause != unlogged && !ch.undone && !c.isDropped(ch) {
+				findings = append(findings, finding{defect: gap, stamp: ch.stamp})
+			}
+		}
+		at = next
+	}
+	return findings
+}
+
+// locate returns the state to which a record leads from the state at, or -1 if it leads back.
+func (c rowCheck) locate(r record, at int) int {
+	// Snapshots, truncations, repairs and updates of other columns may confirm the current state.
+	if r.op == "r" || r.before == r.after || r.op == "d" && r.before.Version == 0 {
+		return c.firstState(r.after, at)
+	}
+	for i := at + 1; i < len(c.history); i++ {
+		if ch := c.history[i]; ch.cause != unlogged && c.history[i-1].row == r.before && ch.row == r.after {
+			return i
+		}
+	}
+	return -1
+}
+
+// compareSnapshot checks that a snapshot has published the row, if the row has had its current values
+// since before the request.
+func (c rowCheck) compareSnapshot(o obligation) []finding {
+	current := lastOf(c.history).row
+	origin := c.history[c.firstState(current, 0)].stamp
+	if !current.exists() || current.ID < o.minID || origin > o.stamp {
+		return nil
+	}
+	if len(c.records) > 0 && (!o.republishes || !lastOf(c.records).written.Before(o.requested)) {
+		return nil
+	}
+	return []finding{{defect: unfinished, stamp: origin, since: o.requested}}
+}

@@ -1,0 +1,24 @@
+package simulation
+
+// exception names a case in which a topic becomes wrong, and cdcd does not report that topic.
+// docs/internals/simulation.md describes each one.
+type exception string
+
+const (
+	lostRecords         exception = "lost-records"
+	lostPosition        exception = "lost-position"
+	undetectedRestore exception = "undetected-restore"
+	uncapturedDeletes   exception = "uncaptured-deletes"
+	renamedFromCaptured exception = "renamed-from-captured"
+)
+
+// exceptions returns the defects that each exception permits.
+func exceptions() map[exception]defect {
+	return map[exception]defect{
+		lostRecords:         anyDefect,
+		lostPosition:        anyDefect,
+		undetectedRestore: lacksChanges | repeat,
+		uncapturedDeletes:   lacksDeletes | unfinished,
+		renamedFromCaptured: lacksRows,
+	}
+}

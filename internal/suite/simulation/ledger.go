@@ -1,0 +1,131 @@
+package simulation
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// defect is a set of ways in which a topic can be wrong.
+type defect int
+
+const (
+	missing    defect = 1 << iota // a row has no live record
+	stale                         // the last record of a row is outdated
+	extra                         // a live record has no row
+	gap                           // an intermediate change has no record
+	repeat                        // a change has two records, or is out of order
+	unfinished                    // an accepted snapshot did not publish a row
+
+	lacksRows    = missing | stale | gap
+	lacksDeletes = extra | gap
+	lacksChanges = lacksRows | lacksDeletes
+	anyDefect    = lacksChanges | repeat | unfinished
+)
+
+func (d defect) String() string {
+	return map[defect]string{
+		missing: "missing row", stale: "stale row", extra: "extra row", gap: "gap", repeat: "repeat", unfinished: "unfinished snapshot",
+	}[d]
+}
+
+// excuse permits defects, because cdcd has reported them or an exception applies. It covers only the
+// operations up to its creation, so the topic must still receive all later changes.
+type excuse struct {
+	source  string
+	defects defect
+	// These fields limit the excuse if they are set.
+	table, topic string
+	id           int64
+	// from and through are the first and last operation. through defaults to the current one.
+	from, through stamp
+
+	granted time.Time
+}
+
+// untilNextStart is the value of excuse.through for a command that takes effect at the connector's next start.
+const untilNextStart = forever
+
+// finding is a defect of one row.
+type finding struct {
+	defect       defect
+	table, topic string
+	id           int64
+	stamp        stamp     // the operation whose change is affected
+	since        time.Time // only later excuses apply
+}
+
+func (e excuse) covers(f finding) bool {
+	inScope := (e.table == "" || e.table == f.table) && (e.topic == "" || e.topic == f.topic) && (e.id == 0 || e.id == f.id)
+	return inScope && e.defects&f.defect != 0 && e.from <= f.stamp && f.stamp <= e.through && !e.granted.Before(f.since)
+}
+
+// obligation is a snapshot that cdcd has accepted.
+type obligation struct {
+	table, topic string
+	minID        int64 // the snapshot's condition
+	stamp        stamp
+	requested    time.Time
+	republishes  bool // earlier records do not fulfil it
+}
+
+// ledger holds what cdcd has admitted and promised. It is safe for concurrent use.
+type ledger struct {
+	journal *journal
+
+	mu          sync.Mutex
+	excuses     []excuse
+	obligations []obligation
+}
+
+func (l *ledger) grant(e excuse) {
+	if e.granted = time.Now(); e.through == 0 {
+		e.through = l.journal.stamp()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.excuses = append(l.excuses, e)
+}
+
+// except applies an exception within the limits of scope.
+func (l *ledger) except(name exception, scope excuse) {
+	scope.source, scope.defects = "exception "+string(name), exceptions()[name]
+	l.grant(scope)
+}
+
+// endCommands limits the excuses with untilNextStart that were granted before a session began.
+func (l *ledger) endCommands(sessionBegan time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, e := range l.excuses {
+		if e.through == untilNextStart && !e.granted.After(sessionBegan) {
+			l.excuses[i].through = l.journal.stamp()
+		}
+	}
+}
+
+// findExcuse returns the source of an excuse for a finding, or "".
+func (l *ledger) findExcuse(f finding) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.excuses {
+		if e.covers(f) {
+			return e.source
+		}
+	}
+	return ""
+}
+
+func (l *ledger) oblige(o obligation) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !slices.Contains(l.obligations, o) {
+		l.obligations = append(l.obligations, o)
+	}
+}
+
+func (l *ledger) listObligations(topic string) []obligation {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(l.obligations), func(o obligation) bool { return o.topic != topic })
+}

@@ -1,0 +1,117 @@
+package simulation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"cdcd/event"
+)
+
+// observer fills the ledger from what cdcd logs and stores. It is safe for concurrent use.
+type observer struct {
+	ledger *ledger
+	trace  *trace
+
+	mu       sync.Mutex
+	settings settings // of the connector that started last
+	logged   []string
+	pending []event.Backfill // the tables of the stored initial snapshot and backfills
+}
+
+func (o *observer) hasLogged(text string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.ContainsFunc(o.logged, func(line string) bool { return strings.Contains(line, text) })
+}
+
+func (o *observer) onLog(source string, e entry) {
+	o.mu.Lock()
+	o.logged = append(o.logged, e.text)
+	o.mu.Unlock()
+	o.trace.printf("%s: %s", source, e.text)
+	o.trace.checkNoRowValues("the log", e.text)
+	if cause := e.field("error"); e.message == "connector failed" {
+		if _, ok := explainStop(o.trace, cause); !ok {
+			o.trace.violate("failure without a cause", "%s", e.text)
+		}
+	}
+	for _, r := range reports() {
+		if strings.Contains(e.text, r.phrase) {
+			o.grantReport(r, e)
+		}
+	}
+}
+
+func (o *observer) grantReport(r report, e entry) {
+	o.trace.count("report", r.phrase)
+	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through}
+	if r.field == "" {
+		o.ledger.grant(granted)
+		return
+	}
+	for _, granted.table = range allTables() {
+		if strings.Contains(e.field(r.field), granted.table) {
+			o.ledger.grant(granted)
+		}
+	}
+}
+
+// onStart excuses the defects that a starting connector's configuration asks for.
+func (o *observer) onStart(s settings) {
+	o.mu.Lock()
+	previous := o.settings
+	o.settings = s
+	o.mu.Unlock()
+	for name, chosen := range s {
+		o.trace.count("option", name+"="+chosen)
+	}
+	if s["snapshot"] == "always" {
+		o.ledger.grant(excuse{source: "option snapshot=always", defects: lacksDeletes | repeat, through: untilNextStart})
+	}
+	if previous == nil {
+		return
+	}
+	before := previous.outputs()
+	for topic := range s.outputs() {
+		if before[topic] == "" {
+			o.ledger.except(uncapturedDeletes, excuse{topic: topic})
+		}
+	}
+}
+
+// onSession is called when a session of the connector begins. hasPosition is false if it starts like a
+// new connector. The result receives the states that the session stores.
+func (o *observer) onSession(hasPosition bool) func(event.State) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	s, began, now := o.settings, time.Now(), o.ledger.journal.stamp()
+	if !hasPosition && s["snapshot"] == "no_data" {
+		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
+	}
+	return func(state event.State) {
+		pending := state.Signals.Backfilling()
+		if state.Snapshot == nil || state.Snapshot.Copied() {
+			o.ledger.endCommands(began)
+		} else {
+			for _, t := range state.Snapshot.Tables {
+				pending = append(pending, event.Backfill{Table: t.ID})
+			}
+		}
+		for _, b := range o.trackPending(pending) {
+			table := b.Table.String()
+			o.ledger.oblige(obligation{table: table, topic: cmp.Or(b.Contract, s.changeTopic(table)), stamp: now, requested: began})
+		}
+	}
+}
+
+// trackPending stores the pending snapshots, and returns the new ones.
+func (o *observer) trackPending(pending []event.Backfill) []event.Backfill {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	added := slices.DeleteFunc(slices.Clone(pending), func(b event.Backfill) bool { return slices.Contains(o.pending, b) })
+	o.pending = pending
+	return added
+}

@@ -1,0 +1,70 @@
+package simulation
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// record is the effect of a Kafka record on one row.
+type record struct {
+	op            string // c, u, d, r or t, as in Debezium
+	before, after row
+	offset        int64
+	written       time.Time
+}
+
+func (r record) String() string { return fmt.Sprintf("%s@%d %s", r.op, r.offset, r.after) }
+
+// envelope has the fields of a change event and of a contract's event.
+type envelope struct {
+	Op       string `json:"op"`
+	Before   row    `json:"before"`
+	After    row    `json:"after"`
+	Type     string `json:"type"`
+	Previous row    `json:"previous"`
+	Data     row    `json:"data"`
+}
+
+// decodeRecords returns the records of each row, by its id. It omits tombstones.
+func decodeRecords(records []*kgo.Record) map[int64][]record {
+	contractOps := map[string]string{"Created": "c", "Updated": "u", "Deleted": "d", "Snapshot": "r"}
+	byID := map[int64][]record{}
+	for _, r := range records {
+		if r.Value == nil {
+			continue
+		}
+		var e envelope
+		check(json.Unmarshal(r.Value, &e))
+		add := func(id int64, op string, before, after row) {
+			byID[id] = append(byID[id], record{op, before, after, r.Offset, r.Timestamp})
+		}
+		switch op, before, after := cmp.Or(e.Op, contractOps[e.Type]), cmp.Or(e.Before, e.Previous), cmp.Or(e.After, e.Data); {
+		case op == "t":
+			for id := range byID {
+				add(id, op, row{}, row{})
+			}
+		case op == "u" && before.ID != after.ID: // the table has no key
+			add(before.ID, "d", before, row{})
+			add(after.ID, "c", row{}, after)
+		default:
+			var key row
+			if r.Key != nil {
+				check(json.Unmarshal(r.Key, &key))
+			}
+			add(cmp.Or(key.ID, after.ID, before.ID), op, before, after)
+		}
+	}
+	return byID
+}
+
+// letter is a dead letter.
+type letter struct {
+	Prefix   string `json:"name"`
+	Database string `json:"db"`
+	Table    string `json:"table"`
+	Key      row    `json:"key"`
+}

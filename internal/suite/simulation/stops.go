@@ -1,0 +1,44 @@
+package simulation
+
+import "strings"
+
+// stop is an error that a connector cannot overcome without the operator.
+type stop struct {
+	phrase string
+	causes []string // it is legitimate only after one of these actions, or with one of these options
+	// fix is the runbook's step, if the error prints no command.
+	fix func(*world)
+}
+
+func stops() []stop {
+	undone := []string{"restore", "failover"}
+	lost := []string{"purge", "restore", "failover", "reload-replica"}
+	startOver := func(w *world) { w.operator.reset("now") }
+	return []stop{
+		{phrase: "does not have transactions that were already read", causes: lost[1:]},
+		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
+		{phrase: "missing GTIDs", causes: undone, fix: startOver},
+		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
+		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
+		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
+		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "seek", "set-position", "snapshot=recovery"}},
+		{phrase: "the state topic holds no position", causes: []string{"lose-state-topic", "switch-kafka"}},
+		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
+		{phrase: "is older than the one in raft", causes: []string{"switch-kafka"}},
+		{phrase: "the state topic belongs to another cluster", causes: []string{"switch-kafka"}},
+		{phrase: "an unknown session has written", causes: []string{"restore-data-dir"}},
+		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},
+		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
+		{phrase: contractTopic, causes: []string{"drop", "rename", "swap", "alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
+	}
+}
+
+// explainStop returns the stop that an error describes, if one of its causes has occurred.
+func explainStop(t *trace, message string) (stop, bool) {
+	for _, s := range stops() {
+		if strings.Contains(message, s.phrase) && (t.occurred("action", s.causes...) || t.occurred("option", s.causes...)) {
+			return s, true
+		}
+	}
+	return stop{}, false
+}

@@ -1,0 +1,51 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// tally counts the runs in which each option, action, stop, report and excuse occurred.
+type tally map[string]int
+
+// newTally lists everything that can occur, so that a dead branch shows as 0.
+func newTally() tally {
+	t := tally{}
+	for _, o := range options() {
+		for _, v := range o.values {
+			t["option "+o.name+"="+v.name] = 0
+		}
+	}
+	for _, a := range actions() {
+		t["action "+a.name] = 0
+	}
+	for _, a := range expectations() {
+		delete(t, "action "+a.name)
+	}
+	for _, s := range stops() {
+		t["stop "+s.phrase] = 0
+	}
+	for _, r := range reports() {
+		t["report "+r.phrase] = 0
+	}
+	for name := range exceptions() {
+		t["excuse exception "+string(name)] = 0
+	}
+	return t
+}
+
+func (t tally) add(r result) {
+	for name := range r.counts {
+		t[name]++
+	}
+}
+
+func (t tally) String() string {
+	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		fmt.Fprintf(&b, "%8d %s\n", t[name], name)
+	}
+	return b.String()
+}
