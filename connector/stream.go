@@ -79,6 +79,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 		return s.setPosition(ctx, result.State, moved)
 	}
 	if paused {
+		s.setSourceHealth(nil) // the closed tailer may have been reconnecting
 		s.at.state, s.at.initial = result.State, false
 		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}
