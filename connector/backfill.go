@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/incremental"
 	"cdcd/connector/internal/fallback"
 	"cdcd/connector/internal/publish"
 	"cdcd/connector/internal/routing"
@@ -149,29 +150,34 @@ func (s *session) applyContracts(ctx context.Context, b *startPoint) error {
 		s.deps.Logger.Info("backfilling contracts", tableFields(added)...)
 		b.state.Signals = b.state.Signals.WithBackfill(added...)
 	}
-	s.skipUnpublished(b)
+	s.skipUnpublished(b, s.inSnapshot)
 	return s.storeTables(ctx, entries)
 }
 
-// skipUnpublished ends the interrupted snapshots of tables that no longer have an output. After the
-// removal of its last contract, a table's remaining rows would otherwise go to a change topic, and
-// that topic would miss the changes that only the contract's snapshot rows contain.
-func (s *session) skipUnpublished(b *startPoint) {
-	skip := func(p *event.Progress, keep func(schema.ID) bool) *event.Progress {
-		skipped := map[schema.ID]bool{}
-		for _, t := range p.Tables {
-			skipped[t.ID] = !keep(t.ID)
-		}
-		return p.Anew(skipped).Streamed(skipped)
-	}
+// skipUnpublished ends the interrupted snapshots of tables that no longer have an output. Their
+// remaining rows would otherwise go to a change topic that the configuration excludes. inInitial
+// selects the tables that the initial snapshot keeps.
+func (s *session) skipUnpublished(b *startPoint, inInitial func(schema.ID) bool) {
 	if b.state.Snapshot != nil {
-		b.state.Snapshot = skip(b.state.Snapshot, s.inSnapshot)
+		b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, inInitial)
 	}
 	if request := b.state.Signals.Asked(); request != nil && request.Progress != nil {
 		next := *request
-		next.Progress = skip(next.Progress, s.cfg.Filter.Table)
+		next.Progress = s.skipTables(next.Progress, request.Signal, s.cfg.Filter.Table)
 		b.state.Signals = b.state.Signals.WithAsked(&next)
 	}
+}
+
+// skipTables leaves the other tables to the stream. It also forgets their views, because a later change
+// topic must not miss the changes that only a contract's snapshot rows contain.
+func (s *session) skipTables(p *event.Progress, signal string, keep func(schema.ID) bool) *event.Progress {
+	skipped, suspender := map[schema.ID]bool{}, incremental.Suspender{Logger: s.deps.Logger, LogOnly: true}
+	for _, t := range p.Tables {
+		if skipped[t.ID] = !keep(t.ID); skipped[t.ID] && !t.Copied() {
+			suspender.Suspend(nil, event.Suspended{ID: t.ID, Signal: signal})
+		}
+	}
+	return p.Anew(skipped).Streamed(skipped)
 }
 
 // backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
