@@ -39,7 +39,12 @@ func (s *Session) replayStatements(g *eventlog.Group) {
 			s.atomically(func() { s.replayRows(logged) })
 			continue
 		}
-		s.execute(s.server.parse(logged.Text)[0])
+		statement := s.server.parse(logged.Text)[0]
+		start := s.txn.mark().statements
+		s.execute(statement)
+		if s.server.dialect.MariaDB && s.txn.mark().statements > start && s.txn.statements[start].Changes != nil {
+			s.txn.statements[start].Text = "" // a replica only forwards annotations
+		}
 	}
 }
 
@@ -68,8 +73,11 @@ func (s *Session) replayRows(logged eventlog.Statement) {
 			sqlerr.Raise(mysql.ER_KEY_NOT_FOUND, logged.Table.Table)
 		}
 		changes[i] = eventlog.Change{Before: r.current(), After: overlay(r.current(), c.After)}
-		s.replaceRow(t, r, changes[i].After)
+		if !slices.Equal(changes[i].Before, changes[i].After) {
+			s.replaceRow(t, r, changes[i].After)
+		}
 	}
+	changes = slices.DeleteFunc(changes, func(c eventlog.Change) bool { return slices.Equal(c.Before, c.After) })
 	s.logChanges(logged.Table, t, changes)
 }
 

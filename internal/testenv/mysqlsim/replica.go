@@ -15,6 +15,7 @@ import (
 // replica is a replication channel. The mutex of the replicating server guards it.
 type replica struct {
 	source     *Server
+	applier    *Session
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup
 
@@ -44,7 +45,7 @@ func (s *Server) Follow(source *Server) {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &replica{source: source, cancel: cancel}
+	r := &replica{source: source, applier: s.openSession(&s.lastConnectionID, nil), cancel: cancel}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	executed := s.log.State()
@@ -53,7 +54,7 @@ func (s *Server) Follow(source *Server) {
 	r.goroutines.Go(func() { s.runApplier(ctx, r) })
 }
 
-// SetApplying stops the applier after its current transaction, or starts it, even after an error.
+// SetApplying starts the applier, even after an error, or stops it, even during a lock wait.
 // The replica continues to receive transactions.
 func (s *Server) SetApplying(on bool) {
 	s.mu.Lock()
@@ -61,6 +62,8 @@ func (s *Server) SetApplying(on bool) {
 	if r := s.replica; r != nil {
 		if r.paused = !on; on {
 			r.applyErr = nil
+		} else {
+			r.applier.interrupt()
 		}
 		s.appended.Broadcast()
 	}
@@ -108,7 +111,7 @@ func (s *Server) receive(ctx context.Context, r *replica, received *eventlog.Sta
 
 func (s *Server) runApplier(ctx context.Context, r *replica) {
 	const retries = 10 // replica_transaction_retries
-	session := s.openSession(&s.lastConnectionID, nil)
+	session := r.applier
 	defer session.Close()
 	defer context.AfterFunc(ctx, session.Close)()
 	for failures := 0; ; {
@@ -120,7 +123,11 @@ func (s *Server) runApplier(ctx context.Context, r *replica) {
 			}
 			r.relayLog, s.lastApplied = r.relayLog[1:], g.GTID
 		})
-		if code := sqlerr.Code(err); (code == mysql.ER_LOCK_WAIT_TIMEOUT || code == mysql.ER_LOCK_DEADLOCK) && failures < retries {
+		code := sqlerr.Code(err)
+		if code == mysql.ER_QUERY_INTERRUPTED { // by SetApplying
+			continue
+		}
+		if (code == mysql.ER_LOCK_WAIT_TIMEOUT || code == mysql.ER_LOCK_DEADLOCK) && failures < retries {
 			failures++
 			continue
 		}

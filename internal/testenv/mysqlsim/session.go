@@ -28,6 +28,7 @@ type Session struct {
 	txn            *transaction
 	replaying      *eventlog.Group // the group that the replication applier is executing
 
+	running      bool   // inside run
 	statement    string // empty while the session is idle
 	started      time.Time
 	waiting      *lockWait
@@ -103,8 +104,9 @@ func (s *Session) run(statement string, f func()) error {
 	var err error
 	if !s.killed {
 		s.statement, s.started, s.interrupted = statement, time.Now(), false
+		s.running = true
 		err = sqlerr.Catch(f)
-		s.statement = ""
+		s.running, s.statement = false, ""
 	}
 	killed := s.killed
 	if killed {
@@ -129,10 +131,10 @@ func (s *Session) kill() {
 	if s.conn != nil {
 		s.server.goroutines.Go(func() { s.conn.Close() })
 	}
-	if s.statement == "" {
-		s.release()
-	} else {
+	if s.running {
 		s.interrupt()
+	} else {
+		s.release()
 	}
 }
 

@@ -132,7 +132,7 @@ func (s *Server) listEvents(n *syntax.Show) result {
 		sqlerr.Raise(mysql.ER_ERROR_WHEN_EXECUTING_COMMAND, "SHOW BINLOG EVENTS", "Could not find target log")
 	}
 	i, ok := f.Find(n.Position)
-	if !ok && (n.Position < f.Size() || s.dialect.MariaDB) {
+	if !ok && s.dialect.MariaDB { // MySQL starts at the next event
 		sqlerr.Raise(mysql.ER_ERROR_WHEN_EXECUTING_COMMAND, "SHOW BINLOG EVENTS", "Wrong offset or I/O error")
 	}
 	r := newResult("Log_name Pos Event_type Server_id End_log_pos Info")

@@ -64,6 +64,9 @@ func (s *Session) setTransaction(n syntax.SetTransaction) {
 }
 
 func (s *Session) begin(n syntax.Begin) {
+	if s.txn != nil && !s.server.dialect.MariaDB { // this implicit commit keeps the isolation level
+		s.next.Isolation = s.txn.isolation
+	}
 	s.commitLocal()
 	s.server.releaseLocks(s.isLockedTable)
 	s.next.Access = cmp.Or(n.Access, s.next.Access)
@@ -128,7 +131,8 @@ func (s *Server) endTransaction(t *transaction) {
 
 func (s *Session) setSavepoint(name string) {
 	t := s.transaction()
-	if len(t.statements) > 0 {
+	// On MariaDB, a consistent snapshot also registers the binlog with the transaction.
+	if len(t.statements) > 0 || s.server.dialect.MariaDB && t.position.File != "" {
 		t.statements = append(t.statements, eventlog.Statement{Text: "SAVEPOINT " + catalog.Quote(name), Started: s.started, SuppressUse: true})
 	}
 	point := t.mark()
@@ -150,8 +154,8 @@ func (s *Session) rollbackToSavepoint(name string) {
 	point := t.savepoints[i]
 	t.savepoints = t.savepoints[:i+1]
 	t.revert(point)
-	// InnoDB lets the server release metadata locks only if the transaction has no row locks.
-	if !slices.ContainsFunc(s.server.locks, func(l *metadataLock) bool { return l.txn == t && l.mode == lockWrite }) {
+	// Only MySQL releases metadata locks, and only if the transaction has no row locks.
+	if !s.server.dialect.MariaDB && !slices.ContainsFunc(s.server.locks, func(l *metadataLock) bool { return l.txn == t && l.mode == lockWrite }) {
 		s.server.releaseLocks(func(l *metadataLock) bool { return l.txn == t && !slices.Contains(point.locks, l) })
 	}
 	s.server.changed.Broadcast()

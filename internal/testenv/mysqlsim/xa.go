@@ -82,7 +82,7 @@ func (s *Session) startBranch(xid syntax.XID) {
 
 func (s *Session) prepareBranch() {
 	t, mariaDB := s.txn, s.server.dialect.MariaDB
-	if !mariaDB || len(t.statements) > 0 {
+	if s.replaying != nil || len(t.statements) > 0 {
 		group := &eventlog.Group{Kind: eventlog.XAPrepare, XID: t.xid, Statements: t.statements}
 		t.explicit = false // a failed prepare rolls back
 		s.logGroup(group)
@@ -122,7 +122,7 @@ func (s *Session) resolveBranch(xid syntax.XID, kind eventlog.GroupKind) {
 		t.revert(savepoint{})
 	}
 	s.server.endTransaction(t)
-	if owner == nil && t.prepared == nil { // MariaDB has rolled back the read-only branch
+	if owner == nil && t.prepared == nil && s.server.dialect.MariaDB { // MariaDB has rolled back the read-only branch
 		sqlerr.Raise(mysql.ER_XA_RBROLLBACK)
 	}
 }

@@ -32,14 +32,15 @@ type ColumnChange struct {
 // Alteration is the result of applying [Changes] to a definition.
 type Alteration struct {
 	Table   *Table
-	Rebuild bool  // old row versions are lost
+	Rebuild bool  // older read views cannot read the table
 	sources []int // the previous position of each column, or -1
+	dialect Dialect
 }
 
 // Alter validates changes and applies them to a copy of old.
 func (d Dialect) Alter(old *Table, changes *Changes) *Alteration {
 	t := &Table{Columns: slices.Clone(old.Columns), Charset: old.Charset, Comment: cmp.Or(changes.Comment, Text(old.Comment)).String()}
-	a := &Alteration{Table: t}
+	a := &Alteration{Table: t, dialect: d}
 	for i := range old.Columns {
 		a.sources = append(a.sources, i)
 	}
@@ -60,11 +61,11 @@ func (d Dialect) Alter(old *Table, changes *Changes) *Alteration {
 			sqlerr.Raise(mysql.ER_DUP_FIELDNAME, c.Name)
 		}
 	}
-	a.copyIndexes(d, old, changes.DropIndexes)
+	a.copyIndexes(old, changes.DropIndexes)
 	for _, index := range changes.AddIndexes {
 		t.addIndex(index)
 	}
-	a.Rebuild = changes.Rebuild || a.needsRebuild(d, old, changes)
+	a.Rebuild = changes.Rebuild || a.needsRebuild(old, changes)
 	return a
 }
 
@@ -96,7 +97,7 @@ func (a *Alteration) changeColumn(old *Table, change ColumnChange) {
 	a.Table.Columns, a.sources = slices.Insert(a.Table.Columns, position, column), slices.Insert(a.sources, position, source)
 }
 
-func (a *Alteration) copyIndexes(d Dialect, old *Table, dropped []string) {
+func (a *Alteration) copyIndexes(old *Table, dropped []string) {
 	kept := Table{Indexes: slices.Clone(old.Indexes)}
 	for _, name := range dropped {
 		i := kept.Index(name)
@@ -118,7 +119,7 @@ func (a *Alteration) copyIndexes(d Dialect, old *Table, dropped []string) {
 		if len(columns) == 0 {
 			continue
 		}
-		if d.MariaDB && index.Name == Primary && missing != "" {
+		if a.dialect.MariaDB && index.Name == Primary && missing != "" {
 			sqlerr.Raise(mysql.ER_KEY_COLUMN_DOES_NOT_EXITS, missing)
 		}
 		a.Table.addIndex(Index{index.Name, columns})
@@ -156,7 +157,7 @@ func (t *Table) addIndex(index Index) {
 	t.Indexes = slices.Insert(t.Indexes, 0, index)
 }
 
-func (a *Alteration) needsRebuild(d Dialect, old *Table, changes *Changes) bool {
+func (a *Alteration) needsRebuild(old *Table, changes *Changes) bool {
 	if !slices.EqualFunc(a.Table.Key, old.Key, func(i, previous int) bool { return a.sources[i] == previous }) {
 		return true
 	}
@@ -171,11 +172,10 @@ func (a *Alteration) needsRebuild(d Dialect, old *Table, changes *Changes) bool 
 		kept = append(kept, source)
 	}
 	addsOrDrops := len(kept) != len(a.sources) || len(kept) != len(old.Columns)
-	if d.MariaDB {
+	if a.dialect.MariaDB {
 		return addsOrDrops && len(changes.AddIndexes) > 0
 	}
-	sameIndexes := slices.EqualFunc(old.Indexes, a.Table.Indexes, func(x, y Index) bool { return len(x.Columns) == len(y.Columns) })
-	return !slices.IsSorted(kept) || addsOrDrops && !sameIndexes
+	return addsOrDrops || !slices.IsSorted(kept)
 }
 
 // extendsTo reports whether the stored values of c are valid for another definition.
@@ -195,7 +195,7 @@ func (a *Alteration) Convert(old Row) Row {
 		case source < 0:
 			row[i] = c.ImplicitDefault()
 		case c.NotNull && old[source].IsNull():
-			sqlerr.Raise(mysql.ER_INVALID_USE_OF_NULL)
+			sqlerr.Raisef(Choose[uint16](a.dialect, mysql.ER_INVALID_USE_OF_NULL, mysql.WARN_DATA_TRUNCATED), "Invalid use of NULL value")
 		default:
 			row[i] = c.Convert(old[source], a.Table.Charset)
 		}

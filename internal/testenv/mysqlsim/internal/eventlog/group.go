@@ -39,6 +39,7 @@ type Group struct {
 	Kind       GroupKind
 	XID        syntax.XID
 	Statements []Statement
+	Unchanged  bool // no row was written, so InnoDB does not take part in the commit
 }
 
 // Statement is a logged statement. It is in statement format if Changes is nil.
@@ -96,6 +97,10 @@ func (e *encoder) addBody() {
 		e.addQuery(g.Statements[0])
 	case Transaction:
 		e.addStatements("BEGIN")
+		if g.Unchanged {
+			e.addQuery(Statement{Text: "COMMIT", Started: g.Started, SuppressUse: true})
+			return
+		}
 		e.add(g.Started, &Event{Name: "Xid", Info: "COMMIT /* xid=" + strconv.Itoa(e.xid) + " */", kind: replication.XID_EVENT, body: appendInt(nil, e.xid, 8)})
 	case XAPrepare, XAOnePhase:
 		e.addStatements("XA START " + g.XID.String())
@@ -202,10 +207,13 @@ func (e *encoder) addMariaDBGTID() {
 	case DDL:
 		b = append(b, standalone|parallel|ddl)
 	case XAPrepare:
-		b = append(appendXID(append(b, transactional|parallel|preparedXA), g.XID, 1), 1, 0xff) // and the engine count
+		b = appendXID(append(b, transactional|parallel|preparedXA), g.XID, 1)
 		info = "XA START " + g.XID.String() + " " + info
 	case XACommit, XARollback:
 		b = appendXID(append(b, standalone|transactional|parallel|completedXA), g.XID, 1)
+	}
+	if g.Kind == XAPrepare || g.Unchanged {
+		b = append(b, 1, 0xff) // no engine needs recovery
 	}
 	b = append(b, make([]byte, max(minLength-len(b), 0))...)
 	e.add(g.Started, &Event{Name: "Gtid", Info: info, kind: replication.MARIADB_GTID_EVENT, flags: replication.LOG_EVENT_SUPPRESS_USE_F, body: b})

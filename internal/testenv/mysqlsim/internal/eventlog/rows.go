@@ -13,9 +13,11 @@ const maxRowsSize = 8192 // binlog_row_event_max_size
 
 // addRows adds the events of a statement in row format.
 func (e *encoder) addRows(s Statement) {
-	if e.MariaDB {
+	switch {
+	case s.Text == "":
+	case e.MariaDB:
 		e.add(s.Started, &Event{Name: "Annotate_rows", Info: s.Text, kind: replication.MARIADB_ANNOTATE_ROWS_EVENT, body: []byte(s.Text)})
-	} else {
+	default:
 		e.add(s.Started, &Event{Name: "Rows_query", Info: "# " + s.Text, kind: replication.ROWS_QUERY_EVENT, flags: replication.LOG_EVENT_IGNORABLE_F, body: append([]byte{0}, s.Text...)})
 	}
 	e.add(s.Started, &Event{Name: "Table_map", Info: "table_id: " + strconv.Itoa(s.TableID) + " (" + s.Table.String() + ")", kind: replication.TABLE_MAP_EVENT, body: e.encodeTableMap(s)})
