@@ -44,7 +44,11 @@ func (s *Session) selectRows(n *syntax.Select, locking bool) (r result) {
 		source = s.scan(t, n, sc, locking)
 	}
 	var rows []catalog.Row
+	ordered := t != nil && !sc.aggregate.used && t.isKeyOrder(n.Order, items)
 	for row := range source {
+		if ordered && len(rows)-n.Offset == n.Limit {
+			break
+		}
 		if matches(row) {
 			rows = append(rows, row)
 		}
@@ -52,7 +56,7 @@ func (s *Session) selectRows(n *syntax.Select, locking bool) (r result) {
 	if sc.aggregate.used {
 		sc.aggregate.rows, rows = rows, []catalog.Row{make(catalog.Row, len(sc.columns))}
 	}
-	if !slices.IsSortedFunc(rows, compare) {
+	if !ordered {
 		slices.SortStableFunc(rows, compare)
 	}
 	r.rows = applyLimit(rows, n.Filter)
@@ -64,6 +68,14 @@ func (s *Session) selectRows(n *syntax.Select, locking bool) (r result) {
 		r.rows[i] = values[i*len(outputs):]
 	}
 	return r
+}
+
+// isKeyOrder reports whether a scan returns rows in the requested order.
+func (t *table) isKeyOrder(order []syntax.Order, items []syntax.Assignment) bool {
+	return len(order) <= len(t.Key) && slices.EqualFunc(order, t.Key[:len(order)], func(o syntax.Order, column int) bool {
+		e := resolveItem(o.Expr, items)
+		return !o.Descending && e.Kind == syntax.Column && t.Column(e.Name) == column
+	})
 }
 
 // openSource returns a stored table and its columns, or the columns and rows of any other source.

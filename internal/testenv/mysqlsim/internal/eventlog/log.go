@@ -158,7 +158,12 @@ func (l *Log) Purge(name string) {
 func (l *Log) End() Position { return Position{l.active().Name, l.active().Size()} }
 
 // State returns all transactions, including those that are purged or not yet visible.
-func (l *Log) State() State { return State{l.logged.Set.Union(l.restored), l.logged.List} }
+func (l *Log) State() State {
+	if len(l.restored) == 0 {
+		return l.logged
+	}
+	return State{l.logged.Set.Union(l.restored), l.logged.List}
+}
 
 // Purged returns MySQL's gtid_purged.
 func (l *Log) Purged() Set { return l.restored.Union(l.Files[0].previous.Set) }
