@@ -206,8 +206,8 @@ func (s *session) applyLists(ctx context.Context, b *startPoint) error {
 	if err != nil || previous.String() == next.String() || stored == current {
 		return err
 	}
-	if s.cfg.Snapshot.NewTables && previous.Lists != next.Lists {
-		if err := s.requestAddedTables(ctx, b, previous.Lists); err != nil {
+	if previous.Lists != next.Lists {
+		if err := s.handleAddedTables(ctx, b, previous.Lists); err != nil {
 			return err
 		}
 	}
@@ -241,11 +241,14 @@ func tableFields[T fmt.Stringer](ids []T) []zap.Field {
 	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), maxLoggedNames)])}
 }
 
-// requestAddedTables requests the backfill of the captured tables that the previous lists excluded.
-func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists string) error {
+// handleAddedTables requests the backfill of the captured tables that the previous lists excluded. Without
+// cdcd.snapshot.new.tables it warns of them, because the check at the edit may have used an outdated state.
+func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists string) error {
 	previous, err := config.ParseLists(lists)
 	if err != nil {
-		s.deps.Logger.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
+		if s.cfg.Snapshot.NewTables {
+			s.deps.Logger.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
+		}
 		return nil //nolint:nilerr // expected after an upgrade
 	}
 	ids := slices.Collect(maps.Keys(b.tracker.Unread()))
@@ -258,7 +261,7 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 		return false
 	})))
 	if err != nil {
-		return fmt.Errorf("find the tables to backfill: %w", err)
+		return fmt.Errorf("find the added tables: %w", err)
 	}
 	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
 	if _, secret := s.cfg.Filter.Lists(); !secret {
@@ -267,6 +270,12 @@ func (s *session) requestAddedTables(ctx context.Context, b *startPoint, lists s
 		}
 	}
 	ids, skipped := routing.SelectAdded(&s.cfg, previous.Table, ids)
+	if !s.cfg.Snapshot.NewTables {
+		if len(ids) > 0 {
+			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", tableFields(ids)...)
+		}
+		return nil
+	}
 	if len(skipped) > 0 {
 		s.deps.Logger.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
 	}
