@@ -58,6 +58,15 @@ func (s *Server) ReadBinlog(name string) ([]byte, error) {
 	return os.ReadFile(filepath.Join(p.dataDir(), name))
 }
 
+// DataDir returns the directory that contains the server's data and binlog files.
+func (s *Server) DataDir() (string, error) {
+	p, err := s.localFiles()
+	if err != nil {
+		return "", err
+	}
+	return p.dataDir(), nil
+}
+
 // SaveBinlog creates a hard link to a binlog file and returns its path. The link survives a
 // purge or a reset of the binlog, and is removed when the test ends.
 func (s *Server) SaveBinlog(t testing.TB, name string) string {
