@@ -67,13 +67,13 @@ func (c *connection) readRequests(requests chan<- wire.Packet, done <-chan struc
 }
 
 func (c *connection) login() error {
-	login, err := c.Handshake(c.session.server.dialect, c.session.id)
+	login, err := c.Handshake(c.session.server.dialect, c.session.id, c.session.server.tls)
 	if err != nil {
 		return err
 	}
 	c.multiStatements = login.MultiStatements
 	err = c.acknowledge("login", func() {
-		if login.User != "root" || login.HasPassword {
+		if login.User != "root" || login.HasPassword && !login.TLS {
 			sqlerr.Raisef(mysql.ER_ACCESS_DENIED_ERROR, "Access denied for user '%s'@'localhost'", login.User)
 		}
 		if login.Database != "" {

@@ -2,6 +2,7 @@ package mysqlsim
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
@@ -34,7 +35,7 @@ func (s *Session) insert(n *syntax.Insert) result {
 		changes[i].After = t.newRow(columns, values)
 		s.insertRow(t, changes[i].After)
 	}
-	return s.logChanges(n.Table, t, changes)
+	return s.logChanges(n.Table, t, columns, changes)
 }
 
 // newRow returns a row with values in the given columns, and defaults in the others.
@@ -95,17 +96,20 @@ func (s *Session) update(n *syntax.Update) result {
 			changes = append(changes, c)
 		}
 	}
-	return s.logChanges(n.Table, t, changes)
+	return s.logChanges(n.Table, t, columns, changes)
 }
 
 // logChanges adds the statement to the transaction's binlog cache.
-func (s *Session) logChanges(name catalog.Name, t *table, changes []eventlog.Change) result {
+func (s *Session) logChanges(name catalog.Name, t *table, assigned []int, changes []eventlog.Change) result {
 	logged := eventlog.Statement{Text: s.statement, Database: s.database, Started: s.started}
 	if s.setting("binlog_format").String() == "ROW" {
 		if len(changes) == 0 {
 			return result{}
 		}
 		logged.Table, logged.TableID, logged.Definition, logged.Changes = s.qualify(name), t.id, t.Table, changes
+		if strings.EqualFold(s.setting("binlog_row_image").String(), "MINIMAL") {
+			logged.BeforeColumns, logged.AfterColumns = t.Key, assigned
+		}
 	}
 	s.txn.statements = append(s.txn.statements, logged)
 	return result{affected: len(changes)}

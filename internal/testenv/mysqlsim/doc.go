@@ -16,6 +16,9 @@
 //   - A query reads all rows before it sends any, in primary key order unless it has ORDER BY.
 //   - Table statistics and the row estimates of EXPLAIN are exact.
 //   - Collations are accurate only for ASCII, and sql_mode is always strict.
+//   - Types other than INT, BIGINT, VARCHAR and TEXT are not validated and compare as strings; see
+//     package codec. Table maps omit their labels, geometry types and dimensions, and DEFAULT
+//     CURRENT_TIMESTAMP stores NULL.
 //   - ALTER TABLE holds an exclusive lock throughout.
 //   - Idle connections and binlog files do not expire, and files do not rotate by size.
 package mysqlsim

@@ -20,7 +20,8 @@ type dump struct {
 	replicaUUID string
 	nonBlocking bool
 	heartbeat   time.Duration
-	superseded  bool // a newer dump has the same identity
+	pause       time.Duration // the delay before the next event
+	superseded  bool          // a newer dump has the same identity
 }
 
 func (s *Session) registerReplica(body []byte) {
@@ -94,6 +95,13 @@ func (s *Session) closeDump() {
 func (s *Session) nextEvent(block bool) *eventlog.Event {
 	const codeSameID = 4052
 	d := s.dump
+	if d.pause > 0 {
+		if !block {
+			return nil
+		}
+		s.wait(&s.server.appended, d.pause, func() bool { return d.superseded })
+		d.pause = 0
+	}
 	for {
 		if d.superseded {
 			if s.server.dialect.MariaDB {
@@ -122,6 +130,9 @@ func (c *connection) sendBinlog(command byte, body []byte) {
 				e := s.nextEvent(c.Buffered() == 0)
 				if e == nil {
 					return
+				}
+				if e.HasRows() {
+					s.dump.pause = s.server.rowsDelay
 				}
 				encoded = e.Encode(encoded)
 				c.WriteEvent(encoded)

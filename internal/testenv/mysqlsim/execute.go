@@ -62,6 +62,8 @@ func (s *Session) dispatch(node any) result {
 		return s.query(n, false)
 	case syntax.Explain:
 		return s.explain(n.Query)
+	case syntax.Labels:
+		return s.listLabels(n)
 	case *syntax.Show:
 		return s.show(n)
 	case *syntax.Insert:

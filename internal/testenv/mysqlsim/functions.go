@@ -29,6 +29,8 @@ func (s *Session) lookupFunction(name string) evaluator {
 		return func(a catalog.Row) catalog.Value {
 			return catalog.Text(strings.Repeat(a[0].String(), int(max(a[1].Int(), 0))))
 		}
+	case "CAST":
+		return func(a catalog.Row) catalog.Value { return catalog.Int(a[0].Int()) }
 	case "HEX":
 		return formatHex
 	case "CURRENT_USER":
@@ -40,9 +42,9 @@ func (s *Session) lookupFunction(name string) evaluator {
 	case "VERSION":
 		return constant(s.setting("version"))
 	case "UNIX_TIMESTAMP":
-		return constant(catalog.Int(s.started.Unix()))
+		return constant(catalog.Int(s.now().Unix()))
 	case "UTC_TIMESTAMP":
-		return constant(catalog.Text(s.started.UTC().Format(time.DateTime + ".000000")))
+		return constant(catalog.Text(s.now().UTC().Format(time.DateTime + ".000000")))
 	case "TIMESTAMPDIFF":
 		return func(a catalog.Row) catalog.Value {
 			return catalog.Int(parseTime(a[1]).Sub(parseTime(a[0])).Microseconds())
@@ -66,6 +68,13 @@ func (s *Session) requireFunction(name string, exists bool) {
 		sqlerr.Raise(mysql.ER_NO_DB_ERROR)
 	}
 	sqlerr.Raise(mysql.ER_SP_DOES_NOT_EXIST, "FUNCTION", name)
+}
+
+func (s *Session) now() time.Time {
+	if s.server.now != nil {
+		return s.server.now()
+	}
+	return s.started
 }
 
 func concat(args catalog.Row) catalog.Value {

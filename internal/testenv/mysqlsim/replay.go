@@ -55,7 +55,7 @@ func (s *Session) replayRows(logged eventlog.Statement) {
 	common := min(len(t.Columns), len(logged.Definition.Columns))
 	defaults := make(catalog.Row, len(t.Columns))
 	for i, c := range t.Columns {
-		if i < common && c.Type != logged.Definition.Columns[i].Type {
+		if i < common && !c.Type.Equal(logged.Definition.Columns[i].Type) {
 			sqlerr.Raisef(catalog.Choose[uint16](t.dialect, codeConversionFailed, mysql.ER_SLAVE_CONVERSION_FAILED),
 				"Column %d of table '%s' cannot be converted", i, logged.Table)
 		}
@@ -78,7 +78,7 @@ func (s *Session) replayRows(logged eventlog.Statement) {
 		}
 	}
 	changes = slices.DeleteFunc(changes, func(c eventlog.Change) bool { return slices.Equal(c.Before, c.After) })
-	s.logChanges(logged.Table, t, changes)
+	s.logChanges(logged.Table, t, nil, changes)
 }
 
 // overlay returns base with its leading columns replaced by image, or nil if image is nil.

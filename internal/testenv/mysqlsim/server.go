@@ -2,6 +2,7 @@ package mysqlsim
 
 import (
 	"cmp"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"sync"
@@ -20,6 +21,10 @@ type Options struct {
 	FullMetadata bool         // binlog_row_metadata=FULL; otherwise the flavor's default
 	ServerID     uint32
 	OnError      func(error) // reports an unknown statement or command, or an internal fault
+
+	// Only the simulated server supports these options.
+	TLS *tls.Config      // offers TLS, over which any password is accepted
+	Now func() time.Time // the result of SQL's time functions; defaults to the start of the statement
 }
 
 // Server is a simulated server. Its methods may be called concurrently, except Follow, Restore and
@@ -29,6 +34,8 @@ type Server struct {
 	dialect    catalog.Dialect
 	onError    func(error)
 	listener   net.Listener
+	tls        *tls.Config
+	now        func() time.Time
 	goroutines sync.WaitGroup
 
 	mu       sync.Mutex
@@ -51,6 +58,7 @@ type Server struct {
 
 	log         *eventlog.Log
 	commitDelay time.Duration
+	rowsDelay   time.Duration
 	lastCommit  int
 	pending     []*pendingCommit // in binlog order
 	draining    int              // the number of sessions that wait for pending to become empty
@@ -58,12 +66,12 @@ type Server struct {
 	lastApplied eventlog.GTID
 }
 
-// Start serves an empty server on l. Its user is root, without a password or TLS.
+// Start serves an empty server on l. Its user is root, without a password.
 func Start(l net.Listener, o Options) *Server {
 	d := catalog.Dialect{MariaDB: o.Flavor == event.MariaDB}
 	s := &Server{
 		config:  eventlog.Config{Dialect: d, ServerID: cmp.Or(o.ServerID, 1), GTIDs: o.GTIDs || d.MariaDB, FullMetadata: o.FullMetadata},
-		dialect: d, onError: o.OnError, listener: l, lastConnectionID: 1_000_000,
+		dialect: d, onError: o.OnError, listener: l, tls: o.TLS, now: o.Now, lastConnectionID: 1_000_000,
 		sessions: map[uint32]*Session{}, parsed: map[string][]syntax.Statement{},
 		databases: map[string]catalog.Charset{}, tables: map[catalog.Name]*table{},
 	}
@@ -104,6 +112,13 @@ func (s *Server) SetCommitDelay(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.commitDelay = d
+}
+
+// SetRowsDelay makes binlog dumps pause after each row event.
+func (s *Server) SetRowsDelay(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rowsDelay = d
 }
 
 func (s *Server) reportFault(err error) {

@@ -74,3 +74,11 @@ func (s *Server) listTables() result {
 	}
 	return r
 }
+
+func (s *Session) listLabels(n syntax.Labels) result {
+	t, r := s.openTable(n.Table, lockDefinition, forStatement), newResult("n label")
+	for i, label := range t.Columns[t.RequireColumn(n.Column)].Type.Codec.Labels {
+		r.add(i+1, formatHex(catalog.NewRow(label)))
+	}
+	return r
+}

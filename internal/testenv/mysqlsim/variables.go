@@ -63,13 +63,13 @@ func (s *Server) defineCommonVariables() {
 		"version": d.Version(), "server_id": s.config.ServerID, "hostname": fmt.Sprint("server", s.config.ServerID), "port": port,
 		"basedir": "/usr/", "system_time_zone": "UTC", "lower_case_table_names": 0, "default_storage_engine": "InnoDB",
 		"character_set_server": d.Charset("").Name, "collation_server": d.Charset("").Collation, "character_set_client": "utf8mb4",
-		"log_bin": true, "log_slave_updates": true, "binlog_checksum": "CRC32", "binlog_row_image": "FULL", "binlog_row_metadata": metadata,
+		"log_bin": true, "log_slave_updates": true, "binlog_checksum": "CRC32", "binlog_row_metadata": metadata,
 		"binlog_expire_logs_seconds": catalog.Choose(d, 2592000, 0), "max_allowed_packet": catalog.Choose(d, 64<<20, 16<<20),
 		"read_only": false, "innodb_read_only": false, "autocommit": true, "completion_type": 0,
 		"sql_select_limit": math.MaxInt64, "sql_big_selects": true, "sql_buffer_result": false, "sql_safe_updates": false, "sql_quote_show_create": true,
 	})
 	s.define(variable{settable: true}, map[string]any{
-		"binlog_format": "ROW", "sql_log_bin": true, "lock_wait_timeout": catalog.Choose(d, 31536000, 86400), "innodb_lock_wait_timeout": 50,
+		"binlog_format": "ROW", "binlog_row_image": "FULL", "sql_log_bin": true, "lock_wait_timeout": catalog.Choose(d, 31536000, 86400), "innodb_lock_wait_timeout": 50,
 		// These have no effect.
 		"sql_mode": "STRICT_TRANS_TABLES", "time_zone": "SYSTEM", "optimizer_switch": "", "max_sort_length": 1024,
 		"wait_timeout": 28800, "net_write_timeout": 60, "net_read_timeout": 30,

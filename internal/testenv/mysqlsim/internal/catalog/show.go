@@ -46,14 +46,21 @@ func (d Dialect) formatColumn(c Column) string {
 	text := Quote(c.Name) + " " + d.formatType(c.Type)
 	if c.NotNull {
 		text += " NOT NULL"
+	} else if strings.HasPrefix(c.Type.Name, "timestamp") {
+		text += " NULL"
 	}
 	switch {
+	case c.DefaultNow != "":
+		text += " DEFAULT " + c.DefaultNow
 	case c.Default.IsInt() && d.MariaDB:
 		text += " DEFAULT " + c.Default.String()
 	case !c.Default.IsNull():
 		text += " DEFAULT " + quoteText(c.Default.String())
 	case !c.NotNull && (d.MariaDB || c.Type.Code != mysql.MYSQL_TYPE_BLOB):
 		text += " DEFAULT NULL"
+	}
+	if c.Comment != "" {
+		text += " COMMENT " + quoteText(c.Comment)
 	}
 	return text
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/internal/testenv/mysqlsim/internal/codec"
 	"cdcd/internal/testenv/mysqlsim/internal/sqlerr"
 )
 
@@ -27,7 +28,12 @@ type Type struct {
 	Name string // in lower case
 	Code byte   // in the binlog
 	Size int    // the bytes of an integer, or of the length of a TEXT; the characters of a VARCHAR
+
+	Codec *codec.Codec // replaces Code and Size for all other types
 }
+
+// Equal reports whether two types are the same.
+func (t Type) Equal(other Type) bool { return t.Name == other.Name && t.Size == other.Size }
 
 // IsText reports whether the type holds strings.
 func (t Type) IsText() bool {
@@ -40,6 +46,9 @@ type Column struct {
 	Type    Type
 	NotNull bool
 	Default Value
+	Comment string
+
+	DefaultNow string // the default's text if it is the current time; it appears only in SHOW CREATE TABLE
 }
 
 // Convert returns v as the column stores it, with the checks of strict mode.
@@ -50,6 +59,8 @@ func (c *Column) Convert(v Value, charset Charset) Value {
 			sqlerr.Raise(mysql.ER_BAD_NULL_ERROR, c.Name)
 		}
 		return v
+	case c.Type.Codec != nil:
+		return codecValue(c.Type.Codec, v.String())
 	case c.Type.IsText():
 		text := v.String()
 		length, limit := len(charset.Encode(text)), 1<<(8*c.Type.Size)-1
@@ -72,11 +83,24 @@ func (c *Column) Convert(v Value, charset Charset) Value {
 	return Int(n)
 }
 
+func codecValue(c *codec.Codec, literal string) Value {
+	v := Text(literal)
+	if c.Pad != nil {
+		v.text = c.Pad(literal)
+	}
+	if c.Number != nil {
+		v.number = c.Number(literal)
+	}
+	return v
+}
+
 // ImplicitDefault returns the value that existing rows get if the column is added.
 func (c *Column) ImplicitDefault() Value {
 	switch {
 	case !c.NotNull || !c.Default.IsNull():
 		return c.Default
+	case c.Type.Codec != nil:
+		return codecValue(c.Type.Codec, c.Type.Codec.Zero)
 	case c.Type.IsText():
 		return Text("")
 	}

@@ -63,7 +63,7 @@ func (v Value) IsTrue() bool { return v.Int() != 0 }
 
 // Int returns v as an integer. A string has the value of its leading digits.
 func (v Value) Int() int64 {
-	if !v.isText {
+	if !v.isText || v.number != 0 { // an ENUM or SET has both
 		return v.number
 	}
 	rest := strings.TrimLeft(strings.TrimPrefix(v.text, "-"), "0123456789")

@@ -3,6 +3,7 @@ package eventlog
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
@@ -42,6 +43,11 @@ func (e *Event) Start() int { return e.End - e.size() }
 // StartsGroup reports whether e is the GTID event of its group.
 func (e *Event) StartsGroup() bool {
 	return e.kind == replication.GTID_EVENT || e.kind == replication.ANONYMOUS_GTID_EVENT || e.kind == replication.MARIADB_GTID_EVENT
+}
+
+// HasRows reports whether e is a row event.
+func (e *Event) HasRows() bool {
+	return strings.Contains(e.Name, "_rows") && e.kind != replication.MARIADB_ANNOTATE_ROWS_EVENT
 }
 
 // Encode returns the event's bytes, reusing the memory of buffer.

@@ -52,7 +52,14 @@ type Statement struct {
 	TableID    int
 	Definition *catalog.Table
 	Changes    []Change
+
+	BeforeColumns, AfterColumns Columns
 }
+
+// Columns lists the positions of the columns in a row image. nil stands for all columns.
+type Columns []int
+
+func (c Columns) contains(i int) bool { return c == nil || slices.Contains(c, i) }
 
 // Change is a row change. Before is nil for an insert, and After for a delete.
 type Change struct{ Before, After catalog.Row }

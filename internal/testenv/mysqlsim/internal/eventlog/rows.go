@@ -25,7 +25,7 @@ func (e *encoder) addRows(s Statement) {
 	var rows []byte
 	for _, c := range s.Changes {
 		previous := len(rows)
-		rows = e.appendRow(e.appendRow(rows, s.Definition, c.Before), s.Definition, c.After)
+		rows = e.appendRow(e.appendRow(rows, s.Definition, c.Before, s.BeforeColumns), s.Definition, c.After, s.AfterColumns)
 		if previous > 0 && header+len(rows) > maxRowsSize {
 			e.add(s.Started, e.rowsEvent(s, rows[:previous], false))
 			rows = rows[previous:]
@@ -36,11 +36,11 @@ func (e *encoder) addRows(s Statement) {
 
 func (e *encoder) rowsEvent(s Statement, rows []byte, last bool) *Event {
 	const statementEnd, sqlForeignKeys = 1, 16
-	name, kind, images := "Update_rows", replication.UPDATE_ROWS_EVENTv2, 2
+	name, kind, images := "Update_rows", replication.UPDATE_ROWS_EVENTv2, []Columns{s.BeforeColumns, s.AfterColumns}
 	if c := s.Changes[0]; c.Before == nil {
-		name, kind, images = "Write_rows", replication.WRITE_ROWS_EVENTv2, 1
+		name, kind, images = "Write_rows", replication.WRITE_ROWS_EVENTv2, images[1:]
 	} else if c.After == nil {
-		name, kind, images = "Delete_rows", replication.DELETE_ROWS_EVENTv2, 1
+		name, kind, images = "Delete_rows", replication.DELETE_ROWS_EVENTv2, images[:1]
 	}
 	info, flags := "table_id: "+strconv.Itoa(s.TableID), catalog.Choose(e.Dialect, sqlForeignKeys, 0)
 	if last {
@@ -53,8 +53,8 @@ func (e *encoder) rowsEvent(s Statement, rows []byte, last bool) *Event {
 		b = appendInt(b, 2, 2) // no extra data
 	}
 	b = appendPacked(b, len(s.Definition.Columns))
-	for range images {
-		b = appendBitmap(b, len(s.Definition.Columns), !e.MariaDB, func(int) bool { return true })
+	for _, image := range images {
+		b = appendBitmap(b, len(s.Definition.Columns), !e.MariaDB && image == nil, image.contains)
 	}
 	return &Event{Name: name, Info: info, kind: kind, body: append(b, rows...)}
 }
@@ -72,11 +72,19 @@ func appendBitmap(b []byte, n int, padding bool, isSet func(int) bool) []byte {
 	return b
 }
 
-func (e *encoder) appendRow(b []byte, t *catalog.Table, row catalog.Row) []byte {
-	b = appendBitmap(b, len(row), e.MariaDB, func(i int) bool { return row[i].IsNull() })
-	for i, v := range row {
-		switch typ := t.Columns[i].Type; {
+func (e *encoder) appendRow(b []byte, t *catalog.Table, row catalog.Row, image Columns) []byte {
+	present := make([]int, 0, 16)
+	for i := range row {
+		if image.contains(i) {
+			present = append(present, i)
+		}
+	}
+	b = appendBitmap(b, len(present), e.MariaDB, func(i int) bool { return row[present[i]].IsNull() })
+	for _, i := range present {
+		switch v, typ := row[i], t.Columns[i].Type; {
 		case v.IsNull():
+		case typ.Codec != nil:
+			b = append(b, typ.Codec.Encode(v.String())...)
 		case typ.IsText():
 			text, width := t.Charset.Encode(v.String()), typ.Size
 			if typ.Code == mysql.MYSQL_TYPE_VARCHAR {
@@ -97,6 +105,10 @@ func (e *encoder) encodeTableMap(s Statement) []byte {
 	b = appendPacked(append(appendString(b, s.Table.Table), 0), len(t.Columns))
 	var sizes []byte
 	for _, c := range t.Columns {
+		if codec := c.Type.Codec; codec != nil {
+			b, sizes = append(b, codec.Code), append(sizes, codec.Metadata...)
+			continue
+		}
 		b = append(b, c.Type.Code)
 		switch c.Type.Code {
 		case mysql.MYSQL_TYPE_VARCHAR:
@@ -124,17 +136,28 @@ func appendField(b []byte, kind byte, value []byte) []byte {
 }
 
 func appendMinimalMetadata(b []byte, t *catalog.Table) []byte {
-	numeric := 0
+	const binaryCollation = 63
+	var numeric, textual int
+	unsigned, charsets := make([]byte, (len(t.Columns)+7)/8), appendPacked(nil, int(t.Charset.ID))
 	for _, c := range t.Columns {
-		if !c.Type.IsText() {
+		switch codec := c.Type.Codec; {
+		case c.Type.IsText():
+			textual++
+		case codec != nil && codec.Unsigned:
+			unsigned[numeric/8] |= 0x80 >> (numeric % 8)
 			numeric++
+		case codec == nil || codec.Numeric:
+			numeric++
+		case codec.Binary:
+			charsets = append(appendPacked(charsets, textual), binaryCollation)
+			textual++
 		}
 	}
-	b = appendField(b, replication.TABLE_MAP_OPT_META_SIGNEDNESS, make([]byte, (numeric+7)/8))
-	if numeric == len(t.Columns) {
+	b = appendField(b, replication.TABLE_MAP_OPT_META_SIGNEDNESS, unsigned[:(numeric+7)/8])
+	if textual == 0 {
 		return b
 	}
-	return appendField(b, replication.TABLE_MAP_OPT_META_DEFAULT_CHARSET, appendPacked(nil, int(t.Charset.ID)))
+	return appendField(b, replication.TABLE_MAP_OPT_META_DEFAULT_CHARSET, charsets)
 }
 
 func (e *encoder) appendFullMetadata(b []byte, t *catalog.Table) []byte {

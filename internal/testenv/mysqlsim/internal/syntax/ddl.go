@@ -72,6 +72,10 @@ func (p *parser) column(c *catalog.Changes, old, name string) {
 		case p.accept("NULL"):
 		case p.accept("NOT NULL"):
 			change.New.NotNull = true
+		case p.accept("COMMENT"):
+			change.New.Comment = p.expectKind(stringToken)
+		case p.accept("DEFAULT CURRENT_TIMESTAMP"):
+			change.New.DefaultNow = "CURRENT_TIMESTAMP(" + parenthesized(p, p.next)[0] + ")"
 		case p.accept("DEFAULT"):
 			var ok bool
 			if change.New.Default, ok = p.literal(); !ok {
@@ -104,11 +108,11 @@ func (p *parser) columnType() catalog.Type {
 		{Name: "mediumtext", Code: mysql.MYSQL_TYPE_BLOB, Size: 3},
 		{Name: "longtext", Code: mysql.MYSQL_TYPE_BLOB, Size: 4},
 	} {
-		if p.accept(t.Name) {
+		if !p.peek(t.Name+" UNSIGNED") && p.accept(t.Name) {
 			return t
 		}
 	}
-	panic(p.unexpected())
+	return p.codecType()
 }
 
 func (p *parser) alterTable() *AlterTable {

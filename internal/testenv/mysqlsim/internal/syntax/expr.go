@@ -81,6 +81,9 @@ func (p *parser) operand() *Expr {
 	for p.accept(".") {
 		e.Qualifier, e.Name = e.Name, p.identifier()
 	}
+	for ahead := *p; ahead.accept("+") && ahead.next() == "0e0"; { // a FLOAT is returned exactly anyway
+		*p = ahead
+	}
 	return e
 }
 
@@ -122,6 +125,9 @@ func (p *parser) call(name string) *Expr {
 	}
 	if !p.peek(")") {
 		e.Args = commaList(p, p.expr)
+	}
+	if name == "CAST" {
+		p.expect("AS UNSIGNED")
 	}
 	if name == "CONVERT" {
 		p.expect("USING utf8mb4", "USING utf8mb3")

@@ -29,6 +29,8 @@ func (p *parser) statement() any {
 	switch {
 	case p.peek("SELECT", "("):
 		return p.query()
+	case p.accept("WITH RECURSIVE labels"):
+		return p.labels()
 	case p.accept("SHOW"):
 		return p.show()
 	case p.accept("SET"):

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bufio"
+	"crypto/tls"
 	"io"
 	"net"
 
@@ -22,6 +23,19 @@ type Conn struct {
 
 // NewConn wraps an accepted connection.
 func NewConn(c net.Conn) *Conn { return &Conn{conn: c, in: bufio.NewReaderSize(c, 512)} }
+
+func (c *Conn) startTLS(config *tls.Config) {
+	c.conn = tls.Server(bufferedConn{c.conn, c.in}, config)
+	c.in = bufio.NewReaderSize(c.conn, c.in.Size())
+}
+
+// bufferedConn reads through a buffer, which may already hold the start of the TLS handshake.
+type bufferedConn struct {
+	net.Conn
+	in *bufio.Reader
+}
+
+func (c bufferedConn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
 // Packet is a request from the client.
 type Packet struct {
