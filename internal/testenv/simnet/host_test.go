@@ -1,0 +1,62 @@
+package simnet
+
+import (
+	"io"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestCut_DeliversRequestButNoResponse(t *testing.T) {
+	runInBubble(t, func(f *fixture) {
+		other, _ := f.connect(f.host, replica)
+		f.host.SetLink(primary, Link{Delay: time.Minute})
+		f.send(f.client, "request")
+		f.send(f.server, "response")
+		time.AfterFunc(time.Second, func() { f.host.Cut(primary) })
+		f.expectError(tryRead(f.client), syscall.ECONNRESET)
+		f.expectElapsed(time.Second)
+		f.expectData(f.server, "request")
+		f.expectError(tryRead(f.server), io.EOF)
+		f.expectError(tryWrite(other), nil)
+		f.connect(f.host, primary)
+	})
+}
+
+func TestSetLink_DownAffectsOneAddress(t *testing.T) {
+	runInBubble(t, func(f *fixture) {
+		other, _ := f.connect(f.host, replica)
+		f.host.SetLink(primary, Link{Down: true})
+		f.expectError(tryWrite(f.client), syscall.ECONNRESET)
+		f.expectError(f.tryDial(primary), syscall.ECONNREFUSED)
+		f.expectError(tryWrite(other), nil)
+		f.host.SetLink(primary, Link{})
+		f.connect(f.host, primary)
+	})
+}
+
+func TestSetLink_OnlyNewTargetCuts(t *testing.T) {
+	runInBubble(t, func(f *fixture) {
+		f.host.SetLink(primary, Link{Target: replica})
+		f.expectError(tryWrite(f.client), syscall.ECONNRESET)
+		client, server := f.connect(f.host, primary)
+		if got := server.LocalAddr().String(); got != replica {
+			f.Errorf("reached %s, want %s", got, replica)
+		}
+		f.host.SetLink(primary, Link{Target: replica})
+		f.expectError(tryWrite(client), nil)
+	})
+}
+
+func TestDetach_IsolatesOneHostPermanently(t *testing.T) {
+	runInBubble(t, func(f *fixture) {
+		second, _ := f.connect(f.host, replica)
+		other, _ := f.connect(f.network.Host(), primary)
+		f.host.Detach()
+		f.host.SetLink(primary, Link{})
+		f.expectError(tryWrite(f.client), syscall.ECONNRESET)
+		f.expectError(tryWrite(second), syscall.ECONNRESET)
+		f.expectError(f.tryDial(primary), syscall.ECONNREFUSED)
+		f.expectError(tryWrite(other), nil)
+	})
+}
