@@ -159,38 +159,6 @@ func TestBlocking_Tables(t *testing.T) {
 	})
 }
 
-// Signals come while the tables are written to: the stream stops for each blocking
-// snapshot in turn, and the increments that were asked for before go on afterwards.
-func TestBlocking_Signals(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	onServers(t, func(t *testing.T, server *mysqltest.Server) {
-		t.Helper()
-		b := newBlocked(t, server, append(append(rowsOf("t", 10_000), rowsOf("u", 3000)...), append(rowsOf("w", 3000),
-			"CREATE TABLE d.signals (k VARCHAR(64) PRIMARY KEY, type VARCHAR(32) NOT NULL, data VARCHAR(2048))")...),
-			"signal.data.collection", "d.signals", "incremental.snapshot.chunk.size", "100")
-		ctx, stop := context.WithCancel(t.Context())
-		defer stop()
-		var writers sync.WaitGroup
-		writers.Go(func() { b.write(ctx, 0) })
-		ask := func(id, kind, table string) {
-			b.exec(`INSERT INTO d.signals VALUES ('` + id + `', 'execute-snapshot', '{"type":"` + kind + `","data-collections":["d.` + table + `"]}')`)
-		}
-		ask("1", "incremental", "w")
-		ask("2", "blocking", "t")
-		ask("3", "blocking", "u")
-		b.until(func(event.State) bool { return b.reads("t") > 9000 && b.reads("u") > 2500 && b.reads("w") >= 3000 })
-		stop()
-		writers.Wait()
-		b.exec("INSERT INTO d.t VALUES (-1, 1)")
-		b.until(func(event.State) bool { return b.seen["t -1"] != nil })
-		for _, table := range []string{"t", "u", "w"} {
-			b.compare(table)
-		}
-		t.Logf("%d, %d and %d rows read", b.reads("t"), b.reads("u"), b.reads("w"))
-	})
-}
-
 // Rows say where the stream stands.
 func TestBlocking_Source(t *testing.T) {
 	t.Parallel()

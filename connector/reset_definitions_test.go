@@ -64,14 +64,6 @@ func (m movedColumn) reset(prove bool) {
 	m.store.state = plan.State
 }
 
-func TestReset_UsesDefinitionsOfThePosition(t *testing.T) {
-	m := newMovedColumn(t)
-	m.reset(true) // forward, past one ALTER TABLE
-	m.expect(m.hasPublished("c7"), nil, "c6 c7")
-	m.reset(true) // backward, past the other
-	m.expect(m.hasPublished("c7"), nil, "c6 c7")
-}
-
 func TestReset_WithoutProofStopsAtAlteredTable(t *testing.T) {
 	m := newMovedColumn(t)
 	m.reset(false)

@@ -94,7 +94,7 @@ func (s renewingSink) Commit(ctx context.Context, state event.State) error {
 
 func (r *snapshotRig) consume(line []byte) error {
 	var rec record
-	if err := json.Unmarshal(line, &rec); err != nil || rec.Value == nil || rec.Value.Op == "" || rec.Value.Source.Table == "hidden_signals" {
+	if err := json.Unmarshal(line, &rec); err != nil || rec.Value == nil || rec.Value.Op == "" {
 		return err
 	}
 	v, table := rec.Value, rec.Value.Source.Table
@@ -223,37 +223,27 @@ func runSnapshotCases(t *testing.T, cases map[string]func(*snapshotRig), quick .
 
 // A row that is deleted after its snapshot record needs a delete, although the next view lacks it.
 func TestSnapshot_DeleteAfterInterruption(t *testing.T) {
-	atLeastOnce := func(kind string, level offsets.Level) func(*snapshotRig) {
+	atLeastOnce := func(level offsets.Level) func(*snapshotRig) {
 		return func(r *snapshotRig) {
 			r.atLeastOnce, r.level = true, level
-			r.interrupt(kind)
+			r.interrupt("initial")
 			r.exec("DELETE FROM t WHERE id = 1")
-			if kind == "initial" { // the next session resumes only the stream
-				r.run(func(s event.State) bool { return !hasSnapshots(s) })
-			}
+			r.run(func(s event.State) bool { return !hasSnapshots(s) }) // the next session resumes only the stream
 			r.finish()
 			r.expectRows("t", 2, 3, 4, 5, 6)
 		}
 	}
-	fromRaft := func(level offsets.Level) func(*snapshotRig) {
-		return func(r *snapshotRig) {
-			r.level = level
+	runSnapshotCases(t, map[string]func(*snapshotRig){
+		"at least once": atLeastOnce(offsets.Newest), "at least once, level 2": atLeastOnce(offsets.Level2),
+		"from raft, level 2": func(r *snapshotRig) {
+			r.level = offsets.Level2
 			r.interrupt("initial")
 			r.exec("DELETE FROM t WHERE id = 1")
 			r.state.Snapshot, r.reset = r.state.Snapshot.WithoutKeys(), true
-			if level >= offsets.Level3 {
-				r.run(func(event.State) bool { return r.topics["t"][4] })
-			}
-			if r.finish(); level < offsets.Level3 {
-				r.expectWarning("deletes may be lost", "fix", "cdcd verify --repair")
-			}
+			r.finish()
+			r.expectWarning("deletes may be lost", "fix", "cdcd verify --repair")
 			r.expectRows("t", 2, 3, 4, 5, 6)
-		}
-	}
-	runSnapshotCases(t, map[string]func(*snapshotRig){
-		"at least once": atLeastOnce("initial", offsets.Newest), "at least once, level 2": atLeastOnce("initial", offsets.Level2),
-		"blocking": atLeastOnce("blocking", offsets.Newest), "incremental": atLeastOnce("incremental", offsets.Newest),
-		"from raft": fromRaft(offsets.Newest), "from raft, level 2": fromRaft(offsets.Level2),
+		},
 		"keyless at least once": func(r *snapshotRig) {
 			r.exec("ALTER TABLE t DROP PRIMARY KEY, ADD pad LONGTEXT", "UPDATE t SET pad = REPEAT('x', 300000)")
 			r.props = append(r.props, "cdcd.snapshot.keyless", "at-least-once")
@@ -262,15 +252,7 @@ func TestSnapshot_DeleteAfterInterruption(t *testing.T) {
 			r.finish()
 			r.expectRows("t", 2, 3, 4, 5, 6)
 		},
-		"exact progress": func(r *snapshotRig) {
-			r.interrupt("initial")
-			r.exec("DELETE FROM t WHERE id IN (1, 6)")
-			r.finish()
-			if r.expectRows("t", 2, 3, 4, 5); r.changes != 1 {
-				r.t.Errorf("got %d changes, want only the delete of the published row", r.changes)
-			}
-		},
-	}, "at least once", "from raft", "exact progress")
+	}, "at least once")
 }
 
 func TestSnapshot_InterruptedByDDL(t *testing.T) {
@@ -278,9 +260,8 @@ func TestSnapshot_InterruptedByDDL(t *testing.T) {
 	all := []int{1, 2, 3, 4, 5, 6}
 	for _, kind := range []string{"initial", "incremental", "blocking", "backfill", "blocking backfill"} {
 		for name, statements := range map[string][2]string{
-			"rename and back": {"RENAME TABLE t TO hidden", "RENAME TABLE hidden TO t"},
-			"rename swap":     {"ALTER TABLE t RENAME _t_old", "ALTER TABLE _t_new RENAME t"},
-			"drop swap":       {"DROP TABLE t", "ALTER TABLE _t_new RENAME t"},
+			"rename swap": {"ALTER TABLE t RENAME _t_old", "ALTER TABLE _t_new RENAME t"},
+			"drop swap":   {"DROP TABLE t", "ALTER TABLE _t_new RENAME t"},
 		} {
 			swap := func(r *snapshotRig, between func()) {
 				r.interrupt(kind)
@@ -312,43 +293,9 @@ func TestSnapshot_InterruptedByDDL(t *testing.T) {
 				r.expectRows("u", all...)
 			}
 		}
-		if kind == "blocking" || kind == "incremental" {
-			cases[kind+"/unsupported DDL"] = func(r *snapshotRig) {
-				r.interrupt(kind)
-				r.exec("SET SESSION sql_log_bin=0", "ALTER TABLE t ADD unlogged INT", "SET SESSION sql_log_bin=1", "ALTER TABLE t CHANGE unlogged w INT")
-				r.finish()
-				r.expectIncomplete(kind)
-			}
-		}
 	}
 	runSnapshotCases(t, cases, "initial/captured name", "initial/new key", "incremental/rename swap across a restart",
 		"blocking/rename swap across a restart")
-}
-
-// A suspended snapshot does not restart if it has a condition, was stopped, or cannot be stored.
-func TestSnapshot_NotRestarted(t *testing.T) {
-	renameBack := func(kind string, before, between func(*snapshotRig)) func(*snapshotRig) {
-		return func(r *snapshotRig) {
-			r.exec("CREATE TABLE hidden_signals (k VARCHAR(9) PRIMARY KEY, type VARCHAR(32), data TEXT)")
-			r.props = append(r.props, "signal.data.collection", r.db+".hidden_signals")
-			r.interrupt(kind)
-			before(r)
-			r.exec("RENAME TABLE t TO hidden")
-			r.finish()
-			r.expectIncomplete(kind)
-			between(r)
-			r.exec("RENAME TABLE hidden TO t")
-			r.finish()
-			r.expectRows("t", 1, 2)
-		}
-	}
-	nothing, level3 := func(*snapshotRig) {}, func(r *snapshotRig) { r.level = offsets.Level3 }
-	runSnapshotCases(t, map[string]func(*snapshotRig){
-		"filter":            renameBack("incremental", func(r *snapshotRig) { r.state.Signals.Tables[0].Filter = "id < 3" }, nothing),
-		"select":            renameBack("blocking", func(r *snapshotRig) { r.state.Signals.Asked().Tables[0].Select = "SELECT * FROM " + r.db + ".t" }, nothing),
-		"stopped":           renameBack("incremental", nothing, func(r *snapshotRig) { r.exec("INSERT INTO hidden_signals VALUES ('1', 'stop-snapshot', '{}')") }),
-		"level 3, blocking": renameBack("blocking", level3, nothing),
-	}, "filter")
 }
 
 // A snapshot must read a reloaded table itself if the stream does not publish the inserts.

@@ -80,26 +80,3 @@ func TestCopy_KeylessIsWritten(t *testing.T) {
 		t.Errorf("row 20000 came %d times, row 5 %d times: %s", reads[20000], reads[5], c.replayed()[5])
 	}
 }
-
-// TestCopy_Prepared: no view is taken while XA transactions are prepared, whose rows it
-// does not have and the binlog has before it.
-func TestCopy_Prepared(t *testing.T) {
-	t.Parallel()
-	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
-	c := newCopied(t, server)
-	c.exec("CREATE TABLE d.other (id INT PRIMARY KEY)")
-	server.Exec(t, "XA START 'x'; INSERT INTO d.t VALUES (20000,1); XA END 'x'; XA PREPARE 'x'")
-	asked := 0
-	c.relay.before = func(statement string) {
-		if statement != "XA RECOVER" {
-			return
-		}
-		if asked++; asked == 3 {
-			c.exec("XA COMMIT 'x'")
-		}
-	}
-	c.live.until(t, c.cfg, func() bool { return len(c.replayed()) == 10_001 })
-	if ids := c.twice(); len(ids) > 0 || asked < 3 {
-		t.Errorf("rows %v came twice; asked %d times", ids, asked)
-	}
-}

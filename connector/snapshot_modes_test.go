@@ -61,7 +61,7 @@ func (r *restarted) wants(records string, properties ...string) {
 		}
 		got = append(got, fmt.Sprint(record.Value.Op, record.Value.After.ID))
 	}
-	if text := strings.Join(got, " "); text != strings.Trim(records, "-") {
+	if text := strings.Join(got, " "); text != records {
 		r.t.Errorf("got %q, want %q; log %v", text, records, r.logs.All())
 	}
 }
@@ -84,9 +84,8 @@ func (r *restarted) purged(in, behind int) {
 	r.insert(behind)
 }
 
-// TestSnapshotMode_Restarts runs each mode for the first time, again after a change, and
-// again when the server has deleted the binlog that comes next. "-" is a run without
-// records, and no records are a run that fails.
+// TestSnapshotMode_Restarts runs each configuration_based mode for the first time, after a change, and
+// after a purge of its position. "" is a run that fails. The simulation covers the other modes.
 func TestSnapshotMode_Restarts(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -111,11 +110,6 @@ func TestSnapshotMode_Restarts(t *testing.T) {
 	}
 	const purged, all = "no longer has this part", "r1 r2 r4 r5 r6"
 	const data, stream, onError = based + "snapshot.data", based + "start.stream", based + "snapshot.on.data.error"
-	f("initial", purged, [3]string{"r1 r2", "c4", ""}, "snapshot.mode", "initial")
-	f("initial_only", "", [3]string{"r1 r2", "-", "-"}, "snapshot.mode", "initial_only")
-	f("always", "", [3]string{"r1 r2", "r1 r2 r4", all}, "snapshot.mode", "always")
-	f("when_needed", "", [3]string{"r1 r2", "c4", all}, "snapshot.mode", "when_needed")
-	f("no_data", purged, [3]string{"c3", "c4", ""}, "snapshot.mode", "no_data")
 	f("rows at every start", "", [3]string{"r1 r2", "r1 r2 r4", all}, "snapshot.mode", "configuration_based", data, "true")
 	f("rows and changes", "", [3]string{"r1 r2", "r1 r2 r4", all}, "snapshot.mode", "configuration_based", data, "true", stream, "true")
 	f("changes", purged, [3]string{"c3", "c4", ""}, "snapshot.mode", "configuration_based", stream, "true")

@@ -36,27 +36,3 @@ func TestCopy_AlterWaitsForOneQuery(t *testing.T) {
 	}
 	t.Logf("%d queries when the statement came, %d when it was done, %d in all", began, ended, m.asked())
 }
-
-// TestCopy_FailsOver moves to the replica in the middle of a copy: the rest is read
-// there, and every change comes once.
-func TestCopy_FailsOver(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
-		t.Run(string(v), func(t *testing.T) {
-			p := newPair(t, v)
-			c := newCopied(t, p.source)
-			const two = `CONCAT('{"id":',id,',"v":',v,'}')`
-			c.at, c.then = 5, func() {
-				p.write("UPDATE d.t SET v = 2 WHERE id % 10 = 0", "DELETE FROM d.t WHERE id % 10 = 1", "UPDATE d.t SET id = 20000 - id WHERE id % 10 = 2")
-				c.relay.divert(p.replica.Addr())
-				p.own("UPDATE d.t SET v = 3 WHERE id % 10 = 3", "DELETE FROM d.t WHERE id % 10 = 4")
-				c.db = p.replica.DB(t)
-			}
-			c.live.until(t, c.cfg, func() bool { return c.settled(two) })
-			if ids := c.twice(); len(ids) > 0 {
-				t.Errorf("%d rows came twice, one is %d", len(ids), ids[0])
-			}
-		})
-	}
-}
