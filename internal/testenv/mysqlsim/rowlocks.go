@@ -29,7 +29,7 @@ func (r *record) isLockedAgainst(t *transaction) bool {
 func (s *Session) lockMatching(t *table, sc scope, where *syntax.Expr) (records []*record) {
 	matches := sc.compileCondition(where)
 	examines := matches
-	if t.Key == nil || !mentionsColumn(where, t.Columns[t.Key[0]].Name) {
+	if len(t.Key) == 0 || !mentionsColumn(where, t.Columns[t.Key[0]].Name) {
 		examines = sc.compileCondition(nil)
 	}
 	for i := 0; i < len(t.records); i++ {

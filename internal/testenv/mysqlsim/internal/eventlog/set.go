@@ -25,7 +25,7 @@ type interval struct {
 // ParseSet parses the text form of a set.
 func ParseSet(text string) Set {
 	var s Set
-	for _, part := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+	for part := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		fields := strings.Split(part, ":")
 		source, err := uuid.Parse(fields[0])
 		valid := err == nil
