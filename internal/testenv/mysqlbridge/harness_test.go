@@ -147,6 +147,9 @@ func (s server) tail(start event.Position) *stream {
 
 func (s *stream) read(ctx context.Context, config binlog.Config) error {
 	tailer, err := binlog.Open(ctx, config)
+	if err != nil {
+		return err
+	}
 	defer tailer.Close()
 	for err == nil {
 		var item event.Item
