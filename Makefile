@@ -5,7 +5,7 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
 # The packages to test. The slowest come first, so that the others run alongside them.
-PKGS ?= $(addprefix ./internal/suite/,e2e clustertest chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
+PKGS ?= $(addprefix ./internal/suite/,e2e clustertest simulation chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
 	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
 ALL_PKGS = $(filter ./...,$(PKGS))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values
@@ -30,7 +30,7 @@ runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
 # None needs DWARF, and the compiler and linker are faster with more memory.
 FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
-demo test test-race test-integrations test-all fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
+demo test test-race test-integrations test-all simulate fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
 
 # No test may query the EC2 instance metadata service.
 export AWS_EC2_METADATA_DISABLED = true
@@ -64,10 +64,16 @@ test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
 test-all: $(if $(ALL_PKGS),fetch) ## run all tiers with the long forms, older servers and an hour of fault injection
 	@$(call runtests,all)
-	$(MAKE) combinations differential
+	$(MAKE) combinations simulate differential
 
 combinations: ## run 50,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
+
+# The duration of make simulate.
+SIMULATE ?= 5m
+
+simulate: ## run the connector in virtual time with random writes, commands and faults (SIMULATE=1h, CDCD_SEED)
+	CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(IN_MEMORY)} CDCD_SIMULATE=$(SIMULATE) $(GO) test ./internal/suite/simulation -run '^TestSimulation$$' -count=1 -v -timeout=0
 
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
 	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/suite/differential -count=1 -v -timeout=1h
@@ -158,4 +164,4 @@ package release:
 fetch: ## download the servers and tools of all tiers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo example test test-race test-integrations test-all combinations differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
+.PHONY: help demo example test test-race test-integrations test-all combinations simulate differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch

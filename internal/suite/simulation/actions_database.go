@@ -1,9 +1,9 @@
 package simulation
 
 import (
-"time"
+	"time"
 
-"cdcd/internal/testenv/virtual"
+	"cdcd/internal/testenv/virtual"
 )
 
 func databaseFaults() []action {

@@ -7,11 +7,14 @@ import (
 	"cdcd/sink/target"
 )
 
+// maxOverlap is how long the previous owner may continue after a hand-over.
+const maxOverlap = 3 * time.Second
+
 func nodeFaults() []action {
 	anyPeer := oneOf("kafka", "kafka", "database", "database", "server0")
 	return []action{
 		{name: "crash", weight: 7, run: func(w *world, _ arguments) { restartOn(w, w.cluster.raft) }},
-		{name: "hand-over", weight: 2, args: []argument{durationUpTo(3 * time.Second)}, run: func(w *world, args arguments) { w.cluster.handOver(w.ctx, args.duration(0)) }},
+		{name: "hand-over", weight: 2, args: []argument{durationUpTo(maxOverlap)}, run: func(w *world, args arguments) { w.cluster.handOver(w.ctx, args.duration(0)) }},
 		{name: "cut", weight: 4, args: []argument{anyPeer}, run: func(w *world, args arguments) { w.network.disturb(args[0], simnet.Link{Down: true}, 0) }},
 		{name: "outage", weight: 3, args: []argument{anyPeer, durationUpTo(90 * time.Second)}, run: func(w *world, args arguments) {
 			w.network.disturb(args[0], simnet.Link{Down: true}, args.duration(1))

@@ -60,9 +60,10 @@ func requestSnapshot(w *world, args arguments) {
 	data, minID := snapshotData(args)
 	o := obligation{
 		table: args[0], topic: w.cluster.settings.changeTopic(args[0]), minID: minID,
-		stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond), republishes: true,
+		stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond),
 	}
-	w.operator.signal("execute-snapshot", data, func() {
+	w.operator.signal("execute-snapshot", data, func(id string) {
+		o.signal = id
 		w.trace.count("snapshot", "accepted")
 		w.ledger.oblige(o)
 	})

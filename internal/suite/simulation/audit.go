@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
+	"time"
 )
 
 // The verdicts on a topic.
@@ -25,7 +26,7 @@ func audit(w *world) {
 			continue
 		}
 		for id, c := range rowChecks(w, topic, table) {
-			auditValues(w, topic, id, c)
+			auditRecords(w, topic, id, c)
 		}
 	}
 	for _, table := range allTables() {
@@ -47,9 +48,18 @@ func rowChecks(w *world, topic, table string) map[int64]rowCheck {
 	return checks
 }
 
-func auditValues(w *world, topic string, id int64, c rowCheck) {
+func auditRecords(w *world, topic string, id int64, c rowCheck) {
 	if c.hasWrongValue() {
 		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
+	}
+	var overlap time.Duration
+	if w.trace.occurred("action", "hand-over") {
+		overlap = maxOverlap
+	}
+	for _, r := range c.records {
+		if !w.cluster.observer.wasOutput(topic, r.written.Add(-overlap), r.written.Add(time.Millisecond)) {
+			w.trace.violate("excluded table", "topic %s received %s while it was not configured", topic, r)
+		}
 	}
 }
 
@@ -58,7 +68,7 @@ func auditTopic(w *world, topic, table string) (verdict string) {
 	verdict = topicEqual
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
-		auditValues(w, topic, id, c)
+		auditRecords(w, topic, id, c)
 		findings := c.compareLast()
 		if findings != nil {
 			verdict = topicExcused

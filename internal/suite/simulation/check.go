@@ -100,8 +100,8 @@ func (c rowCheck) compareSnapshot(o obligation) []finding {
 	if !current.exists() || current.ID < o.minID || origin > o.stamp {
 		return nil
 	}
-	if len(c.records) > 0 && (!o.republishes || !lastOf(c.records).written.Before(o.requested)) {
+	if len(c.records) > 0 && (o.signal == "" || !lastOf(c.records).written.Before(o.requested)) {
 		return nil
 	}
-	return []finding{{defect: unfinished, stamp: origin, since: o.requested}}
+	return []finding{{defect: unfinished, signal: o.signal, stamp: origin, since: o.requested}}
 }

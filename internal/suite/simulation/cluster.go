@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"cdcd/connector"
@@ -24,6 +25,7 @@ type cluster struct {
 	observer *observer
 	worker   config.Worker
 	key      property.Key
+	parsed   sync.Map
 
 	raft     *raft
 	nodes    []*node
@@ -39,8 +41,17 @@ func newCluster(n *network, o *observer, s settings, dir string) *cluster {
 	}
 }
 
+// parse caches its results, because parsing would take a tenth of a run. It is safe for concurrent use.
 func (c *cluster) parse(s settings) (config.Config, error) {
+	key := fmt.Sprint(s)
+	cached, _ := c.parsed.Load(key)
+	if cfg, ok := cached.(config.Config); ok {
+		return cfg, nil
+	}
 	cfg, _, err := c.worker.ParseConfig(connectorName, s.properties())
+	if err == nil {
+		c.parsed.Store(key, cfg)
+	}
 	return cfg, err
 }
 

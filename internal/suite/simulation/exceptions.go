@@ -7,7 +7,8 @@ type exception string
 const (
 	lostRecords         exception = "lost-records"
 	lostPosition        exception = "lost-position"
-	undetectedRestore exception = "undetected-restore"
+	undetectedRestore   exception = "undetected-restore"
+	reorderedSnapshot   exception = "reordered-snapshot"
 	uncapturedDeletes   exception = "uncaptured-deletes"
 	renamedFromCaptured exception = "renamed-from-captured"
 )
@@ -17,7 +18,8 @@ func exceptions() map[exception]defect {
 	return map[exception]defect{
 		lostRecords:         anyDefect,
 		lostPosition:        anyDefect,
-		undetectedRestore: lacksChanges | repeat,
+		undetectedRestore:   lacksChanges | repeat,
+		reorderedSnapshot:   repeat,
 		uncapturedDeletes:   lacksDeletes | unfinished,
 		renamedFromCaptured: lacksRows,
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -37,6 +38,7 @@ type excuse struct {
 	// These fields limit the excuse if they are set.
 	table, topic string
 	id           int64
+	signal       string
 	// from and through are the first and last operation. through defaults to the current one.
 	from, through stamp
 
@@ -51,14 +53,18 @@ type finding struct {
 	defect       defect
 	table, topic string
 	id           int64
+	signal       string    // of the unfinished snapshot
 	stamp        stamp     // the operation whose change is affected
 	since        time.Time // only later excuses apply
 }
 
 func (e excuse) covers(f finding) bool {
-	inScope := (e.table == "" || e.table == f.table) && (e.topic == "" || e.topic == f.topic) && (e.id == 0 || e.id == f.id)
+	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal)
 	return inScope && e.defects&f.defect != 0 && e.from <= f.stamp && f.stamp <= e.through && !e.granted.Before(f.since)
 }
+
+// matches reports whether a limit is unset or equals v.
+func matches[T comparable](limit, v T) bool { return cmp.Or(limit, v) == v }
 
 // obligation is a snapshot that cdcd has accepted.
 type obligation struct {
@@ -66,7 +72,7 @@ type obligation struct {
 	minID        int64 // the snapshot's condition
 	stamp        stamp
 	requested    time.Time
-	republishes  bool // earlier records do not fulfil it
+	signal       string // "" for an initial snapshot or a backfill, which earlier records fulfil too
 }
 
 // ledger holds what cdcd has admitted and promised. It is safe for concurrent use.

@@ -15,10 +15,32 @@ type observer struct {
 	ledger *ledger
 	trace  *trace
 
-	mu       sync.Mutex
-	settings settings // of the connector that started last
-	logged   []string
+	mu      sync.Mutex
+	starts  []start
+	logged  []string
 	pending []event.Backfill // the tables of the stored initial snapshot and backfills
+}
+
+// start is one start of the connector.
+type start struct {
+	time     time.Time
+	settings settings
+	outputs  map[string]string
+}
+
+// wasOutput reports whether the connector was configured to write to a topic at any time in a period.
+func (o *observer) wasOutput(topic string, from, to time.Time) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, s := range slices.Backward(o.starts) {
+		if !s.time.After(to) && s.outputs[topic] != "" {
+			return true
+		}
+		if s.time.Before(from) {
+			break
+		}
+	}
+	return false
 }
 
 func (o *observer) hasLogged(text string) bool {
@@ -49,6 +71,7 @@ func (o *observer) grantReport(r report, e entry) {
 	o.trace.count("report", r.phrase)
 	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through}
 	if r.field == "" {
+		granted.signal = cmp.Or(e.field("signal"), e.field("id"))
 		o.ledger.grant(granted)
 		return
 	}
@@ -62,8 +85,8 @@ func (o *observer) grantReport(r report, e entry) {
 // onStart excuses the defects that a starting connector's configuration asks for.
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
-	previous := o.settings
-	o.settings = s
+	before, outputs := lastOf(o.starts).outputs, s.outputs()
+	o.starts = append(o.starts, start{time.Now(), s, outputs})
 	o.mu.Unlock()
 	for name, chosen := range s {
 		o.trace.count("option", name+"="+chosen)
@@ -71,12 +94,8 @@ func (o *observer) onStart(s settings) {
 	if s["snapshot"] == "always" {
 		o.ledger.grant(excuse{source: "option snapshot=always", defects: lacksDeletes | repeat, through: untilNextStart})
 	}
-	if previous == nil {
-		return
-	}
-	before := previous.outputs()
-	for topic := range s.outputs() {
-		if before[topic] == "" {
+	for topic := range outputs {
+		if before != nil && before[topic] == "" {
 			o.ledger.except(uncapturedDeletes, excuse{topic: topic})
 		}
 	}
@@ -87,11 +106,14 @@ func (o *observer) onStart(s settings) {
 func (o *observer) onSession(hasPosition bool) func(event.State) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	s, began, now := o.settings, time.Now(), o.ledger.journal.stamp()
+	s, began, now := lastOf(o.starts).settings, time.Now(), o.ledger.journal.stamp()
 	if !hasPosition && s["snapshot"] == "no_data" {
 		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
+		if state.Snapshot != nil && o.trace.occurred("action", "alter-key") {
+			o.ledger.except(reorderedSnapshot, excuse{})
+		}
 		pending := state.Signals.Backfilling()
 		if state.Snapshot == nil || state.Snapshot.Copied() {
 			o.ledger.endCommands(began)

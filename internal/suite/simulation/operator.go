@@ -92,7 +92,7 @@ func (o *operator) nextSignalID() string {
 }
 
 // signal sends a signal in the background. onAccepted, unless nil, is called once it is durable.
-func (o *operator) signal(kind, data string, onAccepted func()) {
+func (o *operator) signal(kind, data string, onAccepted func(id string)) {
 	s := must(signal.ParseMessage(fmt.Appendf(nil, `{"id": %q, "type": %q, "data": %s}`, o.nextSignalID(), kind, data)))
 	owner := o.cluster.owner()
 	o.sending.Add(1)
@@ -103,7 +103,7 @@ func (o *operator) signal(kind, data string, onAccepted func()) {
 		err := owner.manager.Signal(ctx, connectorName, s)
 		o.print("sent "+s.ID, zap.Error(err))
 		if err == nil && !owner.crashed.Load() && onAccepted != nil {
-			onAccepted()
+			onAccepted(s.ID)
 		}
 	}()
 }

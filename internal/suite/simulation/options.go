@@ -42,6 +42,8 @@ func environmentOptions() []option {
 		// The time from a transaction's appearance in the binlog until it is visible.
 		{"visibility", false, []value{{name: "0s", weight: 2}, {name: "7ms", weight: 1, favors: []string{"churn"}}}},
 		{"level", false, []value{{name: "4", weight: 8}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
+		// The run ends with cdcd verify --repair.
+		{"repair", false, []value{{name: "off", weight: 2}, {name: "on", weight: 1}}},
 		{"delivery", true, []value{
 			{name: "exactly-once", weight: 7},
 			{name: "at-least-once", weight: 3, props: property.Map{"exactly.once.support": "disabled"}},

@@ -4,7 +4,7 @@ package simulation
 type report struct {
 	phrase  string
 	defects defect
-	field   string // the log field that names the tables; "" if the message is about all of them
+	field   string // the log field that names the tables; "" if the message is about all, or those of a signal
 	through stamp  // see excuse.through
 }
 
@@ -20,6 +20,7 @@ func reports() []report {
 
 		{addedTablesWarning, lacksRows, "tables", untilNextStart},
 		{uncheckedEditWarning, lacksRows, "", untilNextStart},
+		{"the topics of added tables lack any existing rows", lacksRows, "tables", 0},
 		{"the previous include and exclude lists are unknown", lacksRows, "", 0},
 		{"the existing rows of a table were not snapshotted", lacksRows, "table", 0},
 		{"the new topics lack the existing rows", lacksRows, "tables", 0},

@@ -20,7 +20,7 @@ import (
 // defaultRuns take about 15 seconds on one core.
 const defaultRuns = 250
 
-// TestSimulation runs the scenarios of consecutive seeds. See the package comment for its settings.
+// TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	first, runs, deadline := chooseSeeds(t)
@@ -38,7 +38,7 @@ func TestSimulation(t *testing.T) {
 				s := generate(seed)
 				r := simulate(t, s)
 				if len(r.violations) > 0 && failures.Add(1) <= maxFailures {
-					t.Errorf("CDCD_SEED=%d fails after %d runs. %s", seed, i, explainFailure(t, s, r))
+					t.Errorf("CDCD_SEED=%d fails after %d runs and %v. %s", seed, i, time.Since(began).Round(time.Second), explainFailure(t, s, r)) //nolint:forbidigo // only printed
 				}
 				mu.Lock()
 				total.add(r)
@@ -126,16 +126,20 @@ func TestKept(t *testing.T) {
 	}
 }
 
-// readScenarios returns scenarios by the names of their files.
+// readScenarios returns scenarios by the names of their files. One that names no server also runs on MariaDB.
 func readScenarios(t *testing.T, pattern string) map[string]scenario {
 	t.Helper()
 	scenarios := map[string]scenario{}
 	for _, path := range must(filepath.Glob(pattern)) {
-		s, err := parseScenario(string(must(os.ReadFile(path))))
+		name, text := strings.TrimSuffix(filepath.Base(path), ".txt"), string(must(os.ReadFile(path)))
+		s, err := parseScenario(text)
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
-		scenarios[strings.TrimSuffix(filepath.Base(path), ".txt")] = s
+		scenarios[name] = s
+		if !strings.Contains(text, "server=") {
+			scenarios[name+"/mariadb"] = scenario{must(s.settings.with("server=mariadb")), s.steps}
+		}
 	}
 	if len(scenarios) == 0 {
 		t.Fatalf("no file matches %s", pattern)

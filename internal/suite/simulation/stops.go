@@ -17,6 +17,8 @@ func stops() []stop {
 	return []stop{
 		{phrase: "does not have transactions that were already read", causes: lost[1:]},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
+		{phrase: "occurs more than once in the binlog archive", causes: lost[1:], fix: startOver},
+		{phrase: "the binlog archive contains transactions that the server does not have", causes: undone, fix: func(w *world) { w.cluster.reconcile(w.ctx) }},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
@@ -29,7 +31,7 @@ func stops() []stop {
 		{phrase: "an unknown session has written", causes: []string{"restore-data-dir"}},
 		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
-		{phrase: contractTopic, causes: []string{"drop", "rename", "swap", "alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
+		{phrase: contractTopic, causes: []string{"drop", "rename", "swap", "alter-key", "hidden-alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
 	}
 }
 

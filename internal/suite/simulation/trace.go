@@ -71,6 +71,7 @@ func (t *trace) times(group string, names ...string) (n int) {
 }
 
 func (t *trace) occurred(group string, names ...string) bool { return t.times(group, names...) > 0 }
+
 // checkNoRowValues reports a violation if text that is stored or logged contains a value of a row.
 func (t *trace) checkNoRowValues(place, text string) {
 	if strings.Contains(text, idDigits) || strings.Contains(text, noteText) {

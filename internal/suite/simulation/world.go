@@ -55,6 +55,7 @@ func run(t *testing.T, s scenario, start backend) (r result) {
 			w.play(s.steps)
 			if settle(w) {
 				audit(w)
+				repairTopics(w)
 			}
 		})
 		virtual.Sleep(time.Minute) // the timers of closed clients expire

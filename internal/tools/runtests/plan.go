@@ -14,13 +14,14 @@ const (
 	allTiers         = "all"          // make test-all
 )
 
-// mainJob returns the tests of the suites that make test runs. They run the real binary against
-// MySQL, MariaDB and Kafka. The other tests of the suites belong to make test-integrations.
+// mainJob returns the tests of the suites that make test runs. They run cdcd against MySQL, MariaDB
+// and Kafka, or simulations of them. The other tests of the suites belong to make test-integrations.
 func mainJob() map[string][]string {
 	return map[string][]string{
 		"cdcd/internal/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables", "TestScripted_MainJob"},
 		"cdcd/internal/suite/ddlfuzz":     {"TestRound"},
 		"cdcd/internal/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
+		"cdcd/internal/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestShrink", "TestRowCheck", "TestExcuse"},
 	}
 }
 

@@ -1,0 +1,61 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestRowCheck(t *testing.T) {
+	v := func(version stamp) row { return row{firstID, version, amountAt(version), noteText} }
+	history := []change{{}, {stamp: 1, row: v(1)}, {stamp: 2, row: v(2), cause: updated}, {stamp: 3}, {stamp: 4, row: v(4)}}
+	read, update := record{op: "r", after: v(1)}, record{op: "u", before: v(1), after: v(2)}
+	remove, insert := record{op: "d", before: v(2)}, record{op: "c", after: v(4)}
+	for name, tt := range map[string]struct {
+		check rowCheck
+		want  []defect
+	}{
+		"complete":                  {rowCheck{history, []record{read, update, remove, insert}, false}, nil},
+		"late snapshot":             {rowCheck{history, []record{{op: "r", after: v(2)}, remove, insert}, false}, nil},
+		"change within a snapshot":  {rowCheck{history[:3], []record{{op: "r", after: v(2)}, update}, false}, []defect{repeat}},
+		"no record":                 {rowCheck{history, nil, false}, []defect{missing}},
+		"lost update":               {rowCheck{history[:3], []record{read}, false}, []defect{stale}},
+		"dropped update":            {rowCheck{history[:3], []record{read}, true}, nil},
+		"dropped update and no row": {rowCheck{history[:3], nil, true}, []defect{missing}},
+		"lost delete":               {rowCheck{history[:4], []record{read, update}, false}, []defect{extra}},
+		"gap":                       {rowCheck{history, []record{read, remove, insert}, false}, []defect{gap}},
+		"duplicate":                 {rowCheck{history, []record{read, update, update, remove, insert}, false}, []defect{repeat}},
+		"old snapshot row":          {rowCheck{history[:3], []record{update, read}, false}, []defect{stale, repeat}},
+	} {
+		var got []defect
+		for _, f := range append(tt.check.compareLast(), tt.check.compareSequence()...) {
+			got = append(got, f.defect)
+		}
+		if !slices.Equal(got, tt.want) || tt.check.hasWrongValue() {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+	if !(rowCheck{history: history, records: []record{{op: "c", after: v(3)}}}).hasWrongValue() {
+		t.Error("a value that the row never had was accepted")
+	}
+	signalled := obligation{stamp: 1, requested: time.Unix(1, 0), signal: "one"}
+	if (rowCheck{history: history[:2], records: []record{read}}).compareSnapshot(signalled) == nil {
+		t.Error("a record from before the signal fulfilled a snapshot")
+	}
+}
+
+func TestExcuse(t *testing.T) {
+	e := excuse{defects: lacksDeletes, table: "a", from: 2, through: 5, granted: time.Unix(10, 0)}
+	for f, want := range map[finding]bool{
+		{defect: extra, table: "a", stamp: 5}:                          true,
+		{defect: missing, table: "a", stamp: 5}:                        false,
+		{defect: extra, table: "b", stamp: 5}:                          false,
+		{defect: extra, table: "a", stamp: 6}:                          false,
+		{defect: extra, table: "a", stamp: 1}:                          false,
+		{defect: extra, table: "a", stamp: 5, since: time.Unix(11, 0)}: false,
+	} {
+		if e.covers(f) != want {
+			t.Errorf("covers(%+v) = %t", f, !want)
+		}
+	}
+}
