@@ -66,8 +66,8 @@ test-all: $(if $(ALL_PKGS),fetch) ## run all tiers with the long forms, older se
 	@$(call runtests,all)
 	$(MAKE) combinations simulate differential
 
-combinations: ## run 50,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
-	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
+combinations: ## run 20,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
+	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-20000} $(GO) test ./internal/suite/combination -run '^TestCombination$$' -count=1 -v -timeout=1h
 
 # The duration of make simulate.
 SIMULATE ?= 5m

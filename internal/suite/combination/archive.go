@@ -1,12 +1,12 @@
 package combination
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"testing"
 	"time"
@@ -18,23 +18,23 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// archiveShare is the number of in-memory cases for each case with a server.
+// archiveShare is the number of simulated cases for each case with a server.
 const archiveShare = 25
 
 // RunArchive runs generated workloads on a real server. A connector must write the same records
 // from the server's binlog and, after that is purged, from the archive.
-func RunArchive(t *testing.T, run RunFunc) {
+func RunArchive(t *testing.T) {
 	t.Helper()
-	s := &suite{t: t, run: run, cache: schemaCache{}}
+	s := &suite{t: t, cache: schemaCache{}}
 	started := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
-	srv := &server{Server: started, t: t, db: started.DB(t)}
+	srv := &realServer{Server: started, t: t, db: started.DB(t)}
 	first, count := selectSeeds(t)
 	count = max(1, count/archiveShare)
 	for seed := first; seed < first+count; seed++ {
 		c := s.newChecker(drawCase(seed))
 		res, v := c.checkArchive(srv, seed%2 == 0)
 		if v != nil {
-			t.Fatalf("property %q does not hold: %s\n%s\n\nconfiguration:\n%s\nworkload:\n%s\nrun this case: CDCD_SEED=%d go test ./connector -run %s",
+			t.Fatalf("property %q does not hold: %s\n%s\n\nconfiguration:\n%s\nworkload:\n%s\nrun this case: CDCD_SEED=%d go test ./internal/suite/combination -run %s",
 				v.property, v.summary, v.detail, v.configuration, c.workload, seed, t.Name())
 		}
 		s.countOutcome(c, res)
@@ -48,14 +48,16 @@ func RunArchive(t *testing.T, run RunFunc) {
 
 // checkArchive compares the records from the server with those from the archive, and then
 // restarts the connector inside the archive.
-func (c *checker) checkArchive(srv *server, compress bool) (result, *violation) {
+func (c *checker) checkArchive(srv *realServer, compress bool) (result, *violation) {
 	c.configuration = append(c.configuration, setting{properties: map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "snapshot.mode": "no_data",
 		"database.hostname": srv.Host, "database.port": fmt.Sprint(srv.Port), "database.user": srv.User, "database.server.id": "7001",
 		"cdcd.archive.enabled": "true", "cdcd.archive.store.url": "file://" + c.t.TempDir(),
 		"cdcd.archive.keys": base64.StdEncoding.EncodeToString(make([]byte, 32)),
 
-		"driver.wrapperPlugins": "none", // the server has no IAM authentication
+		"driver.wrapperPlugins":    "none",  // the server has no IAM authentication
+		"max.queue.size.in.bytes":  "1",     // the connector commits after each transaction of a backlog
+		"cdcd.snapshot.new.tables": "false", // a backfill would not come from the archive
 	}})
 	if c.addIDs {
 		c.epoch = testEpoch
@@ -63,20 +65,19 @@ func (c *checker) checkArchive(srv *server, compress bool) (result, *violation) 
 	if c.addContracts {
 		c.configuration = c.configuration.withContracts(newContractModel(c.workload, c.configuration.properties()))
 	}
-	cfg, _, err := config.Parse("c", c.configuration.properties())
-	if err != nil {
-		return result{Session: &Session{Sink: &Sink{}}, refused: true}, checkError(c.configuration, err)
+	c.server = srv
+	srv.execute("DROP DATABASE IF EXISTS "+database, c.workload.steps[:1])
+	first, v := c.runChecked(c.configuration)
+	if v != nil || first.err != nil {
+		return first, v
 	}
-	srv.execute(c.workload, compress)
-	// The stores of a directory share a channel, which must be created outside a synctest bubble.
-	srv.record(cfg, c.workload.logged.start)
-	want, v := c.runChecked(c.configuration)
-	if v != nil {
-		return want, v
-	}
+	start, from := srv.end, first.checkpoints[len(first.checkpoints)-1]
+	srv.execute(fmt.Sprint(c.workload.settings(), ", binlog_transaction_compression = ", compress), c.workload.steps[1:])
+	srv.record(first.config, start)
+	want := c.restart(c.workload, first.config, from)
 	srv.purge()
-	got, v := c.runChecked(c.configuration)
-	if v != nil {
+	got := c.restart(c.workload, first.config, from)
+	if v := cmp.Or(c.checkResult(c.configuration, want), c.checkResult(c.configuration, got)); v != nil {
 		return got, v
 	}
 	if diff := new(comparison).diff(want, got); diff != "" {
@@ -85,51 +86,36 @@ func (c *checker) checkArchive(srv *server, compress bool) (result, *violation) 
 	return got, c.checkRestart(got)
 }
 
-// binlogRange is the part of one binlog file that a workload has written.
-type binlogRange struct{ start, end event.Position }
-
-// server is a MySQL server that runs one workload at a time.
-type server struct {
+// realServer is a MySQL server that runs one workload at a time.
+type realServer struct {
 	*mysqltest.Server
 
-	t  *testing.T
-	db *sql.DB
-}
-
-func (s *server) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	t   *testing.T
+	db  *sql.DB
+	end event.Position // the position after the last statement of the workload
 }
 
 // position returns the end of the binlog.
-func (s *server) position() event.Position {
+func (s *realServer) position() event.Position {
 	rows, err := mysqltest.Ask(s.t.Context(), s.db, "SHOW BINARY LOG STATUS", "SELECT @@server_uuid")
-	s.must(err)
+	must(s.t, err)
 	offset, err := strconv.ParseUint(rows[0][1].String, 10, 64)
-	s.must(err)
+	must(s.t, err)
 	return event.Position{Flavor: event.MySQL, Server: rows[1][0].String, File: rows[0][0].String, Offset: offset, GTIDs: event.GTIDText(rows[0][4].String)}
 }
 
-// execute creates a workload's tables, runs its transactions and sets w.logged.
-func (s *server) execute(w *workload, compress bool) {
-	statements := []string{"DROP DATABASE IF EXISTS " + database, "CREATE DATABASE " + database + " COLLATE utf8mb4_bin", "USE " + database}
-	for _, create := range w.tables {
-		statements = append(statements, create)
+// execute runs a statement and the following steps in one session.
+func (s *realServer) execute(first string, steps []step) {
+	statements := []string{first}
+	for _, step := range steps {
+		statements = append(statements, step.statements...)
 	}
 	s.Exec(s.t, statements...)
-	start := s.position()
-	statements = []string{"USE " + database, fmt.Sprint("SET sql_mode='', binlog_transaction_compression=", compress)}
-	for i := range w.binlog {
-		statements = append(statements, w.binlog[i].statements()...)
-	}
-	s.Exec(s.t, statements...)
-	w.logged = &binlogRange{start, s.position()}
+	s.end = s.position()
 }
 
 // record closes the binlog file and archives it from start.
-func (s *server) record(cfg config.Config, start event.Position) {
+func (s *realServer) record(cfg config.Config, start event.Position) {
 	s.Exec(s.t, "FLUSH BINARY LOGS")
 	file := s.position().File
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
@@ -137,7 +123,7 @@ func (s *server) record(cfg config.Config, start event.Position) {
 	// Limits below those of the properties divide even a small workload into segments.
 	cfg.Archive.SegmentAge, cfg.Archive.SegmentBytes = time.Millisecond, 512
 	a, err := archive.Open(ctx, *cfg.Archive)
-	s.must(err)
+	must(s.t, err)
 	defer a.Close()
 	recording, stop := context.WithCancel(ctx)
 	defer stop()
@@ -152,45 +138,36 @@ func (s *server) record(cfg config.Config, start event.Position) {
 		Start: start, Server: start.Server, Capture: cfg.Filter.Table,
 	}, w, func(time.Time, bool) {})
 	if !errors.Is(err, context.Canceled) {
-		s.must(err)
+		must(s.t, err)
 	}
 }
 
 // purge deletes the closed binlog files.
-func (s *server) purge() {
+func (s *realServer) purge() {
 	file := s.position().File
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	for purged := false; !purged; { // a closed dump can protect its file for a moment
 		rows, err := mysqltest.Ask(ctx, s.db, "PURGE BINARY LOGS TO '"+file+"'", "SHOW BINARY LOGS")
-		s.must(err)
+		must(s.t, err)
 		purged = len(rows) == 1
 	}
 }
 
-// HasServer reports whether the workload ran on a server. Use [Session.Follow] instead of
-// [Session.Binlog] if so.
-func (s *Session) HasServer() bool { return s.workload.logged != nil }
-
-// Follow returns a source for the items of t, up to the end of the workload.
-func (s *Session) Follow(ctx context.Context, t *binlog.Tailer) *Source {
-	s.Sink.streaming = true
-	offset, source := s.State.Position.Offset, &Source{end: -1}
-	source.load = func(int) []event.Item {
-		if offset == s.workload.logged.end.Offset {
-			source.err = io.EOF
-			return nil
+// follow runs a connector until it fails or has committed s.end.
+func (s *realServer) follow(cfg config.Config, out *sink) error {
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	out.onCommit = func(c *checkpoint) {
+		if fmt.Sprint(c.state.Position.GTIDs) == s.end.GTIDs.String() {
+			cancel()
 		}
-		item, err := t.Next(ctx)
-		source.err = err
-		switch item := item.(type) {
-		case event.Commit:
-			offset = item.Position.Offset
-			return []event.Item{item, nil}
-		case event.Heartbeat:
-			source.err = errors.New("the binlog ended before the workload")
-		}
-		return []event.Item{item}
 	}
-	return source
+	out.onCommit(&out.from)
+	c := startConnector(ctx, cfg, out)
+	<-c.done
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		s.t.Fatalf("the connector is at %s, and has not reached %s", out.lastState().Position, s.end)
+	}
+	return c.stop()
 }

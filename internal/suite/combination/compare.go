@@ -28,9 +28,9 @@ func (c *comparison) diff(want, got result) string {
 	if (want.err == nil) != (got.err == nil) && (want.err != nil || c.topics == nil) {
 		return fmt.Sprintf("only one session stops\nwant error: %v\ngot error:  %v", want.err, got.err)
 	}
-	rest := want.Sink.records
-	for i := range got.Sink.records {
-		switch r := &got.Sink.records[i]; {
+	rest := want.records
+	for i := range got.records {
+		switch r := &got.records[i]; {
 		case len(rest) > 0 && c.equal(&rest[0], r):
 			rest = rest[1:]
 		case c.topics != nil && c.topics.MatchString(r.topic), len(rest) == 0 && want.err != nil:
@@ -66,7 +66,7 @@ func (c *comparison) otherHeaders(r *record) []header {
 
 func (c *comparison) equalValues(a, b *record) bool {
 	if isPublished(a.topic) && bytes.Contains(a.value, []byte("/cdcd/"+a.topic)) {
-		return bytes.Equal(cloudEventID.ReplaceAll(a.value, nil), cloudEventID.ReplaceAll(b.value, nil))
+		return bytes.Equal(randomID.ReplaceAll(a.value, nil), randomID.ReplaceAll(b.value, nil))
 	}
 	if same := sameBytes(a.value, b.value); same || c.fields == nil {
 		return same

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/schema"
 )
 
 // contractModel predicts the records of two contracts on the common columns: an entity for orders,
@@ -48,10 +49,7 @@ var primitiveConverter = regexp.MustCompile(`connect\.converters\.`)
 
 // mayStop reports whether the contracts give the connector a reason to stop.
 func (m *contractModel) mayStop() bool {
-	partial := slices.ContainsFunc(m.workload.binlog, func(t transaction) bool {
-		return slices.ContainsFunc(t.events, func(e rowsEvent) bool { return e.partial })
-	})
-	return partial || m.hidingProperties("id")+m.hidingProperties("qty")+m.hidingProperties("created") != "" ||
+	return m.workload.minimal || m.hidingProperties("id")+m.hidingProperties("qty")+m.hidingProperties("created") != "" ||
 		primitiveConverter.MatchString(m.properties["key.converter"])
 }
 
@@ -68,14 +66,8 @@ func sourceOf(table string) string {
 
 func (m *contractModel) contractText() string {
 	names := map[string][]string{}
-	addName := func(table string) { names[sourceOf(table)] = append(names[sourceOf(table)], database+"."+table) }
-	for id := range m.workload.tables {
-		addName(id.Name)
-	}
-	for _, txn := range m.workload.binlog {
-		if _, renamed, ok := strings.Cut(txn.ddl, " TO "); ok {
-			addName(renamed)
-		}
+	for _, table := range m.workload.names {
+		names[sourceOf(table)] = append(names[sourceOf(table)], database+"."+table)
 	}
 	fields := "{name: number, type: int64, from: id}, {name: units, type: int32, from: qty, optional: true}, " +
 		"{name: placed, type: timestamp, from: created, optional: true, null_if_invalid: true}"
@@ -86,42 +78,57 @@ func (m *contractModel) contractText() string {
 		return fmt.Sprintf(`table: [%s], fields: [%s], where: "units != 7", events: [{type: Recounted, on: update, when: "before.units != after.units"}]`,
 			strings.Join(names[name], ", "), fields)
 	}
-	return fmt.Sprintf("{topic: %s, key: [number], %s}\n---\n{topic: %s, key: [number], tables: [{name: order, %[2]s}, {name: other, %[4]s}]}",
-		entityTopic, source("order"), streamTopic, source("other"))
+	backfill := m.properties["snapshot.mode"] != "no_data"
+	return fmt.Sprintf("{topic: %s, key: [number], backfill: %t, %s}\n---\n{topic: %s, key: [number], backfill: %[2]t, tables: [{name: order, %[3]s}, {name: other, %[5]s}]}",
+		entityTopic, backfill, source("order"), streamTopic, source("other"))
 }
 
 // expectRecords returns the descriptions of each topic's records, in order.
-func (m *contractModel) expectRecords(snapshot *config.SnapshotConfig) map[string][]string {
+func (m *contractModel) expectRecords(cfg *config.Config) map[string][]string {
 	m.records = map[string][]string{entityTopic: nil, streamTopic: nil}
-	events := slices.DeleteFunc(slices.Clone(m.workload.snapshot), func(e rowsEvent) bool { return !snapshot.EverCopies() || !snapshot.Table(e.table) })
-	if snapshot.Streams() {
-		for _, txn := range m.workload.binlog {
-			events = append(events, txn.events...)
-		}
+	events := m.initialRows(cfg)
+	if cfg.Snapshot.Streams() {
+		events = append(events, m.workload.later...)
 	}
 	for _, e := range events {
 		for _, c := range e.rows {
-			m.addChange(sourceOf(e.table.Name), e.op, m.publishedFields(c.before), m.publishedFields(c.after))
+			m.addChange(sourceOf(e.table), e.op, m.publishedFields(c.before), m.publishedFields(c.after))
 		}
 	}
 	return m.records
 }
 
-// publishedFields returns the fields that are not null, or nil if the row is not published.
-func (m *contractModel) publishedFields(row []event.Value) map[string]any {
-	const id, name, qty, created = 0, 1, 2, 3
-	if len(row) == 0 || row[qty].Num == 7 {
+// initialRows returns the rows of the initial snapshot. It reads the tables by name, but those without
+// rows for a change topic last.
+func (m *contractModel) initialRows(cfg *config.Config) []rowsEvent {
+	if !cfg.Snapshot.EverCopies() {
 		return nil
 	}
-	fields := map[string]any{"number": row[id].Int64()}
-	if row[qty].Kind != event.Null {
-		fields["units"] = row[qty].Int64()
+	var first, last []rowsEvent
+	for _, e := range slices.SortedFunc(slices.Values(m.workload.initial), func(a, b rowsEvent) int { return strings.Compare(a.table, b.table) }) {
+		if id := (schema.ID{Database: database, Name: e.table}); cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) {
+			first = append(first, e)
+		} else {
+			last = append(last, e)
+		}
 	}
-	if m.label != nil && (row[name].Kind != event.Null || m.label("") != "") { // a mask also replaces NULL
-		fields["label"] = m.label(string(row[name].Bytes))
+	return append(first, last...)
+}
+
+// publishedFields returns the fields that are not null, or nil if the row is not published.
+func (m *contractModel) publishedFields(r row) map[string]any {
+	if r == nil || r["qty"] == "7" {
+		return nil
 	}
-	if c := event.UnpackCivil(row[created].Num); c.Year != 0 {
-		fields["placed"] = time.Date(c.Year, time.Month(c.Month), c.Day, c.Hour, 0, 0, 0, time.UTC).UnixMicro()
+	fields := map[string]any{"number": parseInt(r["id"])}
+	if r["qty"] != null {
+		fields["units"] = parseInt(r["qty"])
+	}
+	if m.label != nil && (r["name"] != null || m.label("") != "") { // a mask also replaces NULL
+		fields["label"] = m.label(strings.Trim(r["name"], "'"))
+	}
+	if placed, err := time.Parse("'"+time.DateTime+"'", r["created"]); err == nil { // the zero date is invalid
+		fields["placed"] = placed.UnixMicro()
 	}
 	return fields
 }

@@ -14,8 +14,8 @@ const entityTopic, streamTopic = "public.orders.v1", "public.events.v1"
 
 func isPublished(topic string) bool { return topic == entityTopic || topic == streamTopic }
 
-// cloudEventID matches the id of a published CloudEvent, which is random.
-var cloudEventID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+// randomID matches a UUID, such as the id of a published CloudEvent or of a run.
+var randomID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
 // withContracts returns the configuration with the contracts of a model.
 func (c configuration) withContracts(m *contractModel) configuration {
@@ -32,11 +32,11 @@ func (c *checker) checkContracts(base result) *violation {
 	if v != nil || got.err != nil && m.mayStop() {
 		return v
 	}
-	others, d := result{Session: &Session{Sink: &Sink{}}, err: got.err}, c.newDecoder(with.configuration)
+	others, d := result{err: got.err}, c.newDecoder(with.configuration)
 	topics := map[string][]string{}
-	for _, r := range got.Sink.records {
+	for _, r := range got.records {
 		if !isPublished(r.topic) {
-			others.Sink.records = append(others.Sink.records, r)
+			others.records = append(others.records, r)
 			continue
 		}
 		topics[r.topic] = append(topics[r.topic], m.describeRecord(d.decodeEventType(&r), d.decodeStruct(&r, "key", r.key), d.decodeStruct(&r, "value", r.value)))
@@ -45,7 +45,7 @@ func (c *checker) checkContracts(base result) *violation {
 	if diff := new(comparison).diff(base, others); diff != "" {
 		return newViolation(contracts, with.configuration, "other topics: %s", diff)
 	}
-	for topic, want := range m.expectRecords(&got.Config.Snapshot) {
+	for topic, want := range m.expectRecords(&got.config) {
 		if !slices.Equal(topics[topic], want) {
 			return newViolation(contracts, with.configuration, "wrong records in %s\nwant:\n%s\ngot:\n%s", topic, strings.Join(want, "\n"), strings.Join(topics[topic], "\n"))
 		}

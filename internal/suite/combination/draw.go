@@ -25,7 +25,7 @@ type configuration []setting
 func (c configuration) properties() map[string]string {
 	all := map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "topic.prefix": "p",
-		"database.hostname": "mysql.invalid", "database.user": "cdcd", "database.server.id": "1",
+		"database.hostname": "mysql.invalid", "database.user": "root", "database.server.id": "1", "snapshot.fetch.size": "2",
 		"include.schema.changes": "false", "tombstones.on.delete": "false", "extended.headers.enabled": "false",
 	}
 	for _, s := range c {
@@ -100,9 +100,10 @@ func drawCase(seed uint64) testCase {
 	if d.chance(25) {
 		option = independentOptions()[0]
 	}
+	on := d.drawSetting(option.template, "", "")
 	return testCase{
-		configuration: c, option: option, optionOn: d.drawSetting(option.template, "", ""), restartAt: d.IntN(1 << 20),
-		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")), addContracts: d.chance(40), addIDs: d.chance(25),
+		configuration: c, option: option, optionOn: on, restartAt: d.IntN(1 << 20),
+		workload: d.drawWorkload(append(slices.Clone(c), on)), addContracts: d.chance(40), addIDs: d.chance(25),
 	}
 }
 

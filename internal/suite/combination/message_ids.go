@@ -24,10 +24,10 @@ func (c *checker) checkMessageIDs(base result) *violation {
 		return newViolation(messageIDs, cfg, "%s", diff)
 	}
 	seen := map[string]*record{}
-	for i := range res.Sink.records {
-		r := &res.Sink.records[i]
+	for i := range res.records {
+		r := &res.records[i]
 		id, txn := string(r.headerValue(format.MessageIDHeader)), r.headerValue("cdcd.gtid")
-		if res.Config.EventIDs && strings.HasPrefix(id, c.epoch) != (txn != nil) {
+		if res.config.EventIDs && strings.HasPrefix(id, c.epoch) != (txn != nil) {
 			return newViolation(messageIDs, cfg, "only the records of transactions must have an id\n%s", r)
 		}
 		if seen[id] != nil {

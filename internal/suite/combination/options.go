@@ -23,7 +23,7 @@ func optionTemplates() []option {
 		{25, "debezium.version=3.7; cdcd.tinyint.int16.columns=<|.*tiny>"},
 		{60, "snapshot.mode=<no_data|no_data|initial|initial_only|always|when_needed>"},
 		{10, `snapshot.include.collection.list=shop\.o.*`},
-		{10, "cdcd.snapshot.max.<rows|bytes>.per.second=<1|1000>"},
+		{10, "cdcd.snapshot.max.<rows.per.second=<1|1000>|bytes.per.second=<300|1000>>"},
 		{20, "cdcd.snapshot.keys.as.streamed=true"},
 		{10, "cdcd.snapshot.new.tables=true"},
 		{20, "cdcd.key.compatibility=<0.2|debezium>"},
@@ -77,7 +77,8 @@ func independentOptions() []independentOption {
 		{percent: 40, template: "provide.transaction.metadata=true", fields: "transaction|iodebeziumtx", topics: `\.transaction$`, unless: `(value\.|t\d\.fields?=(\w+,)?)(\w*transaction|renamed)`},
 		{percent: 30, template: "include.schema.changes=true", topics: "^p$"},
 		{percent: 70, template: "tombstones.on.delete=true", headers: `cdcd\.revision`, topics: `\.shop\.`},
-		{percent: 20, template: "heartbeat.interval.ms=1000", topics: "heartbeat"},
+		// Only the first heartbeat is due, because a restart begins a new interval.
+		{percent: 20, template: "heartbeat.interval.ms=3600000", topics: "heartbeat"},
 		// Never enable notifications in the base configuration. Their IDs are random, so the
 		// records would differ after a restart.
 		{percent: 0, template: "notification.enabled.channels=sink; notification.sink.topic.name=notes", topics: "^notes$"},

@@ -45,6 +45,8 @@ type checker struct {
 	toggled, restarted int // records compared by checkIndependence and checkRestart
 	published          int // records compared by checkContracts
 	identified         int // ids compared by checkMessageIDs
+
+	inSnapshot, inTransaction int // restarts after some rows of a snapshot or a source transaction
 }
 
 // check runs the generated configuration. It returns the result and the first broken invariant,
@@ -68,31 +70,32 @@ func (c *checker) check() (result, *violation) {
 
 // runChecked runs a configuration, and checks its error and its records.
 func (c *checker) runChecked(cfg configuration) (result, *violation) {
+	res := c.start(c.workload, cfg.properties())
+	return res, c.checkResult(cfg, res)
+}
+
+func (c *checker) checkResult(cfg configuration, res result) *violation {
 	d := c.newDecoder(cfg)
-	res := c.start(c.workload, d.properties)
-	if v := checkError(cfg, res.err); v != nil {
-		return res, v
-	}
-	for i := range res.Sink.records {
-		r := &res.Sink.records[i]
+	for i := range res.records {
+		r := &res.records[i]
 		if err := c.checkRecord(d, r); err != nil {
-			return res, newViolation(decodable, cfg, "%v\nrecord %d: %s", err, i, r)
+			return newViolation(decodable, cfg, "%v\nrecord %d: %s", err, i, r)
 		}
 	}
-	return res, nil
+	return checkError(cfg, res.err)
 }
 
 func (c *checker) newDecoder(cfg configuration) *decoder {
 	return &decoder{properties: cfg.properties(), registry: c.registry, cache: c.cache}
 }
 
-// checkError returns a violation if err reports a panic, has an empty message, or contains a
+// checkError returns a violation if err reports a panic or a retry, has an empty message, or contains a
 // fmt error such as "%!d".
 func checkError(cfg configuration, err error) *violation {
 	if err == nil {
 		return nil
 	}
-	if text := err.Error(); text == "" || strings.Contains(text, panicPrefix) || strings.Contains(text, "%!") {
+	if text := err.Error(); text == "" || errors.Is(err, errRetried) || strings.Contains(text, panicPrefix) || strings.Contains(text, "%!") {
 		return newViolation(noPanic, cfg, "error: %s", text)
 	}
 	return nil
@@ -137,27 +140,6 @@ func javaPartition(key []byte) int {
 	return kafkago.Murmur2Balancer{Consistent: true}.Balance(kafkago.Message{Key: key}, all[:]...)
 }
 
-// checkRestart restarts the connector from a position that the first run committed. The second
-// run must write exactly the records that the first wrote after that position. This also
-// applies in at-least-once mode, where a duplicate must be identical to the original.
-func (c *checker) checkRestart(base result) *violation {
-	checkpoints := base.Sink.checkpoints
-	if len(checkpoints) == 0 {
-		return nil
-	}
-	from := checkpoints[c.restartAt%max(1, len(checkpoints)-1)]
-	again := c.restart(base.Session, from)
-	if v := checkError(c.configuration, again.err); v != nil {
-		return v
-	}
-	want := result{Session: &Session{Sink: &Sink{records: base.Sink.records[from.records:]}}, err: base.err}
-	c.restarted = len(want.Sink.records)
-	if diff := new(comparison).diff(want, again); diff != "" {
-		return newViolation(restartable, c.configuration, "%s\nrestarted at offset %d, split %+v, after %d records", diff, from.state.Position.Offset, from.state.Split, from.records)
-	}
-	return nil
-}
-
 // checkIndependence compares a run with c.option on and a run with it off. The records may
 // differ only in the headers, fields and topics that the option is meant to change.
 func (c *checker) checkIndependence(base result) *violation {
@@ -180,7 +162,7 @@ func (c *checker) checkIndependence(base result) *violation {
 		cmp.topics = regexp.MustCompile("") // a router may send the extra records to any topic
 	}
 	cmp.skipValues = offConfig.chainMatches(c.option.fields)
-	c.toggled = min(len(off.Sink.records), len(on.Sink.records))
+	c.toggled = min(len(off.records), len(on.records))
 	if diff := cmp.diff(off, on); diff != "" {
 		return newViolation(independence, onConfig, "%s: %s", c.option.template, diff)
 	}

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -11,14 +12,13 @@ import (
 )
 
 const (
-	defaultCases = 1000
+	defaultCases = 275
 	maxReports   = 10
 )
 
 // suite runs test cases and counts their outcomes.
 type suite struct {
 	t     *testing.T
-	run   RunFunc
 	cache schemaCache
 
 	refused, stopped, completed int
@@ -27,27 +27,34 @@ type suite struct {
 	// at least one record.
 	toggled, restarted             int
 	records, published, identified int
+	inSnapshot, inTransaction      int
 	reported                       map[string]bool
 }
 
 // Run runs the test cases that the environment selects. See the package documentation.
-func Run(t *testing.T, run RunFunc) {
+func Run(t *testing.T) {
 	t.Helper()
-	s := &suite{t: t, run: run, cache: schemaCache{}, reported: map[string]bool{}}
+	s := &suite{t: t, cache: schemaCache{}, reported: map[string]bool{}}
+	mockAWS(t)
 	first, count := selectSeeds(t)
 	// Collect garbage less often: the heap is small, and by default GC takes a third of the run
 	// time.
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
+	// The connector and the server take turns, so a second thread would only add wakeups.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for i := uint64(0); i < count && len(s.reported) < maxReports; i++ {
 		s.runCase(first+i, count == 1)
 	}
-	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles, %d restarts, %d message ids and %d published records",
-		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.identified, s.published)
+	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles, %d restarts (%d in snapshots, %d in transactions), %d message ids and %d published records",
+		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.inSnapshot, s.inTransaction, s.identified, s.published)
 	if count >= defaultCases && !t.Failed() && min(s.productive, s.toggled, s.restarted) < int(count)/2 {
 		t.Error("fewer than half of the cases complete and compare records; the templates draw too many invalid configurations")
 	}
 	if count >= defaultCases && !t.Failed() && min(s.published, s.identified) < int(count) {
 		t.Error("too few cases with contracts or message ids complete")
+	}
+	if count >= defaultCases && !t.Failed() && min(s.inSnapshot, s.inTransaction) < int(count)/100 {
+		t.Error("too few restarts are inside a snapshot or a source transaction")
 	}
 }
 
@@ -79,7 +86,7 @@ func selectSeeds(t *testing.T) (first, count uint64) {
 
 func (s *suite) newChecker(c testCase) *checker {
 	return &checker{
-		runner:   runner{t: s.t, run: s.run, registry: &schemaRegistry{texts: map[int64]string{}}},
+		runner:   runner{t: s.t, registry: &schemaRegistry{texts: map[int64]string{}}},
 		testCase: c, cache: s.cache, decoded: map[string]bool{},
 	}
 }
@@ -89,8 +96,8 @@ func (s *suite) runCase(seed uint64, verbose bool) {
 	res, v := c.check()
 	if verbose {
 		s.t.Logf("configuration:\n%s\nworkload:\n%s\nerror: %v", c.configuration, c.workload, res.err)
-		for i := range res.Sink.records {
-			s.t.Logf("record %d: %s", i, &res.Sink.records[i])
+		for i := range res.records {
+			s.t.Logf("record %d: %s", i, &res.records[i])
 		}
 	}
 	s.countOutcome(c, res)
@@ -101,7 +108,7 @@ func (s *suite) runCase(seed uint64, verbose bool) {
 	if kind := v.property + regexp.MustCompile(`\d+`).ReplaceAllString(v.summary, ""); !s.reported[kind] {
 		s.reported[kind] = true
 		v = s.reduceConfiguration(c.testCase, v)
-		s.t.Errorf("property %q does not hold: %s\n%s\n\nreduced configuration:\n%s\nworkload:\n%s\nrun this case: CDCD_SEED=%d go test ./connector -run TestCombination -v",
+		s.t.Errorf("property %q does not hold: %s\n%s\n\nreduced configuration:\n%s\nworkload:\n%s\nrun this case: CDCD_SEED=%d go test ./internal/suite/combination -run TestCombination -v",
 			v.property, v.summary, v.detail, v.configuration, c.workload, seed)
 	}
 }
@@ -114,10 +121,12 @@ func (s *suite) countOutcome(c *checker, res result) {
 		s.stopped++
 	default:
 		s.completed++
-		s.productive += min(1, len(res.Sink.records))
+		s.productive += min(1, len(res.records))
 	}
-	s.records += len(res.Sink.records)
+	s.records += len(res.records)
 	s.identified += c.identified
+	s.inSnapshot += c.inSnapshot
+	s.inTransaction += c.inTransaction
 	s.published += c.published
 	s.toggled += min(1, c.toggled)
 	s.restarted += min(1, c.restarted)

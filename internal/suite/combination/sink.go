@@ -3,12 +3,12 @@ package combination
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"fmt"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"cdcd/event"
 	"cdcd/sink/format"
@@ -19,77 +19,39 @@ const partitions = 97 // partitions per topic
 
 const deadLetterTopic = "dead-letters"
 
-// record is a copy of a record that the pipeline wrote. A nil key or value is a Kafka null.
-type record struct {
-	topic      string
-	key, value []byte
-	headers    []header
-	partition  int
-	keyed      bool // the key selects the partition
-	timestamp  int64
-}
-
-type header struct {
-	name  string
-	value []byte
-}
-
-func (r *record) headerValue(name string) []byte {
-	for _, h := range r.headers {
-		if h.name == name {
-			return h.value
-		}
-	}
-	return nil
-}
-
-func (r *record) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "topic %s, partition %d, timestamp %d\n  key   %s\n  value %s", r.topic, r.partition, r.timestamp, abbreviate(r.key), abbreviate(r.value))
-	for _, h := range r.headers {
-		fmt.Fprintf(&b, "\n  header %s: %s", h.name, abbreviate(h.value))
-	}
-	return b.String()
-}
-
-// abbreviate quotes a record key or value for a message. It omits the "schema" field of JSON.
-func abbreviate(b []byte) string {
-	if b == nil {
-		return "null"
-	}
-	if i := bytes.Index(b, []byte(`},"payload":`)); i >= 0 && bytes.HasPrefix(b, []byte(`{"schema":`)) {
-		b = b[i+2:]
-	}
-	return fmt.Sprintf("%#q", b)
-}
-
 // checkpoint is a committed connector state, from which a test can restart the connector.
 type checkpoint struct {
-	state     event.State
-	records   int  // number of records written before the commit
-	streaming bool // the connector had started to read the binlog
+	state   event.State
+	tables  []target.TableRecord // the schema history
+	records int                  // number of records written before the commit
+	step    int                  // the workload's step at the time of the commit
 }
 
-// splitPoint is a point inside a source transaction at which the sink may commit. The events
-// field counts the binlog row events before that point.
-type splitPoint struct {
-	transaction string
-	events      int
-}
-
-// Sink is an in-memory [target.Writer]. It can also commit in the middle of a source
-// transaction.
-type Sink struct {
+// output is the data that a connector has written.
+type output struct {
 	records     []record
 	checkpoints []checkpoint
-	splits      map[splitPoint]bool
-	streaming   bool
-	parts       []byte // the start of an unfinished large value
 }
+
+// sink is an in-memory [target.Transactional].
+type sink struct {
+	output
+
+	from        checkpoint            // the last commit of the previous run
+	splitsAfter func(events int) bool // nil if the sink commits only whole transactions
+	onCommit    func(*checkpoint)
+	hooks       target.Hooks
+	parts       []byte // the start of an unfinished large value
+
+	mu     sync.Mutex // guards tables
+	tables []target.TableRecord
+}
+
+var _ target.Transactional = (*sink)(nil)
 
 // Append copies the records of a batch. For a malformed record that would crash a real sink, it
 // returns an error that the test treats as a panic.
-func (s *Sink) Append(_ context.Context, b *format.Batch) error {
+func (s *sink) Append(_ context.Context, b *format.Batch) error {
 	for i, r := range b.Records {
 		if r.Topic == nil {
 			return fmt.Errorf("%s: the sink received a record without a topic", panicPrefix)
@@ -97,6 +59,11 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 		headers, ok := parseHeaders(bytes.Clone(r.Headers))
 		if !ok {
 			return fmt.Errorf("%s: the sink received malformed headers %q", panicPrefix, r.Headers)
+		}
+		for j := range headers {
+			if headers[j].name == "__debezium.context.runId" {
+				headers[j].value = randomID.ReplaceAll(headers[j].value, []byte("run"))
+			}
 		}
 		partition, _ := r.Partition(partitions)
 		key := bytes.Clone(b.Key(i))
@@ -116,7 +83,7 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 
 // restoreLargeValue replaces the last record with the original if it is a reference or a last
 // part, and removes any other part.
-func (s *Sink) restoreLargeValue() (err error) {
+func (s *sink) restoreLargeValue() (err error) {
 	r := &s.records[len(s.records)-1]
 	index, _ := strconv.Atoi(string(r.headerValue("cdcd.chunk.index")))
 	switch count := string(r.headerValue("cdcd.chunk.count")); {
@@ -132,53 +99,78 @@ func (s *Sink) restoreLargeValue() (err error) {
 }
 
 // Commit saves the connector state as a point that the test can restart from.
-func (s *Sink) Commit(_ context.Context, state event.State) error {
-	s.checkpoints = append(s.checkpoints, checkpoint{state: state, records: len(s.records), streaming: s.streaming})
+func (s *sink) Commit(_ context.Context, state event.State) error {
+	s.addCheckpoint(state)
 	return nil
 }
 
+// CommitWithNext commits at once.
+func (s *sink) CommitWithNext(ctx context.Context, state event.State) error {
+	return s.Commit(ctx, state)
+}
+
 // Offer is called in the middle of a source transaction. It commits, and returns true, if the
-// generated workload asks for a split at this point. A sink that uses message ids never splits.
-func (s *Sink) Offer(state event.State) bool {
-	split := state.MessageEpoch == "" && s.splits[splitPoint{state.Split.Group, state.Split.Events}]
+// generated workload asks for a split at this point.
+func (s *sink) Offer(state event.State) bool {
+	events, previous := state.Split.Events, s.lastState().Split
+	if previous != nil && previous.Events == events { // the rows were only for contracts
+		return false
+	}
+	split := s.splitsAfter != nil && s.splitsAfter(events)
 	if split {
-		s.checkpoints = append(s.checkpoints, checkpoint{state: state, records: len(s.records), streaming: true})
+		s.addCheckpoint(state)
 	}
 	return split
 }
 
-// Takeover does nothing.
-func (*Sink) Takeover(context.Context, target.Owner) error { return nil }
-
-// Flush does nothing.
-func (*Sink) Flush(context.Context) error { return nil }
-
-// Close does nothing.
-func (*Sink) Close() error { return nil }
-
-// parseHeaders reads the headers of a Kafka v2 record, and reports whether they are well formed.
-func parseHeaders(b []byte) (headers []header, ok bool) {
-	if len(b) == 0 {
-		return nil, true
+func (s *sink) lastState() event.State {
+	if len(s.checkpoints) == 0 {
+		return s.from.state
 	}
-	ok = true
-	varint := func() int {
-		v, n := binary.Varint(b)
-		ok = ok && n > 0 && v >= -1 && v <= int64(len(b)-n)
-		if !ok {
-			return -1
-		}
-		b = b[n:]
-		return int(v)
-	}
-	field := func() (value []byte) {
-		if n := varint(); n >= 0 {
-			value, b = b[:n], b[n:]
-		}
-		return value
-	}
-	for range varint() {
-		headers = append(headers, header{name: string(field()), value: field()})
-	}
-	return headers, ok && len(b) == 0
+	return s.checkpoints[len(s.checkpoints)-1].state
 }
+
+func (s *sink) addCheckpoint(state event.State) {
+	state.N = s.lastState().N + 1
+	s.mu.Lock()
+	c := checkpoint{state: state, tables: s.tables, records: len(s.records)}
+	s.mu.Unlock()
+	s.onCommit(&c)
+	s.checkpoints = append(s.checkpoints, c)
+	s.hooks.Committed(state)
+}
+
+// Takeover lets the connector resume from the state in its store.
+func (*sink) Takeover(ctx context.Context, o target.Owner) error {
+	if err := o.Confirm(ctx); err != nil {
+		return err
+	}
+	_, err := o.Begin(ctx, target.Claim{})
+	return err
+}
+
+// PutTables extends the schema history.
+func (s *sink) PutTables(tables []target.TableRecord) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tables = append(s.tables, tables...)
+}
+
+// Tables returns the schema history of the previous run.
+func (s *sink) Tables(context.Context) ([]target.TableRecord, error) { return s.from.tables, nil }
+
+// Wait blocks until ctx ends.
+func (*sink) Wait(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+func (*sink) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
+func (*sink) Flush(context.Context) error                         { return nil }
+func (*sink) Abort(context.Context) error                         { return nil }
+func (*sink) Close() error                                        { return nil }
+
+// deduplicator is a [target.Deduplicator], so that the connector adds message ids.
+type deduplicator struct{ *sink }
+
+func (deduplicator) Resume(context.Context, target.Replay) error { return nil }

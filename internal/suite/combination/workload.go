@@ -4,49 +4,38 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"cdcd/event"
-	"cdcd/schema"
 )
 
 const database = "shop"
 
-// workload is the content of a simulated MySQL server: its tables, their initial rows, and a
-// binlog of later changes.
+// workload is the activity of a MySQL server, with the rows that a connector is expected to read.
 type workload struct {
-	tables   map[schema.ID]string // CREATE TABLE statements
-	history  []*schema.Table      // the parsed definitions of the initial tables
-	snapshot []rowsEvent
-	binlog   []transaction
-	gtids    bool
-	logged   *binlogRange // nil unless the workload ran on a real server
+	steps   []step      // the first step creates and fills the tables, before the connector starts
+	names   []string    // every name that a table has had
+	initial []rowsEvent // the rows after the first step
+	later   []rowsEvent // the changes and incremental snapshots of the other steps
+	gtids   bool
+	minimal bool // binlog_row_image=MINIMAL
 }
 
-// transaction is a DDL statement, a list of changes, or a chunk of an incremental snapshot.
-type transaction struct {
-	ddl    string
-	events []rowsEvent
-	pause  bool // the server then goes idle, so the connector commits
+// step is a list of statements after which the server is idle, so that the connector commits.
+type step struct {
+	statements []string
+	// splits has bit n set if the sink may commit after n row events. If it is not zero, the
+	// server pauses after each row event.
+	splits      uint8
+	signalTable string // a table whose incremental snapshot follows the statements, or ""
 }
 
-type rowsEvent struct {
-	table   schema.ID
-	columns []column
-	op      event.Op
-	rows    []change
-	partial bool // columns are missing, as with binlog_row_image=MINIMAL
-	tagged  bool // the SQL has a comment with values for cdcd.context.headers
-	split   bool // the sink may commit mid-transaction after this event
-}
-
-type change struct{ before, after []event.Value }
-
-// table is the definition of a MySQL table after the DDL that has been generated so far.
+// table is a MySQL table after the statements that have been generated so far.
 type table struct {
-	id      schema.ID
+	name    string
 	key     []string
 	columns []column
+	rows    []row
 }
+
+func (t *table) qualifiedName() string { return database + "." + t.name }
 
 func (t *table) createStatement() string {
 	var parts []string
@@ -56,48 +45,79 @@ func (t *table) createStatement() string {
 	if t.key != nil {
 		parts = append(parts, "PRIMARY KEY ("+strings.Join(t.key, ", ")+")")
 	}
-	return "CREATE TABLE " + t.id.Name + " (" + strings.Join(parts, ", ") + ")"
+	return "CREATE TABLE " + t.qualifiedName() + " (" + strings.Join(parts, ", ") + ")"
 }
 
-func (d *generator) drawWorkload(outbox bool) *workload {
-	w := &workload{tables: map[schema.ID]string{}, gtids: d.chance(80)}
-	tables := d.drawTables(outbox)
-	tracker := schema.New()
-	tracker.SetDatabase("", "utf8mb4", "utf8mb4_bin")
-	tracker.SetDatabase(database, "utf8mb4", "utf8mb4_bin")
-	for _, t := range tables {
-		w.tables[t.id] = t.createStatement()
-		if _, err := tracker.Apply(schema.DDL{Database: database, Statement: t.createStatement()}); err != nil {
-			panic(fmt.Sprintf("%s: %v", t.createStatement(), err))
-		}
-		for range d.IntN(3) {
-			w.snapshot = append(w.snapshot, d.drawRowsEvent(t, event.Read, false))
-		}
-	}
-	w.history = tracker.Versions()
-	slices.SortFunc(w.history, func(a, b *schema.Table) int { return int(a.Version) - int(b.Version) })
-	minimal := d.chance(10)
-	for range 3 + d.IntN(4) {
-		txn := transaction{pause: d.chance(60)}
-		switch n := d.IntN(100); {
-		case n < 22:
-			txn.ddl = d.drawDDL(pick(d, tables))
-		case n < 28:
-			txn.events = []rowsEvent{d.drawRowsEvent(tables[0], event.Read, false)}
-		default:
-			for range 1 + d.IntN(3) {
-				txn.events = append(txn.events, d.drawRowsEvent(pick(d, tables), pick(d, []event.Op{event.Create, event.Update, event.Delete}), minimal))
-			}
-		}
-		w.binlog = append(w.binlog, txn)
+func (d *generator) drawWorkload(c configuration) *workload {
+	properties := c.properties()
+	needsGTIDs := properties["cdcd.snapshot.new.tables"] != "" || strings.Contains(properties["database.hostname"], ",")
+	w := &workload{gtids: d.chance(80) || needsGTIDs, minimal: d.chance(10)}
+	tables := d.drawTables(c.chainMatches("EventRouter"))
+	w.steps = []step{d.drawSetup(w, tables)}
+	for range 2 + d.IntN(3) {
+		w.steps = append(w.steps, d.drawStep(w, tables))
 	}
 	return w
+}
+
+// settings returns the statement that prepares the application's session.
+func (w *workload) settings() string {
+	const common = "SET sql_mode = '', time_zone = '+00:00'"
+	if w.minimal {
+		return common + ", binlog_row_image = 'MINIMAL'"
+	}
+	return common
+}
+
+func (d *generator) drawSetup(w *workload, tables []*table) step {
+	statements := []string{w.settings(), "CREATE DATABASE " + database + " CHARACTER SET utf8mb4"}
+	for _, t := range tables {
+		statements = append(statements, t.createStatement())
+		if count := d.IntN(5); count > 0 {
+			insert, _ := d.drawInsert(t, count)
+			statements = append(statements, insert)
+		}
+		w.names, w.initial = append(w.names, t.name), append(w.initial, t.readRows())
+	}
+	return step{statements: statements}
+}
+
+// drawStep generates one slow transaction, or several transactions that arrive together.
+func (d *generator) drawStep(w *workload, tables []*table) (s step) {
+	switch n := d.IntN(100); {
+	case n < 40:
+		return step{statements: d.drawTransaction(w, tables), splits: uint8(1+d.IntN(7)) << 1}
+	case n < 50 && w.gtids: // the snapshot's rows have the position of the preceding change
+		s = step{statements: d.drawTransaction(w, tables[:1]), signalTable: tables[0].qualifiedName()}
+		w.later = append(w.later, tables[0].readRows())
+		return s
+	}
+	for range 1 + d.IntN(3) {
+		if d.chance(35) {
+			s.statements = append(s.statements, d.drawDDL(w, pick(d, tables)))
+		} else {
+			s.statements = append(s.statements, d.drawTransaction(w, tables)...)
+		}
+	}
+	return s
+}
+
+func (d *generator) drawTransaction(w *workload, tables []*table) []string {
+	statements := []string{"BEGIN"}
+	for range 1 + d.IntN(3) {
+		statement, e := d.drawChange(pick(d, tables))
+		if d.chance(40) {
+			statement += " /* user='ada' */" // a value for cdcd.context.headers
+		}
+		statements, w.later = append(statements, statement), append(w.later, e)
+	}
+	return append(statements, "COMMIT")
 }
 
 // drawTables generates two or three random tables. The first always has a primary key.
 func (d *generator) drawTables(outbox bool) (tables []*table) {
 	add := func(name string, key []string, columns ...column) {
-		t := &table{id: schema.ID{Database: database, Name: name}, key: key, columns: slices.Concat(commonColumns(), d.named, columns)}
+		t := &table{name: name, key: key, columns: slices.Concat(commonColumns(), d.named, columns)}
 		for range d.IntN(3) {
 			d.addColumn(t)
 		}
@@ -123,83 +143,32 @@ func (d *generator) addColumn(t *table) column {
 }
 
 // drawDDL generates a random DDL statement for t, and updates t to match.
-func (d *generator) drawDDL(t *table) string {
-	name, last := t.id.Name, len(t.columns)-1
+func (d *generator) drawDDL(w *workload, t *table) string {
+	name, last := t.qualifiedName(), len(t.columns)-1
 	switch n := d.IntN(10); {
 	case n < 3:
+		t.rows = nil
 		return "TRUNCATE TABLE " + name
 	case n < 4:
-		t.id.Name = "o" + name
-		return "RENAME TABLE " + name + " TO " + t.id.Name
+		t.name = "o" + t.name
+		w.names = append(w.names, t.name)
+		return "RENAME TABLE " + name + " TO " + t.qualifiedName()
 	case n < 6 && last >= len(commonColumns()):
 		dropped := t.columns[last]
 		t.columns = t.columns[:last]
+		for _, r := range t.rows {
+			delete(r, dropped.name)
+		}
 		return "ALTER TABLE " + name + " DROP COLUMN `" + dropped.name + "`"
 	}
 	return "ALTER TABLE " + name + " ADD COLUMN " + d.addColumn(t).definitionSQL()
 }
 
-func (d *generator) drawRowsEvent(t *table, op event.Op, minimal bool) rowsEvent {
-	e := rowsEvent{table: t.id, columns: slices.Clone(t.columns), op: op, partial: minimal && t.key != nil && op != event.Create, tagged: d.chance(40), split: d.chance(40)}
-	for range pick(d, []int{1, 1, 2, 3}) {
-		var c change
-		if op == event.Update || op == event.Delete {
-			c.before = d.drawRow(t, e.partial)
-		}
-		switch op {
-		case event.Create, event.Read:
-			c.after = d.drawRow(t, false)
-		case event.Update: // may change any columns, including the key, or none
-			c.after = slices.Clone(c.before)
-			for i, column := range t.columns {
-				if d.chance(25) {
-					c.after[i] = d.drawValue(column)
-				}
-			}
-		case event.Delete, event.Truncate:
-		}
-		e.rows = append(e.rows, c)
-	}
-	return e
-}
-
-// drawRow generates a random row image. If minimal is true, it omits the nullable columns.
-func (d *generator) drawRow(t *table, minimal bool) []event.Value {
-	row := make([]event.Value, len(t.columns))
-	for i, c := range t.columns {
-		if !minimal || !c.isNullable() {
-			row[i] = d.drawValue(c)
-		}
-	}
-	return row
-}
-
-func (d *generator) drawValue(c column) event.Value {
-	if c.isNullable() && d.chance(25) {
-		return event.Value{Kind: event.Null}
-	}
-	return pick(d, c.values)
-}
-
 // String describes the workload for a failure report.
 func (w *workload) String() string {
 	var b strings.Builder
-	describe := func(events []rowsEvent) {
-		for _, e := range events {
-			fmt.Fprintf(&b, " [%c %s, %d rows]", e.op, e.table.Name, len(e.rows))
-		}
-		b.WriteByte('\n')
-	}
-	for _, t := range w.history {
-		if t.IsTable() {
-			b.WriteString(w.tables[t.ID] + "\n")
-		}
-	}
-	b.WriteString("snapshot:")
-	describe(w.snapshot)
-	for i, txn := range w.binlog {
-		fmt.Fprintf(&b, "offset %d: %s", offsetOf(i), txn.ddl)
-		describe(txn.events)
+	for i, s := range w.steps {
+		fmt.Fprintf(&b, "-- step %d, splits %b, signal %q\n%s;\n", i, s.splits, s.signalTable, strings.Join(s.statements, ";\n"))
 	}
 	return b.String()
 }
