@@ -62,6 +62,12 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	if !s.at.isSameServer(info) {
 		return binlog.ErrMoved
 	}
+	// Only a dump detects a restored server, and streamTo opens none if the binlog ends before the position.
+	if !hasReached(info.Position, s.at.state.Position) {
+		if err := s.scanDDL(ctx, s.at, info.Position, func(schema.DDL) bool { return false }); err != nil {
+			return s.explainPurged(ctx, err)
+		}
+	}
 	if err := s.checkInterruptedView(ctx, info); err != nil {
 		return err
 	}
