@@ -39,6 +39,9 @@ type ArchiveOptions struct {
 	Switched func(chain *archive.Origin, at event.Position)
 	// CountMissing returns the number of captured tables that a chain lacks. It is called from Next.
 	CountMissing func(chain archive.Origin) int
+	// Lookahead is set if the caller stores no position, so that a restart would repeat an
+	// [ErrArchiveAhead]. The Tailer then continues on the server instead, if it can.
+	Lookahead bool
 }
 
 // detour is the state of a Tailer from the server's rejection of its position until the next dump.
@@ -165,6 +168,10 @@ func (t *Tailer) refreshServer(ctx context.Context) error {
 	if err := t.classifyLacking(ctx); err != nil || t.isHarmless(d.lacking) {
 		d.lacking = nil
 		return err
+	}
+	if retained, _ := archive.Covers(t.last, server.first); retained && t.cfg.Fallback.Lookahead { // chooseSource reports a malformed set
+		d.lacking = nil
+		return nil
 	}
 	last := d.chain
 	for _, r := range d.catalog.Ranges() {

@@ -51,7 +51,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	cfg := end.adjustConfig(s.withServerChecks(ctx, s.withDDLWarnings(s.binlogConfig(s.at), info)))
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
-	cfg.Fallback.Switched, cfg.Fallback.CountMissing = s.onSourceSwitch, s.countMissingTables
+	cfg.Fallback.Switched, cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.onSourceSwitch, s.countMissingTables, false
 	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
@@ -175,7 +175,7 @@ func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end 
 
 // binlogConfig returns the configuration for reading the binlog from b.
 func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
-	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated}
+	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated, Lookahead: true}
 	if c.cfg.Sources.IsSet() {
 		options.Required = c.cfg.Sources.Allows
 	}
