@@ -82,12 +82,18 @@ func (d *generator) drawSetup(w *workload, tables []*table) step {
 	return step{statements: statements}
 }
 
+// acceptsSignal reports whether an incremental snapshot may be added. Without GTIDs, it would write
+// random watermarks. The chunk size of a second one would depend on whether the connector restarted.
+func (w *workload) acceptsSignal() bool {
+	return w.gtids && !slices.ContainsFunc(w.steps, func(s step) bool { return s.signalTable != "" })
+}
+
 // drawStep generates one slow transaction, or several transactions that arrive together.
 func (d *generator) drawStep(w *workload, tables []*table) (s step) {
 	switch n := d.IntN(100); {
 	case n < 40:
 		return step{statements: d.drawTransaction(w, tables), splits: uint8(1+d.IntN(7)) << 1}
-	case n < 50 && w.gtids: // the snapshot's rows have the position of the preceding change
+	case n < 50 && w.acceptsSignal(): // the snapshot's rows have the position of the preceding change
 		s = step{statements: d.drawTransaction(w, tables[:1]), signalTable: tables[0].qualifiedName()}
 		w.later = append(w.later, tables[0].readRows())
 		return s
