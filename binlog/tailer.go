@@ -157,6 +157,10 @@ func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	return t, t.connectOrFallBack(ctx)
 }
 
+// HasOffset reports whether the Tailer's position has a file and offset. It has none if [Open] has
+// found that they are invalid on this server.
+func (t *Tailer) HasOffset() bool { return t.last.File != "" }
+
 func (t *Tailer) connectOrFallBack(ctx context.Context) error {
 	err := t.connect(ctx)
 	if errors.Is(err, errPositionMismatch) {

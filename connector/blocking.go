@@ -64,8 +64,8 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	}
 	// Only a dump detects a restored server, and streamTo opens none if the binlog ends before the position.
 	if !hasReached(info.Position, s.at.state.Position) {
-		if err := s.scanDDL(ctx, s.at, info.Position, func(schema.DDL) bool { return false }); err != nil {
-			return s.explainPurged(ctx, err)
+		if _, err := s.streamBounded(ctx, info, info.Position); err != nil {
+			return err
 		}
 	}
 	if err := s.checkInterruptedView(ctx, info); err != nil {

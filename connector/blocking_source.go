@@ -20,17 +20,25 @@ import (
 // the resulting state in s.at.
 func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) error {
 	for s.at.state.Split != nil || !end.IsZero() && !hasReached(s.at.state.Position, end) {
-		changes := newSnapshotChanges(s.at)
-		changes.dropsInserts = s.mayDropInserts()
-		err := s.streamChanges(ctx, info, &boundedSource{end: end, changes: changes})
-		switch {
-		case errors.Is(err, errEndReached):
-			return nil
-		case !errors.Is(err, incremental.ErrBlocking):
+		if reached, err := s.streamBounded(ctx, info, end); reached || err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// streamBounded opens one dump. It returns false if a signal pauses the stream before end.
+func (s *session) streamBounded(ctx context.Context, info source.ServerInfo, end event.Position) (reached bool, err error) {
+	changes := newSnapshotChanges(s.at)
+	changes.dropsInserts = s.mayDropInserts()
+	switch err := s.streamChanges(ctx, info, &boundedSource{end: end, changes: changes}); {
+	case errors.Is(err, errEndReached):
+		return true, nil
+	case errors.Is(err, incremental.ErrBlocking):
+		return false, nil
+	default:
+		return false, err
+	}
 }
 
 // hasReached reports whether the stream's position p is at or after end. Either may have only

@@ -57,6 +57,9 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err != nil {
 		return s.explainPurged(ctx, err)
 	}
+	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
+		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
+	}
 	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
 	if err != nil {
 		return errors.Join(err, src.Close())
