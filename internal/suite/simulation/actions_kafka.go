@@ -46,6 +46,7 @@ func switchKafka(w *world, args arguments) {
 		kept[stateTopic] = state
 	}
 	excuseLostRecords(w, kept, current)
+	w.ledger.except(lostRequests, excuse{})
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, &w.network.Network, id, kept), nil
 	w.operator.onMirror = true

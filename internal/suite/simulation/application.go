@@ -32,9 +32,11 @@ type application struct {
 
 // transaction is open or prepared.
 type transaction struct {
-	session session // nil if it is prepared
-	xid     string
+	session  session // nil if it is prepared
+	prepared stamp
 }
+
+func (t transaction) xid() string { return fmt.Sprintf("'branch%d'", t.prepared) }
 
 func startApplication(ctx context.Context, db *database, j *journal, t *trace) *application {
 	const maxJobs = 1000
@@ -106,7 +108,7 @@ func (a *application) operate(why cause, tables []string, run func(version stamp
 		a.readDefinitions(tables)
 	}
 	for _, table := range tables {
-		a.journal.recordRows(table, a.readRows(table), why)
+		a.journal.recordRows(table, a.readRows(table), why, o.stamp)
 	}
 	o.position, o.definitions = a.db.position(a.ctx, a.session), a.definitions
 	a.journal.recordOperation(o)
@@ -132,8 +134,8 @@ func (a *application) begin(table string, prepare bool, build func(version stamp
 			return
 		}
 		defer s.Close()
-		xid := fmt.Sprintf("'branch%d'", version)
-		a.open[table] = transaction{xid: xid}
+		a.open[table] = transaction{prepared: version}
+		xid := a.open[table].xid()
 		a.execIn(s, slices.Concat([]string{"XA START " + xid}, build(version), []string{"XA END " + xid, "XA PREPARE " + xid})...)
 	})
 }
@@ -147,7 +149,8 @@ func (a *application) finish(table, verb string) {
 	delete(a.open, table)
 	a.operate(written, []string{table}, func(stamp) {
 		if t.session == nil {
-			a.exec("XA " + verb + " " + t.xid)
+			a.exec("XA " + verb + " " + t.xid())
+			a.journal.recordRows(table, a.readRows(table), written, t.prepared)
 			return
 		}
 		defer t.session.Close()

@@ -37,11 +37,21 @@ func (c rowCheck) hasWrongValue() bool {
 
 func (c rowCheck) isDropped(ch change) bool { return c.dropsUpdates && ch.cause == updated }
 
+// restoredState returns the earlier state to which a restore or a rename has returned the row, or else i.
+func (c rowCheck) restoredState(i int) int {
+	for j := i - 1; j > 0 && c.history[i].cause == unlogged; j-- {
+		if c.history[j].row == c.history[i].row && !c.history[j].undone {
+			i = j
+		}
+	}
+	return i
+}
+
 // compareLast compares the last record with the current row.
 func (c rowCheck) compareLast() []finding {
 	have, i := lastOf(c.records).after, len(c.history)-1
-	for c.history[i].row != have && c.isDropped(c.history[i]) {
-		i--
+	for c.history[i].row != have && c.isDropped(c.history[c.restoredState(i)]) {
+		i = c.restoredState(i) - 1
 	}
 	want := c.history[i]
 	switch {
@@ -61,6 +71,7 @@ func (c rowCheck) compareLast() []finding {
 // compareSequence finds the repeats, gaps and reorderings.
 func (c rowCheck) compareSequence() (findings []finding) {
 	at := 0 // the state that a consumer has
+	skipped, reached := map[int]bool{}, map[int]bool{}
 	for n, r := range c.records {
 		next := c.locate(r, at)
 		if next < 0 {
@@ -69,11 +80,14 @@ func (c rowCheck) compareSequence() (findings []finding) {
 		}
 		// The first record also stands for the changes before the snapshot.
 		for i := at + 1; n > 0 && i < next; i++ {
-			if ch := c.history[i]; ch.cause != unlogged && !ch.undone && !c.isDropped(ch) {
-				findings = append(findings, finding{defect: gap, stamp: ch.stamp})
-			}
+			skipped[i] = true
 		}
-		at = next
+		at, reached[next] = next, true
+	}
+	for i, ch := range c.history {
+		if skipped[i] && !reached[i] && ch.cause != unlogged && !ch.undone && !c.isDropped(ch) {
+			findings = append(findings, finding{defect: gap, stamp: ch.stamp})
+		}
 	}
 	return findings
 }

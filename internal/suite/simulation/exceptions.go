@@ -7,6 +7,7 @@ type exception string
 const (
 	lostRecords         exception = "lost-records"
 	lostPosition        exception = "lost-position"
+	lostRequests        exception = "lost-requests"
 	undetectedRestore   exception = "undetected-restore"
 	reorderedSnapshot   exception = "reordered-snapshot"
 	uncapturedDeletes   exception = "uncaptured-deletes"
@@ -18,6 +19,7 @@ func exceptions() map[exception]defect {
 	return map[exception]defect{
 		lostRecords:         anyDefect,
 		lostPosition:        anyDefect,
+		lostRequests:        unfinished,
 		undetectedRestore:   lacksChanges | repeat,
 		reorderedSnapshot:   repeat,
 		uncapturedDeletes:   lacksDeletes | unfinished,

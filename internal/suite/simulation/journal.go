@@ -26,10 +26,11 @@ const (
 
 // change is one state of a row.
 type change struct {
-	stamp  stamp
-	row    row
-	cause  cause
-	undone bool // a restore or a failover has removed its transaction
+	stamp     stamp // the operation that wrote it to the binlog
+	committed stamp // later than stamp for a prepared transaction
+	row       row
+	cause     cause
+	undone    bool // a restore or a failover has removed its transaction
 }
 
 // operation describes the primary after one of the application's operations.
@@ -65,7 +66,7 @@ func (j *journal) stamp() stamp {
 }
 
 // recordRows adds the differences between a table's last state and its current rows.
-func (j *journal) recordRows(table string, rows map[int64]row, why cause) {
+func (j *journal) recordRows(table string, rows map[int64]row, why cause, logged stamp) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.tables[table] == nil {
@@ -78,7 +79,7 @@ func (j *journal) recordRows(table string, rows map[int64]row, why cause) {
 		}
 	}
 	for id, history := range histories {
-		before, next := lastOf(history).row, change{stamp: j.now, row: rows[id], cause: why}
+		before, next := lastOf(history).row, change{stamp: logged, committed: j.now, row: rows[id], cause: why}
 		if why == written && before.exists() && next.row.exists() {
 			next.cause = updated
 		}
@@ -101,7 +102,7 @@ func (j *journal) undoAfter(kept stamp) {
 	for _, histories := range j.tables {
 		for _, history := range histories {
 			for i := range history {
-				history[i].undone = history[i].undone || history[i].stamp > kept
+				history[i].undone = history[i].undone || history[i].committed > kept
 			}
 		}
 	}

@@ -11,6 +11,7 @@ type stop struct {
 }
 
 func stops() []stop {
+	const archiveAhead = "the binlog archive contains transactions that the server does not have"
 	undone := []string{"restore", "failover"}
 	lost := []string{"purge", "restore", "failover", "reload-replica"}
 	startOver := func(w *world) { w.operator.reset("now") }
@@ -18,12 +19,18 @@ func stops() []stop {
 		{phrase: "does not have transactions that were already read", causes: lost[1:]},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
 		{phrase: "occurs more than once in the binlog archive", causes: lost[1:], fix: startOver},
-		{phrase: "the binlog archive contains transactions that the server does not have", causes: undone, fix: func(w *world) { w.cluster.reconcile(w.ctx) }},
+		{phrase: archiveAhead, causes: undone, fix: func(w *world) {
+			if w.trace.times("stop", archiveAhead) > 2 { // purged transactions follow the lost ones
+				startOver(w)
+			}
+			w.cluster.reconcile(w.ctx)
+		}},
+		{phrase: "do not continue position", causes: undone, fix: startOver},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
-		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "seek", "set-position", "snapshot=recovery"}},
+		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "statement-format", "seek", "set-position", "snapshot=recovery"}},
 		{phrase: "the state topic holds no position", causes: []string{"lose-state-topic", "switch-kafka"}},
 		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
 		{phrase: "is older than the one in raft", causes: []string{"switch-kafka"}},

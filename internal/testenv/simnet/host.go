@@ -85,7 +85,8 @@ func (h *Host) open(address string) (l *listener, client, server *conn) {
 }
 
 // SetLink changes the path to an address. It cuts the open connections if the link is down or has
-// a new target.
+// a new target. The server still receives the data that was already sent, so a request can succeed
+// without a response.
 func (h *Host) SetLink(address string, link Link) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -97,18 +98,6 @@ func (h *Host) SetLink(address string, link Link) {
 		}
 		c.setDelay(link.Delay)
 		if cut {
-			c.cut()
-		}
-	}
-}
-
-// Cut resets the host's connections to an address. The server still receives the data that was
-// already sent, so a request can succeed without a response.
-func (h *Host) Cut(address string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for c, dialed := range h.conns {
-		if dialed == address {
 			c.cut()
 		}
 	}

@@ -7,19 +7,18 @@ import (
 	"time"
 )
 
-func TestCut_DeliversRequestButNoResponse(t *testing.T) {
+func TestSetLink_DownDeliversRequestButNoResponse(t *testing.T) {
 	runInBubble(t, func(f *fixture) {
 		other, _ := f.connect(f.host, replica)
 		f.host.SetLink(primary, Link{Delay: time.Minute})
 		f.send(f.client, "request")
 		f.send(f.server, "response")
-		time.AfterFunc(time.Second, func() { f.host.Cut(primary) })
+		time.AfterFunc(time.Second, func() { f.host.SetLink(primary, Link{Down: true}) })
 		f.expectError(tryRead(f.client), syscall.ECONNRESET)
 		f.expectElapsed(time.Second)
 		f.expectData(f.server, "request")
 		f.expectError(tryRead(f.server), io.EOF)
 		f.expectError(tryWrite(other), nil)
-		f.connect(f.host, primary)
 	})
 }
 
