@@ -5,7 +5,7 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
 # The packages to test. The slowest come first, so that the others run alongside them.
-PKGS ?= $(addprefix ./internal/suite/,e2e clustertest simulation chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
+PKGS ?= $(addprefix ./internal/suite/,e2e clustertest simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
 	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
 ALL_PKGS = $(filter ./...,$(PKGS))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values

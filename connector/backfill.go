@@ -249,7 +249,7 @@ func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists st
 		if s.cfg.Snapshot.NewTables {
 			s.deps.Logger.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
 		}
-		return nil //nolint:nilerr // expected after an upgrade
+		return nil // expected after an upgrade
 	}
 	ids := slices.Collect(maps.Keys(b.tracker.Unread()))
 	for _, t := range b.tracker.Tables() {

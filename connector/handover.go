@@ -130,12 +130,12 @@ func (h *handover) beginTransaction(group string) error {
 func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 	parts, ok := h.tables[r.Table.ID]
 	switch {
-	case ok && r.Op == event.Read && slices.Contains(h.inView, true):
+	case !ok || !slices.Contains(h.inView, true):
+		h.ready = append(h.ready, r)
+		return nil
+	case r.Op == event.Read:
 		// A later change of these moved rows may be skipped. They moved before the initial snapshot
 		// ended, so no later snapshot misses them.
-		return nil
-	case !ok || r.Op == event.Read:
-		h.ready = append(h.ready, r)
 		return nil
 	}
 	outputs, err := h.outputs.All(r.Table)

@@ -1,9 +1,6 @@
 package combination
 
-import (
-	"bytes"
-	"slices"
-)
+import "bytes"
 
 // checkRestart restarts the connector from a position that the first run committed. The second
 // run must write exactly the records that the first wrote after that position. This also
@@ -27,7 +24,6 @@ func (c *checker) checkRestart(base result) *violation {
 		c.inSnapshot += int(min(1, p.Rows))
 		rows := base.countInitialRecords() - from.records
 		acceptRaisedRevisions(want.records[:rows], again.records)
-		want.records, again.records = separateContracts(want.records, rows), separateContracts(again.records, rows)
 	}
 	if from.state.Split != nil {
 		c.inTransaction++
@@ -79,22 +75,4 @@ func acceptRaisedRevisions(want, got []record) {
 			copy(raised, first)
 		}
 	}
-}
-
-// separateContracts returns a copy in which each contract's records follow all others. Those from the
-// stream lose the headers cdcd.revision and cdcd.seq.
-//
-// In the first transaction after a resumed snapshot, the stream repeats a row event for each output.
-// That changes the order between topics, and so the revisions, which contracts draw from one counter.
-// It also makes cdcd.seq count a row several times, which is a known bug.
-func separateContracts(records []record, snapshotRecords int) []record {
-	records = slices.Clone(records)
-	for i, r := range records {
-		if i >= snapshotRecords && isPublished(r.topic) {
-			records[i].headers = slices.DeleteFunc(slices.Clone(r.headers), func(h header) bool { return h.name == "cdcd.seq" || h.name == "cdcd.revision" })
-		}
-	}
-	rank := func(r record) int { return slices.Index([]string{entityTopic, streamTopic}, r.topic) }
-	slices.SortStableFunc(records, func(a, b record) int { return rank(a) - rank(b) })
-	return records
 }
