@@ -130,6 +130,13 @@ func compareFileSize(ctx context.Context, query queryFunc, file string, size uin
 	return offsetValid, nil
 }
 
+// VerifyFingerprint returns an [ErrPurged] if the transactions before p were replaced since p was read.
+// [Open] does so for its start position.
+func VerifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
+	_, err := verifyFingerprint(ctx, cfg.withDefaults(), p)
+	return err
+}
+
 // verifyFingerprint returns an [ErrPurged] if the binlog was replaced since p was read, unless
 // the GTIDs of p still identify the same transactions. It detects a reset after which the new
 // transactions end at the offset of p, and one that a position without an offset cannot reveal.

@@ -22,6 +22,9 @@ type handover struct {
 	Source
 	dial func(context.Context) (*source.Server, error) // connects to the server to compare row keys
 
+	// verify is called before each item until the stream has passed the views.
+	verify func(context.Context) error
+
 	outputs *publish.Outputs
 	keys    *publish.KeyWatch
 	initial snapshot.OutputsFunc // the outputs that received the snapshot
@@ -70,6 +73,9 @@ func (h *handover) Next(ctx context.Context) (event.Item, error) {
 		item, err := h.Source.Next(ctx)
 		if err != nil || h.progress == nil {
 			return item, err
+		}
+		if err := h.verify(ctx); err != nil {
+			return nil, err
 		}
 		if err := h.handleItem(ctx, item); err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/offsets"
@@ -17,6 +18,9 @@ import (
 // resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
 // not read.
 func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) (err error) {
+	if err := s.verifyLastView(ctx, b.state.Snapshot); err != nil {
+		return err
+	}
 	replay, err := s.mustReplay(ctx)
 	if err != nil {
 		return err
@@ -60,6 +64,42 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 		}
 	}
 	s.handleChangedTables(b)
+	return nil
+}
+
+// verifyLastView returns an error if a restore or a failover has undone transactions that the rows of the
+// initial snapshot contain. The connector's position cannot reveal that, because it is that of the first view.
+func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
+	p, err := s.omitErrant(p)
+	if err != nil || len(p.Views) == 0 || len(p.Views) == 1 && p.Views[0].Window == "" {
+		return err
+	}
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = srv.Close() }()
+	info, err := srv.Inspect(ctx)
+	if err != nil {
+		return err
+	}
+	last, cfg := p.Views[len(p.Views)-1], srv.BinlogConfig(s.cfg.Source(), info)
+	seen := last.Low
+	if last.Window != "" {
+		seen.GTIDs = event.GTIDText(last.Window)
+	}
+	if cfg.Capture, cfg.Sources = s.cfg.Filter.Table, s.cfg.Sources.Published(); s.cfg.Sources.IsSet() && seen.GTIDs != nil && info.Position.GTIDs != nil {
+		cfg.Fallback.Required = s.cfg.Sources.Allows
+		if seen.GTIDs, err = binlog.Elsewhere(info.Flavor, seen.GTIDs, info.Position.GTIDs, event.GTIDText(""), s.cfg.Sources.Allows); err != nil {
+			return err
+		}
+	}
+	if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
+		err = binlog.VerifyFingerprint(ctx, cfg, seen)
+	}
+	if err != nil {
+		return fmt.Errorf("verify the last view of the initial snapshot: %w", err)
+	}
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -53,6 +54,11 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.Switched, cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.onSourceSwitch, s.countMissingTables, false
 	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
+	var verified atomic.Bool
+	cfg.Health = func(err error) {
+		verified.Store(false) // the server may be restored before the next connection
+		s.setSourceHealth(err)
+	}
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
 		return s.explainPurged(ctx, err)
@@ -60,7 +66,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
 		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
 	}
-	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
+	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info), &verified)
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
@@ -144,8 +150,9 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	return p, nil
 }
 
-// withHandover wraps the stream to skip the changes that the snapshot already contains.
-func (s *session) withHandover(stream Source) (Source, error) {
+// withHandover wraps the stream to skip the changes that the snapshot already contains. It
+// verifies the snapshot's last view whenever verified is false.
+func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, error) {
 	p := s.at.state.Snapshot
 	if p == nil || len(p.Views) < 2 && !slices.ContainsFunc(p.Views, func(v event.View) bool { return v.Omitted != nil }) {
 		return stream, nil
@@ -156,6 +163,12 @@ func (s *session) withHandover(stream Source) (Source, error) {
 	}
 	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)
 	h.initial = h.outputs.Initial(s.at.state.Signals)
+	h.verify = func(ctx context.Context) error {
+		if verified.Swap(true) {
+			return nil
+		}
+		return s.verifyLastView(ctx, p)
+	}
 	return h, nil
 }
 

@@ -63,14 +63,13 @@ type viewOpener struct {
 	rowCounts  map[schema.ID]int64
 	tableBytes map[schema.ID]int64
 	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
-	failsOver  bool   // the connector has a list of servers
 	drops      string // see encodeDropOptions
 	keys       *publish.KeyWatch
 }
 
 func (s *session) newViewOpener() *viewOpener {
 	return &viewOpener{
-		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.servers != nil, s.encodeDropOptions(),
+		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.encodeDropOptions(),
 		publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger),
 	}
 }
@@ -294,7 +293,7 @@ func (o *viewOpener) describeView(v *view, w *viewWatch, p *event.Progress) even
 			stored.Omitted, stored.Drops = append(stored.Omitted, t.ID), o.drops
 		}
 	}
-	if (o.failsOver || stored.Omitted != nil) && w.end.GTIDs != nil {
+	if stored.Low.Fingerprint = w.end.Fingerprint; w.end.GTIDs != nil {
 		stored.Window = w.end.GTIDs.String()
 	}
 	return stored

@@ -25,10 +25,9 @@ type Progress struct {
 // before the binlog position Low, and possibly a few later ones. Changes that it does not
 // reflect are read from the binlog.
 type View struct {
-	Low Position `json:"low"`
+	Low Position `json:"low"` // only the last view has a fingerprint, which is that of Window
 	// Window is the GTID set after the transactions that ran while the view was opened. The
-	// snapshot leaves their rows to the stream, so a failover needs them. It is set only if the
-	// connector has a list of servers, or with Omitted.
+	// snapshot leaves their rows to the stream, so a failover needs them. It may be empty.
 	Window string `json:"window,omitempty"`
 	// Omitted lists the tables whose rows the snapshot leaves to the stream.
 	Omitted []schema.ID `json:"omitted,omitempty"`
@@ -89,6 +88,9 @@ func (p *Progress) PartlyRead(id schema.ID) bool {
 func (p *Progress) WithView(v View, streamed map[schema.ID]bool) *Progress {
 	next := p.Streamed(streamed)
 	next.Views = append(slices.Clone(p.Views[:p.viewsInUse()]), v)
+	for i := range len(next.Views) - 1 {
+		next.Views[i].Low.Fingerprint = ""
+	}
 	return next
 }
 

@@ -74,19 +74,21 @@ func touchRows(w *world, args arguments) {
 	})
 }
 
+// findID returns the first used or unused id from a key on, or 0.
+func findID(w *world, table string, key int, used bool) int64 {
+	for i := range keyRange {
+		if id := idAt(key + i); w.journal.hasRow(table, id) == used {
+			return id
+		}
+	}
+	return 0
+}
+
 // moveKey gives the first row from a key on an unused id in the other half of the table.
 func moveKey(w *world, args arguments) {
 	table := args[0]
-	search := func(start int, used bool) int64 {
-		for i := range keyRange {
-			if w.journal.hasRow(table, idAt(start+i)) == used {
-				return idAt(start + i)
-			}
-		}
-		return 0
-	}
 	w.app.change(updated, table, func(version stamp) []string {
-		from, to := search(args.number(1), true), search(args.number(1)+keyRange/2, false)
+		from, to := findID(w, table, args.number(1), true), findID(w, table, args.number(1)+keyRange/2, false)
 		if from == 0 || to == 0 {
 			return nil
 		}
@@ -119,6 +121,10 @@ func poisonRow(w *world, args arguments) {
 
 func writeStatement(w *world, args arguments) {
 	w.app.change(updated, args[0], func(version stamp) []string {
-		return []string{"SET SESSION binlog_format = 'STATEMENT'", updateRows(args[0], version) + nearKey(args.number(1)), "SET SESSION binlog_format = 'ROW'"}
+		id := findID(w, args[0], args.number(1), true)
+		if id == 0 { // a MariaDB replica would not log the transaction
+			return nil
+		}
+		return []string{"SET SESSION binlog_format = 'STATEMENT'", fmt.Sprintf("%s WHERE id = %d", updateRows(args[0], version), id), "SET SESSION binlog_format = 'ROW'"}
 	})
 }

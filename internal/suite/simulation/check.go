@@ -47,6 +47,14 @@ func (c rowCheck) restoredState(i int) int {
 	return i
 }
 
+// removedState returns the state in which a published row was removed. i is the last such state.
+func (c rowCheck) removedState(published row, i int) int {
+	if earlier := c.restoredState(i); earlier > c.firstState(published, 0) {
+		return earlier
+	}
+	return i
+}
+
 // compareLast compares the last record with the current row.
 func (c rowCheck) compareLast() []finding {
 	have, i := lastOf(c.records).after, len(c.history)-1
@@ -58,7 +66,7 @@ func (c rowCheck) compareLast() []finding {
 	case want.row == have:
 		return nil
 	case !want.row.exists():
-		return []finding{{defect: extra, stamp: want.stamp}}
+		return []finding{{defect: extra, stamp: c.history[c.removedState(have, i)].stamp}}
 	}
 	// A row that returns with a rename is as old as its first appearance.
 	origin := c.history[c.firstState(want.row, 0)].stamp

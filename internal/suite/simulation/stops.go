@@ -35,7 +35,7 @@ func stops() []stop {
 		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
 		{phrase: "is older than the one in raft", causes: []string{"switch-kafka"}},
 		{phrase: "the state topic belongs to another cluster", causes: []string{"switch-kafka"}},
-		{phrase: "an unknown session has written", causes: []string{"restore-data-dir"}},
+		{phrase: "an unknown session has written", causes: []string{"restore-data-dir", "lose-data-dir"}},
 		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
 		{phrase: contractTopic, causes: []string{"drop", "rename", "swap", "alter-key", "hidden-alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
