@@ -124,17 +124,28 @@ func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info 
 	if err != nil {
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
-	cfg := srv.BinlogConfig(s.cfg.Source(), info)
-	if cfg.Sources = s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
-		cfg.Fallback.Required = s.cfg.Sources.Allows
-	}
 	info.Position.Fingerprint = errant.WithLine(info.Position.Fingerprint, s.selector.Errant.Line())
-	fingerprint, err := binlog.Fingerprint(ctx, cfg, info.Position)
+	fingerprint, err := binlog.Fingerprint(ctx, s.fingerprintConfig(srv, info), info.Position)
 	if errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		s.warnUndetectedRestore(err)
 		return fingerprint, nil
 	}
 	return fingerprint, err
+}
+
+// verifyFingerprint checks a position at which no dump starts.
+func (s *session) verifyFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) error {
+	cfg := s.fingerprintConfig(srv, info)
+	cfg.Capture = s.cfg.Filter.Table
+	return binlog.VerifyFingerprint(ctx, cfg, pos)
+}
+
+func (s *session) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
+	cfg := srv.BinlogConfig(s.cfg.Source(), info)
+	if cfg.Sources = s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
+		cfg.Fallback.Required = s.cfg.Sources.Allows
+	}
+	return cfg
 }
 
 func (s *session) warnUndetectedRestore(cause error) {

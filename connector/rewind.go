@@ -301,6 +301,7 @@ func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*sess
 	if err != nil {
 		return nil, login, errors.Join(err, srv.Close())
 	}
+	cfg.Host, cfg.Port = login.Host, login.Port
 	return &session{Connector: &Connector{cfg: cfg}, srv: srv, info: info}, login, nil
 }
 
@@ -327,15 +328,7 @@ func (s *session) validPositions(ctx context.Context, keepAhead bool, positions 
 		if p.IsZero() || p.Flavor != s.info.Flavor {
 			continue
 		}
-		if p.GTIDs == nil || s.info.Position.GTIDs == nil {
-			if p.GTIDs == nil && p.Server == s.info.ServerID && binlog.Reached(s.info.Position.File, s.info.Position.Offset, p) {
-				valid = append(valid, p)
-			}
-			continue
-		}
-		if _, err = source.HasOffset(ctx, s.srv, s.info, p); err == nil {
-			err = source.CheckExecuted(ctx, s.srv, s.info, p, true)
-		}
+		err = s.checkReached(ctx, p)
 		if err == nil || keepAhead && errors.Is(err, source.ErrLagging) && s.mayLag(s.info, p) {
 			valid = append(valid, p)
 		} else if !isPositionLost(err) && !errors.Is(err, source.ErrLagging) {
@@ -343,4 +336,20 @@ func (s *session) validPositions(ctx context.Context, keepAhead bool, positions 
 		}
 	}
 	return valid, nil
+}
+
+// checkReached returns nil if the server has the transactions that were read before p.
+func (s *session) checkReached(ctx context.Context, p event.Position) error {
+	switch end := s.info.Position; {
+	case p.GTIDs != nil && end.GTIDs != nil:
+		if _, err := source.HasOffset(ctx, s.srv, s.info, p); err != nil {
+			return err
+		}
+		if err := source.CheckExecuted(ctx, s.srv, s.info, p, true); err != nil {
+			return err
+		}
+	case p.GTIDs != nil, p.Server != s.info.ServerID, !binlog.Reached(end.File, end.Offset, p):
+		return ErrOtherServer
+	}
+	return s.verifyFingerprint(ctx, s.srv, s.info, p)
 }

@@ -83,19 +83,18 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	if err != nil {
 		return err
 	}
-	last, cfg := p.Views[len(p.Views)-1], srv.BinlogConfig(s.cfg.Source(), info)
+	last := p.Views[len(p.Views)-1]
 	seen := last.Low
 	if last.Window != "" {
 		seen.GTIDs = event.GTIDText(last.Window)
 	}
-	if cfg.Capture, cfg.Sources = s.cfg.Filter.Table, s.cfg.Sources.Published(); s.cfg.Sources.IsSet() && seen.GTIDs != nil && info.Position.GTIDs != nil {
-		cfg.Fallback.Required = s.cfg.Sources.Allows
+	if s.cfg.Sources.IsSet() && seen.GTIDs != nil && info.Position.GTIDs != nil {
 		if seen.GTIDs, err = binlog.Elsewhere(info.Flavor, seen.GTIDs, info.Position.GTIDs, event.GTIDText(""), s.cfg.Sources.Allows); err != nil {
 			return err
 		}
 	}
 	if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
-		err = binlog.VerifyFingerprint(ctx, cfg, seen)
+		err = s.verifyFingerprint(ctx, srv, info, seen)
 	}
 	if err != nil {
 		return fmt.Errorf("verify the last view of the initial snapshot: %w", err)

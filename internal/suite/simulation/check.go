@@ -40,8 +40,12 @@ func (c rowCheck) isDropped(ch change) bool { return c.dropsUpdates && ch.cause 
 // restoredState returns the earlier state to which a restore or a rename has returned the row, or else i.
 func (c rowCheck) restoredState(i int) int {
 	for j := i - 1; j > 0 && c.history[i].cause == unlogged; j-- {
-		if c.history[j].row == c.history[i].row && !c.history[j].undone {
+		switch earlier := c.history[j]; {
+		case earlier.undone:
+		case earlier.row == c.history[i].row:
 			i = j
+		case earlier.cause != unlogged:
+			return i
 		}
 	}
 	return i
@@ -79,7 +83,7 @@ func (c rowCheck) compareLast() []finding {
 // compareSequence finds the repeats, gaps and reorderings.
 func (c rowCheck) compareSequence() (findings []finding) {
 	at := 0 // the state that a consumer has
-	skipped, reached := map[int]bool{}, map[int]bool{}
+	skipped := map[int]bool{}
 	for n, r := range c.records {
 		next := c.locate(r, at)
 		if next < 0 {
@@ -90,14 +94,20 @@ func (c rowCheck) compareSequence() (findings []finding) {
 		for i := at + 1; n > 0 && i < next; i++ {
 			skipped[i] = true
 		}
-		at, reached[next] = next, true
+		at = next
 	}
 	for i, ch := range c.history {
-		if skipped[i] && !reached[i] && ch.cause != unlogged && !ch.undone && !c.isDropped(ch) {
+		isDue := skipped[i] && ch.cause != unlogged && !ch.undone && !c.isDropped(ch)
+		if isDue && !slices.ContainsFunc(c.records, func(r record) bool { return c.isRecordOf(r, i) }) {
 			findings = append(findings, finding{defect: gap, stamp: ch.stamp})
 		}
 	}
 	return findings
+}
+
+// isRecordOf reports whether r is the streamed record of the change to state i.
+func (c rowCheck) isRecordOf(r record, i int) bool {
+	return c.history[i].cause != unlogged && c.history[i-1].row == r.before && c.history[i].row == r.after
 }
 
 // locate returns the state to which a record leads from the state at, or -1 if it leads back.
@@ -107,7 +117,7 @@ func (c rowCheck) locate(r record, at int) int {
 		return c.firstState(r.after, at)
 	}
 	for i := at + 1; i < len(c.history); i++ {
-		if ch := c.history[i]; ch.cause != unlogged && c.history[i-1].row == r.before && ch.row == r.after {
+		if c.isRecordOf(r, i) {
 			return i
 		}
 	}
