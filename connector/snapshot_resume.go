@@ -83,6 +83,9 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	if err != nil {
 		return err
 	}
+	if info.ServerID != s.info.ServerID || info.Instance != s.info.Instance {
+		return binlog.ErrMoved
+	}
 	last := p.Views[len(p.Views)-1]
 	seen := last.Low
 	if last.Window != "" {
@@ -93,7 +96,9 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 			return err
 		}
 	}
-	if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
+	if seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen) {
+		err = source.ErrReset
+	} else if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
 		err = s.verifyFingerprint(ctx, srv, info, seen)
 	}
 	if err != nil {

@@ -52,12 +52,16 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	cfg := end.adjustConfig(s.withServerChecks(ctx, s.withDDLWarnings(s.binlogConfig(s.at), info)))
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
-	cfg.Fallback.Switched, cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.onSourceSwitch, s.countMissingTables, false
+	cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.countMissingTables, false
 	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
 	var verified atomic.Bool
 	cfg.Health = func(err error) {
 		verified.Store(false) // the server may be restored before the next connection
 		s.setSourceHealth(err)
+	}
+	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
+		verified.Store(false)
+		s.onSourceSwitch(chain, at)
 	}
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
