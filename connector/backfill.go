@@ -150,16 +150,15 @@ func (s *session) applyContracts(ctx context.Context, b *startPoint) error {
 		s.deps.Logger.Info("backfilling contracts", tableFields(added)...)
 		b.state.Signals = b.state.Signals.WithBackfill(added...)
 	}
-	s.skipUnpublished(b, s.inSnapshot)
+	s.skipUnpublished(b)
 	return s.storeTables(ctx, entries)
 }
 
 // skipUnpublished ends the interrupted snapshots of tables that no longer have an output. Their
-// remaining rows would otherwise go to a change topic that the configuration excludes. inInitial
-// selects the tables that the initial snapshot keeps.
-func (s *session) skipUnpublished(b *startPoint, inInitial func(schema.ID) bool) {
+// remaining rows would otherwise go to a change topic that the configuration excludes.
+func (s *session) skipUnpublished(b *startPoint) {
 	if b.state.Snapshot != nil {
-		b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, inInitial)
+		b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, s.inSnapshot)
 	}
 	if request := b.state.Signals.Asked(); request != nil && request.Progress != nil {
 		next := *request

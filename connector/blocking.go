@@ -113,18 +113,21 @@ func (s *session) checkInterruptedView(ctx context.Context, info source.ServerIn
 }
 
 // suspendMissingTables suspends the unfinished tables of the first blocking snapshot that have no
-// definition. The stream has done so for a backfill.
+// definition, and reports the excluded ones. The stream has done so for a backfill.
 func (s *session) suspendMissingTables() {
 	request := s.at.state.Signals.Asked()
 	if _, ok := request.Backfills(); ok {
 		return
 	}
 	for _, t := range request.Tables {
-		if s.at.tracker.Table(t.ID) != nil || !s.cfg.Filter.Table(t.ID) || !request.Needs(t.ID) {
+		captured := s.cfg.Filter.Table(t.ID)
+		lost := captured && s.at.tracker.Table(t.ID) == nil
+		excluded := !captured && request.Progress != nil // otherwise newBlockingProgress reports it
+		if !request.Needs(t.ID) || !lost && !excluded {
 			continue
 		}
 		suspender := s.suspender()
-		suspender.LogOnly = suspender.LogOnly || t.Select != "" || t.Condition != 0
+		suspender.LogOnly = suspender.LogOnly || excluded || t.Select != "" || t.Condition != 0
 		s.at.state.Signals = suspender.Suspend(s.at.state.Signals, event.Suspended{ID: t.ID, Signal: request.Signal, Blocking: true})
 	}
 }
@@ -197,7 +200,7 @@ func afterStream(initial snapshot.OutputsFunc) snapshot.OutputsFunc {
 }
 
 // errTableMissing means that a blocking snapshot cannot read the rest of a table.
-var errTableMissing = errors.New("the table was dropped or renamed during the snapshot, or its definition is unknown")
+var errTableMissing = errors.New("the table was dropped or renamed during the snapshot, or its definition is unknown, or it is no longer captured")
 
 // errNoSnapshotTables means that every table in a signal was skipped.
 var errNoSnapshotTables = errors.New("none of the requested tables can be snapshotted")

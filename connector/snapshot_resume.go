@@ -25,6 +25,7 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	if err != nil {
 		return err
 	}
+	b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, s.cfg.Filter.Table)
 	// The pending backfills determine the snapshot's outputs, so they must be requested first.
 	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
 		if err := s.applyConfig(ctx, b); err != nil {

@@ -225,7 +225,6 @@ func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) 
 		}
 	}
 	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
-	s.skipUnpublished(b, s.cfg.Filter.Table)
 	if state.Snapshot == nil || state.Snapshot.Copied() {
 		return b, nil
 	}

@@ -117,7 +117,7 @@ type snapshotPlan struct {
 	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
 	vacated   []schema.ID            // the skipped tables that were dropped or renamed
 	replaced  map[schema.ID]bool     // the new names of tables renamed after the previous view
-	missing   map[schema.ID]bool     // the tables in progress that have no definition
+	missing   map[schema.ID]bool     // the tables in progress that have no definition, or are no longer captured
 	replays   bool                   // the sink may already have rows that this view reads or lacks
 	sameTable func(*schema.Table, string) (bool, error)
 	meta      event.Meta // the source metadata of the rows
@@ -236,7 +236,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		plan.replays = len(restarted) > 0
 	}
 	for _, p := range u.progress.Tables {
-		if w.Table(p.ID) == nil {
+		if w.Table(p.ID) == nil || u.blocking && !o.cfg.Filter.Table(p.ID) {
 			plan.missing[p.ID] = true
 		}
 		if p.Copied() || !w.streamed[p.ID] {
