@@ -259,6 +259,14 @@ func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists st
 		ids = append(ids, id)
 		return false
 	})))
+	if !s.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
+		if added, _ := routing.SelectAdded(&s.cfg, previous.Table, ids); len(added) > 0 {
+			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", tableFields(added)...)
+		}
+		if _, retryable := classifyError(err); !retryable {
+			return ctx.Err()
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
@@ -269,12 +277,6 @@ func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists st
 		}
 	}
 	ids, skipped := routing.SelectAdded(&s.cfg, previous.Table, ids)
-	if !s.cfg.Snapshot.NewTables {
-		if len(ids) > 0 {
-			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", tableFields(ids)...)
-		}
-		return nil
-	}
 	if len(skipped) > 0 {
 		s.deps.Logger.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
 	}
