@@ -190,7 +190,8 @@ func renamedAway(renames []schema.Rename, before map[schema.ID]*schema.Table) (c
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
 	cfg, log, position := &w.c.cfg, w.c.deps.Logger, d.Group
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
-		hasRecord := ch.Operation == "TRUNCATE TABLE" && d.Doubt == "" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table)
+		hasRecord := ch.Operation == "TRUNCATE TABLE" && d.Doubt == "" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table) &&
+			w.Table(ch.Table) != nil
 		// A contract follows its table to another name, or stops the connector.
 		followed := ch.Operation == "RENAME TABLE" && !ch.Adds && !cfg.Filter.HasChangeTopic(ch.Table)
 		return hasRecord || followed || !publishesRows(cfg.Filter, ch.Table)
@@ -198,7 +199,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d 
 	for i, ch := range changes {
 		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
 		if i < maxLoggedNames {
-			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table))
+			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table) && w.Table(ch.Table) != nil)
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
 				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
 		}
