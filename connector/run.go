@@ -181,16 +181,20 @@ func (c *Connector) Name() string { return c.cfg.Name }
 // Signal sends a signal to the connector; see [incremental.Inbox.Send].
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
-// flushSignal waits until raft has a committed signal, unless the sink has stored it. The file
-// channel resends the signal after an error, so the wait lasts as long as ctx. It also lasts at least
-// drainTimeout, because a blocking snapshot ends ctx.
+// flushSignal waits until raft has a committed signal. The file channel resends the signal after an
+// error, so the wait lasts as long as ctx. It also lasts at least drainTimeout, because a blocking
+// snapshot ends ctx.
+//
+// If the sink has stored the signal, an error does not matter. Raft's copy then only protects it from a
+// reset or a change of the delivery mode after a crash.
 func (c *Connector) flushSignal(ctx context.Context) error {
-	if c.isTransactional() {
-		return nil
-	}
+	inSink := c.isTransactional()
 	minimum, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
-	if err := c.deps.Store.Flush(minimum); err == nil || minimum.Err() == nil {
+	switch err := c.deps.Store.Flush(minimum); {
+	case inSink:
+		return nil
+	case err == nil, minimum.Err() == nil:
 		return err
 	}
 	return c.deps.Store.Flush(ctx)
