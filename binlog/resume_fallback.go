@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/go-mysql-org/go-mysql/client"
 	"go.uber.org/zap"
@@ -150,7 +151,12 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 	f.Errant, f.Offset = cfg.Errant.Line(), 0
 	f.Txns = slices.DeleteFunc(f.Txns, func(w witness.Txn) bool {
 		id, err := gtid.ParseMySQLSet(w.GTID)
-		return err == nil && removed.Includes(id)
+		gone := err == nil && removed.Includes(id)
+		if gone && strings.Contains(read.String(), w.Source()) { // the source's other transactions lose their witness
+			cfg.Logger.Warn("the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
+				zap.String("gtid", w.GTID))
+		}
+		return gone
 	})
 	pos.File, pos.Offset, pos.GTIDs, pos.Fingerprint = "", 0, read, f.String()
 	return pos, nil
