@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/go-mysql-org/go-mysql/client"
 	"go.uber.org/zap"
@@ -152,7 +151,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 	f.Txns = slices.DeleteFunc(f.Txns, func(w witness.Txn) bool {
 		id, err := gtid.ParseMySQLSet(w.GTID)
 		gone := err == nil && removed.Includes(id)
-		if gone && strings.Contains(read.String(), w.Source()) { // the source's other transactions lose their witness
+		if gone && read.HasSource(w.Source()) { // the source's other transactions lose their witness
 			cfg.Logger.Warn("the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
 				zap.String("gtid", w.GTID))
 		}

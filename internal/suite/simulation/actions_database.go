@@ -42,6 +42,7 @@ func purgeBinlog(w *world, args arguments) {
 	defer s.Close()
 	file := rotate(w.ctx, s)
 	catchUp(w)
+	w.ledger.hideUndo()
 	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
 }
 
@@ -56,16 +57,25 @@ func restorePrimary(w *world, _ arguments) {
 	if w.damage.restore != nil {
 		w.app.commitAll(true)
 		w.damage.restore()
+		if w.trace.occurred("option", "level=1", "level=2", "level=3") && w.trace.occurred("option", "delivery=at-least-once") {
+			w.ledger.hideUndo() // raft has no fingerprint
+		}
 	}
 }
 
 // undoOperations calls a function that returns the primary to an earlier operation, and reloads the replica.
 func undoOperations(w *world, kept stamp, undo func()) {
-	w.app.operate(unlogged, allTables(), func(stamp) {
+	w.app.operate(unlogged, allTables(), func(now stamp) {
 		if len(w.db.servers) > 1 {
 			w.db.replica().follow(nil)
 		}
 		virtual.Sleep(time.Second) // cdcd cannot tell apart transactions of the same second
+		w.ledger.hideUndo()
+		// The connector's own watermarks and a rotation can be undone too.
+		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
+			w.trace.count("effect", "undo")
+			w.ledger.recordUndo(kept + 1)
+		}
 		undo()
 		w.app.reconnect()
 		for _, branch := range query(w.ctx, w.app.session, "XA RECOVER") {
@@ -112,15 +122,7 @@ func failOver(w *world, _ arguments) {
 
 func reloadReplica(w *world, _ arguments) {
 	w.app.commitAll(true)
+	w.ledger.hideUndo()
 	w.db.reloadReplica()
 	w.damage.replicaStop = 0
-}
-
-// excuseRestores applies the limits that database.md lists under "Binlog resets": cdcd needs level 4, and the
-// binlog file with the last transaction that it has read.
-func excuseRestores(w *world) {
-	restores, removals := w.trace.times("action", "restore"), w.trace.times("action", "purge", "reload-replica", "failover")
-	if restores > 0 && (restores+removals > 1 || w.trace.occurred("option", "level=1", "level=2", "level=3")) {
-		w.ledger.except(undetectedRestore, excuse{})
-	}
 }

@@ -68,10 +68,7 @@ func renameTable(w *world, from, to string) {
 	if !w.app.exists(from) || w.app.exists(to) {
 		return
 	}
-	w.app.operate(unlogged, []string{from, to}, func(stamp) {
-		w.app.exec("RENAME TABLE " + from + " TO " + to)
-		w.ledger.except(renamedFromCaptured, excuse{table: to})
-	})
+	w.app.operate(unlogged, []string{from, to}, func(stamp) { w.app.exec("RENAME TABLE " + from + " TO " + to) })
 }
 
 // swapTable replaces a table with a copy, as the tools for online schema changes do.

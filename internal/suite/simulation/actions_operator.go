@@ -42,26 +42,23 @@ func revertEdit(w *world, _ arguments) {
 	}
 }
 
-// snapshotData returns the data of an execute-snapshot signal, and the lowest id that it selects.
-func snapshotData(args arguments) (data string, minID int64) {
+// describeSnapshot returns the data of an execute-snapshot signal, and its obligation without the signal's id.
+func describeSnapshot(w *world, args arguments) (data string, o obligation) {
 	table, kind, conditions := args[0], args[1], ""
+	o = obligation{table: table, topic: w.cluster.settings.changeTopic(table), stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond)}
 	if args[2] == "conditional" {
-		minID = idAt(3)
-		filter := fmt.Sprint("id >= ", minID)
+		o.minID = idAt(3)
+		filter := fmt.Sprint("id >= ", o.minID)
 		if kind == "blocking" {
 			filter = "SELECT * FROM " + table + " WHERE " + filter
 		}
 		conditions = fmt.Sprintf(`, "additional-conditions": [{"data-collection": %q, "filter": %q}]`, table, filter)
 	}
-	return fmt.Sprintf(`{"type": %q, "data-collections": [%q]%s}`, kind, table, conditions), minID
+	return fmt.Sprintf(`{"type": %q, "data-collections": [%q]%s}`, kind, table, conditions), o
 }
 
 func requestSnapshot(w *world, args arguments) {
-	data, minID := snapshotData(args)
-	o := obligation{
-		table: args[0], topic: w.cluster.settings.changeTopic(args[0]), minID: minID,
-		stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond),
-	}
+	data, o := describeSnapshot(w, args)
 	w.operator.signal("execute-snapshot", data, func(id string) {
 		o.signal = id
 		w.trace.count("snapshot", "accepted")
@@ -70,7 +67,9 @@ func requestSnapshot(w *world, args arguments) {
 }
 
 func insertSignal(w *world, args arguments) {
-	data, _ := snapshotData(args)
-	insert := fmt.Sprintf("INSERT INTO %s (id, type, data) VALUES ('%s', 'execute-snapshot', '%s')", signalTable, w.operator.nextSignalID(), data)
+	data, o := describeSnapshot(w, args)
+	o.signal = w.operator.nextSignalID()
+	w.cluster.observer.expectSignal(o)
+	insert := fmt.Sprintf("INSERT INTO %s (id, type, data) VALUES ('%s', 'execute-snapshot', '%s')", signalTable, o.signal, data)
 	w.app.submit(func() { w.app.operate(written, nil, func(stamp) { w.app.exec(insert) }) })
 }

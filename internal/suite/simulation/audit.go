@@ -18,7 +18,7 @@ const (
 // audit checks all topics, once the connector has caught up.
 func audit(w *world) {
 	excuseLetters(w)
-	excuseRestores(w)
+	w.cluster.observer.excuseDelivery(w.cluster.settings)
 	current := w.cluster.settings.outputs()
 	for topic, table := range allOutputs() {
 		if current[topic] != "" {
@@ -73,9 +73,7 @@ func auditTopic(w *world, topic, table string) (verdict string) {
 		if findings != nil {
 			verdict = topicExcused
 		}
-		if !w.trace.occurred("option", "delivery=at-least-once") {
-			findings = append(findings, c.compareSequence()...)
-		}
+		findings = append(findings, c.compareSequence()...)
 		for _, o := range obligations {
 			findings = append(findings, c.compareSnapshot(o)...)
 		}
@@ -99,6 +97,13 @@ func excuseLetters(w *world) {
 	for _, r := range w.broker.read(w.ctx, letterTopic) {
 		var l letter
 		check(json.Unmarshal(r.Value, &l))
-		w.ledger.grant(excuse{source: "dead letter", defects: lacksChanges | unfinished, topic: l.Prefix + "." + l.Database + "." + l.Table, id: l.Key.ID})
+		table := l.Database + "." + l.Table
+		e := excuse{source: "dead letter", defects: lacksChanges | unfinished, topic: l.Prefix + "." + table, id: l.Key.ID}
+		for _, ch := range w.journal.histories(table)[e.id] {
+			if ch.row.exists() && ch.row.Amount == 0 {
+				e.through = ch.stamp
+			}
+		}
+		w.ledger.grant(e)
 	}
 }

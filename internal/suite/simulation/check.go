@@ -65,19 +65,21 @@ func (c rowCheck) compareLast() []finding {
 	for c.history[i].row != have && c.isDropped(c.history[c.restoredState(i)]) {
 		i = c.restoredState(i) - 1
 	}
-	want := c.history[i]
-	switch {
-	case want.row == have:
+	want, current := c.history[i], lastOf(c.history)
+	if want.row == have {
 		return nil
-	case !want.row.exists():
-		return []finding{{defect: extra, stamp: c.history[c.removedState(have, i)].stamp}}
 	}
 	// A row that returns with a rename is as old as its first appearance.
-	origin := c.history[c.firstState(want.row, 0)].stamp
-	if !have.exists() {
-		return []finding{{defect: missing, stamp: origin}}
+	f := finding{defect: stale, stamp: c.history[c.firstState(want.row, 0)].stamp, last: current.committed}
+	if !want.row.exists() {
+		f.stamp = c.history[c.removedState(have, i)].stamp
 	}
-	return []finding{{defect: stale, stamp: origin}}
+	if !have.exists() {
+		f.defect = missing
+	} else if !current.row.exists() || !want.row.exists() {
+		f.defect = extra
+	}
+	return []finding{f}
 }
 
 // compareSequence finds the repeats, gaps and reorderings.
@@ -99,7 +101,7 @@ func (c rowCheck) compareSequence() (findings []finding) {
 	for i, ch := range c.history {
 		isDue := skipped[i] && ch.cause != unlogged && !ch.undone && !c.isDropped(ch)
 		if isDue && !slices.ContainsFunc(c.records, func(r record) bool { return c.isRecordOf(r, i) }) {
-			findings = append(findings, finding{defect: gap, stamp: ch.stamp})
+			findings = append(findings, finding{defect: gap, stamp: ch.stamp, last: ch.committed})
 		}
 	}
 	return findings

@@ -85,6 +85,14 @@ func (d *database) contains(position, transaction string) bool {
 	return parse(position).Compare(parse(transaction)) > 0
 }
 
+// hasPassed reports whether a connector at p has read everything before a position.
+func (d *database) hasPassed(p event.Position, position string) bool {
+	if d.gtids {
+		return d.contains(p.GTIDs.String(), position)
+	}
+	return !d.contains(position, fmt.Sprintf("%s:%d", p.File, p.Offset))
+}
+
 // catchUp waits until the replica, if any, has applied everything.
 func (d *database) catchUp(ctx context.Context) {
 	if len(d.servers) == 1 {

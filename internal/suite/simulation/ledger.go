@@ -55,12 +55,13 @@ type finding struct {
 	id           int64
 	signal       string    // of the unfinished snapshot
 	stamp        stamp     // the operation whose change is affected
+	last         stamp     // the later operation, if any, that committed or restored that change
 	since        time.Time // only later excuses apply
 }
 
 func (e excuse) covers(f finding) bool {
 	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal)
-	return inScope && e.defects&f.defect != 0 && e.from <= f.stamp && f.stamp <= e.through && !e.granted.Before(f.since)
+	return inScope && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
 }
 
 // matches reports whether a limit is unset or equals v.
@@ -82,6 +83,7 @@ type ledger struct {
 	mu          sync.Mutex
 	excuses     []excuse
 	obligations []obligation
+	undoneFrom  stamp // the first operation that was undone since the connector last started over, or 0
 }
 
 func (l *ledger) grant(e excuse) {
@@ -97,6 +99,29 @@ func (l *ledger) grant(e excuse) {
 func (l *ledger) except(name exception, scope excuse) {
 	scope.source, scope.defects = "exception "+string(name), exceptions()[name]
 	l.grant(scope)
+}
+
+// recordUndo notes that the operations from a given one were undone.
+func (l *ledger) recordUndo(from stamp) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.undoneFrom = min(cmp.Or(l.undoneFrom, from), from)
+}
+
+// forgetUndo returns the first undone operation that the connector's position may contain, or 0.
+func (l *ledger) forgetUndo() (from stamp) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	from, l.undoneFrom = l.undoneFrom, 0
+	return from
+}
+
+// hideUndo is called if the evidence of a restore or a lossy failover is removed.
+func (l *ledger) hideUndo() {
+	if from := l.forgetUndo(); from != 0 {
+		l.recordUndo(from)
+		l.except(undetectedRestore, excuse{from: from, through: untilNextStart})
+	}
 }
 
 // endCommands limits the excuses with untilNextStart that were granted before a session began.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/offsets"
 )
 
 // observer fills the ledger from what cdcd logs and stores. It is safe for concurrent use.
@@ -15,10 +16,11 @@ type observer struct {
 	ledger *ledger
 	trace  *trace
 
-	mu      sync.Mutex
-	starts  []start
-	logged  []string
-	pending []event.Backfill // the tables of the stored initial snapshot and backfills
+	mu       sync.Mutex
+	starts   []start
+	inserted map[string]obligation // the rows of the signal table, by id
+	logged   []string
+	pending  []event.Backfill // the tables of the stored initial snapshot and backfills
 }
 
 // start is one start of the connector.
@@ -60,6 +62,9 @@ func (o *observer) onLog(source string, e entry) {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
 	}
+	if strings.Contains(e.text, renameWarning) {
+		o.ledger.except(renamedFromCaptured, excuse{table: nextName(e.field("table"))})
+	}
 	for _, r := range reports() {
 		if strings.Contains(e.text, r.phrase) {
 			o.grantReport(r, e)
@@ -85,19 +90,27 @@ func (o *observer) grantReport(r report, e entry) {
 // onStart excuses the defects that a starting connector's configuration asks for.
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
-	before, outputs := lastOf(o.starts).outputs, s.outputs()
+	previous, outputs := lastOf(o.starts), s.outputs()
 	o.starts = append(o.starts, start{time.Now(), s, outputs})
 	o.mu.Unlock()
 	for name, chosen := range s {
 		o.trace.count("option", name+"="+chosen)
 	}
+	o.excuseDelivery(previous.settings)
 	if s["snapshot"] == "always" {
 		o.ledger.grant(excuse{source: "option snapshot=always", defects: lacksDeletes | repeat, through: untilNextStart})
 	}
 	for topic := range outputs {
-		if before != nil && before[topic] == "" {
+		if previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
 			o.ledger.except(uncapturedDeletes, excuse{topic: topic})
 		}
+	}
+}
+
+// excuseDelivery excuses the repeats of a connector that has run with some settings until now.
+func (o *observer) excuseDelivery(s settings) {
+	if s["delivery"] == "at-least-once" {
+		o.ledger.grant(excuse{source: "option delivery=at-least-once", defects: repeat, through: untilNextStart})
 	}
 }
 
@@ -106,14 +119,16 @@ func (o *observer) onStart(s settings) {
 func (o *observer) onSession(hasPosition bool) func(event.State) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	s, began, now := lastOf(o.starts).settings, time.Now(), o.ledger.journal.stamp()
+	s, outputs := lastOf(o.starts).settings, lastOf(o.starts).outputs
+	began, now := time.Now(), o.ledger.journal.stamp()
 	if !hasPosition && s["snapshot"] == "no_data" {
 		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
-		if state.Snapshot != nil && o.trace.occurred("action", "alter-key") {
+		if p := state.Snapshot; p != nil && (p.Replay || s.level() < offsets.Level3) && o.trace.occurred("action", "alter-key") {
 			o.ledger.except(reorderedSnapshot, excuse{})
 		}
+		o.acceptSignals(state.Signals)
 		pending := state.Signals.Backfilling()
 		if state.Snapshot == nil || state.Snapshot.Copied() {
 			o.ledger.endCommands(began)
@@ -124,7 +139,9 @@ func (o *observer) onSession(hasPosition bool) func(event.State) {
 		}
 		for _, b := range o.trackPending(pending) {
 			table := b.Table.String()
-			o.ledger.oblige(obligation{table: table, topic: cmp.Or(b.Contract, s.changeTopic(table)), stamp: now, requested: began})
+			if topic := cmp.Or(b.Contract, s.changeTopic(table)); outputs[topic] == table {
+				o.ledger.oblige(obligation{table: table, topic: topic, stamp: now, requested: began})
+			}
 		}
 	}
 }
@@ -136,4 +153,25 @@ func (o *observer) trackPending(pending []event.Backfill) []event.Backfill {
 	added := slices.DeleteFunc(slices.Clone(pending), func(b event.Backfill) bool { return slices.Contains(o.pending, b) })
 	o.pending = pending
 	return added
+}
+
+// expectSignal makes a row of the signal table an obligation once the connector has stored it.
+func (o *observer) expectSignal(row obligation) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.inserted[row.signal] = row
+}
+
+func (o *observer) acceptSignals(stored *event.Signals) {
+	if stored == nil {
+		return
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for id, row := range o.inserted {
+		if slices.ContainsFunc(stored.Tables, func(t *event.Incremental) bool { return t.Signal == id }) ||
+			slices.ContainsFunc(stored.Blocking, func(b *event.Blocking) bool { return b.Signal == id }) {
+			o.ledger.oblige(row)
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/signal"
+	"cdcd/event"
 	"cdcd/internal/dial"
 	"cdcd/internal/reset"
 	"cdcd/internal/testenv/simnet"
@@ -31,18 +32,20 @@ type operator struct {
 	ctx     context.Context //nolint:containedctx // it ends with the run
 	host    *simnet.Host
 	cluster *cluster
+	db      *database
 	ledger  *ledger
 
-	previous settings // the settings before the last edit, or nil
-	signals  int
-	sending  atomic.Int32 // the signals that wait for their response
+	previous  settings // the settings before the last edit, or nil
+	signals   int
+	killAfter time.Duration // 0 unless the next command is to be killed
+	sending   atomic.Int32  // the signals that wait for their response
 	// onMirror is set from a switch to a copy of the Kafka cluster until the next remedy.
 	onMirror bool
 }
 
-func newOperator(ctx context.Context, c *cluster) *operator {
+func newOperator(ctx context.Context, c *cluster, db *database) *operator {
 	host := c.network.attach()
-	return &operator{ctx: dial.With(ctx, host.Dial), host: host, cluster: c, ledger: c.observer.ledger}
+	return &operator{ctx: dial.With(ctx, host.Dial), host: host, cluster: c, db: db, ledger: c.observer.ledger}
 }
 
 func (o *operator) close() { o.host.Detach() }
@@ -109,8 +112,8 @@ func (o *operator) signal(kind, data string, onAccepted func(id string)) {
 }
 
 // editState stops the connector, stores the plan that a command makes, and restores the connector's
-// target. onStored is called if raft may have stored the plan.
-func (o *operator) editState(command string, makePlan func(reset.Planner) (connector.ResetPlan, error), onStored func()) bool {
+// target. It reports whether raft has stored the plan.
+func (o *operator) editState(command string, makePlan func(reset.Planner) (edit, error)) bool {
 	c := o.cluster
 	if c.target == deleted {
 		return false
@@ -118,22 +121,31 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (conne
 	defer c.setTarget(o.ctx, c.target)
 	c.stop(o.ctx)
 	planner := o.loadStored()
-	plan, err := makePlan(planner)
-	plan = planner.Offsets.Seal(plan, c.key, planner.Level)
-	s := &store{raft: c.raft, node: "operator", generation: c.raft.generation(), crashed: new(atomic.Bool)}
+	e, err := makePlan(planner)
 	if err == nil {
-		_, err = s.Session(o.ctx, connector.NoProducer, planner.Offsets.Above())
+		e.plan = planner.Offsets.Seal(e.plan, c.key, planner.Level)
+		err = o.openStore().edit(o.ctx, e, planner.Offsets.Above())
 	}
-	if err == nil {
-		err = s.reset(o.ctx, plan)
-	}
-	if err != nil {
+	if c.raft.stored().Writer <= planner.Offsets.Raft.Session {
 		o.print(command+" failed", zap.Error(err))
 		return false
 	}
-	o.print(command, zap.String("summary", plan.Summary))
-	onStored()
+	o.print(command, zap.String("summary", e.plan.Summary))
+	before, err := planner.Offsets.Next()
+	if err != nil {
+		before = planner.Offsets.Raft.State
+	}
+	o.excuseMove(before.Position, e.skipped)
 	return true
+}
+
+func (o *operator) openStore() *store {
+	s := &store{raft: o.cluster.raft, node: "operator", generation: o.cluster.raft.generation(), crashed: new(atomic.Bool)}
+	if o.killAfter > 0 {
+		time.AfterFunc(o.killAfter, func() { s.crashed.Store(true) })
+		o.killAfter = 0
+	}
+	return s
 }
 
 func (o *operator) loadStored() reset.Planner {
@@ -150,52 +162,50 @@ func (o *operator) loadStored() reset.Planner {
 }
 
 // reset runs cdcd offsets reset with a target other than a time or position, and reports whether it succeeded.
-func (o *operator) reset(to connector.Target) bool { return o.resetAfter(to, setupStamp) }
+func (o *operator) reset(to connector.Target) bool { return o.resetAfter(to, 0) }
 
 // resetAfter is like reset for any target. It excuses the consequences that the command prints.
 // skipped is the last operation before the target.
 func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
-	var replacesSnapshot bool
-	plan := func(p reset.Planner) (connector.ResetPlan, error) {
+	done := o.editState("reset to "+string(to), func(p reset.Planner) (edit, error) {
 		plan, err := p.Plan(o.ctx, to)
-		before, _ := p.Offsets.Next()
-		replacesSnapshot = before.Position.IsZero() && p.Offsets.Raft.State.Position.IsZero() && !plan.State.Position.IsZero()
-		return plan, err
-	}
-	return o.editState("reset to "+string(to), plan, func() {
-		o.excuseMove(skipped)
-		if replacesSnapshot {
-			o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
-		}
-		if to == connector.ToNow {
-			o.ledger.grant(excuse{source: "command reset to now", defects: lacksDeletes, through: untilNextStart})
-		}
+		return edit{plan: plan, skipped: skipped}, err
 	})
-}
-
-// excuseMove excuses the effects of a new position that lies after the given operation.
-func (o *operator) excuseMove(skipped stamp) {
-	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
-	o.ledger.grant(excuse{source: "command skip", defects: lacksChanges, from: setupStamp + 1, through: skipped})
-}
-
-// setSchema runs cdcd schema set, and reports whether it succeeded.
-func (o *operator) setSchema(id schema.ID, from, definition string) bool {
-	plan := func(p reset.Planner) (plan connector.ResetPlan, err error) {
-		if plan.State, err = p.Offsets.Define(); err != nil {
-			return plan, err
-		}
-		tracker, err := connector.TablesAt(p.Config, o.cluster.raft.history(), plan.State.Schema-1)
-		if err != nil {
-			return plan, err
-		}
-		table, err := tracker.Define(id, definition)
-		if err == nil {
-			plan.Tables = []*schema.Table{schema.Given(table, from, plan.State.Schema)}
-		}
-		return plan, err
+	if done && to == connector.ToNow {
+		o.ledger.forgetUndo()
+		o.ledger.grant(excuse{source: "command reset to now", defects: lacksDeletes, through: untilNextStart})
 	}
-	return o.editState("schema set "+id.String(), plan, func() { o.excuseMove(setupStamp) })
+	return done
+}
+
+// excuseMove excuses the effects of a move from a position to after an operation. That is 0 if the
+// operator did not choose the new position.
+func (o *operator) excuseMove(from event.Position, skipped stamp) {
+	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
+	switch {
+	case skipped == 0:
+	case from.IsZero():
+		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
+	default:
+		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
+		o.ledger.grant(excuse{source: "command skip", defects: lacksChanges, from: max(unread.stamp, setupStamp+1), through: skipped})
+		o.ledger.hideUndo()
+	}
+}
+
+// setSchema runs cdcd schema set.
+func (o *operator) setSchema(id schema.ID, from, definition string) {
+	o.editState("schema set "+id.String(), func(p reset.Planner) (edit, error) {
+		state, err := p.Offsets.Define()
+		if err != nil {
+			return edit{}, err
+		}
+		table, err := must(connector.TablesAt(p.Config, o.cluster.raft.history(), state.Schema-1)).Define(id, definition)
+		if err != nil {
+			return edit{}, err
+		}
+		return edit{plan: connector.ResetPlan{State: state, Tables: []*schema.Table{schema.Given(table, from, state.Schema)}}, truncates: true}, nil
+	})
 }
 
 // finalize runs cdcd cluster finalize.

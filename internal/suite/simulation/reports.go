@@ -8,14 +8,17 @@ type report struct {
 	through stamp  // see excuse.through
 }
 
+const renameWarning = "consumers keep the rows that were published under the old table name"
+
 // reports lists the only messages that excuse a defect. Each excuses no more than it states.
 func reports() []report {
 	const neverRead = lacksRows | unfinished
 	return []report{
 		{"consumers keep the removed rows", lacksDeletes, "table", 0},
-		{"consumers keep the rows that were published under the old table name", lacksDeletes, "table", 0},
+		{renameWarning, lacksDeletes, "table", 0},
 		{"a table was renamed to a captured name", lacksRows, "table", 0},
 		{"XA COMMIT of a branch that was prepared before reading began", lacksChanges, "", 0},
+		{"the server lacks the last transaction of a source", lacksChanges, "", 0},
 		{"the binlog archive has no rows of tables that the lists excluded", lacksChanges, "tables", 0},
 
 		{addedTablesWarning, lacksRows, "tables", untilNextStart},

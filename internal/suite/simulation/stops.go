@@ -5,18 +5,18 @@ import "strings"
 // stop is an error that a connector cannot overcome without the operator.
 type stop struct {
 	phrase string
-	causes []string // it is legitimate only after one of these actions, or with one of these options
+	causes []string // it is legitimate only after one of these actions or effects, or with one of these options
 	// fix is the runbook's step, if the error prints no command.
 	fix func(*world)
 }
 
 func stops() []stop {
 	const archiveAhead = "the binlog archive contains transactions that the server does not have"
-	undone := []string{"restore", "failover"}
+	undone := []string{"undo"}
 	lost := []string{"purge", "restore", "failover", "reload-replica"}
 	startOver := func(w *world) { w.operator.reset("now") }
 	return []stop{
-		{phrase: "does not have transactions that were already read", causes: lost[1:]},
+		{phrase: "does not have transactions that were already read", causes: undone},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
 		{phrase: "occurs more than once in the binlog archive", causes: lost[1:], fix: startOver},
 		{phrase: archiveAhead, causes: undone, fix: func(w *world) {
@@ -26,6 +26,7 @@ func stops() []stop {
 			w.cluster.reconcile(w.ctx)
 		}},
 		{phrase: "do not continue position", causes: undone, fix: startOver},
+		{phrase: "no longer has the primary or unique key", causes: []string{"alter-key"}, fix: startOver},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
@@ -38,14 +39,14 @@ func stops() []stop {
 		{phrase: "an unknown session has written", causes: []string{"restore-data-dir", "lose-data-dir"}},
 		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
-		{phrase: contractTopic, causes: []string{"drop", "rename", "swap", "alter-key", "hidden-alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
+		{phrase: "contract " + contractTopic, causes: []string{"drop", "rename", "swap", "alter-key", "hidden-alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
 	}
 }
 
 // explainStop returns the stop that an error describes, if one of its causes has occurred.
 func explainStop(t *trace, message string) (stop, bool) {
 	for _, s := range stops() {
-		if strings.Contains(message, s.phrase) && (t.occurred("action", s.causes...) || t.occurred("option", s.causes...)) {
+		if strings.Contains(message, s.phrase) && (t.occurred("action", s.causes...) || t.occurred("effect", s.causes...) || t.occurred("option", s.causes...)) {
 			return s, true
 		}
 	}

@@ -146,18 +146,28 @@ func (s *store) Tables(ctx context.Context, v schema.Version) (tables []*schema.
 	return tables, err
 }
 
-// reset stores the result of an operator's command.
-func (s *store) reset(ctx context.Context, plan connector.ResetPlan) error {
-	projected, err := offsets.Project(plan.State, s.Level())
-	if err != nil {
+// edit is the result of an operator's command.
+type edit struct {
+	plan      connector.ResetPlan
+	truncates bool  // the plan's table replaces the history after the previous version
+	skipped   stamp // see excuseMove
+}
+
+// edit makes the writes of Apply or DefineTable in package daemon.
+func (s *store) edit(ctx context.Context, e edit, above uint64) error {
+	if _, err := s.Session(ctx, connector.NoProducer, above); err != nil {
 		return err
 	}
-	if len(plan.Tables) > 0 {
-		if _, err := s.Tables(ctx, plan.Tables[0].Version-1); err != nil {
+	if e.truncates {
+		if _, err := s.Tables(ctx, e.plan.State.Schema-1); err != nil {
 			return err
 		}
 	}
-	if err := s.PutTables(ctx, plan.Tables); err != nil {
+	if err := s.PutTables(ctx, e.plan.Tables); err != nil {
+		return err
+	}
+	projected, err := offsets.Project(e.plan.State, s.Level())
+	if err != nil {
 		return err
 	}
 	return s.call(ctx, func() error {

@@ -50,6 +50,16 @@ func allTables() (names []string) {
 func shadowName(table string) string  { return strings.Replace(table, ".", "._", 1) + "_new" }
 func retiredName(table string) string { return strings.Replace(table, ".", "._", 1) + "_old" }
 
+// nextName returns the name to which the application renames a table.
+func nextName(name string) string {
+	for _, table := range baseTables() {
+		if name == shadowName(table) || name == retiredName(table) {
+			return table
+		}
+	}
+	return retiredName(name)
+}
+
 func createTable(table string) string {
 	key := ", PRIMARY KEY (id)"
 	if table == keylessTable {
