@@ -75,7 +75,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 			}
 		}
 	}
-	w.warnUnloggedChanges(append(unlogged, renamedAway(w.Renames(d), before)...), d)
+	w.warnUnloggedChanges(append(unlogged, renamedAway(w.Renames(d))...), d)
 	if !w.c.cfg.Snapshot.NewTables {
 		w.warnRenamed(changes, d.Group)
 	}
@@ -163,9 +163,10 @@ func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.
 	}
 }
 
-// renamedAway returns the names in before whose table has another name after a statement. It omits a name
-// that the copy of an online schema change takes.
-func renamedAway(renames []schema.Rename, before map[schema.ID]*schema.Table) (changes []schema.UnloggedChange) {
+// renamedAway returns the names whose table has another name after a statement. It omits a name that the
+// copy of an online schema change takes. It includes untracked names, which may be views: definitions that
+// were loaded for an earlier position lack the tables that have been renamed since.
+func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
 	origins := map[schema.ID]schema.ID{} // the first name of each moved table, by its current name
 	var moved []schema.ID
 	for _, r := range renames {
@@ -177,7 +178,7 @@ func renamedAway(renames []schema.Rename, before map[schema.ID]*schema.Table) (c
 		origins[r.To] = origin
 	}
 	for _, id := range moved {
-		if origin, replaced := origins[id]; before[id] != nil && origin != id && !confirm.IsShadowName(origin, id) {
+		if origin, replaced := origins[id]; origin != id && !confirm.IsShadowName(origin, id) {
 			changes = append(changes, schema.UnloggedChange{Table: id, Operation: "RENAME TABLE", Removes: true, Adds: replaced})
 		}
 	}

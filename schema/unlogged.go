@@ -35,11 +35,14 @@ func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	case (k == createTable || k == createSequence) && replaces:
 		return t.removedRows("DROP TABLE", subjectOf(tokens, d.Database))
 	case k == dropTable:
-		var ids []ID
+		var changes []UnloggedChange
 		for _, p := range o.dropParts() {
-			ids = append(ids, p.ID)
+			// Without IF EXISTS, the statement proves that even an untracked table existed.
+			if id := t.normalizeID(p.ID); t.tableExists(id) || indexKeywords(tokens, "IF", "EXISTS") < 0 {
+				changes = append(changes, UnloggedChange{Table: id, Operation: "DROP TABLE", Removes: true})
+			}
 		}
-		return t.removedRows("DROP TABLE", ids...)
+		return changes
 	case k == dropDatabase, k == createDatabase && replaces:
 		return t.removedRows("DROP DATABASE", t.tablesIn(o.objectName())...)
 	}
