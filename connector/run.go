@@ -281,6 +281,9 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 		c.discardPosition, retryable = true, true
 		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes; run cdcd verify %s --repair afterwards", err, message.ShellWord(c.cfg.Name))
 	}
+	if c.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
+		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)
+	}
 	c.deps.Metrics.recordError(class, err)
 	err = adviceError{err, c.cfg.Name}
 	if !retryable {
