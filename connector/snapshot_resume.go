@@ -59,6 +59,8 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	}
 	if replay || b.snapshot.replays {
 		b.replayChanges(s.isFinalized())
+		// The next session must know that rows may precede their progress, even if it is transactional.
+		b.reconfigured = b.reconfigured || !s.isTransactional()
 		if last := s.snapshot.Load(); !s.isFinalized() && s.isTransactional() && (last == nil || !last.replays) {
 			s.deps.Logger.Warn("deletes may be lost if the connector restarts again before the initial snapshot ends, because the cluster is not finalized",
 				zap.String("fix", "if it restarts, run cdcd verify --repair after the snapshot"))

@@ -39,7 +39,7 @@ type startPoint struct {
 	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
 
 	previous      recordedConfig // the result of committedConfig, if initial is set
-	reconfigured  bool           // applyConfig has changed state
+	reconfigured  bool           // state has changes that the start must store
 	setByOperator bool           // an operator set the position, so no snapshot precedes the stream
 }
 
