@@ -143,7 +143,8 @@ type Tailer struct {
 	fromFiles   bool // opened by OpenFiles
 
 	lastFile  fileIdentity
-	checkedAt time.Time // time of the last check for RESET MASTER
+	beatFile  fingerprint // the binlog up to the last heartbeat, while last has no offset
+	checkedAt time.Time   // time of the last check for RESET MASTER
 }
 
 // Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
@@ -344,6 +345,8 @@ func (t *Tailer) recordPosition(item event.Item) {
 		// would resend transactions that the server skipped by GTID.
 		if t.last.File != "" {
 			t.last = i.Position
+		} else if i.File == t.reader.identity.name {
+			t.beatFile = fingerprint{fileIdentity: t.reader.identity, size: i.Offset}
 		}
 	}
 }
@@ -386,6 +389,19 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 		}
 		return true, err
 	})
+}
+
+// verifyHeartbeats returns errPositionMismatch if the offsets of the returned heartbeats are no longer
+// valid. A dump by GTIDs would not notice that, but the caller compares them with later ones.
+func (t *Tailer) verifyHeartbeats(ctx context.Context) error {
+	if t.last.File != "" || t.abandoned != nil || t.beatFile.name == "" {
+		return nil
+	}
+	result, err := t.beatFile.compare(ctx, t.cfg)
+	if err == nil && result != offsetValid {
+		err = errPositionMismatch
+	}
+	return err
 }
 
 var errClosed = errors.New("the binlog reader is closed")

@@ -91,6 +91,9 @@ func (t *Tailer) openSource(ctx context.Context) error {
 		}
 		return nil
 	}
+	if err := t.verifyHeartbeats(ctx); err != nil {
+		return err
+	}
 	err := t.connect(ctx)
 	if t.cfg.Archive == nil || t.last.File == "" || !errors.Is(err, errPositionMismatch) {
 		return err
