@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strconv"
 	"time"
 
 	"cdcd/internal/testenv/virtual"
@@ -10,7 +11,8 @@ func databaseFaults() []action {
 	anyServer := []argument{numberBelow(2)}
 	return []action{
 		{name: "rotate", weight: 2, args: anyServer, run: inApplication(rotateBinlog)},
-		{name: "purge", weight: 3, args: anyServer, run: inApplication(purgeBinlog)},
+		{name: "purge", weight: 2, args: anyServer, run: inApplication(purgeBinlog)},
+		{name: "expire", weight: 2, run: expireBinlogs},
 		{name: "backup", weight: 2, args: []argument{oneOf("logical", "physical")}, then: []string{"restore"}, run: inApplication(backUpPrimary)},
 		{name: "restore", run: inApplication(restorePrimary)},
 		{name: "lag", weight: 3, needs: settings.hasReplica, then: []string{"catch-up", "catch-up", "failover"}, run: inApplication(stopReplica)},
@@ -42,8 +44,17 @@ func purgeBinlog(w *world, args arguments) {
 	defer s.Close()
 	file := rotate(w.ctx, s)
 	catchUp(w)
+	virtual.Sleep(10 * time.Millisecond) // idle dumps move to the new file
 	w.ledger.hideUndo()
 	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
+}
+
+// expireBinlogs purges all servers after a quiet period, in which a healthy reader catches up.
+func expireBinlogs(w *world, _ arguments) {
+	virtual.Sleep(3 * time.Second)
+	for i := range w.db.servers {
+		w.app.submit(func() { purgeBinlog(w, arguments{strconv.Itoa(i)}) })
+	}
 }
 
 func backUpPrimary(w *world, args arguments) {
@@ -57,8 +68,8 @@ func restorePrimary(w *world, _ arguments) {
 	if w.damage.restore != nil {
 		w.app.commitAll(true)
 		w.damage.restore()
-		if w.trace.occurred("option", "level=1", "level=2", "level=3") && w.trace.occurred("option", "delivery=at-least-once") {
-			w.ledger.hideUndo() // raft has no fingerprint
+		if w.trace.lacksFingerprints() && w.trace.occurred("option", "delivery=at-least-once") {
+			w.ledger.hideUndo()
 		}
 	}
 }

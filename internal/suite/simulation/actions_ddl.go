@@ -10,7 +10,7 @@ func ddlActions() []action {
 	return []action{
 		{name: "alter", weight: 5, args: []argument{anyTable, oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
 		{name: "alter-key", weight: 2, args: table, run: inApplication(func(w *world, args arguments) { alterTable(w, arguments{args[0], "key"}) })},
-		{name: "hidden-alter", weight: 2, args: table, run: inApplication(alterWithoutLog)},
+		{name: "hidden-alter", weight: 3, args: table, run: inApplication(alterWithoutLog)},
 		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
 		{name: "drop", weight: 1, args: table, then: []string{"create"}, run: inApplication(func(w *world, args arguments) { dropTable(w, args[0]) })},
 		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], createTable(args[0])) })},

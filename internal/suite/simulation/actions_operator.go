@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"cdcd/connector"
+	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
 )
 
@@ -20,15 +22,20 @@ func operatorActions() []action {
 	return []action{
 		{name: "wait", run: func(*world, arguments) {}},
 		{name: "pause", weight: 4, then: resume, run: setTarget(offsets.Paused)},
+		{name: "long-pause", weight: 2, run: setTarget(offsets.Paused)},
 		{name: "stop", weight: 2, then: resume, run: setTarget(offsets.Stopped)},
 		{name: "delete-connector", weight: 1, then: resume, run: setTarget(deleted)},
 		// It also creates a deleted connector again, and restarts a running or failed one.
 		{name: "resume", weight: 2, run: setTarget(offsets.Running)},
 		{name: "edit", weight: 4, args: []argument{anyEdit}, then: maybeRevert, run: edit},
-		{name: "edit-tables", weight: 3, args: []argument{editOf("tables")}, then: maybeRevert, run: edit},
+		{name: "edit-tables", weight: 3, args: []argument{editOf("tables")}, then: append(maybeRevert, "revert"), run: edit},
 		{name: "revert", run: revertEdit},
 		{name: "finalize", weight: 4, needs: func(s settings) bool { return s.level() < offsets.Newest }, run: func(w *world, _ arguments) { w.operator.finalize() }},
 		{name: "snapshot", weight: 8, args: snapshot, run: requestSnapshot},
+		{name: "busy-snapshot", weight: 2, args: append(snapshot, anyWrite(), anyInterval()), run: func(w *world, args arguments) {
+			requestSnapshot(w, args)
+			inApplication(churn)(w, append(arguments{args[0]}, args[len(snapshot):]...))
+		}},
 		{name: "signal-row", weight: 3, args: snapshot, needs: settings.hasSignalTable, run: insertSignal},
 		{name: "pause-snapshot", weight: 1, then: []string{"resume-snapshot"}, run: send("pause-snapshot")},
 		{name: "resume-snapshot", run: send("resume-snapshot")},
@@ -57,7 +64,15 @@ func describeSnapshot(w *world, args arguments) (data string, o obligation) {
 	return fmt.Sprintf(`{"type": %q, "data-collections": [%q]%s}`, kind, table, conditions), o
 }
 
+// requestSnapshot first waits for a start or an initial snapshot, during which cdcd rejects signals.
 func requestSnapshot(w *world, args arguments) {
+	for range 50 {
+		status := w.cluster.status()
+		if status.Reason() != nil || status.Phase != connector.Starting && !hasInitialSnapshot(status.State) {
+			break
+		}
+		virtual.Sleep(300 * time.Millisecond)
+	}
 	data, o := describeSnapshot(w, args)
 	w.operator.signal("execute-snapshot", data, func(id string) {
 		o.signal = id

@@ -67,7 +67,9 @@ func applyRemedy(w *world) bool {
 	}
 	w.trace.count("stop", s.phrase)
 	w.trace.printf("REMEDY for: %s", message)
-	if m := regexp.MustCompile(`cdcd schema set .*?--table (\S+) --from '?([^\s']+)`).FindStringSubmatch(message); m != nil {
+	if s.fixFirst {
+		s.fix(w)
+	} else if m := regexp.MustCompile(`cdcd schema set .*?--table (\S+) --from '?([^\s']+)`).FindStringSubmatch(message); m != nil {
 		defineTable(w, m[1], m[2])
 	} else if m := regexp.MustCompile(`cdcd offsets reset .*?--to (?:'([^']*)'|([\w:.-]*\w))`).FindStringSubmatch(message); m != nil {
 		followResetAdvice(w, message, m[1]+m[2])

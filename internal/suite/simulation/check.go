@@ -134,7 +134,7 @@ func (c rowCheck) compareSnapshot(o obligation) []finding {
 	if !current.exists() || current.ID < o.minID || origin > o.stamp {
 		return nil
 	}
-	if len(c.records) > 0 && (o.signal == "" || !lastOf(c.records).written.Before(o.requested)) {
+	if len(c.records) > 0 && (o.signal == automatic || !lastOf(c.records).written.Before(o.requested)) {
 		return nil
 	}
 	return []finding{{defect: unfinished, signal: o.signal, stamp: origin, since: o.requested}}

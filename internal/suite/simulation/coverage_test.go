@@ -21,9 +21,9 @@ func TestCoverage(t *testing.T) {
 	}
 	blocks := string(must(os.ReadFile(profile)))
 	for area, files := range map[string]string{
-		"start and takeover": "connector/{run,session,start,takeover,stream,server_list}",
+		"start and takeover": "connector/{run,session,start,takeover,stream,server_list,failover}",
 		"snapshot scheduling": "connector/{snapshot,snapshot_resume,view,handover,blocking,blocking_source,backfill,added_tables," +
-			"incremental/backfill,incremental/suspended}",
+			"incremental/chunk,incremental/backfill,incremental/suspended}",
 		"resets": "{connector/offsets,connector/rewind,connector/set_position,internal/reset/reset}",
 	} {
 		pattern := strings.NewReplacer("{", "(?:", ",", "|", "}", ")").Replace(files)

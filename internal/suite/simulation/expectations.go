@@ -114,7 +114,7 @@ func summarizeOperations(records []record) string {
 
 // awaitStatus is like expectStatus, but waits. It notices a status that lasts for only one request.
 func awaitStatus(w *world, args arguments) {
-	pollUntil(latency, func() bool { return strings.Contains(formatStatus(w.cluster.status()), args[0]) })
+	pollUntil(w.network.latency, func() bool { return strings.Contains(formatStatus(w.cluster.status()), args[0]) })
 	expectStatus(w, args)
 }
 

@@ -85,7 +85,7 @@ func drawActions(r *rand.Rand, s settings) (enabled []action) {
 	for _, a := range actions() {
 		percent := 5 * a.weight
 		if slices.Contains(favored, a.name) {
-			percent = max(percent, 60)
+			percent, a.weight = 70, max(a.weight, 5)
 		}
 		if a.appliesTo(s) && (r.IntN(100) < percent || a.name == "write") {
 			enabled = append(enabled, a)

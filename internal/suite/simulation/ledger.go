@@ -73,8 +73,11 @@ type obligation struct {
 	minID        int64 // the snapshot's condition
 	stamp        stamp
 	requested    time.Time
-	signal       string // "" for an initial snapshot or a backfill, which earlier records fulfil too
+	signal       string
 }
+
+// automatic is the signal of an initial snapshot or a backfill. Earlier records fulfil those too.
+const automatic = "automatic"
 
 // ledger holds what cdcd has admitted and promised. It is safe for concurrent use.
 type ledger struct {

@@ -22,7 +22,7 @@ func TestMutants(t *testing.T) {
 		t.Run(string(bug), func(t *testing.T) {
 			overlay := must(mutant.Overlay(must(filepath.Abs("../../..")), t.TempDir(), bug))
 			out, _ := simulateInBuild(t, "10m", "-overlay", overlay)
-			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?NAME.txt:(.*?)\n---`).FindStringSubmatch(out)
+			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?NAME.txt:(.*?)\nFAIL`).FindStringSubmatch(out)
 			if found == nil {
 				t.Fatalf("the simulation did not find the bug:\n%s", out)
 			}

@@ -18,13 +18,11 @@ const (
 
 func serverAddress(index int) string { return fmt.Sprintf("127.0.0.1:%d", index+1) }
 
-// latency is the delay of a healthy link in each direction. It gives each request its own instant,
-// so that a step can fall between any two.
-const latency = 500 * time.Microsecond
-
 // network holds the links that all of cdcd's nodes share. It is safe for concurrent use.
 type network struct {
 	simnet.Network
+	// latency gives each request its own instant, so that a step can fall between any two.
+	latency time.Duration
 
 	mu     sync.Mutex
 	hosts  []*simnet.Host
@@ -33,7 +31,7 @@ type network struct {
 }
 
 func newNetwork(s settings) *network {
-	n := &network{faults: map[string]simnet.Link{}, alias: serverAddress(0)}
+	n := &network{latency: must(time.ParseDuration(s["latency"])), faults: map[string]simnet.Link{}, alias: serverAddress(0)}
 	if s.hasReplica() {
 		n.alias = serverAddress(1)
 	}
@@ -50,7 +48,7 @@ func (n *network) update(change func()) {
 	} {
 		fault := n.faults[target]
 		for _, h := range n.hosts {
-			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: latency + fault.Delay, Target: target})
+			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: n.latency + fault.Delay, Target: target})
 		}
 	}
 }

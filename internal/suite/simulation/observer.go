@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/offsets"
 )
 
 // observer fills the ledger from what cdcd logs and stores. It is safe for concurrent use.
@@ -62,6 +61,13 @@ func (o *observer) onLog(source string, e entry) {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
 	}
+	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
+		o.ledger.forgetUndo()
+		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
+	}
+	if e.message == "starting the initial snapshot" && o.trace.occurred("action", "alter-key") && o.trace.occurred("snapshot", "resumed") {
+		o.ledger.except(reorderedSnapshot, excuse{})
+	}
 	if strings.Contains(e.text, renameWarning) {
 		o.ledger.except(renamedFromCaptured, excuse{table: nextName(e.field("table"))})
 	}
@@ -114,23 +120,23 @@ func (o *observer) excuseDelivery(s settings) {
 	}
 }
 
-// onSession is called when a session of the connector begins. hasPosition is false if it starts like a
-// new connector. The result receives the states that the session stores.
-func (o *observer) onSession(hasPosition bool) func(event.State) {
+// onSession is called when a session of the connector begins. stored is the state in raft. The
+// result receives the states that the session stores.
+func (o *observer) onSession(stored event.State) func(event.State) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s, outputs := lastOf(o.starts).settings, lastOf(o.starts).outputs
 	began, now := time.Now(), o.ledger.journal.stamp()
-	if !hasPosition && s["snapshot"] == "no_data" {
+	if hasInitialSnapshot(stored) || stored.Position.IsZero() && len(o.starts) > 1 {
+		o.trace.count("snapshot", "resumed")
+	}
+	if stored.Position.IsZero() && s["snapshot"] == "no_data" {
 		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
-		if p := state.Snapshot; p != nil && (p.Replay || s.level() < offsets.Level3) && o.trace.occurred("action", "alter-key") {
-			o.ledger.except(reorderedSnapshot, excuse{})
-		}
 		o.acceptSignals(state.Signals)
 		pending := state.Signals.Backfilling()
-		if state.Snapshot == nil || state.Snapshot.Copied() {
+		if !hasInitialSnapshot(state) {
 			o.ledger.endCommands(began)
 		} else {
 			for _, t := range state.Snapshot.Tables {
@@ -140,7 +146,7 @@ func (o *observer) onSession(hasPosition bool) func(event.State) {
 		for _, b := range o.trackPending(pending) {
 			table := b.Table.String()
 			if topic := cmp.Or(b.Contract, s.changeTopic(table)); outputs[topic] == table {
-				o.ledger.oblige(obligation{table: table, topic: topic, stamp: now, requested: began})
+				o.ledger.oblige(obligation{table: table, topic: topic, signal: automatic, stamp: now, requested: began})
 			}
 		}
 	}

@@ -172,7 +172,6 @@ func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
 		return edit{plan: plan, skipped: skipped}, err
 	})
 	if done && to == connector.ToNow {
-		o.ledger.forgetUndo()
 		o.ledger.grant(excuse{source: "command reset to now", defects: lacksDeletes, through: untilNextStart})
 	}
 	return done
@@ -184,6 +183,9 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
 	switch {
 	case skipped == 0:
+		if o.cluster.observer.trace.lacksFingerprints() {
+			o.ledger.hideUndo()
+		}
 	case from.IsZero():
 		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
 	default:

@@ -40,7 +40,9 @@ func environmentOptions() []option {
 		}},
 		{"metadata", false, []value{{name: "default", weight: 3}, {name: "full", weight: 1}}},
 		// The time from a transaction's appearance in the binlog until it is visible.
-		{"visibility", false, []value{{name: "0s", weight: 2}, {name: "7ms", weight: 1, favors: []string{"churn"}}}},
+		{"visibility", false, []value{{name: "0s", weight: 2}, {name: "7ms", weight: 1, favors: []string{"churn", "busy-snapshot"}}}},
+		// The delay of the links in each direction. A long one makes steps fall inside starts and views.
+		{"latency", false, []value{{name: "500us", weight: 3}, {name: "15ms", weight: 2}}},
 		{"level", false, []value{{name: "4", weight: 8}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
 		// The run ends with cdcd verify --repair.
 		{"repair", false, []value{{name: "off", weight: 2}, {name: "on", weight: 1}}},
@@ -50,7 +52,7 @@ func environmentOptions() []option {
 		}},
 		toggle("archive", 25, property.Map{
 			"cdcd.archive.enabled": "true", "cdcd.archive.segment.ms": "200", "cdcd.archive.keys": "c2ltdWxhdGlvbi1zaW11bGF0aW9uLXNpbXVsYXRpb24=",
-		}, "purge", "pause", "edit-tables"),
+		}, "expire", "long-pause", "edit-tables"),
 		toggle("signal-table", 25, property.Map{"signal.data.collection": signalTable}, "signal-row"),
 		toggle("split", 10, property.Map{"cdcd.transaction.oversize": "split", "producer.override.transaction.timeout.ms": "2000"}, "bulk", "slow"),
 	}
@@ -68,10 +70,10 @@ func snapshotOptions() []option {
 			mode("initial", 24), mode("no_data", 6, "snapshot"), mode("when_needed", 5, "purge", "backup"), mode("always", 2), mode("initial_only", 1), mode("recovery", 1),
 		}},
 		{"locking", true, []value{{name: "default", weight: 8}, locking("minimal"), locking("extended")}},
-		toggle("throttle", 60, property.Map{"cdcd.snapshot.max.rows.per.second": "5"}),
+		toggle("throttle", 60, property.Map{"cdcd.snapshot.max.rows.per.second": "5"}, "snapshot"),
 		toggle("threads", 20, property.Map{"snapshot.max.threads": "2"}),
 		toggle("snapshot-delay", 5, property.Map{"snapshot.delay.ms": "500"}),
-		toggle("backfill", 45, property.Map{"cdcd.snapshot.new.tables": "true"}, "edit-tables"),
+		toggle("backfill", 45, property.Map{"cdcd.snapshot.new.tables": "true"}, "edit-tables", "swap"),
 		toggle("watermarks", 10, property.Map{"signal.data.collection": signalTable, "read.only": "false"}, "snapshot"),
 		toggle("override", 8, property.Map{
 			"snapshot.select.statement.overrides": "shop.items", "snapshot.select.statement.overrides.shop.items": "SELECT * FROM shop.items WHERE version > 0",
@@ -94,14 +96,15 @@ func outputOptions() []option {
 	letters["cdcd.dead.letter.topic"] = letterTopic
 	return []option{
 		{"tables", true, []value{
-			include("two", 3, "shop.orders,shop.items"), include("orders", 2, "shop.orders"), include("items", 1, "shop.items"), include("all", 3, `shop\..*,crm\..*`),
+			include("two", 3, "shop.orders,shop.items"), include("orders", 2, "shop.orders"), include("items", 1, "shop.items"), include("users", 1, "crm.users"),
+			include("all", 3, `shop\..*,crm\..*`),
 		}},
 		{"drops", true, []value{
 			{name: "truncates", weight: 6},
 			{"nothing", 1, property.Map{"skipped.operations": "none"}, []string{"truncate"}},
-			{"updates", 1, property.Map{"skipped.operations": "u,t"}, []string{"churn"}},
-			{"unchanged", 1, property.Map{"skip.messages.without.change": "true", "column.exclude.list": `.*\.seen`}, []string{"churn"}},
-			{"filtered", 1, filter("changed", "value.op != 'u' || value.before.version != value.after.version"), []string{"churn"}},
+			{"updates", 1, property.Map{"skipped.operations": "u,t"}, []string{"churn", "busy-snapshot"}},
+			{"unchanged", 1, property.Map{"skip.messages.without.change": "true", "column.exclude.list": `.*\.seen`}, []string{"churn", "busy-snapshot"}},
+			{"filtered", 1, filter("changed", "value.op != 'u' || value.before.version != value.after.version"), []string{"churn", "busy-snapshot"}},
 			{"letters", 1, letters, []string{"poison"}},
 		}},
 		{"prefix", true, []value{{"one", 9, property.Map{"topic.prefix": "one"}, nil}, {"two", 1, property.Map{"topic.prefix": "two"}, nil}}},

@@ -16,6 +16,7 @@ import (
 const (
 	connectorName = "shop"
 	clusterName   = "simulation"
+	raftLatency   = 500 * time.Microsecond
 )
 
 // raft stands in for the raft log: it applies commands to the real state machine, and checks what
@@ -84,7 +85,7 @@ func (r *raft) loseQuorum(d time.Duration) {
 
 // travel takes the time of a message to or from the leader, and fails if there is none.
 func (r *raft) travel(ctx context.Context) error {
-	virtual.Sleep(latency)
+	virtual.Sleep(raftLatency)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {

@@ -8,7 +8,10 @@ type report struct {
 	through stamp  // see excuse.through
 }
 
-const renameWarning = "consumers keep the rows that were published under the old table name"
+const (
+	renameWarning      = "consumers keep the rows that were published under the old table name"
+	newSnapshotWarning = "takes a new snapshot instead, which publishes no deletes"
+)
 
 // reports lists the only messages that excuse a defect. Each excuses no more than it states.
 func reports() []report {
@@ -40,7 +43,7 @@ func reports() []report {
 		{"backfill cancelled by the configuration", neverRead, "tables", 0},
 		{"a restart will cancel the queued snapshots that have a condition", unfinished, "", 0},
 		{"deletes may be lost if the connector restarts again", lacksDeletes, "", untilNextStart},
-		{"takes a new snapshot instead, which publishes no deletes", lacksDeletes | repeat, "", untilNextStart},
+		{newSnapshotWarning, lacksDeletes | repeat, "", untilNextStart},
 
 		{"the unfinished initial snapshot is cancelled", neverRead, "summary", 0},
 		{"the unfinished signal snapshots are cancelled", unfinished, "", 0},

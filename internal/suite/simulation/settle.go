@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"cdcd/connector"
+	"cdcd/event"
 	"cdcd/internal/testenv/virtual"
 	"cdcd/offsets"
 )
@@ -75,11 +76,13 @@ func awaitCatchUp(w *world) bool {
 // isIdle reports whether the connector streams, and has no snapshot to take.
 func isIdle(status connector.Status) bool {
 	state := status.State
-	if status.Phase != connector.Running || state.Snapshot != nil && !state.Snapshot.Copied() {
+	if status.Phase != connector.Running || hasInitialSnapshot(state) {
 		return false
 	}
 	return state.Signals == nil || len(state.Signals.Tables)+len(state.Signals.Blocking)+len(state.Signals.Backfill) == 0
 }
+
+func hasInitialSnapshot(s event.State) bool { return s.Snapshot != nil && !s.Snapshot.Copied() }
 
 func writeMarker(w *world) (id int64) {
 	w.app.submit(func() {

@@ -17,8 +17,11 @@ import (
 	"cdcd/internal/testenv/mysqlsim"
 )
 
-// defaultRuns take about 15 seconds on one core.
-const defaultRuns = 250
+const (
+	defaultRuns   = 160 // about 15 seconds on one core
+	hangTimeout   = 3 * time.Minute
+	shrinkTimeout = 30 * time.Second
+)
 
 // TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {
@@ -75,7 +78,7 @@ func simulate(t *testing.T, s scenario) result {
 // runWatched ends the process if virtual time stands still, as in a busy loop or behind a mutex.
 func runWatched(t *testing.T, s scenario, b backend) result {
 	t.Helper()
-	defer time.AfterFunc(time.Duration(daemontest.Setting(t, "HANG", 180))*time.Second, func() {
+	defer time.AfterFunc(hangTimeout, func() {
 		debug.SetTraceback("all")
 		panic("this scenario hangs in real time:\n" + s.String())
 	}).Stop()
@@ -85,7 +88,7 @@ func runWatched(t *testing.T, s scenario, b backend) result {
 // explainFailure shrinks a failing scenario, and returns it with its log.
 func explainFailure(t *testing.T, s scenario, r result) string {
 	t.Helper()
-	property, deadline := r.violations[0].property, time.Now().Add(time.Duration(daemontest.Setting(t, "SHRINK", 60))*time.Second)
+	property, deadline := r.violations[0].property, time.Now().Add(shrinkTimeout)
 	s = shrink(s, func(candidate scenario) bool {
 		if time.Now().After(deadline) {
 			return false

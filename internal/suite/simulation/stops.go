@@ -7,18 +7,21 @@ type stop struct {
 	phrase string
 	causes []string // it is legitimate only after one of these actions or effects, or with one of these options
 	// fix is the runbook's step, if the error prints no command.
-	fix func(*world)
+	fix      func(*world)
+	fixFirst bool // fix precedes the printed command
 }
 
 func stops() []stop {
 	const archiveAhead = "the binlog archive contains transactions that the server does not have"
 	undone := []string{"undo"}
-	lost := []string{"purge", "restore", "failover", "reload-replica"}
+	replaced := []string{"restore", "failover", "reload-replica"}
+	lost := append([]string{"purge", "expire"}, replaced...)
 	startOver := func(w *world) { w.operator.reset("now") }
 	return []stop{
+		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fixFirst: true, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
 		{phrase: "does not have transactions that were already read", causes: undone},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
-		{phrase: "occurs more than once in the binlog archive", causes: lost[1:], fix: startOver},
+		{phrase: "occurs more than once in the binlog archive", causes: replaced, fix: startOver},
 		{phrase: archiveAhead, causes: undone, fix: func(w *world) {
 			if w.trace.times("stop", archiveAhead) > 2 { // purged transactions follow the lost ones
 				startOver(w)
@@ -27,6 +30,7 @@ func stops() []stop {
 		}},
 		{phrase: "do not continue position", causes: undone, fix: startOver},
 		{phrase: "no longer has the primary or unique key", causes: []string{"alter-key"}, fix: startOver},
+		{phrase: "the server cannot send its binlog", causes: []string{"restore"}, fix: startOver},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
@@ -38,7 +42,6 @@ func stops() []stop {
 		{phrase: "the state topic belongs to another cluster", causes: []string{"switch-kafka"}},
 		{phrase: "an unknown session has written", causes: []string{"restore-data-dir", "lose-data-dir"}},
 		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},
-		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
 		{phrase: "contract " + contractTopic, causes: []string{"drop", "rename", "swap", "alter-key", "hidden-alter"}, fix: func(w *world) { w.operator.edit("contract=off") }},
 	}
 }

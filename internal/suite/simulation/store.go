@@ -26,7 +26,7 @@ type store struct {
 	generation offsets.Generation
 	crashed    *atomic.Bool
 	// onSession, if set, is called for each new session. Its result receives the states that raft stores.
-	onSession func(hasPosition bool) func(event.State)
+	onSession func(stored event.State) func(event.State)
 
 	mu       sync.Mutex
 	session  offsets.SessionID
@@ -70,7 +70,7 @@ func (s *store) Session(ctx context.Context, p connector.Producer, above uint64)
 		}
 		s.session, s.pending, s.rejected = offsets.SessionID(id), nil, nil
 		if s.onSession != nil {
-			s.onStored = s.onSession(!s.raft.stored().State.Position.IsZero())
+			s.onStored = s.onSession(s.raft.stored().State)
 		}
 		return nil
 	})

@@ -72,6 +72,11 @@ func (t *trace) times(group string, names ...string) (n int) {
 
 func (t *trace) occurred(group string, names ...string) bool { return t.times(group, names...) > 0 }
 
+// lacksFingerprints reports whether raft may have a position without a fingerprint.
+func (t *trace) lacksFingerprints() bool {
+	return t.occurred("option", "level=1", "level=2", "level=3")
+}
+
 // checkNoRowValues reports a violation if text that is stored or logged contains a value of a row.
 func (t *trace) checkNoRowValues(place, text string) {
 	if strings.Contains(text, idDigits) || strings.Contains(text, noteText) {
