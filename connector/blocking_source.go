@@ -62,6 +62,7 @@ type boundedSource struct {
 	end        event.Position
 	reachedEnd bool
 	inTxn      bool
+	idle       idleCounter
 	changes    *snapshotChanges
 }
 
@@ -105,6 +106,9 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 	case event.Heartbeat:
 		i.Position.File, i.Position.Offset = i.File, i.Offset
 		s.reachedEnd = !s.inTxn && hasReached(i.Position, s.end)
+		if err := s.idle.check(item); err != nil {
+			return nil, err
+		}
 	}
 	return item, err
 }

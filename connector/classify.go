@@ -55,7 +55,7 @@ func classifyError(err error) (class string, retryable bool) {
 		return temporary.class, true
 	case errors.As(err, &unavailable):
 		return "registry", true
-	case errors.Is(err, failover.ErrLeaving), errors.Is(err, failover.ErrNoCandidate), errors.Is(err, errTableQuery):
+	case errors.Is(err, failover.ErrLeaving), errors.Is(err, failover.ErrNoCandidate), errors.Is(err, errTableQuery), errors.Is(err, errShortBinlog):
 		return "source", true
 	case errors.As(err, &rollback):
 		return "rollback", true

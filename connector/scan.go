@@ -42,6 +42,7 @@ func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Pos
 		return err
 	}
 	defer func() { _ = t.Close() }()
+	var idle idleCounter
 	for {
 		item, err := t.Next(ctx)
 		if err != nil {
@@ -50,12 +51,37 @@ func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Pos
 		if enough, err := f(item); enough || err != nil || reachesEnd(item, end) {
 			return err
 		}
+		if err := idle.check(item); err != nil {
+			return err
+		}
 	}
 }
 
 // scanHeartbeat is the server heartbeat period during a scan. A heartbeat signals the end of
 // the binlog.
 const scanHeartbeat = 10 * time.Millisecond
+
+// errShortBinlog means that the binlog was probably reset after its end was queried.
+var errShortBinlog = errors.New("the binlog ends before the position that the server has reported")
+
+// idleCounter detects a dump that will never reach its end position.
+type idleCounter struct {
+	file       string
+	offset     uint64
+	heartbeats int
+}
+
+// check takes each item before the end. It returns errShortBinlog if the server keeps sending the same heartbeat.
+func (c *idleCounter) check(item event.Item) error {
+	const maxHeartbeats = int(5 * time.Second / scanHeartbeat)
+	beat, ok := item.(event.Heartbeat)
+	if !ok || beat.File != c.file || beat.Offset != c.offset {
+		*c = idleCounter{file: beat.File, offset: beat.Offset}
+	} else if c.heartbeats++; c.heartbeats > maxHeartbeats {
+		return errShortBinlog
+	}
+	return nil
+}
 
 // scanDDL passes each DDL statement from b to the end position to done, until that returns true.
 // The connector must have no other binlog dump open.
