@@ -394,14 +394,17 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 // verifyHeartbeats returns errPositionMismatch if the offsets of the returned heartbeats are no longer
 // valid. A dump by GTIDs would not notice that, but the caller compares them with later ones.
 func (t *Tailer) verifyHeartbeats(ctx context.Context) error {
-	if t.last.File != "" || t.abandoned != nil || t.beatFile.name == "" {
+	if t.last.File != "" || t.beatFile.name == "" {
 		return nil
 	}
 	result, err := t.beatFile.compare(ctx, t.cfg)
-	if err == nil && result != offsetValid {
-		err = errPositionMismatch
+	if err != nil || result == offsetValid {
+		return err
 	}
-	return err
+	if server, err := inspectRetention(ctx, t.cfg); err != nil || !Reached(t.beatFile.name, t.beatFile.size, server.first) {
+		return err // nil if the file was only purged
+	}
+	return errPositionMismatch
 }
 
 var errClosed = errors.New("the binlog reader is closed")

@@ -259,16 +259,14 @@ func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists st
 		ids = append(ids, id)
 		return false
 	})))
-	if !s.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
-		if added, _ := routing.SelectAdded(&s.cfg, previous.Table, ids); len(added) > 0 {
-			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", tableFields(added)...)
-		}
-		if _, retryable := classifyError(err); !retryable {
-			return ctx.Err()
-		}
-	}
-	if err != nil {
+	if _, retryable := classifyError(err); err != nil && (retryable || ctx.Err() != nil || s.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
+	}
+	if !s.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
+		if added, _ := routing.SelectAdded(&s.cfg, previous.Table, ids); len(added) > 0 || err != nil {
+			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
+		}
+		return nil
 	}
 	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
 	if _, secret := s.cfg.Filter.Lists(); !secret {

@@ -267,7 +267,7 @@ func hasSelect(request *event.Blocking) bool {
 // snapshot's own connections would execute such a query.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
 	for _, t := range request.Tables {
-		if t.Condition != 0 && slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return p.ID == t.ID && !p.Copied() }) {
+		if t.Condition != 0 && s.cfg.Filter.Table(t.ID) && slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return p.ID == t.ID && !p.Copied() }) {
 			return fmt.Errorf("snapshot table %s: %w", t.ID, event.ErrConditionLost)
 		}
 	}
@@ -283,7 +283,7 @@ func (s *session) validateStatements(ctx context.Context, request *event.Blockin
 	srv.SetSignalSQL(hasSelect(request))
 	for _, p := range progress.Tables {
 		statement := query(p.ID)
-		if statement == "" || p.Copied() || s.at.tracker.Table(p.ID) == nil {
+		if statement == "" || p.Copied() || s.at.tracker.Table(p.ID) == nil || !s.cfg.Filter.Table(p.ID) {
 			continue
 		}
 		switch _, err := srv.Query(ctx, "SELECT 1 FROM ("+statement+") AS given LIMIT 0"); {

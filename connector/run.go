@@ -185,14 +185,15 @@ func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return 
 // error, so the wait lasts as long as ctx. It also lasts at least drainTimeout, because a blocking
 // snapshot ends ctx.
 //
-// If the sink has stored the signal, an error does not matter. Raft's copy then only protects it from a
+// If the sink has stored the signal, an error is only logged. Raft's copy then only protects it from a
 // reset or a change of the delivery mode after a crash.
 func (c *Connector) flushSignal(ctx context.Context) error {
 	inSink := c.isTransactional()
 	minimum, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	switch err := c.deps.Store.Flush(minimum); {
-	case inSink:
+	case inSink && err != nil:
+		c.deps.Logger.Warn("cannot copy the state to raft before a response", zap.Error(err))
 		return nil
 	case err == nil, minimum.Err() == nil:
 		return err

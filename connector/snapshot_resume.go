@@ -100,7 +100,7 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 		}
 	}
 	if seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen) {
-		err = source.ErrReset
+		err = fmt.Errorf("%w (position %s, end of the binlog %s)", source.ErrReset, seen, info.Position)
 	} else if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
 		err = s.verifyFingerprint(ctx, srv, info, seen)
 	}
