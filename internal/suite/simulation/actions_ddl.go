@@ -6,9 +6,9 @@ import (
 )
 
 func ddlActions() []action {
-	table := []argument{anyTable}
+	table := []argument{anyTable()}
 	return []action{
-		{name: "alter", weight: 5, args: []argument{anyTable, oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
+		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
 		{name: "alter-key", weight: 2, args: table, run: inApplication(func(w *world, args arguments) { alterTable(w, arguments{args[0], "key"}) })},
 		{name: "hidden-alter", weight: 3, args: table, run: inApplication(alterWithoutLog)},
 		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
@@ -16,7 +16,7 @@ func ddlActions() []action {
 		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], createTable(args[0])) })},
 		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], retiredName(args[0])) })},
 		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, retiredName(args[0]), args[0]) })},
-		{name: "swap", weight: 3, args: []argument{anyTable, oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
+		{name: "swap", weight: 3, args: []argument{anyTable(), oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
 	}
 }
 

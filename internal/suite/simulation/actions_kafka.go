@@ -10,7 +10,7 @@ import (
 func kafkaFaults() []action {
 	copyKind := []argument{oneOf("backup", "mirror", "mirror-without-state")}
 	return []action{
-		{name: "lose-topic", weight: 1, args: []argument{anyTable}, run: loseTopic},
+		{name: "lose-topic", weight: 1, args: []argument{anyTable()}, run: loseTopic},
 		{name: "lose-state-topic", weight: 2, run: loseStateTopic},
 		{name: "copy-kafka", weight: 2, args: copyKind, then: []string{"switch-kafka"}, run: func(w *world, _ arguments) { w.kafkaCopy = w.broker.copyTopics(w.ctx) }},
 		{name: "switch-kafka", args: copyKind, run: switchKafka},

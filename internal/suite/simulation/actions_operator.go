@@ -18,7 +18,7 @@ func operatorActions() []action {
 	}
 	edit := func(w *world, args arguments) { w.operator.edit(args[0]) }
 	resume, maybeRevert := []string{"resume"}, []string{"revert", "wait"}
-	snapshot := []argument{anyTable, oneOf("incremental", "blocking"), oneOf("all", "all", "conditional")}
+	snapshot := []argument{anyTable(), oneOf("incremental", "blocking"), oneOf("all", "all", "conditional")}
 	return []action{
 		{name: "wait", run: func(*world, arguments) {}},
 		{name: "pause", weight: 4, then: resume, run: setTarget(offsets.Paused)},
@@ -27,7 +27,7 @@ func operatorActions() []action {
 		{name: "delete-connector", weight: 1, then: resume, run: setTarget(deleted)},
 		// It also creates a deleted connector again, and restarts a running or failed one.
 		{name: "resume", weight: 2, run: setTarget(offsets.Running)},
-		{name: "edit", weight: 4, args: []argument{anyEdit}, then: maybeRevert, run: edit},
+		{name: "edit", weight: 4, args: []argument{editOf()}, then: maybeRevert, run: edit},
 		{name: "edit-tables", weight: 3, args: []argument{editOf("tables")}, then: append(maybeRevert, "revert"), run: edit},
 		{name: "revert", run: revertEdit},
 		{name: "finalize", weight: 4, needs: func(s settings) bool { return s.level() < offsets.Newest }, run: func(w *world, _ arguments) { w.operator.finalize() }},

@@ -18,7 +18,7 @@ func resetActions() []action {
 		{name: "seek", weight: 2, args: operationsAgo, run: unadvised(seekPosition)},
 		{name: "set-position", weight: 1, args: operationsAgo, run: signalPosition},
 		// The next reset or schema set is killed this long after its first write.
-		{name: "kill-command", weight: 1, args: []argument{oneOf("1ms", "2ms", "3ms")}, then: []string{"remedy"}, run: func(w *world, args arguments) { w.operator.killAfter = args.duration(0) }},
+		{name: "kill-command", weight: 3, args: []argument{oneOf("1ms", "2ms", "3ms")}, then: []string{"remedy"}, run: func(w *world, args arguments) { w.operator.killAfter = args.duration(0) }},
 		{name: "remedy", weight: 6, run: func(w *world, _ arguments) { applyRemedy(w) }},
 	}
 }

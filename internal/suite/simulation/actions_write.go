@@ -8,7 +8,7 @@ import (
 )
 
 func writeActions() []action {
-	table, key := []argument{anyTable}, []argument{anyTable, numberBelow(keyRange)}
+	table, key := []argument{anyTable()}, []argument{anyTable(), numberBelow(keyRange)}
 	outcomes := []string{"commit", "commit", "rollback"}
 	return []action{
 		{name: "write", weight: 8, args: key, run: inApplication(writeRows)},
@@ -16,7 +16,7 @@ func writeActions() []action {
 		{name: "touch", weight: 1, args: key, run: inApplication(touchRows)},
 		{name: "move-key", weight: 3, args: key, run: inApplication(moveKey)},
 		{name: "bulk", weight: 1, args: table, run: inApplication(updateAll)},
-		{name: "churn", weight: 3, args: []argument{anyTable, anyWrite(), anyInterval()}, run: inApplication(churn)},
+		{name: "churn", weight: 3, args: []argument{anyTable(), anyWrite(), anyInterval()}, run: inApplication(churn)},
 		{name: "poison", weight: 1, args: key, run: inApplication(poisonRow)},
 		{name: "statement-format", weight: 2, args: key, run: inApplication(writeStatement)},
 		{name: "begin", weight: 2, args: key, then: outcomes, run: inApplication(func(w *world, args arguments) { w.app.begin(args[0], false, mixedWrites(w, args)) })},
@@ -102,8 +102,10 @@ func updateAll(w *world, args arguments) {
 	})
 }
 
-func anyWrite() argument    { return oneOf("write", "touch", "move-key") }
-func anyInterval() argument { return oneOf("3ms", "20ms", "100ms", "300ms") }
+func anyWrite() argument { return oneOf("write", "touch", "move-key") }
+func anyInterval() argument {
+	return argument{oneOf("3ms", "20ms", "100ms", "300ms").draw, checkDuration}
+}
 
 // churn repeats a write at an interval, so that one meets the short windows of a snapshot.
 func churn(w *world, args arguments) {

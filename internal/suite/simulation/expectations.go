@@ -18,10 +18,10 @@ const awaitTimeout = time.Minute
 func expectations() []action {
 	return []action{
 		{name: "settle", run: func(w *world, _ arguments) { settle(w) }},
-		{name: "expect-equal", args: []argument{anyTable}, run: expectEqual},
-		{name: "await-partial", args: []argument{anyTable}, run: awaitPartial},
-		{name: "expect-partial", args: []argument{anyTable}, run: expectPartial},
-		{name: "expect-read-once", args: []argument{anyTable}, run: expectReadOnce},
+		{name: "expect-equal", args: []argument{anyTable()}, run: expectEqual},
+		{name: "await-partial", args: []argument{anyTable()}, run: awaitPartial},
+		{name: "expect-partial", args: []argument{anyTable()}, run: expectPartial},
+		{name: "expect-read-once", args: []argument{anyTable()}, run: expectReadOnce},
 		{name: "expect-records", takesText: true, run: expectRecords},
 		{name: "await-status", takesText: true, run: awaitStatus},
 		{name: "expect-status", takesText: true, run: expectStatus},

@@ -4,7 +4,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"time"
 )
 
@@ -20,9 +19,6 @@ type action struct {
 	takesText bool                // the rest of the line is the only argument
 	run       func(*world, arguments)
 }
-
-// argument draws one argument of an action.
-type argument func(*rand.Rand) string
 
 func actions() []action {
 	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), nodeFaults(), databaseFaults(), kafkaFaults(), expectations())
@@ -50,8 +46,8 @@ func generate(seed uint64) scenario {
 	for range 4 + r.IntN(14) {
 		a := pickWeighted(r, enabled, func(a action) int { return a.weight })
 		first := step{wait: drawWait(), action: a.name}
-		for _, draw := range a.args {
-			first.args = append(first.args, draw(r))
+		for _, arg := range a.args {
+			first.args = append(first.args, arg.draw(r))
 		}
 		// The steps are drawn from the last to the first, so that a sequel can go between later ones.
 		if a.then != nil {
@@ -109,32 +105,4 @@ func pickWeighted[T any](r *rand.Rand, choices []T, weight func(T) int) (chosen 
 // drawDuration gives each order of magnitude between two durations the same probability.
 func drawDuration(r *rand.Rand, shortest, longest time.Duration) time.Duration {
 	return time.Duration(float64(shortest) * math.Pow(float64(longest/shortest), r.Float64())).Round(time.Millisecond)
-}
-
-func oneOf(choices ...string) argument {
-	return func(r *rand.Rand) string { return pick(r, choices...) }
-}
-
-func numberBelow(limit int) argument {
-	return func(r *rand.Rand) string { return strconv.Itoa(r.IntN(limit)) }
-}
-
-func durationUpTo(longest time.Duration) argument {
-	return func(r *rand.Rand) string { return drawDuration(r, longest/100, longest).String() }
-}
-
-// anyTable prefers one table, so that actions meet on it.
-func anyTable(r *rand.Rand) string {
-	if r.IntN(2) == 0 {
-		return contractTable
-	}
-	return pick(r, baseTables()...)
-}
-
-func anyEdit(r *rand.Rand) string {
-	return editOf(pick(r, slices.DeleteFunc(options(), func(o option) bool { return !o.editable })...).name)(r)
-}
-
-func editOf(option string) argument {
-	return func(r *rand.Rand) string { return option + "=" + pick(r, findOption(option).values...).name }
 }

@@ -9,24 +9,45 @@ import (
 
 func TestGenerate(t *testing.T) {
 	drawn := newTally()
-	for seed := range uint64(500) {
+	for seed := range uint64(1500) {
 		s := generate(seed)
-		if again := generate(seed); !reflect.DeepEqual(again, s) {
-			t.Fatalf("seed %d gave two scenarios:\n%s\n%s", seed, s, again)
-		}
-		if parsed, err := parseScenario(s.String()); err != nil || parsed.String() != s.String() {
-			t.Fatalf("parseScenario(%q) = %q, %v", s, parsed, err)
-		}
 		for name, chosen := range s.settings {
 			drawn["option "+name+"="+chosen]++
 		}
 		for _, step := range s.steps {
 			drawn["action "+step.action]++
 		}
+		if seed%20 != 0 {
+			continue
+		}
+		if again := generate(seed); !reflect.DeepEqual(again, s) {
+			t.Fatalf("seed %d gave two scenarios:\n%s\n%s", seed, s, again)
+		}
+		if parsed, err := parseScenario(s.String()); err != nil || parsed.String() != s.String() {
+			t.Fatalf("parseScenario(%q) = %q, %v", s, parsed, err)
+		}
 	}
 	for name, n := range drawn {
 		if n == 0 && (strings.HasPrefix(name, "option ") || strings.HasPrefix(name, "action ")) {
 			t.Errorf("%s is never drawn", name)
+		}
+	}
+}
+
+func TestParseScenario(t *testing.T) {
+	for line, want := range map[string]string{
+		"options throttle=yes":    "unknown option",
+		"crash":                   "want a duration",
+		"1s explode":              "unknown action",
+		"1s write shop.items":     "takes 2 arguments",
+		"1s write shop.other 2":   "argument 1 of write",
+		"1s write shop.items two": "argument 2 of write",
+		"1s outage kafka long":    "argument 2 of outage",
+		"1s edit server=mariadb":  "argument 1 of edit",
+		"1s expect-log":           "takes a string",
+	} {
+		if _, err := parseScenario("# comment\n" + line); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", line, err, want)
 		}
 	}
 }

@@ -39,6 +39,7 @@ func reports() []report {
 		{"incremental snapshot of a table failed", neverRead, "table", 0},
 		{"cannot start the requested incremental snapshot", unfinished, "", 0},
 		{"an incremental snapshot was stopped", neverRead, "tables", 0},
+		{"cannot copy the state to raft before a response", unfinished, "", 0},
 		{"cannot backfill a table", neverRead, "table", 0},
 		{"backfill cancelled by the configuration", neverRead, "tables", 0},
 		{"a restart will cancel the queued snapshots that have a condition", unfinished, "", 0},

@@ -3,7 +3,6 @@ package simulation
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -24,12 +23,6 @@ type step struct {
 	action string
 	args   arguments
 }
-
-type arguments []string
-
-func (a arguments) number(i int) int { return must(strconv.Atoi(a[i])) }
-
-func (a arguments) duration(i int) time.Duration { return must(time.ParseDuration(a[i])) }
 
 func (s step) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%-7s %s %s", s.wait, s.action, strings.Join(s.args, " ")))
@@ -71,10 +64,18 @@ func (s *scenario) parseLine(words []string) (err error) {
 		return fmt.Errorf("unknown action %q", words[1])
 	}
 	args := words[2:]
+	if a.takesText && len(args) == 0 {
+		return fmt.Errorf("%s takes a string", a.name)
+	}
 	if a.takesText {
 		args = []string{strings.Join(args, " ")}
 	} else if len(args) != len(a.args) {
 		return fmt.Errorf("%s takes %d arguments, got %d", a.name, len(a.args), len(args))
+	}
+	for i, arg := range a.args {
+		if err := arg.check(args[i]); err != nil {
+			return fmt.Errorf("argument %d of %s: %w", i+1, a.name, err)
+		}
 	}
 	s.steps = append(s.steps, step{wait, a.name, args})
 	return nil

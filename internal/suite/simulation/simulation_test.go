@@ -15,6 +15,7 @@ import (
 
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqlsim"
+	"cdcd/textfile"
 )
 
 const (
@@ -134,7 +135,7 @@ func readScenarios(t *testing.T, pattern string) map[string]scenario {
 	t.Helper()
 	scenarios := map[string]scenario{}
 	for _, path := range must(filepath.Glob(pattern)) {
-		name, text := strings.TrimSuffix(filepath.Base(path), ".txt"), string(must(os.ReadFile(path)))
+		name, text := strings.TrimSuffix(filepath.Base(path), ".txt"), string(textfile.Decode(must(os.ReadFile(path))))
 		s, err := parseScenario(text)
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)

@@ -87,6 +87,8 @@ func (w *world) play(steps []step) {
 			w.trace.printf("STEP %s", s)
 			w.trace.count("action", a.name)
 			a.run(w, s.args)
+		} else {
+			w.trace.printf("SKIPPED %s: it does not apply to the options", s)
 		}
 	}
 }

@@ -68,7 +68,8 @@ func (r *rig) runConnector(locking string, statements ...string) string {
 	session := r.Session()
 	for _, statement := range statements {
 		virtual.Sleep(time.Minute)
-		r.host.Cut(address)
+		r.host.SetLink(address, simnet.Link{Down: true})
+		r.host.SetLink(address, simnet.Link{})
 		r.equal(r.ask(session, statement), "ok")
 	}
 	virtual.Sleep(time.Minute)

@@ -21,7 +21,7 @@ func mainJob() map[string][]string {
 		"cdcd/internal/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables", "TestScripted_MainJob"},
 		"cdcd/internal/suite/ddlfuzz":     {"TestRound"},
 		"cdcd/internal/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
-		"cdcd/internal/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestShrink", "TestRowCheck", "TestExcuse"},
+		"cdcd/internal/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestParseScenario", "TestShrink", "TestRowCheck", "TestExcuse"},
 	}
 }
 
