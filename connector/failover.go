@@ -103,8 +103,7 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 
 // storesFingerprints reports whether the next session can read a fingerprint that this one stores.
 func (s *session) storesFingerprints() bool {
-	store, ok := s.deps.Store.(Clustered)
-	return !ok || store.Level() >= offsets.Level4 || s.isTransactional()
+	return s.hasLevel(offsets.Level4) || s.isTransactional()
 }
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that

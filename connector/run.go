@@ -202,9 +202,12 @@ func (c *Connector) flushSignal(ctx context.Context) error {
 }
 
 // isFinalized reports whether the store accepts the fields of [offsets.Level3].
-func (c *Connector) isFinalized() bool {
+func (c *Connector) isFinalized() bool { return c.hasLevel(offsets.Level3) }
+
+// hasLevel reports whether the store accepts the fields of a level.
+func (c *Connector) hasLevel(level offsets.Level) bool {
 	store, ok := c.deps.Store.(Clustered)
-	return !ok || store.Level() >= offsets.Level3
+	return !ok || store.Level() >= level
 }
 
 // The delay before a failed connector restarts grows from minBackoff to maxBackoff. The delay

@@ -186,8 +186,7 @@ func (b *startPoint) replayChanges(finalized bool) {
 }
 
 func (s *session) suspender() incremental.Suspender {
-	store, ok := s.deps.Store.(Clustered)
-	return incremental.Suspender{Logger: s.deps.Logger, LogOnly: ok && store.Level() < offsets.Level4}
+	return incremental.Suspender{Logger: s.deps.Logger, LogOnly: !s.hasLevel(offsets.Level4)}
 }
 
 // cloneWithTracker returns a copy of b with a new schema tracker, restored from the schema

@@ -101,7 +101,7 @@ func hasBegun(p *event.Progress, id schema.ID) bool {
 
 // encodeDropOptions returns the value of [event.View.Drops], or "" if the cluster cannot store it.
 func (s *session) encodeDropOptions() string {
-	if store, ok := s.deps.Store.(Clustered); ok && store.Level() < offsets.Level4 {
+	if !s.hasLevel(offsets.Level4) {
 		return ""
 	}
 	return s.cfg.DropOptions()

@@ -21,6 +21,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/errant"
 	"cdcd/internal/panics"
+	"cdcd/offsets"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -58,18 +59,19 @@ func (v *view) unlock() {
 
 // viewOpener opens the consistent read views from which a snapshot reads rows.
 type viewOpener struct {
-	cfg        *config.Config
-	log        *zap.Logger
-	rowCounts  map[schema.ID]int64
-	tableBytes map[schema.ID]int64
-	scan       func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
-	drops      string // see encodeDropOptions
-	keys       *publish.KeyWatch
+	cfg          *config.Config
+	log          *zap.Logger
+	rowCounts    map[schema.ID]int64
+	tableBytes   map[schema.ID]int64
+	scan         func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
+	fingerprints bool   // the cluster can store a view's fingerprint
+	drops        string // see encodeDropOptions
+	keys         *publish.KeyWatch
 }
 
 func (s *session) newViewOpener() *viewOpener {
 	return &viewOpener{
-		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.encodeDropOptions(),
+		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.hasLevel(offsets.Level4), s.encodeDropOptions(),
 		publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger),
 	}
 }
@@ -293,7 +295,10 @@ func (o *viewOpener) describeView(v *view, w *viewWatch, p *event.Progress) even
 			stored.Omitted, stored.Drops = append(stored.Omitted, t.ID), o.drops
 		}
 	}
-	if stored.Low.Fingerprint = w.end.Fingerprint; w.end.GTIDs != nil {
+	if o.fingerprints {
+		stored.Low.Fingerprint = w.end.Fingerprint
+	}
+	if w.end.GTIDs != nil {
 		stored.Window = w.end.GTIDs.String()
 	}
 	return stored
