@@ -249,6 +249,9 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 		}
 		item, err := t.reader.next(ctx)
 		if beat, idle := item.(event.Heartbeat); idle {
+			if t.last.File == "" && beat.File == t.reader.identity.name {
+				t.beatFile = fingerprint{fileIdentity: t.reader.identity, size: beat.Offset}
+			}
 			item, err = t.replaceHeartbeat(beat), t.checkIdleDump(ctx, beat)
 		}
 		if err == nil {
@@ -345,8 +348,6 @@ func (t *Tailer) recordPosition(item event.Item) {
 		// would resend transactions that the server skipped by GTID.
 		if t.last.File != "" {
 			t.last = i.Position
-		} else if i.File == t.reader.identity.name {
-			t.beatFile = fingerprint{fileIdentity: t.reader.identity, size: i.Offset}
 		}
 	}
 }
