@@ -10,7 +10,7 @@ import (
 	"cdcd/schema"
 )
 
-// Planner holds what is stored about a connector that is not running.
+// Planner holds the stored state of a connector that is not running.
 type Planner struct {
 	Offsets connector.Offsets
 	Config  config.Config

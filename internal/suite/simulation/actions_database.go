@@ -68,7 +68,7 @@ func restorePrimary(w *world, _ arguments) {
 	if w.damage.restore != nil {
 		w.app.commitAll(true)
 		w.damage.restore()
-		if w.trace.lacksFingerprints() && w.trace.occurred("option", "delivery=at-least-once") {
+		if w.trace.lacksFingerprints() && (w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed")) {
 			w.ledger.hideUndo()
 		}
 	}

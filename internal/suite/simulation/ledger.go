@@ -53,7 +53,7 @@ type finding struct {
 	defect       defect
 	table, topic string
 	id           int64
-	signal       string    // of the unfinished snapshot
+	signal       string    // the unfinished snapshot's signal
 	stamp        stamp     // the operation whose change is affected
 	last         stamp     // the later operation, if any, that committed or restored that change
 	since        time.Time // only later excuses apply
@@ -79,7 +79,7 @@ type obligation struct {
 // automatic is the signal of an initial snapshot or a backfill. Earlier records fulfil those too.
 const automatic = "automatic"
 
-// ledger holds what cdcd has admitted and promised. It is safe for concurrent use.
+// ledger holds the excuses and obligations of a run. It is safe for concurrent use.
 type ledger struct {
 	journal *journal
 

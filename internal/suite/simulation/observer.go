@@ -10,7 +10,7 @@ import (
 	"cdcd/event"
 )
 
-// observer fills the ledger from what cdcd logs and stores. It is safe for concurrent use.
+// observer fills the ledger from cdcd's log and stored states. It is safe for concurrent use.
 type observer struct {
 	ledger *ledger
 	trace  *trace

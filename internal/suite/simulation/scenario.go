@@ -40,14 +40,14 @@ func (s scenario) String() string {
 func parseScenario(text string) (scenario, error) {
 	s := scenario{settings: defaultSettings()}
 	for i, line := range strings.Split(text, "\n") {
-		if err := s.parseLine(strings.Fields(line)); err != nil {
+		if err := parseLine(&s, strings.Fields(line)); err != nil {
 			return s, fmt.Errorf("line %d: %w", i+1, err)
 		}
 	}
 	return s, s.settings.validate()
 }
 
-func (s *scenario) parseLine(words []string) (err error) {
+func parseLine(s *scenario, words []string) (err error) {
 	switch {
 	case len(words) == 0, strings.HasPrefix(words[0], "#"):
 		return nil

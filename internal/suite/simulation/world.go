@@ -71,7 +71,7 @@ func openWorld(ctx context.Context, s settings, start backend, t *trace, dir str
 	w.app = startApplication(ctx, w.db, w.journal, t)
 	w.app.submit(w.app.setUp)
 	w.app.wait()
-	virtual.Sleep(time.Second) // a rewind can tell the setup from the first step
+	virtual.Sleep(time.Second) // a rewind can distinguish the setup from the first step
 	w.broker = startBroker(ctx, &w.network.Network, 1, nil)
 	w.cluster = newCluster(w.network, &observer{ledger: w.ledger, trace: t, inserted: map[string]obligation{}}, s, dir)
 	w.operator = newOperator(ctx, w.cluster, w.db)

@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/dial"
+	"cdcd/internal/testenv/simnet"
 	"cdcd/internal/testenv/virtual"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"

@@ -37,7 +37,7 @@ type Session struct {
 	disconnected bool // the client has closed the connection
 
 	dump         *dump
-	registration catalog.Row // of SHOW REPLICAS
+	registration catalog.Row // the row in SHOW REPLICAS
 }
 
 // Session opens a session that does not use the network.

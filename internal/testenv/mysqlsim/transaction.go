@@ -18,7 +18,7 @@ type transaction struct {
 	readOnly  bool
 	isolation string // empty for the default
 	view      *readView
-	position  eventlog.Position // of WITH CONSISTENT SNAPSHOT
+	position  eventlog.Position // set by WITH CONSISTENT SNAPSHOT
 	commit    int
 	ended     bool
 

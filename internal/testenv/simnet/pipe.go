@@ -57,7 +57,7 @@ func (p *pipe) update(change func()) {
 // waitUntil waits for a change, or until t unless it is zero.
 func (p *pipe) waitUntil(t time.Time) {
 	if !t.IsZero() {
-		defer time.AfterFunc(time.Until(t), func() { p.update(func() {}) }).Stop()
+		defer time.AfterFunc(time.Until(t), func() { p.update(func() {}) }).Stop() //nolint:forbidigo // a deadline, not an assertion
 	}
 	p.changed.Wait()
 }

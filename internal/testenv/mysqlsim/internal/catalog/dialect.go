@@ -32,7 +32,7 @@ func (d Dialect) VersionNumber() int { return Choose(d, 90704, 101118) }
 // Charset is a character set with its default collation.
 type Charset struct {
 	Name, Collation string
-	ID              uint16 // of the collation
+	ID              uint16 // the collation's ID
 	MaxBytes        int    // per character
 }
 

@@ -11,7 +11,7 @@ type Cursor struct {
 	log        *Log
 	request    Request // After is cleared when it is reached
 	file       *File
-	index      int // of the next event
+	index      int // the next event's index
 	queue      []*Event
 	misaligned bool  // no event starts at the requested offset
 	skipping   bool  // the current group is not sent

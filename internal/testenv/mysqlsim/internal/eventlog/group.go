@@ -194,7 +194,7 @@ func (e *encoder) addMySQLGTID(sequence int, now time.Time) {
 	for _, other := range e.events {
 		length += other.size()
 	}
-	width := 1 // of the length itself
+	width := 1 // the bytes of the length prefix
 	for len(appendPacked(nil, length+width)) > width {
 		width++
 	}

@@ -28,7 +28,7 @@ type parser struct {
 	input      string
 	kind       tokenKind
 	token      string
-	start, end int  // of the token
+	start, end int  // the token's offsets
 	executable bool // inside an executable comment
 }
 
