@@ -14,7 +14,7 @@ func (o *observation) equal() bool {
 	if o.row == nil {
 		return len(o.live) == 0
 	}
-	return len(o.live) == 1 && o.before.countLive() == 1 && o.result.Outcome == compare.Equal
+	return len(o.live) == 1 && o.before.countLive() == 1 && o.result.Outcome == compare.Equal && !o.truncated
 }
 
 // unchanged reports whether the row and the records are those of the previous join.
@@ -56,6 +56,8 @@ func (c circumstances) classify(o *observation) verdict {
 		return verdict{Duplicate, "the key is live in several encodings", false}
 	case c.snapshotting:
 		return verdict{Unknown, "a snapshot of the table is pending or running", false}
+	case o.truncated:
+		return verdict{Missing, "a truncate follows the key's last record", true}
 	case len(o.live) == 1 && o.result.Outcome == compare.Outdated:
 		return verdict{Outdated, o.result.Reason, true}
 	case len(o.live) == 1 && o.result.Outcome == compare.Unknown:

@@ -18,8 +18,9 @@ type comparison struct {
 	table tableReader
 	topic topicReader
 	// barrier waits until the connector has committed all changes that earlier reads have seen.
-	barrier func(context.Context) error
-	meter   *meter
+	barrier   func(context.Context) error
+	meter     *meter
+	truncated topic.Offsets // see scanState
 
 	path        string // the prefix of the checkpoints' file names
 	identity    string
@@ -52,6 +53,7 @@ type tableReader interface {
 type topicReader interface {
 	startOffsets() topic.Offsets
 	endOffsets(ctx context.Context) (topic.Offsets, error)
+	offsetsAt(ctx context.Context, timestamp int64) (topic.Offsets, error)
 	read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error
 	// readAt skips the offsets whose records no longer exist.
 	readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/topic"
 )
 
 // keyHash is the hash of a decoded key.
@@ -62,6 +63,10 @@ const (
 )
 
 func (r *recordDigest) live() bool { return r.kind != compare.Deleted }
+
+func (r *recordDigest) precedes(offsets topic.Offsets) bool {
+	return r.Offset < offsets.At(r.Partition)
+}
 
 func appendLocation(b []byte, l Location) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, uint32(l.Partition)), uint64(l.Offset))

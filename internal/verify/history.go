@@ -12,6 +12,7 @@ import (
 type history struct {
 	candidate
 	marks     []topic.Offsets
+	truncated topic.Offsets
 	rechecked bool
 	changed   bool
 	// agreed has an element for each of candidate.last. It is true if that partition and encoding
@@ -49,9 +50,9 @@ func (h *history) addRecord(r recordDigest) {
 	}
 	agrees := !r.live()
 	if h.hasRow {
-		agrees = r.kind == compare.Live && slices.Contains(h.row.values[:], r.value)
+		agrees = r.kind == compare.Live && slices.Contains(h.row.values[:], r.value) && !r.precedes(h.truncated)
 	}
-	recent := r.Offset >= h.marks[h.row.mark].At(r.Partition)
+	recent := !r.precedes(h.marks[h.row.mark])
 	h.last[i] = r
 	h.agreed[i] = agrees || recent && h.agreed[i]
 	h.changed = h.changed || recent

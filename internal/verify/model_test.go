@@ -164,6 +164,10 @@ func (m *model) compareRow(_ context.Context, r *row, with *record) (string, com
 
 func (m *model) startOffsets() topic.Offsets { return nil }
 
+func (*model) offsetsAt(context.Context, int64) (topic.Offsets, error) {
+	panic("the model writes no truncates")
+}
+
 func (m *model) endOffsets(context.Context) (end topic.Offsets, err error) {
 	err = m.step(func() error {
 		end = slices.Clone(m.end[:])

@@ -19,6 +19,7 @@ type observation struct {
 	rowKey string
 	result compare.Result // set if there is a row and exactly one live record
 
+	truncated bool // a truncate follows that record
 	hasValues bool // result contains the values of its columns
 }
 
@@ -63,7 +64,7 @@ func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (er
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
 	var with *record
 	if len(o.live) == 1 && o.before.countLive() == 1 {
-		with = o.live[0]
+		with, o.truncated = o.live[0], o.live[0].precedes(c.truncated)
 	}
 	o.rowKey, o.result, err = c.table.compareRow(ctx, r, with)
 	c.limitValues(o)

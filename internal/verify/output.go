@@ -156,7 +156,7 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 			return s.Table == r.output.Table.ID && (s.Contract == "" || s.Contract == r.output.Name)
 		}),
 	}
-	if r.scanned.Topic.Truncated || r.scanned.Table.Rows == 0 {
+	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {
 		causes = append(causes, "TRUNCATE TABLE")
 	}
 	if r.scanned.Table.Keyless > 0 {

@@ -21,6 +21,10 @@ const (
 
 	minCheckpointInterval = 500 * time.Millisecond
 	maxCheckpointInterval = 10 * time.Second
+
+	// maxSendDelay is how far a later record's timestamp may precede that of a truncate, because each
+	// partition's batch is stamped when it is sent.
+	maxSendDelay = time.Minute
 )
 
 // tableState is the checkpointed state of the table's scan.
@@ -39,19 +43,25 @@ type topicState struct {
 	Position         topic.Offsets
 	Records, Keyless int64
 	LastKeyless      Location
-	Truncated        bool
+	Truncates        map[int32]truncate // the last one of each partition
 }
+
+// truncate describes a truncate record.
+type truncate struct{ Offset, Timestamp int64 }
 
 // scanState is the state of both scans.
 type scanState struct {
-	Table   tableState
-	Topic   topicState
-	resumed bool
+	Table tableState
+	Topic topicState
+	// Truncated has the offsets before which a truncate has removed all rows.
+	Truncated topic.Offsets
+	resumed   bool
 }
 
 // findCandidates scans and joins, or resumes from a checkpoint. The caller closes the sorter.
 func (c *comparison) findCandidates(ctx context.Context, state *scanState) (*spill.Sorter, error) {
 	candidates, complete, err := spill.Open(c.path+"-candidates", c.identity, c.bufferBytes, state)
+	c.truncated = state.Truncated
 	if state.resumed = complete; err == nil && !complete {
 		err = c.scanAndJoin(ctx, state, candidates)
 	}
@@ -82,6 +92,10 @@ func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidat
 			return err
 		}
 	}
+	if state.Truncated, err = c.locateTruncates(ctx, state.Topic.Truncates); err != nil {
+		return err
+	}
+	c.truncated = state.Truncated
 	in := joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: state.Table.Marks, aliases: state.Table.Aliases}
 	if err := c.join(ctx, in, candidates); err != nil {
 		return err
@@ -90,6 +104,23 @@ func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidat
 		return err
 	}
 	return cmp.Or(rows.Reset(), records.Reset())
+}
+
+// locateTruncates returns the offsets at the time of the last truncate, or nil if there is none. A truncate
+// is written to only one partition, so timestamps decide its place in the others.
+func (c *comparison) locateTruncates(ctx context.Context, truncates map[int32]truncate) (topic.Offsets, error) {
+	if len(truncates) == 0 {
+		return nil, nil
+	}
+	var last int64
+	for _, t := range truncates {
+		last = max(last, t.Timestamp)
+	}
+	offsets, err := c.topic.offsetsAt(ctx, max(0, last-maxSendDelay.Milliseconds()))
+	for p := range offsets {
+		offsets[p] = max(offsets[p], truncates[int32(p)].Offset)
+	}
+	return offsets, err
 }
 
 func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *scanWriter) error {
@@ -186,7 +217,10 @@ func (s *topicState) addRecord(r *record, out *scanWriter) error {
 			return err
 		}
 	case r.kind == compare.Truncate:
-		s.Truncated = true
+		if s.Truncates == nil {
+			s.Truncates = map[int32]truncate{}
+		}
+		s.Truncates[r.Partition] = truncate{r.Offset, r.raw.Timestamp}
 	case r.kind == compare.Keyless:
 		s.Keyless++
 		s.LastKeyless = r.Location

@@ -43,6 +43,10 @@ func (t *kafkaTopic) endOffsets(ctx context.Context) (topic.Offsets, error) {
 	return end, err
 }
 
+func (t *kafkaTopic) offsetsAt(ctx context.Context, timestamp int64) (topic.Offsets, error) {
+	return t.client.OffsetsAt(ctx, t.name, timestamp)
+}
+
 func (t *kafkaTopic) read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error {
 	return t.client.Read(ctx, t.name, from, to, t.digestRecords(ctx, visit))
 }

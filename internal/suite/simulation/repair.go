@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"slices"
 
 	"go.uber.org/zap"
 
@@ -34,8 +33,6 @@ func repairTopics(w *world) {
 		}
 		w.trace.count("repair", "complete")
 		for id, c := range rowChecks(w, result.Topic, result.Table) {
-			// For cdcd verify, as for compaction, a truncate record deletes no key.
-			c.records = slices.DeleteFunc(c.records, func(r record) bool { return r.op == "t" })
 			if c.compareLast() != nil {
 				w.trace.violate("wrong after a repair", "topic %s, key %d: %s", result.Topic, id-firstID, c)
 			}

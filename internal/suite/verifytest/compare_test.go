@@ -161,6 +161,22 @@ func TestCompare_Limits(t *testing.T) {
 	f.verify(name, f.db+".outbox").want(verify.ExitFailed)
 }
 
+// A consumer that applies a truncate lacks the rows that a restore brings back.
+func TestCompare_RestoredAfterTruncate(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2), (3), (4), (5), (6), (7), (8)")
+	f.addConnector("restored", f.parseProperties("topic.creation.default.partitions=1;skipped.operations=none"))
+	f.start()
+	f.verify().want(verify.ExitEqual)
+	f.exec("TRUNCATE t", "INSERT INTO t VALUES (6), (7), (8)")
+	f.execUnlogged("INSERT INTO t VALUES (1), (2), (3), (4), (5)")
+	f.verify().want(verify.ExitDifferent, "t missing id=1", "t missing id=2", "t missing id=3", "t missing id=4", "t missing id=5").wantOutput("a truncate follows")
+	f.verify("--repair", "--yes").want(verify.ExitEqual)
+	f.verify().want(verify.ExitEqual)
+}
+
 // Outside strict mode, MySQL stores no bytes for an omitted JSON column.
 func TestCompare_EmptyJSON(t *testing.T) {
 	t.Parallel()

@@ -80,18 +80,23 @@ func (c *Client) Describe(ctx context.Context, name string) (Info, error) {
 // EndOffsets returns a topic's high watermarks. Unlike the last stable offsets, they include a
 // committed transaction whose markers are still being written.
 func (c *Client) EndOffsets(ctx context.Context, name string) (Offsets, error) {
-	var end Offsets
+	return c.OffsetsAt(ctx, name, latest)
+}
+
+// OffsetsAt returns each partition's first offset with a timestamp or a later one, or else its high watermark.
+func (c *Client) OffsetsAt(ctx context.Context, name string, timestamp int64) (Offsets, error) {
+	var offsets Offsets
 	err := c.retryRequest(ctx, func(ctx context.Context) error {
 		l, err := c.refreshLayout(ctx, name)
 		if err == nil {
-			end, err = c.listOffsets(ctx, name, l, latest)
+			offsets, err = c.listOffsets(ctx, name, l, timestamp)
 		}
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list the offsets of topic %s: %w", name, err)
 	}
-	return end, nil
+	return offsets, nil
 }
 
 func (c *Client) cachedLayout(name string) layout {
@@ -135,7 +140,12 @@ func (c *Client) refreshLayout(ctx context.Context, name string) (layout, error)
 	return l, nil
 }
 
-func (c *Client) listOffsets(ctx context.Context, name string, l layout, timestamp int64) (Offsets, error) {
+func (c *Client) listOffsets(ctx context.Context, name string, l layout, timestamp int64) (offsets Offsets, err error) {
+	if timestamp < 0 {
+		offsets = slices.Repeat(Offsets{-1}, len(l.leaders))
+	} else if offsets, err = c.listOffsets(ctx, name, l, latest); err != nil {
+		return nil, err
+	}
 	t := kmsg.ListOffsetsRequestTopic{Topic: name}
 	for i := range l.leaders {
 		p := kmsg.NewListOffsetsRequestTopicPartition()
@@ -148,13 +158,12 @@ func (c *Client) listOffsets(ctx context.Context, name string, l layout, timesta
 	if err != nil {
 		return nil, err
 	}
-	offsets := slices.Repeat(Offsets{-1}, len(l.leaders))
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return nil, fmt.Errorf("partition %d: %w", p.Partition, err)
 			}
-			if uint(p.Partition) < uint(len(offsets)) {
+			if uint(p.Partition) < uint(len(offsets)) && p.Offset >= 0 {
 				offsets[p.Partition] = p.Offset
 			}
 		}

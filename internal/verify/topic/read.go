@@ -15,6 +15,7 @@ type Header = kgo.RecordHeader
 type Record struct {
 	Partition  int32
 	Offset     int64 // the first part's offset, if the value has several parts
+	Timestamp  int64 // in Unix milliseconds
 	Key, Value []byte
 	Headers    []Header
 	// Unresolved is the reason why a large value is unavailable. If it is set, Value is nil but
@@ -81,7 +82,7 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 		if raw == nil {
 			return err
 		}
-		r.record = Record{Partition: r.partition, Offset: raw.Offset, Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
+		r.record = Record{Partition: r.partition, Offset: raw.Offset, Timestamp: raw.Timestamp.UnixMilli(), Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
 		switch {
 		case findHeader(raw.Headers, largevalue.IDHeader) != nil:
 			err = r.visitPart(ctx)

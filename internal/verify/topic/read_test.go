@@ -184,6 +184,20 @@ func TestRead_MissingOrRecreatedTopic(t *testing.T) {
 	wantError(t, err, "recreated")
 }
 
+func TestOffsetsAt(t *testing.T) {
+	f := newFixture(t, kafkatest.Fake(t), 4, Config{})
+	p, now := f.producer(), time.Now().UnixMilli()
+	for partition, ages := range [][]int64{{2, 0, -1}, {2, 1}, {-1}} {
+		for _, age := range ages {
+			f.produce(p, &kgo.Record{Partition: int32(partition), Key: []byte("k"), Timestamp: time.UnixMilli(now - age)})
+		}
+	}
+	got, err := f.OffsetsAt(t.Context(), "t", now)
+	if want := "[1 2 0 0]"; err != nil || fmt.Sprint(got) != want {
+		t.Errorf("got %v, %v, want %s", got, err, want)
+	}
+}
+
 func TestRead_MemoryIsIndependentOfCompression(t *testing.T) {
 	f := newFixture(t, kafkatest.Fake(t), 4, Config{})
 	value := bytes.Repeat([]byte("0123456789"), 50_000)
