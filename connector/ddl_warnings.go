@@ -49,7 +49,7 @@ func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) bin
 
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
-	unlogged := w.UnloggedChanges(d)
+	unlogged := w.findUnlogged(d)
 	if d.Doubt != "" && slices.Contains(w.c.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
 		w.warnUnloggedChanges(unlogged, d) // the records are the same for a temporary table and a base table
 		return nil, nil
@@ -75,7 +75,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 			}
 		}
 	}
-	w.warnUnloggedChanges(append(unlogged, renamedAway(w.Renames(d))...), d)
+	w.warnUnloggedChanges(unlogged, d)
 	if !w.c.cfg.Snapshot.NewTables {
 		w.warnRenamed(changes, d.Group)
 	}
@@ -163,9 +163,27 @@ func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.
 	}
 }
 
+// findUnlogged returns the tables whose rows a statement is about to change without row events.
+func (w *warningTracker) findUnlogged(d schema.DDL) []schema.UnloggedChange {
+	isView := func(ch schema.UnloggedChange) bool { return w.Table(ch.Table) == nil && w.Unread()[ch.Table] == "" }
+	return append(w.UnloggedChanges(d), slices.DeleteFunc(renamedAway(w.Renames(d)), isView)...)
+}
+
+// anyTable stands for the tables of a dropped database whose names are unknown.
+const anyTable = "*"
+
+// warnDroppedDatabase warns if a statement dropped a database before the definitions were loaded. They
+// lack its tables, so Follow cannot name them.
+func (w *warningTracker) warnDroppedDatabase(d schema.DDL) {
+	if ids, _ := w.Subjects(d); len(ids) == 1 && ids[0].IsDatabase() {
+		before := newTracker(w.info)
+		before.Put(&schema.Table{ID: schema.ID{Database: ids[0].Database, Name: anyTable}})
+		w.warnUnloggedChanges(before.UnloggedChanges(d), d)
+	}
+}
+
 // renamedAway returns the names whose table has another name after a statement. It omits a name that the
-// copy of an online schema change takes. It includes untracked names, which may be views: definitions that
-// were loaded for an earlier position lack the tables that have been renamed since.
+// copy of an online schema change takes.
 func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
 	origins := map[schema.ID]schema.ID{} // the first name of each moved table, by its current name
 	var moved []schema.ID
@@ -191,6 +209,9 @@ func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
 	cfg, log, position := &w.c.cfg, w.c.deps.Logger, d.Group
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
+		if ch.Table.Name == anyTable {
+			return !cfg.Filter.CapturedDatabases()(ch.Table.Database)
+		}
 		hasRecord := ch.Operation == "TRUNCATE TABLE" && d.Doubt == "" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table) &&
 			w.Table(ch.Table) != nil
 		// A contract follows its table to another name, or stops the connector.

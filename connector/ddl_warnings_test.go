@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/config"
 	"cdcd/event"
@@ -63,6 +65,7 @@ func TestDDLWarnings(t *testing.T) {
 			l.run(t, cfg, 1, "", nil)
 
 			exec("ALTER TABLE $o.p DROP PARTITION p3", "DROP TABLE IF EXISTS $d.missing", "ALTER TABLE $d.t COMMENT 'DROP PARTITION p1'",
+				"CREATE VIEW $d.missing AS SELECT 1", "RENAME TABLE $d.missing TO $d.renamed_view",
 				"RENAME TABLE $d.t TO $d.old, $d._t_gho TO $d.t", "DROP TABLE $d.old", "RENAME TABLE $d.t TO $d.old, $d.old TO $d.t") // no warning so far
 			exec("alter table `$d`.`p` /* 'literal' */ truncate partition p1", "ALTER TABLE $d.p DROP PARTITION p3",
 				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined",
@@ -284,5 +287,31 @@ func TestLoadAddedDatabases_SkipsAlteredTables(t *testing.T) {
 	l.run(t, capture(db+".t,"+added+".altered"), 2, "", nil)
 	if got := l.known(added); !slices.Equal(got, []string{"same"}) {
 		t.Errorf("known tables: %v", got)
+	}
+}
+
+func TestWarnDroppedDatabase(t *testing.T) {
+	for statement, want := range map[string]string{
+		"DROP DATABASE shop":                       "DROP DATABASE shop.*",
+		"CREATE OR REPLACE DATABASE shop":          "DROP DATABASE shop.*",
+		"DROP DATABASE other":                      "",
+		"CREATE DATABASE shop":                     "",
+		"ALTER DATABASE shop CHARACTER SET latin1": "",
+		"DROP TABLE orders":                        "",
+	} {
+		filter, err := config.ParseLists(`table.include.list=shop\.orders&table.exclude.list&database.include.list&database.exclude.list`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		core, logs := observer.New(zap.WarnLevel)
+		w := warningTracker{Tracker: schema.New(), c: New(config.Config{Filter: filter}, Deps{Logger: zap.New(core)}), info: source.ServerInfo{Flavor: event.MySQL}}
+		w.warnDroppedDatabase(schema.DDL{Database: "shop", Statement: statement})
+		var got []string
+		for _, e := range logs.All() {
+			got = append(got, fmt.Sprint(e.ContextMap()["operation"], " ", e.ContextMap()["table"]))
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("%s: got the warnings %q, want %q", statement, got, want)
+		}
 	}
 }

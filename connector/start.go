@@ -375,7 +375,8 @@ func (s *session) newDefinitions(b *startPoint, history, fresh []*schema.Table) 
 // their current definitions could mislabel the earlier rows. It returns fresh with those entries.
 func (s *session) forgetChangedTables(ctx context.Context, b *startPoint, history, fresh []*schema.Table) ([]*schema.Table, error) {
 	s.deps.Logger.Info("searching the binlog for DDL after the start position", zap.Stringer("position", b.state.Position))
-	unknown, err := rewind.ForgetChanged(ctx, s.binlogConfig(b), b.loadedAt, b.tracker, newTracker(s.info, s.trackerOptions()...), s.cfg.UnknownTables.Skips())
+	warnings, scratch := &warningTracker{Tracker: b.tracker, c: s.Connector, info: s.info}, newTracker(s.info, s.trackerOptions()...)
+	unknown, err := rewind.ForgetChanged(ctx, s.binlogConfig(b), b.loadedAt, b.tracker, scratch, s.cfg.UnknownTables.Skips(), warnings.warnDroppedDatabase)
 	if err != nil || len(unknown) == 0 {
 		return fresh, s.explainPurged(ctx, err)
 	}

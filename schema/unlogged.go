@@ -35,14 +35,11 @@ func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	case (k == createTable || k == createSequence) && replaces:
 		return t.removedRows("DROP TABLE", subjectOf(tokens, d.Database))
 	case k == dropTable:
-		var changes []UnloggedChange
+		var ids []ID
 		for _, p := range o.dropParts() {
-			// Without IF EXISTS, the statement proves that even an untracked table existed.
-			if id := t.normalizeID(p.ID); t.tableExists(id) || indexKeywords(tokens, "IF", "EXISTS") < 0 {
-				changes = append(changes, UnloggedChange{Table: id, Operation: "DROP TABLE", Removes: true})
-			}
+			ids = append(ids, p.ID)
 		}
-		return changes
+		return t.removedRows("DROP TABLE", ids...)
 	case k == dropDatabase, k == createDatabase && replaces:
 		return t.removedRows("DROP DATABASE", t.tablesIn(o.objectName())...)
 	}

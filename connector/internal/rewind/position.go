@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
-	"strings"
 
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/schema"
 )
 
 // planPosition proves the definitions at r.Position. It reads only the binlog that the connector
@@ -108,48 +105,3 @@ func (p *planner) survey(ctx context.Context, start, end event.Position, visit f
 	}
 	return binlog.SurveyFrom(ctx, cfg, end, visit)
 }
-
-// ForgetChanged returns the history entries that mark a table as unknown if DDL between cfg.Start and
-// end may have changed its columns. The current argument holds the definitions at end, which could
-// mislabel earlier rows of such a table. Statements are applied to scratch. skipsUnknown is set if the
-// stream skips the rows of a table whose definition it loses, instead of stopping.
-func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, current, scratch *schema.Tracker, skipsUnknown bool) (entries []*schema.Table, _ error) {
-	p := &proof{entries: sortByVersion(current.Versions()), tracker: scratch, flavor: scratch.Flavor(), unknown: map[schema.ID]schema.DDL{}}
-	loaded := len(p.entries)
-	_, err := binlog.SurveyFrom(ctx, cfg, end, func(g *binlog.Group) error {
-		for _, d := range g.DDL {
-			if schema.TouchesAny(d, p.flavor) && !p.keepsRows(current, d, skipsUnknown) {
-				_ = p.forgetChanged(d) // the stream stops at this statement, and reports it
-			}
-		}
-		return nil
-	})
-	for _, t := range p.entries[loaded:] {
-		if !t.ID.IsDatabase() {
-			version := current.Version() + schema.Version(len(entries)+1)
-			entries = append(entries, &schema.Table{ID: t.ID, Dropped: true, Unread: t.Unread, Version: version})
-		}
-	}
-	return entries, err
-}
-
-// keepsRows reports whether a statement changes neither the columns nor the key of its table.
-// With skipsUnknown, the stream must also be able to apply it again to the current definition.
-func (p *proof) keepsRows(current *schema.Tracker, d schema.DDL, skipsUnknown bool) bool {
-	if !schema.KeepsColumns(d, p.flavor) {
-		return false
-	}
-	t := current.Table(schema.EffectsOf(d, p.flavor).Tables[0])
-	if t == nil || !t.PrimaryKey { // a unique index may be the key
-		return false
-	}
-	if !skipsUnknown {
-		return true
-	}
-	added, err := p.apply(p.entries, d)
-	return err == nil && !slices.ContainsFunc(added, func(t *schema.Table) bool { return t.Unread != "" })
-}
-
-// IsUnproven reports whether err is about a table that this package has marked as unknown. The
-// schema history stores only the text of that reason.
-func IsUnproven(err error) bool { return strings.Contains(err.Error(), lacksDefinition) }

@@ -24,7 +24,7 @@ func runDDL(w *world, table, statement string) {
 	w.app.change(unlogged, table, func(stamp) []string { return []string{statement} })
 }
 
-func dropTable(w *world, table string) { runDDL(w, table, "DROP TABLE "+table) }
+func dropTable(w *world, table string) { runDDL(w, table, "DROP TABLE IF EXISTS "+table) }
 
 func ensureTable(w *world, table, create string) {
 	if !w.app.exists(table) {
