@@ -83,21 +83,22 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 // Seal prepares a planned reset for raft, by encrypting the conditions of its snapshots. It adds
 // a warning to the summary for each kind of unfinished snapshot that the reset cancels.
 func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
-	if plan.State.N == 0 { // the connector resumes from Kafka's state
-		return plan
-	}
 	warn := func(text string) { plan.Summary = strings.TrimSpace(plan.Summary + " Warning: " + text) }
 	last, next := s.lastState(), &plan.State
+	cancels := s.cancelsSignals(*next)
+	if cancels {
+		warn("the unfinished signal snapshots are cancelled; send their signals again.")
+	}
+	if next.N == 0 { // the connector resumes from Kafka's state
+		return plan
+	}
 	if last.Snapshot != nil && !last.Snapshot.Copied() && next.Snapshot == nil && !next.Position.IsZero() {
 		warn("the unfinished initial snapshot is cancelled; request a snapshot of " + listUnfinished(last.Snapshot) + ".")
 	}
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
 	next.Signals = sealer.Seal(next.Signals)
 	kept := next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
-	switch {
-	case hasSignalSnapshots(last.Signals) && next.Position.IsZero():
-		warn("the unfinished signal snapshots are cancelled; send their signals again.")
-	case (last.Signals.HasConditions() || last.Signals.HasSealedConditions()) && !kept:
+	if (last.Signals.HasConditions() || last.Signals.HasSealedConditions()) && !kept && !cancels {
 		warn("the unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	return plan
@@ -115,10 +116,43 @@ func listUnfinished(p *event.Progress) string {
 	return message.List(names, maxNames)
 }
 
-// hasSignalSnapshots reports whether a snapshot other than a backfill is queued. signals may be nil.
-func hasSignalSnapshots(signals *event.Signals) bool {
-	rest := signals.WithoutBackfill(func(event.Backfill) bool { return true })
-	return rest != nil && len(rest.Tables)+len(rest.Blocking)+len(rest.Suspended) > 0
+// cancelsSignals reports whether the state after a reset lacks a requested snapshot. If raft and Kafka
+// conflict, only the later of their states may have the request.
+func (s Offsets) cancelsSignals(next event.State) bool {
+	last, err := s.Next()
+	if err != nil {
+		if last = s.Raft.State; s.kafkaState().N > last.N {
+			last = s.kafkaState()
+		}
+	}
+	if next.N == 0 {
+		next = s.kafkaState()
+	}
+	kept := listRequests(next.Signals)
+	for signal := range listRequests(last.Signals) {
+		if !kept[signal] {
+			return true
+		}
+	}
+	return false
+}
+
+// listRequests returns the signal IDs of the queued snapshots, except backfills. signals may be nil.
+func listRequests(signals *event.Signals) map[string]bool {
+	if signals = signals.WithoutBackfill(func(event.Backfill) bool { return true }); signals == nil {
+		return nil
+	}
+	ids := map[string]bool{}
+	for _, t := range signals.Tables {
+		ids[t.Signal] = true
+	}
+	for _, b := range signals.Blocking {
+		ids[b.Signal] = true
+	}
+	for _, t := range signals.Suspended {
+		ids[t.Signal] = true
+	}
+	return ids
 }
 
 // lastState returns the state that a reset replaces.
