@@ -54,9 +54,10 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.countMissingTables, false
 	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
-	var verified atomic.Bool
+	var verified, reconnecting atomic.Bool
 	cfg.Health = func(err error) {
 		verified.Store(false) // the server may be restored before the next connection
+		reconnecting.Store(err != nil)
 		s.setSourceHealth(err)
 	}
 	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
@@ -70,7 +71,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
 		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
 	}
-	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info), &verified)
+	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info, &reconnecting), &verified)
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
@@ -177,12 +178,12 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 }
 
 // withIncremental wraps the stream to process signals and incremental snapshots.
-func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
+func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, reconnecting *atomic.Bool) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.deps.Logger)),
 		Inbox: s.inbox, Logger: s.deps.Logger, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
-		SuspendLogOnly: s.suspender().LogOnly,
+		SuspendLogOnly: s.suspender().LogOnly, Reconnecting: reconnecting,
 	})
 }
 

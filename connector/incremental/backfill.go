@@ -6,7 +6,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/publish"
 	"cdcd/event"
@@ -217,7 +216,7 @@ func (e *Stream) hasUsableKey(id schema.ID) bool {
 // definitions of waiting tables.
 func (e *Stream) needsDefinitions() bool {
 	b := e.cfg.Backfill
-	return b != nil && b.undefined && (b.LoadAfter.IsZero() || binlog.Reached(e.filePos.File, e.filePos.Offset, b.LoadAfter))
+	return b != nil && b.undefined && (b.LoadAfter.IsZero() || e.hasReached(b.LoadAfter))
 }
 
 // reexamine makes the stream check the waiting tables again. b may be nil.

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"cdcd/binlog"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/repair"
@@ -146,7 +145,7 @@ func (e *Stream) emitBarriers() {
 			return true
 		default:
 		}
-		if b.position.File == "" || !binlog.Reached(e.filePos.File, e.filePos.Offset, b.position) {
+		if b.position.File == "" || !e.hasReached(b.position) {
 			return false
 		}
 		if b.repair != nil {

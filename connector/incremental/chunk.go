@@ -9,7 +9,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/largebuf"
 	"cdcd/internal/panics"
@@ -62,7 +61,7 @@ func (e *Stream) tooFarAhead() bool {
 
 // startChunks starts chunk queries for up to Threads tables at a time.
 func (e *Stream) startChunks(ctx context.Context) {
-	if e.signals.Paused || len(e.signals.Blocking) > 0 || e.filePos.File == "" {
+	if e.signals.Paused || len(e.signals.Blocking) > 0 || !e.hasFilePos() {
 		return
 	}
 	if slices.ContainsFunc(e.ready, isLargeRows) {
@@ -195,7 +194,7 @@ func (e *Stream) windowClosed(c *pendingChunk) bool {
 	if c.watermark != "" && c.result.err == nil {
 		return c.closed
 	}
-	return binlog.Reached(e.filePos.File, e.filePos.Offset, c.result.high)
+	return e.hasReached(c.result.high)
 }
 
 // finishChunk emits a chunk, or discards it for a retry if concurrent changes made it

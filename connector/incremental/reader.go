@@ -191,6 +191,9 @@ func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j ch
 	if err := r.endView(ctx, s, &result); err != nil {
 		return result, err
 	}
+	if !binlog.Reached(result.high.File, result.high.Offset, j.filePos) { // the stream has yet to notice a reset
+		return result, fmt.Errorf("the binlog ends at %s:%d, before the stream's position", result.high.File, result.high.Offset)
+	}
 	cover, err := binlog.NewCover(low)
 	result.visible = func(n txnKeys) (bool, error) { return cover.Has(n.group) }
 	return result, err

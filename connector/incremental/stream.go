@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -115,6 +116,7 @@ type options struct {
 	InInitial      func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
 	SuspendLogOnly bool                 // see [Suspender.LogOnly]
 	Published      publishedColumnsFunc // may be nil
+	Reconnecting   *atomic.Bool         // may be nil
 	PatternTime    time.Duration        // 0 for maxPatternTime
 }
 
@@ -133,6 +135,8 @@ type Session struct {
 	OnError   func(error)       // called if a requested snapshot cannot start; may be nil
 	// SuspendLogOnly is set if the cluster cannot store [event.Signals.Suspended].
 	SuspendLogOnly bool
+	// Reconnecting is true while the binlog stream has no connection. It may be nil.
+	Reconnecting *atomic.Bool
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
@@ -143,7 +147,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, SuspendLogOnly: s.SuspendLogOnly,
-		Published: newPublishedColumns(ctx, &cfg),
+		Published: newPublishedColumns(ctx, &cfg), Reconnecting: s.Reconnecting,
 		InInitial: func(id schema.ID) bool {
 			return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) && !cfg.Filter.Signals(id)
 		},
@@ -431,6 +435,17 @@ func (e *Stream) recordHeartbeat(h event.Heartbeat) {
 	}
 	e.advanceFilePos(h.File, h.Offset)
 	e.forgetPassedPositions()
+}
+
+// hasFilePos reports whether e.filePos is comparable with the server's offsets. A server may have been
+// reloaded while the stream reconnects.
+func (e *Stream) hasFilePos() bool {
+	return e.filePos.File != "" && (e.cfg.Reconnecting == nil || !e.cfg.Reconnecting.Load())
+}
+
+// hasReached reports whether the stream has read the server's binlog up to p.
+func (e *Stream) hasReached(p event.Position) bool {
+	return e.hasFilePos() && binlog.Reached(e.filePos.File, e.filePos.Offset, p)
 }
 
 // advanceFilePos records how far the binlog has been read.
