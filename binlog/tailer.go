@@ -249,9 +249,7 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 		}
 		item, err := t.reader.next(ctx)
 		if beat, idle := item.(event.Heartbeat); idle {
-			if t.last.File == "" && beat.File == t.reader.identity.name {
-				t.beatFile = fingerprint{fileIdentity: t.reader.identity, size: beat.Offset}
-			}
+			t.recordHeartbeat(beat)
 			item, err = t.replaceHeartbeat(beat), t.checkIdleDump(ctx, beat)
 		}
 		if err == nil {
@@ -261,6 +259,13 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 		if err := t.handleStreamError(ctx, err); err != nil {
 			return nil, err
 		}
+	}
+}
+
+// recordHeartbeat saves the offset for verifyHeartbeats.
+func (t *Tailer) recordHeartbeat(beat event.Heartbeat) {
+	if t.last.File == "" && beat.File == t.reader.identity.name {
+		t.beatFile = fingerprint{fileIdentity: t.reader.identity, size: beat.Offset}
 	}
 }
 
@@ -304,6 +309,9 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 	r.stream.SetDeadline(time.Time{})
 	switch {
 	case err == nil:
+		if beat, idle := item.(event.Heartbeat); idle {
+			t.recordHeartbeat(beat)
+		}
 		t.recordPosition(item)
 		return item, false, nil
 	case errors.Is(err, errNoEventYet):
