@@ -39,9 +39,13 @@ func proveDefinitions(ctx context.Context, s *search, current history, loadStart
 		}
 		p := newProof(s, sortByVersion(current))
 		p.exhausted = true
-		for i := range p.steps {
-			p.steps[i].read = true
+		removed := newRemovedTables(current, p.tracker)
+		for i, step := range p.steps {
+			if p.steps[i].read = true; step.replayed {
+				removed.addStatement(step.ddl)
+			}
 		}
+		p.entries = removed.appendTo(p.entries)
 		if err := p.run(ctx); err != nil {
 			return 0, nil, cmp.Or(ctx.Err(), refusef("cannot prove the table definitions of that time: %v; choose a later time, or take a new snapshot", cmp.Or(storedErr, err)))
 		}

@@ -2,6 +2,7 @@ package rewind
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,7 +18,7 @@ import (
 // statement that may change a definition.
 func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, current, scratch *schema.Tracker, skipsUnknown bool, visit func(schema.DDL)) (entries []*schema.Table, _ error) {
 	p := &proof{entries: sortByVersion(current.Versions()), tracker: scratch, flavor: scratch.Flavor(), unknown: map[schema.ID]schema.DDL{}}
-	loaded, removed := len(p.entries), removedTables{current: current, seen: map[schema.ID]bool{}}
+	loaded, removed := len(p.entries), newRemovedTables(p.entries, scratch)
 	_, err := binlog.SurveyFrom(ctx, cfg, end, func(g *binlog.Group) error {
 		for _, d := range g.DDL {
 			if !schema.TouchesAny(d, p.flavor) {
@@ -31,7 +32,7 @@ func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, c
 		}
 		return nil
 	})
-	for _, t := range append(p.entries[loaded:], removed.entries(scratch)...) {
+	for _, t := range removed.appendTo(p.entries)[loaded:] {
 		if !t.ID.IsDatabase() {
 			version := current.Version() + schema.Version(len(entries)+1)
 			entries = append(entries, &schema.Table{ID: t.ID, Dropped: true, Unread: t.Unread, Version: version})
@@ -44,46 +45,57 @@ func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, c
 // an entry, the stream would take them for views: it would not report their removal, and would lose track
 // of the tables that result from them.
 type removedTables struct {
-	current *schema.Tracker
-	seen    map[schema.ID]bool
-	ids     []schema.ID
+	scratch *schema.Tracker
+	ignored map[schema.ID]bool // the tables that still exist, and those that a statement has mentioned
+	found   history
+}
+
+func newRemovedTables(current history, scratch *schema.Tracker) *removedTables {
+	r := &removedTables{scratch: scratch, ignored: map[schema.ID]bool{}}
+	for _, t := range current {
+		r.ignored[t.ID] = true
+	}
+	return r
 }
 
 func (r *removedTables) addStatement(d schema.DDL) {
-	for _, rename := range r.current.Renames(d) {
-		r.addTable(rename.From, true)
-		r.addTable(rename.To, false)
+	for _, rename := range r.scratch.Renames(d) {
+		// The new name inherits this reason, which keeps its later rows from being skipped.
+		r.addTable(rename.From, fmt.Sprintf(lacksDefinition+"%s before its rename (transaction %s)", rename.From, d.Group))
+		r.ignored[rename.To] = true
 	}
-	for _, part := range schema.Outline(d, r.current.Flavor()) {
+	for _, part := range schema.Outline(d, r.scratch.Flavor()) {
 		switch part.Kind { //nolint:exhaustive // the other kinds keep the table
 		case schema.PartDrop:
-			r.addTable(part.ID, true)
+			r.addTable(r.scratch.Stored(part.ID), "the table was dropped before the definitions were loaded")
 		case schema.PartCreate:
-			if created, _ := r.current.Subjects(d); len(created) > 0 {
-				r.addTable(created[0], false)
+			if created, _ := r.scratch.Subjects(d); len(created) > 0 {
+				r.ignored[created[0]] = true
 			}
 		}
 	}
 }
 
-// addTable records whether a table existed at its first mention.
-func (r *removedTables) addTable(id schema.ID, existed bool) {
-	if id = r.current.Stored(id); existed && !r.seen[id] && r.current.Table(id) == nil {
-		r.ids = append(r.ids, id)
+func (r *removedTables) addTable(id schema.ID, reason string) {
+	if !r.ignored[id] {
+		r.found, r.ignored[id] = append(r.found, &schema.Table{ID: id, Dropped: true, Unread: reason}), true
 	}
-	r.seen[id] = true
 }
 
-// entries returns a history entry for each of the tables that scratch tracks.
-func (r *removedTables) entries(scratch *schema.Tracker) (entries []*schema.Table) {
-	for _, id := range r.ids {
-		t := &schema.Table{ID: id, Unread: "the table was dropped or renamed before the definitions were loaded"}
-		scratch.Put(t)
-		entries = append(entries, t)
+// appendTo adds the tables that the tracker's filter accepts to a history.
+func (r *removedTables) appendTo(h history) history {
+	for _, t := range r.found {
+		r.scratch.Put(t)
 	}
-	scratch.Untrack()
-	tracked := scratch.Unread()
-	return slices.DeleteFunc(entries, func(t *schema.Table) bool { return tracked[t.ID] == "" })
+	r.scratch.Untrack()
+	tracked := r.scratch.Unread()
+	for _, t := range r.found {
+		if tracked[t.ID] != "" {
+			t.Version = h.version() + 1
+			h = append(h, t)
+		}
+	}
+	return h
 }
 
 // keepsRows reports whether a statement changes neither the columns nor the key of its table.
