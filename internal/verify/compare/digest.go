@@ -184,6 +184,9 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 	case value.unmatched&ownTable != 0:
 		return Foreign, nil
 	case key.isNull && r.Value != nil && !unattributed && c.isTruncate(ctx, r):
+		if o.shared && len(o.lineage.formerNames) > 0 {
+			return Foreign, nil // another table may have taken a former name
+		}
 		return Truncate, nil
 	case key.isNull:
 		return Keyless, err
