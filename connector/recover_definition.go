@@ -30,8 +30,8 @@ var errDefinitionRead = errors.New("restarting after a missing table definition 
 // definition.
 //
 // A recovered definition is kept only in memory until it is used, so it is read again after a
-// crash.
-func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
+// crash. instance identifies the MariaDB server that sent the rows.
+func (c *Connector) recoverDefinition(ctx context.Context, instance string, err error) error {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
 	case !ok, c.deps.Earliest, errors.Is(err, schema.ErrRows):
@@ -43,7 +43,7 @@ func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 		return fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
 	c.setPhase(Starting, err)
-	t, rejection, queryErr := c.verifyDefinition(ctx, u)
+	t, rejection, queryErr := c.verifyDefinition(ctx, instance, u)
 	switch {
 	case queryErr != nil:
 		return queryErr
@@ -96,7 +96,7 @@ func (c *Connector) alreadyRecovered(u *binlog.SchemaError) bool {
 //
 // The second result explains why the definition is unusable. The third reports a failure to
 // query the server.
-func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
+func (c *Connector) verifyDefinition(ctx context.Context, instance string, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
 		return nil, nil, err
@@ -106,7 +106,7 @@ func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError)
 	switch {
 	case err != nil:
 		return nil, nil, err
-	case info.ServerID != u.Before.Server, c.instanceChanged(info):
+	case info.ServerID != u.Before.Server, instance != "" && info.Instance != instance:
 		return nil, nil, fmt.Errorf("%w: got %s, expected %s", binlog.ErrMoved, info.ServerID, u.Before.Server)
 	}
 	t, rejection, err = readTable(ctx, srv, newTracker(info), u)

@@ -20,7 +20,7 @@ func TestDefine_NobodyAsked(t *testing.T) {
 	rows := &binlog.SchemaError{Group: "g:7", Table: id, Map: &schema.TableMap{}, Err: schema.ErrMismatch}
 	f := func(what string, c *Connector, err error, parts ...string) {
 		t.Helper()
-		got := c.recoverDefinition(t.Context(), fmt.Errorf("binlog f.1:4: %w", err))
+		got := c.recoverDefinition(t.Context(), "", fmt.Errorf("binlog f.1:4: %w", err))
 		if !errors.Is(got, err) || errors.Is(got, errDefinitionRead) {
 			t.Errorf("%s: %v", what, got)
 		}
@@ -113,7 +113,7 @@ func testProof(t *testing.T, server *mysqltest.Server, what, doubt string, behin
 	}
 	server.Exec(t, append([]string{"USE " + name, "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(20))", "INSERT INTO t VALUES (1,'a')"}, behind...)...)
 	u := unreadIn(t, cfg, from, name)
-	got, why, err := New(cfg, Deps{}).verifyDefinition(t.Context(), u)
+	got, why, err := New(cfg, Deps{}).verifyDefinition(t.Context(), "", u)
 	switch {
 	case err != nil:
 		t.Errorf("%s: %v", what, err)

@@ -39,7 +39,8 @@ func (s *session) runWatched(ctx context.Context) (err error) {
 			err = s.selector.Reject(err)
 		}
 	}()
-	err = s.recoverDefinition(ctx, s.run(ctx))
+	err = s.run(ctx)
+	err = s.recoverDefinition(ctx, s.info.Instance, err)
 	return s.archive.Explain(ctx, s.cfg.Source(), s.deps.Reread, err)
 }
 
