@@ -53,6 +53,9 @@ func revertEdit(w *world, _ arguments) {
 func describeSnapshot(w *world, args arguments) (data string, o obligation) {
 	table, kind, conditions := args[0], args[1], ""
 	o = obligation{table: table, topic: w.cluster.settings.changeTopic(table), stamp: w.journal.stamp(), requested: time.Now().Truncate(time.Millisecond)}
+	if w.cluster.settings.outputs()[o.topic] == "" && table == contractTable {
+		o.topic = "" // only the contract receives the rows
+	}
 	if args[2] == "conditional" {
 		o.minID = idAt(3)
 		filter := fmt.Sprint("id >= ", o.minID)

@@ -76,8 +76,10 @@ func (c rowCheck) compareLast() []finding {
 	}
 	if !have.exists() {
 		f.defect = missing
-	} else if !current.row.exists() || !want.row.exists() {
+	} else if !want.row.exists() {
 		f.defect = extra
+	} else if slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }) {
+		f.defect |= extra // a dropped key change may have hidden the row from a snapshot
 	}
 	return []finding{f}
 }
@@ -130,8 +132,9 @@ func (c rowCheck) locate(r record, at int) int {
 // since before the request.
 func (c rowCheck) compareSnapshot(o obligation) []finding {
 	current := lastOf(c.history).row
-	origin := c.history[c.firstState(current, 0)].stamp
-	if !current.exists() || current.ID < o.minID || origin > o.stamp {
+	since := c.history[c.firstState(current, 0):]
+	origin, restored := since[0].stamp, slices.ContainsFunc(since, func(ch change) bool { return ch.undone })
+	if !current.exists() || current.ID < o.minID || origin > o.stamp || restored {
 		return nil
 	}
 	if len(c.records) > 0 && (o.signal == automatic || !lastOf(c.records).written.Before(o.requested)) {

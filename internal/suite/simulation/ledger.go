@@ -24,10 +24,11 @@ const (
 	anyDefect    = lacksChanges | repeat | unfinished
 )
 
+// String names the first defect of the set.
 func (d defect) String() string {
 	return map[defect]string{
 		missing: "missing row", stale: "stale row", extra: "extra row", gap: "gap", repeat: "repeat", unfinished: "unfinished snapshot",
-	}[d]
+	}[d&-d]
 }
 
 // excuse permits defects, because cdcd has reported them or an exception applies. It covers only the

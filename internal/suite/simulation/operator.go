@@ -69,6 +69,9 @@ func (o *operator) apply(next settings) {
 	} else if len(tables) > 0 {
 		o.print(addedTablesWarning, zap.Strings("tables", tables))
 	}
+	if o.onMirror && next["delivery"] == "at-least-once" { // the connector no longer reads the state topic
+		o.ledger.except(lostRecords, excuse{})
+	}
 	o.previous, o.cluster.settings = o.cluster.settings, next
 	o.cluster.reconcile(o.ctx)
 }

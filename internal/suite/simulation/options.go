@@ -54,6 +54,7 @@ func environmentOptions() []option {
 			"cdcd.archive.enabled": "true", "cdcd.archive.segment.ms": "200", "cdcd.archive.keys": "c2ltdWxhdGlvbi1zaW11bGF0aW9uLXNpbXVsYXRpb24=",
 		}, "expire", "long-pause", "edit-tables"),
 		toggle("signal-table", 25, property.Map{"signal.data.collection": signalTable}, "signal-row"),
+		toggle("sources", 10, property.Map{"gtid.source.excludes": "99.*"}), // no server has this source
 		toggle("split", 10, property.Map{"cdcd.transaction.oversize": "split", "producer.override.transaction.timeout.ms": "2000"}, "bulk", "slow"),
 	}
 }
@@ -111,6 +112,7 @@ func outputOptions() []option {
 		toggle("contract", 20, property.Map{"cdcd.contracts": contractText}),
 		toggle("captured-ddl", 15, property.Map{"schema.history.internal.store.only.captured.tables.ddl": "true"}, "edit-tables"),
 		toggle("schema-changes", 15, property.Map{"include.schema.changes": "true"}),
+		toggle("transactions", 10, property.Map{"provide.transaction.metadata": "true"}),
 		toggle("heartbeats", 10, property.Map{"heartbeat.interval.ms": "5000"}),
 		toggle("notifications", 15, property.Map{"notification.enabled.channels": "sink,log,jmx", "notification.sink.topic.name": "notifications"}),
 	}

@@ -27,7 +27,7 @@ func (n Name) Compare(other Name) int {
 type Type struct {
 	Name string // in lower case
 	Code byte   // in the binlog
-	Size int    // the bytes of an integer, or of the length of a TEXT; the characters of a VARCHAR
+	Size int    // bytes for an integer and for the length prefix of TEXT, characters for VARCHAR
 
 	Codec *codec.Codec // replaces Code and Size for all other types
 }
