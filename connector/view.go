@@ -380,6 +380,9 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		partial: map[schema.ID]*schema.Table{}, renamed: map[schema.ID]bool{}, emptied: map[schema.ID]bool{}, replaced: map[schema.ID]bool{},
 		keys: o.keys, streams: o.cfg.Snapshot.Streams(), filter: o.cfg.Filter,
 	}
+	if w.streams && !slices.Contains(o.cfg.Format.Skip, event.Truncate) {
+		w.truncated = map[schema.ID]bool{}
+	}
 	for _, p := range u.progress.Tables {
 		if w.unfinished[p.ID] = !p.Copied(); len(p.Parts) > 1 && !p.Copied() {
 			w.partial[p.ID] = nil
@@ -414,6 +417,7 @@ type viewWatch struct {
 	unfinished map[schema.ID]bool // tables that the snapshot has yet to read
 	streamed   map[schema.ID]bool // tables that need no snapshot; see markStreamed
 	renamed    map[schema.ID]bool // the old names of renamed tables
+	truncated  map[schema.ID]bool // nil unless the stream publishes truncates
 	emptied    map[schema.ID]bool // tables created or truncated after the previous view
 	replaced   map[schema.ID]bool // the new names of tables renamed after the previous view
 	window     snapshot.Window
@@ -547,9 +551,16 @@ func (w *viewWatch) markStreamed(ch schema.Change) {
 	switch ch.Kind {
 	case schema.Truncated, schema.Dropped, schema.Created:
 		w.streamed[ch.ID] = true
+		if ch.Kind == schema.Truncated && w.truncated != nil {
+			w.truncated[ch.ID] = true
+		}
 	case schema.Renamed:
 		w.streamed[ch.Previous], w.renamed[ch.Previous] = true, true
-		delete(w.streamed, ch.ID)
+		if w.truncated[ch.ID] { // the rows must follow the stream's truncate record
+			w.renamed[ch.ID] = true
+		} else {
+			delete(w.streamed, ch.ID)
+		}
 	case schema.Altered, schema.DatabaseChanged, schema.SequenceChanged, schema.Lost:
 	}
 }
