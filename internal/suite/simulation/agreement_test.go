@@ -39,20 +39,21 @@ func TestAgreement(t *testing.T) {
 	}
 }
 
-// compareBackends requires that the simulated server can produce the outcome of the real one. A scenario
+// compareBackends requires that the simulated server can produce an outcome of the real one. A scenario
 // may have several outcomes, because retry delays and the order of goroutines vary.
 func compareBackends(t *testing.T, s scenario, servers backend) {
 	t.Helper()
-	const attempts = 30
+	const realAttempts, simulatedAttempts = 3, 10
 	s.settings = must(s.settings.with("visibility=0s")) // a real server has no such setting
-	want := runWatched(t, s, servers)
-	if len(want.violations) > 0 {
-		t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))
-	}
-	var got result
-	for range attempts {
-		if got = simulate(t, s); slices.Equal(listOutcome(got), listOutcome(want)) {
-			return
+	var got, want result
+	for range realAttempts {
+		if want = runWatched(t, s, servers); len(want.violations) > 0 {
+			t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))
+		}
+		for range simulatedAttempts {
+			if got = simulate(t, s); slices.Equal(listOutcome(got), listOutcome(want)) {
+				return
+			}
 		}
 	}
 	t.Errorf("the outcomes differ (-real +simulated):\n%s\n%s\nREAL: %s\nSIMULATED: %s", cmp.Diff(listOutcome(want), listOutcome(got)), s, describe(want), describe(got))

@@ -39,7 +39,7 @@ func (c rowCheck) isDropped(ch change) bool { return c.dropsUpdates && ch.cause 
 
 // restoredState returns the earlier state to which a restore or a rename has returned the row, or else i.
 func (c rowCheck) restoredState(i int) int {
-	for j := i - 1; j > 0 && c.history[i].cause == unlogged; j-- {
+	for j := i - 1; j > 0 && (c.history[i].cause == unlogged || c.history[i].undone); j-- {
 		switch earlier := c.history[j]; {
 		case earlier.undone:
 		case earlier.row == c.history[i].row:
