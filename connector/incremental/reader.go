@@ -115,7 +115,7 @@ func (r *pooledReader) readOnce(ctx context.Context, j chunkJob) (result chunkRe
 	}
 	if errors.Is(err, snapshot.ErrChanged) {
 		result = chunkResult{err: err}
-		if err = r.endView(ctx, s, &result); err != nil {
+		if err = r.endView(ctx, s, j, &result); err != nil {
 			return result, errors.Join(err, s.Close())
 		}
 	}
@@ -188,11 +188,8 @@ func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j ch
 	if err := r.queryRows(ctx, s, j, &result); err != nil {
 		return result, err
 	}
-	if err := r.endView(ctx, s, &result); err != nil {
+	if err := r.endView(ctx, s, j, &result); err != nil {
 		return result, err
-	}
-	if !binlog.Reached(result.high.File, result.high.Offset, j.filePos) { // the stream has yet to notice a reset
-		return result, fmt.Errorf("the binlog ends at %s:%d, before the stream's position", result.high.File, result.high.Offset)
 	}
 	cover, err := binlog.NewCover(low)
 	result.visible = func(n txnKeys) (bool, error) { return cover.Has(n.group) }
@@ -250,14 +247,25 @@ func (r *pooledReader) beginView(ctx context.Context, s *source.Server) error {
 }
 
 // endView commits the read transaction and then queries the end of the binlog.
-func (r *pooledReader) endView(ctx context.Context, s *source.Server, result *chunkResult) error {
+func (r *pooledReader) endView(ctx context.Context, s *source.Server, j chunkJob, result *chunkResult) error {
 	if err := s.Commit(ctx); err != nil {
 		return err
 	}
 	info := r.info
-	err := source.InspectBinlogEnd(ctx, s, &info)
+	if err := source.InspectBinlogEnd(ctx, s, &info); err != nil {
+		return err
+	}
 	result.high = info.Position
-	return err
+	return checkBinlogEnd(result.high, j.filePos)
+}
+
+// checkBinlogEnd returns an error if the binlog ends before a position that the stream had already read.
+// The stream has then yet to notice that the server was reloaded.
+func checkBinlogEnd(end, read event.Position) error {
+	if read.File == "" || binlog.Reached(end.File, end.Offset, read) {
+		return nil
+	}
+	return fmt.Errorf("the binlog ends at %s:%d, before the stream's position", end.File, end.Offset)
 }
 
 // errCondition means that the server rejected a signal's filter.

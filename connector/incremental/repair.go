@@ -79,7 +79,8 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 	}
 	b := newPendingBarrier(ctx, job)
 	var meta event.Meta
-	if err := e.runTask(ctx, func() { e.barriers, meta = append(e.barriers, b), e.sourceMeta() }); err != nil {
+	var read event.Position
+	if err := e.runTask(ctx, func() { e.barriers, meta, read = append(e.barriers, b), e.sourceMeta(), e.filePos }); err != nil {
 		return response, err
 	}
 	var uncommitted, committed *snapshot.KeyedRows
@@ -87,6 +88,9 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 		uncommitted, committed, err = job.readRows(ctx, s, h.server.Flavor, e.cfg.Same)
 		return err
 	})
+	if err == nil {
+		err = checkBinlogEnd(end, read)
+	}
 	if err != nil {
 		return response, classifyReadError(r.Table, err)
 	}
