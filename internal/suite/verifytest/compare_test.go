@@ -177,6 +177,21 @@ func TestCompare_RestoredAfterTruncate(t *testing.T) {
 	f.verify().want(verify.ExitEqual)
 }
 
+func TestCompare_TruncateOfFormerName(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.exec("CREATE TABLE shard1 (id INT PRIMARY KEY)")
+	f.addConnector("former", f.parseProperties("topic.creation.default.partitions=1;skipped.operations=none;transforms=s;"+
+		"transforms.s.type=ByLogicalTableRouter;transforms.s.topic.regex=(.*shard).;transforms.s.topic.replacement=$1"))
+	f.start()
+	f.exec("RENAME TABLE shard1 TO shard2", "INSERT INTO shard2 VALUES (1)", "CREATE TABLE shard1 LIKE shard2", "TRUNCATE shard1")
+	f.verify().want(verify.ExitEqual)
+	f.exec("TRUNCATE shard2")
+	f.execUnlogged("INSERT INTO shard2 VALUES (1)")
+	f.verify().want(verify.ExitDifferent, "shard2 missing id=1")
+}
+
 // Outside strict mode, MySQL stores no bytes for an omitted JSON column.
 func TestCompare_EmptyJSON(t *testing.T) {
 	t.Parallel()

@@ -184,8 +184,8 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 	case value.unmatched&ownTable != 0:
 		return Foreign, nil
 	case key.isNull && r.Value != nil && !unattributed && c.isTruncate(ctx, r):
-		if o.shared && len(o.lineage.formerNames) > 0 {
-			return Foreign, nil // another table may have taken a former name
+		if c.operation.unmatched&ownTable != 0 {
+			return Foreign, nil
 		}
 		return Truncate, nil
 	case key.isNull:
@@ -208,5 +208,5 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 // the operation.
 func (c *Comparer) isTruncate(ctx context.Context, r *topic.Record) bool {
 	op := c.operation
-	return op != nil && op.read(ctx, r.Value, c.headers) == nil && (op.matched != 0 || op.unmatched == 0 && c.topicValue.isNull)
+	return op != nil && op.read(ctx, r.Value, c.headers) == nil && (op.matched&truncated != 0 || op.unmatched&truncated == 0 && c.topicValue.isNull)
 }

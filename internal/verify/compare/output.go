@@ -179,6 +179,7 @@ func separateSharedTopics(outputs []*Output) {
 		if !o.shared {
 			continue
 		}
+		s.restrictTruncates()
 		o.RepairRefusal = fmt.Sprintf("other tables also write to topic %s", o.Topic)
 		o.sharesKeys = id.key == "" || sameKeys[identity{id.topic, id.key, ""}] > 1
 		if o.sharesKeys && (id.value == "" || sameRecords[id] > 1) {

@@ -263,3 +263,15 @@ func (s *structure) markTable(value, source *shape.Node, formerNames []schema.ID
 		})
 	}
 }
+
+// restrictTruncates requires the table's current name in a truncate. It has no key, and another table
+// may have taken a former name.
+func (s *structure) restrictTruncates() {
+	if len(s.truncate.markers) == 0 {
+		return
+	}
+	for _, m := range s.tableMarkers {
+		m.values = m.values[:1]
+		s.truncate.markers = append(s.truncate.markers, m)
+	}
+}
