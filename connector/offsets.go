@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/message"
 	"cdcd/offsets"
+	"cdcd/schema"
 	"cdcd/sink/target"
 )
 
@@ -129,30 +130,38 @@ func (s Offsets) cancelsSignals(next event.State) bool {
 		next = s.kafkaState()
 	}
 	kept := listRequests(next.Signals)
-	for signal := range listRequests(last.Signals) {
-		if !kept[signal] {
+	for r := range listRequests(last.Signals) {
+		if startsOver := r.signal == event.InitialSignal && next.Position.IsZero(); !kept[r] && !startsOver {
 			return true
 		}
 	}
 	return false
 }
 
-// listRequests returns the signal IDs of the queued snapshots, except backfills. signals may be nil.
-func listRequests(signals *event.Signals) map[string]bool {
+// tableRequest identifies the queued snapshot of one table.
+type tableRequest struct {
+	signal string
+	table  schema.ID
+}
+
+// listRequests returns the queued snapshots, except backfills. signals may be nil.
+func listRequests(signals *event.Signals) map[tableRequest]bool {
 	if signals = signals.WithoutBackfill(func(event.Backfill) bool { return true }); signals == nil {
 		return nil
 	}
-	ids := map[string]bool{}
+	requests := map[tableRequest]bool{}
 	for _, t := range signals.Tables {
-		ids[t.Signal] = true
+		requests[tableRequest{t.Signal, t.ID}] = true
 	}
 	for _, b := range signals.Blocking {
-		ids[b.Signal] = true
+		for _, t := range b.Tables {
+			requests[tableRequest{b.Signal, t.ID}] = true
+		}
 	}
 	for _, t := range signals.Suspended {
-		ids[t.Signal] = true
+		requests[tableRequest{t.Signal, t.ID}] = true
 	}
-	return ids
+	return requests
 }
 
 // lastState returns the state that a reset replaces.
