@@ -133,12 +133,9 @@ func (s *session) handleChangedTables(b *startPoint) {
 		suspended := event.Suspended{ID: id, Signal: event.InitialSignal, Blocking: true}
 		b.state.Signals = s.suspender().Suspend(b.state.Signals, suspended)
 	}
-	if !s.mayDropInserts() {
-		return
-	}
 	// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
 	for _, t := range b.snapshot.skipped {
-		if b.snapshot.missing[t.ID] {
+		if b.snapshot.missing[t.ID] || !s.mayDropInserts() && !b.snapshot.deferred[t.ID] {
 			continue
 		}
 		var next event.Signals

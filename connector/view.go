@@ -119,6 +119,7 @@ type snapshotPlan struct {
 	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
 	vacated   []schema.ID            // the skipped tables that were dropped or renamed
 	replaced  map[schema.ID]bool     // the new names of tables renamed after the previous view
+	deferred  map[schema.ID]bool     // the names that a table has taken after a TRUNCATE that the stream will publish
 	missing   map[schema.ID]bool     // the tables in progress that have no definition, or are no longer captured
 	replays   bool                   // the sink may already have rows that this view reads or lacks
 	sameTable func(*schema.Table, string) (bool, error)
@@ -226,7 +227,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 	}
 	plan := &snapshotPlan{
 		view: v, sameTable: sameTable(v.low, o.log), end: w.end, replaced: w.replaced, missing: map[schema.ID]bool{}, otherDDL: w.otherDDL,
-		meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
+		deferred: w.deferred, meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
 	}
 	if plan.progress = u.progress; !u.blocking {
 		restarted := map[schema.ID]bool{}
@@ -244,7 +245,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		if p.Copied() || !w.streamed[p.ID] {
 			continue
 		}
-		if plan.skipped = append(plan.skipped, p); w.renamed[p.ID] || plan.missing[p.ID] {
+		if plan.skipped = append(plan.skipped, p); w.renamed[p.ID] && !w.deferred[p.ID] || plan.missing[p.ID] {
 			plan.vacated = append(plan.vacated, p.ID)
 		}
 	}
@@ -378,7 +379,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
 		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{}, window: snapshot.Window{Outputs: u.outputs},
 		partial: map[schema.ID]*schema.Table{}, renamed: map[schema.ID]bool{}, emptied: map[schema.ID]bool{}, replaced: map[schema.ID]bool{},
-		keys: o.keys, streams: o.cfg.Snapshot.Streams(), filter: o.cfg.Filter,
+		deferred: map[schema.ID]bool{}, keys: o.keys, streams: o.cfg.Snapshot.Streams(), filter: o.cfg.Filter,
 	}
 	if w.streams && !slices.Contains(o.cfg.Format.Skip, event.Truncate) {
 		w.truncated = map[schema.ID]bool{}
@@ -418,6 +419,7 @@ type viewWatch struct {
 	streamed   map[schema.ID]bool // tables that need no snapshot; see markStreamed
 	renamed    map[schema.ID]bool // the old names of renamed tables
 	truncated  map[schema.ID]bool // nil unless the stream publishes truncates
+	deferred   map[schema.ID]bool // see snapshotPlan
 	emptied    map[schema.ID]bool // tables created or truncated after the previous view
 	replaced   map[schema.ID]bool // the new names of tables renamed after the previous view
 	window     snapshot.Window
@@ -556,9 +558,7 @@ func (w *viewWatch) markStreamed(ch schema.Change) {
 		}
 	case schema.Renamed:
 		w.streamed[ch.Previous], w.renamed[ch.Previous] = true, true
-		if w.truncated[ch.ID] { // the rows must follow the stream's truncate record
-			w.renamed[ch.ID] = true
-		} else {
+		if w.deferred[ch.ID] = w.truncated[ch.ID]; !w.deferred[ch.ID] {
 			delete(w.streamed, ch.ID)
 		}
 	case schema.Altered, schema.DatabaseChanged, schema.SequenceChanged, schema.Lost:
