@@ -133,7 +133,8 @@ func (c rowCheck) locate(r record, at int) int {
 func (c rowCheck) compareSnapshot(o obligation) []finding {
 	current := lastOf(c.history).row
 	since := c.history[c.firstState(current, 0):]
-	origin, restored := since[0].stamp, slices.ContainsFunc(since, func(ch change) bool { return ch.undone })
+	origin := since[0].stamp
+	restored := lastOf(since).stamp >= o.stamp && slices.ContainsFunc(since, func(ch change) bool { return ch.undone })
 	if !current.exists() || current.ID < o.minID || origin > o.stamp || restored {
 		return nil
 	}

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -103,6 +104,9 @@ func (o *observer) onStart(s settings) {
 		o.trace.count("option", name+"="+chosen)
 	}
 	o.excuseDelivery(previous.settings)
+	if previous.settings.isOn("captured-ddl") && !maps.Equal(s, previous.settings) {
+		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
+	}
 	if s["snapshot"] == "always" {
 		o.ledger.grant(excuse{source: "option snapshot=always", defects: lacksDeletes | repeat, through: untilNextStart})
 	}

@@ -35,7 +35,7 @@ func stops() []stop {
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
-		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "statement-format", "seek", "set-position", "snapshot=recovery", "captured-ddl=on"}},
+		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "statement-format", "seek", "set-position", "snapshot=recovery", "tracking-edited"}},
 		{phrase: "the state topic holds no position", causes: []string{"lose-state-topic", "switch-kafka"}},
 		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
 		{phrase: "is older than the one in raft", causes: []string{"switch-kafka"}},
