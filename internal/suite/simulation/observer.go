@@ -113,6 +113,9 @@ func (o *observer) onStart(s settings) {
 	for topic := range outputs {
 		if previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
 			o.ledger.except(uncapturedDeletes, excuse{topic: topic})
+			if o.trace.occurred("snapshot", "resumed") {
+				o.ledger.except(reorderedSnapshot, excuse{topic: topic})
+			}
 		}
 	}
 }
