@@ -18,6 +18,7 @@ func operatorActions() []action {
 	}
 	edit := func(w *world, args arguments) { w.operator.edit(args[0]) }
 	resume, maybeRevert := []string{"resume"}, []string{"revert", "wait"}
+	anyDDL := []string{"alter", "alter-key", "hidden-alter", "truncate", "drop", "rename", "swap"}
 	snapshot := []argument{anyTable(), oneOf("incremental", "blocking"), oneOf("all", "all", "conditional")}
 	return []action{
 		{name: "wait", run: func(*world, arguments) {}},
@@ -32,6 +33,7 @@ func operatorActions() []action {
 		{name: "revert", run: revertEdit},
 		{name: "finalize", weight: 4, needs: func(s settings) bool { return s.level() < offsets.Newest }, run: func(w *world, _ arguments) { w.operator.finalize() }},
 		{name: "snapshot", weight: 8, args: snapshot, run: requestSnapshot},
+		{name: "snapshot-before-ddl", weight: 2, args: snapshot, then: anyDDL, run: requestSnapshot},
 		{name: "busy-snapshot", weight: 2, args: append(snapshot, anyWrite(), anyInterval()), run: func(w *world, args arguments) {
 			requestSnapshot(w, args)
 			inApplication(churn)(w, append(arguments{args[0]}, args[len(snapshot):]...))

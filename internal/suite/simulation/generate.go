@@ -44,21 +44,36 @@ func generate(seed uint64) scenario {
 	longestWait := pick(r, 200*time.Millisecond, 2*time.Second, 2*time.Second, 6*time.Second, 6*time.Second, 40*time.Second)
 	drawWait := func() time.Duration { return drawDuration(r, longestWait/50, longestWait) }
 	for range 4 + r.IntN(14) {
-		a := pickWeighted(r, enabled, func(a action) int { return a.weight })
-		first := step{wait: drawWait(), action: a.name}
-		for _, arg := range a.args {
-			first.args = append(first.args, arg.draw(r))
-		}
 		// The steps are drawn from the last to the first, so that a sequel can go between later ones.
-		if a.then != nil {
-			sequel, _ := findAction(pick(r, a.then...))
-			s.steps = slices.Insert(s.steps, r.IntN(min(len(s.steps), 6)+1), step{drawWait(), sequel.name, first.args[:len(sequel.args)]})
-		}
-		s.steps = slices.Insert(s.steps, 0, first)
+		s.steps = insertAction(r, s.steps, pickWeighted(r, enabled, func(a action) int { return a.weight }), drawWait)
 	}
 	// The first step meets the first start, the initial snapshot or the stream.
 	s.steps[0].wait = pick(r, drawDuration(r, time.Millisecond, 100*time.Millisecond), drawDuration(r, 100*time.Millisecond, 4*time.Second), 15*time.Second)
 	return s
+}
+
+// insertAction puts an action before all steps, and each of its sequels within a few steps.
+func insertAction(r *rand.Rand, steps []step, a action, drawWait func() time.Duration) []step {
+	var args arguments
+	for at := 0; ; at += 1 + r.IntN(min(len(steps)-at, 7)) {
+		args = drawArguments(r, a, args)
+		if steps = slices.Insert(steps, at, step{drawWait(), a.name, args}); a.then == nil {
+			return steps
+		}
+		a, _ = findAction(pick(r, a.then...))
+	}
+}
+
+// drawArguments keeps the previous action's arguments if they are valid for a.
+func drawArguments(r *rand.Rand, a action, previous arguments) (args arguments) {
+	for i, arg := range a.args {
+		if i < len(previous) && arg.check(previous[i]) == nil {
+			args = append(args, previous[i])
+		} else {
+			args = append(args, arg.draw(r))
+		}
+	}
+	return args
 }
 
 func drawSettings(r *rand.Rand) settings {

@@ -71,7 +71,7 @@ func snapshotOptions() []option {
 			mode("initial", 24), mode("no_data", 6, "snapshot"), mode("when_needed", 5, "purge", "backup"), mode("always", 2), mode("initial_only", 1), mode("recovery", 1),
 		}},
 		{"locking", true, []value{{name: "default", weight: 8}, locking("minimal"), locking("extended")}},
-		toggle("throttle", 60, property.Map{"cdcd.snapshot.max.rows.per.second": "5"}, "snapshot"),
+		toggle("throttle", 60, property.Map{"cdcd.snapshot.max.rows.per.second": "5"}, "snapshot", "snapshot-before-ddl"),
 		toggle("threads", 20, property.Map{"snapshot.max.threads": "2"}),
 		toggle("snapshot-delay", 5, property.Map{"snapshot.delay.ms": "500"}),
 		toggle("backfill", 45, property.Map{"cdcd.snapshot.new.tables": "true"}, "edit-tables", "swap"),
