@@ -17,7 +17,7 @@ func TestCoverage(t *testing.T) {
 	const minPercent = 85
 	profile := filepath.Join(t.TempDir(), "profile")
 	if out, err := simulateInBuild(t, "5m", "-coverpkg=cdcd/connector/...,cdcd/internal/reset", "-coverprofile="+profile); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Errorf("%v\n%s", err, out)
 	}
 	blocks := string(must(os.ReadFile(profile)))
 	for area, files := range map[string]string{

@@ -62,8 +62,10 @@ func (o *observer) onLog(source string, e entry) {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
 	}
-	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
+	if e.message == "reset to now" && !o.trace.occurred("option", "archive=on") { // an archive keeps the undone transactions
 		o.ledger.forgetUndo()
+	}
+	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
 		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
 	}
 	if e.message == "starting the initial snapshot" && o.trace.occurred("action", "alter-key") && o.trace.occurred("snapshot", "resumed") {
