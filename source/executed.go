@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 )
 
 var (
@@ -55,7 +57,7 @@ func CheckExecuted(ctx context.Context, s Querier, info ServerInfo, pos event.Po
 func missingGTIDs(ctx context.Context, s Querier, info ServerInfo, read string) (string, error) {
 	switch {
 	case info.Flavor == event.MariaDB && info.Position.GTIDs != nil:
-		return binlog.MissingMariaDB(read, info.Position.GTIDs.String())
+		return missingMariaDB(ctx, s, read, info.Position.GTIDs.String())
 	case info.GTIDMode != "ON":
 		return "", nil
 	}
@@ -71,6 +73,32 @@ func missingGTIDs(ctx context.Context, s Querier, info ServerInfo, read string) 
 	}
 	missing, err = QueryGTIDs(ctx, s, subtract)
 	return string(missing), err
+}
+
+// missingMariaDB extends [binlog.MissingMariaDB] to a replica that has yet to apply the first
+// transaction of a new primary. The last GTID of its domain is then lower, and from another server.
+func missingMariaDB(ctx context.Context, s Querier, read, end string) (string, error) {
+	if missing, err := binlog.MissingMariaDB(read, end); err != nil || missing != "" {
+		return missing, err
+	}
+	ahead, err1 := gtid.ParseMariaDBSet(read)
+	last, err2 := gtid.ParseMariaDBSet(end)
+	ahead = slices.DeleteFunc(ahead, func(g gtid.MariaDB) bool {
+		return slices.ContainsFunc(last, func(l gtid.MariaDB) bool { return l.Domain == g.Domain && l.Seq >= g.Seq })
+	})
+	if err := errors.Join(err1, err2); err != nil || len(ahead) == 0 {
+		return "", err
+	}
+	// Without gtid_strict_mode, the server may have these GTIDs nevertheless.
+	rows, err := s.Query(ctx, "SELECT @@GLOBAL.gtid_binlog_state, @@GLOBAL.gtid_slave_pos")
+	if err != nil {
+		return "", err
+	}
+	unlogged, err := binlog.Subtract(event.MariaDB, ahead.String(), rows[0][0].String, nil)
+	if err != nil {
+		return "", err
+	}
+	return binlog.Subtract(event.MariaDB, unlogged, rows[0][1].String, nil)
 }
 
 // HasOffset reports whether the file and offset of pos are valid on this server. It also
