@@ -81,7 +81,9 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if s.deps.Earliest {
 		return s.earliestStartPoint(ctx, t.state)
 	}
-	return s.prepareStartPoint(ctx, t, keysChanged || newEpoch)
+	// Without a position in raft, an idle connector would seem never to have run.
+	onlyInKafka := t.known.State.Position.IsZero() && !t.state.Position.IsZero()
+	return s.prepareStartPoint(ctx, t, keysChanged || newEpoch || onlyInKafka)
 }
 
 // prepareStartPoint chooses the start point, applies the configuration to it, and stores the result.
