@@ -8,6 +8,7 @@ const (
 	lostRecords         exception = "lost-records"
 	lostPosition        exception = "lost-position"
 	lostRequests        exception = "lost-requests"
+	uncheckedEdit       exception = "unchecked-edit"
 	undetectedRestore   exception = "undetected-restore"
 	reorderedSnapshot   exception = "reordered-snapshot"
 	uncapturedDeletes   exception = "uncaptured-deletes"
@@ -20,6 +21,7 @@ func exceptions() map[exception]defect {
 		lostRecords:         anyDefect,
 		lostPosition:        anyDefect,
 		lostRequests:        unfinished,
+		uncheckedEdit:       lacksRows,
 		undetectedRestore:   lacksChanges | repeat,
 		reorderedSnapshot:   repeat,
 		uncapturedDeletes:   lacksDeletes | unfinished,

@@ -69,6 +69,9 @@ func (o *operator) apply(next settings) {
 	} else if len(tables) > 0 {
 		o.print(addedTablesWarning, zap.Strings("tables", tables))
 	}
+	if raft := o.cluster.raft; raft.level() < offsets.Level3 && raft.stored().State.Position.IsZero() {
+		o.ledger.except(uncheckedEdit, excuse{through: untilNextStart})
+	}
 	if o.onMirror && next["delivery"] == "at-least-once" { // the connector no longer reads the state topic
 		o.ledger.except(lostRecords, excuse{})
 	}
