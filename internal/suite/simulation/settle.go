@@ -65,7 +65,10 @@ func awaitCatchUp(w *world) bool {
 			w.operator.signal("resume-snapshot", "{}", nil)
 		case !isIdle(status) || w.operator.isBusy():
 		case decodeRecords(w.broker.read(w.ctx, w.cluster.settings.changeTopic(markerTable)))[marker] != nil:
-			return true
+			// Without Kafka transactions, the marker can overtake the records of other topics.
+			if w.db.hasPassed(status.State.Position, w.journal.recent(0).position) {
+				return true
+			}
 		default:
 			marker = writeMarker(w)
 		}
