@@ -23,6 +23,11 @@ func (s SnapshotSession) Stream(ctx context.Context, query string, f func(row []
 	return wrapTableChanged(s.Server.Stream(ctx, query, f))
 }
 
+// StreamAll is like [SnapshotSession.Stream] for several statements.
+func (s SnapshotSession) StreamAll(ctx context.Context, statements string, row func([]byte) error, end func(warnings int)) error {
+	return wrapTableChanged(s.Server.StreamAll(ctx, statements, row, end))
+}
+
 // wrapTableChanged wraps err in [snapshot.ErrChanged] if it means that a table was altered or
 // dropped during the snapshot.
 func wrapTableChanged(err error) error {
