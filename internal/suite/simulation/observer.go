@@ -71,6 +71,9 @@ func (o *observer) onLog(source string, e entry) {
 	if e.message == "starting the initial snapshot" && o.trace.occurred("action", "alter-key") && o.trace.occurred("snapshot", "resumed") {
 		o.ledger.except(reorderedSnapshot, excuse{})
 	}
+	if e.message == "backfilling a renamed table" && o.trace.occurred("snapshot", "resumed") {
+		o.ledger.except(reorderedSnapshot, excuse{topic: contractTopic})
+	}
 	if strings.Contains(e.text, renameWarning) {
 		o.ledger.except(renamedFromCaptured, excuse{table: nextName(e.field("table"))})
 	}
