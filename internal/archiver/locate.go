@@ -56,7 +56,7 @@ func (a *Archiver) locate(ctx context.Context, s *server, p point) (*location, e
 		}
 	}
 	switch {
-	case errors.Is(err, binlog.ErrPurged): // the server reuses the GTIDs after a reset
+	case errors.Is(err, binlog.ErrPurged), errors.Is(err, source.ErrReset): // the server reuses the GTIDs after a reset
 		return nil, nil
 	case err != nil || !found || a.refused[l.key()]:
 		return nil, err
@@ -100,7 +100,7 @@ func (a *Archiver) checkNode(ctx context.Context, s *server, p point) error {
 }
 
 // verifyOffset reports whether the file and offset of p belong to the current binlog of s. It
-// returns binlog.ErrPurged if the GTIDs of p are not valid either.
+// returns binlog.ErrPurged or source.ErrReset if the GTIDs of p are not valid either.
 func (a *Archiver) verifyOffset(ctx context.Context, s *server, p point) (valid bool, err error) {
 	if p.Server != s.info.ServerID || p.File == "" {
 		return false, nil
