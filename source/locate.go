@@ -113,7 +113,7 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) erro
 	case info.Flavor == event.MySQL && info.GTIDMode != "ON":
 		return fmt.Errorf("%w: the server's gtid_mode is %s; specify file:offset", ErrNoPlace, info.GTIDMode)
 	case info.Flavor == event.MariaDB && info.Position.GTIDs != nil:
-		missing, err := binlog.MissingMariaDB(set, info.Position.GTIDs.String())
+		missing, err := missingMariaDB(ctx, s, set, info.Position.GTIDs.String())
 		if missing != "" {
 			return fmt.Errorf("%w: the server does not have %s yet; the end of its binlog is %s", ErrNoPlace, missing, info.Position)
 		}
