@@ -42,8 +42,8 @@ func ForgetChanged(ctx context.Context, cfg binlog.Config, end event.Position, c
 }
 
 // removedTables finds the tables that existed before a sequence of statements, but not after it. Without
-// an entry, the stream would take them for views: it would not report their removal, and would lose track
-// of the tables that result from them.
+// an entry, the stream would take them for views: it would not report their removal, and would not
+// track their new names.
 type removedTables struct {
 	scratch *schema.Tracker
 	ignored map[schema.ID]bool // the tables that still exist, and those that a statement has mentioned

@@ -74,11 +74,12 @@ func (c rowCheck) compareLast() []finding {
 	if !want.row.exists() {
 		f.stamp = c.history[c.removedState(have, i)].stamp
 	}
-	if !have.exists() {
+	switch {
+	case !have.exists():
 		f.defect = missing
-	} else if !want.row.exists() {
+	case !want.row.exists():
 		f.defect = extra
-	} else if slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }) {
+	case slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }):
 		f.defect |= extra // a dropped key change may have hidden the row from a snapshot
 	}
 	return []finding{f}

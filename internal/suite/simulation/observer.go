@@ -20,6 +20,7 @@ type observer struct {
 	starts   []start
 	inserted map[string]obligation // the rows of the signal table, by id
 	logged   []string
+	discards bool             // the connector has announced a new snapshot, but has yet to store its position
 	pending  []event.Backfill // the tables of the stored initial snapshot and backfills
 }
 
@@ -62,7 +63,7 @@ func (o *observer) onLog(source string, e entry) {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
 	}
-	if e.message == "reset to now" && !o.trace.occurred("option", "archive=on") { // an archive keeps the undone transactions
+	if o.hasStartedOver(e) {
 		o.ledger.forgetUndo()
 	}
 	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
@@ -84,6 +85,15 @@ func (o *observer) onLog(source string, e entry) {
 	}
 }
 
+// hasStartedOver reports whether a message means that the connector has durably discarded its position.
+func (o *observer) hasStartedOver(e entry) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	stored := o.discards && e.message == "starting with the current table definitions"
+	o.discards = o.discards && !stored || strings.Contains(e.text, newSnapshotWarning)
+	return stored || e.message == "reset to now"
+}
+
 func (o *observer) grantReport(r report, e entry) {
 	o.trace.count("report", r.phrase)
 	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through}
@@ -103,7 +113,7 @@ func (o *observer) grantReport(r report, e entry) {
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
 	previous, outputs := lastOf(o.starts), s.outputs()
-	o.starts = append(o.starts, start{time.Now(), s, outputs})
+	o.starts, o.discards = append(o.starts, start{time.Now(), s, outputs}), false
 	o.mu.Unlock()
 	for name, chosen := range s {
 		o.trace.count("option", name+"="+chosen)

@@ -22,7 +22,7 @@ func stops() []stop {
 		{phrase: "does not have transactions that were already read", causes: undone},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
 		{phrase: "occurs more than once in the binlog archive", causes: replaced, fix: startOver},
-		{phrase: archiveAhead, causes: undone, fix: func(w *world) {
+		{phrase: archiveAhead, causes: []string{"undo", "lag"}, fix: func(w *world) {
 			if w.trace.times("stop", archiveAhead) > 2 { // purged transactions follow the lost ones
 				startOver(w)
 			}
