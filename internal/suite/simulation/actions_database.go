@@ -88,6 +88,9 @@ func undoOperations(w *world, kept stamp, undo func()) {
 			w.trace.count("effect", "undo")
 			w.ledger.recordUndo(kept + 1)
 		}
+		if mayForgetPublished(w, kept) {
+			w.ledger.hideUndo()
+		}
 		undo()
 		w.app.reconnect()
 		for _, branch := range query(w.ctx, w.app.session, "XA RECOVER") {
@@ -97,6 +100,18 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		w.journal.undoAfter(kept)
 		w.damage = databaseDamage{}
 	})
+}
+
+// mayForgetPublished reports whether an at-least-once connector has stored no transaction after an
+// operation. It may have published some nevertheless.
+func mayForgetPublished(w *world, kept stamp) bool {
+	stored := w.cluster.observer.position.Load()
+	if stored == nil || !w.trace.occurred("option", "delivery=at-least-once") {
+		return false
+	}
+	last := w.journal.find(func(o operation) bool { return o.stamp >= kept })
+	next := w.journal.find(func(o operation) bool { return o.stamp > kept && o.position != last.position })
+	return !w.db.hasPassed(*stored, next.position)
 }
 
 func stopReplica(w *world, _ arguments) {

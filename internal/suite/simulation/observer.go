@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cdcd/event"
@@ -15,6 +16,8 @@ import (
 type observer struct {
 	ledger *ledger
 	trace  *trace
+
+	position atomic.Pointer[event.Position] // the last one that a session has stored in raft
 
 	mu       sync.Mutex
 	starts   []start
@@ -156,6 +159,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
+		o.position.Store(&state.Position)
 		o.acceptSignals(state.Signals)
 		pending := state.Signals.Backfilling()
 		if !hasInitialSnapshot(state) {
