@@ -31,6 +31,7 @@ func stops() []stop {
 		{phrase: "do not continue position", causes: undone, fix: startOver},
 		{phrase: "no longer has the primary or unique key", causes: []string{"alter-key"}, fix: startOver},
 		{phrase: "the server cannot send its binlog", causes: []string{"restore"}, fix: startOver},
+		{phrase: "prepared an XA branch has changed", causes: undone},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter"}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
