@@ -23,7 +23,7 @@ func stops() []stop {
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
 		{phrase: "occurs more than once in the binlog archive", causes: replaced, fix: startOver},
 		{phrase: archiveAhead, causes: []string{"undo", "lag"}, fix: func(w *world) {
-			if w.trace.times("stop", archiveAhead) > 2 { // purged transactions follow the lost ones
+			if w.trace.times("stop", archiveAhead) > 2 && w.trace.occurred("effect", "undo") { // purged transactions follow the lost ones
 				startOver(w)
 			}
 			w.cluster.reconcile(w.ctx)
