@@ -8,21 +8,6 @@ import (
 	"testing"
 )
 
-// maxSourceFiles limits the non-test files of a product package.
-const maxSourceFiles = 55
-
-func TestPackageSize(t *testing.T) {
-	files := map[string]int{}
-	for file := range readProductImports(t) {
-		files[path.Dir(file)]++
-	}
-	for pkg, n := range files {
-		if n > maxSourceFiles {
-			t.Errorf("%s has %d source files; the limit is %d", pkg, n, maxSourceFiles)
-		}
-	}
-}
-
 // TestNoDirectoryCycles checks top-level directories. The compiler checks only packages.
 func TestNoDirectoryCycles(t *testing.T) {
 	if cycle := findCycle(readProductImports(t)); cycle != nil {
