@@ -69,7 +69,7 @@ linters:
   settings:
     depguard:
       # A table in docs/architecture.md lists the allowed imports of our packages
-      # and of protocol libraries. internal/lint/layers enforces it.
+      # and of protocol libraries. internal/test/lint/layers enforces it.
       rules:
         everywhere:
           list-mode: lax
@@ -81,7 +81,7 @@ linters:
             - {pkg: math/rand$, desc: use math/rand/v2}
         product:
           list-mode: lax
-          files: ["!$test", "!**/internal/{testenv,oracle,suite,lint,tools}/**", "!**/cmd/**", "!**/internal/verify/topic/**"]
+          files: ["!$test", "!**/internal/{test,tools}/**", "!**/cmd/**", "!**/internal/verify/topic/**"]
           deny:
             - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumers of tests and cdcd verify}
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: use the registry that is passed in}
@@ -196,15 +196,15 @@ linters:
         linters: [exhaustive, funlen, gocognit, gosec, noctx]
       # Of the forbidden functions, tests and their harnesses must avoid only those of the
       # real clock: a sleep or an assertion about elapsed time fails on a busy machine.
-      - path: _test\.go$|^internal/(testenv|oracle|suite|lint|tools)/
+      - path: _test\.go$|^internal/(test|tools)/
         text: use of `(fmt|context|os|cobra|zap|prometheus)\.
         linters: [forbidigo]
       # The product and the tools measure time.
-      - path-except: _test\.go$|^internal/(testenv|oracle|suite)/
+      - path-except: _test\.go$|^internal/test/(env|oracle|suite)/
         text: use of `(time\.(Since|Until)|(retry\.)?Sleep)`
         linters: [forbidigo]
       # Benchmarks measure time, and these two packages implement the replacements.
-      - path: ^internal/(suite/bench|testenv/(wait|virtual))/
+      - path: ^internal/test/(suite/bench|env/(wait|virtual))/
         linters: [forbidigo]
       # A test may log a duration.
       - source: \.Logf\(
@@ -220,7 +220,7 @@ linters:
         linters: [errcheck]
       # These packages support the tests, the demo and the benchmarks. They start
       # processes with trusted arguments.
-      - path: ^internal/(testenv|oracle|suite|lint|tools)/
+      - path: ^internal/(test|tools)/
         linters: [gosec]
       # main owns the terminal, the root context and the exit code.
       - path: ^cmd/

@@ -5,7 +5,7 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
 # The packages to test. The slowest come first, so that the others run alongside them.
-PKGS ?= $(addprefix ./internal/suite/,e2e clustertest simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
+PKGS ?= $(addprefix ./internal/test/suite/,e2e clustertest simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
 	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
 ALL_PKGS = $(filter ./...,$(PKGS))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values
@@ -24,7 +24,7 @@ RERUN =
 # Test servers keep their data in /dev/shm if it has 8 GB free. make test-all writes too much for that.
 IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
 # runtests runs the tier $1.
-runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))} $(GO) run ./internal/tools/runtests \
+runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))} $(GO) run ./internal/test/runtests \
 	-tier=$1 -p=$(PROCS) -parallel=$(PARALLEL) -timeout=$(TIMEOUT) -only='$(ONLY)' -results='$(RESULTS)' $(if $(RERUN),-rerun) $(PKGS)
 
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
@@ -67,16 +67,16 @@ test-all: $(if $(ALL_PKGS),fetch) ## run all tiers with the long forms, older se
 	$(MAKE) combinations simulate differential
 
 combinations: ## run 20,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
-	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-20000} $(GO) test ./internal/suite/combination -run '^TestCombination$$' -count=1 -v -timeout=1h
+	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-20000} $(GO) test ./internal/test/suite/combination -run '^TestCombination$$' -count=1 -v -timeout=1h
 
 # The duration of make simulate.
 SIMULATE ?= 5m
 
 simulate: ## run the connector in virtual time with random writes, commands and faults (SIMULATE=1h, CDCD_SEED)
-	CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(IN_MEMORY)} CDCD_SIMULATE=$(SIMULATE) $(GO) test ./internal/suite/simulation -run '^TestSimulation$$' -count=1 -v -timeout=0
+	CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(IN_MEMORY)} CDCD_SIMULATE=$(SIMULATE) $(GO) test ./internal/test/suite/simulation -run '^TestSimulation$$' -count=1 -v -timeout=0
 
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
-	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/suite/differential -count=1 -v -timeout=1h
+	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/test/suite/differential -count=1 -v -timeout=1h
 
 # The duration, the number of brokers and the added round trip to Kafka for make chaos.
 CHAOS_MINUTES ?= 20
@@ -85,26 +85,26 @@ CHAOS_DELAY ?= 0
 
 chaos: fetch ## inject random faults into a three-node cluster (CHAOS_MINUTES, CHAOS_BROKERS=3, CHAOS_DELAY=20ms, CDCD_SEED)
 	CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) CDCD_CHAOS_BROKERS=$(CHAOS_BROKERS) CDCD_CHAOS_DELAY=$(CHAOS_DELAY) \
-		$(GO) test ./internal/suite/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
+		$(GO) test ./internal/test/suite/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
 
 failover: fetch ## measure failover times (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS per second, _BINLOG_MB)
-	CDCD_FAILOVER=1 $(GO) test ./internal/suite/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
+	CDCD_FAILOVER=1 $(GO) test ./internal/test/suite/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
 
 chaos-pulsar: fetch ## inject random faults into three nodes and a Pulsar broker (CHAOS_MINUTES, CDCD_SEED)
 	CDCD_TEST_ALL=1 CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) \
-		$(GO) test ./internal/suite/chaos -run '^TestPulsarChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
+		$(GO) test ./internal/test/suite/chaos -run '^TestPulsarChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
 
 failover-pulsar: fetch ## measure takeover times with Pulsar, from killed and frozen owners (CDCD_FAILOVER_KILLS)
-	CDCD_TEST_ALL=1 $(GO) test ./internal/suite/chaos -run '^TestPulsarTakeover$$' -count=1 -v -timeout=1h
+	CDCD_TEST_ALL=1 $(GO) test ./internal/test/suite/chaos -run '^TestPulsarTakeover$$' -count=1 -v -timeout=1h
 
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
-	CDCD_SCALE=1 $(GO) test ./internal/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
+	CDCD_SCALE=1 $(GO) test ./internal/test/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
 
 page-load: fetch ## measure a node's CPU with fifty open status pages (CDCD_PAGE_SECONDS per measurement)
-	CDCD_PAGE_LOAD=1 $(GO) test ./internal/suite/pagetest -run '^TestLoad$$' -count=1 -v -timeout=20m
+	CDCD_PAGE_LOAD=1 $(GO) test ./internal/test/suite/pagetest -run '^TestLoad$$' -count=1 -v -timeout=20m
 
 parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
-	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
+	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/test/suite/parity -count=1 -v -timeout=90m
 
 lint: lint-go lint-other ## run the format, vet, lint, API compatibility and dead code checks
 
@@ -114,7 +114,7 @@ lint-go:
 	$(TOOL) golangci-lint config verify
 	$(TOOL) golangci-lint run ./...
 	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
-	@! git grep -nE '^\s*<-time\.After\(|time\.Now\(\)\.Sub\(' -- '*_test.go' internal/testenv || { echo 'use package wait or virtual'; exit 1; }
+	@! git grep -nE '^\s*<-time\.After\(|time\.Now\(\)\.Sub\(' -- '*_test.go' internal/test/env || { echo 'use package wait or virtual'; exit 1; }
 	$(GO) run ./internal/tools/api
 	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
 
@@ -130,9 +130,9 @@ fmt: ## format the Go and Python files
 	linter=$$($(TOOL) -n golangci-lint) && cd examples/shop && "$$linter" fmt
 	$(PYTHON) -m ruff format --quiet .
 
-# Extra flags for the benchmark test; see internal/suite/bench.
+# Extra flags for the benchmark test; see internal/test/suite/bench.
 BENCH ?=
-contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
+contest = cd internal/test/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
 
 bench: fetch ## benchmark cdcd against Debezium and a baseline program, in an hour (BENCH=-scale=0.01 for a trial)
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Archive|Replicated|count=500')

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/api/access"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // jsonChanges are what is done to the documents, as the right side of SET j=.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(mysqltest.Wrap(m)) }

@@ -3,7 +3,7 @@ package binlog
 import (
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // TestMariaDBHiddenColumns: the hash of a unique key on a whole TEXT is in the rows, and

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"cdcd/event"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 )
 
 var _ = mutant.Replace(mutant.MidReconnect, (*Tailer).handleStreamError, func(t *Tailer, ctx context.Context, err error) error {

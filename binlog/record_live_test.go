@@ -13,9 +13,9 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 )
 
 func openRecordArchive(t testing.TB, segmentBytes int) *archive.Archive {

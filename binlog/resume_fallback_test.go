@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // TestTailer_DeletesWhatWasRead: a server at rest rotates, and deletes files from which

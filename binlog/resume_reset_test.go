@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 )
 
 const (

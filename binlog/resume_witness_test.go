@@ -14,8 +14,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 )
 

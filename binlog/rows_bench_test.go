@@ -10,7 +10,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"cdcd/event"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

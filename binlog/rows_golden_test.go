@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cdcd/internal/mysqlpacket"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 // openStreamFunc returns a stream that ends after raws.

@@ -13,8 +13,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mysqlpacket"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/virtual"
 )
 
 // TestTailer_PollsABacklog: polls that are cut off anywhere lose nothing, in TLS too, and at

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 )
 
 // prepare leaves a prepared branch after a session that has ended.

@@ -1,7 +1,7 @@
 # Tests and lints the consumer libraries. Each target downloads its dependencies.
 
 GO ?= go
-# Runs in the root of the repository, with the packages of internal/testenv/pythontest.
+# Runs in the root of the repository, with the packages of internal/test/env/pythontest.
 PYTHON := $(GO) -C .. run ./internal/tools/python
 # These runs are too short to benefit from Java's optimizing compiler.
 JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 )
 

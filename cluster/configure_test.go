@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/cluster/internal/wire"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 // impostor is a node of a cluster that has begun, and says what the test wants.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestFutures_WaitsForAbandonedCalls(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
-	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/test/env/daemontest"
 	"cdcd/offsets"
 )
 

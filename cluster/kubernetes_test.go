@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

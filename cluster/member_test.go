@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 // TestCanLose_NewLeaderDoesNotKnow: a leader that has heard nobody yet must not say

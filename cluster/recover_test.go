@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestWatchdog(t *testing.T) {

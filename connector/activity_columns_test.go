@@ -3,7 +3,7 @@ package connector
 import (
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // Guests may read the schema changes, so these must not name what the connector does not publish.

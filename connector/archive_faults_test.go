@@ -16,7 +16,7 @@ import (
 	"cdcd/connector/internal/rewind"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
 

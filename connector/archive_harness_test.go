@@ -15,8 +15,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/source"
 )
 

@@ -15,8 +15,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

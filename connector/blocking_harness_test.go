@@ -18,7 +18,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"

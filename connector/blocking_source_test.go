@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cdcd/connector/internal/pipeline"
-	"cdcd/internal/testenv/pipelinetest"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/pipelinetest"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/pipelinetest"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 )
 

@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/oracle/golden"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/sink/printer/avro"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"

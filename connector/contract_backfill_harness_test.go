@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 const foldedRows = 60

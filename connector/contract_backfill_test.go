@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

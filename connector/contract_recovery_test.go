@@ -7,7 +7,7 @@ import (
 
 	"cdcd/connector/internal/contractcheck"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestContractRecovery(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/sink"
 	"cdcd/sink/target"
 )

@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/reflect/protodesc"
 
 	"cdcd/connector/config"
-	"cdcd/internal/oracle/golden"
-	"cdcd/internal/testenv/pythontest"
+	"cdcd/internal/test/env/pythontest"
+	"cdcd/internal/test/oracle/golden"
 )
 
 // schemas is a registry that takes every schema, and gives those of Protobuf as Confluent's

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/transform"

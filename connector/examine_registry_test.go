@@ -9,7 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/test/env/registrytest"
 )
 
 // TestExamineRegistries asks a real registry over both of its APIs.

@@ -6,8 +6,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/source"
 )
 

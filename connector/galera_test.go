@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 )
 
 const sessionEnded = "session ended; restarting from the last stored state"

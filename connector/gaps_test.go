@@ -8,8 +8,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 	"cdcd/source"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 )
 
 // died are the golden cases in which Debezium's task died before the first

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 )
 
 // TestGolden_EventsInAvro: where a change stands in its transaction is in the data of

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 )
 
 // TestGolden_OutboxExpanded: Debezium's task dies at the case's first batch, because one of

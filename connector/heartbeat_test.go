@@ -15,8 +15,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/offsets"
 	"cdcd/sink/format"
 )

@@ -9,8 +9,8 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // growing is a table whose rows carry a version that every change raises by one, and

@@ -17,7 +17,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"

@@ -6,8 +6,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"

@@ -14,9 +14,9 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/load"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 )
 

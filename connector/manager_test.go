@@ -16,8 +16,8 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 )
 
 // stage is a manager of connectors that reach no server, and end when they are let.

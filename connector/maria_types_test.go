@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // mariaTable has the types and column formats that only MariaDB has.

@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/internal/rewind"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"

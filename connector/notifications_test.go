@@ -16,9 +16,9 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/sink/format"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"cdcd/connector/incremental"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/source"
 )
 

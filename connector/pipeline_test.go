@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // TestDefine_UnloggedLabel adds ENUM and SET labels outside the binlog, which the table map

@@ -8,8 +8,8 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 	"cdcd/source"
 )

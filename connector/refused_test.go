@@ -9,8 +9,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/stdout"
 )
 

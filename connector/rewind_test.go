@@ -8,8 +8,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // A leader of release 0.2 reports no level, but stores revisions. After an at-least-once crash,

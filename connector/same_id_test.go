@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // twins are two MariaDB servers with the same server_id. They log the same transactions under

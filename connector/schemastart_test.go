@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // TestPublishFound_OperatorPosition checks that a start from an operator's position publishes no

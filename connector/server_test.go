@@ -15,8 +15,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/source"
 )
 

@@ -3,7 +3,7 @@ package connector
 import (
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // TestServer_EveryWay: an account of MariaDB may have several ways to log in, as it has

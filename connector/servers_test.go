@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 	"cdcd/source"
 )

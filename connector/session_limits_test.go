@@ -11,10 +11,10 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/proxy"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/proxy"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 	"cdcd/source"
 )
 

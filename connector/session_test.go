@@ -14,7 +14,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"

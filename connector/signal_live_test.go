@@ -13,7 +13,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // steps runs the connector, and does one thing after the other when the one before

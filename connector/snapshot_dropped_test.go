@@ -17,9 +17,9 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/repair"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"

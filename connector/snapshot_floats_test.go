@@ -3,7 +3,7 @@ package connector
 import (
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // With snapshot.fetch.size copied rows have all digits of a FLOAT, as Debezium's have

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // A table on which the account has no right is not listed to it. One that is named is not

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/offsets"
 )
 

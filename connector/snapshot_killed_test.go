@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // midway is a copy that is disturbed while the server sends the rows of its fifth query:

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // TestCopy_AlterWaitsForOneQuery has a table altered while the server sends rows of it:

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 	"cdcd/snapshot"

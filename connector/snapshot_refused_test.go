@@ -7,8 +7,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )

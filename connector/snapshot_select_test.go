@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestCopy_Overrides(t *testing.T) {

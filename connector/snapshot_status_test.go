@@ -3,7 +3,7 @@ package connector
 import (
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // TestCopy_StatusGoesOnInTheNextView: a table that is changed while it is copied has the

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"cdcd/binlog"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

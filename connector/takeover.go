@@ -62,7 +62,7 @@ func (t *takeover) Confirm(ctx context.Context) (err error) {
 //   - The session number, which Begin reloads. Every session registers in raft before writing
 //     to Kafka, so a higher number in Kafka must come from another deployment.
 //
-// Package internal/oracle/model checks both cases.
+// Package internal/test/oracle/model checks both cases.
 func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, error) {
 	now, err := t.store.Load(ctx)
 	if err != nil {

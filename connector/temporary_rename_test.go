@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // fieldDefaults returns the defaults in the schemas of a printed record's key and row.

@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // TestUnlogged_MariaDB118 updates a row with generated columns, which that server logs for

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // versionedRecord is what a line of the output says.

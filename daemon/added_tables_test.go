@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/test/env/daemontest"
 	"cdcd/offsets"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 )
 
 func TestExamineArchive_DirectoryMustBeShared(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 // guardedNode runs a crashGuard as the starter does, with a simulated clock and disk.

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )

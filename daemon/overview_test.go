@@ -7,7 +7,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/internal/status"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -11,8 +11,8 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/connector/property"
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

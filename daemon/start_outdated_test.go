@@ -18,8 +18,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 	"cdcd/sink/target"
 )

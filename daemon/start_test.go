@@ -16,8 +16,8 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector/property"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

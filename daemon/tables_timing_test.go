@@ -18,7 +18,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"

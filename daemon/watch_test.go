@@ -18,8 +18,8 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )
 

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/test/env/fetch"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"

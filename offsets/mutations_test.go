@@ -1,6 +1,6 @@
 package offsets
 
-import "cdcd/internal/oracle/mutant"
+import "cdcd/internal/test/oracle/mutant"
 
 // opening is set while a daemon with the bug AnySession applies a Session command.
 var opening bool

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestBackoff_Delays(t *testing.T) {

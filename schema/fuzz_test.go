@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/schema"
 )
 

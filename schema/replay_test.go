@@ -8,7 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/schema"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 )
 

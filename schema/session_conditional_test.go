@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 // runAll runs statements that are separated by "|". It returns the columns of table t, followed by

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/format"
 )
 

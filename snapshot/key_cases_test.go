@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // keyCase is a table with a key, and how rows of it are made up.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // uniformCases are keys that lie evenly between the smallest and the largest.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/redact"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestServer_WithoutTLS(t *testing.T) {

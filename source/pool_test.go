@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 )
 

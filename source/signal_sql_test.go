@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"cdcd/internal/redact"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 )
 
 // The server does not notice a closed connection while it computes.

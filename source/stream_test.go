@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestStream_RejectsRowsOfSecondResult(t *testing.T) {

@@ -116,7 +116,7 @@
           <sourceDirectories>
             <directory>src</directory>
             <directory>example</directory>
-            <directory>../../internal/testenv/javatest</directory>
+            <directory>../../internal/test/env/javatest</directory>
           </sourceDirectories>
         </configuration>
       </plugin>

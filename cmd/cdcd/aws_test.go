@@ -14,11 +14,11 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"cdcd/daemon"
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // awsFixture is a node whose secrets are in AWS, and a server behind two RDS endpoints.

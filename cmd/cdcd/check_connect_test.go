@@ -25,10 +25,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 )
 
 // surroundings are what a connector works with, in which a test puts faults. Whatever

@@ -13,8 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/daemon"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/offsets"
 )
 

@@ -13,7 +13,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/signal"
 	"cdcd/daemon"
-	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/test/env/daemontest"
 	"cdcd/offsets"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cdcd/internal/lint/docs"
+	"cdcd/internal/test/lint/docs"
 )
 
 func TestHelp_EveryCommandHasValidExamples(t *testing.T) {

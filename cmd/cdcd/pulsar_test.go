@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/pulsartest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/pulsartest"
 )
 
 // The database and the Pulsar broker are both at a closed port.

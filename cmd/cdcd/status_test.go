@@ -22,8 +22,8 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/daemon"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/snapshot"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 )
 
 func iamProperties(more string) map[string]string {

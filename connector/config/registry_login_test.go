@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"cdcd/connector/property"
-	"cdcd/internal/testenv/pythontest"
+	"cdcd/internal/test/env/pythontest"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/tier"
 	"cdcd/sink/registry"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 func FuzzServer(f *testing.F) {

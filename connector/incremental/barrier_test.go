@@ -9,7 +9,7 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/repair"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/kafka"
 )
 

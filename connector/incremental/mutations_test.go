@@ -2,7 +2,7 @@ package incremental
 
 import (
 	"cdcd/event"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/schema"
 )
 

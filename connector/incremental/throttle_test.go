@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 const (

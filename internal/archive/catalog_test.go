@@ -15,7 +15,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/gtid"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/test/env/s3test"
 )
 
 func TestRead_EveryPosition(t *testing.T) {

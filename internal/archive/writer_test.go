@@ -16,7 +16,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/panics"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestWriter_HeadersAcrossCuts(t *testing.T) {

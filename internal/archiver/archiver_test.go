@@ -13,9 +13,9 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/gtid"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 )
 
 func forEachServer(t *testing.T, test func(*fixture)) {

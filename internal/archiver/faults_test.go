@@ -15,9 +15,9 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 )
 
 // archiveRows stores each value in its own segment.

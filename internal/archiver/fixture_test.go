@@ -23,8 +23,8 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/monitor"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/source"
 )
 

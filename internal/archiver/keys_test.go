@@ -8,7 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/internal/archive"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 const otherKey = "BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBA="

@@ -2,7 +2,7 @@ package archiver
 
 import (
 	"cdcd/internal/archive"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 )
 
 var _ = mutant.Replace(mutant.NewestChain, view.candidates, func(v view, filter archive.Origin) []point {

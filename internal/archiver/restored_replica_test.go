@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/test/env/daemontest"
 )
 
 // The archiver reads a replica, which is rebuilt from a restored primary and passes the archive's end.

@@ -9,7 +9,7 @@ import (
 
 	"cdcd/internal/archive"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestArchiver_EditsKeepOrReportChanges(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 )
 
 // The test sends no request.

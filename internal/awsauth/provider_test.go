@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 )
 
 func TestProvider_Renews(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestOpen_DefaultsToOperatingSystem(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 	"weak"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 // A buffer stays referenced for as long as Kafka is unavailable.

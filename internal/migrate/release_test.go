@@ -12,7 +12,7 @@ import (
 
 	"cdcd/api/connect"
 	"cdcd/connector/property"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 func TestMain(m *testing.M) { mysqltest.Main(m) }

@@ -3,8 +3,8 @@ package monitor
 import (
 	"testing"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // MariaDB stands in for Azure, because its version string can be set.

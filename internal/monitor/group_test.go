@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 )
 
 // parseRows splits rows at ";" and columns at ",".

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 // A rejected password must not be sent at every check: the server may lock the account.

@@ -13,8 +13,8 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 

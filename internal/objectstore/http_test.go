@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 // TestHTTPClient_Progress uses a fake clock and an in-memory connection.

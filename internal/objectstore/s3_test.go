@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/s3test"
 )
 
 func mockBucket(t *testing.T, handler http.HandlerFunc) objectstore.Config {

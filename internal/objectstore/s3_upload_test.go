@@ -7,7 +7,7 @@ import (
 	"weak"
 
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/test/env/s3test"
 )
 
 func TestS3_PutDoesNotRetainContent(t *testing.T) {

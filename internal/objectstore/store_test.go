@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/s3test"
 )
 
 // privateKey is a key that no error may contain.

@@ -14,7 +14,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/status"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 // fakeCluster has connectors that ran first on n1 and then on n2.

@@ -12,7 +12,7 @@ import (
 	"cdcd/connector"
 	"cdcd/event"
 	"cdcd/internal/status"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/snapshot"
 )
 

@@ -17,7 +17,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 	"cdcd/schema"
 )
 

@@ -19,9 +19,9 @@ import (
 	"cdcd/event"
 	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/s3test"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/s3test"
+	"cdcd/internal/test/env/tier"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )

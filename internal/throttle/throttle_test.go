@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestAcquire_AfterLargeRow(t *testing.T) {

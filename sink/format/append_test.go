@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	jsonprinter "cdcd/sink/printer/json"

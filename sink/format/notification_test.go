@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/sink/format"
 )
 

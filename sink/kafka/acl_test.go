@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

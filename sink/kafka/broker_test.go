@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

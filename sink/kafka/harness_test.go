@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 )
 

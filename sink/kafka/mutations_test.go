@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/retry"
 	"cdcd/sink/target"
 )

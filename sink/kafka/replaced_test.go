@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/sink/format"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 )
 
 // scanFixture is a topic whose records repeat their key in a header.

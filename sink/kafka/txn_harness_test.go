@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 // pacedBatcher drives a txnBatcher with a simulated clock. Nothing is sent.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/format"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/virtual"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/virtual"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/format"
 )
 

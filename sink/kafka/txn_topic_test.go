@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/tier"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 )
 
 const profiles = `

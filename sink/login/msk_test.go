@@ -9,7 +9,7 @@ import (
 
 	franz "github.com/twmb/franz-go/pkg/sasl/aws"
 
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 )
 
 func setStaticKeys(t *testing.T) {

@@ -27,9 +27,9 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/machine"
-	"cdcd/internal/testenv/pulsartest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/machine"
+	"cdcd/internal/test/env/pulsartest"
 )
 
 const (

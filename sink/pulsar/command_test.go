@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 func TestFieldWithPaddedTag(t *testing.T) {

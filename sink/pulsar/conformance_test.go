@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"testing"
 
-	"cdcd/internal/testenv/sinktest"
+	"cdcd/internal/test/env/sinktest"
 )
 
 func TestConformance(t *testing.T) {

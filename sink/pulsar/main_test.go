@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/pulsartest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/pulsartest"
 )
 
 var packageBroker struct {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 func TestServiceURL(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
-	"cdcd/internal/testenv/fuzztest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/fuzztest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/format"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 // crashModel is one partition and a stream of changes, which are numbered from 0.

@@ -18,8 +18,8 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pulsartest"
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/pulsartest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/target"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/tier"
+	"cdcd/internal/test/env/tier"
 )
 
 const (

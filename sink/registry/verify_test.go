@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/test/env/registrytest"
 	"cdcd/sink/registry"
 )
 

@@ -8,8 +8,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/sinktest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/sinktest"
 	"cdcd/sink/kafka"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"

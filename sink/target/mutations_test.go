@@ -1,5 +1,5 @@
 package target
 
-import "cdcd/internal/oracle/mutant"
+import "cdcd/internal/test/oracle/mutant"
 
 var _ = mutant.Replace(mutant.SharedState, StateTopic, func(string) string { return StateTopic("shared") })

@@ -8,7 +8,7 @@ import (
 
 	"cdcd/api/internal/web/view"
 	"cdcd/internal/status"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/virtual"
 )
 
 func TestPageCache_LimitsRendering(t *testing.T) {

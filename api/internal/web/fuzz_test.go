@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 func FuzzLocalURL(f *testing.F) {

@@ -22,7 +22,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/internal/testenv/wait"
+	"cdcd/internal/test/env/wait"
 )
 
 // authority signs the certificates of nodes.

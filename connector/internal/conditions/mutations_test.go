@@ -2,7 +2,7 @@ package conditions
 
 import (
 	"cdcd/event"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 )
 
 var _ = mutant.Replace(mutant.ResetDropsConditions, (*Sealer).Seal, func(s *Sealer, signals *event.Signals) *event.Signals {

@@ -8,7 +8,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/schema"
 )
 

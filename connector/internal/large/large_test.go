@@ -17,7 +17,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/awstest"
+	"cdcd/internal/test/env/awstest"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"

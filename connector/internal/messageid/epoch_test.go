@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/fuzztest"
+	"cdcd/internal/test/env/fuzztest"
 	"cdcd/sink/format"
 )
 

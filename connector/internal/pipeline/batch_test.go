@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/pipelinetest"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

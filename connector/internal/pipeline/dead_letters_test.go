@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"

@@ -8,7 +8,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cdcd/internal/activity"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/sink/format"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"cdcd/event"
-	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/sink/format"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
-	"cdcd/internal/testenv/virtual"
+	"cdcd/internal/test/env/pipelinetest"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/printer/json"

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 )
 
 func TestRead_NoReadAheadOfLargeEvent(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/testenv/pipelinetest"
+	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
 

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/suite/released"
-	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/suite/released"
 )
 
 func main() {

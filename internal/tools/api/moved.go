@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/suite/released"
+	"cdcd/internal/test/suite/released"
 )
 
 var (

@@ -20,7 +20,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 const target = "binlog/internal/column/charsets.bin"

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"testing"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/machine"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/machine"
 )
 
 // TestShop uses one shop for all steps, so it stops at the first failure.

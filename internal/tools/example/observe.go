@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/retry"
 )
 

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/internal/testenv/machine"
+	"cdcd/internal/test/env/machine"
 )
 
 // program is cdcd or a service. It appends to one log file across restarts.

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/test/env/fetch"
 )
 
 type scenario struct {

@@ -14,11 +14,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/machine"
-	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/machine"
+	"cdcd/internal/test/env/mysqltest"
 )
 
 const (

@@ -16,18 +16,18 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/testenv/browsertest"
-	"cdcd/internal/testenv/connecttest"
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/javatest"
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/internal/testenv/kubetest"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/promtest"
-	"cdcd/internal/testenv/pulsartest"
-	"cdcd/internal/testenv/pythontest"
-	"cdcd/internal/testenv/registrytest"
-	"cdcd/internal/testenv/s3test"
+	"cdcd/internal/test/env/browsertest"
+	"cdcd/internal/test/env/connecttest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/javatest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/kubetest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/promtest"
+	"cdcd/internal/test/env/pulsartest"
+	"cdcd/internal/test/env/pythontest"
+	"cdcd/internal/test/env/registrytest"
+	"cdcd/internal/test/env/s3test"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"cdcd/internal/testenv/browsertest"
+	"cdcd/internal/test/env/browsertest"
 )
 
 func main() {

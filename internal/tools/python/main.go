@@ -10,8 +10,8 @@ import (
 	"os/exec"
 	"os/signal"
 
-	"cdcd/internal/testenv/fetch"
-	"cdcd/internal/testenv/pythontest"
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/pythontest"
 )
 
 func main() {

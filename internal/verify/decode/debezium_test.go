@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/oracle/golden"
+	"cdcd/internal/test/oracle/golden"
 	"cdcd/sink/shape"
 )
 

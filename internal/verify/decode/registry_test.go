@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/testenv/registrytest"
+	"cdcd/internal/test/env/registrytest"
 	"cdcd/sink/registry"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/redact"
-	"cdcd/internal/testenv/mysqltest"
-	"cdcd/internal/testenv/proxy"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/proxy"
 	"cdcd/internal/throttle"
 	"cdcd/schema"
 	"cdcd/snapshot"

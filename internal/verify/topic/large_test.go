@@ -10,7 +10,7 @@ import (
 
 	"cdcd/internal/largevalue"
 	"cdcd/internal/objectstore"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/kafkatest"
 )
 
 // newPart returns one byte of value as a part.

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"cdcd/internal/testenv/awstest"
-	"cdcd/internal/testenv/daemontest"
-	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/kafka"
 )
 

@@ -36,7 +36,7 @@ func semanticsRecord(field func(*shape.Schema, shape.Value) *shape.Node) *Record
 
 // TestSemantics compares with results of the real engines. A line of the files has an expression
 // with @ for "value." and ¶ for a line break, the result, and a third column if cdcd does not
-// support the expression. internal/suite/differential compares random expressions.
+// support the expression. internal/test/suite/differential compares random expressions.
 func TestSemantics(t *testing.T) {
 	for file, language := range map[string]Language{"groovy.tsv": Groovy, "graal.js.tsv": GraalJS} {
 		data, err := os.ReadFile("testdata/" + file)

@@ -14,7 +14,7 @@ import org.apache.kafka.connect.source.SourceRecord;
  * Asks the real Groovy, through Debezium's engine for it, what each line of expressions.txt
  * says of sample records, and prints the answers as lines of JSON:
  *
- *   mvn -q -f ../../../../internal/testenv/connecttest/scripting.xml dependency:copy-dependencies -DoutputDirectory=/tmp/groovy
+ *   mvn -q -f ../../../../internal/test/env/connecttest/scripting.xml dependency:copy-dependencies -DoutputDirectory=/tmp/groovy
  *   java -cp '/tmp/groovy/*' Answers.java > answers.jsonl
  */
 public class Answers {

@@ -16,7 +16,7 @@ import org.codehaus.groovy.runtime.FormatHelper;
 
 /**
  * Rewrites the second column of groovy.tsv or graal.js.tsv with the results of the real engine.
- * It needs the jars of internal/testenv/javatest, and GraalJS for the second file:
+ * It needs the jars of internal/test/env/javatest, and GraalJS for the second file:
  *
  * <pre>java -Dfile.encoding=UTF-8 -cp 'jars/*' Semantics.java groovy</pre>
  */

@@ -1,0 +1,22 @@
+package registrytest
+
+import (
+	"context"
+	_ "embed"
+
+	"cdcd/internal/test/env/fetch"
+)
+
+//go:embed pom.xml
+var pom string
+
+// Clients returns the directory with the jars of Apicurio's converter and deserializers.
+func Clients(ctx context.Context) (string, error) {
+	e, err := fetch.Item{
+		Name: "apicurio-clients", Recipe: pom,
+		Make: func(ctx context.Context, dir string) (string, error) {
+			return "clients of Apicurio Registry", fetch.Jars(ctx, dir, []byte(pom))
+		},
+	}.Get(ctx)
+	return e.Dir, err
+}

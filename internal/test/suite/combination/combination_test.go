@@ -1,0 +1,19 @@
+//go:build !race
+
+// The race detector would make this test many times slower. make test runs it without the detector.
+
+package combination
+
+import (
+	"testing"
+
+	"cdcd/internal/test/env/mysqltest"
+)
+
+func TestMain(m *testing.M) { mysqltest.Main(m) }
+
+// See the package documentation for the properties and the environment variables.
+func TestCombination(t *testing.T) {
+	t.Run("simulated", Run)
+	t.Run("archive", RunArchive)
+}

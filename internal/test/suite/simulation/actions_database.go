@@ -1,0 +1,155 @@
+package simulation
+
+import (
+	"strconv"
+	"time"
+
+	"cdcd/internal/test/env/virtual"
+)
+
+func databaseFaults() []action {
+	anyServer := []argument{numberBelow(2)}
+	return []action{
+		{name: "rotate", weight: 2, args: anyServer, run: inApplication(rotateBinlog)},
+		{name: "purge", weight: 2, args: anyServer, run: inApplication(purgeBinlog)},
+		{name: "expire", weight: 2, run: expireBinlogs},
+		{name: "backup", weight: 2, args: []argument{oneOf("logical", "physical")}, then: []string{"restore"}, run: inApplication(backUpPrimary)},
+		{name: "restore", run: inApplication(restorePrimary)},
+		{name: "lag", weight: 3, needs: settings.hasReplica, then: []string{"catch-up", "catch-up", "failover"}, run: inApplication(stopReplica)},
+		{name: "catch-up", needs: settings.hasReplica, run: inApplication(func(w *world, _ arguments) { catchUp(w) })},
+		{name: "switchover", weight: 3, needs: settings.hasReplica, run: inApplication(switchOver)},
+		{name: "failover", weight: 2, needs: settings.hasReplica, run: inApplication(failOver)},
+		{name: "reload-replica", weight: 2, needs: settings.hasReplica, run: inApplication(reloadReplica)},
+		{name: "repoint", weight: 3, args: anyServer, needs: func(s settings) bool { return s["topology"] == "replica" }, run: func(w *world, args arguments) { w.network.repoint(args.number(0)) }},
+	}
+}
+
+// databaseDamage holds the state of the database faults. Only the application's jobs use it.
+type databaseDamage struct {
+	restore     func() // returns the primary to its backup, or is nil
+	replicaStop stamp  // the last operation that a lagging replica has, or 0
+}
+
+func connectTo(w *world, index int) session { return w.db.servers[index%len(w.db.servers)].connect() }
+
+func rotateBinlog(w *world, args arguments) {
+	s := connectTo(w, args.number(0))
+	defer s.Close()
+	rotate(w.ctx, s)
+}
+
+// purgeBinlog deletes all files of a server that no dump is reading.
+func purgeBinlog(w *world, args arguments) {
+	s := connectTo(w, args.number(0))
+	defer s.Close()
+	file := rotate(w.ctx, s)
+	catchUp(w)
+	virtual.Sleep(10 * time.Millisecond) // idle dumps move to the new file
+	w.ledger.hideUndo()
+	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
+}
+
+// expireBinlogs purges all servers after a quiet period, in which a healthy reader catches up.
+func expireBinlogs(w *world, _ arguments) {
+	virtual.Sleep(3 * time.Second)
+	for i := range w.db.servers {
+		w.app.submit(func() { purgeBinlog(w, arguments{strconv.Itoa(i)}) })
+	}
+}
+
+func backUpPrimary(w *world, args arguments) {
+	w.app.commitAll(true)
+	primary, kept := w.db.source(), w.journal.stamp()
+	restore := primary.backUp()
+	w.damage.restore = func() { undoOperations(w, kept, func() { restore(primary, args[0] == "physical") }) }
+}
+
+func restorePrimary(w *world, _ arguments) {
+	if w.damage.restore != nil {
+		w.app.commitAll(true)
+		w.damage.restore()
+		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed")
+		if w.trace.lacksFingerprints() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
+			w.ledger.hideUndo()
+		}
+	}
+}
+
+// undoOperations calls a function that returns the primary to an earlier operation, and reloads the replica.
+func undoOperations(w *world, kept stamp, undo func()) {
+	w.app.operate(unlogged, allTables(), func(now stamp) {
+		if len(w.db.servers) > 1 {
+			w.db.replica().follow(nil)
+		}
+		virtual.Sleep(time.Second) // cdcd cannot tell apart transactions of the same second
+		w.ledger.hideUndo()
+		// The connector's own watermarks and a rotation can be undone too.
+		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
+			w.trace.count("effect", "undo")
+			w.ledger.recordUndo(kept + 1)
+		}
+		if mayForgetPublished(w, kept) {
+			w.ledger.hideUndo()
+		}
+		undo()
+		w.app.reconnect()
+		for _, branch := range query(w.ctx, w.app.session, "XA RECOVER") {
+			w.app.exec("XA ROLLBACK '" + lastOf(branch).String + "'")
+		}
+		w.db.reloadReplica()
+		w.journal.undoAfter(kept)
+		w.damage = databaseDamage{}
+	})
+}
+
+// mayForgetPublished reports whether an at-least-once connector has stored no transaction after an
+// operation. It may have published some nevertheless.
+func mayForgetPublished(w *world, kept stamp) bool {
+	stored := w.cluster.observer.position.Load()
+	if stored == nil || !w.trace.occurred("option", "delivery=at-least-once") {
+		return false
+	}
+	last := w.journal.find(func(o operation) bool { return o.stamp >= kept })
+	next := w.journal.find(func(o operation) bool { return o.stamp > kept && o.position != last.position })
+	return !w.db.hasPassed(*stored, next.position)
+}
+
+func stopReplica(w *world, _ arguments) {
+	if w.damage.replicaStop == 0 {
+		catchUp(w)
+		w.db.replica().SetApplying(false)
+		w.damage.replicaStop = w.journal.stamp()
+	}
+}
+
+func catchUp(w *world) {
+	w.db.catchUp(w.ctx)
+	w.damage.replicaStop = 0
+}
+
+// switchOver exchanges the roles of the servers without any loss. Prepared transactions survive.
+func switchOver(w *world, _ arguments) {
+	w.app.commitAll(false)
+	catchUp(w)
+	w.db.promote()
+	w.db.replica().follow(w.db.source())
+	w.app.reconnect()
+	w.damage = databaseDamage{}
+}
+
+// failOver promotes the replica, even if it lags.
+func failOver(w *world, _ arguments) {
+	w.app.commitAll(true)
+	stopReplica(w, nil)
+	undoOperations(w, w.damage.replicaStop, func() {
+		w.db.promote()
+		w.network.repoint(w.db.primary)
+	})
+}
+
+func reloadReplica(w *world, _ arguments) {
+	w.app.commitAll(true)
+	w.ledger.hideUndo()
+	w.db.reloadReplica()
+	w.damage.replicaStop = 0
+}

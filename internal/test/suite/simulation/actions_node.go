@@ -1,0 +1,50 @@
+package simulation
+
+import (
+	"time"
+
+	"cdcd/internal/test/env/simnet"
+	"cdcd/sink/target"
+)
+
+// maxOverlap is how long the previous owner may continue after a hand-over.
+const maxOverlap = 3 * time.Second
+
+func nodeFaults() []action {
+	anyPeer := oneOf("kafka", "kafka", "database", "database", "server0")
+	return []action{
+		{name: "crash", weight: 7, run: func(w *world, _ arguments) { restartOn(w, w.cluster.raft) }},
+		{name: "hand-over", weight: 2, args: []argument{durationUpTo(maxOverlap)}, run: func(w *world, args arguments) { w.cluster.handOver(w.ctx, args.duration(0)) }},
+		{name: "cut", weight: 4, args: []argument{anyPeer}, run: func(w *world, args arguments) { w.network.disturb(args[0], simnet.Link{Down: true}, 0) }},
+		{name: "outage", weight: 3, args: []argument{anyPeer, durationUpTo(90 * time.Second)}, run: func(w *world, args arguments) {
+			w.network.disturb(args[0], simnet.Link{Down: true}, args.duration(1))
+		}},
+		{name: "slow", weight: 3, args: []argument{anyPeer, durationUpTo(2 * time.Second)}, run: func(w *world, args arguments) {
+			w.network.disturb(args[0], simnet.Link{Delay: args.duration(1)}, 10*time.Second)
+		}},
+		{name: "lose-quorum", weight: 2, args: []argument{durationUpTo(10 * time.Second)}, run: func(w *world, args arguments) { w.cluster.raft.loseQuorum(args.duration(0)) }},
+		{name: "lose-data-dir", weight: 2, run: unadvised(func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) })},
+		{name: "backup-data-dir", weight: 1, then: []string{"restore-data-dir"}, run: func(w *world, _ arguments) { w.raftCopy = w.cluster.raft.clone() }},
+		{name: "restore-data-dir", run: unadvised(restoreDataDir)},
+	}
+}
+
+func restartOn(w *world, r *raft) {
+	w.cluster.crashAll()
+	w.cluster.raft = r
+	w.cluster.startNode(w.ctx)
+}
+
+func restoreDataDir(w *world, _ arguments) {
+	if w.raftCopy != nil && w.raftCopy.level() == w.cluster.raft.level() {
+		replaceRaft(w, w.raftCopy.clone())
+	}
+}
+
+func replaceRaft(w *world, r *raft) {
+	stored := w.cluster.raft.stored()
+	if !stored.Fenced || w.cluster.settings["delivery"] == "at-least-once" || w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
+		w.ledger.except(lostPosition, excuse{through: untilNextStart})
+	}
+	restartOn(w, r)
+}

@@ -1,0 +1,47 @@
+package simulation
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/oracle/mutant"
+)
+
+// TestMutants reverts the fixes of silent losses, and requires that random seeds find each in ten minutes.
+func TestMutants(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	for _, bug := range []mutant.Bug{
+		mutant.OmitChangedRows, mutant.ForgetRestore, mutant.LossyMirrorAdvice, mutant.NewestChain, mutant.NoReplayAfterReset, mutant.NoReplayAtLeastOnce,
+		mutant.ResetDropsDefinitions, mutant.UnknownTableEndsSnapshot, mutant.ResetDropsConditions, mutant.RenameEndsSnapshot, mutant.SwapEndsBackfill,
+	} {
+		t.Run(string(bug), func(t *testing.T) {
+			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
+			out, _ := simulateInBuild(t, "10m", "-overlay", overlay)
+			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?NAME.txt:(.*?)\nFAIL`).FindStringSubmatch(out)
+			if found == nil {
+				t.Fatalf("the simulation did not find the bug:\n%s", out)
+			}
+			t.Log(strings.Join(found[1:], "\n"))
+			if !regexp.MustCompile(`^(\w+ row|gap|wrong value|unfinished snapshot):`).MatchString(found[2]) {
+				t.Error("the violation is not a loss")
+			}
+			if r := simulate(t, must(parseScenario(found[3]))); len(r.violations) > 0 {
+				t.Errorf("the scenario also fails without the bug. %s", describe(r))
+			}
+		})
+	}
+}
+
+// simulateInBuild runs TestSimulation for some time, with additional flags for go test.
+func simulateInBuild(t *testing.T, duration string, flags ...string) (output string, err error) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off", "-run=^TestSimulation$", "-count=1", "-timeout=0"}, flags...)...)
+	cmd.Env = append(os.Environ(), "CDCD_SIMULATE="+duration)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}

@@ -1,0 +1,74 @@
+package simulation
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"cdcd/internal/test/env/simnet"
+)
+
+// These addresses exist only in the simulated network.
+const (
+	kafkaPort    = 4
+	kafkaAddress = "127.0.0.1:4"
+	aliasPort    = "3"
+	aliasAddress = "127.0.0.1:" + aliasPort // the database of a connector without a server list
+)
+
+func serverAddress(index int) string { return fmt.Sprintf("127.0.0.1:%d", index+1) }
+
+// network holds the links that all of cdcd's nodes share. It is safe for concurrent use.
+type network struct {
+	simnet.Network
+	// latency gives each request its own instant, so that a step can fall between any two.
+	latency time.Duration
+
+	mu     sync.Mutex
+	hosts  []*simnet.Host
+	faults map[string]simnet.Link // by address
+	alias  string                 // the server that aliasAddress reaches
+}
+
+func newNetwork(s settings) *network {
+	n := &network{latency: must(time.ParseDuration(s["latency"])), faults: map[string]simnet.Link{}, alias: serverAddress(0)}
+	if s.hasReplica() {
+		n.alias = serverAddress(1)
+	}
+	return n
+}
+
+// update calls change with the lock held, and applies the result to all hosts.
+func (n *network) update(change func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	change()
+	for address, target := range map[string]string{
+		aliasAddress: n.alias, kafkaAddress: kafkaAddress, serverAddress(0): serverAddress(0), serverAddress(1): serverAddress(1),
+	} {
+		fault := n.faults[target]
+		for _, h := range n.hosts {
+			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: n.latency + fault.Delay, Target: target})
+		}
+	}
+}
+
+func (n *network) attach() *simnet.Host {
+	h := n.Host()
+	n.update(func() { n.hosts = append(n.hosts, h) })
+	return h
+}
+
+func (n *network) repoint(server int) { n.update(func() { n.alias = serverAddress(server) }) }
+
+// disturb applies a fault to the links to a peer for some time.
+func (n *network) disturb(peer string, fault simnet.Link, d time.Duration) {
+	var address string
+	n.update(func() {
+		address = map[string]string{"kafka": kafkaAddress, "database": n.alias, "server0": serverAddress(0)}[peer]
+		n.faults[address] = fault
+	})
+	time.AfterFunc(d, func() { n.update(func() { delete(n.faults, address) }) })
+}
+
+func (n *network) heal() { n.update(func() { clear(n.faults) }) }

@@ -1,0 +1,114 @@
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"sync/atomic"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector"
+	"cdcd/connector/config"
+	"cdcd/internal/archiver"
+	"cdcd/internal/dial"
+	"cdcd/internal/monitor"
+	"cdcd/internal/test/env/simnet"
+	"cdcd/offsets"
+	"cdcd/sink/kafka"
+	"cdcd/sink/target"
+)
+
+// node is one process of cdcd, with the real manager, connector, sink and archiver.
+type node struct {
+	name    string
+	cluster *cluster
+	raft    *raft
+	host    *simnet.Host
+	log     *zap.Logger
+	manager *connector.Manager
+	crashed atomic.Bool
+
+	archiveConfig atomic.Pointer[archiver.Config]
+	stopArchiver  context.CancelFunc // nil unless the archiver runs
+	archivers     sync.WaitGroup
+}
+
+func startNode(ctx context.Context, c *cluster, name string) *node {
+	n := &node{name: name, cluster: c, raft: c.raft, host: c.network.attach()}
+	n.log = newLogger(func(e entry) {
+		if !n.crashed.Load() {
+			c.observer.onLog(name, e)
+		}
+	})
+	n.manager = connector.NewManager(dial.With(ctx, n.host.Dial), n.buildConnector)
+	return n
+}
+
+func (n *node) buildConnector(j connector.Job) (*connector.Connector, error) {
+	var s settings
+	check(json.Unmarshal(j.Config, &s))
+	cfg, err := n.cluster.parse(s)
+	if err != nil {
+		return nil, err
+	}
+	n.cluster.observer.onStart(s)
+	return connector.New(cfg, connector.Deps{
+		Store: &store{raft: n.raft, node: n.name, generation: offsets.Generation(j.Generation), crashed: &n.crashed, onSession: n.cluster.observer.onSession},
+		OpenSink: func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
+			return kafkaTarget(cfg, n.host, n.log).Open(ctx, h)
+		},
+		Reread: func() (config.Config, error) { return cfg, nil },
+		Logger: n.log, Key: n.cluster.key, Workers: 2, SpillDir: n.cluster.worker.DataDir,
+	}), nil
+}
+
+func kafkaTarget(cfg config.Config, from *simnet.Host, log *zap.Logger) kafka.Target {
+	return cfg.KafkaTarget(kafka.Config{Brokers: []string{kafkaAddress}, Dial: from.Dial, Logger: log}, clusterName, nil)
+}
+
+// runArchiver starts the archiver, or passes it a new configuration.
+func (n *node) runArchiver(ctx context.Context, cfg config.Config) {
+	must(cfg.Archive.Prepare())
+	n.archiveConfig.Store(&archiver.Config{
+		Config:  monitor.Config{Source: cfg.Source(), Streams: true, Filter: cfg.Filter},
+		Archive: *cfg.Archive, Origin: cfg.Filter.Origin(), Sources: cfg.Sources, Revision: n.raft.revision(),
+	})
+	if n.stopArchiver == nil {
+		ctx, n.stopArchiver = context.WithCancel(dial.With(ctx, n.host.Dial))
+		n.archivers.Go(func() { archiver.New(archivedConnector{n}, n.log.Named("archiver")).Run(ctx) })
+	}
+}
+
+func (n *node) endArchiver() {
+	n.archiveConfig.Store(nil)
+	if n.stopArchiver != nil {
+		n.stopArchiver()
+		n.stopArchiver = nil
+	}
+}
+
+// crash ends all effects of the process at once. Its goroutines unwind later, unobserved.
+func (n *node) crash() {
+	n.crashed.Store(true)
+	n.host.Detach()
+	n.manager.Assign(nil, false)
+	n.endArchiver()
+}
+
+func (n *node) close() {
+	n.crash()
+	n.manager.Close()
+	n.archivers.Wait()
+}
+
+// archivedConnector implements [archiver.Connector].
+type archivedConnector struct{ *node }
+
+func (a archivedConnector) Config(bool) (*archiver.Config, error) { return a.archiveConfig.Load(), nil }
+
+func (a archivedConnector) Sync(ctx context.Context) error { return a.raft.travel(ctx) }
+
+func (a archivedConnector) Stored() archiver.Stored {
+	return archiver.Stored{State: a.raft.stored().State, Revision: a.raft.revision(), Owned: a.archiveConfig.Load() != nil}
+}

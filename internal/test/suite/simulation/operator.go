@@ -1,0 +1,223 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector"
+	"cdcd/connector/signal"
+	"cdcd/event"
+	"cdcd/internal/dial"
+	"cdcd/internal/reset"
+	"cdcd/internal/test/env/simnet"
+	"cdcd/offsets"
+	"cdcd/schema"
+)
+
+// The warnings of cdcd connectors apply.
+const (
+	addedTablesWarning   = "the configuration adds tables or changes their topics"
+	uncheckedEditWarning = "cannot check whether the configuration adds tables"
+)
+
+const commandTimeout = 8 * time.Second
+
+// operator runs cdcd's commands.
+type operator struct {
+	ctx     context.Context //nolint:containedctx // it ends with the run
+	host    *simnet.Host
+	cluster *cluster
+	db      *database
+	ledger  *ledger
+
+	previous  settings // the settings before the last edit, or nil
+	signals   int
+	killAfter time.Duration // 0 unless the next command is to be killed
+	sending   atomic.Int32  // the signals that wait for their response
+	// onMirror is set from a switch to a copy of the Kafka cluster until the next remedy.
+	onMirror bool
+}
+
+func newOperator(ctx context.Context, c *cluster, db *database) *operator {
+	host := c.network.attach()
+	return &operator{ctx: dial.With(ctx, host.Dial), host: host, cluster: c, db: db, ledger: c.observer.ledger}
+}
+
+func (o *operator) close() { o.host.Detach() }
+
+func (o *operator) isBusy() bool { return o.sending.Load() > 0 }
+
+func (o *operator) print(message string, fields ...zap.Field) {
+	o.cluster.observer.onLog("command", newEntry(message, fields...))
+}
+
+// edit applies an assignment of the form option=value, unless the result is invalid.
+func (o *operator) edit(assignment string) { o.apply(must(o.cluster.settings.with(assignment))) }
+
+func (o *operator) apply(next settings) {
+	if next = must(next.with("level=" + o.cluster.settings["level"])); next.validate() != nil {
+		return
+	}
+	tables, err := o.findAddedTables(next)
+	if err != nil {
+		o.print(uncheckedEditWarning, zap.Error(err))
+	} else if len(tables) > 0 {
+		o.print(addedTablesWarning, zap.Strings("tables", tables))
+	}
+	if raft := o.cluster.raft; raft.level() < offsets.Level3 && raft.stored().State.Position.IsZero() {
+		o.ledger.except(uncheckedEdit, excuse{through: untilNextStart})
+	}
+	if o.onMirror && next["delivery"] == "at-least-once" { // the connector no longer reads the state topic
+		o.ledger.except(lostRecords, excuse{})
+	}
+	o.previous, o.cluster.settings = o.cluster.settings, next
+	o.cluster.reconcile(o.ctx)
+}
+
+// findAddedTables returns the tables whose existing rows an edit leaves unpublished.
+func (o *operator) findAddedTables(next settings) ([]string, error) {
+	c, stored := o.cluster, o.cluster.raft.stored().State
+	if stored.Position.IsZero() || next["tables"] == c.settings["tables"] && next["prefix"] == c.settings["prefix"] {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(o.ctx, commandTimeout)
+	defer cancel()
+	before, after := must(c.parse(c.settings)), must(c.parse(next))
+	change := connector.TopicChange{Config: after, Key: c.key, Stored: stored, Level: c.raft.level(), History: c.raft.history()}
+	change.Previous, _ = before.Routing()
+	added, _, err1 := connector.AddedTables(ctx, after, before.Filter.WithoutContracts(), stored)
+	moved, _, err2 := change.MovedTables(ctx)
+	return append(added, moved...), errors.Join(err1, err2)
+}
+
+func (o *operator) nextSignalID() string {
+	o.signals++
+	return fmt.Sprint("signal", o.signals)
+}
+
+// signal sends a signal in the background. onAccepted, unless nil, is called once it is durable.
+func (o *operator) signal(kind, data string, onAccepted func(id string)) {
+	s := must(signal.ParseMessage(fmt.Appendf(nil, `{"id": %q, "type": %q, "data": %s}`, o.nextSignalID(), kind, data)))
+	owner := o.cluster.owner()
+	o.sending.Add(1)
+	go func() {
+		defer o.sending.Add(-1)
+		ctx, cancel := context.WithTimeout(o.ctx, commandTimeout)
+		defer cancel()
+		err := owner.manager.Signal(ctx, connectorName, s)
+		o.print("sent "+s.ID, zap.Error(err))
+		if err == nil && !owner.crashed.Load() && onAccepted != nil {
+			onAccepted(s.ID)
+		}
+	}()
+}
+
+// editState stops the connector, stores the plan that a command makes, and restores the connector's
+// target. It reports whether raft has stored the plan.
+func (o *operator) editState(command string, makePlan func(reset.Planner) (edit, error)) bool {
+	c := o.cluster
+	if c.target == deleted {
+		return false
+	}
+	defer c.setTarget(o.ctx, c.target)
+	c.stop(o.ctx)
+	planner := o.loadStored()
+	e, err := makePlan(planner)
+	if err == nil {
+		e.plan = planner.Offsets.Seal(e.plan, c.key, planner.Level)
+		err = o.openStore().edit(o.ctx, e, planner.Offsets.Above())
+	}
+	if c.raft.stored().Writer <= planner.Offsets.Raft.Session {
+		o.print(command+" failed", zap.Error(err))
+		return false
+	}
+	o.print(command, zap.String("summary", e.plan.Summary))
+	before, err := planner.Offsets.Next()
+	if err != nil {
+		before = planner.Offsets.Raft.State
+	}
+	o.excuseMove(before.Position, e.skipped)
+	return true
+}
+
+func (o *operator) openStore() *store {
+	s := &store{raft: o.cluster.raft, node: "operator", generation: o.cluster.raft.generation(), crashed: new(atomic.Bool)}
+	if o.killAfter > 0 {
+		time.AfterFunc(o.killAfter, func() { s.crashed.Store(true) })
+		o.killAfter = 0
+	}
+	return s
+}
+
+func (o *operator) loadStored() reset.Planner {
+	c := o.cluster
+	p := reset.Planner{
+		Config: must(c.parse(c.settings)), Level: c.raft.level(),
+		History: func(context.Context) ([]*schema.Table, error) { return c.raft.history(), nil },
+	}
+	p.Offsets = connector.Offsets{Connector: connectorName, Delivery: p.Config.Delivery, Raft: c.raft.stored()}
+	ctx, cancel := context.WithTimeout(o.ctx, commandTimeout)
+	defer cancel()
+	p.Offsets.Kafka, p.Offsets.Unread = kafkaTarget(p.Config, o.host, zap.NewNop()).Peek(ctx)
+	return p
+}
+
+// reset runs cdcd offsets reset with a target other than a time or position, and reports whether it succeeded.
+func (o *operator) reset(to connector.Target) bool { return o.resetAfter(to, 0) }
+
+// resetAfter is like reset for any target. It excuses the consequences that the command prints.
+// skipped is the last operation before the target.
+func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
+	done := o.editState("reset to "+string(to), func(p reset.Planner) (edit, error) {
+		plan, err := p.Plan(o.ctx, to)
+		return edit{plan: plan, skipped: skipped}, err
+	})
+	if done && to == connector.ToNow {
+		o.ledger.grant(excuse{source: "command reset to now", defects: lacksDeletes, through: untilNextStart})
+	}
+	return done
+}
+
+// excuseMove excuses the effects of a move from a position to after an operation. That is 0 if the
+// operator did not choose the new position.
+func (o *operator) excuseMove(from event.Position, skipped stamp) {
+	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
+	switch {
+	case skipped == 0:
+		if o.cluster.observer.trace.lacksFingerprints() {
+			o.ledger.hideUndo()
+		}
+	case from.IsZero():
+		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
+	default:
+		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
+		o.ledger.grant(excuse{source: "command skip", defects: lacksChanges, from: max(unread.stamp, setupStamp+1), through: skipped})
+		o.ledger.hideUndo()
+	}
+}
+
+// setSchema runs cdcd schema set.
+func (o *operator) setSchema(id schema.ID, from, definition string) {
+	o.editState("schema set "+id.String(), func(p reset.Planner) (edit, error) {
+		state, err := p.Offsets.Define()
+		if err != nil {
+			return edit{}, err
+		}
+		table, err := must(connector.TablesAt(p.Config, o.cluster.raft.history(), state.Schema-1)).Define(id, definition)
+		if err != nil {
+			return edit{}, err
+		}
+		return edit{plan: connector.ResetPlan{State: state, Tables: []*schema.Table{schema.Given(table, from, state.Schema)}}, truncates: true}, nil
+	})
+}
+
+// finalize runs cdcd cluster finalize.
+func (o *operator) finalize() {
+	check(o.cluster.raft.apply(offsets.SetLevel{Level: offsets.Newest}))
+	o.cluster.settings = must(o.cluster.settings.with(fmt.Sprintf("level=%d", offsets.Newest)))
+}

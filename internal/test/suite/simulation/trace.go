@@ -1,0 +1,99 @@
+package simulation
+
+import (
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"time"
+
+	"cdcd/internal/test/env/virtual"
+)
+
+// result is the outcome of one run.
+type result struct {
+	violations []violation
+	counts     map[string]int // how often each action, stop, report and exception occurred
+	log        []string
+	// tables has a digest of the final rows of each table, and topics the verdict on each topic.
+	tables, topics map[string]string
+}
+
+// violation is a broken property.
+type violation struct {
+	property string // the same for all failures of one kind, so that shrinking keeps the kind
+	detail   string
+}
+
+func (v violation) String() string { return v.property + ": " + v.detail }
+
+// trace collects the result of a run. It is safe for concurrent use.
+type trace struct {
+	began time.Time
+
+	mu     sync.Mutex
+	result result
+}
+
+func newTrace() *trace {
+	return &trace{began: time.Now(), result: result{counts: map[string]int{}, tables: map[string]string{}, topics: map[string]string{}}}
+}
+
+func (t *trace) printf(format string, args ...any) {
+	line := fmt.Sprintf("%8.3f ", virtual.Since(t.began).Seconds()) + fmt.Sprintf(format, args...)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.result.log = append(t.result.log, line)
+}
+
+func (t *trace) violate(property, format string, args ...any) {
+	v := violation{property, fmt.Sprintf(format, args...)}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.result.violations = append(t.result.violations, v)
+}
+
+func (t *trace) count(group, name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.result.counts[group+" "+name]++
+}
+
+// times returns the sum of some counts.
+func (t *trace) times(group string, names ...string) (n int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, name := range names {
+		n += t.result.counts[group+" "+name]
+	}
+	return n
+}
+
+func (t *trace) occurred(group string, names ...string) bool { return t.times(group, names...) > 0 }
+
+// lacksFingerprints reports whether raft may have a position without a fingerprint.
+func (t *trace) lacksFingerprints() bool {
+	return t.occurred("option", "level=1", "level=2", "level=3")
+}
+
+// checkNoRowValues reports a violation if text that is stored or logged contains a value of a row.
+func (t *trace) checkNoRowValues(place, text string) {
+	if strings.Contains(text, idDigits) || strings.Contains(text, noteText) {
+		t.violate("row value in "+place, "%s", text)
+	}
+}
+
+// guard calls f, and reports a panic as a violation.
+func (t *trace) guard(f func()) {
+	defer func() {
+		switch r := recover().(type) {
+		case nil:
+		case runtime.Error:
+			t.violate("panic", "%v\n%s", r, debug.Stack())
+		default:
+			t.violate("simulation error", "%v", r)
+		}
+	}()
+	f()
+}

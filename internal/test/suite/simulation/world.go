@@ -1,0 +1,102 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cdcd/internal/test/env/virtual"
+)
+
+// maxRunTime is the virtual time after which a run is considered to hang.
+const maxRunTime = 2 * time.Hour
+
+// world holds the parts of one run.
+type world struct {
+	ctx     context.Context //nolint:containedctx // it ends with the run
+	trace   *trace
+	journal *journal
+	ledger  *ledger
+
+	network  *network
+	db       *database
+	app      *application
+	broker   *broker
+	cluster  *cluster
+	operator *operator
+
+	// These fields connect an action with its sequel.
+	damage    databaseDamage
+	kafkaCopy map[string]topicCopy
+	raftCopy  *raft
+}
+
+// run plays a scenario in a new bubble, and checks its outcome.
+func run(t *testing.T, s scenario, start backend) (r result) {
+	t.Helper()
+	dir := must(os.MkdirTemp(os.Getenv("CDCD_TEST_DATA"), "simulation")) //nolint:usetesting // a test has too many runs to keep them all
+	defer func() { check(os.RemoveAll(dir)) }()
+	defer func() {
+		if leak := recover(); leak != nil {
+			r.violations = append(r.violations, violation{"goroutine leak", fmt.Sprint(leak)})
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		trace := newTrace()
+		trace.guard(func() {
+			ctx, cancel := context.WithTimeoutCause(t.Context(), maxRunTime, errors.New("the run hangs"))
+			w := openWorld(ctx, s.settings, start, trace, dir)
+			defer w.close()
+			defer cancel()
+			w.play(s.steps)
+			if settle(w) {
+				audit(w)
+				repairTopics(w)
+			}
+		})
+		virtual.Sleep(time.Minute) // the timers of closed clients expire
+		r = trace.result
+	})
+	return r
+}
+
+func openWorld(ctx context.Context, s settings, start backend, t *trace, dir string) *world {
+	w := &world{ctx: ctx, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
+	w.ledger = &ledger{journal: w.journal}
+	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
+	w.app = startApplication(ctx, w.db, w.journal, t)
+	w.app.submit(w.app.setUp)
+	w.app.wait()
+	virtual.Sleep(time.Second) // a rewind can distinguish the setup from the first step
+	w.broker = startBroker(ctx, &w.network.Network, 1, nil)
+	w.cluster = newCluster(w.network, &observer{ledger: w.ledger, trace: t, inserted: map[string]obligation{}}, s, dir)
+	w.operator = newOperator(ctx, w.cluster, w.db)
+	w.cluster.startNode(ctx)
+	return w
+}
+
+func (w *world) play(steps []step) {
+	for _, s := range steps {
+		virtual.Sleep(s.wait)
+		synctest.Wait()
+		if a, _ := findAction(s.action); a.appliesTo(w.cluster.settings) {
+			w.trace.printf("STEP %s", s)
+			w.trace.count("action", a.name)
+			a.run(w, s.args)
+		} else {
+			w.trace.printf("SKIPPED %s: it does not apply to the options", s)
+		}
+	}
+}
+
+func (w *world) close() {
+	w.cluster.close()
+	w.operator.close()
+	w.app.close()
+	w.broker.close()
+	w.db.close()
+}

@@ -1,0 +1,326 @@
+package verifytest
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"cdcd/docs"
+	"cdcd/internal/runbook"
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/wait"
+	manual "cdcd/internal/test/lint/docs"
+)
+
+// readProcedures returns the commands of the runbook's recovery procedures, keyed by anchor.
+func readProcedures(t *testing.T) map[string][][]string {
+	t.Helper()
+	_, chapter, _ := strings.Cut(docs.Runbook(), "\n## Recovery procedures\n")
+	chapter, _, _ = strings.Cut(chapter, "\n## ")
+	procedures := map[string][][]string{}
+	for _, section := range strings.Split(chapter, "\n### ")[1:] {
+		heading, _, _ := strings.Cut(section, "\n")
+		anchor := strings.ReplaceAll(strings.ToLower(heading), " ", "-")
+		procedures[anchor] = nil
+		for _, block := range strings.Split(section, "```sh\n")[1:] {
+			script, _, _ := strings.Cut(block, "```")
+			commands, err := manual.Commands(script)
+			check(t, err)
+			for _, c := range commands {
+				procedures[anchor] = append(procedures[anchor], c.Args)
+			}
+		}
+	}
+	return procedures
+}
+
+// resetKind returns a value of --to, or the placeholder that errors print for such a value.
+func resetKind(to string) string {
+	if _, err := time.Parse(time.RFC3339, to); err == nil {
+		return "TIME"
+	}
+	if slices.Contains([]string{"last", "kafka", "now", "TIME"}, to) {
+		return to
+	}
+	return "POSITION"
+}
+
+// resetKindOf returns the kind of a procedure's offset reset, or "" if it has none.
+func resetKindOf(procedure [][]string) string {
+	for _, words := range procedure {
+		if i := slices.Index(words, "--to"); i >= 0 {
+			return resetKind(words[i+1])
+		}
+	}
+	return ""
+}
+
+// recovery is a running connector for the table orders, with a record of the table's changes.
+type recovery struct {
+	*fixture
+
+	name     string
+	props    map[string]string // in addition to the fixture's
+	peer     *mysqltest.Server // the other Galera node, if any
+	rounds   int
+	changes  []string  // "op id v" for each change that the server has
+	since    time.Time // a time before the damage
+	position string    // the position after the transaction to skip
+}
+
+func startRecovery(t *testing.T, s setup, props map[string]string) *recovery {
+	t.Helper()
+	r := &recovery{fixture: newFixture(t, s), props: map[string]string{"cdcd.revision.headers": "true"}}
+	maps.Copy(r.props, props)
+	r.exec("CREATE TABLE orders (id INT PRIMARY KEY, v INT NOT NULL, w INT NOT NULL DEFAULT -1)")
+	r.name = r.addConnector("r", r.props)
+	r.start()
+	r.publish()
+	if r.since = time.Now(); r.server.Flavor == mysqltest.MariaDB || daemontest.Everything() { // its server may be new
+		r.markTime()
+	}
+	return r
+}
+
+// markTime sets the time of a rewind to the next second, and waits for it. MariaDB's events and
+// the creation time of a binlog file have no fraction.
+func (r *recovery) markTime() { r.since = wait.NextSecond() }
+
+// reconfigure changes the connector's file, which includes the current server's address.
+func (r *recovery) reconfigure(props map[string]string) {
+	maps.Copy(r.props, props)
+	r.Connector(r.name, r.properties(r.name, r.props))
+}
+
+// write inserts three rows and updates one of them twice, so that a repair cannot replace a lost
+// change. It also updates and deletes rows of the previous call.
+func (r *recovery) write() {
+	r.t.Helper()
+	r.rounds++
+	id := 10 * r.rounds
+	var statements []string
+	add := func(op, format string, id, v int) {
+		statements = append(statements, fmt.Sprintf(format, id, v))
+		r.changes = append(r.changes, fmt.Sprint(op, " ", id, " ", v))
+	}
+	const update = "UPDATE orders SET v = %[2]d WHERE id = %[1]d"
+	for i := range 3 {
+		add("c", "INSERT INTO orders (id, v) VALUES (%d, %d)", id+i, 1)
+	}
+	add("u", update, id, 2)
+	add("u", update, id, 3)
+	if r.rounds > 1 {
+		add("u", update, id-9, 4)
+		add("d", "DELETE FROM orders WHERE id = %d AND v = %d", id-8, 1)
+	}
+	r.exec(statements...)
+}
+
+// publish writes changes and waits for their records.
+func (r *recovery) publish() {
+	r.t.Helper()
+	r.write()
+	r.awaitEqual()
+}
+
+// topicContent is the result of folding the table's topic.
+type topicContent struct {
+	last    map[int]int     // v by id, from each key's last record
+	newest  map[int]int     // likewise, from the record with the highest revision
+	changes map[string]bool // in the format of recovery.changes
+}
+
+func (r *recovery) readTopic() topicContent {
+	r.t.Helper()
+	c := topicContent{last: map[int]int{}, newest: map[int]int{}, changes: map[string]bool{}}
+	records, err := r.kafka.Read(r.t.Context(), r.dataTopic())
+	if err != nil {
+		return c // the topic does not exist yet
+	}
+	type row struct{ ID, V int }
+	revisions := map[int]int64{}
+	for _, record := range records {
+		var key row
+		var value struct {
+			Op            string
+			Before, After *row
+		}
+		check(r.t, json.Unmarshal(record.Key, &key))
+		if record.Value != nil {
+			check(r.t, json.Unmarshal(record.Value, &value))
+		}
+		apply := func(rows map[int]int) {
+			if delete(rows, key.ID); value.After != nil {
+				rows[key.ID] = value.After.V
+			}
+		}
+		apply(c.last)
+		revision, err := strconv.ParseInt(record.Header("cdcd.revision"), 10, 64)
+		check(r.t, err)
+		if revision > revisions[key.ID] {
+			revisions[key.ID] = revision
+			apply(c.newest)
+		}
+		for _, image := range []*row{value.After, value.Before} {
+			if image != nil {
+				c.changes[fmt.Sprint(value.Op, " ", image.ID, " ", image.V)] = true
+				break
+			}
+		}
+	}
+	return c
+}
+
+func (r *recovery) dataTopic() string { return r.topic(r.name, "orders") }
+
+func (r *recovery) query(statement string) (rows [][]string) {
+	r.t.Helper()
+	result, err := mysqltest.Query(r.t.Context(), r.server.DB(r.t), statement)
+	check(r.t, err)
+	for _, row := range result {
+		var values []string
+		for _, v := range row {
+			values = append(values, v.String)
+		}
+		rows = append(rows, values)
+	}
+	return rows
+}
+
+// awaitEqual waits until the last record of each key equals the table's row.
+func (r *recovery) awaitEqual() (c topicContent) {
+	r.t.Helper()
+	table := map[int]int{}
+	for _, row := range r.query("SELECT id, v FROM " + r.db + ".orders") {
+		id, _ := strconv.Atoi(row[0])
+		table[id], _ = strconv.Atoi(row[1])
+	}
+	defer func() {
+		if !maps.Equal(c.last, table) || !maps.Equal(c.newest, table) {
+			r.t.Errorf("the table has %v\nthe last records have %v\nthe highest revisions have %v", table, c.last, c.newest)
+		}
+	}()
+	r.Until(20*time.Second, "the topic equals the table", func() bool {
+		c = r.readTopic()
+		return maps.Equal(c.last, table)
+	})
+	return c
+}
+
+func (r *recovery) stop() {
+	r.t.Helper()
+	if code, _ := r.Stop(); code != 0 {
+		r.t.Fatalf("cdcd exited with code %d", code)
+	}
+}
+
+// awaitError starts the daemon if necessary, and returns the connector's error that contains text.
+func (r *recovery) awaitError(text string) (message string) {
+	r.t.Helper()
+	if !r.Running() {
+		r.Start()
+	}
+	r.Until(20*time.Second, "the connector reports "+text, func() bool {
+		part := r.Part(r.name)
+		if message = part.Error; part.Phase == "failed" && !strings.Contains(message, text) {
+			r.t.Fatalf("got %q, want an error with %q", message, text)
+		}
+		return strings.Contains(message, text)
+	})
+	return message
+}
+
+var advisedReset = regexp.MustCompile(`cdcd offsets reset --connector \S+ --to (?:'([^']+)'|(\w+))`)
+
+// checkAdvice checks that the runbook's entry for an error links to the procedure. If the error
+// has its own advice, that must include the procedure's commands, and no reset that the entry lacks.
+func (r *recovery) checkAdvice(message, anchor string, procedures map[string][][]string) {
+	r.t.Helper()
+	remedy, _ := runbook.Load().Find(message)
+	var linked []string
+	for a, procedure := range procedures {
+		if strings.Contains(remedy.HTML, "#"+a+`"`) {
+			linked = append(linked, resetKindOf(procedure))
+		} else if a == anchor {
+			r.t.Errorf("the runbook does not link to #%s: %s\nerror: %s", a, remedy.Text, message)
+		}
+	}
+	if !strings.Contains(message, "offsets reset") && !strings.Contains(message, "snapshot") {
+		return
+	}
+	var advised []string
+	for _, m := range advisedReset.FindAllStringSubmatch(message, -1) {
+		kind := resetKind(m[1] + m[2])
+		if advised = append(advised, kind); !slices.Contains(linked, kind) {
+			r.t.Errorf("the error advises --to %s, but the runbook does not: %s", kind, remedy.Text)
+		}
+		if m[1] != "" {
+			r.position = m[1]
+		}
+	}
+	repairs := strings.Contains(message, "cdcd verify "+r.name+" --repair")
+	if !repairs || !slices.Contains(advised, resetKindOf(procedures[anchor])) {
+		r.t.Errorf("the error lacks the commands of #%s: %s", anchor, message)
+	}
+}
+
+// follow runs a procedure on a single node, and returns the exit code and output of its last command.
+func (r *recovery) follow(procedure [][]string) (code int, out string) {
+	r.t.Helper()
+	examples := strings.NewReplacer("shop.orders", r.db+".orders", "shop", r.name, "localhost:9092", r.kafka.Bootstrap())
+	for _, words := range procedure {
+		if code != 0 {
+			r.t.Fatalf("exit code %d: %s", code, out)
+		}
+		words = slices.Clone(words)
+		for i, word := range words {
+			switch words[i] = examples.Replace(word); {
+			case i == 0 || words[i-1] != "--to":
+			case resetKind(word) == "TIME":
+				words[i] = r.since.Format(time.RFC3339Nano)
+			case resetKind(word) == "POSITION":
+				words[i] = r.position
+			}
+		}
+		if words[1] != "offsets" {
+			code, out = r.run(words)
+			continue
+		}
+		r.stop()
+		code, out = r.run(words)
+		r.Start()
+		r.Until(time.Minute, "the node is the leader", func() bool {
+			status, _ := r.Status()
+			return status.Cluster.Leader != "" && !status.Cluster.Stale
+		})
+	}
+	return code, out
+}
+
+// run runs a command in the daemon's directory, and confirms it with the connector's name.
+func (r *recovery) run(words []string) (code int, out string) {
+	r.t.Helper()
+	path, err := daemontest.Binary()
+	check(r.t, err)
+	if words[0] != "cdcd" {
+		path = filepath.Join(kafkatest.Tools(r.t), words[0])
+	}
+	cmd := exec.CommandContext(r.t.Context(), path, words[1:]...)
+	cmd.Dir, cmd.Stdin = r.Dir, strings.NewReader(r.name+"\n")
+	cmd.Env = append(cmd.Environ(), "XDG_CACHE_HOME="+r.workDir, "AWS_EC2_METADATA_DISABLED=true")
+	text, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		r.t.Fatal(err)
+	}
+	return cmd.ProcessState.ExitCode(), strings.Join(words, " ") + "\n" + string(text)
+}
