@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -45,7 +46,7 @@ func (s *schemaChanges) encoderFor(d *event.DDL) pipeline.EncodeFunc {
 	return func(b *format.Batch) error {
 		for i := range records {
 			if err := s.printer.Append(b, &records[i], i); err != nil {
-				return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", d.Meta.File, d.Meta.Pos, pipeline.GTIDOf(d.Meta), err)
+				return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", d.Meta.File, d.Meta.Pos, gtid.Of(d.Meta), err)
 			}
 		}
 		return nil

@@ -6,8 +6,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/schema"
 )
 
@@ -43,7 +43,7 @@ func (t *skipPolicy) shouldSkip(r *event.Rows, err error) bool {
 	}
 	t.metrics.countSkipped(reason)
 	t.logger.Log(level, "row event skipped: its changes are not published", zap.String("reason", reason),
-		zap.String("file", r.Meta.File), zap.Uint64("pos", r.Meta.Pos), zap.String("gtid", pipeline.GTIDOf(r.Meta)),
+		zap.String("file", r.Meta.File), zap.Uint64("pos", r.Meta.Pos), zap.String("gtid", gtid.Of(r.Meta)),
 		zap.Stringer("table", r.Table.ID), zap.Error(err))
 	return true
 }

@@ -72,3 +72,11 @@ func (p *Printer) Text(id ID) string {
 	p.texts.Write(p.last)
 	return p.texts.String()[start:]
 }
+
+// Of returns an event's GTID for messages, or "none".
+func Of(m event.Meta) string {
+	if m.Txn == nil || m.Txn.GTID == "" {
+		return "none"
+	}
+	return m.Txn.GTID
+}

@@ -9,8 +9,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/sink/contract"
@@ -54,7 +54,7 @@ func (t Tables) CheckAll(ctx context.Context) error {
 // CheckDDL checks the contracts whose tables a statement changed. The tracker has applied it.
 func (t Tables) CheckDDL(ctx context.Context, d *event.DDL) error {
 	stop := func(cause error) error {
-		return fmt.Errorf("%w after the statement at %s:%d, GTID %s: %w", ErrBroken, d.Meta.File, d.Meta.Pos, pipeline.GTIDOf(d.Meta), cause)
+		return fmt.Errorf("%w after the statement at %s:%d, GTID %s: %w", ErrBroken, d.Meta.File, d.Meta.Pos, gtid.Of(d.Meta), cause)
 	}
 	if err := t.checkLost(d); err != nil {
 		return stop(err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/gtid"
 	"cdcd/internal/panics"
 	"cdcd/sink/format"
 )
@@ -67,17 +68,9 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 func describeRows(r *event.Rows) string {
 	switch {
 	case r.Op != event.Read:
-		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, GTIDOf(r.Meta), r.Table.ID)
+		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, gtid.Of(r.Meta), r.Table.ID)
 	case r.Meta.Snapshot == event.IncrementalRead:
 		return "incremental snapshot, table " + r.Table.ID.String()
 	}
 	return "snapshot, table " + r.Table.ID.String()
-}
-
-// GTIDOf returns an event's GTID for messages, or "none".
-func GTIDOf(m event.Meta) string {
-	if m.Txn == nil || m.Txn.GTID == "" {
-		return "none"
-	}
-	return m.Txn.GTID
 }
