@@ -68,7 +68,7 @@ linters:
 
   settings:
     depguard:
-      # A table in docs/architecture.md lists the allowed imports of our packages
+      # layers.txt lists the allowed imports of our packages
       # and of protocol libraries. internal/test/lint/layers enforces it.
       rules:
         everywhere:

@@ -1,6 +1,8 @@
 package layers
 
 import (
+	_ "embed"
+	"fmt"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -10,55 +12,123 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
-// TestImportTable reads the ```imports block of docs/architecture.md and checks every
-// source file against it, regardless of build tags. Test files may import anything.
-func TestImportTable(t *testing.T) {
-	table := readTable(t)
-	for file, imports := range readImports(t) {
-		pkg := path.Dir(file)
-		may, known := lookup(table, pkg)
-		if own, ok := table[file]; ok { // a file's row replaces its package's
-			may = own
-		}
-		if !known {
-			t.Errorf("%s has no row in docs/architecture.md's import table", pkg)
-		}
-		for _, imp := range imports {
-			if ours, ok := strings.CutPrefix(imp, "cdcd/"); ok && !matches(may, ours) {
-				t.Errorf("%s imports %s; docs/architecture.md allows it only %v", file, imp, may)
-			}
-			if owners, guarded := lookup(table, imp); guarded && !matches(owners, pkg) {
-				t.Errorf("%s imports %s, which is left to %v", file, imp, owners)
-			}
-		}
+//go:embed layers.txt
+var rulesFile string
+
+func TestImports(t *testing.T) {
+	for _, violation := range parseRules(t, rulesFile).check(readImports(t)) {
+		t.Errorf("%s; see layers.txt", violation)
 	}
 }
 
-// readTable returns the right-hand side of each row by its left-hand side:
-// "package -> what it may import" or "library <- who may import it".
-func readTable(t *testing.T) map[string][]string {
+func TestRules_ReportViolations(t *testing.T) {
+	got := parseRules(t, rulesFile).check(map[string][]string{
+		"cluster":     {"fmt", "retry", "connector"},
+		"connector":   {"github.com/hashicorp/raft"},
+		"sink/format": {"sink/shape"},
+		"sink/shape":  {"sink/target"},
+		"unlisted":    nil,
+	})
+	want := []string{
+		"cluster (layer cluster) imports connector (layer connector)",
+		"connector imports github.com/hashicorp/raft, which is reserved for [cluster/...]",
+		"sink/format depends on sink/target",
+		"unlisted is in no layer",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// rules holds the lines "KIND SUBJECT: VALUES" by kind and subject.
+type rules map[string]map[string][]string
+
+func parseRules(t *testing.T, text string) rules {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, block, _ := strings.Cut(string(page), "```imports\n")
-	block, _, _ = strings.Cut(block, "```")
-	table := map[string][]string{}
-	for line := range strings.Lines(block) {
-		if f := strings.Fields(line); len(f) >= 3 {
-			table[f[0]] = f[2:]
+	r := rules{"layer": {}, "above": {}, "allow": {}, "only": {}, "never": {}}
+	for line := range strings.Lines(strings.ReplaceAll(text, "\n\t", " ")) {
+		f := strings.Fields(line)
+		if len(f) == 0 || f[0] == "#" {
+			continue
 		}
+		if len(f) < 3 || r[f[0]] == nil || !strings.HasSuffix(f[1], ":") {
+			t.Fatalf("invalid rule %q", line)
+		}
+		r[f[0]][strings.TrimSuffix(f[1], ":")] = f[2:]
 	}
-	if len(table) == 0 {
-		t.Fatal("docs/architecture.md has no import table")
-	}
-	return table
+	return r
 }
 
-// readImports returns the imports of each source file in the module.
+// check returns the violations in the imports of each package.
+func (r rules) check(imports map[string][]string) (violations []string) {
+	report := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
+	for pkg, direct := range imports {
+		layer := r.layerOf(pkg)
+		if layer == "" {
+			report("%s is in no layer", pkg)
+		}
+		visible := reachable(r["above"], layer)
+		for _, imp := range direct {
+			if l := r.layerOf(imp); l != "" && !slices.Contains(visible, l) && !matches(imp, r["allow"][pkg]...) {
+				report("%s (layer %s) imports %s (layer %s)", pkg, layer, imp, l)
+			}
+			for reserved, owners := range r["only"] {
+				if layer != "test" && matches(imp, reserved) && !matches(pkg, owners...) {
+					report("%s imports %s, which is reserved for %v", pkg, imp, owners)
+				}
+			}
+		}
+		for _, dependency := range reachable(imports, pkg) {
+			for subject, forbidden := range r["never"] {
+				if matches(pkg, subject) && matches(dependency, forbidden...) {
+					report("%s depends on %s", pkg, dependency)
+				}
+			}
+		}
+	}
+	slices.Sort(violations)
+	return slices.Compact(violations)
+}
+
+// layerOf returns the layer with the longest pattern that matches pkg, or "".
+func (r rules) layerOf(pkg string) (layer string) {
+	longest := 0
+	for name, patterns := range r["layer"] {
+		for _, pattern := range patterns {
+			if n := len(strings.TrimSuffix(pattern, "/...")); n > longest && matches(pkg, pattern) {
+				layer, longest = name, n
+			}
+		}
+	}
+	return layer
+}
+
+func matches(pkg string, patterns ...string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		root, recursive := strings.CutSuffix(pattern, "/...")
+		return pkg == root || recursive && strings.HasPrefix(pkg, root+"/")
+	})
+}
+
+// reachable returns start and every node that the edges lead to from it.
+func reachable(edges map[string][]string, start string) []string {
+	nodes := []string{start}
+	for i := 0; i < len(nodes); i++ {
+		for _, next := range edges[nodes[i]] {
+			if !slices.Contains(nodes, next) {
+				nodes = append(nodes, next)
+			}
+		}
+	}
+	return nodes
+}
+
+// readImports returns the imports of each package, regardless of build tags and without test
+// files. The paths of the module are relative to its root.
 func readImports(t *testing.T) map[string][]string {
 	t.Helper()
 	root := os.DirFS("../../../..")
@@ -80,13 +150,14 @@ func readImports(t *testing.T) map[string][]string {
 		if err != nil {
 			return err
 		}
-		imports[name] = nil
+		pkg := path.Dir(name)
+		imports[pkg] = slices.Grow(imports[pkg], len(f.Imports))
 		for _, s := range f.Imports {
 			imp, err := strconv.Unquote(s.Path.Value)
 			if err != nil {
 				return err
 			}
-			imports[name] = append(imports[name], imp)
+			imports[pkg] = append(imports[pkg], strings.TrimPrefix(imp, "cdcd/"))
 		}
 		return nil
 	})
@@ -94,29 +165,4 @@ func readImports(t *testing.T) map[string][]string {
 		t.Fatal(err)
 	}
 	return imports
-}
-
-// lookup finds the row of a path: its own, or that of the nearest parent that
-// ends in "/..." and so covers what lies below it.
-func lookup(table map[string][]string, name string) ([]string, bool) {
-	if row, ok := table[name]; ok {
-		return row, true
-	}
-	for dir := name; dir != "."; dir = path.Dir(dir) {
-		if row, ok := table[dir+"/..."]; ok {
-			return row, true
-		}
-	}
-	return nil, false
-}
-
-// matches reports whether the names of a row cover pkg. "anything" is every
-// package, "product" every one outside of internal.
-func matches(row []string, pkg string) bool {
-	internal := strings.HasPrefix(pkg, "internal/")
-	return slices.ContainsFunc(row, func(name string) bool {
-		return name == pkg || name == "anything" ||
-			name == "product" && !internal ||
-			name == "internal/..." && internal
-	})
 }
