@@ -10,7 +10,7 @@ import (
 	"cdcd/api/access"
 	"cdcd/api/connect"
 	"cdcd/connector/property"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/offline"
 )
 
 type definedConnectors struct{ connectors }

@@ -17,7 +17,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/api/internal/web"
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // Handler returns the HTTP handler of a [Server]. Pass local=true if the server listens on a

@@ -15,7 +15,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

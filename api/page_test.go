@@ -18,7 +18,7 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/connect"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 const (

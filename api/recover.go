@@ -6,7 +6,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/api/connect"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // recoverPanics responds with status 500 and logs the stack if a handler panics. By default,

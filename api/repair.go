@@ -12,7 +12,7 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/connect"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 )
 
 // repairer is an optional interface of [Connectors].

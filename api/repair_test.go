@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 )
 
 func (*connectors) Barrier(_ context.Context, _ string, r repair.BarrierRequest) (repair.BarrierResponse, error) {

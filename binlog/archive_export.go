@@ -14,7 +14,7 @@ import (
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 var (

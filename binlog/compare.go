@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // Reached reports whether a binlog file and offset are at or after the given end position.

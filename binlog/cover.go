@@ -6,7 +6,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // ExecutedSet is the set of transactions that precede a position. It is safe for concurrent use.

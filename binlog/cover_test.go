@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 const (

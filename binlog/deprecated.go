@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // Named is the former name of [TableLookup].

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // dumpOf is a dump that has the events, and then ends.

@@ -17,7 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"cdcd/event"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // netWriteTimeout is the dump connection's net_write_timeout: how long the server waits for

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/binlog/internal/fields"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // gtidEvent is a decoded MySQL or MariaDB GTID event.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // EveryWay wraps a plaintext connection so that go-mysql can log in to MariaDB accounts with

@@ -13,8 +13,8 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
-	"cdcd/internal/gtid"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
 

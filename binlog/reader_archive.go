@@ -8,7 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // errLeaveChain ends the reading of a chain between transactions, so that the Tailer chooses its

@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"cdcd/binlog/internal/fields"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // payloadStream reads the events inside a TRANSACTION_PAYLOAD event one at a time, because the

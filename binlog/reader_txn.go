@@ -10,7 +10,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // onGTID handles the GTID event that starts a transaction or standalone statement. On MySQL,

@@ -12,7 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
 	"cdcd/internal/test/env/wait"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // The last steps of the runbook's recovery procedures. This package does not know the connector's name.

@@ -13,7 +13,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // A position has two forms: a file and offset, and a GTID set. If the server cannot start a

@@ -11,7 +11,7 @@ import (
 
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
-	"cdcd/internal/errant"
+	"cdcd/internal/position/errant"
 )
 
 // fingerprint is the first line of an event.Position.Fingerprint. It identifies a binlog file in or

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // A binlog file and offset are valid only on the server that wrote them, but MariaDB servers

@@ -16,7 +16,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
 

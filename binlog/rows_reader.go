@@ -5,7 +5,7 @@ import (
 
 	"cdcd/binlog/internal/column"
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // rowsReader is the [event.RowReader] of one rows event.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/archive"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // archiveStream is the [Stream] of one chain of the archive. Like a dump, it begins with a rotate

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/test/env/virtual"
 )
 

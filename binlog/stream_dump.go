@@ -15,8 +15,8 @@ import (
 	"github.com/go-mysql-org/go-mysql/client"
 	"github.com/go-mysql-org/go-mysql/mysql"
 
-	"cdcd/internal/dial"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/dial"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // The read buffer starts small, because a node may have hundreds of idle dumps. It grows while

@@ -10,8 +10,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/errant"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/errant"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
 

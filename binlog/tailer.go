@@ -12,7 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/errant"
+	"cdcd/internal/position/errant"
 	"cdcd/retry"
 	"cdcd/schema"
 )

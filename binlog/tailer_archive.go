@@ -12,7 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 	"cdcd/retry"
 )
 

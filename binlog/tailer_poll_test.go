@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/virtual"
 )

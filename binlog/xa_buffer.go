@@ -11,7 +11,7 @@ import (
 
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // xaBuffer stores the rows of XA branches until they commit or roll back. It belongs to one

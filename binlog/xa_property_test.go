@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 	"cdcd/retry"
 )

@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

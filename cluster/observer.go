@@ -1,6 +1,6 @@
 package cluster
 
-import "cdcd/internal/status"
+import "cdcd/internal/health/status"
 
 // statusObserver is implemented by a [Runner] that provides the data of the status page. Its methods must
 // not block.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"time"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

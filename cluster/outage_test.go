@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {

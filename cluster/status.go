@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

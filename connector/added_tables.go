@@ -16,7 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/snapshot"

@@ -6,8 +6,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/connector/internal/fallback"
 	"cdcd/event"
+	"cdcd/internal/archive/fallback"
 	"cdcd/schema"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/rewind"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/reset/rewind"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )

@@ -11,9 +11,9 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
+	"cdcd/internal/server/failover"
 	"cdcd/offsets"
 	"cdcd/retry"
 	"cdcd/sink/registry"

@@ -15,11 +15,11 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/contractcheck"
-	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/contract/contractcheck"
+	"cdcd/internal/server/failover"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/kafka"

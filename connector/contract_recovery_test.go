@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/connector/internal/contractcheck"
 	"cdcd/event"
+	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/test/env/mysqltest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/confirm"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/schema"
 	"cdcd/source"
 )

@@ -9,7 +9,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/layout"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
 	"cdcd/sink/target"

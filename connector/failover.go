@@ -9,9 +9,9 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/fallback"
 	"cdcd/event"
-	"cdcd/internal/errant"
+	"cdcd/internal/archive/fallback"
+	"cdcd/internal/position/errant"
 	"cdcd/offsets"
 	"cdcd/source"
 )

@@ -14,7 +14,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"

@@ -9,7 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

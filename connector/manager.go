@@ -12,7 +12,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
 

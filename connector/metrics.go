@@ -8,12 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cdcd/connector/internal/large"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/progress"
 	"cdcd/event"
-	"cdcd/internal/activity"
-	"cdcd/internal/status"
+	"cdcd/internal/health/activity"
+	"cdcd/internal/health/status"
+	"cdcd/internal/large"
 	"cdcd/sink/format"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/connector/config"
-	"cdcd/internal/activity"
+	"cdcd/internal/health/activity"
 	"cdcd/snapshot"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/rewind"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/reset/rewind"
 	"cdcd/internal/test/oracle/mutant"
 	"cdcd/offsets"
 	"cdcd/schema"

@@ -15,7 +15,7 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/webhook"
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"

@@ -11,7 +11,7 @@ import (
 	"cdcd/connector/internal/conditions"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"

@@ -9,10 +9,10 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/rewind"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
+	"cdcd/internal/reset/rewind"
 	"cdcd/schema"
 	"cdcd/source"
 )

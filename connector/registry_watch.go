@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/registry"

@@ -11,9 +11,9 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
-	"cdcd/connector/internal/rewind"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/reset/rewind"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/offsets"

@@ -12,9 +12,9 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/publish"
-	"cdcd/connector/internal/rewind"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
+	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"

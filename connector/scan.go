@@ -11,8 +11,8 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/confirm"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 )
 

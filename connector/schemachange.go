@@ -8,8 +8,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/gtid"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -10,11 +10,11 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/failover"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/monitor"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/server/failover"
+	"cdcd/internal/server/monitor"
 	"cdcd/source"
 )
 

@@ -11,8 +11,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
-	"cdcd/connector/internal/rewind"
 	"cdcd/event"
+	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
 	"cdcd/retry"
 )

@@ -7,7 +7,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
 

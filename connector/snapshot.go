@@ -14,9 +14,9 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/contract/publish"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"

@@ -16,10 +16,10 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/event"
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/wait"
+	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"

@@ -9,8 +9,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"

@@ -13,8 +13,8 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/load"
-	"cdcd/connector/internal/rewind"
 	"cdcd/event"
+	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"

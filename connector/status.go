@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
-	"cdcd/internal/monitor"
-	"cdcd/internal/status"
+	"cdcd/internal/health/activity"
+	"cdcd/internal/health/status"
+	"cdcd/internal/server/monitor"
 	"cdcd/snapshot"
 )
 

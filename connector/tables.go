@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/contractcheck"
-	"cdcd/connector/internal/publish"
+	"cdcd/internal/contract/contractcheck"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 	"cdcd/sink/target"
 	"cdcd/source"

@@ -7,7 +7,7 @@ import (
 
 	"cdcd/connector/internal/messageid"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/target"
 )
 

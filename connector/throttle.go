@@ -3,8 +3,8 @@ package connector
 import (
 	"go.uber.org/zap"
 
-	"cdcd/internal/message"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/message"
+	"cdcd/internal/base/throttle"
 	"cdcd/snapshot"
 )
 

@@ -6,7 +6,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/snapshot"
 )
 

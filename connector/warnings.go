@@ -10,9 +10,9 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/contractcheck"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/contract/contractcheck"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/target"

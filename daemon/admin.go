@@ -8,7 +8,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 	"cdcd/retry"
 )

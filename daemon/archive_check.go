@@ -17,8 +17,8 @@ import (
 	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/archiver"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/archive/archiver"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/sink/target"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/internal/archive"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/wait"
 )

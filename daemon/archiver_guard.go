@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
-	"cdcd/internal/archiver"
+	"cdcd/internal/archive/archiver"
 	"cdcd/offsets"
 )
 

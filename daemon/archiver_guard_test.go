@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
-	"cdcd/internal/archiver"
+	"cdcd/internal/archive/archiver"
 )
 
 // Each process crashes as soon as the culprit runs. Only the culprit may end up blocked.

@@ -14,7 +14,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/property"
 	"cdcd/internal/archive"
-	"cdcd/internal/archiver"
+	"cdcd/internal/archive/archiver"
 	"cdcd/offsets"
 )
 

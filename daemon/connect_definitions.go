@@ -9,7 +9,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/offline"
 	"cdcd/internal/signalcheck"
 	"cdcd/offsets"
 	"cdcd/schema"

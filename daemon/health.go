@@ -6,7 +6,7 @@ import (
 	"cdcd/api"
 	"cdcd/cluster"
 	"cdcd/connector"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

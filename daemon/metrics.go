@@ -8,7 +8,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/config"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // connectorMetrics holds the metrics of every connector that has run on this node. A

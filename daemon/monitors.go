@@ -18,9 +18,9 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/archiver"
-	"cdcd/internal/monitor"
-	"cdcd/internal/status"
+	"cdcd/internal/archive/archiver"
+	"cdcd/internal/health/status"
+	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
 	"cdcd/retry"
 )

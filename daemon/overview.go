@@ -8,8 +8,8 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/event"
-	"cdcd/internal/overview"
-	"cdcd/internal/status"
+	"cdcd/internal/health/overview"
+	"cdcd/internal/health/status"
 	"cdcd/offsets"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cdcd/connector/property"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 )

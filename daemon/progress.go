@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"cdcd/event"
-	"cdcd/internal/overview"
+	"cdcd/internal/health/overview"
 	"cdcd/snapshot"
 )
 

@@ -11,7 +11,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/connector/property"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/offline"
 	"cdcd/sink/target"
 )
 

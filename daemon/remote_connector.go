@@ -10,7 +10,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/kafka"

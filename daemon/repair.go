@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"cdcd/cluster"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 )
 

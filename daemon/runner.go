@@ -16,7 +16,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/internal/overview"
+	"cdcd/internal/health/overview"
 	"cdcd/offsets"
 )
 

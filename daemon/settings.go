@@ -14,7 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )

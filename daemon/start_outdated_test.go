@@ -17,7 +17,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"

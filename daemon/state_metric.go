@@ -8,8 +8,8 @@ import (
 
 	"cdcd/api"
 	"cdcd/cluster"
-	"cdcd/internal/overview"
-	"cdcd/internal/status"
+	"cdcd/internal/health/overview"
+	"cdcd/internal/health/status"
 )
 
 // stateMetric reports the state of every connector of the cluster, wherever it runs.

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/configfile"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/offsets"
 	"cdcd/retry"
 )

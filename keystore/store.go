@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/textfile"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // Querier runs SQL statements on the database server and returns the rows of all of them, in

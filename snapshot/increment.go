@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

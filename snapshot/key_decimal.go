@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/decimal"
-	"cdcd/internal/java"
+	"cdcd/internal/base/decimal"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
-	"cdcd/internal/panics"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"cdcd/event"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // Unlocking an unlocked mutex is a fatal error, which would end the process.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // packetHeaderSize is the size of the little-endian length that precedes each packet in a

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"cdcd/event"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/base/throttle"
 	"cdcd/internal/test/env/virtual"
-	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/awsauth"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
+	"cdcd/internal/cloud/awsauth"
 )
 
 // Config holds the connection settings and a connector's requirements for the server. It is

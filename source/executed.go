@@ -10,7 +10,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 var (

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 )
 
 // TokenFunc returns a function that signs a new IAM token for c.Host on each call. It returns nil

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 )
 

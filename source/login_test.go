@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/internal/test/env/mysqltest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/schema"
 )
 

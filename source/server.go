@@ -16,8 +16,8 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/binlog"
-	"cdcd/internal/dial"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/dial"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/schema"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/wait"
 )

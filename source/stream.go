@@ -10,8 +10,8 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
-	"cdcd/internal/largebuf"
-	"cdcd/internal/mysqlpacket"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // errBadResult reports that the response to a SELECT is not a valid result set.

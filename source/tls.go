@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/keystore"
 )
 

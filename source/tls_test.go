@@ -19,7 +19,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"cdcd/event"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 )
 
 // authority signs certificates for tests and keeps them in files.

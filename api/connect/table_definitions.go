@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"cdcd/connector/property"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/offline"
 )
 
 // definitionsReader is a [Worker] that can read a connector's table definitions. Implementing it

@@ -13,7 +13,7 @@ import (
 	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 )
 
 func archiveListCommand() *cobra.Command {

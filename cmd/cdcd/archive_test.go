@@ -21,7 +21,7 @@ import (
 	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"

@@ -12,7 +12,7 @@ import (
 
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // checkTimeout limits the --connect checks of one connector.

@@ -11,7 +11,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/connector/configfile"
 	"cdcd/daemon"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // addedTablesWarning returns a warning if a connector file adds tables, or changes their topics,

@@ -11,10 +11,10 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
-	"cdcd/internal/humanize"
-	"cdcd/internal/impact"
-	"cdcd/internal/migration"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/impact"
+	"cdcd/internal/contract/offline"
+	"cdcd/internal/contract/sqlfiles"
+	"cdcd/internal/health/humanize"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/registry"
@@ -45,7 +45,7 @@ could not run.`
 // contractCheckFlags are the flags of cdcd contract check.
 type contractCheckFlags struct {
 	contractInputs
-	migrations                      migration.Options
+	migrations                      sqlfiles.Options
 	contracts, placeholders         []string
 	database, compatibility, output string
 	asJSON                          bool
@@ -134,7 +134,7 @@ func (f *contractCheckFlags) check(cmd *cobra.Command, paths []string, r *contra
 }
 
 // checkGroups adds the findings for each group. A check that covers no table fails.
-func (r *contractReport) checkGroups(ctx context.Context, groups []connectorGroup, statements []migration.Statement, options impact.Options) error {
+func (r *contractReport) checkGroups(ctx context.Context, groups []connectorGroup, statements []sqlfiles.Statement, options impact.Options) error {
 	captured := map[schema.ID]bool{}
 	for _, g := range groups {
 		tables := g.tracker.Tables()
@@ -159,8 +159,8 @@ func (r *contractReport) checkGroups(ctx context.Context, groups []connectorGrou
 	return nil
 }
 
-func (f *contractCheckFlags) readMigrations(cmd *cobra.Command, paths []string, replay bool) (applied, pending []migration.Statement, err error) {
-	if f.dump == migration.Stdin && slices.Contains(paths, migration.Stdin) {
+func (f *contractCheckFlags) readMigrations(cmd *cobra.Command, paths []string, replay bool) (applied, pending []sqlfiles.Statement, err error) {
+	if f.dump == sqlfiles.Stdin && slices.Contains(paths, sqlfiles.Stdin) {
 		return nil, nil, errors.New("stdin cannot provide both --schema and a migration")
 	}
 	o := f.migrations
@@ -234,11 +234,11 @@ func (r *contractReport) checkEdit(c *offline.Connector, overrides []*contract.C
 }
 
 // replayMigrations builds table definitions. It fails at a statement with an unknown effect.
-func replayMigrations(ctx context.Context, tracker *schema.Tracker, applied []migration.Statement, database string) error {
+func replayMigrations(ctx context.Context, tracker *schema.Tracker, applied []sqlfiles.Statement, database string) error {
 	findings, err := impact.Check(ctx, nil, tracker, applied, impact.Options{Database: database})
 	for _, f := range findings {
 		if f.Severity == impact.Error {
-			return &migration.Error{File: f.File, Line: f.Line, Column: f.Column, Message: "cannot build the table definitions: " + f.Message + "; pass a dump with --schema"}
+			return &sqlfiles.Error{File: f.File, Line: f.Line, Column: f.Column, Message: "cannot build the table definitions: " + f.Message + "; pass a dump with --schema"}
 		}
 	}
 	return err

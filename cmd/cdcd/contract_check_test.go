@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/impact"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/impact"
+	"cdcd/internal/contract/offline"
 	"cdcd/schema"
 )
 

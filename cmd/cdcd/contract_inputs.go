@@ -15,9 +15,9 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/impact"
-	"cdcd/internal/migration"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/impact"
+	"cdcd/internal/contract/offline"
+	"cdcd/internal/contract/sqlfiles"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -214,7 +214,7 @@ func (f *contractInputs) loadDefinitions(cmd *cobra.Command, flavor event.Flavor
 	if f.dump == "" {
 		return tracker, nil
 	}
-	statements, err := migration.ReadDump(f.dump, cmd.InOrStdin())
+	statements, err := sqlfiles.ReadDump(f.dump, cmd.InOrStdin())
 	if err != nil {
 		return nil, err
 	}

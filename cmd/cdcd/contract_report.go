@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/humanize"
-	"cdcd/internal/impact"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
+	"cdcd/internal/contract/impact"
+	"cdcd/internal/health/humanize"
 )
 
 // contractReport is the result of cdcd contract check. Its JSON fields must not change.

@@ -12,7 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
-	"cdcd/internal/offline"
+	"cdcd/internal/contract/offline"
 	"cdcd/sink/contract"
 	"cdcd/sink/format"
 	"cdcd/sink/registry"

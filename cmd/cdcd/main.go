@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 func main() {

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"cdcd/connector/property"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/internal/migrate"
 	"cdcd/keystore"
 )

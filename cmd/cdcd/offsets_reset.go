@@ -13,7 +13,7 @@ import (
 	"cdcd/connector"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // resetFlags are the flags of cdcd offsets reset.

@@ -10,7 +10,7 @@ import (
 
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 )
 
 // Limits of the progress display. Widths are in terminal columns.

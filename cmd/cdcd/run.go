@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/daemon"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 func runCommand() *cobra.Command {

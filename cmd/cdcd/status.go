@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // statusFlags are the flags of cdcd status.

@@ -9,8 +9,8 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/event"
-	"cdcd/internal/humanize"
-	"cdcd/internal/status"
+	"cdcd/internal/health/humanize"
+	"cdcd/internal/health/status"
 )
 
 // archiveReport returns nil if a connector's binlog is not archived.

@@ -12,7 +12,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // nodeStatus is a decoded /status response. The status of each component stays raw JSON until

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/humanize"
-	"cdcd/internal/overview"
-	"cdcd/internal/status"
+	"cdcd/internal/health/humanize"
+	"cdcd/internal/health/overview"
+	"cdcd/internal/health/status"
 )
 
 // Limits of the overview.

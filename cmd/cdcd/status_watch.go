@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 	"cdcd/retry"
 )
 

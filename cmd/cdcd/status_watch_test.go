@@ -14,7 +14,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // oldStatus returns the status of a node of release 0.2 with healthy connectors.

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/daemon"
-	"cdcd/internal/humanize"
-	"cdcd/internal/largevalue"
-	"cdcd/internal/objectstore"
-	"cdcd/internal/storegc"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/health/humanize"
+	"cdcd/internal/large/largevalue"
+	"cdcd/internal/large/storegc"
 )
 
 const storeGCHelp = `Delete a connector's objects under cdcd.large.store.url that are older than the

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify"
 )
 

@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify"
 )
 

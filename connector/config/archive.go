@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cdcd/internal/archive"
-	"cdcd/internal/largevalue"
+	"cdcd/internal/large/largevalue"
 	"cdcd/schema"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -11,7 +11,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/contract"
 	"cdcd/sink/printer/avro"
 	"cdcd/sink/printer/cloudevents"

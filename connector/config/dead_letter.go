@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/topicname"
+	"cdcd/internal/base/topicname"
 )
 
 const deadLetterProperty = "cdcd.dead.letter.topic"

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"cdcd/connector/property"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

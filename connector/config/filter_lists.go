@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 	"cdcd/source"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"strings"
 
-	"cdcd/internal/largevalue"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/large/largevalue"
 )
 
 // LargeConfig selects how values that exceed their topic's limit are published.

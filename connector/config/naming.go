@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/format"
 )
 

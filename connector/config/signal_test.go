@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 	"cdcd/sink/kafka"
 	"cdcd/source"

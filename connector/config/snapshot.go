@@ -9,8 +9,8 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/java"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/java"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 	"cdcd/source"
 )

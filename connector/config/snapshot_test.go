@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"cdcd/connector/property"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 )
 
 const (

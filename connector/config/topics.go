@@ -8,7 +8,7 @@ import (
 	"math"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/kafka"
 )
 

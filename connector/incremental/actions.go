@@ -14,7 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

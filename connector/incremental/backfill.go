@@ -7,8 +7,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/snapshot"

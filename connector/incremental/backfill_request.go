@@ -3,8 +3,8 @@ package incremental
 import (
 	"slices"
 
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 )
 

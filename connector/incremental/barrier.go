@@ -11,7 +11,7 @@ import (
 
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/source"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/pipelinetest"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 

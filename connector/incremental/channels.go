@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 	"cdcd/sink/kafka"
 )

@@ -10,8 +10,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/panics"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )

@@ -3,7 +3,7 @@ package incremental
 import (
 	"testing"
 
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/layout"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )

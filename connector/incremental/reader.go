@@ -13,7 +13,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/errant"
+	"cdcd/internal/position/errant"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"

@@ -8,9 +8,9 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/contract/publish"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"

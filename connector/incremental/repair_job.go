@@ -9,7 +9,7 @@ import (
 
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"

@@ -13,10 +13,10 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/publish"
 	"cdcd/event"
-	"cdcd/internal/panics"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/base/throttle"
+	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"

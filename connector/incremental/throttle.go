@@ -3,7 +3,7 @@ package incremental
 import (
 	"context"
 
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
 

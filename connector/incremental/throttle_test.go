@@ -8,8 +8,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/base/throttle"
 	"cdcd/internal/test/env/virtual"
-	"cdcd/internal/throttle"
 	"cdcd/schema"
 )
 

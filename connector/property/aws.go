@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 )
 
 // awsTarget is the part of a reference that follows the provider: [path:]key[?ttl=N].

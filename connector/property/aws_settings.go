@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 )
 
 // The Kafka Connect config providers for AWS that cdcd implements.

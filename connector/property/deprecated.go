@@ -1,6 +1,6 @@
 package property
 
-import "cdcd/internal/java"
+import "cdcd/internal/base/java"
 
 // These names moved to an internal package. They remain here so that code written for earlier
 // releases still compiles.

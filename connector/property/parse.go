@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/java"
-	"cdcd/internal/message"
+	"cdcd/internal/base/java"
+	"cdcd/internal/base/message"
 )
 
 // Error describes one invalid property. [Parse] returns these errors joined.

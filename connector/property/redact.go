@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // Reference returns the unresolved ${provider:…} references in a property's value, or "" if

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 	"cdcd/textfile"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 )
 
 const (

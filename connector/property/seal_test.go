@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 )
 
 const (

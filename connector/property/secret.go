@@ -1,6 +1,6 @@
 package property
 
-import "cdcd/internal/redact"
+import "cdcd/internal/base/redact"
 
 // Secret is a string that is masked when printed. Only Reveal returns its value.
 type Secret = redact.Secret

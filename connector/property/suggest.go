@@ -1,6 +1,6 @@
 package property
 
-import "cdcd/internal/message"
+import "cdcd/internal/base/message"
 
 // suggestName returns the known property name closest to name, or "" if none is similar.
 func (x index) suggestName(name string) string {

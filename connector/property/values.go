@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/internal/java"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/java"
+	"cdcd/internal/base/redact"
 )
 
 // Values is a configuration that [Parse] has accepted. Its getters return the default for an

@@ -3,7 +3,7 @@ package signal
 import (
 	"encoding/json"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // SnapshotCommand returns the shell command that requests an incremental snapshot from a

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // Signal is a parsed command to a running connector.

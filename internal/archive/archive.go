@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 )
 
 // Config selects a connector's archive and its limits.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 const maxCacheBytes = 16 << 20

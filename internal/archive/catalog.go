@@ -3,7 +3,7 @@ package archive
 import (
 	"slices"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 )
 
 // Catalog is the content of an archive at the time of a listing. It is immutable.

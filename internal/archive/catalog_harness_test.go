@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/position/gtid"
 )
 
 // countingStore keeps objects in memory. Its clock advances by a second with each upload.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/position/gtid"
 	"cdcd/internal/test/env/s3test"
 )
 
@@ -280,7 +280,7 @@ func TestList_StoreFailureIsNotDamage(t *testing.T) {
 
 func TestList_PagesOnS3(t *testing.T) {
 	if !testsAll() {
-		t.Skip("set CDCD_TEST_ALL=1; internal/objectstore tests paging too")
+		t.Skip("set CDCD_TEST_ALL=1; internal/cloud/objectstore tests paging too")
 	}
 	s, db := newScenario(t), newModelServer("mysql", 1).commit(20)
 	s.store = mustGet(objectstore.Open(t.Context(), s3test.Start(t).Bucket(t)))

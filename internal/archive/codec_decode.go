@@ -7,7 +7,7 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // blockDecoder decodes what a blockEncoder has emitted.

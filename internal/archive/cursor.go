@@ -8,7 +8,7 @@ import (
 	"io/fs"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // Cursor reads the complete transactions of one chain. It is not safe for concurrent use.

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/objectstore"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/cloud/objectstore"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
+	"cdcd/internal/position/gtid"
 )
 
 // ComparePlaces compares two positions in one server's binlog by file and offset. A longer file

@@ -8,7 +8,7 @@ import (
 	"io"
 	"io/fs"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 )
 
 var (

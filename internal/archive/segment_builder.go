@@ -7,7 +7,7 @@ import (
 
 	"github.com/klauspost/compress/s2"
 
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 )
 
 // segmentRig is an archive in memory. It is its own store.

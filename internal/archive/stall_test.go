@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 )
 
 // hungStore behaves like a directory on an unreachable file server.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/test/env/virtual"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -13,7 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/layout"
 	"cdcd/connector/signal"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/schema"
 )
 

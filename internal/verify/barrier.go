@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/repair"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
+	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
 	"cdcd/schema"
 )

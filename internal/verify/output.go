@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/repair"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/repair"
 )
 
 // sorterBytes is the buffer of each sorter. At most three are full at the same time.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // meter measures the current step. It is safe for concurrent use.

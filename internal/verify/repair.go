@@ -7,8 +7,8 @@ import (
 	"errors"
 	"slices"
 
-	"cdcd/internal/repair"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 )
 
 // slowDaemon times out on a repair of more than 100 keys.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"cdcd/internal/repair"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
 	"cdcd/retry"
 	"cdcd/schema"

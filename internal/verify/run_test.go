@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/repair"
+	"cdcd/internal/verify/repair"
 )
 
 func check(t testing.TB, err error) {

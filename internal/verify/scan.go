@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"cdcd/internal/decimal"
+	"cdcd/internal/base/decimal"
 	"cdcd/schema"
 )
 

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
-	"cdcd/internal/java"
-	"cdcd/internal/topicname"
+	"cdcd/internal/base/java"
+	"cdcd/internal/base/topicname"
 	"cdcd/schema"
 	"cdcd/textfile"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/textfile"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"

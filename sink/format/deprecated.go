@@ -1,6 +1,6 @@
 package format
 
-import "cdcd/internal/java"
+import "cdcd/internal/base/java"
 
 // These names remain so that code written for earlier releases still compiles.
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"

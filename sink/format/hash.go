@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

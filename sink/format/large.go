@@ -1,7 +1,7 @@
 package format
 
 import (
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/sink/shape"
 )
 

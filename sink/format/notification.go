@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

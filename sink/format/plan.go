@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 )

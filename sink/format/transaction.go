@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/java"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/java"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/shape"

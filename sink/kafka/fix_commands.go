@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // fixCommands builds the Kafka CLI commands that warnings and errors suggest to the operator.

@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

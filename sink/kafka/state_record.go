@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/target"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 )
 
 // AWS provides credentials for AWS_MSK_IAM from the AWS SDK's default chain: environment

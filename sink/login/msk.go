@@ -12,7 +12,7 @@ import (
 
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"cdcd/internal/awsauth"
+	"cdcd/internal/cloud/awsauth"
 )
 
 // SignLogin returns the AWS_MSK_IAM login message for a broker's host name.

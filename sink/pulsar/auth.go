@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"sync"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/sink/login"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 )
 
 // parseAuth reads client.authParams in the syntax of the Java class that

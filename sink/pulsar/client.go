@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 )
 
 // client is the library's client for one session.

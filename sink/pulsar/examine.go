@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 	"cdcd/sink/target"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/bits"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/format"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/target"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/keystore"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/retry"
 )
 

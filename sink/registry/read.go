@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/avro"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // Reader decodes keys and values that start with a schema ID. It is not safe for concurrent

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/login"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"cdcd/event"
-	"cdcd/internal/decimal"
-	"cdcd/internal/java"
+	"cdcd/internal/base/decimal"
+	"cdcd/internal/base/java"
 )
 
 // DecimalReading reads a DECIMAL with the given precision and scale. Kafka Connect represents

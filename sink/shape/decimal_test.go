@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // forms are the texts of a decimal, and its bytes in base64. That made of the bytes is the

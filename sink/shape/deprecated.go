@@ -1,6 +1,6 @@
 package shape
 
-import "cdcd/internal/java"
+import "cdcd/internal/base/java"
 
 // These functions moved to an internal package. They remain so that code written for earlier
 // releases still compiles.

@@ -2,7 +2,7 @@ package shape
 
 import (
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // Capacity estimates the buffer capacity that [Program.Append] needs for a large row. It can take

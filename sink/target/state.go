@@ -2,7 +2,7 @@ package target
 
 import (
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // StateRecord stores a connector's source position. Each Kafka transaction writes one to the

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"

@@ -3,7 +3,7 @@ package transform
 import (
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // debezium37 reports whether debezium.version selects Debezium 3.7.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

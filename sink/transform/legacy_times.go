@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // legacyLayouts maps the pattern letters that release 0.2 accepted to layouts of package time.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 )

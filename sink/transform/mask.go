@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // Options holds one transform's options, keyed by the property name after "transforms.<name>.".

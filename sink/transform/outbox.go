@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )

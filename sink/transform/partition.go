@@ -3,7 +3,7 @@ package transform
 import (
 	"math"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // Limits of an outbox payload that is expanded. docs/reference/limits.md lists them.

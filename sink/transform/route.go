@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

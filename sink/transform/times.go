@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )

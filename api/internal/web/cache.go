@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cdcd/api/internal/web/view"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/internal/web/view"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"cdcd/api/access"
 	"cdcd/api/internal/web/view"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 func (h *handler) serveOverview(w http.ResponseWriter, r *http.Request) {

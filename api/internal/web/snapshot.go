@@ -13,7 +13,7 @@ import (
 	"cdcd/api/internal/web/view"
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // maxClockSkew is how far the clock of a connector's node may be behind this node's.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 )
 

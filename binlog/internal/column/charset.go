@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // charset is a character set of the server. It is immutable.

@@ -4,8 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 
-	"cdcd/internal/decimal"
-	"cdcd/internal/java"
+	"cdcd/internal/base/decimal"
+	"cdcd/internal/base/java"
 	"cdcd/schema"
 )
 

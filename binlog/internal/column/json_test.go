@@ -12,7 +12,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // Detach drops the cursor's references to a large event after its last row, and copies the row's

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"io"
 
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 )
 
 // MaxInflated limits the decompressed size of an event or value. It equals the maximum packet

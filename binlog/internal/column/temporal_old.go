@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/decimal"
+	"cdcd/internal/base/decimal"
 	"cdcd/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/errant"
+	"cdcd/internal/position/errant"
 )
 
 // Fingerprint is the parsed form of event.Position.Fingerprint. As a string, it has a line for the

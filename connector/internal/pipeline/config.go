@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
+	"cdcd/internal/health/activity"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
-	"cdcd/internal/largebuf"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/health/activity"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/gtid"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/position/gtid"
 	"cdcd/sink/format"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cdcd/internal/activity"
+	"cdcd/internal/health/activity"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"

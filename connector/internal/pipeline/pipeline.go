@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/health/activity"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )

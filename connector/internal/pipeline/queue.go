@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
+	"cdcd/internal/health/activity"
 	"cdcd/sink/format"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/panics"
-	"cdcd/internal/repair"
+	"cdcd/internal/base/panics"
+	"cdcd/internal/verify/repair"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )

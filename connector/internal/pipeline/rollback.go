@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/message"
+	"cdcd/internal/base/message"
 )
 
 // ErrUndecided means that rows were published without Kafka transactions, and the server then

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"cdcd/event"
-	"cdcd/internal/activity"
+	"cdcd/internal/health/activity"
 	"cdcd/schema"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/panics"
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 )
 

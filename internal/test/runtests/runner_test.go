@@ -110,7 +110,7 @@ func TestPlan_Repository(t *testing.T) {
 	}
 	race := planned(raceTier)
 	for name, want := range map[string]bool{
-		"connector": true, "internal/archive": true, "internal/archiver": true, "internal/verify": true,
+		"connector": true, "internal/archive": true, "internal/archive/archiver": true, "internal/verify": true,
 		"sink/target": true, "digits": false, "internal/test/suite/e2e": false,
 	} {
 		if race[name].race != want {

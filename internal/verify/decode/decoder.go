@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/printer/avro"
 	"cdcd/sink/printer/cloudevents"
 	"cdcd/sink/printer/json"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
 )

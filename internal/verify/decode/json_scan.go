@@ -9,7 +9,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 const invalidJSON = "it is not valid JSON"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/protoschema"
+	"cdcd/internal/base/protoschema"
 	"cdcd/sink/shape"
 )
 

@@ -7,7 +7,7 @@ import (
 	"math"
 	"strconv"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/largebuf"
+	"cdcd/internal/base/largebuf"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )

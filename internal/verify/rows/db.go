@@ -10,7 +10,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/connector/incremental"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/retry"
 	"cdcd/source"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/decimal"
+	"cdcd/internal/base/decimal"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 )

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // AppendCanonicalJSON converts a MySQL JSON document from the format of a SELECT result to that of

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
+	"cdcd/internal/base/throttle"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/proxy"
-	"cdcd/internal/throttle"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"

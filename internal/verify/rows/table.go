@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"cdcd/event"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/objectstore"
-	"cdcd/internal/throttle"
+	"cdcd/internal/base/throttle"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/retry"
 	"cdcd/sink/kafka"
 )

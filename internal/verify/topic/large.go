@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/largevalue"
+	"cdcd/internal/large/largevalue"
 )
 
 // The values of Record.Unresolved.

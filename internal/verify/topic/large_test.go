@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/largevalue"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/large/largevalue"
 	"cdcd/internal/test/env/kafkatest"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/largevalue"
+	"cdcd/internal/large/largevalue"
 )
 
 // Header is a header of a [Record].

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

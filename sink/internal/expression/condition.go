@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

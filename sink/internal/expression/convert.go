@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // toFloat implements Number.doubleValue.

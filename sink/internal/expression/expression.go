@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // JavaScript sees Java numbers as primitive numbers, except for BigDecimal. A BigDecimal is an

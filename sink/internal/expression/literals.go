@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 var (

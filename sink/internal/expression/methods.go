@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

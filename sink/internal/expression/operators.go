@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // groovyOperator returns the function of a binary operator that evaluates both operands.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // parser builds the syntax tree. It attaches the Groovy or JavaScript implementation to each

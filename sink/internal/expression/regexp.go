@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/internal/rowerror"
 )
 

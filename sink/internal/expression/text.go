@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/cases"
 	"golang.org/x/text/language"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // This package stores strings in UTF-8, but Java and JavaScript index and compare strings by

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"sync"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 )
 
 // floatDefault matches a float field in a schema that this package generated, from "type"

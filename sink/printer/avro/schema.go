@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

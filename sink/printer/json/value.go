@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"cdcd/digits"
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/sink/shape"
 )
 

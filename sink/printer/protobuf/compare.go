@@ -3,7 +3,7 @@ package protobuf
 import (
 	"slices"
 
-	"cdcd/internal/protoschema"
+	"cdcd/internal/base/protoschema"
 )
 
 // Same reports whether two schemas have the same messages, with the same fields in the same

@@ -7,7 +7,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // Action is an operation on a connector.

@@ -12,8 +12,8 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/humanize"
-	"cdcd/internal/status"
+	"cdcd/internal/health/humanize"
+	"cdcd/internal/health/status"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // text renders untrusted text as one line.

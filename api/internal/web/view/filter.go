@@ -10,7 +10,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // Prefixes of filter terms that compare a field other than the name.

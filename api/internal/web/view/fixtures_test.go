@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"time"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 const purgedError = "reading the binlog of db2.example:3306: the server no longer has this part of its binlog: mysql-bin.004211:88213"

@@ -6,7 +6,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/humanize"
+	"cdcd/internal/health/humanize"
 )
 
 // figure renders a value that may be unknown.

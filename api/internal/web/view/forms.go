@@ -9,7 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"cdcd/event"
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 // ActionForm is the content of a confirmation.

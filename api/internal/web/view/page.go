@@ -10,7 +10,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/runbook"
+	"cdcd/internal/health/runbook"
 )
 
 // Renderer renders complete HTML documents. It is safe for concurrent use, and does not modify

@@ -6,7 +6,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 const runbookPath = "/ui/runbook"

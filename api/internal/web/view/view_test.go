@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/status"
+	"cdcd/internal/health/status"
 )
 
 func visibleText(page []byte) string {

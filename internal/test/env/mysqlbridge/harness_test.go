@@ -10,7 +10,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/dial"
+	"cdcd/internal/base/dial"
 	"cdcd/internal/test/env/mysqlbridge"
 	"cdcd/internal/test/env/mysqlsim"
 	"cdcd/internal/test/env/simnet"

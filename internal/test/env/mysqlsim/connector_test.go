@@ -14,7 +14,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/dial"
+	"cdcd/internal/base/dial"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/sink/stdout"

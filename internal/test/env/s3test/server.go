@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	_ "cdcd/internal/test/env/awstest" // hides the developer's AWS settings from the server's clients
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/machine"

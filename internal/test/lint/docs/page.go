@@ -5,7 +5,7 @@ import (
 
 	"github.com/yuin/goldmark/ast"
 
-	"cdcd/internal/markdown"
+	"cdcd/internal/health/markdown"
 )
 
 // Page holds the parts of a Markdown page that can be checked.

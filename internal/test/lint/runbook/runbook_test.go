@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/runbook"
+	"cdcd/internal/health/runbook"
 )
 
 // unseen lists the named errors that are used only for control flow and are never shown.

@@ -40,7 +40,7 @@ func (m message) needsEntry() bool { return m.kind >= named }
 // adds the position or the setting's name.
 var decoding = []string{
 	"binlog", "schema", "event", "snapshot", "offsets", "sink/format", "connector/property", "connector/signal",
-	"binlog/internal/column", "binlog/internal/fields", "internal/decimal", "internal/mysqlpacket", "internal/signalcheck",
+	"binlog/internal/column", "binlog/internal/fields", "internal/base/decimal", "internal/base/mysqlpacket", "internal/signalcheck",
 }
 
 // readMessages returns the messages of the product.
@@ -72,7 +72,7 @@ func readSources(t *testing.T) (all []source) {
 		switch {
 		case err != nil:
 			return err
-		case slices.Contains([]string{"internal/test", "internal/tools", "internal/runbook", "internal/humanize"}, name):
+		case slices.Contains([]string{"internal/test", "internal/tools", "internal/health/runbook", "internal/health/humanize"}, name):
 			return fs.SkipDir
 		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir

@@ -17,7 +17,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/schema"
 )
 

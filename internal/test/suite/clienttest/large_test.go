@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"cdcd/internal/largevalue"
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/large/largevalue"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/javatest"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/objectstore"
+	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"

@@ -11,8 +11,8 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/event"
-	"cdcd/internal/overview"
-	"cdcd/internal/status"
+	"cdcd/internal/health/overview"
+	"cdcd/internal/health/status"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/suite/released"
 	"cdcd/offsets"

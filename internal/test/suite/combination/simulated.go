@@ -15,12 +15,12 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/dial"
+	"cdcd/internal/base/dial"
+	"cdcd/internal/base/throttle"
 	"cdcd/internal/test/env/awstest"
 	"cdcd/internal/test/env/mysqlsim"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/internal/test/env/virtual"
-	"cdcd/internal/throttle"
 )
 
 const serverAddress = "127.0.0.1:3306"

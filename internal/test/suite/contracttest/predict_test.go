@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"cdcd/connector/config"
-	"cdcd/internal/impact"
-	"cdcd/internal/migration"
+	"cdcd/internal/contract/impact"
+	"cdcd/internal/contract/sqlfiles"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
@@ -203,11 +203,11 @@ func (r *trial) predict() []outcome {
 		}
 	}
 	tracker, path := schema.New(schema.WithFlavor(r.flavor)), filepath.Join(r.t.TempDir(), "V1__random.sql")
-	dump, err := migration.ReadDump(migration.Stdin, strings.NewReader(r.dump))
+	dump, err := sqlfiles.ReadDump(sqlfiles.Stdin, strings.NewReader(r.dump))
 	must(err)
 	must(impact.LoadDump(tracker, dump, "shop"))
 	must(os.WriteFile(path, []byte(strings.Join(r.statements, ";\n")), 0o600))
-	statements, err := migration.Read(path)
+	statements, err := sqlfiles.Read(path)
 	must(err)
 	findings, err := impact.Check(r.t.Context(), []config.Config{r.cfg}, tracker, statements, impact.Options{Database: "shop"})
 	must(err)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/java"
+	"cdcd/internal/base/java"
 	"cdcd/internal/test/env/javatest"
 )
 

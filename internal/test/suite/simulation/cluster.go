@@ -10,7 +10,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/connector/property"
-	"cdcd/internal/redact"
+	"cdcd/internal/base/redact"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 )

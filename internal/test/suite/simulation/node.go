@@ -10,9 +10,9 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/config"
-	"cdcd/internal/archiver"
-	"cdcd/internal/dial"
-	"cdcd/internal/monitor"
+	"cdcd/internal/archive/archiver"
+	"cdcd/internal/base/dial"
+	"cdcd/internal/server/monitor"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/offsets"
 	"cdcd/sink/kafka"

@@ -12,7 +12,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/dial"
+	"cdcd/internal/base/dial"
 	"cdcd/internal/reset"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/offsets"

@@ -6,8 +6,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
-	"cdcd/internal/repair"
 	"cdcd/internal/verify"
+	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
 	"cdcd/schema"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cdcd/docs"
-	"cdcd/internal/runbook"
+	"cdcd/internal/health/runbook"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"

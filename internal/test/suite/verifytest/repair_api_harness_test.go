@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/event"
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 

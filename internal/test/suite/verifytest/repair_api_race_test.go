@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/proxy"
+	"cdcd/internal/verify/repair"
 )
 
 func TestRepairAPI_ConcurrentWrites(t *testing.T) {

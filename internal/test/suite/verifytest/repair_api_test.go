@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/verify/repair"
 )
 
 func TestRepairAPI_Records(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/internal/repair"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/verify/repair"
 )
 
 // MyISAM hides a concurrent insert from every isolation level until its statement ends.

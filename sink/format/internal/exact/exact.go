@@ -7,7 +7,7 @@ import (
 
 	"cdcd/digits"
 	"cdcd/event"
-	"cdcd/internal/decimal"
+	"cdcd/internal/base/decimal"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/shape"

@@ -1,0 +1,64 @@
+package objectstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"strings"
+
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"cdcd/internal/cloud/awsauth"
+)
+
+// describeError replaces an SDK error with a short one that contains no key. err may be nil.
+func (s *s3Store) describeError(ctx context.Context, op operation, err error) error {
+	request, ok := errors.AsType[*smithy.OperationError](err)
+	if !ok {
+		return s.annotate(op, err)
+	}
+	if ctx.Err() != nil {
+		return s.annotate(op, ctx.Err())
+	}
+	if stall, ok := errors.AsType[stallError](err); ok {
+		return s.annotate(op, stall)
+	}
+	if login, ok := errors.AsType[*awsauth.Error](err); ok {
+		return s.annotate(op, login)
+	}
+	status, code, cause := awsauth.Cause(request)
+	switch region := bucketRegion(err); {
+	case code == "NoSuchKey":
+		return s.annotate(op, fs.ErrNotExist)
+	case code == "NoSuchBucket":
+		cause += "; create the bucket"
+	case region != "" && region != s.client.Options().Region && status <= http.StatusBadRequest:
+		cause += fmt.Sprintf("; set the region to %.64s", region)
+	case status/100 == 3, code == "AuthorizationHeaderMalformed":
+		cause += "; check the region and the endpoint"
+	case code == "InvalidAccessKeyId", code == "SignatureDoesNotMatch":
+		cause += "; check the access key ID and the secret access key"
+	case code == "AccessDenied" && strings.Contains(err.Error(), "perform: kms:"):
+		cause += "; grant kms:GenerateDataKey and kms:Decrypt"
+	case code == "AccessDenied":
+		cause += "; grant " + permissions[op]
+	case strings.Contains(cause, "unknown authority"):
+		cause += "; set AWS_CA_BUNDLE to the CA's certificate file"
+	}
+	return s.annotate(op, errors.New(cause))
+}
+
+var permissions = map[operation]string{
+	opPut: "s3:PutObject", opGet: "s3:GetObject", opList: "s3:ListBucket", opDelete: "s3:DeleteObject",
+}
+
+// bucketRegion returns the region that an error response names, or "".
+func bucketRegion(err error) string {
+	if e, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
+		return e.Response.Header.Get("X-Amz-Bucket-Region")
+	}
+	return ""
+}

@@ -1,0 +1,82 @@
+package activity
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"cdcd/internal/health/status"
+)
+
+const (
+	maxErrors     = 10
+	maxErrorBytes = 2048
+	// minStall excludes routine retries, such as those after a topic is created.
+	minStall = 2 * time.Second
+)
+
+// Side is the part of a connector that can stall without ending the session.
+type Side int
+
+// The sides of a connector.
+const (
+	Source Side = iota
+	Sink
+)
+
+// stall is a period in which one side retries a request.
+type stall struct {
+	since   time.Time
+	message string // the latest error, or "" if the side is healthy
+	counted bool   // message is in Recorder.errors
+}
+
+// RecordError records an error that ended a session or prevented a snapshot.
+func (r *Recorder) RecordError(err error, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.addErrorLocked(status.Shorten(err.Error(), maxErrorBytes), 1, now)
+}
+
+// SetStall sets the error that stalls one side, or nil if it has recovered. A stall counts as one
+// error once it has lasted for minStall, and again whenever its error changes.
+func (r *Recorder) SetStall(side Side, err error, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := &r.stalls[side]
+	r.recordStallLocked(s, now)
+	if err == nil {
+		*s = stall{}
+		return
+	}
+	if s.message == "" {
+		s.since = now
+	}
+	message := status.Shorten([...]string{Source: "source: ", Sink: "sink: "}[side]+err.Error(), maxErrorBytes)
+	s.message, s.counted = message, s.counted && isSameError(s.message, message)
+}
+
+func (r *Recorder) recordStallLocked(s *stall, now time.Time) {
+	switch {
+	case s.counted:
+		r.addErrorLocked(s.message, 0, now)
+	case s.message != "" && now.Sub(s.since) >= minStall:
+		r.addErrorLocked(s.message, 1, now)
+		s.counted = true
+	}
+}
+
+func (r *Recorder) addErrorLocked(message string, count int, now time.Time) {
+	if i := slices.IndexFunc(r.errors, func(e status.RecentError) bool { return isSameError(e.Message, message) }); i >= 0 {
+		count += r.errors[i].Count
+		r.errors = slices.Delete(r.errors, i, i+1)
+	}
+	r.errors = prepend(r.errors, status.RecentError{Time: now, Count: max(count, 1), Message: message}, maxErrors)
+}
+
+// localPort matches the port in a net.OpError that differs for each connection.
+var localPort = regexp.MustCompile(`:\d+->`)
+
+func isSameError(a, b string) bool {
+	return a == b || localPort.ReplaceAllString(a, "") == localPort.ReplaceAllString(b, "")
+}

@@ -1,0 +1,55 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/position/errant"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// Examiner checks the servers of a list, one after another.
+type Examiner struct {
+	Config *config.Config
+	Tables []schema.ID // the captured tables
+
+	state  event.State // the end of the first usable server's binlog
+	errant *errant.Registry
+}
+
+// Examine returns an error unless the server is a candidate for a connector that has read the
+// first usable server. It allows the failover timeout for replication lag.
+func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
+	s := Selector{Errant: x.errant}
+	s.tables.Store(&x.Tables)
+	if s.LoadErrant(x.Config, true, event.Position{}); s.Errant != x.errant {
+		x.errant = s.Errant
+		s.ClassifyErrant(ctx, Session{Config: x.Config, Login: x.Config.Source(), Logger: zap.NewNop()})
+	}
+	deadline := time.Now().Add(x.Config.Servers.Timeout)
+	for {
+		found, err := s.probe(ctx, x.Config, x.Config.Source(), e, x.state)
+		switch {
+		case found != nil && found.info.LocalGTIDs && !x.state.Position.IsZero():
+			return errors.New("GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")
+		case errors.Is(err, errMissing) && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
+			continue
+		case err != nil:
+			return err
+		case found.errant != "":
+			_, reason := found.drawback()
+			return errors.New(reason)
+		case x.state.Position.IsZero():
+			// The address matches no server ID, so every later server is another node.
+			x.state.Position = event.Position{Flavor: found.info.Flavor, Server: e.String(), GTIDs: event.GTIDText(found.position)}
+		}
+		return nil
+	}
+}

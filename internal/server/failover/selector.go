@@ -1,0 +1,206 @@
+package failover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/position/errant"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// ErrNoCandidate means that no server can currently continue from the connector's state.
+var ErrNoCandidate = errors.New("no server in database.hostname is a candidate; waiting")
+
+// ErrLeaving means that a session ended so that the next one can use another server.
+var ErrLeaving = errors.New("leaving the server")
+
+// rejectionTTL is how long a server is skipped after it has failed to resume the stream.
+const rejectionTTL = time.Minute
+
+// Selector remembers a connector's server between sessions. The zero value is ready to use. Only
+// CheckTables and CheckStandbys may be called concurrently with another method.
+type Selector struct {
+	// Problems lists what the last call of Choose found wrong with the servers that it inspected.
+	Problems []error
+	Archive  Archive          // nil if the archive is off
+	Errant   *errant.Registry // set by LoadErrant; may be nil
+
+	current *server // nil until Choose has succeeded
+	// first is the server to try first: the current one, or the replacement that Watch found.
+	first    source.Endpoint
+	last     source.Endpoint // the server that stopped responding, to be tried last
+	rejected map[source.Endpoint]rejection
+	tables   atomic.Pointer[[]schema.ID] // the captured tables; nil until a session has started
+
+	archiveEnd     string // the last position at which the archive ended before a server's binlog
+	archiveEndSeen time.Time
+}
+
+type rejection struct {
+	err     error
+	expires time.Time
+}
+
+// Choose returns a candidate for a session that resumes from state, or starts if state is zero.
+// It keeps the previous session's server, or else the stored position's, unless that is detached
+// from its group. Among the others, it takes the first with the lowest penalty.
+func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.Config, state event.State) (source.Endpoint, error) {
+	if !state.Position.IsZero() && state.Position.GTIDs == nil {
+		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", errNoGTIDs, state.Position)
+	}
+	var best *server
+	s.Problems = nil
+	// Without a previous session, any later entry may be the stored position's server.
+	searching := s.current == nil && state.Position.Server != ""
+	for _, e := range s.orderEndpoints(login.List) {
+		if best != nil && (e == s.last || !searching && best.penalty() == 0) {
+			break
+		}
+		found, err := s.probe(ctx, cfg, login, e, state)
+		if err != nil {
+			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
+			continue
+		}
+		if _, reason := found.drawback(); reason != "" {
+			s.Problems = append(s.Problems, fmt.Errorf("%s: %s", e, reason))
+		}
+		if (e == s.first || searching && found.info.ServerID == state.Position.Server) && !found.isDetached() {
+			best = found
+			break
+		}
+		if best == nil || found.penalty() < best.penalty() {
+			best = found
+		}
+	}
+	if best == nil {
+		if s.current != nil { // after an outage of all servers, resume on the same one
+			s.first, s.last = s.current.endpoint, source.Endpoint{}
+		}
+		return source.Endpoint{}, cmp.Or(context.Cause(ctx), noCandidateError(s.Problems, cfg.Snapshot.StartsOver()))
+	}
+	s.current, s.first, s.last = best, best.endpoint, source.Endpoint{}
+	if s.Errant != nil {
+		s.Errant.SetReplica(best.errantSource())
+	}
+	return best.endpoint, nil
+}
+
+func (s *Selector) orderEndpoints(list *source.ServerList) []source.Endpoint {
+	rank := map[source.Endpoint]int{s.first: -1, s.last: 1}
+	return slices.SortedStableFunc(slices.Values(list.Endpoints), func(a, b source.Endpoint) int { return rank[a] - rank[b] })
+}
+
+// noCandidateError combines the reasons why each server is not a candidate. The result is an
+// ErrNoCandidate unless all servers have invalid settings or reject the login, or all have purged
+// the position and snapshot.mode then takes a new snapshot.
+func noCandidateError(errs []error, startsOver bool) error {
+	invalid, purged := true, startsOver
+	var reasons []string
+	for _, err := range errs {
+		_, settings := errors.AsType[SettingsError](err)
+		login := isRejection(err) || errors.Is(err, source.ErrInitial) || errors.Is(err, source.ErrInClear)
+		invalid, purged = invalid && (settings || login), purged && errors.Is(err, binlog.ErrPurged)
+		reasons = append(reasons, err.Error())
+	}
+	if invalid || purged {
+		return errors.Join(errs...)
+	}
+	return fmt.Errorf("%w. %s", ErrNoCandidate, strings.Join(reasons, ". "))
+}
+
+// dial connects to one server of the list, with the failover timeout.
+func dial(ctx context.Context, login source.Config, e source.Endpoint) (*source.Server, error) {
+	login.ConnectTimeout, login.QueryTimeout = login.List.Timeout, login.List.Timeout
+	return source.Dial(ctx, login.At(e))
+}
+
+// probe inspects a server, and returns an error unless it is a candidate.
+func (s *Selector) probe(ctx context.Context, cfg *config.Config, login source.Config, e source.Endpoint, state event.State) (*server, error) {
+	srv, err := dial(ctx, login, e)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = srv.Quit() }()
+	found, err := inspect(ctx, srv, cfg)
+	if err != nil {
+		return nil, err
+	}
+	found.endpoint = e
+	return found, s.checkCandidate(ctx, srv, found, login, cfg.Sources, state, state)
+}
+
+// checkCandidate returns an error unless the server has the transactions of published, and can resume
+// from state. published is state, or an earlier one to allow for replication lag.
+func (s *Selector) checkCandidate(ctx context.Context, srv *source.Server, found *server, login source.Config, sources config.Sources, published, state event.State) error {
+	found.dump = srv.BinlogConfig(login.At(found.endpoint), found.info)
+	found.ownHarmless, found.otherHarmless = s.listHarmless(found)
+	tables := cmp.Or(s.tables.Load(), new([]schema.ID))
+	if err := found.checkLogging(*tables); err != nil || state.Position.GTIDs == nil {
+		return err
+	}
+	if r := s.rejected[found.endpoint]; time.Now().Before(r.expires) {
+		return r.err
+	}
+	var instance string
+	if s.current != nil && s.current.info.ServerID == state.Position.Server {
+		instance = s.current.info.Instance
+	}
+	if err := srv.CheckGaleraNode(ctx, login.At(found.endpoint), found.info, state.Position, instance, sources.Allows); err != nil {
+		return err
+	}
+	if err := found.checkContains(published, sources); err != nil {
+		return err
+	}
+	own, err := binlog.Subtract(found.info.Flavor, found.position, joinSets(state.Position.GTIDs.String(), found.ownHarmless), found.originated)
+	if err != nil {
+		return err
+	}
+	if found.isReplica() {
+		found.errant = own
+	}
+	if err := found.checkRetained(ctx, srv, state.Position, sources); s.Archive == nil || !errors.Is(err, binlog.ErrPurged) {
+		return err
+	}
+	return s.checkBridged(ctx, srv, found, state.Position, sources)
+}
+
+// CheckTables verifies that the current server logs the captured tables, and requires that of
+// later candidates. Choose alone would miss a table that a filter has kept from being created.
+func (s *Selector) CheckTables(tables []schema.ID) error {
+	s.tables.Store(&tables)
+	if err := s.current.checkLogging(tables); err != nil {
+		return s.leavingError(err)
+	}
+	return nil
+}
+
+// AffectsAll reports whether an error of the current server rules out the others too. If a primary
+// reuses its GTIDs, its replicas receive the new transactions, and would appear to have the position.
+func (s *Selector) AffectsAll(err error) bool {
+	return errors.Is(err, binlog.ErrReplaced) && !s.current.isReplica() && !s.current.readOnly
+}
+
+// Reject records that the current server could not resume the stream although it appeared to be a
+// candidate, and returns an ErrLeaving. For example, only a dump reveals that a MariaDB server
+// was restored from a later backup.
+func (s *Selector) Reject(err error) error {
+	if s.rejected == nil {
+		s.rejected = map[source.Endpoint]rejection{}
+	}
+	s.rejected[s.current.endpoint] = rejection{err, time.Now().Add(rejectionTTL)}
+	return s.leavingError(err)
+}
+
+func (s *Selector) leavingError(reason error) error {
+	return fmt.Errorf("%w %s: %v", ErrLeaving, s.current.endpoint, reason) //nolint:errorlint // one server's error must not stop the connector or cause a snapshot
+}
