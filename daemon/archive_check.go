@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/sink/target"
 )
 
@@ -41,7 +42,7 @@ func (s Settings) examineArchiveStore(ctx context.Context, cfg *archive.Config) 
 	if !isDirectory {
 		key = cfg.Prefix + key
 	}
-	store, err := objectstore.Open(ctx, cfg.Store)
+	store, err := objectstore.Open(ctx, cfg.Store, s3store.Driver{})
 	probe := objectstore.Probe{Store: store, Key: key}
 	if err == nil {
 		defer func() { _ = store.Close() }()
@@ -129,7 +130,7 @@ func (r *runner) openProbeStore(ctx context.Context, url string) (objectstore.St
 	if url = strings.TrimSpace(url); err != nil || !strings.HasPrefix(url, "file:") {
 		return nil, errors.New("its cdcd.archive.store.url does not resolve to a directory")
 	}
-	return objectstore.Open(ctx, objectstore.Config{URL: url})
+	return objectstore.Open(ctx, objectstore.Config{URL: url}, s3store.Driver{})
 }
 
 // WriteProbe writes or removes the test object of examineWriting. Its errors are like ReadProbe's.

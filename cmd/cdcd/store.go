@@ -11,6 +11,7 @@ import (
 
 	"cdcd/daemon"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/large/largevalue"
 	"cdcd/internal/large/storegc"
@@ -80,7 +81,7 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	if cfg.Large.Store.URL == "" {
 		return fmt.Errorf("connector %s has no cdcd.large.store.url; for a store that it used earlier, pass that configuration with --file", cfg.Name)
 	}
-	store, err := objectstore.Open(ctx, cfg.Large.Store)
+	store, err := objectstore.Open(ctx, cfg.Large.Store, s3store.Driver{})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cdcd/internal/archive"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/large/largevalue"
 	"cdcd/schema"
 )
@@ -20,7 +21,7 @@ func (p *parser) parseArchive(w Worker) *archive.Config {
 	const enabled, url, keys, serverID, maxBytes = "cdcd.archive.enabled", "cdcd.archive.store.url", "cdcd.archive.keys", "cdcd.archive.server.id", "cdcd.archive.retention.bytes"
 	v, c := p.v, &p.config
 	a := &archive.Config{
-		Store: p.parseStore("cdcd.archive.store."), UnresolvedURL: p.merged.props[url], Keys: p.parseArchiveKeys(keys),
+		Store: p.parseStore("cdcd.archive.store."), S3: s3store.Driver{}, UnresolvedURL: p.merged.props[url], Keys: p.parseArchiveKeys(keys),
 		Prefix: "binlog-archive/" + largevalue.Prefix(cmp.Or(w.Cluster, "cdcd")) + largevalue.Prefix(c.Name),
 		MaxAge: v.Duration("cdcd.archive.retention.ms"), MaxBytes: max(v.Int(maxBytes), 0),
 		SegmentAge: v.Duration("cdcd.archive.segment.ms"), SegmentBytes: int(v.Int("cdcd.archive.segment.bytes")),

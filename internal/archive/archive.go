@@ -11,7 +11,8 @@ import (
 // Config selects a connector's archive and its limits.
 type Config struct {
 	Store  objectstore.Config
-	Prefix string // precedes each segment's name in the store, and ends with a slash
+	S3     objectstore.Driver `json:"-"` // required if Store is in S3
+	Prefix string             // precedes each segment's name in the store, and ends with a slash
 	// LocalDir is the store's directory if that is the default one under node.data.
 	LocalDir string
 	// UnresolvedURL is the configured URL, whose references may resolve differently on each node.
@@ -55,7 +56,7 @@ func (c Config) openStore(ctx context.Context) (objectstore.Store, error) {
 	if c.LocalDir != "" {
 		return objectstore.Directory(c.LocalDir), nil
 	}
-	return objectstore.Open(ctx, c.Store)
+	return objectstore.Open(ctx, c.Store, c.S3)
 }
 
 // URL returns the address below which the segments are stored.

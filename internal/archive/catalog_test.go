@@ -14,6 +14,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/position/gtid"
 	"cdcd/internal/test/env/s3test"
 )
@@ -283,7 +284,7 @@ func TestList_PagesOnS3(t *testing.T) {
 		t.Skip("set CDCD_TEST_ALL=1; internal/cloud/objectstore tests paging too")
 	}
 	s, db := newScenario(t), newModelServer("mysql", 1).commit(20)
-	s.store = mustGet(objectstore.Open(t.Context(), s3test.Start(t).Bucket(t)))
+	s.store = mustGet(objectstore.Open(t.Context(), s3test.Start(t).Bucket(t), s3store.Driver{}))
 	defer s.Close()
 	mustSucceed(runParallel(t.Context(), 995, 8, func(ctx context.Context, i int) error { // these precede the chain
 		return s.store.Put(ctx, fmt.Sprint("0-", i), bytes.NewReader(nil))

@@ -9,6 +9,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/large/largevalue"
 	"cdcd/sink/target"
 )
@@ -27,7 +28,7 @@ func probe(ctx context.Context, s objectstore.Store, connector string, size int)
 // ExamineStore writes, reads, lists and deletes a test object. Only a failed write is fatal.
 func ExamineStore(ctx context.Context, cfg *config.Config) (r target.Report) {
 	key := probeKey(cfg.Name) + "-" + rand.Text()
-	s, err := objectstore.Open(ctx, cfg.Large.Store)
+	s, err := objectstore.Open(ctx, cfg.Large.Store, s3store.Driver{})
 	object := objectstore.Probe{Store: s, Key: key}
 	if err == nil {
 		defer func() { _ = s.Close() }()

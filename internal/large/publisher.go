@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
@@ -63,7 +64,7 @@ func (p *Publisher) BeginSession(ctx context.Context, cfg *config.Config, m Metr
 	if cfg.Large.Mode != config.LargeStore {
 		return nil
 	}
-	store, err := objectstore.Open(ctx, cfg.Large.Store)
+	store, err := objectstore.Open(ctx, cfg.Large.Store, s3store.Driver{})
 	if err != nil {
 		return storeError(err)
 	}

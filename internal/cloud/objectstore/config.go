@@ -44,12 +44,12 @@ func (c Config) Validate() error {
 	return err
 }
 
-func (c Config) parse() (location, error) {
+func (c Config) parse() (Location, error) {
 	loc, err := parseURL(c.URL)
 	if err != nil {
 		return loc, err
 	}
-	if loc.bucket != "" {
+	if loc.Bucket != "" {
 		return loc, c.validateS3()
 	}
 	for _, field := range []struct{ name, value string }{
@@ -68,7 +68,7 @@ func (c Config) parse() (location, error) {
 }
 
 // parseURL normalizes only the trailing slash, because consumers compare addresses literally.
-func parseURL(raw string) (location, error) {
+func parseURL(raw string) (Location, error) {
 	scheme, rest, _ := strings.Cut(raw, "://")
 	host, path, hasPath := strings.Cut(strings.TrimSuffix(rest, "/"), "/")
 	base := strings.TrimSuffix(raw, "/")
@@ -84,14 +84,14 @@ func parseURL(raw string) (location, error) {
 		reason = "must name an absolute directory and no host, as in file:///var/lib/values"
 	case !pathPattern.MatchString(path):
 		reason = "must contain only ASCII letters, digits and / . _ ~ = - in its path"
-	case hasPath && !validPath(path):
+	case hasPath && !ValidKey(path):
 		reason = `must not contain an empty, "." or ".." path segment`
 	case scheme == "file":
-		return location{base: base, path: "/" + path}, nil
+		return Location{Base: base, Path: "/" + path}, nil
 	default:
-		return location{base: base, bucket: host, path: strings.TrimPrefix(path+"/", "/")}, nil
+		return Location{Base: base, Bucket: host, Path: strings.TrimPrefix(path+"/", "/")}, nil
 	}
-	return location{}, &ConfigError{"URL", reason}
+	return Location{}, &ConfigError{"URL", reason}
 }
 
 func (c Config) validateS3() error {

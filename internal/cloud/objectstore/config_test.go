@@ -47,7 +47,7 @@ func FuzzParseURL(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if u, err := url.Parse(loc.URL("k")); err != nil || u.Host != loc.bucket || u.Path != path.Join("/", loc.path, "k") {
+		if u, err := url.Parse(loc.URL("k")); err != nil || u.Host != loc.Bucket || u.Path != path.Join("/", loc.Path, "k") {
 			t.Errorf("%+v parses as %v, %v", loc, u, err)
 		}
 	})

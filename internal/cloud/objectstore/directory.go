@@ -20,7 +20,7 @@ import (
 // directory stores each object as a file. It never creates its root, because a missing root may
 // be an unmounted volume.
 type directory struct {
-	location
+	Location
 	calls        chan struct{} // a semaphore for the running calls, including abandoned ones
 	stallTimeout time.Duration
 }
@@ -31,8 +31,8 @@ const maxCalls = 64
 // callsByRoot holds each root's semaphore, because abandoned calls outlive their store.
 var callsByRoot sync.Map
 
-func newDirectory(loc location) *directory {
-	calls, _ := callsByRoot.LoadOrStore(loc.path, make(chan struct{}, maxCalls))
+func newDirectory(loc Location) *directory {
+	calls, _ := callsByRoot.LoadOrStore(loc.Path, make(chan struct{}, maxCalls))
 	return &directory{loc, calls.(chan struct{}), 30 * time.Second}
 }
 
@@ -74,19 +74,19 @@ func (*directory) Close() error { return nil }
 
 // withRoot calls f with the root directory, which it opens each time to follow a remount.
 // A system call on a hung filesystem cannot be interrupted, so f is abandoned if ctx ends.
-func (d *directory) withRoot(ctx context.Context, op operation, f func(*os.Root) error) error {
+func (d *directory) withRoot(ctx context.Context, op Operation, f func(*os.Root) error) error {
 	if err := contextError(ctx); err != nil {
-		return d.annotate(op, err)
+		return d.Annotate(op, err)
 	}
 	select {
 	case d.calls <- struct{}{}:
 	case <-ctx.Done():
-		return d.annotate(op, contextError(ctx))
+		return d.Annotate(op, contextError(ctx))
 	}
 	done := make(chan error, 1)
 	go func() {
 		defer func() { <-d.calls }()
-		root, err := os.OpenRoot(d.path)
+		root, err := os.OpenRoot(d.Path)
 		if err == nil {
 			defer root.Close()
 			err = f(root)
@@ -97,15 +97,15 @@ func (d *directory) withRoot(ctx context.Context, op operation, f func(*os.Root)
 	}()
 	select {
 	case err := <-done:
-		return d.annotate(op, withoutPath(err))
+		return d.Annotate(op, withoutPath(err))
 	case <-ctx.Done():
-		return d.annotate(op, contextError(ctx))
+		return d.Annotate(op, contextError(ctx))
 	}
 }
 
 func (d *directory) Put(ctx context.Context, key string, r io.Reader) error {
-	if err := validateKeys(key); err != nil {
-		return d.annotate(opPut, err)
+	if err := ValidateKeys(key); err != nil {
+		return d.Annotate(OpPut, err)
 	}
 	ctx, timer, stop := d.watchStall(ctx, key)
 	defer stop()
@@ -114,7 +114,7 @@ func (d *directory) Put(ctx context.Context, key string, r io.Reader) error {
 	done := make(chan error, 1)
 	go func() {
 		defer content.Close()
-		done <- d.withRoot(ctx, opPut, func(root *os.Root) error { return writeFile(root, key, content) })
+		done <- d.withRoot(ctx, OpPut, func(root *os.Root) error { return writeFile(root, key, content) })
 	}()
 	size, err := io.Copy(w, progressReader{r, timer, d.stallTimeout})
 	timer.Reset(d.stallTimeout + time.Duration(size>>20)*time.Second) // Sync may have to write the whole file.
@@ -215,15 +215,15 @@ func syncDirectory(root *os.Root, name string) error {
 }
 
 func (d *directory) Get(ctx context.Context, key string) (io.ReadCloser, error) {
-	if err := validateKeys(key); err != nil {
-		return nil, d.annotate(opGet, err)
+	if err := ValidateKeys(key); err != nil {
+		return nil, d.Annotate(OpGet, err)
 	}
 	content, w := io.Pipe()
 	opened := make(chan error, 2)
 	go func() {
 		ctx, timer, stop := d.watchStall(ctx, key)
 		defer stop()
-		err := d.withRoot(ctx, opGet, func(root *os.Root) error {
+		err := d.withRoot(ctx, OpGet, func(root *os.Root) error {
 			if info, err := root.Stat(key); isMissing(err) || err == nil && info.IsDir() {
 				return fs.ErrNotExist
 			}
@@ -253,7 +253,7 @@ func (d *directory) List(ctx context.Context, prefix string) iter.Seq2[Object, e
 func (d *directory) walk(ctx context.Context, dir, prefix string, yield func(Object, error) bool) bool {
 	var entries []Object
 	watched, timer, stop := d.watchStall(ctx, dir)
-	err := d.withRoot(watched, opList, func(root *os.Root) (err error) {
+	err := d.withRoot(watched, OpList, func(root *os.Root) (err error) {
 		entries, err = readDirectory(root, dir, prefix, func() { timer.Reset(d.stallTimeout) })
 		return err
 	})
@@ -317,12 +317,12 @@ func readEntries(root *os.Root, dir string, progress func()) (entries []fs.DirEn
 }
 
 func (d *directory) Delete(ctx context.Context, keys ...string) error {
-	if err := validateKeys(keys...); err != nil {
-		return d.annotate(opDelete, err)
+	if err := ValidateKeys(keys...); err != nil {
+		return d.Annotate(OpDelete, err)
 	}
 	for _, key := range keys {
 		ctx, cancel := context.WithTimeoutCause(ctx, d.stallTimeout, hungError{key})
-		err := d.withRoot(ctx, opDelete, func(root *os.Root) error { return removeFile(root, key) })
+		err := d.withRoot(ctx, OpDelete, func(root *os.Root) error { return removeFile(root, key) })
 		cancel()
 		if err != nil {
 			return err

@@ -2,13 +2,6 @@ package objectstore
 
 import "time"
 
-const PartSize, MaxCalls = partSize, maxCalls
+const MaxCalls = maxCalls
 
-func SetStallTimeout(s Store, d time.Duration) {
-	switch s := s.(type) {
-	case *s3Store:
-		s.http.stallTimeout = d
-	case *directory:
-		s.stallTimeout = d
-	}
-}
+func SetStallTimeout(s Store, d time.Duration) { s.(*directory).stallTimeout = d }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/test/env/awstest"
 	"cdcd/internal/test/env/s3test"
 )
@@ -53,10 +54,12 @@ func TestS3_ServerFaults(t *testing.T) {
 		}
 	}
 
-	s, stalled := open(t, good), open(t, good)
+	s := open(t, good)
+	stalled, err := objectstore.Open(t.Context(), good, s3store.Driver{StallTimeout: 50 * time.Millisecond})
+	must(t, err)
+	defer stalled.Close()
 	must(t, s.Put(t.Context(), "a", strings.NewReader("x")))
 	server.Pause()
-	objectstore.SetStallTimeout(stalled, 50*time.Millisecond)
 	for _, err := range append(tryAll(t.Context(), stalled), stalled.Put(t.Context(), privateKey, stream(7<<20))) {
 		wantError(t, err, "no progress for 50ms")
 	}
@@ -92,7 +95,7 @@ func TestS3_PrivateCAAndCorruption(t *testing.T) {
 
 	awstest.SetFile(t, "AWS_CA_BUNDLE", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw})))
 	s := open(t, c)
-	for _, size := range []int{1, objectstore.PartSize + 1} {
+	for _, size := range []int{1, s3store.PartSize + 1} {
 		must(t, s.Put(t.Context(), "a", stream(size)))
 		wantError(t, s.Put(t.Context(), privateKey, stream(size)), "BadDigest")
 	}
@@ -125,15 +128,15 @@ func TestS3_Encryption(t *testing.T) {
 		acceptUpload(w, r)
 	})
 	c.Encryption, c.KMSKeyID = "aws:kms", "key"
-	for _, r := range []io.Reader{bytes.NewReader(nil), stream(1), stream(objectstore.PartSize + 1)} {
+	for _, r := range []io.Reader{bytes.NewReader(nil), stream(1), stream(s3store.PartSize + 1)} {
 		must(t, open(t, c).Put(t.Context(), "a", r))
 	}
 }
 
 func TestS3_UploadMemory(t *testing.T) {
 	s := open(t, mockBucket(t, acceptUpload))
-	data := make([]byte, 6*objectstore.PartSize)
-	for r, limit := range map[io.Reader]uint64{bytes.NewReader(data): 2 << 20, bytes.NewBuffer(data): 2 * objectstore.PartSize} {
+	data := make([]byte, 6*s3store.PartSize)
+	for r, limit := range map[io.Reader]uint64{bytes.NewReader(data): 2 << 20, bytes.NewBuffer(data): 2 * s3store.PartSize} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		must(t, s.Put(t.Context(), "a", r))
@@ -160,7 +163,7 @@ func TestS3_AbortsUpload(t *testing.T) {
 				acceptUpload(w, r)
 			}
 		}))
-		wantError(t, s.Put(ctx, privateKey, stream(objectstore.PartSize+1)), want)
+		wantError(t, s.Put(ctx, privateKey, stream(s3store.PartSize+1)), want)
 		cancel()
 		if !aborted.Load() {
 			t.Errorf("the upload was not aborted after %s", want)

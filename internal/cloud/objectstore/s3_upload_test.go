@@ -7,11 +7,12 @@ import (
 	"weak"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/test/env/s3test"
 )
 
 func TestS3_PutDoesNotRetainContent(t *testing.T) {
-	s, err := objectstore.Open(t.Context(), s3test.Start(t).Bucket(t))
+	s, err := objectstore.Open(t.Context(), s3test.Start(t).Bucket(t), s3store.Driver{})
 	if err != nil {
 		t.Fatal(err)
 	}

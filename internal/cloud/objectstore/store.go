@@ -42,55 +42,64 @@ type Object struct {
 	Modified time.Time
 }
 
-// Open validates c and returns its store. It sends no request.
-func Open(ctx context.Context, c Config) (Store, error) {
+// Driver opens stores in S3. Unlike a function, it can be part of a configuration that is compared.
+type Driver interface {
+	Open(ctx context.Context, c Config, loc Location) (Store, error)
+}
+
+// Open validates c and returns its store. It sends no request. s3 may be nil for a directory.
+func Open(ctx context.Context, c Config, s3 Driver) (Store, error) {
 	loc, err := c.parse()
 	if err != nil {
 		return nil, err
 	}
-	if loc.bucket == "" {
+	if loc.Bucket == "" {
 		return newDirectory(loc), nil
 	}
-	return openBucket(ctx, c, loc)
+	return s3.Open(ctx, c, loc)
 }
 
 // Directory returns the store in a directory whose path need not be valid in a URL.
 //
 //nolint:iface // the implementation is unexported, as for Open
-func Directory(path string) Store { return newDirectory(location{base: "file://" + path, path: path}) }
+func Directory(path string) Store { return newDirectory(Location{Base: "file://" + path, Path: path}) }
 
-// location is a parsed store URL.
-type location struct {
-	base   string // the URL without a trailing slash
-	bucket string // empty for a directory
-	path   string // the root directory, or the key prefix with its trailing slash
+// Location is a parsed store URL.
+type Location struct {
+	Base   string // the URL without a trailing slash
+	Bucket string // empty for a directory
+	Path   string // the root directory, or the key prefix with its trailing slash
 }
 
-func (l location) URL(key string) string { return l.base + "/" + key }
+// URL returns the address of an object.
+func (l Location) URL(key string) string { return l.Base + "/" + key }
 
-// operation is the wording of an operation in errors.
-type operation string
+// Operation is the wording of an operation in errors.
+type Operation string
 
+// The operations of a store.
 const (
-	opPut    operation = "write to"
-	opGet    operation = "read from"
-	opList   operation = "list"
-	opDelete operation = "delete from"
+	OpPut    Operation = "write to"
+	OpGet    Operation = "read from"
+	OpList   Operation = "list"
+	OpDelete Operation = "delete from"
 )
 
-// annotate adds the operation and the store to err, which may be nil.
-func (l location) annotate(op operation, err error) error {
+// Annotate adds the operation and the store to err, which may be nil.
+func (l Location) Annotate(op Operation, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("cannot %s %s: %w", op, l.base, err)
+	return fmt.Errorf("cannot %s %s: %w", op, l.Base, err)
 }
 
-func validateKeys(keys ...string) error {
-	if slices.ContainsFunc(keys, func(key string) bool { return !validPath(key) }) {
+// ValidateKeys returns an error, which omits the key, if a key is invalid.
+func ValidateKeys(keys ...string) error {
+	if slices.ContainsFunc(keys, func(key string) bool { return !ValidKey(key) }) {
 		return errors.New("invalid object key")
 	}
 	return nil
 }
 
-func validPath(p string) bool { return fs.ValidPath(p) && p != "." && !strings.ContainsRune(p, 0) }
+// ValidKey reports whether p is a clean, relative path.
+func ValidKey(p string) bool { return fs.ValidPath(p) && p != "." && !strings.ContainsRune(p, 0) }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/test/env/awstest"
 	"cdcd/internal/test/env/s3test"
 )
@@ -38,7 +39,7 @@ func wantError(t *testing.T, err error, want string) {
 
 func open(t *testing.T, c objectstore.Config) objectstore.Store {
 	t.Helper()
-	s, err := objectstore.Open(t.Context(), c)
+	s, err := objectstore.Open(t.Context(), c, s3store.Driver{})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
 	return s
@@ -102,7 +103,7 @@ func TestConformance(t *testing.T) {
 
 func testContent(t *testing.T, s objectstore.Store) { //nolint:thelper // a test body
 	const key = "a~2Fb/t/sum"
-	for _, size := range []int{2*objectstore.PartSize + 1, objectstore.PartSize, 1, 0} {
+	for _, size := range []int{2*s3store.PartSize + 1, s3store.PartSize, 1, 0} {
 		data := make([]byte, size+1)
 		rand.Read(data)
 		must(t, s.Put(t.Context(), key, bytes.NewBuffer(data[:size])))
@@ -116,7 +117,7 @@ func testContent(t *testing.T, s objectstore.Store) { //nolint:thelper // a test
 
 func testFailedUpload(t *testing.T, s objectstore.Store) { //nolint:thelper // a test body
 	must(t, s.Put(t.Context(), "a", strings.NewReader("old")))
-	for _, size := range []int{1, objectstore.PartSize + 1} {
+	for _, size := range []int{1, s3store.PartSize + 1} {
 		r := io.MultiReader(bytes.NewReader(make([]byte, size)), iotest.ErrReader(io.ErrUnexpectedEOF))
 		if err := s.Put(t.Context(), "a", r); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("Put = %v, want the reader's error", err)

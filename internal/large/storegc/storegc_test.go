@@ -18,6 +18,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/large/largevalue"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/s3test"
@@ -38,7 +39,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, c *kafkatest.Cluster, config objectstore.Config) *fixture {
 	t.Helper()
-	store, err := objectstore.Open(t.Context(), config)
+	store, err := objectstore.Open(t.Context(), config, s3store.Driver{})
 	f := &fixture{
 		Options{Now: time.Now().Add(2 * week), Grace: week, Timeout: time.Minute, Progress: func(string, int64, int64) {}},
 		t, store,

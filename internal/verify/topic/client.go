@@ -16,6 +16,7 @@ import (
 
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/retry"
 	"cdcd/sink/kafka"
 )
@@ -71,7 +72,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		return nil, fmt.Errorf("configure the Kafka consumer: %w", err)
 	}
 	if config.Store.URL != "" {
-		if c.store, err = objectstore.Open(ctx, config.Store); err != nil {
+		if c.store, err = objectstore.Open(ctx, config.Store, s3store.Driver{}); err != nil {
 			c.kafka.Close()
 			return nil, err
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/large/largevalue"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/fetch"
@@ -258,7 +259,7 @@ func checkChecksums(t *testing.T, cmd *exec.Cmd, want []string) {
 
 func (l *largeTopics) deleteObjects(t *testing.T) {
 	t.Helper()
-	store, err := objectstore.Open(t.Context(), l.bucket)
+	store, err := objectstore.Open(t.Context(), l.bucket, s3store.Driver{})
 	check(t, err)
 	defer store.Close()
 	for object, err := range store.List(t.Context(), "") {

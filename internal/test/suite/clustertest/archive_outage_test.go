@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"
@@ -347,7 +348,7 @@ func (c *outageConnector) checkTopics(t *testing.T, kafka *kafkatest.Cluster) {
 // checkStore verifies that no object contains a known row value.
 func (c *outageConnector) checkStore(t *testing.T) {
 	t.Helper()
-	store, err := objectstore.Open(t.Context(), c.store)
+	store, err := objectstore.Open(t.Context(), c.store, s3store.Driver{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"
@@ -45,7 +46,7 @@ func newFixture(t *testing.T, version mysqltest.Version, kafka *kafkatest.Cluste
 	f := &fixture{t: t, server: mysqltest.Shared(t, version, mysqltest.Flags("--max-allowed-packet=256M")), kafka: kafka, s3: s3test.Start(t), noise: make([]byte, 300_000)}
 	f.Daemon, f.bucket, f.db = daemontest.New(t, daemontest.Config{Kafka: kafka.Bootstrap()}), f.s3.Bucket(t), f.server.Database(t)
 	var err error
-	if f.store, err = objectstore.Open(t.Context(), f.bucket); err != nil {
+	if f.store, err = objectstore.Open(t.Context(), f.bucket, s3store.Driver{}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = f.store.Close() })

@@ -1,4 +1,4 @@
-package objectstore
+package s3store
 
 import (
 	"context"
@@ -18,14 +18,14 @@ type httpClient struct {
 	stallTimeout time.Duration
 }
 
-func newHTTPClient(t *http.Transport) *httpClient {
+func newHTTPClient(t *http.Transport, stallTimeout time.Duration) *httpClient {
 	t.Proxy = http.ProxyFromEnvironment
 	t.DialContext = (&net.Dialer{Timeout: 30 * time.Second, Control: limitUnsentBytes}).DialContext
 	t.DisableKeepAlives, t.MaxIdleConnsPerHost = false, concurrentDeletes
 	// HTTP/2 would reuse a dead connection after a stalled request.
 	t.Protocols, t.TLSNextProto, t.TLSClientConfig.NextProtos = new(http.Protocols), nil, nil
 	t.Protocols.SetHTTP1(true)
-	return &httpClient{t, 10 * time.Second}
+	return &httpClient{t, stallTimeout}
 }
 
 // limitUnsentBytes keeps the kernel from buffering megabytes of an upload, which would hide the
@@ -47,7 +47,7 @@ func limitUnsentBytes(_, _ string, c syscall.RawConn) error {
 
 // commitTimeout returns how long a server may take to store size bytes that it has received.
 func (c *httpClient) commitTimeout(size int64) time.Duration {
-	return c.stallTimeout + c.stallTimeout/10*time.Duration(size/partSize)
+	return c.stallTimeout + c.stallTimeout/10*time.Duration(size/PartSize)
 }
 
 type stallError struct{ timeout time.Duration }

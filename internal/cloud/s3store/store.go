@@ -1,6 +1,7 @@
-package objectstore
+package s3store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,27 +20,34 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/cloud/awsauth"
+	"cdcd/internal/cloud/objectstore"
 )
 
-// s3Store stores objects below a prefix of an S3 bucket.
-type s3Store struct {
-	location
+// store stores objects below a prefix of an S3 bucket.
+type store struct {
+	objectstore.Location
 	client     *s3.Client
 	http       *httpClient
 	encryption types.ServerSideEncryption
 	kmsKeyID   *string
 }
 
-func openBucket(ctx context.Context, c Config, loc location) (Store, error) { //nolint:iface // Open must not return a typed nil
+// Driver implements [objectstore.Driver].
+type Driver struct {
+	StallTimeout time.Duration // how long a request may make no progress; 0 for 10 s
+}
+
+// Open returns the store in a bucket. It sends no request.
+func (d Driver) Open(ctx context.Context, c objectstore.Config, loc objectstore.Location) (objectstore.Store, error) {
 	// The placeholder keeps the SDK from building its chain, which may fail or look up a host.
 	cfg, err := awsauth.LoadConfig(ctx, config.WithRegion(c.Region), config.WithDefaultRegion("us-east-1"),
 		config.WithCredentialsProvider(aws.AnonymousCredentials{}))
 	if err != nil {
-		return nil, fmt.Errorf("cannot open %s: %w", loc.base, err)
+		return nil, fmt.Errorf("cannot open %s: %w", loc.Base, err)
 	}
-	s := &s3Store{
-		location:   loc,
-		http:       newHTTPClient(cfg.HTTPClient.(*awshttp.BuildableClient).GetTransport()),
+	s := &store{
+		Location:   loc,
+		http:       newHTTPClient(cfg.HTTPClient.(*awshttp.BuildableClient).GetTransport(), cmp.Or(d.StallTimeout, 10*time.Second)),
 		encryption: types.ServerSideEncryption(c.Encryption),
 	}
 	if c.KMSKeyID != "" {
@@ -59,7 +67,7 @@ func openBucket(ctx context.Context, c Config, loc location) (Store, error) { //
 	return s, nil
 }
 
-func newCredentials(c Config, region string) aws.CredentialsProvider {
+func newCredentials(c objectstore.Config, region string) aws.CredentialsProvider {
 	if c.AccessKeyID != "" {
 		return credentials.NewStaticCredentialsProvider(c.AccessKeyID, c.SecretAccessKey, "")
 	}
@@ -72,49 +80,49 @@ func newCredentials(c Config, region string) aws.CredentialsProvider {
 	}))
 }
 
-func (s *s3Store) Close() error {
+func (s *store) Close() error {
 	s.http.transport.CloseIdleConnections()
 	return nil
 }
 
-func (s *s3Store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
-	if err := validateKeys(key); err != nil {
-		return nil, s.annotate(opGet, err)
+func (s *store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
+	if err := objectstore.ValidateKeys(key); err != nil {
+		return nil, s.Annotate(objectstore.OpGet, err)
 	}
-	out, err := s.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &s.bucket, Key: new(s.path + key)})
+	out, err := s.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &s.Bucket, Key: new(s.Path + key)})
 	if err != nil {
-		return nil, s.describeError(ctx, opGet, err)
+		return nil, s.describeError(ctx, objectstore.OpGet, err)
 	}
-	return objectReader{out.Body, s.location}, nil
+	return objectReader{out.Body, s.Location}, nil
 }
 
 // objectReader adds the store to read errors.
 type objectReader struct {
 	io.ReadCloser
-	store location
+	store objectstore.Location
 }
 
 func (r objectReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if !errors.Is(err, io.EOF) {
-		err = r.store.annotate(opGet, err)
+		err = r.store.Annotate(objectstore.OpGet, err)
 	}
 	return n, err
 }
 
-func (s *s3Store) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
-	return func(yield func(Object, error) bool) {
-		in := s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: new(s.path + prefix)}
+func (s *store) List(ctx context.Context, prefix string) iter.Seq2[objectstore.Object, error] {
+	return func(yield func(objectstore.Object, error) bool) {
+		in := s3.ListObjectsV2Input{Bucket: &s.Bucket, Prefix: new(s.Path + prefix)}
 		for {
 			page, err := s.client.ListObjectsV2(ctx, &in)
 			if err != nil {
-				yield(Object{}, s.describeError(ctx, opList, err))
+				yield(objectstore.Object{}, s.describeError(ctx, objectstore.OpList, err))
 				return
 			}
 			for _, o := range page.Contents {
 				// A console's directory marker, such as "a/", is not a valid key.
-				key, ok := strings.CutPrefix(aws.ToString(o.Key), s.path)
-				if ok && validPath(key) && !yield(Object{key, aws.ToInt64(o.Size), aws.ToTime(o.LastModified)}, nil) {
+				key, ok := strings.CutPrefix(aws.ToString(o.Key), s.Path)
+				if ok && objectstore.ValidKey(key) && !yield(objectstore.Object{Key: key, Size: aws.ToInt64(o.Size), Modified: aws.ToTime(o.LastModified)}, nil) {
 					return
 				}
 			}
@@ -122,7 +130,7 @@ func (s *s3Store) List(ctx context.Context, prefix string) iter.Seq2[Object, err
 				return
 			}
 			if next := aws.ToString(page.NextContinuationToken); next == "" || next == aws.ToString(in.ContinuationToken) {
-				yield(Object{}, s.annotate(opList, errors.New("the server does not support paging with ListObjectsV2")))
+				yield(objectstore.Object{}, s.Annotate(objectstore.OpList, errors.New("the server does not support paging with ListObjectsV2")))
 				return
 			}
 			in.ContinuationToken = page.NextContinuationToken
@@ -135,16 +143,16 @@ const concurrentDeletes = 16
 
 // Delete sends one request for each key. Some compatible stores lack DeleteObjects, and others
 // disagree on its checksum.
-func (s *s3Store) Delete(ctx context.Context, keys ...string) error {
-	if err := validateKeys(keys...); err != nil {
-		return s.annotate(opDelete, err)
+func (s *store) Delete(ctx context.Context, keys ...string) error {
+	if err := objectstore.ValidateKeys(keys...); err != nil {
+		return s.Annotate(objectstore.OpDelete, err)
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	for first := range min(len(keys), concurrentDeletes) {
 		group.Go(func() error {
 			for i := first; i < len(keys); i += concurrentDeletes {
-				_, err := s.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.bucket, Key: new(s.path + keys[i])})
-				if err := s.describeError(ctx, opDelete, err); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				_, err := s.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: new(s.Path + keys[i])})
+				if err := s.describeError(ctx, objectstore.OpDelete, err); err != nil && !errors.Is(err, fs.ErrNotExist) {
 					return err
 				}
 			}

@@ -1,4 +1,4 @@
-package objectstore
+package s3store
 
 import (
 	"bufio"
@@ -35,7 +35,7 @@ func TestHTTPClient_Progress(t *testing.T) {
 				r, _ := http.ReadRequest(bufio.NewReader(server))
 				for range 4 {
 					virtual.Sleep(test.upload)
-					_, _ = io.CopyN(io.Discard, r.Body, partSize/2)
+					_, _ = io.CopyN(io.Discard, r.Body, PartSize/2)
 				}
 				virtual.Sleep(test.commit)
 				for _, text := range []string{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n", "a", "b"} {
@@ -44,7 +44,7 @@ func TestHTTPClient_Progress(t *testing.T) {
 				}
 			}()
 			client := httpClient{&http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}, 10 * time.Second}
-			r, _ := http.NewRequest(http.MethodPut, "http://localhost", bytes.NewReader(make([]byte, 2*partSize)))
+			r, _ := http.NewRequest(http.MethodPut, "http://localhost", bytes.NewReader(make([]byte, 2*PartSize)))
 			response, err := client.Do(r)
 			if err == nil {
 				defer response.Body.Close()

@@ -1,4 +1,4 @@
-package objectstore
+package s3store
 
 import (
 	"context"
@@ -12,27 +12,28 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"cdcd/internal/cloud/awsauth"
+	"cdcd/internal/cloud/objectstore"
 )
 
 // describeError replaces an SDK error with a short one that contains no key. err may be nil.
-func (s *s3Store) describeError(ctx context.Context, op operation, err error) error {
+func (s *store) describeError(ctx context.Context, op objectstore.Operation, err error) error {
 	request, ok := errors.AsType[*smithy.OperationError](err)
 	if !ok {
-		return s.annotate(op, err)
+		return s.Annotate(op, err)
 	}
 	if ctx.Err() != nil {
-		return s.annotate(op, ctx.Err())
+		return s.Annotate(op, ctx.Err())
 	}
 	if stall, ok := errors.AsType[stallError](err); ok {
-		return s.annotate(op, stall)
+		return s.Annotate(op, stall)
 	}
 	if login, ok := errors.AsType[*awsauth.Error](err); ok {
-		return s.annotate(op, login)
+		return s.Annotate(op, login)
 	}
 	status, code, cause := awsauth.Cause(request)
 	switch region := bucketRegion(err); {
 	case code == "NoSuchKey":
-		return s.annotate(op, fs.ErrNotExist)
+		return s.Annotate(op, fs.ErrNotExist)
 	case code == "NoSuchBucket":
 		cause += "; create the bucket"
 	case region != "" && region != s.client.Options().Region && status <= http.StatusBadRequest:
@@ -48,11 +49,11 @@ func (s *s3Store) describeError(ctx context.Context, op operation, err error) er
 	case strings.Contains(cause, "unknown authority"):
 		cause += "; set AWS_CA_BUNDLE to the CA's certificate file"
 	}
-	return s.annotate(op, errors.New(cause))
+	return s.Annotate(op, errors.New(cause))
 }
 
-var permissions = map[operation]string{
-	opPut: "s3:PutObject", opGet: "s3:GetObject", opList: "s3:ListBucket", opDelete: "s3:DeleteObject",
+var permissions = map[objectstore.Operation]string{
+	objectstore.OpPut: "s3:PutObject", objectstore.OpGet: "s3:GetObject", objectstore.OpList: "s3:ListBucket", objectstore.OpDelete: "s3:DeleteObject",
 }
 
 // bucketRegion returns the region that an error response names, or "".
