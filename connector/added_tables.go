@@ -96,7 +96,7 @@ func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string
 // startsWithSnapshot reports whether the connector's next start takes a snapshot of all tables. An
 // unfinished snapshot does not count, because it resumes with its original table list.
 func startsWithSnapshot(cfg config.Config, stored event.State) bool {
-	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied()
+	unfinished := !stored.Snapshot.IsComplete()
 	return stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
 }
 
@@ -154,10 +154,10 @@ func restartSnapshots(signals *event.Signals, moved []*schema.Table) *event.Sign
 			next.Tables[i] = &restarted
 		}
 	}
-	if b := next.Asked(); b != nil && isOperatorRequest(b) && slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return isMoved[t.ID] }) {
+	if b := next.NextBlocking(); b != nil && isOperatorRequest(b) && slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return isMoved[t.ID] }) {
 		restarted := *b
 		restarted.Progress = nil
-		return next.WithAsked(&restarted)
+		return next.WithNextBlocking(&restarted)
 	}
 	return &next
 }

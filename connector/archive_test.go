@@ -315,7 +315,7 @@ func (g *archiveRig) testResumedSnapshot() {
 	g.store = NewMemory(event.State{})
 	g.configure("snapshot.mode", "initial")
 	g.run(g.t, g.cfg, 1, "starting with the current table definitions", nil)
-	if g.state().Snapshot.Copied() {
+	if g.state().Snapshot.IsComplete() {
 		g.t.Fatal("the snapshot was not interrupted")
 	}
 	g.query("ALTER TABLE d.t ADD v INT DEFAULT 7")

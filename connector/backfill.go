@@ -160,10 +160,10 @@ func (s *session) skipUnpublished(b *startPoint) {
 	if b.state.Snapshot != nil {
 		b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, s.inSnapshot)
 	}
-	if request := b.state.Signals.Asked(); request != nil && request.Progress != nil {
+	if request := b.state.Signals.NextBlocking(); request != nil && request.Progress != nil {
 		next := *request
 		next.Progress = s.skipTables(next.Progress, request.Signal, s.cfg.Filter.Table)
-		b.state.Signals = b.state.Signals.WithAsked(&next)
+		b.state.Signals = b.state.Signals.WithNextBlocking(&next)
 	}
 }
 
@@ -172,11 +172,11 @@ func (s *session) skipUnpublished(b *startPoint) {
 func (s *session) skipTables(p *event.Progress, signal string, keep func(schema.ID) bool) *event.Progress {
 	skipped, suspender := map[schema.ID]bool{}, incremental.Suspender{Logger: s.deps.Logger, LogOnly: true}
 	for _, t := range p.Tables {
-		if skipped[t.ID] = !keep(t.ID); skipped[t.ID] && !t.Copied() {
+		if skipped[t.ID] = !keep(t.ID); skipped[t.ID] && !t.IsComplete() {
 			suspender.Suspend(nil, event.Suspended{ID: t.ID, Signal: signal})
 		}
 	}
-	return p.Anew(skipped).Streamed(skipped)
+	return p.Restarted(skipped).Streamed(skipped)
 }
 
 // backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
@@ -364,8 +364,8 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 // signalsAfterAbort returns the signal state without its first blocking snapshot, which has
 // failed. The table of a backfill waits again.
 func (s *session) signalsAfterAbort(signals *event.Signals, cause error) *event.Signals {
-	b, ok := signals.Asked().Backfills()
-	if signals = signals.WithAsked(nil); !ok || !s.backfill.Selects(b) {
+	b, ok := signals.NextBlocking().Backfills()
+	if signals = signals.WithNextBlocking(nil); !ok || !s.backfill.Selects(b) {
 		return signals
 	}
 	if s.at.tracker.Table(b.Table) != nil { // otherwise loadBackfillTables decides

@@ -32,7 +32,7 @@ import (
 // state in s.at. The snapshot delay applies to each, as it does to the initial snapshot.
 // Source: AbstractSnapshotChangeEventSource.execute.
 func (s *session) runBlockingSnapshots(ctx context.Context) error {
-	for request := s.at.state.Signals.Asked(); request != nil; request = s.at.state.Signals.Asked() {
+	for request := s.at.state.Signals.NextBlocking(); request != nil; request = s.at.state.Signals.NextBlocking() {
 		if request.Progress == nil && !s.delayed {
 			if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 				return err
@@ -85,13 +85,13 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 		return err
 	}
 	for _, conn := range s.at.snapshot.sessions {
-		conn.SetSignalSQL(hasSelect(s.at.state.Signals.Asked()))
+		conn.SetSignalSQL(hasSelect(s.at.state.Signals.NextBlocking()))
 	}
 	if err := s.streamTo(ctx, info, s.at.snapshot.end); err != nil {
 		return err
 	}
-	planned, current := s.at.snapshot.progress, s.at.state.Signals.Asked().Progress
-	if slices.ContainsFunc(planned.Tables, func(t *event.TableProgress) bool { return t.Begun() && !t.Copied() && !current.PartlyRead(t.ID) }) {
+	planned, current := s.at.snapshot.progress, s.at.state.Signals.NextBlocking().Progress
+	if slices.ContainsFunc(planned.Tables, func(t *event.TableProgress) bool { return t.Begun() && !t.IsComplete() && !current.PartlyRead(t.ID) }) {
 		s.at.snapshot.close() // the stream has restarted a table, so the plan is outdated
 		s.at.snapshot = nil
 		return nil
@@ -103,7 +103,7 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 // checkInterruptedView calls checkSwaps if the first blocking snapshot has read rows in an earlier view.
 // The stream paused when that view was opened.
 func (s *session) checkInterruptedView(ctx context.Context, info source.ServerInfo) error {
-	request := s.at.state.Signals.Asked()
+	request := s.at.state.Signals.NextBlocking()
 	if request.Progress == nil || hasReached(s.at.state.Position, info.Position) {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (s *session) checkInterruptedView(ctx context.Context, info source.ServerIn
 // suspendMissingTables suspends the unfinished tables of the first blocking snapshot that have no
 // definition, and reports the excluded ones. The stream has done so for a backfill.
 func (s *session) suspendMissingTables() {
-	request := s.at.state.Signals.Asked()
+	request := s.at.state.Signals.NextBlocking()
 	if _, ok := request.Backfills(); ok {
 		return
 	}
@@ -135,7 +135,7 @@ func (s *session) suspendMissingTables() {
 // abortBlockingSnapshot removes the snapshot request from the connector's state, and commits
 // that state to the sink. The binlog position does not change.
 func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error {
-	request := s.at.state.Signals.Asked()
+	request := s.at.state.Signals.NextBlocking()
 	s.logAbortedSnapshot(request, cause)
 	types := []string{event.Started, event.Aborted}
 	if request.Progress != nil {
@@ -150,7 +150,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 
 // openBlockingView opens a consistent read view for the first requested blocking snapshot.
 func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info source.ServerInfo) (*snapshotPlan, error) {
-	request := s.at.state.Signals.Asked()
+	request := s.at.state.Signals.NextBlocking()
 	var captured []schema.ID
 	for _, t := range s.at.tracker.Tables() {
 		if s.cfg.Filter.Table(t.ID) {
@@ -267,7 +267,7 @@ func hasSelect(request *event.Blocking) bool {
 // snapshot's own connections would execute such a query.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
 	for _, t := range request.Tables {
-		if t.Condition != 0 && s.cfg.Filter.Table(t.ID) && slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return p.ID == t.ID && !p.Copied() }) {
+		if t.Condition != 0 && s.cfg.Filter.Table(t.ID) && slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return p.ID == t.ID && !p.IsComplete() }) {
 			return fmt.Errorf("snapshot table %s: %w", t.ID, event.ErrConditionLost)
 		}
 	}
@@ -283,7 +283,7 @@ func (s *session) validateStatements(ctx context.Context, request *event.Blockin
 	srv.SetSignalSQL(hasSelect(request))
 	for _, p := range progress.Tables {
 		statement := query(p.ID)
-		if statement == "" || p.Copied() || s.at.tracker.Table(p.ID) == nil || !s.cfg.Filter.Table(p.ID) {
+		if statement == "" || p.IsComplete() || s.at.tracker.Table(p.ID) == nil || !s.cfg.Filter.Table(p.ID) {
 			continue
 		}
 		switch _, err := srv.Query(ctx, "SELECT 1 FROM ("+statement+") AS given LIMIT 0"); {
@@ -299,7 +299,7 @@ func (s *session) validateStatements(ctx context.Context, request *event.Blockin
 // publishBlockingSnapshot publishes the rows of the open blocking snapshot, labelled with the
 // binlog position at which streaming paused.
 func (s *session) publishBlockingSnapshot(ctx context.Context) error {
-	request := *s.at.state.Signals.Asked()
+	request := *s.at.state.Signals.NextBlocking()
 	if s.at.lastTxn != nil {
 		request.GTID, request.Thread = s.at.lastTxn.GTID, s.at.lastTxn.Thread
 	}

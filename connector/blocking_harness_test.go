@@ -192,7 +192,7 @@ func (b *blocked) until(wanted func(event.State) bool) {
 }
 
 // nothingAsked tells that no blocking snapshot is left to do.
-func nothingAsked(s event.State) bool { return s.Signals.Asked() == nil }
+func nothingAsked(s event.State) bool { return s.Signals.NextBlocking() == nil }
 
 // ledger is a sink whose records count once they are committed.
 type ledger struct {

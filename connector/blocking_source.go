@@ -129,12 +129,12 @@ type snapshotChanges struct {
 
 func newSnapshotChanges(b *startPoint) *snapshotChanges {
 	f := &snapshotChanges{signals: b.state.Signals, partial: map[schema.ID]*schema.Table{}, streamed: map[schema.ID]bool{}, reordered: map[schema.ID]bool{}}
-	progress := f.signals.Asked().Progress
+	progress := f.signals.NextBlocking().Progress
 	if progress == nil {
 		return f
 	}
 	for _, p := range progress.Tables {
-		if t := b.tracker.Table(p.ID); t != nil && len(p.Parts) > 0 && !p.Copied() {
+		if t := b.tracker.Table(p.ID); t != nil && len(p.Parts) > 0 && !p.IsComplete() {
 			f.partial[p.ID] = t
 		}
 	}
@@ -147,7 +147,7 @@ func (f *snapshotChanges) recordDDL(d event.DDL) {
 		case schema.Created, schema.Truncated:
 			// Without a statement, the stream has only recovered the definition of an existing table.
 			if f.dropsInserts || d.Text == "" {
-				f.reordered[ch.ID] = f.reordered[ch.ID] || f.signals.Asked().Progress.PartlyRead(ch.ID)
+				f.reordered[ch.ID] = f.reordered[ch.ID] || f.signals.NextBlocking().Progress.PartlyRead(ch.ID)
 				delete(f.partial, ch.ID)
 			} else {
 				f.streamed[ch.ID] = true
@@ -170,7 +170,7 @@ func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if set != nil {
 		f.signals = set
 	}
-	request := *f.signals.Asked()
+	request := *f.signals.NextBlocking()
 	if f.lastTxn != nil {
 		request.GTID, request.Thread = f.lastTxn.GTID, f.lastTxn.Thread
 	}
@@ -182,9 +182,9 @@ func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if f.restarted {
 		request.Progress = nil
 	} else if request.Progress != nil {
-		request.Progress = request.Progress.Anew(f.reordered).Streamed(f.streamed)
+		request.Progress = request.Progress.Restarted(f.reordered).Streamed(f.streamed)
 	}
-	return f.signals.WithAsked(&request)
+	return f.signals.WithNextBlocking(&request)
 }
 
 // blockingRows wraps the row source of a blocking snapshot. It stores the snapshot's progress
@@ -248,9 +248,9 @@ func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, er
 // commit removes the snapshot request from the connector state.
 func (s *blockingRows) newCommit(p *event.Progress) event.Commit {
 	var next *event.Blocking
-	if p != nil && !p.Copied() {
+	if !p.IsComplete() {
 		request := s.request
 		request.Progress, next = p, &request
 	}
-	return event.Commit{Position: s.state.Position, Snapshot: s.state.Snapshot, Signals: s.state.Signals.WithAsked(next)}
+	return event.Commit{Position: s.state.Position, Snapshot: s.state.Snapshot, Signals: s.state.Signals.WithNextBlocking(next)}
 }

@@ -53,8 +53,8 @@ func TestUpTo_Ends(t *testing.T) {
 					t.Errorf("went on behind %d items", n)
 				}
 				return
-			case isCommit && n > 0 && (c.Signals.Asked().GTID != "u:1" || c.Signals.Asked().Thread != 3):
-				t.Errorf("the copy that waits became %+v", c.Signals.Asked())
+			case isCommit && n > 0 && (c.Signals.NextBlocking().GTID != "u:1" || c.Signals.NextBlocking().Thread != 3):
+				t.Errorf("the copy that waits became %+v", c.Signals.NextBlocking())
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func TestFates(t *testing.T) {
 		for _, s := range statements {
 			fates.recordDDL(event.DDL{Text: s, Changes: follow(s)})
 		}
-		got := fates.updateSignals(nil).Asked().Progress.Tables[0].Parts
+		got := fates.updateSignals(nil).NextBlocking().Progress.Tables[0].Parts
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%q: %s", statements, d)
 		}
@@ -131,7 +131,7 @@ func TestBlockingRows_Backlog(t *testing.T) {
 		t.Errorf("commits that announce another one (-want +got):\n%s", diff)
 	}
 	for _, s := range sink.Commits {
-		if s.Snapshot != nil || s.Signals.Asked().Progress != progress {
+		if s.Snapshot != nil || s.Signals.NextBlocking().Progress != progress {
 			t.Errorf("committed %+v", s)
 		}
 	}

@@ -62,7 +62,7 @@ func diesAgain(t *testing.T, server *mysqltest.Server) {
 			t.Fatal(err)
 		}
 		deaths++
-		if stored, _ := b.store.Load(t.Context()); stored.State.Signals.Asked().Progress != nil {
+		if stored, _ := b.store.Load(t.Context()); stored.State.Signals.NextBlocking().Progress != nil {
 			halves++
 		}
 	}

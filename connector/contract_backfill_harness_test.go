@@ -127,7 +127,7 @@ func (r *foldRig) interrupt(topic string) {
 }
 
 func hasSnapshots(s event.State) bool {
-	return s.Snapshot != nil && !s.Snapshot.Copied() || s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0
+	return !s.Snapshot.IsComplete() || s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0
 }
 
 // finish runs until every snapshot has ended and every change is published.

@@ -114,7 +114,7 @@ func foldAppendedSource(r *foldRig) {
 	text := fmt.Sprintf("topic: v1\nkey: [code]\ntables:"+source, "t")
 	r.set("snapshot.mode", "initial_only", "table.include.list", "d.mark", "cdcd.revision.headers", "true")
 	r.publish(text)
-	r.until(func(s event.State) bool { return s.Snapshot != nil && s.Snapshot.Copied() })
+	r.until(func(s event.State) bool { return s.Snapshot != nil && s.Snapshot.IsComplete() })
 	r.expectSnapshots(map[string]int{"v1": foldedRows})
 	r.publish(text + fmt.Sprintf(source, "u"))
 	r.until(hasSnapshots)

@@ -155,7 +155,7 @@ func lockTables(ctx context.Context, lock *source.Server, progress *event.Progre
 	}
 	var names []string
 	for _, t := range progress.Tables {
-		if !t.Copied() && exists[t.ID] {
+		if !t.IsComplete() && exists[t.ID] {
 			names = append(names, schema.Backquoted(t.ID))
 		}
 	}

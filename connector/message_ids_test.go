@@ -88,7 +88,7 @@ func testReplayedIDs(t *testing.T, srv, replica *mysqltest.Server) {
 		cfg := liveConfig(t, srv, tables, append([]string{"snapshot.mode", "initial", "include.schema.changes", "false"}, more...)...)
 		l.until(t, cfg, func() bool {
 			p := l.state().Snapshot
-			return len(sink.ids)+sink.without >= records && (p == nil || p.Copied())
+			return len(sink.ids)+sink.without >= records && p.IsComplete()
 		})
 		return sink
 	}

@@ -153,7 +153,7 @@ func TestRestartSnapshots(t *testing.T) {
 		Tables:   []*event.Incremental{{ID: moved, After: []string{"1"}}, {ID: other, After: []string{"1"}}},
 		Blocking: []*event.Blocking{{Signal: "s", Tables: []event.BlockingTable{{ID: moved}}, Progress: &event.Progress{}}},
 	}, []*schema.Table{{ID: moved}})
-	if got.Tables[0].After != nil || got.Tables[1].After == nil || got.Asked().Progress != nil {
-		t.Errorf("got %+v, %+v and %+v; want progress only for %s", got.Tables[0], got.Tables[1], got.Asked(), other)
+	if got.Tables[0].After != nil || got.Tables[1].After == nil || got.NextBlocking().Progress != nil {
+		t.Errorf("got %+v, %+v and %+v; want progress only for %s", got.Tables[0], got.Tables[1], got.NextBlocking(), other)
 	}
 }

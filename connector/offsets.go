@@ -93,7 +93,7 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	if next.N == 0 { // the connector resumes from Kafka's state
 		return plan
 	}
-	if last.Snapshot != nil && !last.Snapshot.Copied() && next.Snapshot == nil && !next.Position.IsZero() {
+	if !last.Snapshot.IsComplete() && next.Snapshot == nil && !next.Position.IsZero() {
 		warn("the unfinished initial snapshot is cancelled; request a snapshot of " + listUnfinished(last.Snapshot) + ".")
 	}
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
@@ -110,7 +110,7 @@ func listUnfinished(p *event.Progress) string {
 	const maxNames = 20
 	var names []string
 	for _, t := range p.Tables {
-		if !t.Copied() {
+		if !t.IsComplete() {
 			names = append(names, t.ID.String())
 		}
 	}

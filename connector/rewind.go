@@ -210,7 +210,7 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.St
 		err = fmt.Errorf("table definitions in the Kafka state topic are missing from raft; start connector %s once to restore them", s.Connector)
 	case mode.Copies(true, false) || mode.Recovers() || !mode.Streams():
 		err = errors.New("this snapshot.mode does not resume streaming with the stored position and definitions; set it to initial or no_data first")
-	case last.Snapshot != nil && !last.Snapshot.Copied():
+	case !last.Snapshot.IsComplete():
 		err = errors.New("the initial snapshot is incomplete; let it finish first")
 	case level < offsets.Level3 && cfg.Signals.Source && cfg.Signals.Table != (schema.ID{}):
 		err = errors.New("nodes of an earlier release would run the old rows of the signal table again; upgrade all nodes and run cdcd cluster finalize")

@@ -54,7 +54,7 @@ func isUnresumable(err error) bool {
 // until the session ends.
 func (s *session) connectCandidate(ctx context.Context, state event.State) error {
 	s.selector.LoadErrant(&s.cfg, true, state.Position)
-	finished := !s.cfg.Snapshot.Streams() && (state.Snapshot == nil || state.Snapshot.Copied())
+	finished := !s.cfg.Snapshot.Streams() && state.Snapshot.IsComplete()
 	if finished || s.discardsPosition(state) {
 		state = event.State{Position: event.Position{Server: state.Position.Server}}
 	}

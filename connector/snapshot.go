@@ -169,7 +169,7 @@ func (s *session) flushSnapshot(ctx context.Context, result error) error {
 		return err
 	}
 	s.renewsView = result != nil && !slices.ContainsFunc(s.at.state.Snapshot.Tables, func(t *event.TableProgress) bool {
-		return !t.Copied() && (t.Begun() || t.Rows > 0)
+		return !t.IsComplete() && (t.Begun() || t.Rows > 0)
 	})
 	return result
 }
@@ -237,7 +237,7 @@ func (r *snapshotRun) markDurable(s event.State) {
 	p := s.Snapshot
 	if r.signal != nil {
 		p = nil
-		if b := s.Signals.Asked(); b != nil && b.Signal == *r.signal {
+		if b := s.Signals.NextBlocking(); b != nil && b.Signal == *r.signal {
 			p = b.Progress
 		}
 	}

@@ -301,7 +301,7 @@ func TestSnapshot_InterruptedByDDL(t *testing.T) {
 // A snapshot must read a reloaded table itself if the stream does not publish the inserts.
 func TestSnapshot_ReloadedWithoutStreamedInserts(t *testing.T) {
 	const reload = "INSERT INTO t VALUES (0, 0), (1, 0), (2, 0), (7, 0), (8, 0)"
-	copied := func(s event.State) bool { return s.Snapshot != nil && s.Snapshot.Copied() }
+	copied := func(s event.State) bool { return s.Snapshot != nil && s.Snapshot.IsComplete() }
 	cases := map[string]func(*snapshotRig){}
 	for name, statements := range map[string][]string{
 		"truncate": {"TRUNCATE t", reload},

@@ -257,7 +257,7 @@ func (r *dropRig) check(kind string) {
 		if started && task == nil && !hasSnapshots(s) {
 			r.stopWriting()
 		}
-		return r.ended || r.name == "initial-only" && s.Snapshot != nil && s.Snapshot.Copied()
+		return r.ended || r.name == "initial-only" && s.Snapshot != nil && s.Snapshot.IsComplete()
 	})
 	if r.server.Flavor == mysqltest.MariaDB && (kind == "initial" || kind == "blocking") {
 		r.warning = "" // one view with an exact position has every row

@@ -113,7 +113,7 @@ func TestSnapshot_FreedRecordKey(t *testing.T) {
 				r.run(nil, func(event.State) bool { return true })
 				switch r.store.state.Signals = of("t"); kind {
 				case "remainder":
-					r.store.state.Signals.Asked().Signal = event.InitialSignal
+					r.store.state.Signals.NextBlocking().Signal = event.InitialSignal
 				case "read-only":
 					r.store.state.Signals = readOnlySignals()
 				}

@@ -60,7 +60,7 @@ func newSmallTables(t *testing.T, server *mysqltest.Server, intercept func(query
 // finish runs the snapshot to its end, and checks that it published each of the rows once.
 func (s *smallTables) finish(rows int) {
 	s.t.Helper()
-	s.live.until(s.t, s.cfg, func() bool { return s.live.state().Snapshot.Copied() })
+	s.live.until(s.t, s.cfg, func() bool { return s.live.state().Snapshot.IsComplete() })
 	reads := s.reads()
 	if len(reads) != rows {
 		s.t.Errorf("got %d rows, want %d", len(reads), rows)
@@ -128,7 +128,7 @@ func testSmallTablesCost(t *testing.T, server *mysqltest.Server) {
 			views.Add(int64(strings.Count(query, "WITH CONSISTENT SNAPSHOT")))
 			return query
 		}
-		s.live.until(t, s.cfg, func() bool { return s.live.state().Snapshot.Copied() })
+		s.live.until(t, s.cfg, func() bool { return s.live.state().Snapshot.IsComplete() })
 		if got := int(views.Load()); got != s.cfg.Snapshot.Threads {
 			t.Errorf("%d connections opened a view, want %d", got, s.cfg.Snapshot.Threads)
 		}
@@ -162,7 +162,7 @@ func testSmallTablesEmptyLast(t *testing.T, server *mysqltest.Server) {
 	server.Exec(t, "CREATE TABLE d.tx1 (id INT)", "CREATE TABLE d.tx2 (id INT)", "CREATE TABLE d.tx3 (id INT)", "INSERT INTO d.tx1 VALUES (1), (2)")
 	defer server.Exec(t, "DROP TABLE d.tx1, d.tx2, d.tx3")
 	s := newSmallTables(t, server, nil, "snapshot.include.collection.list", "d.tx.*")
-	s.live.until(t, s.cfg, func() bool { return s.live.state().Snapshot.Copied() })
+	s.live.until(t, s.cfg, func() bool { return s.live.state().Snapshot.IsComplete() })
 	if got, want := s.markers(), []string{"tx1 first", "tx1 last"}; !slices.Equal(got, want) {
 		t.Errorf("got records %v, want %v", got, want)
 	}

@@ -158,7 +158,7 @@ func (c *copied) apply(line string) {
 // what the server holds.
 func (c *copied) settled(columns string) bool {
 	p := c.live.state().Snapshot
-	return c.done() && (p == nil || p.Copied()) && maps.EqualFunc(c.replayed(), c.held(columns), sameAsHeld)
+	return c.done() && p.IsComplete() && maps.EqualFunc(c.replayed(), c.held(columns), sameAsHeld)
 }
 
 // held are the rows that the server has.

@@ -145,7 +145,7 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stored e
 // discardsPosition reports whether snapshot.mode replaces the stored position with a new snapshot.
 func (s *session) discardsPosition(state event.State) bool {
 	stored := !state.Position.IsZero() && state.Schema != 0
-	complete := state.Snapshot == nil || state.Snapshot.Copied()
+	complete := state.Snapshot.IsComplete()
 	return stored && (s.discardPosition || complete && !s.started && s.cfg.Snapshot.Copies(true, false))
 }
 
@@ -154,7 +154,7 @@ func (s *session) discardsPosition(state event.State) bool {
 func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoint, error) {
 	mode := s.cfg.Snapshot
 	stored := !t.state.Position.IsZero() && t.state.Schema != 0 // false at a first start, or if an operator set the position
-	incomplete := stored && t.state.Snapshot != nil && !t.state.Snapshot.Copied()
+	incomplete := stored && !t.state.Snapshot.IsComplete()
 	switch {
 	case mode.Recovers() && !s.started && t.state.Position.IsZero():
 		return nil, fmt.Errorf("%w: snapshot.mode=recovery requires a stored position, but there is none; set another mode", ErrNoReset)
@@ -227,7 +227,7 @@ func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) 
 		}
 	}
 	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
-	if state.Snapshot == nil || state.Snapshot.Copied() {
+	if state.Snapshot.IsComplete() {
 		return b, nil
 	}
 	return b, s.resumeSnapshot(ctx, b, tables)

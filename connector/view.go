@@ -235,14 +235,14 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 			restarted = w.reclaimStreamed()
 		}
 		maps.Copy(restarted, w.reorderedTables())
-		plan.progress = u.progress.Anew(restarted).WithView(o.describeView(v, w, u.progress), w.streamed)
+		plan.progress = u.progress.Restarted(restarted).WithView(o.describeView(v, w, u.progress), w.streamed)
 		plan.replays = len(restarted) > 0
 	}
 	for _, p := range u.progress.Tables {
 		if w.Table(p.ID) == nil || u.blocking && !o.cfg.Filter.Table(p.ID) {
 			plan.missing[p.ID] = true
 		}
-		if p.Copied() || !w.streamed[p.ID] {
+		if p.IsComplete() || !w.streamed[p.ID] {
 			continue
 		}
 		if plan.skipped = append(plan.skipped, p); w.renamed[p.ID] && !w.deferred[p.ID] || plan.missing[p.ID] {
@@ -256,7 +256,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snapshot.Window) (err error) {
 	var contractsOnly []snapshot.Table
 	for _, p := range plan.progress.Tables {
-		if p.Copied() || u.blocking && plan.missing[p.ID] { // see blockingRows.missing
+		if p.IsComplete() || u.blocking && plan.missing[p.ID] { // see blockingRows.missing
 			continue
 		}
 		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID], Bytes: o.tableBytes[p.ID]}
@@ -385,7 +385,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		w.truncated = map[schema.ID]bool{}
 	}
 	for _, p := range u.progress.Tables {
-		if w.unfinished[p.ID] = !p.Copied(); len(p.Parts) > 1 && !p.Copied() {
+		if w.unfinished[p.ID] = !p.IsComplete(); len(p.Parts) > 1 && !p.IsComplete() {
 			w.partial[p.ID] = nil
 		}
 	}

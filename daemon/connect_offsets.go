@@ -47,7 +47,7 @@ func (c connectWorker) Place(ctx context.Context, name string) (*connect.Place, 
 	if set := state.Position.GTIDs; set != nil {
 		at.GTIDs = set.String()
 	}
-	if state.Snapshot != nil && !state.Snapshot.Copied() {
+	if !state.Snapshot.IsComplete() {
 		at.Snapshot = "INITIAL"
 	}
 	if at.File == "" {

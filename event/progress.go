@@ -54,32 +54,22 @@ type Part struct {
 // Unread is the value of [Part.View] for a key range that the snapshot has not read yet.
 const Unread = -1
 
-// Copied reports whether the snapshot has read all tables.
-func (p *Progress) Copied() bool {
-	for _, t := range p.Tables {
-		if !t.Copied() {
-			return false
-		}
-	}
-	return true
+// IsComplete reports whether no table remains to be read. p may be nil.
+func (p *Progress) IsComplete() bool {
+	return p == nil || !slices.ContainsFunc(p.Tables, func(t *TableProgress) bool { return !t.IsComplete() })
 }
 
-// Copied reports whether the snapshot has read the whole table.
-func (t *TableProgress) Copied() bool {
-	for _, p := range t.Parts {
-		if p.View == Unread {
-			return false
-		}
-	}
-	return len(t.Parts) > 0
+// IsComplete reports whether the snapshot has read the whole table.
+func (t *TableProgress) IsComplete() bool {
+	return len(t.Parts) > 0 && !slices.ContainsFunc(t.Parts, func(p Part) bool { return p.View == Unread })
 }
 
 // Begun reports whether the snapshot has read any part of the table.
-func (t *TableProgress) Begun() bool { return len(t.Parts) > 1 || t.Copied() }
+func (t *TableProgress) Begun() bool { return len(t.Parts) > 1 || t.IsComplete() }
 
 // PartlyRead reports whether the snapshot has begun a table and not finished it. p may be nil.
 func (p *Progress) PartlyRead(id schema.ID) bool {
-	return p != nil && slices.ContainsFunc(p.Tables, func(t *TableProgress) bool { return t.ID == id && t.Begun() && !t.Copied() })
+	return p != nil && slices.ContainsFunc(p.Tables, func(t *TableProgress) bool { return t.ID == id && t.Begun() && !t.IsComplete() })
 }
 
 // WithView returns a copy of p with a new consistent read view in which to read the remaining
@@ -100,8 +90,8 @@ func (p *Progress) Streamed(tables map[schema.ID]bool) *Progress {
 	return p.updateTables(tables, (*TableProgress).markStreamed)
 }
 
-// Anew returns a copy of p with the given tables reset to unread.
-func (p *Progress) Anew(tables map[schema.ID]bool) *Progress {
+// Restarted returns a copy of p with the given tables reset to unread.
+func (p *Progress) Restarted(tables map[schema.ID]bool) *Progress {
 	return p.updateTables(tables, func(t *TableProgress) *TableProgress { return &TableProgress{ID: t.ID} })
 }
 
@@ -164,7 +154,7 @@ func (p *Progress) WithoutKeys() *Progress {
 
 func (t *TableProgress) withoutKeys() *TableProgress {
 	switch {
-	case !t.Copied():
+	case !t.IsComplete():
 		return &TableProgress{ID: t.ID}
 	case len(t.Parts) == 1:
 		return t

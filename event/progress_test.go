@@ -19,7 +19,7 @@ func TestProgress_Copied(t *testing.T) {
 	f := func(want bool, tables ...*event.TableProgress) {
 		t.Helper()
 		p := event.Progress{Tables: tables}
-		if got := p.Copied(); got != want {
+		if got := p.IsComplete(); got != want {
 			t.Errorf("%+v: %v", tables, got)
 		}
 	}

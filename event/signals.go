@@ -103,7 +103,7 @@ func (b *Blocking) Needs(id schema.ID) bool {
 	if b.Progress == nil {
 		return slices.ContainsFunc(b.Tables, func(t BlockingTable) bool { return t.ID == id })
 	}
-	return slices.ContainsFunc(b.Progress.Tables, func(t *TableProgress) bool { return t.ID == id && !t.Copied() })
+	return slices.ContainsFunc(b.Progress.Tables, func(t *TableProgress) bool { return t.ID == id && !t.IsComplete() })
 }
 
 // HasConditions reports whether a queued table has an unencrypted condition. s may be nil.
@@ -128,17 +128,17 @@ func (s *Signals) anyCondition(match func(text string, number int) bool) bool {
 	return slices.ContainsFunc(s.Tables, func(t *Incremental) bool { return match(t.Filter, t.Condition) })
 }
 
-// Asked returns the next blocking snapshot, or nil if there is none.
-func (s *Signals) Asked() *Blocking {
+// NextBlocking returns the next blocking snapshot, or nil if there is none.
+func (s *Signals) NextBlocking() *Blocking {
 	if s == nil || len(s.Blocking) == 0 {
 		return nil
 	}
 	return s.Blocking[0]
 }
 
-// WithAsked returns a copy of s in which b replaces the first blocking snapshot in the queue.
+// WithNextBlocking returns a copy of s in which b replaces the first blocking snapshot in the queue.
 // If b is nil, that snapshot is removed.
-func (s *Signals) WithAsked(b *Blocking) *Signals {
+func (s *Signals) WithNextBlocking(b *Blocking) *Signals {
 	next := *s
 	next.Blocking = nil
 	if b != nil {

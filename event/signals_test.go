@@ -11,16 +11,16 @@ import (
 
 func TestSignals_Asked(t *testing.T) {
 	var none *event.Signals
-	if none.Asked() != nil || (&event.Signals{}).Asked() != nil {
+	if none.NextBlocking() != nil || (&event.Signals{}).NextBlocking() != nil {
 		t.Error("nothing was asked for")
 	}
 	first, second := &event.Blocking{Signal: "1"}, &event.Blocking{Signal: "2"}
 	s := &event.Signals{Offset: 3, Blocking: []*event.Blocking{first, second}}
-	begun := s.WithAsked(&event.Blocking{Signal: "1", GTID: "g"})
-	if s.Asked() != first || begun.Asked().GTID != "g" || begun.Blocking[1] != second || begun.Offset != 3 {
+	begun := s.WithNextBlocking(&event.Blocking{Signal: "1", GTID: "g"})
+	if s.NextBlocking() != first || begun.NextBlocking().GTID != "g" || begun.Blocking[1] != second || begun.Offset != 3 {
 		t.Errorf("changed to %+v", begun)
 	}
-	if rest := begun.WithAsked(nil); rest.Asked() != second || rest.WithAsked(nil).Asked() != nil || len(s.Blocking) != 2 {
+	if rest := begun.WithNextBlocking(nil); rest.NextBlocking() != second || rest.WithNextBlocking(nil).NextBlocking() != nil || len(s.Blocking) != 2 {
 		t.Errorf("left %+v of %+v", rest, s)
 	}
 }

@@ -102,7 +102,7 @@ func (r *Reader) completionData(id schema.ID) map[string]string {
 
 // notifyCompleted reports the completion of the snapshot, only once, if every table has been read.
 func (r *Reader) notifyCompleted() {
-	if r.cfg.Notices != nil && !r.notified && r.progress.Copied() {
+	if r.cfg.Notices != nil && !r.notified && r.progress.IsComplete() {
 		r.notified = true
 		r.notify(event.Completed, nil)
 	}

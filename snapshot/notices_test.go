@@ -79,7 +79,7 @@ func (s served) gone(t *testing.T, p *event.Progress, parts bool, commits int) (
 		Same:    func(*schema.Table, string) (bool, error) { return true, nil },
 	}
 	for _, table := range p.Tables {
-		if !table.Copied() {
+		if !table.IsComplete() {
 			cfg.Tables = append(cfg.Tables, Table{Table: of(table.ID.Name)})
 		}
 	}
@@ -170,8 +170,8 @@ func TestNotices_AtEveryCrash(t *testing.T) {
 	f := func(server served, parts bool, p *event.Progress, want string) {
 		t.Helper()
 		all, last := server.gone(t, p, parts, -1)
-		if got := without(all, true); got != want || !last.Copied() {
-			t.Errorf("copied %v\n got %s\nwant %s", last.Copied(), got, want)
+		if got := without(all, true); got != want || !last.IsComplete() {
+			t.Errorf("copied %v\n got %s\nwant %s", last.IsComplete(), got, want)
 		}
 		for i, item := range all {
 			if strings.HasPrefix(item, "ends:") && all[i+1] == "|" && all[i-1] == "|" {
@@ -180,10 +180,10 @@ func TestNotices_AtEveryCrash(t *testing.T) {
 		}
 		for commits := 1; commits < strings.Count(strings.Join(all, ""), "|"); commits++ {
 			before, progress := server.gone(t, p, parts, commits)
-			if progress.Copied() != slices.Contains(before, "complete") {
-				t.Errorf("commit %d: copied %v behind %v", commits, progress.Copied(), before)
+			if progress.IsComplete() != slices.Contains(before, "complete") {
+				t.Errorf("commit %d: copied %v behind %v", commits, progress.IsComplete(), before)
 			}
-			if progress.Copied() {
+			if progress.IsComplete() {
 				break
 			}
 			behind, _ := server.gone(t, progress, parts, -1)

@@ -259,7 +259,7 @@ func (r *Reader) updateProgress(t *table) {
 // a keyless table is partly emitted, because the snapshot could not resume there. A complete
 // progress waits for Config.Finish.
 func (r *Reader) emitCommit() {
-	if r.partial == 0 && (r.finished || r.cfg.Finish == nil || !r.progress.Copied()) {
+	if r.partial == 0 && (r.finished || r.cfg.Finish == nil || !r.progress.IsComplete()) {
 		r.ready, r.uncommitted = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress}), false
 	}
 }

@@ -179,7 +179,7 @@ func (r *Reader) Close() error {
 	r.wg.Wait()
 	// The caller may keep the Reader for its Status, which needs no connection or definition.
 	r.cfg.Sessions, r.cfg.Tables, r.cfg.Same, r.cfg.Finish = nil, nil, nil, nil
-	r.stats.update(func(s *Status) { s.Ended, s.Complete = time.Now(), r.finished && r.progress.Copied() })
+	r.stats.update(func(s *Status) { s.Ended, s.Complete = time.Now(), r.finished && r.progress.IsComplete() })
 	return nil
 }
 

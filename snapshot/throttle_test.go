@@ -58,7 +58,7 @@ func runThrottled(t *testing.T, s *meteredSession, workers int, cfg Config) (run
 		}
 		cfg.Progress, cfg.Tables = progress.WithView(event.View{}, nil), nil
 		for _, p := range progress.Tables {
-			if !p.Copied() {
+			if !p.IsComplete() {
 				cfg.Tables = append(cfg.Tables, Table{Table: of(p.ID.Name)})
 			}
 		}

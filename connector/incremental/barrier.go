@@ -61,7 +61,7 @@ func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed 
 func unfinishedSnapshots(s event.State) (all []repair.Snapshot) {
 	if s.Snapshot != nil {
 		for _, t := range s.Snapshot.Tables {
-			if !t.Copied() {
+			if !t.IsComplete() {
 				all = append(all, repair.Snapshot{Table: t.ID})
 			}
 		}

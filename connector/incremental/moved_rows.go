@@ -28,7 +28,7 @@ func (e *Stream) isReading(id schema.ID, topic string) bool {
 			return true
 		}
 	}
-	request := e.signals.Asked()
+	request := e.signals.NextBlocking()
 	return request != nil && request.Progress.PartlyRead(id) && feeds(request.Backfills())
 }
 
@@ -39,7 +39,7 @@ func (b *Inbox) IsReading(id schema.ID) bool {
 		return false
 	}
 	e := h.stream
-	if request := e.signals.Asked(); request != nil && request.Progress.PartlyRead(id) {
+	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
 		return true
 	}
 	return slices.ContainsFunc(e.signals.Tables, func(t *event.Incremental) bool { return t.ID == id && (t.After != nil || e.hasChunk(t)) })
@@ -89,9 +89,9 @@ func (e *Stream) emitMoves() {
 func (e *Stream) restartSnapshots(id schema.ID) {
 	e.log.Warn("the snapshot of a table restarts, because the stream dropped key changes that are too many or have partial row images", zap.Stringer("table", id))
 	e.restartTable(id)
-	if request := e.signals.Asked(); request != nil && request.Progress.PartlyRead(id) {
+	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
 		next := *request
-		next.Progress = next.Progress.Anew(map[schema.ID]bool{id: true})
-		e.signals = e.signals.WithAsked(&next)
+		next.Progress = next.Progress.Restarted(map[schema.ID]bool{id: true})
+		e.signals = e.signals.WithNextBlocking(&next)
 	}
 }

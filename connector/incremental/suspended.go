@@ -104,7 +104,7 @@ func (e *Stream) followNames() {
 
 // isPartlyRead reports whether an incremental or blocking snapshot has published some rows of a table.
 func (e *Stream) isPartlyRead(id schema.ID) bool {
-	if request := e.signals.Asked(); request != nil && request.Progress.PartlyRead(id) {
+	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
 		return true
 	}
 	return slices.ContainsFunc(e.signals.Tables, func(t *event.Incremental) bool { return t.ID == id && t.After != nil })

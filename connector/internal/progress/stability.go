@@ -83,10 +83,10 @@ func (s *Stability) RecordCommit(now time.Time, state event.State, restartsTable
 // snapshot, and whether any snapshot is running.
 func finishedRows(s event.State) (rows int64, running bool) {
 	p := s.Snapshot
-	if b := s.Signals.Asked(); b != nil && b.Progress != nil {
+	if b := s.Signals.NextBlocking(); b != nil && b.Progress != nil {
 		p = b.Progress
 	}
-	if p == nil || p.Copied() {
+	if p.IsComplete() {
 		return 0, snapshotRequested(s.Signals)
 	}
 	rows = p.Rows

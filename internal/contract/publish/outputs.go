@@ -199,7 +199,7 @@ func UnfinishedBackfills(contracts []*contract.Contract, p *event.Progress) (all
 		return nil
 	}
 	for _, t := range p.Tables {
-		if !t.Copied() {
+		if !t.IsComplete() {
 			all = append(all, Backfills(contracts, t.ID)...)
 		}
 	}

@@ -20,7 +20,7 @@ func (c *checker) checkRestart(base result) *violation {
 		return v
 	}
 	want := result{output: output{records: base.records[from.records:]}, err: base.err}
-	if p := from.state.Snapshot; p != nil && !p.Copied() {
+	if p := from.state.Snapshot; !p.IsComplete() {
 		c.inSnapshot += int(min(1, p.Rows))
 		rows := base.countInitialRecords() - from.records
 		acceptRaisedRevisions(want.records[:rows], again.records)
@@ -46,7 +46,7 @@ func (c *checker) restartPoints(all []checkpoint) (points []checkpoint) {
 		endsStep := i+1 < len(all) && all[i+1].step > p.step
 		switch snapshot := p.state.Snapshot; {
 		case c.workload.steps[p.step].signalTable != "" && !endsStep:
-		case i > 0 && snapshot != nil && snapshot.Rows == 0 && !snapshot.Copied():
+		case i > 0 && snapshot != nil && snapshot.Rows == 0 && !snapshot.IsComplete():
 		case p.state.Split != nil: // these are rare, so they get more weight
 			points = append(points, p, p, p, p)
 		default:
@@ -59,7 +59,7 @@ func (c *checker) restartPoints(all []checkpoint) (points []checkpoint) {
 // countInitialRecords returns the number of records up to the end of the initial snapshot.
 func (o *output) countInitialRecords() int {
 	for _, c := range o.checkpoints {
-		if p := c.state.Snapshot; p != nil && p.Copied() {
+		if p := c.state.Snapshot; p != nil && p.IsComplete() {
 			return c.records
 		}
 	}

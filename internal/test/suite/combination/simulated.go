@@ -142,7 +142,7 @@ func (s *simulation) onCommit(c *checkpoint) {
 func (s *simulation) paceSnapshot(state event.State) {
 	switch p := state.Snapshot; {
 	case p == nil:
-	case p.Copied():
+	case p.IsComplete():
 		s.setLatency(0)
 		s.sleepUntil(0.9)
 	default:

@@ -126,7 +126,9 @@ func (s *stages) startSnapshots() {
 	s.post("conditions", `{"id": "blocking", "type": "execute-snapshot", "data": {"type": "BLOCKING", "data-collections": ["shop.archive"],
 		"additional-conditions": [{"data-collection": "shop.archive", "filter": "SELECT * FROM shop.archive WHERE number > 100"}]}}`)
 	s.awaitState("backfill", func(st event.State) bool { return len(st.Signals.Backfilling()) == 3 && len(st.Signals.Tables) == 2 })
-	s.awaitState("contracts", func(st event.State) bool { return st.Signals.Asked() != nil && st.Signals.Asked().Contract != "" })
+	s.awaitState("contracts", func(st event.State) bool {
+		return st.Signals.NextBlocking() != nil && st.Signals.NextBlocking().Contract != ""
+	})
 }
 
 // keepArchived records a single node with a binlog archive of each flavor.

@@ -94,7 +94,7 @@ func keepLarge(t *testing.T) {
 		return p != nil && p.Rows > 10
 	})
 	s.d.Kill()
-	if p := s.state("large").Snapshot; p.Copied() {
+	if p := s.state("large").Snapshot; p.IsComplete() {
 		t.Fatal("the copy was too fast")
 	}
 	keep(t, kafka, []*daemontest.Daemon{s.d}, []string{"large"})

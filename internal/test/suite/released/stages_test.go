@@ -362,7 +362,7 @@ func (s *stages) halve(signals string) {
 	s.signal(signals)
 	s.hold(map[string]func(event.State) bool{
 		"blocking": func(st event.State) bool {
-			b := st.Signals.Asked()
+			b := st.Signals.NextBlocking()
 			return b != nil && b.Progress != nil && half(b.Progress)
 		},
 		"incremental": func(st event.State) bool {
@@ -415,7 +415,7 @@ func (s *stages) hold(wanted map[string]func(event.State) bool) {
 // half tells whether a table is copied in part.
 func half(p *event.Progress) bool {
 	for _, t := range p.Tables {
-		if t.Begun() && !t.Copied() {
+		if t.Begun() && !t.IsComplete() {
 			return true
 		}
 	}

@@ -129,7 +129,7 @@ func expectStatus(w *world, args arguments) {
 func formatStatus(s connector.Status) string {
 	text := fmt.Sprintf("phase=%s error=%v", s.Phase, s.Reason())
 	if initial := s.State.Snapshot; initial != nil {
-		text += fmt.Sprintf(" views=%d all-read=%t", len(initial.Views), initial.Copied())
+		text += fmt.Sprintf(" views=%d all-read=%t", len(initial.Views), initial.IsComplete())
 	}
 	if signals := s.State.Signals; signals != nil {
 		text += fmt.Sprintf(" incremental=%d blocking=%d suspended=%d", len(signals.Tables), len(signals.Blocking), len(signals.Suspended))

@@ -85,7 +85,7 @@ func isIdle(status connector.Status) bool {
 	return state.Signals == nil || len(state.Signals.Tables)+len(state.Signals.Blocking)+len(state.Signals.Backfill) == 0
 }
 
-func hasInitialSnapshot(s event.State) bool { return s.Snapshot != nil && !s.Snapshot.Copied() }
+func hasInitialSnapshot(s event.State) bool { return !s.Snapshot.IsComplete() }
 
 func writeMarker(w *world) (id int64) {
 	w.app.submit(func() {
