@@ -194,3 +194,9 @@ func hasType[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }
+
+// isPositionLost reports whether err means that the stored position is no longer available on
+// the server.
+func isPositionLost(err error) bool {
+	return errors.Is(err, binlog.ErrPurged) || errors.Is(err, ErrOtherServer) || errors.Is(err, source.ErrReset)
+}

@@ -2,10 +2,8 @@ package connector
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
-	"sync"
 
 	"go.uber.org/zap"
 
@@ -13,7 +11,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/confirm"
 	"cdcd/event"
-	"cdcd/internal/base/panics"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -105,27 +102,6 @@ func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.T
 
 func warnDamagedLabels(log *zap.Logger, id schema.ID, columns []string) {
 	log.Warn("the published ENUM or SET labels may differ from those that the server stores", zap.Stringer("table", id), zap.Strings("columns", columns))
-}
-
-// watchLabels runs [confirm.Checker.WatchLabels] in the background until stop is called.
-func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop func()) {
-	for _, t := range tables {
-		if publishesRows(s.cfg.Filter, t.ID) {
-			s.labels.Add(t, s.at.state.Position, "")
-		}
-	}
-	checker, release := s.newChecker(new(*s.at)), s.info.Release // the session changes s.at
-	checker.Tracker = checker.NewTracker()
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer panics.Recover(ctx, nil)
-		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.deps.Logger, id, columns) })
-	})
-	return func() {
-		cancel()
-		wg.Wait()
-	}
 }
 
 // Adopt implements [binlog.Tables].

@@ -16,12 +16,6 @@ import (
 	"cdcd/source"
 )
 
-// isSameServer reports whether info describes the database server on which this run of the
-// connector started.
-func (b *startPoint) isSameServer(info source.ServerInfo) bool {
-	return info.ServerID == b.server && (b.instance == "" || info.Instance == b.instance)
-}
-
 // mayLag reports whether the connected server may be a lagging replica that has not reached pos
 // yet. This is possible even if pos has the same server ID: Galera nodes share a server_id, and
 // so may two replicas.

@@ -75,46 +75,6 @@ type Manager struct {
 	wg     sync.WaitGroup
 }
 
-// replicaIdentity is a database.server.id on one server.
-type replicaIdentity struct {
-	address, instance string
-	id                uint32
-}
-
-// serverIDs records the identity under which each connector of a node reads the binlog.
-type serverIDs struct {
-	mu      sync.Mutex
-	holders map[replicaIdentity]string
-}
-
-// claim replaces a connector's identity, unless another connector has the new one. It returns that
-// connector's name, or an empty string. s may be nil.
-func (s *serverIDs) claim(name string, identity replicaIdentity) (other string) {
-	if s == nil {
-		return ""
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.releaseLocked(name)
-	if s.holders == nil {
-		s.holders = map[replicaIdentity]string{}
-	}
-	if other = s.holders[identity]; other == "" {
-		s.holders[identity] = name
-	}
-	return other
-}
-
-func (s *serverIDs) release(name string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.releaseLocked(name)
-}
-
-func (s *serverIDs) releaseLocked(name string) {
-	maps.DeleteFunc(s.holders, func(_ replicaIdentity, holder string) bool { return holder == name })
-}
-
 // slot holds one connector and its lifecycle state.
 type slot struct {
 	job       Job

@@ -3,17 +3,13 @@ package connector
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
-	"go.uber.org/zap"
-
 	"cdcd/binlog"
-	"cdcd/connector/internal/confirm"
 	"cdcd/event"
-	"cdcd/internal/contract/publish"
 	"cdcd/schema"
+	"cdcd/source"
 )
 
 // scanTables handles DDL and table lookups during scanBinlog, in place of the connector's
@@ -132,89 +128,19 @@ func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil
 // Table returns nil, because a DDL search tracks no table definitions.
 func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }
 
-func (s *session) newChecker(b *startPoint) *confirm.Checker {
-	return &confirm.Checker{
-		Source: s.cfg.Source(), Binlog: s.binlogConfig(b), Tracker: b.tracker, Encoder: s.encoder, Logger: s.deps.Logger,
-		NewTracker: func() *schema.Tracker { return newTracker(s.info) }, IsSameServer: b.isSameServer, IsPermanent: isDefinitionUnavailable,
+// binlogConfig returns the configuration for reading the binlog from b.
+func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
+	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated, Lookahead: true}
+	if c.cfg.Sources.IsSet() {
+		options.Required = c.cfg.Sources.Allows
 	}
-}
-
-// correctLabels replaces the ENUM and SET labels that the schema history stores with "?".
-func (s *session) correctLabels(ctx context.Context, b *startPoint) error {
-	checker := s.newChecker(b)
-	added, corrected, err := checker.StoredLabels(ctx, s.srv, b.state.Position)
-	if err != nil {
-		return err
+	return binlog.Config{
+		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(), Token: c.cfg.Source().TokenFunc(),
+		ServerID: c.cfg.ServerID, TLS: b.tls, RefuseCleartext: !c.cfg.KeyInClear, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
+		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: c.archive.Opened(), Fallback: options,
+		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
+		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
+		Parts:    c.cfg.SchemaChanges.Publish,
+		LeaveOut: c.skipFunc(), Named: c.inspectStatementTable,
 	}
-	for i := 0; b.snapshot != nil && i < len(b.snapshot.tables); i++ {
-		t := &b.snapshot.tables[i]
-		if t.Table, err = checker.CurrentLabels(ctx, s.srv, t.Table); err != nil {
-			return err
-		}
-	}
-	if len(added) == 0 {
-		return nil
-	}
-	for _, id := range corrected {
-		if !b.initial {
-			s.warnCorrectedLabels(id)
-		}
-	}
-	b.state.Schema, b.reconfigured = b.tracker.Version(), true
-	return s.storeTables(ctx, added)
-}
-
-func (c *Connector) warnCorrectedLabels(id schema.ID) {
-	c.deps.Logger.Warn("corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
-		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+c.cfg.Name+" --repair"))
-}
-
-// checkedTracker adds the methods with which package binlog checks a statement on the server.
-type checkedTracker struct {
-	*warningTracker
-	checker *confirm.Checker
-	ctx     context.Context //nolint:containedctx // the reader applies a statement without a context
-	keys    *publish.KeyWatch
-}
-
-// withServerChecks extends the tracker of [session.withDDLWarnings] in cfg, if there is one.
-func (s *session) withServerChecks(ctx context.Context, cfg binlog.Config) binlog.Config {
-	if tracker, ok := cfg.Tables.(*warningTracker); ok {
-		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)}
-	}
-	return cfg
-}
-
-// WatchesExcluded reports whether InspectExcluded needs the changes of a table.
-func (t *checkedTracker) WatchesExcluded(table *schema.Table) bool {
-	return t.c.inbox.IsReading(table.ID) && t.keys.Watches(table)
-}
-
-// InspectExcluded receives the changes of excluded GTID sources.
-func (t *checkedTracker) InspectExcluded(r *event.Rows) { t.keys.CheckExcluded(r) }
-
-// CheckRename calls [confirm.Checker.Rename].
-func (t *checkedTracker) CheckRename(d *schema.DDL, before event.Position) (bool, error) {
-	return t.checker.Rename(t.ctx, d, before)
-}
-
-// CheckSkippedDML calls [confirm.Checker.SkippedDML].
-func (t *checkedTracker) CheckSkippedDML(id schema.ID, before event.Position) error {
-	return t.checker.SkippedDML(t.ctx, id, before)
-}
-
-// errTableQuery ends a session after a temporary failure. The next session applies the DDL again.
-var errTableQuery = errors.New("cannot query the definition of a changed table")
-
-// CheckChanges calls [confirm.Checker.ChangedLabels] and [confirm.Checker.ChangedTables]. An error restarts
-// the session. It does not wrap its cause, for which the reader would reconnect and apply the statement twice.
-func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, changes []schema.Change) error {
-	if err := t.checker.ChangedLabels(t.ctx, d, before, changes); err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
-	}
-	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
-	}
-	t.queueLabelChecks(changes, before, d.Group)
-	return nil
 }

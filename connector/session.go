@@ -1,15 +1,13 @@
 package connector
 
 import (
-	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
-	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
@@ -18,7 +16,6 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
-	"cdcd/internal/server/failover"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -113,102 +110,6 @@ func (s *session) connectAndCapture(ctx context.Context) (err error) {
 	return s.contractTables(s.at.tracker).ExplainRows(s.captureChanges(ctx))
 }
 
-// onCommit is called by the sink once the records up to a connector state are durable.
-func (s *session) onCommit(state event.State) {
-	atomic, signals := s.isTransactional(), state.Signals
-	if _, inRaft := s.deps.Store.(Clustered); inRaft {
-		s.sealer.InSink = atomic
-		state.Signals = s.sealer.Seal(signals)
-	}
-	s.deps.Store.Mirror(state)
-	state.Signals = signals
-	s.deps.Metrics.recordCommit(state)
-	s.stability.RecordCommit(time.Now(), state, !atomic || s.keylessAtLeastOnce)
-	s.inbox.Durable(signals)
-	if r := s.snapshot.Load(); r != nil {
-		r.markDurable(state)
-	}
-	s.updateStatus(func(st *Status) {
-		if st.State = state; s.dedup != nil {
-			s.acknowledged = state
-		}
-	})
-}
-
-// connect logs in to the server and checks its settings.
-func (s *session) connect(ctx context.Context) (err error) {
-	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
-		return err
-	}
-	if s.info, err = s.srv.Inspect(ctx); err != nil {
-		return err
-	}
-	s.stability.BeginSession(s.info.Position)
-	// Detect RDS first, so that source.Check can suggest RDS-specific fixes.
-	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil {
-		return err
-	}
-	if err := source.Check(s.info, s.cfg.Source()); err != nil {
-		return cmp.Or[error](s.checkUnloggedWrites(ctx, err), failover.SettingsError{Err: err})
-	}
-	if err := s.claimServerID(ctx); err != nil {
-		return err
-	}
-	if s.backfill, err = incremental.NewBackfill(s.cfg, s.info, s.deps.Logger); err != nil {
-		return err
-	}
-	return source.InspectReplication(ctx, s.srv, &s.info)
-}
-
-// errUnloggedWrites stops the connector, because a retry would hide the missing changes.
-var errUnloggedWrites = errors.New("the server of the stored position accepts writes without logging them; enable its binlog, restart the connector and run cdcd verify NAME --repair")
-
-// checkUnloggedWrites returns errUnloggedWrites if the server of the stored position runs without a
-// binlog. An Aurora reader is exempt: it has no binlog either, but cannot change any data. For another
-// server, it only adds advice to the findings, because the address may be briefly wrong.
-func (s *session) checkUnloggedWrites(ctx context.Context, findings error) error {
-	if s.info.LogBin {
-		return nil
-	}
-	stored, err := s.deps.Store.Load(ctx)
-	if err != nil || stored.State.Position.IsZero() {
-		return err
-	}
-	rows, err := s.srv.Query(ctx, "SELECT 1 FROM DUAL WHERE @@GLOBAL.innodb_read_only")
-	if err != nil || len(rows) > 0 {
-		return err
-	}
-	if stored.State.Position.Server != s.info.ServerID {
-		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged; run cdcd verify NAME --repair afterwards", findings)}
-	}
-	return fmt.Errorf("%w: %w", errUnloggedWrites, findings)
-}
-
-// errServerIDTaken is a [binlog.ErrServerID] that was detected without disconnecting the other replica.
-var errServerIDTaken = fmt.Errorf("%w. Waiting until the id is free", binlog.ErrServerID)
-
-// claimServerID returns errServerIDTaken if a binlog dump would disconnect another connector of this
-// node, or the replica that has disconnected this connector. MySQL accepts connectors with equal ids,
-// because each dump has its own UUID.
-func (s *session) claimServerID(ctx context.Context) error {
-	if s.info.Flavor == event.MariaDB && s.cfg.Snapshot.Streams() {
-		if other := s.serverIDs.claim(s.cfg.Name, replicaIdentity{s.cfg.Source().Address(), s.info.Instance, s.cfg.ServerID}); other != "" {
-			return fmt.Errorf("%w: connector %s uses %d", errServerIDTaken, other, s.cfg.ServerID)
-		}
-	}
-	if !errors.Is(s.Status().Err, binlog.ErrServerID) {
-		return nil
-	}
-	info := s.info
-	if err := source.InspectReplicas(ctx, s.srv, &info); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(info.Replicas, func(r source.Replica) bool { return r.ID == s.cfg.ServerID }) {
-		return fmt.Errorf("%w: the server lists a replica with id %d", errServerIDTaken, s.cfg.ServerID)
-	}
-	return nil
-}
-
 // captureChanges takes the initial snapshot, if one is due, and then streams.
 func (s *session) captureChanges(ctx context.Context) error {
 	tracker := s.at.tracker
@@ -265,29 +166,56 @@ func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 	return format.NewEncoder(cfg)
 }
 
-// drainTimeout limits how long a stopping connector waits for the sink to acknowledge its records.
-const drainTimeout = 3 * time.Second
+// startPoint holds the state from which a session starts, and the table definitions at that
+// position.
+type startPoint struct {
+	tracker        *schema.Tracker
+	tables         binlog.Tables // table definitions for the binlog reader; backed by tracker
+	state          event.State
+	initial        bool       // the session loaded the tables from the server instead of resuming
+	abortsSnapshot bool       // this start discards an interrupted snapshot
+	lastTxn        *event.Txn // the last streamed transaction, or nil
 
-// drainSink flushes and closes the sink. Flushing minimizes repeated work after a restart. It
-// also keeps old batches from arriving after those of the restarted connector. If the sink has
-// already failed, the flush returns immediately.
-func (s *session) drainSink(ctx context.Context) {
-	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
-		s.deps.Logger.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
-		return
-	}
-	flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
-	defer cancel()
-	if err := s.out.Flush(flushCtx); err != nil {
-		s.deps.Logger.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
-	}
-	if err := errors.Join(s.out.Close(), s.deps.Store.Flush(flushCtx)); err != nil {
-		s.deps.Logger.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
+	definitions *definitionRecorder // the loaded CREATE statements; nil unless schema changes are published
+	loadedAt    event.Position      // the end of the binlog when the tables were loaded
+	server      string              // the server ID that positions refer to
+	instance    string              // distinguishes MariaDB servers with the same ID; "" if unknown
+	tls         *tls.Config         // the TLS settings of the SQL connection
+
+	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
+
+	previous      recordedConfig // the result of committedConfig, if initial is set
+	reconfigured  bool           // state has changes that the start must store
+	setByOperator bool           // an operator set the position, so no snapshot precedes the stream
+}
+
+// close closes the snapshot's connections, if any. b may be nil.
+func (b *startPoint) close() {
+	if b != nil && b.snapshot != nil {
+		b.snapshot.close()
 	}
 }
 
-// storeState commits the connector's state to the sink. It waits until that state and all
-// earlier records are durable.
-func (s *session) storeState(ctx context.Context, state event.State) error {
-	return errors.Join(s.out.Commit(ctx, state), s.out.Flush(ctx), s.deps.Store.Flush(ctx))
+// mayHaveAdvanced reports whether the binlog may contain events between b and the given
+// position. It always returns true if b has only a MySQL GTID set, because a DDL statement can
+// be in the binlog before it appears in gtid_executed.
+func (b *startPoint) mayHaveAdvanced(after event.Position) bool {
+	return b.state.Position.File != b.loadedAt.File || b.loadedAt.String() != after.String()
+}
+
+// isSameServer reports whether info describes the database server on which this run of the
+// connector started.
+func (b *startPoint) isSameServer(info source.ServerInfo) bool {
+	return info.ServerID == b.server && (b.instance == "" || info.Instance == b.instance)
+}
+
+// cloneWithTracker returns a copy of b with a new schema tracker, restored from the schema
+// history.
+func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Option, history []*schema.Table) (*startPoint, error) {
+	from := *b
+	from.tracker = newTracker(info, opts...)
+	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
+		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
+	}
+	return &from, nil
 }

@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
@@ -186,13 +187,14 @@ func (s *session) suspender() incremental.Suspender {
 	return incremental.Suspender{Logger: s.deps.Logger, LogOnly: !s.hasLevel(offsets.Level4)}
 }
 
-// cloneWithTracker returns a copy of b with a new schema tracker, restored from the schema
-// history.
-func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Option, history []*schema.Table) (*startPoint, error) {
-	from := *b
-	from.tracker = newTracker(info, opts...)
-	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
-		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
+// backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
+// renamed to another name of the same contract. The backfill follows the rename.
+func (s *session) backfillSkipped(b *startPoint) {
+	for _, t := range b.snapshot.skipped {
+		for _, c := range s.cfg.Format.Contracts {
+			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
+				b.state.Signals = b.state.Signals.WithBackfill(event.Backfill{Table: t.ID, Contract: c.Topic})
+			}
+		}
 	}
-	return &from, nil
 }

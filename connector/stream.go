@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/archive/fallback"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -194,19 +195,7 @@ func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end 
 	return channels.Start(ctx, begin)
 }
 
-// binlogConfig returns the configuration for reading the binlog from b.
-func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
-	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated, Lookahead: true}
-	if c.cfg.Sources.IsSet() {
-		options.Required = c.cfg.Sources.Allows
-	}
-	return binlog.Config{
-		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(), Token: c.cfg.Source().TokenFunc(),
-		ServerID: c.cfg.ServerID, TLS: b.tls, RefuseCleartext: !c.cfg.KeyInClear, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
-		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: c.archive.Opened(), Fallback: options,
-		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
-		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
-		Parts:    c.cfg.SchemaChanges.Publish,
-		LeaveOut: c.skipFunc(), Named: c.inspectStatementTable,
-	}
+// countMissingTables returns the number of captured tables that a chain of the archive lacks.
+func (s *session) countMissingTables(chain archive.Origin) int {
+	return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain)
 }

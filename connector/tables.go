@@ -11,7 +11,6 @@ import (
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -54,63 +53,6 @@ func PublishedContracts(history []*schema.Table) ([]string, error) {
 	return slices.DeleteFunc(revisions.Texts(), func(text string) bool { return text == "" }), err
 }
 
-// storeTables saves table definitions in the schema history. Call it before encoding any row
-// with these definitions. A transactional sink also writes the definitions to the state topic
-// at its next commit.
-func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error {
-	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
-		return fmt.Errorf("store table definitions in the schema history: %w", err)
-	}
-	return putSinkTables(s.out, tables)
-}
-
-// putSinkTables adds table versions to the next commit of a sink that stores the schema
-// history.
-func putSinkTables(out target.Sink, tables []*schema.Table) error {
-	h, ok := out.(target.Transactional)
-	if !ok {
-		return nil
-	}
-	records := make([]target.TableRecord, len(tables))
-	for i, t := range tables {
-		data, err := EncodeTable(t)
-		if err != nil {
-			return err
-		}
-		records[i] = target.TableRecord{Version: t.Version, Data: data}
-	}
-	h.PutTables(records)
-	return nil
-}
-
-// rebuildHistory restores table definitions that are missing from the stored schema history. It
-// reads them from the sink's state topic.
-func rebuildHistory(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
-	h, ok := out.(target.Transactional)
-	if !ok {
-		return nil
-	}
-	records, err := h.Tables(ctx)
-	if err != nil {
-		return fmt.Errorf("read the schema history from the state topic: %w", err)
-	}
-	var lost []*schema.Table
-	for _, r := range records {
-		if r.Version <= newest {
-			continue
-		}
-		t, err := DecodeTable(r.Version, r.Data)
-		if err != nil {
-			return err
-		}
-		lost = append(lost, t)
-	}
-	if len(lost) == 0 {
-		return nil
-	}
-	return store.PutTables(ctx, lost)
-}
-
 // trackedTables returns a function that reports whether the schema history contains a table's
 // definitions, or nil if it contains all tables.
 func trackedTables(cfg config.SchemaChangeConfig, filter *config.Filter) func(schema.ID) bool {
@@ -147,4 +89,26 @@ func (s *session) loadCurrentTables(ctx context.Context, ids []schema.ID) (*sche
 		}
 	}
 	return current, nil
+}
+
+// newTracker returns a tracker that reads DDL as the server does.
+func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
+	opts := append([]schema.Option{
+		schema.WithFlavor(info.Flavor.Dialect()), schema.WithDefaultEngine(info.DefaultEngine),
+		schema.WithRelease(info.Release.Major, info.Release.Minor, info.Release.Patch),
+	}, more...)
+	if info.LowerCaseTables == 1 { // with lower_case_table_names=2, names keep their case
+		opts = append(opts, schema.WithLowerCaseNames())
+	}
+	return schema.New(opts...)
+}
+
+// trackerOptions returns options that make the schema tracker skip uncaptured databases, of
+// which a server may have thousands. It returns nil unless
+// schema.history.internal.store.only.captured.* is set.
+func (s *session) trackerOptions() []schema.Option {
+	if tracked := trackedTables(s.cfg.SchemaChanges, s.cfg.Filter); tracked != nil {
+		return []schema.Option{schema.WithFilter(tracked)}
+	}
+	return nil
 }

@@ -10,17 +10,14 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
-	"cdcd/internal/archive"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/contract/publish"
 	"cdcd/offsets"
 	"cdcd/schema"
-	"cdcd/source"
 )
 
 // The schema history records the include and exclude lists with which a connector ran. A start
@@ -179,18 +176,6 @@ func (s *session) skipTables(p *event.Progress, signal string, keep func(schema.
 	return p.Restarted(skipped).Streamed(skipped)
 }
 
-// backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
-// renamed to another name of the same contract. The backfill follows the rename.
-func (s *session) backfillSkipped(b *startPoint) {
-	for _, t := range b.snapshot.skipped {
-		for _, c := range s.cfg.Format.Contracts {
-			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
-				b.state.Signals = b.state.Signals.WithBackfill(event.Backfill{Table: t.ID, Contract: c.Topic})
-			}
-		}
-	}
-}
-
 func (s *session) applyLists(ctx context.Context, b *startPoint) error {
 	if !s.recordsLists() {
 		return nil
@@ -222,11 +207,6 @@ func (s *session) newRecorder() routing.Recorder {
 func (s *session) encodeLists() (string, error) {
 	recorder := s.newRecorder()
 	return recorder.Encode(new(recorder.NewRecord(routing.Record{})))
-}
-
-// countMissingTables returns the number of captured tables that a chain of the archive lacks.
-func (s *session) countMissingTables(chain archive.Origin) int {
-	return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain)
 }
 
 func (s *session) cancelBackfills(b *startPoint, match func(event.Backfill) bool) {
@@ -287,78 +267,6 @@ func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists st
 		b.state.Signals = b.state.Signals.WithBackfill(added...)
 	}
 	return nil
-}
-
-// loadBackfillTables reads the missing definitions of the tables that wait for a backfill. If
-// unread DDL may change such a table, the stream stops again once it has passed that DDL. No
-// binlog dump may be open.
-func (s *session) loadBackfillTables(ctx context.Context) error {
-	missing := map[schema.ID]bool{}
-	for _, b := range s.at.state.Signals.Backfilling() {
-		if id := b.Table; s.backfill.Selects(b) && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
-			missing[id] = true
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	srv, err := source.Dial(ctx, s.cfg.Source())
-	if err != nil {
-		return err
-	}
-	defer func() { _ = srv.Close() }()
-	loaded, absent := newTracker(s.info), map[schema.ID]bool{}
-	for id := range missing {
-		if absent[id], err = s.loadBackfillTable(ctx, srv, loaded, id); err != nil {
-			return err
-		}
-	}
-	end, err := srv.Inspect(ctx)
-	if err != nil {
-		return err
-	}
-	if !s.at.isSameServer(end) {
-		return binlog.ErrMoved
-	}
-	err = s.scanDDL(ctx, s.at, end.Position, func(d schema.DDL) bool {
-		maps.DeleteFunc(missing, func(id schema.ID, _ bool) bool { return schema.Touches(d, s.info.Flavor.Dialect(), id) })
-		return len(missing) == 0
-	})
-	if err != nil {
-		return err
-	}
-	s.backfill.LoadAfter = end.Position
-	s.at.state.Signals = s.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return missing[b.Table] && absent[b.Table] })
-	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
-}
-
-// loadBackfillTable reads one definition, and reports whether no such table exists. A permanent
-// error fails only that table's backfill.
-func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, into *schema.Tracker, id schema.ID) (absent bool, err error) {
-	switch err = schema.LoadTable(ctx, srv, into, id); {
-	case err == nil:
-		return into.Table(id) == nil, nil // a view or a sequence
-	case source.IsNoSuchTable(err):
-		return true, nil
-	case ctx.Err() != nil || !isDefinitionUnavailable(err):
-		return false, err
-	}
-	s.backfill.Fail(id, err)
-	return false, nil
-}
-
-func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
-	for _, t := range tables {
-		s.at.tracker.Put(t)
-	}
-	if err := s.contractTables(s.at.tracker).CheckAll(ctx); err != nil {
-		return err
-	}
-	s.at.state.Schema = s.at.tracker.Version()
-	if err := errors.Join(s.checkMasks(s.at.tracker.Tables()), s.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
-		return err
-	}
-	return s.storeState(ctx, s.at.state)
 }
 
 // signalsAfterAbort returns the signal state without its first blocking snapshot, which has

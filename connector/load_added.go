@@ -1,0 +1,186 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// addedDatabasesTimeout limits how long loadAddedDatabases delays a start.
+const addedDatabasesTimeout = 30 * time.Second
+
+// loadAddedDatabases stores the table definitions of newly captured databases, so that a signal
+// can snapshot those tables before their first change. The schema history lacks these
+// definitions if schema.history.internal.store.only.captured.* is set.
+func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
+	if b.initial || b.snapshot != nil || s.trackerOptions() == nil || s.addedDatabasesChecked {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, addedDatabasesTimeout)
+	defer cancel()
+	tables, err := s.readAddedDatabases(limited, b)
+	if err != nil && ctx.Err() == nil {
+		s.deps.Logger.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
+	}
+	if len(tables) > 0 {
+		for _, t := range tables {
+			b.tracker.Put(t)
+		}
+		if err := s.storeTables(ctx, tables); err != nil {
+			return err
+		}
+		b.state.Schema = b.tracker.Version()
+	}
+	// This run of the connector may end before the added definitions are committed, so the next
+	// run must check again.
+	s.addedDatabasesChecked = len(tables) == 0
+	return nil
+}
+
+// readAddedDatabases returns the table definitions of newly captured databases. A database is
+// new if it has a captured table, but b.tracker knows none of its tables. A table is omitted, or
+// marked as unknown, if DDL may have changed it since the start position.
+func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
+	// Use a separate connection, so that a timeout does not break the session's connection.
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = srv.Close() }()
+	known, unread := map[string]bool{}, b.tracker.Unread()
+	for _, t := range b.tracker.Tables() {
+		known[t.ID.Database] = known[t.ID.Database] || !s.cfg.Filter.Signals(t.ID)
+	}
+	// This Load only collects database names: its filter rejects every table.
+	added := map[string]bool{}
+	err = schema.Load(ctx, srv, newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
+		if !known[id.Database] && publishesRows(s.cfg.Filter, id) {
+			added[id.Database] = true
+		}
+		return false
+	})))
+	if err != nil || len(added) == 0 {
+		return nil, err
+	}
+	loaded := newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
+		return added[id.Database] && b.tracker.Table(id) == nil && unread[id] == ""
+	}))
+	if err := schema.Load(ctx, srv, loaded); err != nil {
+		return nil, err
+	}
+	end, err := srv.Inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !b.isSameServer(end) {
+		return nil, fmt.Errorf("connected to server %s, but the connector started on server %s", end.ServerID, b.server)
+	}
+	tables, unknown := loaded.Tables(), []*schema.Table(nil)
+	err = s.scanDDL(ctx, b, end.Position, func(d schema.DDL) bool {
+		flavor := s.info.Flavor.Dialect()
+		if d.Executed && schema.MayBeSkipped(d, flavor) { // if it created the database, later DDL creates each table
+			return false
+		}
+		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool {
+			touched := schema.Touches(d, flavor, t.ID)
+			// Without atomic DDL, the binlog does not show whether CREATE TABLE IF NOT EXISTS was skipped.
+			if touched && !d.Executed && !leavesEmpty(d, flavor, t.ID.Database) {
+				unknown = append(unknown, &schema.Table{ID: t.ID, Dropped: true, Unread: "the table had unread DDL when its database was first captured"})
+			}
+			return touched
+		})
+		return len(tables) == 0
+	})
+	if err != nil {
+		return nil, err
+	}
+	return append(tables, unknown...), nil
+}
+
+// leavesEmpty reports whether a statement certainly creates or drops a database.
+func leavesEmpty(d schema.DDL, flavor schema.Flavor, database string) bool {
+	parts := schema.Outline(d, flavor)
+	return len(parts) == 1 && parts[0].Kind == schema.PartDatabase && parts[0].ID.Database == database && !schema.MayBeSkipped(d, flavor)
+}
+
+// loadBackfillTables reads the missing definitions of the tables that wait for a backfill. If
+// unread DDL may change such a table, the stream stops again once it has passed that DDL. No
+// binlog dump may be open.
+func (s *session) loadBackfillTables(ctx context.Context) error {
+	missing := map[schema.ID]bool{}
+	for _, b := range s.at.state.Signals.Backfilling() {
+		if id := b.Table; s.backfill.Selects(b) && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
+			missing[id] = true
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	srv, err := source.Dial(ctx, s.cfg.Source())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = srv.Close() }()
+	loaded, absent := newTracker(s.info), map[schema.ID]bool{}
+	for id := range missing {
+		if absent[id], err = s.loadBackfillTable(ctx, srv, loaded, id); err != nil {
+			return err
+		}
+	}
+	end, err := srv.Inspect(ctx)
+	if err != nil {
+		return err
+	}
+	if !s.at.isSameServer(end) {
+		return binlog.ErrMoved
+	}
+	err = s.scanDDL(ctx, s.at, end.Position, func(d schema.DDL) bool {
+		maps.DeleteFunc(missing, func(id schema.ID, _ bool) bool { return schema.Touches(d, s.info.Flavor.Dialect(), id) })
+		return len(missing) == 0
+	})
+	if err != nil {
+		return err
+	}
+	s.backfill.LoadAfter = end.Position
+	s.at.state.Signals = s.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return missing[b.Table] && absent[b.Table] })
+	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
+}
+
+// loadBackfillTable reads one definition, and reports whether no such table exists. A permanent
+// error fails only that table's backfill.
+func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, into *schema.Tracker, id schema.ID) (absent bool, err error) {
+	switch err = schema.LoadTable(ctx, srv, into, id); {
+	case err == nil:
+		return into.Table(id) == nil, nil // a view or a sequence
+	case source.IsNoSuchTable(err):
+		return true, nil
+	case ctx.Err() != nil || !isDefinitionUnavailable(err):
+		return false, err
+	}
+	s.backfill.Fail(id, err)
+	return false, nil
+}
+
+func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
+	for _, t := range tables {
+		s.at.tracker.Put(t)
+	}
+	if err := s.contractTables(s.at.tracker).CheckAll(ctx); err != nil {
+		return err
+	}
+	s.at.state.Schema = s.at.tracker.Version()
+	if err := errors.Join(s.checkMasks(s.at.tracker.Tables()), s.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
+		return err
+	}
+	return s.storeState(ctx, s.at.state)
+}
