@@ -71,11 +71,11 @@ func TestActivity_Errors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMetrics("c", nil)
 		c, unavailable := New(parsed(t), Deps{Metrics: m}), &registry.UnavailableError{Err: io.EOF}
-		c.setSourceHealth(io.EOF)
-		c.setSinkHealth(io.EOF)
+		c.status.setSourceHealth(io.EOF)
+		c.status.setSinkHealth(io.EOF)
 		virtual.Sleep(time.Minute)
 		m.endSession()
-		for _, err := range []error{snapshot.ErrOld, errDefinitionRead, errPositionSet, unavailable} {
+		for _, err := range []error{snapshot.ErrOld, temporaryError{errDefinitionRead, "schema"}, temporaryError{errPositionSet, "signal"}, unavailable} {
 			class, _ := classifyError(err)
 			m.recordError(class, err)
 		}

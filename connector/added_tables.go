@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
@@ -24,7 +25,7 @@ import (
 // Pass nil if the previous filter is unknown. AddedTables then fails if it needs that filter.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
 	// A connector first stores its lists and its key version at the same start.
-	if startsWithSnapshot(cfg, stored) || cfg.Snapshot.NewTables && stored.Keys != "" {
+	if plan.StartsWithSnapshot(&cfg, stored) || cfg.Snapshot.NewTables && stored.Keys != "" {
 		return nil, nil, nil
 	}
 	if previous == nil {
@@ -59,19 +60,13 @@ type TopicChange struct {
 
 // MovedTables is like [AddedTables], for the tables whose topics change.
 func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string, err error) {
-	var lists string
-	for _, entry := range c.History {
-		if c.Stored.Schema == 0 || entry.Version <= c.Stored.Schema {
-			lists = cmp.Or(entry.Lists, lists)
-		}
-	}
 	recorder := routing.Recorder{Config: &c.Config, Key: c.Key}
-	recorded := recorder.Decrypt(recorder.Decode(lists).Routing)
+	recorded := recorder.Decrypt(recorder.Decode(recordedAt(c.History, c.Stored.Schema).lists).Routing)
 	previous := cmp.Or(recorded, c.Previous)
 	current, _ := c.Config.Routing()
 	backfills := recorded != "" && c.Config.Snapshot.NewTables && c.Level >= offsets.Level4
 	switch {
-	case startsWithSnapshot(c.Config, c.Stored), previous == current, backfills:
+	case plan.StartsWithSnapshot(&c.Config, c.Stored), previous == current, backfills:
 		return nil, nil, nil
 	case previous == "":
 		return nil, nil, errors.New("the connector resumes from a stored position, and its previous topic names are unknown")
@@ -85,13 +80,6 @@ func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string
 		tables = append(tables, t.ID.String())
 	}
 	return tables, snapshotCommands(c.Config, info, moved), err
-}
-
-// startsWithSnapshot reports whether the connector's next start takes a snapshot of all tables. An
-// unfinished snapshot does not count, because it resumes with its original table list.
-func startsWithSnapshot(cfg config.Config, stored event.State) bool {
-	unfinished := !stored.Snapshot.IsComplete()
-	return stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
 }
 
 // loadPublished reads the definitions of the matching tables that a snapshot would write to a change topic.

@@ -99,7 +99,7 @@ func (g *archiveRig) end() event.Position {
 
 // dumpConfig returns the settings of a dump from start.
 func (g *archiveRig) dumpConfig(start event.Position) binlog.Config {
-	c := New(g.cfg, Deps{})
+	c := testSession(g.cfg, Deps{}).reader
 	c.archive.BeginSession(g.t.Context(), g.cfg.Archive)
 	g.t.Cleanup(c.archive.Close)
 	cfg := c.binlogConfig(&startPoint{server: g.end().Server, state: event.State{Position: start}})

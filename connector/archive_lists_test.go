@@ -53,7 +53,7 @@ func (g *archiveRig) testMovedTopics() {
 
 func TestListsRecord_OmitsUnencryptedTransforms(t *testing.T) {
 	cfg := parsed(t, "transforms", "h", "transforms.h.type", "org.apache.kafka.connect.transforms.InsertHeader", "transforms.h.header", "h", "transforms.h.value.literal", "hunter2")
-	if text, err := testSession(cfg, Deps{Store: struct{ Store }{}}).encodeLists(); err != nil || strings.Contains(text, "hunter2") {
+	if text, err := testSession(cfg, Deps{Store: struct{ Store }{}}).reconfigure(nil).encodeLists(); err != nil || strings.Contains(text, "hunter2") {
 		t.Errorf("got %q, %v", text, err)
 	}
 }
@@ -61,7 +61,7 @@ func TestListsRecord_OmitsUnencryptedTransforms(t *testing.T) {
 // A node of release 0.3 would not backfill the moved table.
 func (g *archiveRig) expectWarningBeforeLevel4() {
 	g.configure("topic.prefix", "other", "cdcd.snapshot.new.tables", "true")
-	history, err := testSession(g.cfg, Deps{Store: g.store}).loadHistory(g.t.Context(), g.state().Schema)
+	history, err := testSession(g.cfg, Deps{Store: g.store}).out.loadHistory(g.t.Context(), g.state().Schema)
 	g.check(err)
 	for level, want := range map[offsets.Level]string{offsets.Level3: "d.t", offsets.Level4: ""} {
 		tables, _, err := TopicChange{Config: g.cfg, History: history, Stored: g.state(), Level: level}.MovedTables(g.t.Context())

@@ -8,7 +8,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/retry"
@@ -28,76 +27,63 @@ import (
 // After a crash the remaining rows are read in a new view, so the positions of earlier views
 // need not be stored.
 
-// runBlockingSnapshots takes the requested blocking snapshots in order and leaves the resulting
-// state in s.at. The snapshot delay applies to each, as it does to the initial snapshot.
-// Source: AbstractSnapshotChangeEventSource.execute.
-func (s *session) runBlockingSnapshots(ctx context.Context) error {
-	for request := s.at.state.Signals.NextBlocking(); request != nil; request = s.at.state.Signals.NextBlocking() {
-		if request.Progress == nil && !s.delayed {
-			if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
-				return err
-			}
-			s.delayed = true
-		}
-		if err := s.runNextBlockingSnapshot(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // runNextBlockingSnapshot takes the first requested blocking snapshot, or aborts it if it
-// cannot succeed. If DDL runs while the read view is being opened, it returns nil and leaves
+// cannot succeed. If DDL runs while the read view is being opened, it leaves
 // the request pending, so that the caller retries.
-func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
-	srv, err := source.Dial(ctx, s.cfg.Source())
+func (s *session) runNextBlockingSnapshot(ctx context.Context) (outcome, error) {
+	// The delay applies to each snapshot, as in AbstractSnapshotChangeEventSource.execute.
+	if s.at.state.Signals.NextBlocking().Progress == nil && !s.memory.delayed {
+		if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
+			return outcome{}, err
+		}
+		s.memory.delayed = true
+	}
+	srv, info, err := s.at.reinspect(ctx, s.cfg.Source())
 	if err != nil {
-		return err
+		return outcome{}, err
 	}
 	defer func() { _ = srv.Close() }()
-	info, err := srv.Inspect(ctx)
-	if err != nil {
-		return err
-	}
-	if !s.at.isSameServer(info) {
-		return binlog.ErrMoved
-	}
-	// Only a dump detects a restored server, and streamTo opens none if the binlog ends before the position.
-	if !hasReached(info.Position, s.at.state.Position) {
-		if _, err := s.streamBounded(ctx, info, info.Position); err != nil {
-			return err
-		}
-	}
-	if err := s.checkInterruptedView(ctx, info); err != nil {
-		return err
-	}
-	if err := s.streamTo(ctx, info, info.Position); err != nil {
-		return err
+	if result, err := s.catchUp(ctx, info); err != nil || result.restarts() {
+		return result, err
 	}
 	s.at.snapshot, err = s.openBlockingView(ctx, srv, info)
 	switch {
 	case errors.Is(err, errConcurrentDDL): // stream the DDL statement, then retry
-		return nil
+		return outcome{}, nil
 	case err != nil && shouldAbortSnapshot(ctx, err):
 		s.suspendMissingTables()
-		return s.abortBlockingSnapshot(ctx, err)
+		return outcome{}, s.abortBlockingSnapshot(ctx, err)
 	case err != nil:
-		return err
+		return outcome{}, err
 	}
 	for _, conn := range s.at.snapshot.sessions {
 		conn.SetSignalSQL(hasSelect(s.at.state.Signals.NextBlocking()))
 	}
-	if err := s.streamTo(ctx, info, s.at.snapshot.end); err != nil {
-		return err
+	if result, err := s.streamTo(ctx, info, s.at.snapshot.end); err != nil || result.restarts() {
+		return result, err
 	}
 	planned, current := s.at.snapshot.progress, s.at.state.Signals.NextBlocking().Progress
 	if slices.ContainsFunc(planned.Tables, func(t *event.TableProgress) bool { return t.Begun() && !t.IsComplete() && !current.PartlyRead(t.ID) }) {
 		s.at.snapshot.close() // the stream has restarted a table, so the plan is outdated
 		s.at.snapshot = nil
-		return nil
+		return outcome{}, nil
 	}
 	s.suspendMissingTables()
 	return s.publishBlockingSnapshot(ctx)
+}
+
+// catchUp streams to the end of the binlog in info.
+func (s *session) catchUp(ctx context.Context, info source.ServerInfo) (outcome, error) {
+	// Only a dump detects a restored server, and streamTo opens none if the binlog ends before the position.
+	if !hasReached(info.Position, s.at.state.Position) {
+		if result, err := s.streamChanges(ctx, info, s.newBound(info.Position)); err != nil || result.restarts() {
+			return result, err
+		}
+	}
+	if err := s.checkInterruptedView(ctx, info); err != nil {
+		return outcome{}, err
+	}
+	return s.streamTo(ctx, info, info.Position)
 }
 
 // checkInterruptedView calls checkSwaps if the first blocking snapshot has read rows in an earlier view.
@@ -144,8 +130,8 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 	if err := s.notify(ctx, types...); err != nil {
 		return err
 	}
-	s.at.state.Signals, s.delayed = s.signalsAfterAbort(s.at.state.Signals, cause), false
-	return s.out.Commit(ctx, s.at.state)
+	s.at.state.Signals, s.memory.delayed = s.signalsAfterAbort(s.at.state.Signals, cause), false
+	return s.out.sink.Commit(ctx, s.at.state)
 }
 
 // openBlockingView opens a consistent read view for the first requested blocking snapshot.
@@ -170,7 +156,7 @@ func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info
 	if err := s.validateStatements(ctx, request, progress); err != nil {
 		return nil, err
 	}
-	history, err := s.loadHistory(ctx, s.at.state.Schema)
+	history, err := s.out.loadHistory(ctx, s.at.state.Schema)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +165,7 @@ func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info
 		outputs = afterStream(s.newOutputs().Initial(s.at.state.Signals))
 	}
 	return s.newViewOpener().openView(ctx, srv, func() (*viewRequest, error) {
-		from, err := s.at.cloneWithTracker(info, s.trackerOptions(), history)
+		from, err := s.at.cloneWithTracker(info, trackerOptions(&s.cfg), history)
 		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: s.blockingQueries(request), outputs: outputs}, err
 	})
 }
@@ -229,7 +215,7 @@ func (s *session) newBlockingProgress(request *event.Blocking, info source.Serve
 			ids = append(ids, t.ID)
 		}
 		if reason != "" {
-			s.deps.Logger.Warn("skipping a table in a blocking snapshot", zap.String("signal", request.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
+			s.log.Warn("skipping a table in a blocking snapshot", zap.String("signal", request.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
 		}
 	}
 	if len(ids) == 0 {
@@ -298,7 +284,7 @@ func (s *session) validateStatements(ctx context.Context, request *event.Blockin
 
 // publishBlockingSnapshot publishes the rows of the open blocking snapshot, labelled with the
 // binlog position at which streaming paused.
-func (s *session) publishBlockingSnapshot(ctx context.Context) error {
+func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) {
 	request := *s.at.state.Signals.NextBlocking()
 	if s.at.lastTxn != nil {
 		request.GTID, request.Thread = s.at.lastTxn.GTID, s.at.lastTxn.Thread
@@ -307,7 +293,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) error {
 	if request.Progress == nil {
 		request.Tables = slices.DeleteFunc(slices.Clone(request.Tables), func(t event.BlockingTable) bool { return !s.at.snapshot.hasTable(t.ID) })
 		if err := errors.Join(s.notify(ctx, event.Started), s.notifyResolved(ctx, s.at, s.at.snapshot.hasTable), s.publishBlockingSchema(ctx)); err != nil {
-			return err
+			return outcome{}, err
 		}
 	}
 	request.Progress = s.at.snapshot.progress
@@ -327,18 +313,18 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) error {
 			shouldAbort: func(err error) bool { return s.handleBlockingError(ctx, &request, err) },
 		}
 	}
-	log := s.deps.Logger.With(zap.String("signal", request.Signal))
+	log := s.log.With(zap.String("signal", request.Signal))
 	log.Info("starting a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
-	if err := s.publishSnapshotRows(ctx); err != nil {
-		return err
+	if result, err := s.publishSnapshotRows(ctx); err != nil || result.restarts() {
+		return result, err
 	}
-	s.delayed = false
-	status := s.snapshot.Load().Status()
+	s.memory.delayed = false
+	status := s.status.snapshot.Load().Status()
 	if status.Complete {
 		s.recordBlockingSnapshot(&request, absent)
 	}
 	log.Info("the blocking snapshot has ended", zap.Bool("complete", status.Complete), zap.Int64("rows", status.Rows), zap.Duration("took", status.Took()))
-	return nil
+	return outcome{}, nil
 }
 
 // hasTable reports whether the snapshot includes a table.
@@ -362,7 +348,7 @@ func (v *view) blockingMeta(at event.Position, request *event.Blocking) event.Me
 // handleBlockingError logs err and returns true if only the blocking snapshot must be aborted.
 // It returns false if err must end this run of the connector.
 func (s *session) handleBlockingError(ctx context.Context, request *event.Blocking, err error) bool {
-	err = s.limitSnapshotRetries(err, request.Progress.Rows)
+	err = s.memory.retries.limitBlocking(err, request.Progress.Rows)
 	if !shouldAbortSnapshot(ctx, err) {
 		return false
 	}
@@ -384,5 +370,5 @@ func shouldAbortSnapshot(ctx context.Context, err error) bool {
 }
 
 func (s *session) logAbortedSnapshot(request *event.Blocking, err error) {
-	s.deps.Logger.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(explainSelect(err)))
+	s.log.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(explainSelect(err)))
 }

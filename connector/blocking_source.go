@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"cdcd/binlog"
-	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/schema"
@@ -18,27 +17,21 @@ import (
 
 // streamTo streams until a transaction boundary or a server heartbeat reaches end, and leaves
 // the resulting state in s.at.
-func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) error {
-	for s.at.state.Split != nil || !end.IsZero() && !hasReached(s.at.state.Position, end) {
-		if reached, err := s.streamBounded(ctx, info, end); reached || err != nil {
-			return err
+func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) (outcome, error) {
+	isBehind := func() bool { return !end.IsZero() && !hasReached(s.at.state.Position, end) }
+	for s.at.state.Split != nil || isBehind() { // a signal may pause the stream before end
+		bound := s.newBound(end)
+		if result, err := s.streamChanges(ctx, info, bound); err != nil || result.restarts() || bound.reachedEnd {
+			return result, err
 		}
 	}
-	return nil
+	return outcome{}, nil
 }
 
-// streamBounded opens one dump. It returns false if a signal pauses the stream before end.
-func (s *session) streamBounded(ctx context.Context, info source.ServerInfo, end event.Position) (reached bool, err error) {
+func (s *session) newBound(end event.Position) *boundedSource {
 	changes := newSnapshotChanges(s.at)
-	changes.dropsInserts = s.mayDropInserts()
-	switch err := s.streamChanges(ctx, info, &boundedSource{end: end, changes: changes}); {
-	case errors.Is(err, errEndReached):
-		return true, nil
-	case errors.Is(err, incremental.ErrBlocking):
-		return false, nil
-	default:
-		return false, err
-	}
+	changes.dropsInserts = mayDropInserts(&s.cfg)
+	return &boundedSource{end: end, changes: changes}
 }
 
 // hasReached reports whether the stream's position p is at or after end. Either may have only

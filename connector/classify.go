@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/plan"
 	"cdcd/internal/health/status"
 	"cdcd/internal/server/failover"
 	"cdcd/offsets"
@@ -59,15 +60,11 @@ func classifyError(err error) (class string, retryable bool) {
 		return "source", true
 	case errors.As(err, &rollback):
 		return "rollback", true
-	case errors.Is(err, errDefinitionRead):
-		return "schema", true
-	case errors.Is(err, errPositionSet):
-		return "signal", true
 	case isInvalidSelect(err), errors.Is(err, binlog.ErrArchive), hasType[*binlog.SchemaError](err) && source.IsNoSuchTable(err):
 		return "fatal", false
 	case errors.Is(err, snapshot.ErrChanged), errors.Is(err, snapshot.ErrOld), errors.Is(err, snapshot.ErrWindow):
 		return "snapshot", true
-	case errors.Is(err, ErrUnavailable), errors.Is(err, errNoRevisions), errors.Is(err, errNoContracts), errors.Is(err, errNoMessageIDs):
+	case errors.Is(err, ErrUnavailable), errors.Is(err, plan.ErrNoRevisions), errors.Is(err, plan.ErrNoContracts), errors.Is(err, plan.ErrNoMessageIDs):
 		return "cluster", true
 	case errors.Is(err, offsets.ErrStaleSession):
 		return "owner", true

@@ -16,6 +16,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/contract/contractcheck"
@@ -98,7 +99,7 @@ func TestClassify(t *testing.T) {
 			&kafka.ProduceError{Class: kafka.Renew, Err: kafkago.UnknownProducerId},
 		}},
 		{"a transaction's outcome is unknown", always, "takeover", []error{&kafka.ResolveError{Err: io.EOF}}},
-		{"the cluster is unavailable or being upgraded", always, "cluster", []error{ErrUnavailable, errNoRevisions, errNoContracts, errNoMessageIDs}},
+		{"the cluster is unavailable or being upgraded", always, "cluster", []error{ErrUnavailable, plan.ErrNoRevisions, plan.ErrNoContracts, plan.ErrNoMessageIDs}},
 		{"the owner changes", always, "owner", []error{offsets.ErrStaleSession, target.ErrNotOwner}},
 		{"a snapshot needs a new view", always, "snapshot", []error{snapshot.ErrChanged, snapshot.ErrOld, snapshot.ErrWindow}},
 

@@ -10,35 +10,59 @@ import (
 	"sync"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/server/failover"
 	"cdcd/source"
 )
 
+// database is a session's connection to its server.
+type database struct {
+	srv      *source.Server
+	info     source.ServerInfo     // the server's settings at the start of the session
+	backfill *incremental.Backfill // nil without contracts and cdcd.snapshot.new.tables
+}
+
+func (db *database) close() {
+	if db.srv != nil {
+		_ = db.srv.Close()
+	}
+}
+
+// inspectServer opens a connection, which the caller must close, and reads the server's settings
+// and position.
+func inspectServer(ctx context.Context, login source.Config) (srv *source.Server, info source.ServerInfo, err error) {
+	if srv, err = source.Dial(ctx, login); err != nil {
+		return nil, info, err
+	}
+	if info, err = srv.Inspect(ctx); err != nil {
+		_ = srv.Close()
+		return nil, info, err
+	}
+	return srv, info, nil
+}
+
 // connect logs in to the server and checks its settings.
-func (s *session) connect(ctx context.Context) (err error) {
-	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
+func (r *runner) connect(ctx context.Context, cfg *config.Config, db *database) (err error) {
+	if db.srv, db.info, err = inspectServer(ctx, cfg.Source()); err != nil {
 		return err
 	}
-	if s.info, err = s.srv.Inspect(ctx); err != nil {
-		return err
-	}
-	s.stability.BeginSession(s.info.Position)
+	r.status.stability.BeginSession(db.info.Position)
 	// Detect RDS first, so that source.Check can suggest RDS-specific fixes.
-	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil {
+	if err := source.InspectRDS(ctx, db.srv, &db.info); err != nil {
 		return err
 	}
-	if err := source.Check(s.info, s.cfg.Source()); err != nil {
-		return cmp.Or[error](s.checkUnloggedWrites(ctx, err), failover.SettingsError{Err: err})
+	if err := source.Check(db.info, cfg.Source()); err != nil {
+		return cmp.Or[error](r.checkUnloggedWrites(ctx, db, err), failover.SettingsError{Err: err})
 	}
-	if err := s.claimServerID(ctx); err != nil {
+	if err := r.claimServerID(ctx, cfg, db); err != nil {
 		return err
 	}
-	if s.backfill, err = incremental.NewBackfill(s.cfg, s.info, s.deps.Logger); err != nil {
+	if db.backfill, err = incremental.NewBackfill(*cfg, db.info, r.log); err != nil {
 		return err
 	}
-	return source.InspectReplication(ctx, s.srv, &s.info)
+	return source.InspectReplication(ctx, db.srv, &db.info)
 }
 
 // errUnloggedWrites stops the connector, because a retry would hide the missing changes.
@@ -47,19 +71,19 @@ var errUnloggedWrites = errors.New("the server of the stored position accepts wr
 // checkUnloggedWrites returns errUnloggedWrites if the server of the stored position runs without a
 // binlog. An Aurora reader is exempt: it has no binlog either, but cannot change any data. For another
 // server, it only adds advice to the findings, because the address may be briefly wrong.
-func (s *session) checkUnloggedWrites(ctx context.Context, findings error) error {
-	if s.info.LogBin {
+func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings error) error {
+	if db.info.LogBin {
 		return nil
 	}
-	stored, err := s.deps.Store.Load(ctx)
+	stored, err := r.deps.Store.Load(ctx)
 	if err != nil || stored.State.Position.IsZero() {
 		return err
 	}
-	rows, err := s.srv.Query(ctx, "SELECT 1 FROM DUAL WHERE @@GLOBAL.innodb_read_only")
+	rows, err := db.srv.Query(ctx, "SELECT 1 FROM DUAL WHERE @@GLOBAL.innodb_read_only")
 	if err != nil || len(rows) > 0 {
 		return err
 	}
-	if stored.State.Position.Server != s.info.ServerID {
+	if stored.State.Position.Server != db.info.ServerID {
 		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged; run cdcd verify NAME --repair afterwards", findings)}
 	}
 	return fmt.Errorf("%w: %w", errUnloggedWrites, findings)
@@ -71,21 +95,21 @@ var errServerIDTaken = fmt.Errorf("%w. Waiting until the id is free", binlog.Err
 // claimServerID returns errServerIDTaken if a binlog dump would disconnect another connector of this
 // node, or the replica that has disconnected this connector. MySQL accepts connectors with equal ids,
 // because each dump has its own UUID.
-func (s *session) claimServerID(ctx context.Context) error {
-	if s.info.Flavor == event.MariaDB && s.cfg.Snapshot.Streams() {
-		if other := s.serverIDs.claim(s.cfg.Name, replicaIdentity{s.cfg.Source().Address(), s.info.Instance, s.cfg.ServerID}); other != "" {
-			return fmt.Errorf("%w: connector %s uses %d", errServerIDTaken, other, s.cfg.ServerID)
+func (r *runner) claimServerID(ctx context.Context, cfg *config.Config, db *database) error {
+	if db.info.Flavor == event.MariaDB && cfg.Snapshot.Streams() {
+		if other := r.connector.serverIDs.claim(cfg.Name, replicaIdentity{cfg.Source().Address(), db.info.Instance, cfg.ServerID}); other != "" {
+			return fmt.Errorf("%w: connector %s uses %d", errServerIDTaken, other, cfg.ServerID)
 		}
 	}
-	if !errors.Is(s.Status().Err, binlog.ErrServerID) {
+	if !errors.Is(r.lastErr, binlog.ErrServerID) {
 		return nil
 	}
-	info := s.info
-	if err := source.InspectReplicas(ctx, s.srv, &info); err != nil {
+	info := db.info
+	if err := source.InspectReplicas(ctx, db.srv, &info); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(info.Replicas, func(r source.Replica) bool { return r.ID == s.cfg.ServerID }) {
-		return fmt.Errorf("%w: the server lists a replica with id %d", errServerIDTaken, s.cfg.ServerID)
+	if slices.ContainsFunc(info.Replicas, func(other source.Replica) bool { return other.ID == cfg.ServerID }) {
+		return fmt.Errorf("%w: the server lists a replica with id %d", errServerIDTaken, cfg.ServerID)
 	}
 	return nil
 }

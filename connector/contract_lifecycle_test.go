@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/offsets"
 )
 
 func TestContracts_WaitForFinalize(t *testing.T) {
-	for level, want := range map[offsets.Level]error{offsets.Level2: errNoContracts, offsets.Level3: nil} {
-		s := session{Connector: &Connector{cfg: parsed(t, "cdcd.contracts", foldContract("v1", "d.t")), deps: Deps{Store: storeAtLevel{level: level}}}}
-		err := s.checkContractLevel()
+	for level, want := range map[offsets.Level]error{offsets.Level2: plan.ErrNoContracts, offsets.Level3: nil} {
+		_, err := plan.Make(plan.Input{Config: new(parsed(t, "cdcd.contracts", foldContract("v1", "d.t"))), Level: level})
 		if _, retryable := classifyError(err); !errors.Is(err, want) || err != nil && !retryable {
 			t.Errorf("level %d: got %v, retryable %t", level, err, retryable)
 		}

@@ -31,7 +31,7 @@ func TestReread_Registry(t *testing.T) {
 			return parsed(t, "value.converter", confluentAvro, p+"schema.registry.url", address, p+option, login, p+"basic.auth.user.info", "me:"+stored,
 				p+"bearer.auth.issuer.endpoint.url", server.URL, p+"bearer.auth.client.id", "me", p+"bearer.auth.client.secret", stored)
 		}
-		c := New(settings(), Deps{Reread: func() (config.Config, error) {
+		c := testRunner(settings(), Deps{Reread: func() (config.Config, error) {
 			if reads++; reads == 1 {
 				return config.Config{}, io.ErrUnexpectedEOF // the secret store fails once
 			}
@@ -65,9 +65,8 @@ func TestReread_KeepsIAMSigner(t *testing.T) {
 	f := func(profile string, last error, want bool) {
 		t.Helper()
 		before := settings("a")
-		c := New(before, Deps{Reread: func() (config.Config, error) { return settings(profile), nil }})
-		c.restarted = true
-		c.setPhase(Starting, last)
+		c := testRunner(before, Deps{Reread: func() (config.Config, error) { return settings(profile), nil }})
+		c.lastErr = last
 		err := c.reloadCredentials()
 		if kept := c.cfg.IAM == before.IAM; err != nil || kept != want {
 			t.Errorf("profile %s after %v: kept %v, error %v", profile, last, kept, err)

@@ -8,7 +8,6 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/connector/incremental"
 	"cdcd/connector/internal/confirm"
 	"cdcd/event"
 	"cdcd/schema"
@@ -29,17 +28,15 @@ var unloggedReasons = []string{
 // package binlog also uses methods that [binlog.Tables] lacks.
 type warningTracker struct {
 	*schema.Tracker
-	c        *Connector
-	info     source.ServerInfo
-	backfill *incremental.Backfill // may be nil
-	labels   *confirm.LabelQueue
+	s    *session
+	info source.ServerInfo
 }
 
 // withDDLWarnings wraps the schema tracker in cfg with a warningTracker. It returns cfg
 // unchanged if table definitions are read on demand instead of being tracked.
 func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
 	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
-		cfg.Tables = &warningTracker{tracker, s.Connector, info, s.backfill, &s.labels}
+		cfg.Tables = &warningTracker{tracker, s, info}
 	}
 	return cfg
 }
@@ -47,12 +44,12 @@ func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) bin
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	unlogged := w.findUnlogged(d)
-	if d.Doubt != "" && slices.Contains(w.c.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
+	if d.Doubt != "" && slices.Contains(w.s.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
 		w.warnUnloggedChanges(unlogged, d) // the records are the same for a temporary table and a base table
 		return nil, nil
 	}
-	if w.backfill != nil {
-		w.backfill.NoteDDL(w.Tracker, d)
+	if w.s.backfill != nil {
+		w.s.backfill.NoteDDL(w.Tracker, d)
 	}
 	before := map[schema.ID]*schema.Table{}
 	ids, _ := w.Subjects(d)
@@ -73,7 +70,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 		}
 	}
 	w.warnUnloggedChanges(unlogged, d)
-	if !w.c.cfg.Snapshot.NewTables {
+	if !w.s.cfg.Snapshot.NewTables {
 		w.warnRenamed(changes, d.Group)
 	}
 	w.queueCascadeChecks(changes)
@@ -84,17 +81,17 @@ func discardsRows(t *schema.Table) bool { return strings.EqualFold(t.Engine, "BL
 
 // warnChangedValues warns if SELECT and the topics disagree on a column after a statement. before may be nil.
 func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.Table) {
-	published := func(id schema.ID) bool { return publishesRows(w.c.cfg.Filter, id) }
+	published := func(id schema.ID) bool { return publishesRows(w.s.cfg.Filter, id) }
 	// An online schema change alters an uncaptured copy in the same database.
 	if columns := after.LabelsDamagedBy(d, w.Flavor(), before); columns != nil && w.Holds(after.ID.Database, published) {
-		warnDamagedLabels(w.c.deps.Logger, after.ID, columns)
+		warnDamagedLabels(w.s.log, after.ID, columns)
 	}
 	if w.Flavor() != schema.FlavorMariaDB || before == nil || !published(after.ID) {
 		return
 	}
 	for i := range after.Columns {
 		if c := &after.Columns[i]; c.Type == schema.TypeJSON && !c.Nullable && c.Default.Kind == schema.DefaultNone && before.Column(c.Name) < 0 {
-			w.c.deps.Logger.Warn("existing rows may have an empty string in a new JSON column, which is published as {}",
+			w.s.log.Warn("existing rows may have an empty string in a new JSON column, which is published as {}",
 				zap.Stringer("table", after.ID), zap.String("column", c.Name), zap.String("position", d.Group))
 		}
 	}
@@ -115,7 +112,7 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 		w.queueCascadeChecks(changes)
 		w.queueLabelChecks(changes, event.Position{}, "")
 		if now := w.Table(id); before != nil && now != nil && before.HasUnknownLabels() && !before.SameLabels(now) {
-			w.c.warnCorrectedLabels(id)
+			w.s.warnCorrectedLabels(id)
 		}
 	}
 	return changes
@@ -124,8 +121,8 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 	for _, ch := range changes {
 		for _, id := range []schema.ID{ch.ID, ch.Previous} {
-			if ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, id) {
-				w.c.cascades.queueCheck(id)
+			if ch.Kind != schema.Truncated && publishesRows(w.s.cfg.Filter, id) {
+				w.s.advisor.cascades.queueCheck(id)
 			}
 		}
 	}
@@ -133,8 +130,8 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 
 func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.Position, group string) {
 	for _, ch := range changes {
-		if t := w.Table(ch.ID); t != nil && ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, ch.ID) {
-			w.labels.Add(t, before, group)
+		if t := w.Table(ch.ID); t != nil && ch.Kind != schema.Truncated && publishesRows(w.s.cfg.Filter, ch.ID) {
+			w.s.labels.Add(t, before, group)
 		}
 	}
 }
@@ -183,7 +180,7 @@ func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
 // writing row events. A metric counts every such table, but the log names at most
 // maxLoggedNames tables.
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
-	cfg, log, position := &w.c.cfg, w.c.deps.Logger, d.Group
+	cfg, log, position := &w.s.cfg, w.s.log, d.Group
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
 		if ch.Table.Name == anyTable {
 			return !cfg.Filter.CapturedDatabases()(ch.Table.Database)
@@ -195,7 +192,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d 
 		return hasRecord || followed || !publishesRows(cfg.Filter, ch.Table)
 	})
 	for i, ch := range changes {
-		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
+		w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
 		if i < maxLoggedNames {
 			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table) && w.Table(ch.Table) != nil)
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
@@ -229,15 +226,15 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 // if the table replaces another table of that name in the same statement. Online schema change
 // tools swap in their copy that way.
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
-	cfg := &w.c.cfg
+	cfg := &w.s.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || cfg.Filter.HasChangeTopic(ch.Previous) || !cfg.Filter.HasChangeTopic(ch.ID) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
+		if ch.Kind != schema.Renamed || cfg.Filter.HasChangeTopic(ch.Previous) || !cfg.Filter.HasChangeTopic(ch.ID) || !snapshotsRows(cfg, ch.ID) || cfg.Name == "" {
 			continue
 		}
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
 			continue
 		}
-		w.c.deps.Logger.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
+		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
 			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
 			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
 	}

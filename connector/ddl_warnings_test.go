@@ -304,7 +304,7 @@ func TestWarnDroppedDatabase(t *testing.T) {
 			t.Fatal(err)
 		}
 		core, logs := observer.New(zap.WarnLevel)
-		w := warningTracker{Tracker: schema.New(), c: New(config.Config{Filter: filter}, Deps{Logger: zap.New(core)}), info: source.ServerInfo{Flavor: event.MySQL}}
+		w := warningTracker{Tracker: schema.New(), s: testSession(config.Config{Filter: filter}, Deps{Logger: zap.New(core)}), info: source.ServerInfo{Flavor: event.MySQL}}
 		w.warnDroppedDatabase(schema.DDL{Database: "shop", Statement: statement})
 		var got []string
 		for _, e := range logs.All() {

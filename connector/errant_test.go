@@ -281,12 +281,12 @@ func TestOmitErrant(t *testing.T) {
 	const primary, replica = "00000000-0000-0000-0000-00000000000a", "00000000-0000-0000-0000-00000000000b"
 	s := testSession(parsed(t), Deps{})
 	s.info.ServerID, s.info.Position.GTIDs = primary, event.GTIDText(primary+":1-9,"+replica+":1")
-	s.selector.Errant = errant.Load(fmt.Sprintf("\n=[{\"gtids\":\"%s:1-3\"}]", replica), func(schema.ID) bool { return false })
+	s.translator.errant = errant.Load(fmt.Sprintf("\n=[{\"gtids\":\"%s:1-3\"}]", replica), func(schema.ID) bool { return false })
 	view := func(own string) event.View {
 		return event.View{Low: event.Position{GTIDs: event.GTIDText(primary + ":1-4," + replica + own)}, Window: primary + ":1-5," + replica + own}
 	}
 	stored := &event.Progress{Views: []event.View{view(":1-3")}}
-	got, err := s.omitErrant(stored)
+	got, err := s.translator.omitErrant(s.info, stored)
 	if err != nil || fmt.Sprint(got.Views[0]) != fmt.Sprint(view(":1")) || fmt.Sprint(stored.Views[0]) != fmt.Sprint(view(":1-3")) {
 		t.Errorf("got %v from %v: %v", got, stored, err)
 	}

@@ -9,51 +9,60 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/position/errant"
-	"cdcd/offsets"
 	"cdcd/source"
 )
+
+// translator relates stored positions to the connected server, which may not be the one that they
+// were read from.
+type translator struct {
+	cfg      *config.Config
+	log      *zap.Logger
+	errant   *errant.Registry // may be nil
+	instance string           // the MariaDB server of the previous session, or ""
+	// storesFingerprints is set if the next session can read a fingerprint that this one stores.
+	storesFingerprints bool
+
+	untranslated  event.Position // the last argument of translatePosition
+	foreignOffset string         // its file:offset if that belongs to another server, for messages
+}
 
 // mayLag reports whether the connected server may be a lagging replica that has not reached pos
 // yet. This is possible even if pos has the same server ID: Galera nodes share a server_id, and
 // so may two replicas.
-func (s *session) mayLag(info source.ServerInfo, pos event.Position) bool {
-	return pos.Server != info.ServerID || info.Galera || s.instanceChanged(info)
-}
-
-// instanceChanged reports whether the connector's previous run used a different MariaDB server
-// instance.
-func (c *Connector) instanceChanged(info source.ServerInfo) bool {
-	return c.instance != "" && info.Instance != c.instance
+func (t *translator) mayLag(info source.ServerInfo, pos event.Position) bool {
+	instanceChanged := t.instance != "" && info.Instance != t.instance
+	return pos.Server != info.ServerID || info.Galera || instanceChanged
 }
 
 // explainPurged adds the binlog range that the server retains to the error for a purged
 // position, to help the operator choose where to resume.
-func (s *session) explainPurged(ctx context.Context, err error) error {
+func (t *translator) explainPurged(ctx context.Context, err error) error {
 	if !errors.Is(err, binlog.ErrPurged) || ctx.Err() != nil {
 		return err
 	}
-	srv, dialErr := source.Dial(ctx, s.cfg.Source())
+	srv, dialErr := source.Dial(ctx, t.cfg.Source())
 	if dialErr != nil {
 		return err
 	}
 	defer func() { _ = srv.Close() }()
 	stored := ""
-	if s.foreignOffset != "" {
-		stored = "The position was read at " + s.foreignOffset + ", but that file and offset are not valid on this server. "
+	if t.foreignOffset != "" {
+		stored = "The position was read at " + t.foreignOffset + ", but that file and offset are not valid on this server. "
 	}
 	return fmt.Errorf("%w. %s%s", err, stored, source.DescribeRetained(ctx, srv))
 }
 
 // translatePosition converts a stored position to a position on the connected server.
-func (s *session) translatePosition(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
+func (t *translator) translatePosition(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if pos.Server != info.ServerID && pos.GTIDs == nil {
 		return pos, fmt.Errorf("%w: the stored position %s belongs to server %s and cannot be used on server %s without GTIDs",
 			ErrOtherServer, pos, pos.Server, info.ServerID)
 	}
-	if err := srv.CheckGaleraNode(ctx, s.cfg.Source(), info, pos, s.instance, s.cfg.Sources.Allows); err != nil {
+	if err := srv.CheckGaleraNode(ctx, t.cfg.Source(), info, pos, t.instance, t.cfg.Sources.Allows); err != nil {
 		return pos, err
 	}
 	hasOffset, err := source.HasOffset(ctx, srv, info, pos)
@@ -67,45 +76,40 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 			return pos, fmt.Errorf("inspect the server: %w", err)
 		}
 	}
-	s.untranslated = pos
+	t.untranslated = pos
 	required := pos
-	if !hasOffset || s.cfg.Archive != nil && pos.File == "" {
-		if pos, required.GTIDs, err = s.adaptGTIDSet(ctx, srv, info, pos); err != nil {
+	if !hasOffset || t.cfg.Archive != nil && pos.File == "" {
+		if pos, required.GTIDs, err = t.adaptGTIDSet(ctx, srv, info, pos); err != nil {
 			return pos, err
 		}
 	}
-	if s.selector.LoadErrant(&s.cfg, s.servers != nil, pos); !hasOffset || pos.File == "" {
-		if pos, required, err = s.adaptErrant(ctx, srv, info, pos, required); err != nil {
+	if !hasOffset || pos.File == "" {
+		if pos, required, err = t.adaptErrant(ctx, srv, info, pos, required); err != nil {
 			return pos, err
 		}
 	}
-	if err := source.CheckExecuted(ctx, srv, info, required, s.mayLag(info, pos)); err != nil {
+	if err := source.CheckExecuted(ctx, srv, info, required, t.mayLag(info, pos)); err != nil {
 		return pos, err
 	}
-	s.foreignOffset = ""
+	t.foreignOffset = ""
 	if !hasOffset {
-		s.foreignOffset = fmt.Sprintf("%s:%d", s.untranslated.File, s.untranslated.Offset)
-		s.deps.Logger.Info("the server does not have the stored file and offset; resuming by GTID set", zap.Stringer("position", pos))
+		t.foreignOffset = fmt.Sprintf("%s:%d", t.untranslated.File, t.untranslated.Offset)
+		t.log.Info("the server does not have the stored file and offset; resuming by GTID set", zap.Stringer("position", pos))
 		pos.File, pos.Offset = "", 0
 	}
 	// Release 0.3 stored no fingerprint, and the stream would add no witness for an idle source.
-	if pos.Server != info.ServerID || pos.Fingerprint == "" && s.storesFingerprints() {
-		pos.Fingerprint, err = s.readFingerprint(ctx, srv, info, pos)
+	if pos.Server != info.ServerID || pos.Fingerprint == "" && t.storesFingerprints {
+		pos.Fingerprint, err = t.readFingerprint(ctx, srv, info, pos)
 	}
 	return pos, err
-}
-
-// storesFingerprints reports whether the next session can read a fingerprint that this one stores.
-func (s *session) storesFingerprints() bool {
-	return s.hasLevel(offsets.Level4) || s.isTransactional()
 }
 
 // readFingerprint returns the fingerprint for a position that the server has reached, but that
 // was not read from its binlog. The connector may keep such a position for long if the server is
 // idle. The witnesses are those of pos, or else the transactions before its GTIDs. A position
 // without GTIDs gets those at the end of the binlog.
-func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (string, error) {
-	if !s.cfg.Snapshot.Streams() {
+func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (string, error) {
+	if !t.cfg.Snapshot.Streams() {
 		return pos.Fingerprint, nil
 	}
 	err := source.InspectBinlogEnd(ctx, srv, &info)
@@ -117,32 +121,32 @@ func (s *session) readFingerprint(ctx context.Context, srv *source.Server, info 
 	if err != nil {
 		return "", fmt.Errorf("inspect the server: %w", err)
 	}
-	info.Position.Fingerprint = errant.WithLine(info.Position.Fingerprint, s.selector.Errant.Line())
-	fingerprint, err := binlog.Fingerprint(ctx, s.fingerprintConfig(srv, info), info.Position)
+	info.Position.Fingerprint = errant.WithLine(info.Position.Fingerprint, t.errant.Line())
+	fingerprint, err := binlog.Fingerprint(ctx, t.fingerprintConfig(srv, info), info.Position)
 	if errors.Is(err, binlog.ErrIncompleteFingerprint) {
-		s.warnUndetectedRestore(err)
+		t.warnUndetectedRestore(err)
 		return fingerprint, nil
 	}
 	return fingerprint, err
 }
 
 // verifyFingerprint checks a position at which no dump starts.
-func (s *session) verifyFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) error {
-	cfg := s.fingerprintConfig(srv, info)
-	cfg.Capture = s.cfg.Filter.Table
+func (t *translator) verifyFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) error {
+	cfg := t.fingerprintConfig(srv, info)
+	cfg.Capture = t.cfg.Filter.Table
 	return binlog.VerifyFingerprint(ctx, cfg, pos)
 }
 
-func (s *session) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
-	cfg := srv.BinlogConfig(s.cfg.Source(), info)
-	if cfg.Sources = s.cfg.Sources.Published(); s.cfg.Sources.IsSet() {
-		cfg.Fallback.Required = s.cfg.Sources.Allows
+func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
+	cfg := srv.BinlogConfig(t.cfg.Source(), info)
+	if cfg.Sources = t.cfg.Sources.Published(); t.cfg.Sources.IsSet() {
+		cfg.Fallback.Required = t.cfg.Sources.Allows
 	}
 	return cfg
 }
 
-func (s *session) warnUndetectedRestore(cause error) {
-	s.deps.Logger.Warn("a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
+func (t *translator) warnUndetectedRestore(cause error) {
+	t.log.Warn("a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
 }
 
 // adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
@@ -152,25 +156,25 @@ func (s *session) warnUndetectedRestore(cause error) {
 //
 // The second result is the set that the server must have. If the archive is read first, pos stays
 // unchanged, because the archive has those transactions and their DDL.
-func (s *session) adaptGTIDSet(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, event.GTIDSet, error) {
-	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
+func (t *translator) adaptGTIDSet(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, event.GTIDSet, error) {
+	if !t.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, pos.GTIDs, nil
 	}
 	purged := info.Purged
-	if s.cfg.Sources.Published() == nil {
+	if t.cfg.Sources.Published() == nil {
 		purged = ""
 	}
-	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, s.cfg.Sources.Allows)
+	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, t.cfg.Sources.Allows)
 	if err != nil {
 		return pos, nil, err
 	}
-	if s.cfg.Archive != nil {
+	if t.cfg.Archive != nil {
 		if needsArchive, err := fallback.IsPurged(ctx, srv, info, pos); needsArchive || err != nil {
 			return pos, set, err
 		}
 	}
 	if set.String() != pos.GTIDs.String() {
-		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
+		t.log.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set
@@ -179,33 +183,33 @@ func (s *session) adaptGTIDSet(ctx context.Context, srv *source.Server, info sou
 
 // adaptErrant applies [binlog.AdaptErrant] to pos, and removes the harmless errant transactions from
 // required. If the archive is read first, pos stays unchanged, because the archive has them too.
-func (s *session) adaptErrant(ctx context.Context, srv *source.Server, info source.ServerInfo, pos, required event.Position) (_, _ event.Position, err error) {
-	harmless := s.selector.Errant
+func (t *translator) adaptErrant(ctx context.Context, srv *source.Server, info source.ServerInfo, pos, required event.Position) (_, _ event.Position, err error) {
+	harmless := t.errant
 	if harmless.Line() == "" || pos.GTIDs == nil {
 		return pos, required, nil
 	}
 	required.Fingerprint = errant.WithLine("", harmless.Line())
 	required = errant.Required(required, info.ServerID)
-	if s.cfg.Archive != nil {
+	if t.cfg.Archive != nil {
 		own, _ := harmless.Divide(info.ServerID)
 		if needsArchive, err := fallback.IsPurged(ctx, srv, info, event.Position{GTIDs: event.GTIDText(pos.GTIDs.String() + "," + own.String())}); needsArchive || err != nil {
 			return pos, required, err
 		}
 	}
-	cfg := srv.BinlogConfig(s.cfg.Source(), info)
-	cfg.Errant, cfg.Logger = harmless, s.deps.Logger
+	cfg := srv.BinlogConfig(t.cfg.Source(), info)
+	cfg.Errant, cfg.Logger = harmless, t.log
 	pos, err = binlog.AdaptErrant(ctx, cfg, pos)
 	return pos, required, err
 }
 
 // omitErrant returns a snapshot's progress without the harmless errant transactions that the server
 // lacks. The stream would otherwise never pass its views. p may be nil.
-func (s *session) omitErrant(p *event.Progress) (*event.Progress, error) {
-	if p == nil || s.selector.Errant.Line() == "" || s.info.Position.GTIDs == nil {
+func (t *translator) omitErrant(info source.ServerInfo, p *event.Progress) (*event.Progress, error) {
+	if p == nil || t.errant.Line() == "" || info.Position.GTIDs == nil {
 		return p, nil
 	}
-	_, foreign := s.selector.Errant.Divide(s.info.ServerID)
-	lacking, err := binlog.Subtract(event.MySQL, foreign.String(), s.info.Position.GTIDs.String(), nil)
+	_, foreign := t.errant.Divide(info.ServerID)
+	lacking, err := binlog.Subtract(event.MySQL, foreign.String(), info.Position.GTIDs.String(), nil)
 	if err != nil || lacking == "" {
 		return p, err
 	}

@@ -125,7 +125,7 @@ func TestTranslate_OwnerWentOn(t *testing.T) {
 			byGTIDs := later.Position
 			byGTIDs.File, byGTIDs.Offset = "", 0
 			for _, stored := range []event.Position{later.Position, byGTIDs} {
-				if got, err := c.translatePosition(t.Context(), srv, seen, stored); err != nil || got.String() != stored.String() {
+				if got, err := c.translator.translatePosition(t.Context(), srv, seen, stored); err != nil || got.String() != stored.String() {
 					t.Errorf("%s goes on at %s: %v", stored, got, err)
 				}
 			}

@@ -45,7 +45,7 @@ type cascadeWatch struct {
 // watchCascades checks the captured tables, and any tables queued later, for cascading foreign
 // keys. It runs in the background until stop is called.
 func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (stop func()) {
-	w := &s.cascades
+	w := &s.advisor.cascades
 	if !s.cfg.Snapshot.Streams() {
 		s.deps.Metrics.cascadingKeys.Set(0)
 		return func() {}
@@ -69,7 +69,7 @@ func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (st
 				return
 			}
 			if err := s.checkCascades(ctx, w.takeQueued()); err != nil && ctx.Err() == nil {
-				s.deps.Logger.Warn("cannot check for cascading foreign keys", zap.Error(err))
+				s.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
 			}
 		}
 	})
@@ -124,16 +124,16 @@ func (s *session) checkCascades(ctx context.Context, ids []schema.ID) error {
 	}
 	defer func() { _ = srv.Quit() }()
 	found, err := readCascadingKeys(ctx, srv, s.info, ids)
-	for _, f := range cascadeFindings(s.info, found, s.cascades.known) {
-		s.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
+	for _, f := range cascadeFindings(s.info, found, s.advisor.cascades.known) {
+		s.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	for id, keys := range s.cascades.known {
+	for id, keys := range s.advisor.cascades.known {
 		if _, checked := found[id]; !checked {
 			found[id] = keys
 		}
 	}
 	maps.DeleteFunc(found, func(_ schema.ID, keys []string) bool { return len(keys) == 0 })
-	s.cascades.known = found
+	s.advisor.cascades.known = found
 	total := 0
 	for _, keys := range found {
 		total += len(keys)

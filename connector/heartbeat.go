@@ -24,7 +24,7 @@ func (s *session) newHeartbeats() *pipeline.Heartbeats {
 	}
 	h := &pipeline.Heartbeats{Printer: s.encoder.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.initial, Now: time.Now}
 	if cfg.Query != "" {
-		h.Action = (&heartbeatAction{statement: &heartbeatStatement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.deps.Logger}).runWhenDue
+		h.Action = (&heartbeatAction{statement: &heartbeatStatement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.log}).runWhenDue
 	}
 	return h
 }

@@ -89,3 +89,11 @@ type Stored struct {
 	Session uint64         // the latest session number
 	Tables  schema.Version // the latest version in the schema history
 }
+
+// levelOf returns the current level of a store. Finalizing a cluster raises it during a session.
+func levelOf(store Store) offsets.Level {
+	if cluster, ok := store.(Clustered); ok {
+		return cluster.Level()
+	}
+	return offsets.Newest
+}

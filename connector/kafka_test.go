@@ -177,8 +177,8 @@ func TestReread_Kafka(t *testing.T) {
 		return parsed(t, prefix+"bootstrap.servers", brokers, prefix+"security.protocol", "SASL_PLAINTEXT", prefix+"sasl.mechanism", "PLAIN",
 			prefix+"sasl.jaas.config", `x required username="u" password="`+password+`";`, "signal.enabled.channels", "kafka")
 	}
-	c := New(settings("own", "old"), Deps{Metrics: NewMetrics("shop", nil), Reread: func() (config.Config, error) { return settings("other", "new"), nil }})
-	c.restarted = true
+	c := testRunner(settings("own", "old"), Deps{Metrics: NewMetrics("shop", nil), Reread: func() (config.Config, error) { return settings("other", "new"), nil }})
+	c.lastErr = ErrUnavailable
 	if err := c.reloadCredentials(); err != nil {
 		t.Fatal(err)
 	}

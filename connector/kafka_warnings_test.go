@@ -25,7 +25,7 @@ func TestAdviseKafka(t *testing.T) {
 	for _, delivery := range []string{"required", "disabled"} {
 		cfg := parsed(t, "topic.prefix", "p", "tombstones.on.delete", "false", "exactly.once.support", delivery)
 		log, said := observer.New(zap.WarnLevel)
-		c := New(cfg, Deps{Logger: zap.New(log)})
+		c := testSession(cfg, Deps{Logger: zap.New(log)})
 		out, err := cfg.KafkaTarget(kafka.Config{Brokers: broker.Brokers()}, "c", nil).Open(t.Context(), target.Hooks{Health: func(error) {}})
 		if err != nil {
 			t.Fatal(err)

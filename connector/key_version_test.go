@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/offsets"
 	"cdcd/sink/target"
@@ -24,12 +25,12 @@ func (s storeAtLevel) Level() offsets.Level { return s.level }
 // records, and whether it writes the keys of release 0.2.
 func sessionKeys(t *testing.T, level offsets.Level, property string, known Stored, last *target.StateRecord) (event.KeyVersion, bool) {
 	t.Helper()
-	c := testSession(parsed(t, "cdcd.key.compatibility", property), Deps{Store: storeAtLevel{NewMemory(event.State{}), level}})
-	session := &takeover{known: known, last: last}
-	if _, err := c.chooseKeys(t.Context(), session); err != nil {
+	stored := plan.Stored{Raft: known.State, Writer: known.Writer, Tables: known.Tables, Last: last}
+	p, err := plan.Make(plan.Input{Config: new(parsed(t, "cdcd.key.compatibility", property)), Stored: stored, Level: level})
+	if err != nil {
 		t.Fatal(err)
 	}
-	return session.state.Keys, c.cfg.Format.LegacyKeys
+	return p.State.Keys, p.LegacyKeys
 }
 
 func raftWithKeys(writer uint64, keys event.KeyVersion) Stored {

@@ -23,27 +23,27 @@ const addedDatabasesTimeout = 30 * time.Second
 // can snapshot those tables before their first change. The schema history lacks these
 // definitions if schema.history.internal.store.only.captured.* is set.
 func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
-	if b.initial || b.snapshot != nil || s.trackerOptions() == nil || s.addedDatabasesChecked {
+	if trackerOptions(&s.cfg) == nil || s.memory.databasesChecked {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, addedDatabasesTimeout)
 	defer cancel()
 	tables, err := s.readAddedDatabases(limited, b)
 	if err != nil && ctx.Err() == nil {
-		s.deps.Logger.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
+		s.log.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
 	}
 	if len(tables) > 0 {
 		for _, t := range tables {
 			b.tracker.Put(t)
 		}
-		if err := s.storeTables(ctx, tables); err != nil {
+		if err := s.out.storeTables(ctx, tables); err != nil {
 			return err
 		}
 		b.state.Schema = b.tracker.Version()
 	}
 	// This run of the connector may end before the added definitions are committed, so the next
 	// run must check again.
-	s.addedDatabasesChecked = len(tables) == 0
+	s.memory.databasesChecked = len(tables) == 0
 	return nil
 }
 
@@ -86,7 +86,7 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 		return nil, fmt.Errorf("connected to server %s, but the connector started on server %s", end.ServerID, b.server)
 	}
 	tables, unknown := loaded.Tables(), []*schema.Table(nil)
-	err = s.scanDDL(ctx, b, end.Position, func(d schema.DDL) bool {
+	err = s.reader.scanDDL(ctx, b, end.Position, func(d schema.DDL) bool {
 		flavor := s.info.Flavor.Dialect()
 		if d.Executed && schema.MayBeSkipped(d, flavor) { // if it created the database, later DDL creates each table
 			return false
@@ -144,7 +144,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 	if !s.at.isSameServer(end) {
 		return binlog.ErrMoved
 	}
-	err = s.scanDDL(ctx, s.at, end.Position, func(d schema.DDL) bool {
+	err = s.reader.scanDDL(ctx, s.at, end.Position, func(d schema.DDL) bool {
 		maps.DeleteFunc(missing, func(id schema.ID, _ bool) bool { return schema.Touches(d, s.info.Flavor.Dialect(), id) })
 		return len(missing) == 0
 	})
@@ -179,8 +179,8 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 		return err
 	}
 	s.at.state.Schema = s.at.tracker.Version()
-	if err := errors.Join(s.checkMasks(s.at.tracker.Tables()), s.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
+	if err := errors.Join(checkMasks(&s.cfg, s.at.tracker.Tables()), s.out.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
 		return err
 	}
-	return s.storeState(ctx, s.at.state)
+	return s.out.storeState(ctx, s.at.state)
 }

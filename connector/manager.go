@@ -126,7 +126,7 @@ func (s *slot) keepsRunning(j Job) bool {
 	if !s.job.sameAssignment(j) {
 		return false
 	}
-	return !j.HandingOver || s.connector != nil && s.connector.isTransactional()
+	return !j.HandingOver || s.connector != nil && s.connector.status.fenced.Load()
 }
 
 // scheduleLocked starts j's connector, or queues j until the connector's previous instance
@@ -253,7 +253,7 @@ func (m *Manager) Runs() []Run {
 			r.Status, r.SourceBytes = c.Status(), c.deps.Metrics.sourceBytes.Load()
 			r.Rows, r.FailingLink = c.deps.Metrics.activity.TotalRows(), r.findFailingLink()
 			r.CommitLagSeconds = c.deps.Metrics.commits.Seconds()
-			r.Stable = c.stability.IsStable(time.Now(), r.State, c.deps.Metrics.commits.HasPending())
+			r.Stable = c.status.stability.IsStable(time.Now(), r.State, c.deps.Metrics.commits.HasPending())
 			if r.Phase == Running {
 				r.LagSeconds = c.deps.Metrics.lagSeconds()
 			}

@@ -57,7 +57,7 @@ func (s *stage) build(j Job) (*Connector, error) {
 		return nil, errNoServer
 	}
 	c := New(config.Config{Name: j.Name, Host: "127.0.0.1", Port: s.closed.Port(), Delivery: s.delivery}, Deps{Metrics: NewMetrics(j.Name, nil)})
-	c.transactional.Store(s.delivery == config.Required) // as if its sink were open
+	c.status.fenced.Store(s.delivery == config.Required) // as if its sink were open
 	return c, nil
 }
 
@@ -240,7 +240,8 @@ func TestManager_Signal(t *testing.T) {
 	s.m.mu.Lock()
 	c := s.m.slots["c"].connector
 	s.m.mu.Unlock()
-	end := c.runChannels(t.Context(), nil)
+	channels := incremental.Channels{Inbox: c.inbox, Logger: c.deps.Logger}
+	end := channels.Start(t.Context(), nil)
 	s.until("its channels run", c.inbox.IsOpen)
 	f("it is busy", "c", incremental.ErrBusy)
 	end()

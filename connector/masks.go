@@ -3,6 +3,7 @@ package connector
 import (
 	"errors"
 
+	"cdcd/connector/config"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -10,11 +11,11 @@ import (
 // checkMasks verifies that the column masks can be applied to each captured table. A bad mask
 // thus fails at startup rather than at the table's first row. The check registers nothing in
 // the schema registry, because a table may never produce a record.
-func (s *session) checkMasks(tables []*schema.Table) error {
-	if !s.cfg.Format.Masks() {
+func checkMasks(c *config.Config, tables []*schema.Table) error {
+	if !c.Format.Masks() {
 		return nil
 	}
-	cfg := s.cfg.Format
+	cfg := c.Format
 	cfg.Contracts = nil // CheckContracts verifies their masks; their plans need the registry
 	e, err := format.NewEncoder(cfg)
 	if err != nil {
@@ -22,7 +23,7 @@ func (s *session) checkMasks(tables []*schema.Table) error {
 	}
 	var errs []error
 	for _, t := range tables {
-		if s.cfg.Filter.HasChangeTopic(t.ID) {
+		if c.Filter.HasChangeTopic(t.ID) {
 			_, err := e.Plan(t)
 			errs = append(errs, err)
 		}

@@ -21,7 +21,7 @@ func TestCheckMasks(t *testing.T) {
 		t.Helper()
 		c := testSession(parsed(t, append(changes, "table.exclude.list", ".*other")...), Deps{})
 		var text string
-		if err := c.checkMasks(tables); err != nil {
+		if err := checkMasks(&c.cfg, tables); err != nil {
 			text = err.Error()
 		}
 		if got := strings.Count(text, "would not mask"); got != len(want) {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/messageid"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/offsets"
@@ -135,10 +137,14 @@ func testReplayedIDs(t *testing.T, srv, replica *mysqltest.Server) {
 func TestMessageIDs_Epoch(t *testing.T) {
 	stored := event.State{N: 1, Position: at(1).Position, Schema: 1, MessageEpoch: "old", Marks: "marks"}
 	resume := func(level offsets.Level, mode string, state event.State, sink target.Deduplicator) (event.State, error) {
-		s, next := testSession(parsed(t, "snapshot.mode", mode), Deps{Store: storeAtLevel{level: level}}), &takeover{state: state, session: 8}
-		s.dedup = sink
-		_, err := s.resumeSink(t.Context(), next)
-		return next.state, err
+		out := &output{dedup: sink}
+		if sink != nil {
+			out.guarantee = plan.Deduplicated
+		}
+		p, err := plan.Make(plan.Input{
+			Config: new(parsed(t, "snapshot.mode", mode)), Stored: plan.Stored{State: state}, Guarantee: out.guarantee, Level: level, Epoch: messageid.NewEpoch(8),
+		})
+		return p.State, errors.Join(err, out.resume(t.Context(), p))
 	}
 	f := func(name, mode string, state event.State, fresh bool) {
 		t.Helper()
@@ -159,7 +165,7 @@ func TestMessageIDs_Epoch(t *testing.T) {
 	if got, _ := resume(offsets.Level3, "initial", stored, nil); got.MessageEpoch+got.Marks != "" {
 		t.Errorf("another sink keeps %+v", got)
 	}
-	if _, err := resume(offsets.Level2, "initial", stored, &idSink{}); !errors.Is(err, errNoMessageIDs) {
+	if _, err := resume(offsets.Level2, "initial", stored, &idSink{}); !errors.Is(err, plan.ErrNoMessageIDs) {
 		t.Errorf("level 2: %v", err)
 	}
 }

@@ -16,21 +16,21 @@ import (
 
 // applyRouting backfills the tables whose topics have changed. Without cdcd.snapshot.new.tables, it
 // warns at each start until storeResolvedRouting has ended the warning.
-func (s *session) applyRouting(ctx context.Context, b *startPoint, previous routing.Record, next *routing.Record) error {
-	switch moved, err := s.newRecorder().CompareRecords(ctx, previous, next, b.tracker); {
+func (r *reconfiguration) applyRouting(ctx context.Context, previous routing.Record, next *routing.Record) error {
+	switch moved, err := r.recorder.CompareRecords(ctx, previous, next, r.at.tracker); {
 	case err != nil:
 		return err
 	case len(moved) == 0:
-		if n, _ := s.inbox.Missing.Count(incremental.MovedTopics); n > 0 && b.snapshot != nil {
-			s.inbox.Missing.Dismiss() // a new initial snapshot replaces the operator's
+		if n, _ := r.missing.Count(incremental.MovedTopics); n > 0 && r.at.snapshot != nil {
+			r.missing.Dismiss() // a new initial snapshot replaces the operator's
 		}
-	case s.cfg.Snapshot.NewTables:
-		s.backfillMoved(b, moved)
+	case r.cfg.Snapshot.NewTables:
+		r.backfillMoved(moved)
 	default:
 		if previous.Routing != next.Routing {
-			b.state.Signals = restartSnapshots(b.state.Signals, moved)
+			r.at.state.Signals = restartSnapshots(r.at.state.Signals, moved)
 		}
-		s.warnMoved(moved)
+		r.warnMoved(moved)
 	}
 	return nil
 }
@@ -78,56 +78,56 @@ func (s *session) recordBlockingSnapshot(b *event.Blocking, absent map[schema.ID
 
 // storeResolvedRouting removes the replaced routings from the schema history once no table remains in
 // their warning. No binlog dump may be open.
-func (s *session) storeResolvedRouting(ctx context.Context) error {
-	if remaining, warned := s.inbox.Missing.Count(incremental.MovedTopics); remaining > 0 || !warned || s.at.state.Split != nil {
+func (r *reconfiguration) storeResolvedRouting(ctx context.Context) error {
+	if remaining, warned := r.missing.Count(incremental.MovedTopics); remaining > 0 || !warned || r.at.state.Split != nil {
 		return nil
 	}
-	record := s.newRecorder().Decode(s.at.tracker.Lists())
+	record := r.recorder.Decode(r.at.tracker.Lists())
 	if len(record.Replaced) == 0 {
 		return nil
 	}
 	record.Replaced = nil
-	text, err := s.newRecorder().Encode(&record)
+	text, err := r.recorder.Encode(&record)
 	if err != nil {
 		return err
 	}
-	if err := s.storeTables(ctx, s.at.addEntry(s.at.tracker.SetLists(text))); err != nil {
+	if err := r.out.storeTables(ctx, r.at.addEntry(r.at.tracker.SetLists(text))); err != nil {
 		return err
 	}
-	return s.storeState(ctx, s.at.state)
+	return r.out.storeState(ctx, r.at.state)
 }
 
 // backfillMoved also restarts an unfinished backfill, whose first rows went to the previous topic.
-func (s *session) backfillMoved(b *startPoint, tables []*schema.Table) {
+func (r *reconfiguration) backfillMoved(tables []*schema.Table) {
 	var moved []event.Backfill
 	isMoved := map[event.Backfill]bool{}
 	for _, t := range tables {
 		backfill := event.Backfill{Table: t.ID}
 		moved, isMoved[backfill] = append(moved, backfill), true
 	}
-	s.deps.Logger.Info("backfilling tables whose topics have changed", tableFields(moved)...)
-	b.state.Signals = b.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return isMoved[b] }).WithBackfill(moved...)
+	r.log.Info("backfilling tables whose topics have changed", tableFields(moved)...)
+	r.at.state.Signals = r.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return isMoved[b] }).WithBackfill(moved...)
 }
 
-func (s *session) warnMoved(tables []*schema.Table) {
+func (r *reconfiguration) warnMoved(tables []*schema.Table) {
 	var ids []schema.ID
 	byID := map[schema.ID]*schema.Table{}
 	for _, t := range tables {
 		ids, byID[t.ID] = append(ids, t.ID), t
 	}
-	commands := snapshotCommands(s.cfg, s.info, tables)
+	commands := snapshotCommands(*r.cfg, r.info, tables)
 	if len(commands) == 0 {
 		commands = []string{""}
 	}
 	for _, command := range commands {
-		s.deps.Logger.Warn("the topics of tables have changed, and the new topics lack the existing rows; to snapshot them, run the given command or set cdcd.snapshot.new.tables=true",
+		r.log.Warn("the topics of tables have changed, and the new topics lack the existing rows; to snapshot them, run the given command or set cdcd.snapshot.new.tables=true",
 			append(tableFields(ids), zap.String("command", command))...)
 	}
-	if _, warned := s.inbox.Missing.Count(incremental.MovedTopics); warned {
+	if _, warned := r.missing.Count(incremental.MovedTopics); warned {
 		return // keep the progress of earlier sessions
 	}
-	cfg, info := s.cfg, s.info
-	s.inbox.Missing.Add(incremental.MovedTopics, ids, nil, func(ids []schema.ID) string {
+	cfg, info := *r.cfg, r.info
+	r.missing.Add(incremental.MovedTopics, ids, nil, func(ids []schema.ID) string {
 		const maxNamed, maxCommand = 5, 300
 		var names []string
 		var remaining []*schema.Table

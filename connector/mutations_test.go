@@ -45,18 +45,6 @@ var _ = mutant.Replace(mutant.LossyMirrorAdvice, Decide, func(name string, c tar
 	return state, err
 })
 
-var _ = mutant.Replace(mutant.NoReplayAfterReset, (*session).mustReplay, func(s *session, ctx context.Context) (bool, error) {
-	if s.isTransactional() {
-		return false, nil
-	}
-	return s.mustReplay(ctx)
-})
-
-var _ = mutant.Replace(mutant.NoReplayAtLeastOnce, (*session).resumeSnapshot, func(s *session, ctx context.Context, b *startPoint, history []*schema.Table) error {
-	s.renewsView = s.renewsView || s.dedup == nil // the stored progress then counts as exact
-	return s.resumeSnapshot(ctx, b, history)
-})
-
 var _ = mutant.Replace(mutant.ResetDropsDefinitions, Offsets.Prove,
 	func(s Offsets, ctx context.Context, cfg config.Config, level offsets.Level, history []*schema.Table, plan ResetPlan) (ResetPlan, error) {
 		if !plan.Archived {
@@ -73,8 +61,8 @@ var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).moveState, func(
 })
 
 var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).forgetChangedTables,
-	func(_ *session, _ context.Context, _ *startPoint, _, fresh []*schema.Table) ([]*schema.Table, error) {
-		return fresh, nil
+	func(_ *session, _ context.Context, _ *startPoint, _ []*schema.Table) error {
+		return nil
 	})
 
 var _ = mutant.Replace(mutant.UnknownTableEndsSnapshot, (*snapshotChanges).recordDDL, func(f *snapshotChanges, d event.DDL) {

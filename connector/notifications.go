@@ -54,16 +54,16 @@ func (s *session) newNotifier() *notifier {
 	}
 	n := &notifier{prefix: s.cfg.Format.TopicPrefix, resolves: s.cfg.Format.Release == format.Debezium37}
 	if !cfg.Webhook.URL.IsZero() {
-		n.webhook = &webhook.Channel{Config: cfg.Webhook, Queue: &s.notifications.posts, Logger: s.deps.Logger}
+		n.webhook = &webhook.Channel{Config: cfg.Webhook, Queue: &s.status.notifications.posts, Logger: s.log}
 	}
 	if cfg.Topic != "" {
 		n.printer = s.encoder.Notifications(cfg.Topic)
 	}
 	if cfg.Log {
-		n.log = s.deps.Logger
+		n.log = s.log
 	}
 	if cfg.Keep {
-		n.buffer = &s.notifications
+		n.buffer = &s.status.notifications
 	}
 	return n
 }
@@ -154,7 +154,7 @@ func (s *session) notifyWithData(ctx context.Context, data map[string]string, ty
 	if len(b.Records) == 0 {
 		return nil
 	}
-	return s.out.Append(ctx, &b)
+	return s.out.sink.Append(ctx, &b)
 }
 
 // publishInitialRecords publishes the notifications and schema change records of a connector's
@@ -162,7 +162,7 @@ func (s *session) notifyWithData(ctx context.Context, data map[string]string, ty
 // but after the last row. Source: AbstractSnapshotChangeEventSource.execute.
 func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
-	if b.abortsSnapshot {
+	if s.plan.AbortsSnapshot {
 		begins = []string{event.Aborted, event.Started}
 	}
 	if b.snapshot != nil {
@@ -171,7 +171,7 @@ func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) erro
 	if err := s.notify(ctx, begins...); err != nil {
 		return err
 	}
-	if err := s.notifyResolved(ctx, b, s.inSnapshot); err != nil {
+	if err := s.notifyResolved(ctx, b, func(id schema.ID) bool { return inSnapshot(&s.cfg, id) }); err != nil {
 		return err
 	}
 	if err := s.publishInitialSchema(ctx, b); err != nil {
@@ -182,10 +182,13 @@ func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) erro
 
 // notifySkipped sends the SKIPPED notification when a connector resumes without a snapshot.
 func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
+	if !s.plan.SkipsSnapshot {
+		return nil
+	}
 	if err := s.notify(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
 	}
-	return s.out.Commit(ctx, b.state)
+	return s.out.sink.Commit(ctx, b.state)
 }
 
 // initialNotices returns the notification settings for the initial snapshot, or nil if
@@ -198,7 +201,7 @@ func (s *session) initialNotices() *snapshot.NotificationConfig {
 	var tables []schema.ID
 	listed := map[schema.ID]bool{}
 	for _, t := range s.at.tracker.Tables() {
-		if s.inSnapshot(t.ID) {
+		if inSnapshot(&s.cfg, t.ID) {
 			tables, listed[t.ID] = append(tables, t.ID), true
 		}
 	}

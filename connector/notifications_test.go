@@ -108,13 +108,13 @@ func TestParseConfig_Notifications(t *testing.T) {
 func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	c := testSession(parsed(t, "notification.enabled.channels", "sink", "notification.sink.topic.name", "told"), Deps{})
 	var err error
-	if c.encoder, err = c.newEncoder(t.Context()); err != nil {
+	if c.encoder, err = format.NewEncoder(c.cfg.Format); err != nil {
 		t.Fatal(err)
 	}
 	f := func(b *startPoint, want ...string) {
 		t.Helper()
 		s := &pipelinetest.Transcript{}
-		c.out = s
+		c.out.sink = s
 		if err := c.publishInitialRecords(t.Context(), b); err != nil || len(s.Records) != len(want) {
 			t.Fatalf("%v, %v", s.Records, err)
 		}
@@ -126,7 +126,8 @@ func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	}
 	f(&startPoint{}, "STARTED", "COMPLETED")
 	f(&startPoint{snapshot: &snapshotPlan{}}, "STARTED")
-	f(&startPoint{snapshot: &snapshotPlan{}, abortsSnapshot: true}, "ABORTED", "STARTED")
+	c.plan.AbortsSnapshot = true
+	f(&startPoint{snapshot: &snapshotPlan{}}, "ABORTED", "STARTED")
 }
 
 // notified are the notifications that a connector wrote, less what is drawn.

@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/message"
@@ -49,7 +49,7 @@ const (
 
 // ErrNoReset means that an offset reset, snapshot.mode=recovery or cdcd schema set cannot be
 // applied to the connector's stored state.
-var ErrNoReset = errors.New("cannot set the connector's state")
+var ErrNoReset = plan.ErrNoReset
 
 // Reset computes the connector state that results from an offset reset. The position argument
 // is ignored for ToLast, ToKafka and ToNow. A reset never lowers the commit number (State.N) or
@@ -202,7 +202,7 @@ func (s Offsets) checkKafkaPosition() error {
 // The caller must store the result in raft, with a new session number greater than
 // [Offsets.Above].
 func (s Offsets) Define() (event.State, error) {
-	if s.Unread != nil && s.Delivery != config.Disabled {
+	if s.lacksKafkaState() {
 		return event.State{}, fmt.Errorf("%w: cannot read the position of connector %s from Kafka: %w", ErrNoReset, s.Connector, s.Unread)
 	}
 	state, err := s.Next()
@@ -231,3 +231,18 @@ func (s Offsets) After(stored event.State) Offsets {
 	s.Raft = Stored{State: stored, Writer: session, Session: session, Tables: s.Raft.Tables}
 	return s
 }
+
+// keysAfterReset returns the record key encoding to store with an offset reset. A connector
+// that has never run gets Debezium's encoding. Leaving the encoding unset would be unsafe:
+// after a crash during the first start, the next start would choose cdcd 0.2's encoding.
+func (s Offsets) keysAfterReset() event.KeyVersion {
+	if s.lacksKafkaState() {
+		// The key encoding cannot be determined without the state topic. The connector
+		// determines it at its next start.
+		return s.Raft.State.Keys
+	}
+	return plan.Stored{Raft: s.Raft.State, Writer: s.Raft.Writer, Tables: s.Raft.Tables, Last: s.Kafka.Last}.Keys()
+}
+
+// lacksKafkaState reports whether the state topic may have a later state that could not be read.
+func (s Offsets) lacksKafkaState() bool { return s.Unread != nil && s.Delivery != config.Disabled }

@@ -4,73 +4,129 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/config"
+	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )
 
-// onCommit is called by the sink once the records up to a connector state are durable.
-func (s *session) onCommit(state event.State) {
-	atomic, signals := s.isTransactional(), state.Signals
-	if _, inRaft := s.deps.Store.(Clustered); inRaft {
-		s.sealer.InSink = atomic
-		state.Signals = s.sealer.Seal(signals)
-	}
-	s.deps.Store.Mirror(state)
-	state.Signals = signals
-	s.deps.Metrics.recordCommit(state)
-	s.stability.RecordCommit(time.Now(), state, !atomic || s.keylessAtLeastOnce)
-	s.inbox.Durable(signals)
-	if r := s.snapshot.Load(); r != nil {
-		r.markDurable(state)
-	}
-	s.updateStatus(func(st *Status) {
-		if st.State = state; s.dedup != nil {
-			s.acknowledged = state
-		}
+// output is where a session writes: the sink, and the store that holds the state.
+type output struct {
+	sink      target.Sink
+	dedup     target.Deduplicator // the sink inside sink, if the guarantee needs message ids
+	guarantee plan.Guarantee
+	store     Store
+	sealer    conditions.Sealer
+	log       *zap.Logger
+
+	acknowledged atomic.Pointer[event.State] // see [plan.Memory.Acknowledged]
+}
+
+// openOutput opens the sink. The caller must call closeOutput.
+func (r *runner) openOutput(ctx context.Context) (*output, error) {
+	o := &output{store: r.deps.Store, log: r.log}
+	o.sealer = conditions.Sealer{Connector: r.cfg.Name, Key: r.deps.Key, Logger: r.log, Finalized: o.isFinalized}
+	opened, err := r.deps.OpenSink(ctx, r.cfg, target.Hooks{
+		Committed: func(state event.State) { r.onCommit(o, state) }, Health: r.status.setSinkHealth, Skipped: r.deps.Metrics.countReplayed,
 	})
+	if err != nil {
+		return nil, err
+	}
+	sink, isAtomic := adaptSink(opened)
+	if isAtomic {
+		o.guarantee = plan.Atomic
+	} else if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
+		o.guarantee = plan.Deduplicated
+	}
+	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
+		return nil, errors.Join(err, sink.Close())
+	}
+	o.sealer.InSink = o.guarantee.StoresState()
+	r.status.fenced.Store(o.guarantee.StoresState())
+	return o, nil
+}
+
+func (r *runner) closeOutput(ctx context.Context, o *output) {
+	defer r.status.fenced.Store(false)
+	o.drain(ctx)
+	if state := o.acknowledged.Load(); state != nil {
+		r.memory.start.Acknowledged = *state
+	}
+}
+
+// onCommit is called by the sink, on any goroutine, once the records up to a state are durable.
+func (r *runner) onCommit(o *output, state event.State) {
+	mirrored := state
+	if _, inRaft := o.store.(Clustered); inRaft {
+		mirrored.Signals = o.sealer.Seal(state.Signals)
+	}
+	o.store.Mirror(mirrored)
+	if o.guarantee.NeedsMessageIDs() {
+		o.acknowledged.Store(new(state))
+	}
+	r.deps.Metrics.recordCommit(state)
+	r.status.stability.RecordCommit(time.Now(), state, o.guarantee.MayRepeat() || r.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce)
+	r.connector.inbox.Durable(state.Signals)
+	if run := r.status.snapshot.Load(); run != nil {
+		run.markDurable(state)
+	}
+	r.status.update(func(st *Status) { st.State = state })
+}
+
+// hasLevel reports whether the store accepts the fields of a level.
+func (o *output) hasLevel(level offsets.Level) bool { return levelOf(o.store) >= level }
+
+func (o *output) isFinalized() bool { return o.hasLevel(offsets.Level3) }
+
+// flush waits until all commits are durable in the sink and in the store.
+func (o *output) flush(ctx context.Context) error {
+	return errors.Join(o.sink.Flush(ctx), o.store.Flush(ctx))
 }
 
 // drainTimeout limits how long a stopping connector waits for the sink to acknowledge its records.
 const drainTimeout = 3 * time.Second
 
-// drainSink flushes and closes the sink. Flushing minimizes repeated work after a restart. It
+// drain flushes and closes the sink. Flushing minimizes repeated work after a restart. It
 // also keeps old batches from arriving after those of the restarted connector. If the sink has
 // already failed, the flush returns immediately.
-func (s *session) drainSink(ctx context.Context) {
+func (o *output) drain(ctx context.Context) {
 	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
-		s.deps.Logger.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
+		o.log.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", o.sink.Close()))
 		return
 	}
 	flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
-	if err := s.out.Flush(flushCtx); err != nil {
-		s.deps.Logger.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
+	if err := o.sink.Flush(flushCtx); err != nil {
+		o.log.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
 	}
-	if err := errors.Join(s.out.Close(), s.deps.Store.Flush(flushCtx)); err != nil {
-		s.deps.Logger.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
+	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx)); err != nil {
+		o.log.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
 	}
 }
 
 // storeState commits the connector's state to the sink. It waits until that state and all
 // earlier records are durable.
-func (s *session) storeState(ctx context.Context, state event.State) error {
-	return errors.Join(s.out.Commit(ctx, state), s.out.Flush(ctx), s.deps.Store.Flush(ctx))
+func (o *output) storeState(ctx context.Context, state event.State) error {
+	return errors.Join(o.sink.Commit(ctx, state), o.flush(ctx))
 }
 
 // storeTables saves table definitions in the schema history. Call it before encoding any row
 // with these definitions. A transactional sink also writes the definitions to the state topic
 // at its next commit.
-func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error {
-	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
+func (o *output) storeTables(ctx context.Context, tables []*schema.Table) error {
+	if err := o.store.PutTables(ctx, tables); err != nil {
 		return fmt.Errorf("store table definitions in the schema history: %w", err)
 	}
-	return putSinkTables(s.out, tables)
+	return putSinkTables(o.sink, tables)
 }
 
 // putSinkTables adds table versions to the next commit of a sink that stores the schema
@@ -122,10 +178,23 @@ func rebuildHistory(ctx context.Context, store History, out target.Sink, newest 
 
 // loadHistory returns the schema history up to version v. As a side effect, the store deletes
 // all later versions.
-func (s *session) loadHistory(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
-	tables, err := s.deps.Store.Tables(ctx, v)
+func (o *output) loadHistory(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
+	tables, err := o.store.Tables(ctx, v)
 	if err != nil {
 		return nil, fmt.Errorf("load the schema history: %w", err)
+	}
+	return tables, nil
+}
+
+// restoreTracker resets tracker to the table definitions at version v and returns the history
+// up to v.
+func (o *output) restoreTracker(ctx context.Context, tracker *schema.Tracker, v schema.Version) ([]*schema.Table, error) {
+	tables, err := o.loadHistory(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if err := tracker.Restore(tables, v); err != nil {
+		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
 	}
 	return tables, nil
 }

@@ -51,9 +51,9 @@ func TestPipeline_RollbackEndsTheSession(t *testing.T) {
 		if want != nil && !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", group, err, want)
 		}
-		c := New(config.Config{}, Deps{})
-		c.recordRollback(err)
-		if got := slices.Sorted(maps.Keys(c.rolledBack)); !slices.Equal(got, undone) {
+		r := testRunner(config.Config{}, Deps{})
+		r.handleFailure(err)
+		if got := slices.Sorted(maps.Keys(r.memory.rolledBack)); !slices.Equal(got, undone) {
 			t.Errorf("%s: undone is %v", group, got)
 		}
 		if class, again := classifyError(err); again != (want == nil) {
@@ -66,8 +66,7 @@ func TestPipeline_RollbackEndsTheSession(t *testing.T) {
 }
 
 func TestRun_RolledBackBehindItsPart(t *testing.T) {
-	c := New(config.Config{}, Deps{})
-	c.rolledBack["g:7"] = true
+	c := memory{rolledBack: map[string]bool{"g:7": true}}
 	if err := c.checkSplitRollback(event.State{Split: &event.Split{Group: "g:7"}}); !errors.Is(err, ErrUndoneSplit) {
 		t.Error(err)
 	}

@@ -190,16 +190,16 @@ func TestRaftOnly_ViewRenewal(t *testing.T) {
 	f := func(result, flushErr error, table event.TableProgress, renews bool) {
 		t.Helper()
 		s := testSession(parsed(t), Deps{Store: &keylessStore{flushErr: flushErr}})
-		s.out, s.dedup, s.renewsView = discardingSink(nil), &raftOnly{}, !renews
+		s.out.sink = discardingSink(nil)
 		s.at = &startPoint{state: event.State{Snapshot: &event.Progress{Tables: []*event.TableProgress{&table}}}}
-		if err := s.flushSnapshot(t.Context(), result); !errors.Is(err, cmp.Or(flushErr, result)) || s.renewsView != renews {
-			t.Errorf("got %v, renewsView=%t", err, s.renewsView)
+		if err := s.flushSnapshot(t.Context(), outcome{reason: result}); !errors.Is(err, flushErr) || s.memory.start.ExactProgress != renews {
+			t.Errorf("got %v, ExactProgress=%t", err, s.memory.start.ExactProgress)
 		}
 	}
 	f(snapshot.ErrOld, nil, event.TableProgress{}, true)
 	f(snapshot.ErrOld, nil, event.TableProgress{Rows: 1}, false)
 	f(snapshot.ErrOld, ErrUnavailable, event.TableProgress{}, false)
-	f(snapshot.ErrChanged, nil, event.TableProgress{}, false)
+	f(nil, nil, event.TableProgress{}, false)
 	f(nil, ErrUnavailable, event.TableProgress{}, false)
 }
 
@@ -223,7 +223,7 @@ func (electingStore) Flush(ctx context.Context) error {
 
 func TestRaftOnly_SignalOutlastsElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &Connector{deps: Deps{Store: electingStore{}}}
+		c := New(config.Config{}, Deps{Store: electingStore{}})
 		if err := c.flushSignal(t.Context()); err != nil {
 			t.Errorf("the file channel would resend the signal: %v", err)
 		}

@@ -3,7 +3,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
-	"cdcd/internal/archive/fallback"
 	"cdcd/internal/contract/publish"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -32,33 +30,9 @@ const maxRecordedBytes = offsets.MaxEntry - 4<<10
 // recordedConfig holds the encoded lists and contracts of one run.
 type recordedConfig struct{ lists, contracts string }
 
-// recordsLists reports whether the schema history may contain lists.
-func (s *session) recordsLists() bool {
-	store, ok := s.deps.Store.(Clustered)
-	return s.cfg.Snapshot.NewTables || ok && store.Level() >= offsets.Level3
-}
-
-var errNoContracts = errors.New("cdcd.contracts requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
-
-// checkContractLevel rejects contracts that an older node has accepted. That node ignores them, so
-// their topics would miss the changes that it reads after their backfill.
-func (s *session) checkContractLevel() error {
-	if !s.isFinalized() && len(s.cfg.Format.Contracts) > 0 {
-		return errNoContracts
-	}
-	return nil
-}
-
-// committedConfig returns the record of the connector's last run, which is zero at its first start. The
-// history may end with entries from a start that failed before its commit.
-func (s *session) committedConfig(t *takeover, history []*schema.Table) recordedConfig {
-	if len(history) == 0 {
-		return recordedConfig{}
-	}
-	version, last := t.state.Schema, recordedConfig{lists: routing.UnknownLists}
-	if version == 0 && t.last != nil && s.isTransactional() { // a reset has cleared the version
-		version = t.last.State.Schema
-	}
+// recordedAt returns the record that applies at a version of the history, or at its end if version is 0.
+// The history may end with entries from a start that failed before its commit.
+func recordedAt(history []*schema.Table, version schema.Version) (last recordedConfig) {
 	for _, entry := range history {
 		if version == 0 || entry.Version <= version {
 			last = recordedConfig{cmp.Or(entry.Lists, last.lists), cmp.Or(entry.Contracts, last.contracts)}
@@ -67,40 +41,63 @@ func (s *session) committedConfig(t *takeover, history []*schema.Table) recorded
 	return last
 }
 
+// reconfiguration applies the differences between the recorded and the current configuration to a
+// start point.
+type reconfiguration struct {
+	database
+	cfg          *config.Config
+	log          *zap.Logger
+	out          *output
+	missing      *incremental.MissingRows
+	recorder     routing.Recorder
+	recordsLists bool // the schema history may contain lists
+	at           *startPoint
+}
+
+func (s *session) reconfigure(at *startPoint) *reconfiguration {
+	_, inMemory := s.deps.Store.(*Memory)
+	_, clustered := s.deps.Store.(Clustered)
+	return &reconfiguration{
+		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, missing: &s.inbox.Missing, at: at,
+		recorder:     routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.out.guarantee.StoresState(), MaxBytes: maxRecordedBytes},
+		recordsLists: s.cfg.Snapshot.NewTables || clustered && s.out.isFinalized(),
+	}
+}
+
 // initializeLists returns the history entries to store with newly loaded definitions. If a
 // backfill may be due, it keeps the previous lists for applyLists, because the next load does not
 // discard these entries if their commit fails.
-func (s *session) initializeLists(b *startPoint) (_ []*schema.Table, err error) {
-	s.cancelBackfills(b, func(event.Backfill) bool { return b.snapshot != nil })
-	if !s.recordsLists() {
+func (r *reconfiguration) initializeLists() (_ []*schema.Table, err error) {
+	r.cancelBackfills(func(event.Backfill) bool { return r.at.snapshot != nil })
+	if !r.recordsLists {
 		return nil, nil
 	}
-	lists := b.previous.lists
-	if lists == "" || b.snapshot != nil {
-		if lists, err = s.encodeLists(); err != nil {
+	lists := r.at.previous.lists
+	if lists == "" || r.at.snapshot != nil {
+		if lists, err = r.encodeLists(); err != nil {
 			return nil, err
 		}
 	}
-	return b.addEntry(b.tracker.SetLists(lists)), nil
+	return r.at.addEntry(r.at.tracker.SetLists(lists)), nil
 }
 
 // initializeContracts is like initializeLists. An initial snapshot backfills every contract.
-func (s *session) initializeContracts(b *startPoint) ([]*schema.Table, error) {
-	if b.tracker.Contracts() == "" && s.cfg.ContractText == "" {
+func (r *reconfiguration) initializeContracts() ([]*schema.Table, error) {
+	if r.at.tracker.Contracts() == "" && r.cfg.ContractText == "" {
 		return nil, nil
 	}
-	history, err := publish.DecodeHistory(b.previous.contracts)
+	history, err := publish.DecodeHistory(r.at.previous.contracts)
 	if err != nil {
 		return nil, err
 	}
-	edited, err := history.Edit(s.cfg.ContractText, s.cfg.Format.Contracts)
+	edited, err := history.Edit(r.cfg.ContractText, r.cfg.Format.Contracts)
 	if err != nil {
 		return nil, err
 	}
-	if b.snapshot != nil {
+	if r.at.snapshot != nil {
 		history = edited
 	}
-	return b.setContracts(history)
+	return r.at.setContracts(history)
 }
 
 func (b *startPoint) setContracts(history publish.History) ([]*schema.Table, error) {
@@ -117,57 +114,56 @@ func (b *startPoint) addEntry(entry *schema.Table) []*schema.Table {
 	return []*schema.Table{entry}
 }
 
-// applyConfig updates the lists, contracts and backfills in b for the current configuration.
-func (s *session) applyConfig(ctx context.Context, b *startPoint) error {
-	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}
-	before := b.state
-	if err := s.applyContracts(ctx, b); err != nil {
+// apply updates the lists, contracts and backfills for the current configuration.
+func (r *reconfiguration) apply(ctx context.Context) error {
+	before := r.at.state
+	if err := r.applyContracts(ctx); err != nil {
 		return err
 	}
-	s.cancelBackfills(b, func(backfill event.Backfill) bool { return !s.backfill.Selects(backfill) })
-	err := s.applyLists(ctx, b)
-	b.reconfigured = b.reconfigured || b.state.Signals != before.Signals || b.state.Schema != before.Schema
+	r.cancelBackfills(func(backfill event.Backfill) bool { return !r.backfill.Selects(backfill) })
+	err := r.applyLists(ctx)
+	r.at.reconfigured = r.at.reconfigured || r.at.state.Signals != before.Signals || r.at.state.Schema != before.Schema
 	return err
 }
 
-func (s *session) applyContracts(ctx context.Context, b *startPoint) error {
-	history, err := publish.DecodeHistory(b.tracker.Contracts())
-	if err != nil || history[0].Text == s.cfg.ContractText {
+func (r *reconfiguration) applyContracts(ctx context.Context) error {
+	history, err := publish.DecodeHistory(r.at.tracker.Contracts())
+	if err != nil || history[0].Text == r.cfg.ContractText {
 		return err
 	}
-	edited, err := history.Edit(s.cfg.ContractText, s.cfg.Format.Contracts)
+	edited, err := history.Edit(r.cfg.ContractText, r.cfg.Format.Contracts)
 	if err != nil {
 		return err
 	}
-	entries, err := b.setContracts(edited)
+	entries, err := r.at.setContracts(edited)
 	if err != nil {
 		return err
 	}
-	if added := history.AddedBackfills(s.cfg.Format.Contracts, b.state.Signals.Backfilling(), b.tracker); len(added) > 0 {
-		s.deps.Logger.Info("backfilling contracts", tableFields(added)...)
-		b.state.Signals = b.state.Signals.WithBackfill(added...)
+	if added := history.AddedBackfills(r.cfg.Format.Contracts, r.at.state.Signals.Backfilling(), r.at.tracker); len(added) > 0 {
+		r.log.Info("backfilling contracts", tableFields(added)...)
+		r.at.state.Signals = r.at.state.Signals.WithBackfill(added...)
 	}
-	s.skipUnpublished(b)
-	return s.storeTables(ctx, entries)
+	r.skipUnpublished()
+	return r.out.storeTables(ctx, entries)
 }
 
 // skipUnpublished ends the interrupted snapshots of tables that no longer have an output. Their
 // remaining rows would otherwise go to a change topic that the configuration excludes.
-func (s *session) skipUnpublished(b *startPoint) {
-	if b.state.Snapshot != nil {
-		b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, s.inSnapshot)
+func (r *reconfiguration) skipUnpublished() {
+	if r.at.state.Snapshot != nil {
+		r.at.state.Snapshot = skipTables(r.log, r.at.state.Snapshot, event.InitialSignal, func(id schema.ID) bool { return inSnapshot(r.cfg, id) })
 	}
-	if request := b.state.Signals.NextBlocking(); request != nil && request.Progress != nil {
+	if request := r.at.state.Signals.NextBlocking(); request != nil && request.Progress != nil {
 		next := *request
-		next.Progress = s.skipTables(next.Progress, request.Signal, s.cfg.Filter.Table)
-		b.state.Signals = b.state.Signals.WithNextBlocking(&next)
+		next.Progress = skipTables(r.log, next.Progress, request.Signal, r.cfg.Filter.Table)
+		r.at.state.Signals = r.at.state.Signals.WithNextBlocking(&next)
 	}
 }
 
 // skipTables leaves the other tables to the stream. It also forgets their views, because a later change
 // topic must not miss the changes that only a contract's snapshot rows contain.
-func (s *session) skipTables(p *event.Progress, signal string, keep func(schema.ID) bool) *event.Progress {
-	skipped, suspender := map[schema.ID]bool{}, incremental.Suspender{Logger: s.deps.Logger, LogOnly: true}
+func skipTables(log *zap.Logger, p *event.Progress, signal string, keep func(schema.ID) bool) *event.Progress {
+	skipped, suspender := map[schema.ID]bool{}, incremental.Suspender{Logger: log, LogOnly: true}
 	for _, t := range p.Tables {
 		if skipped[t.ID] = !keep(t.ID); skipped[t.ID] && !t.IsComplete() {
 			suspender.Suspend(nil, event.Suspended{ID: t.ID, Signal: signal})
@@ -176,14 +172,14 @@ func (s *session) skipTables(p *event.Progress, signal string, keep func(schema.
 	return p.Restarted(skipped).Streamed(skipped)
 }
 
-func (s *session) applyLists(ctx context.Context, b *startPoint) error {
-	if !s.recordsLists() {
+func (r *reconfiguration) applyLists(ctx context.Context) error {
+	if !r.recordsLists {
 		return nil
 	}
-	recorder, stored := s.newRecorder(), b.tracker.Lists()
+	recorder, stored := r.recorder, r.at.tracker.Lists()
 	previous := recorder.Decode(stored)
 	next := recorder.NewRecord(previous)
-	if err := s.applyRouting(ctx, b, previous, &next); err != nil {
+	if err := r.applyRouting(ctx, previous, &next); err != nil {
 		return err
 	}
 	current, err := recorder.Encode(&next)
@@ -191,28 +187,22 @@ func (s *session) applyLists(ctx context.Context, b *startPoint) error {
 		return err
 	}
 	if previous.Lists != next.Lists {
-		if err := s.handleAddedTables(ctx, b, previous.Lists); err != nil {
+		if err := r.handleAddedTables(ctx, previous.Lists); err != nil {
 			return err
 		}
 	}
-	return s.storeTables(ctx, b.addEntry(b.tracker.SetLists(current)))
-}
-
-func (s *session) newRecorder() routing.Recorder {
-	_, inMemory := s.deps.Store.(*Memory)
-	return routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.isTransactional(), MaxBytes: maxRecordedBytes}
+	return r.out.storeTables(ctx, r.at.addEntry(r.at.tracker.SetLists(current)))
 }
 
 // encodeLists returns the current lists and routing for the schema history.
-func (s *session) encodeLists() (string, error) {
-	recorder := s.newRecorder()
-	return recorder.Encode(new(recorder.NewRecord(routing.Record{})))
+func (r *reconfiguration) encodeLists() (string, error) {
+	return r.recorder.Encode(new(r.recorder.NewRecord(routing.Record{})))
 }
 
-func (s *session) cancelBackfills(b *startPoint, match func(event.Backfill) bool) {
-	if ids := slices.DeleteFunc(b.state.Signals.Backfilling(), func(id event.Backfill) bool { return !match(id) }); len(ids) > 0 {
-		s.deps.Logger.Info("backfill cancelled by the configuration or by a new initial snapshot", tableFields(ids)...)
-		b.state.Signals = b.state.Signals.WithoutBackfill(match)
+func (r *reconfiguration) cancelBackfills(match func(event.Backfill) bool) {
+	if ids := slices.DeleteFunc(r.at.state.Signals.Backfilling(), func(id event.Backfill) bool { return !match(id) }); len(ids) > 0 {
+		r.log.Info("backfill cancelled by the configuration or by a new initial snapshot", tableFields(ids)...)
+		r.at.state.Signals = r.at.state.Signals.WithoutBackfill(match)
 	}
 }
 
@@ -222,49 +212,49 @@ func tableFields[T fmt.Stringer](ids []T) []zap.Field {
 
 // handleAddedTables requests the backfill of the captured tables that the previous lists excluded. Without
 // cdcd.snapshot.new.tables it warns of them, because the check at the edit may have used an outdated state.
-func (s *session) handleAddedTables(ctx context.Context, b *startPoint, lists string) error {
+func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) error {
 	previous, err := config.ParseLists(lists)
 	if err != nil {
-		if s.cfg.Snapshot.NewTables {
-			s.deps.Logger.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
+		if r.cfg.Snapshot.NewTables {
+			r.log.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
 		}
 		return nil // expected after an upgrade
 	}
-	ids := slices.Collect(maps.Keys(b.tracker.Unread()))
-	for _, t := range b.tracker.Tables() {
+	ids := slices.Collect(maps.Keys(r.at.tracker.Unread()))
+	for _, t := range r.at.tracker.Tables() {
 		ids = append(ids, t.ID)
 	}
 	// The schema history lacks the tables that were untracked or hidden from the account.
-	err = schema.Load(ctx, s.srv, newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
+	err = schema.Load(ctx, r.srv, newTracker(r.info, schema.WithFilter(func(id schema.ID) bool {
 		ids = append(ids, id)
 		return false
 	})))
-	if _, retryable := classifyError(err); err != nil && (retryable || ctx.Err() != nil || s.cfg.Snapshot.NewTables) {
+	if _, retryable := classifyError(err); err != nil && (retryable || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
-	if !s.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
-		if added, _ := routing.SelectAdded(&s.cfg, previous.Table, ids); len(added) > 0 || err != nil {
-			s.deps.Logger.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
+	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
+		if added, _ := routing.SelectAdded(r.cfg, previous.Table, ids); len(added) > 0 || err != nil {
+			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
 		}
 		return nil
 	}
 	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
-	if _, secret := s.cfg.Filter.Lists(); !secret {
-		for _, id := range s.cfg.Filter.WithoutContracts().Missing(ids) {
-			ids = append(ids, b.tracker.Stored(id))
+	if _, secret := r.cfg.Filter.Lists(); !secret {
+		for _, id := range r.cfg.Filter.WithoutContracts().Missing(ids) {
+			ids = append(ids, r.at.tracker.Stored(id))
 		}
 	}
-	ids, skipped := routing.SelectAdded(&s.cfg, previous.Table, ids)
+	ids, skipped := routing.SelectAdded(r.cfg, previous.Table, ids)
 	if len(skipped) > 0 {
-		s.deps.Logger.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
+		r.log.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
 	}
 	var added []event.Backfill
 	for _, id := range ids {
 		added = append(added, event.Backfill{Table: id})
 	}
 	if len(added) > 0 {
-		s.deps.Logger.Info("backfilling added tables", tableFields(added)...)
-		b.state.Signals = b.state.Signals.WithBackfill(added...)
+		r.log.Info("backfilling added tables", tableFields(added)...)
+		r.at.state.Signals = r.at.state.Signals.WithBackfill(added...)
 	}
 	return nil
 }

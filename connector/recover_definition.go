@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/message"
@@ -17,7 +19,7 @@ import (
 	"cdcd/source"
 )
 
-// errDefinitionRead restarts the connector after it has queried the server for a missing table
+// errDefinitionRead explains the restart after the server was queried for a missing table
 // definition. The next run uses that definition. If the definition was unusable, the next run
 // skips the table, as configured.
 var errDefinitionRead = errors.New("restarting after a missing table definition was requested from the server")
@@ -31,46 +33,46 @@ var errDefinitionRead = errors.New("restarting after a missing table definition 
 //
 // A recovered definition is kept only in memory until it is used, so it is read again after a
 // crash. instance identifies the MariaDB server that sent the rows.
-func (c *Connector) recoverDefinition(ctx context.Context, instance string, err error) error {
+func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, err error) (outcome, error) {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
-	case !ok, c.deps.Earliest, errors.Is(err, schema.ErrRows):
-		return err
+	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows):
+		return outcome{}, err
 	case u.Map == nil:
-		return fmt.Errorf("%w. Cannot determine which tables the statement changes. For each changed table, set the new definition with %s; "+
-			"if the statement changes no table, skip it: run that command with the current definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
-	case c.alreadyRecovered(u):
-		return fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
+		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes. For each changed table, set the new definition with %s; "+
+			"if the statement changes no table, skip it: run that command with the current definition of any table", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))
+	case slices.ContainsFunc(r.memory.recovered, func(t *schema.Table) bool { return t.ID == u.Table && t.From == u.Group }):
+		return outcome{}, fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
-	c.setPhase(Starting, err)
-	t, rejection, queryErr := c.verifyDefinition(ctx, instance, u)
+	r.status.setPhase(Starting, err)
+	t, rejection, queryErr := r.verifyDefinition(ctx, instance, u)
 	switch {
 	case queryErr != nil:
-		return queryErr
+		return outcome{}, queryErr
 	case rejection == nil:
-		c.recovered = append(c.recovered, schema.Given(t, u.Group, 0))
-		c.deps.Logger.Warn("read a missing table definition from the server and verified it against the binlog",
+		r.memory.recovered = append(r.memory.recovered, schema.Given(t, u.Group, 0))
+		r.log.Warn("read a missing table definition from the server and verified it against the binlog",
 			zap.Stringer("table", u.Table), zap.Stringer("position", u.Before), zap.String("transaction", u.Group), zap.Error(err))
-		c.warnNotSnapshotted(u)
-	case c.maySkip(u.Table, err):
-		c.unrecoverable[u.Table] = true
+		r.warnNotSnapshotted(u)
+	case r.maySkip(u.Table, err):
+		r.memory.unrecoverable[u.Table] = true
 	case source.IsNoSuchTable(rejection):
-		return fmt.Errorf("%w. The table no longer exists on the server. Stop capturing it, or supply its definition at that binlog position with %s", err,
-			schemaSetCommand(c.cfg.Name, u.Table.String(), u.Group))
+		return outcome{}, fmt.Errorf("%w. The table no longer exists on the server. Stop capturing it, or supply its definition at that binlog position with %s", err,
+			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
 	case source.IsDenied(rejection):
-		return fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
+		return outcome{}, fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
 	default:
-		return fmt.Errorf("%w. The server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
-			schemaSetCommand(c.cfg.Name, u.Table.String(), u.Group))
+		return outcome{}, fmt.Errorf("%w. The server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
+			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
 	}
-	return fmt.Errorf("%w: %s", errDefinitionRead, u.Table)
+	return outcome{"schema", fmt.Errorf("%w: %s", errDefinitionRead, u.Table)}, nil
 }
 
 // maySkip reports whether the configuration allows skipping the rows of a table after err. That does
 // not apply if only a reset has made the table unknown, because its later rows would be skipped too.
-func (c *Connector) maySkip(id schema.ID, err error) bool {
+func (r *binlogReader) maySkip(id schema.ID, err error) bool {
 	unknown := errors.Is(err, schema.ErrUnknownTable) && !rewind.IsUnproven(err)
-	return unknown && c.cfg.UnknownTables.Skips() && !c.unrecoverable[id] && !c.cfg.Filter.HasContract(id)
+	return unknown && r.cfg.UnknownTables.Skips() && !r.memory.unrecoverable[id] && !r.cfg.Filter.HasContract(id)
 }
 
 // schemaSetCommand returns the command line that sets a table definition.
@@ -79,34 +81,19 @@ func schemaSetCommand(connector, table, group string) string {
 		message.ShellWord(connector), message.ShellWord(table), message.ShellWord(group))
 }
 
-// alreadyRecovered reports whether a definition has already been recovered for the table and
-// transaction of u.
-func (c *Connector) alreadyRecovered(u *binlog.SchemaError) bool {
-	for _, t := range c.recovered {
-		if t.ID == u.Table && t.From == u.Group {
-			return true
-		}
-	}
-	return false
-}
-
 // verifyDefinition reads the current definition of u.Table from the server, and checks that it
 // matches the row event that could not be decoded. Unless the event was logged with
 // binlog_row_metadata=FULL, it also checks that no later DDL changed the table.
 //
 // The second result explains why the definition is unusable. The third reports a failure to
 // query the server.
-func (c *Connector) verifyDefinition(ctx context.Context, instance string, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
-	srv, err := source.Dial(ctx, c.cfg.Source())
+func (r *binlogReader) verifyDefinition(ctx context.Context, instance string, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
+	srv, info, err := inspectServer(ctx, r.cfg.Source())
 	if err != nil {
 		return nil, nil, err
 	}
 	defer func() { _ = srv.Close() }()
-	info, err := srv.Inspect(ctx)
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case info.ServerID != u.Before.Server, instance != "" && info.Instance != instance:
+	if sender := (startPoint{server: u.Before.Server, instance: instance}); !sender.isSameServer(info) {
 		return nil, nil, fmt.Errorf("%w: got %s, expected %s", binlog.ErrMoved, info.ServerID, u.Before.Server)
 	}
 	t, rejection, err = readTable(ctx, srv, newTracker(info), u)
@@ -120,7 +107,7 @@ func (c *Connector) verifyDefinition(ctx context.Context, instance string, u *bi
 	if err != nil {
 		return nil, nil, err
 	}
-	rejection, err = c.checkUnchanged(ctx, srv, u, end)
+	rejection, err = r.checkUnchanged(ctx, srv, u, end)
 	return t, rejection, err
 }
 
@@ -148,13 +135,13 @@ func isDefinitionUnavailable(err error) bool {
 // checkUnchanged verifies that no DDL changed u.Table between the binlog positions u.Before and
 // end.Position. If a statement may have changed the table, the first result describes that
 // statement.
-func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
-	flavor := c.cfg.Flavor.Dialect()
+func (r *binlogReader) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
+	flavor := r.cfg.Flavor.Dialect()
 	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}
 	passed := true // the scan has reached the rows
 	// An error in a row's value has only a file and offset, which may be those of another binlog in
 	// the archive. The scan then starts at the stored position.
-	if stored := c.Status().State.Position; c.cfg.Archive != nil && u.Before.GTIDs == nil && stored.GTIDs != nil && !strings.HasPrefix(u.Group, u.Before.File) {
+	if stored := r.status.get().State.Position; r.cfg.Archive != nil && u.Before.GTIDs == nil && stored.GTIDs != nil && !strings.HasPrefix(u.Group, u.Before.File) {
 		stored.File, stored.Offset, passed = "", 0, false
 		if b.state.Position, err = archive.Needed(stored); err != nil {
 			return nil, err
@@ -163,9 +150,9 @@ func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *b
 	watch := &ddlWatch{match: func(d schema.DDL) bool {
 		return passed && schema.Touches(d, flavor, u.Table) && !schema.MayBeSkipped(d, flavor)
 	}}
-	err = c.scanBinlog(ctx, b, end.Position, watch, func(schema.ID) bool { return false }, func(item event.Item) (_ bool, err error) {
+	err = r.scanBinlog(ctx, b, end.Position, watch, func(schema.ID) bool { return false }, func(item event.Item) (_ bool, err error) {
 		if commit, ok := item.(event.Commit); ok && !passed {
-			passed, err = archive.Covers(commit.Position, event.Position{Flavor: c.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})
+			passed, err = archive.Covers(commit.Position, event.Position{Flavor: r.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})
 		}
 		return watch.found != nil, err
 	})
@@ -175,4 +162,15 @@ func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *b
 	}
 	return fmt.Errorf("%s (transaction %s) may have changed the table after the rows were logged, and the definition cannot be verified without binlog_row_metadata=FULL",
 		schema.Describe(*found, flavor), found.Group), nil
+}
+
+// warnNotSnapshotted warns that the initial snapshot missed u.Table. It does so only if the
+// table was never in the schema history.
+func (r *binlogReader) warnNotSnapshotted(u *binlog.SchemaError) {
+	// A bare ErrUnknownTable, with no reason appended, means that the table was never in the
+	// schema history.
+	if r.cfg.Snapshot.EverCopies() && r.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
+		r.log.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
+			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(r.cfg.Name, collectionPattern(u.Table))))
+	}
 }

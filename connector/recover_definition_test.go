@@ -18,10 +18,10 @@ import (
 func TestDefine_NobodyAsked(t *testing.T) {
 	id := schema.ID{Database: "d", Name: "t"}
 	rows := &binlog.SchemaError{Group: "g:7", Table: id, Map: &schema.TableMap{}, Err: schema.ErrMismatch}
-	f := func(what string, c *Connector, err error, parts ...string) {
+	f := func(what string, c *session, err error, parts ...string) {
 		t.Helper()
-		got := c.recoverDefinition(t.Context(), "", fmt.Errorf("binlog f.1:4: %w", err))
-		if !errors.Is(got, err) || errors.Is(got, errDefinitionRead) {
+		result, got := c.reader.recoverDefinition(t.Context(), "", fmt.Errorf("binlog f.1:4: %w", err))
+		if !errors.Is(got, err) || result.restarts() {
 			t.Errorf("%s: %v", what, got)
 		}
 		for _, p := range parts {
@@ -33,15 +33,15 @@ func TestDefine_NobodyAsked(t *testing.T) {
 			t.Errorf("%s: %v", what, got)
 		}
 	}
-	plain := func() *Connector { return New(config.Config{Name: "shop"}, Deps{}) }
+	plain := func() *session { return testSession(config.Config{Name: "shop"}, Deps{}) }
 	f("another error", plain(), source.ErrTimeout)
 	f("rows as text", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrRows})
 	f("a statement", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrDDL},
 		"binlog f.1:4", "Cannot determine which tables", "cdcd schema set --connector shop --table DB.TABLE --from g:7 --file definition.sql")
 	given := plain()
-	given.recovered = []*schema.Table{{ID: id, From: "g:7"}}
+	given.memory.recovered = []*schema.Table{{ID: id, From: "g:7"}}
 	f("given already", given, rows, "definition was already read from the server for transaction g:7 and later")
-	f("cdcd tail", New(config.Config{}, Deps{Earliest: true}), rows)
+	f("cdcd tail", testSession(config.Config{}, Deps{Earliest: true}), rows)
 }
 
 // unreadIn reads a database from a position on, and returns where a table is met
@@ -113,7 +113,7 @@ func testProof(t *testing.T, server *mysqltest.Server, what, doubt string, behin
 	}
 	server.Exec(t, append([]string{"USE " + name, "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(20))", "INSERT INTO t VALUES (1,'a')"}, behind...)...)
 	u := unreadIn(t, cfg, from, name)
-	got, why, err := New(cfg, Deps{}).verifyDefinition(t.Context(), "", u)
+	got, why, err := testSession(cfg, Deps{}).reader.verifyDefinition(t.Context(), "", u)
 	switch {
 	case err != nil:
 		t.Errorf("%s: %v", what, err)

@@ -1,32 +1,34 @@
 package connector
 
 import (
+	"context"
 	"errors"
-	"io"
 	"sync/atomic"
 	"testing"
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
-	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/wait"
-	"cdcd/sink/stdout"
+	"cdcd/schema"
 )
 
-// TestBegin_ForgetsTheReason: while a session reads the tables, which may take minutes, the
-// status does not say why the one before ended.
-func TestBegin_ForgetsTheReason(t *testing.T) {
-	c := testSession(config.Config{Name: "shop", Snapshot: config.SnapshotConfig{Mode: config.Recovery}}, Deps{Store: NewMemory(event.State{})})
-	c.setPhase(Starting, errors.New("login refused"))
-	out := stdout.New(io.Discard, stdout.Options{})
-	defer out.Close()
-	c.out = out
-	if _, err := c.start(t.Context()); !errors.Is(err, ErrNoReset) {
-		t.Fatalf("it went further than to the tables: %v", err)
+// unreadableHistory is a store that cannot load the schema history.
+type unreadableHistory struct{ *Memory }
+
+func (unreadableHistory) Tables(context.Context, schema.Version) ([]*schema.Table, error) {
+	return nil, ErrUnavailable
+}
+
+// Loading the tables may take minutes, during which the status must not show an outdated error.
+func TestLoad_ClearsPreviousError(t *testing.T) {
+	s := testSession(config.Config{Name: "shop"}, Deps{Store: unreadableHistory{}})
+	s.status.setPhase(Starting, errors.New("login refused"))
+	if _, err := s.load(t.Context()); !errors.Is(err, ErrUnavailable) {
+		t.Fatalf("load returned %v", err)
 	}
-	if s := c.Status(); s.Err != nil {
-		t.Errorf("%s: %v", s.Phase, s.Err)
+	if err := s.status.get().Err; err != nil {
+		t.Errorf("the status has %v", err)
 	}
 }
 

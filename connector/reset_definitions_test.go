@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/reset/rewind"
@@ -106,7 +107,7 @@ func TestReset_WithoutProofStopsAtDroppedIndex(t *testing.T) {
 func TestSetPosition_UsesDefinitionsOfThePosition(t *testing.T) {
 	m := newMovedColumn(t)
 	s := testSession(m.cfg, Deps{Store: &m.store})
-	s.out = discardingSink(nil)
+	s.out.sink = discardingSink(nil)
 	to, err := rewind.Locate(t.Context(), m.cfg.Source(), nil, string(m.afterFirst))
 	if err == nil {
 		m.store.state, err = s.moveState(t.Context(), m.store.state, to)
@@ -147,10 +148,9 @@ func TestSeal_KeepsOrReportsSnapshots(t *testing.T) {
 // A reset to "last" resumes from raft's copy, so that copy needs the conditions too.
 func TestOnCommit_SealsConditionsOfTransactionalSink(t *testing.T) {
 	store := &keylessStore{storeAtLevel: storeAtLevel{NewMemory(event.State{}), offsets.Newest}}
-	s := testSession(parsed(t), Deps{Store: store})
-	s.sealer = conditions.Sealer{Logger: zap.NewNop(), Finalized: s.isFinalized}
-	s.transactional.Store(true)
-	s.onCommit(event.State{N: 1, Signals: &event.Signals{Tables: []*event.Incremental{{Filter: "id > 1"}}}})
+	out := &output{store: store, guarantee: plan.Atomic}
+	out.sealer = conditions.Sealer{Logger: zap.NewNop(), Finalized: out.isFinalized}
+	testRunner(parsed(t), Deps{}).onCommit(out, event.State{N: 1, Signals: &event.Signals{Tables: []*event.Incremental{{Filter: "id > 1"}}}})
 	if !store.state.Signals.HasSealedConditions() {
 		t.Errorf("stored %+v", store.state.Signals)
 	}

@@ -313,7 +313,7 @@ func TestTranslate_DomainAheadOfOffset(t *testing.T) {
 	stored := inspect().Position
 	server.Exec(t, "CREATE DATABASE f")
 	stored.GTIDs = inspect().Position.GTIDs
-	got, err := testSession(cfg, Deps{}).translatePosition(t.Context(), srv, inspect(), stored)
+	got, err := testSession(cfg, Deps{}).translator.translatePosition(t.Context(), srv, inspect(), stored)
 	if want := (event.Position{GTIDs: stored.GTIDs}); err != nil || got.String() != want.String() {
 		t.Errorf("got %s, %v, want %s", got, err, want)
 	}

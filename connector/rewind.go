@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/reset/rewind"
@@ -99,8 +100,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	}
 	// The connection is idle during the search and may time out, so all queries come first.
 	state, _ := s.Reset("", event.Position{})
-	probe.revisions.Counted = level >= offsets.Level2 || s.Raft.State.Revision != 0
-	if err := probe.raiseRevision(ctx, probe.srv, &state); err != nil {
+	if err := raiseRevision(ctx, probe.srv, &cfg, plan.CountsRevisions(level, s.Raft.State), &state); err != nil {
 		return ResetPlan{}, err
 	}
 	if state.Signals, err = probe.signalsAfterReset(ctx, last, level, true); err != nil {
@@ -111,7 +111,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 		return ResetPlan{}, err
 	}
 	request.Server, request.Binlog, request.Archive, request.Version = probe.srv, probe.srv.BinlogConfig(login, probe.info), cfg.Archive, last.Schema
-	request.NewTracker = func() *schema.Tracker { return newTracker(probe.info, probe.trackerOptions()...) }
+	request.NewTracker = func() *schema.Tracker { return newTracker(probe.info, trackerOptions(&cfg)...) }
 	request.Binlog.Capture, request.Binlog.Sources = cfg.Filter.Table, cfg.Sources.Published()
 	if cfg.Sources.IsSet() {
 		request.Binlog.Fallback.Required = cfg.Sources.Allows
@@ -145,7 +145,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.
-func (s *session) listTablesToArchive(ctx context.Context) (tables []schema.ID, err error) {
+func (s *serverProbe) listTablesToArchive(ctx context.Context) (tables []schema.ID, err error) {
 	if s.cfg.Archive == nil {
 		return nil, nil
 	}
@@ -203,7 +203,7 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.St
 		last, err = s.Raft.State, nil
 	}
 	switch mode := cfg.Snapshot; {
-	case s.Unread != nil && s.Delivery != config.Disabled:
+	case s.lacksKafkaState():
 		err = fmt.Errorf("cannot read the stored position from Kafka: %w", s.Unread)
 	case err != nil:
 	case s.Raft.Tables < last.Schema, s.Delivery != config.Disabled && s.Raft.Tables < s.kafkaState().Schema:
@@ -265,9 +265,9 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 	return plan, err
 }
 
-// checkStoredServer returns an error unless the session is connected to the server of the stored
+// checkStoredServer returns an error unless the probe is connected to the server of the stored
 // position. MariaDB servers may share a server_id, so their binlog must match the position too.
-func (s *session) checkStoredServer(ctx context.Context, stored event.Position) (err error) {
+func (s *serverProbe) checkStoredServer(ctx context.Context, stored event.Position) (err error) {
 	same := stored.Server == s.info.ServerID
 	if same && s.info.Flavor == event.MariaDB {
 		same, err = source.HasOffset(ctx, s.srv, s.info, stored)
@@ -283,30 +283,33 @@ func describeServer(login source.Config) string {
 	return fmt.Sprintf("The position was found on server %s.", login.Address())
 }
 
-// dialProbe returns a session that only queries the server, and the settings of its connection,
+// serverProbe is the connection on which a reset checks positions.
+type serverProbe struct {
+	translator
+	srv  *source.Server
+	info source.ServerInfo
+}
+
+// dialProbe returns a probe and the settings of its connection,
 // which the caller must close. With a server list, it prefers the server of the given position.
-func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*session, source.Config, error) {
+func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*serverProbe, source.Config, error) {
 	login, err := cfg.Source().Choose(ctx, at.Server)
 	if err != nil {
 		return nil, login, err
 	}
-	srv, err := source.Dial(ctx, login)
+	srv, info, err := inspectServer(ctx, login)
 	if err != nil {
 		return nil, login, err
 	}
-	info, err := srv.Inspect(ctx)
-	if err == nil {
-		err = source.Check(info, login)
-	}
-	if err != nil {
+	if err := source.Check(info, login); err != nil {
 		return nil, login, errors.Join(err, srv.Close())
 	}
 	cfg.Host, cfg.Port = login.Host, login.Port
-	return &session{Connector: &Connector{cfg: cfg}, srv: srv, info: info}, login, nil
+	return &serverProbe{translator{cfg: &cfg}, srv, info}, login, nil
 }
 
 // signalsAfterReset returns the signal state with which no signal runs twice.
-func (s *session) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level, keepAhead bool) (_ *event.Signals, err error) {
+func (s *serverProbe) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level, keepAhead bool) (_ *event.Signals, err error) {
 	signals := &event.Signals{}
 	if kept := offsets.Rebase(last, last.Position, offsets.Moved).Signals; kept != nil {
 		*signals = *kept
@@ -323,7 +326,7 @@ func (s *session) signalsAfterReset(ctx context.Context, last event.State, level
 // validPositions returns the positions that the server has reached. It omits those that belong
 // to another binlog, in which the same GTIDs or offsets may identify other transactions. With
 // keepAhead, it also returns the positions of another server that this one has yet to reach.
-func (s *session) validPositions(ctx context.Context, keepAhead bool, positions ...event.Position) (valid []event.Position, err error) {
+func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positions ...event.Position) (valid []event.Position, err error) {
 	for _, p := range positions {
 		if p.IsZero() || p.Flavor != s.info.Flavor {
 			continue
@@ -339,7 +342,7 @@ func (s *session) validPositions(ctx context.Context, keepAhead bool, positions 
 }
 
 // checkReached returns nil if the server has the transactions that were read before p.
-func (s *session) checkReached(ctx context.Context, p event.Position) error {
+func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error {
 	switch end := s.info.Position; {
 	case p.GTIDs != nil && end.GTIDs != nil:
 		if _, err := source.HasOffset(ctx, s.srv, s.info, p); err != nil {

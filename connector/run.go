@@ -5,28 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
+	"cdcd/internal/archive/fallback"
 	"cdcd/internal/base/message"
-	"cdcd/offsets"
+	"cdcd/internal/large"
+	"cdcd/internal/server/failover"
 	"cdcd/retry"
+	"cdcd/schema"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
-
-// isFinalized reports whether the store accepts the fields of [offsets.Level3].
-func (c *Connector) isFinalized() bool { return c.hasLevel(offsets.Level3) }
-
-// hasLevel reports whether the store accepts the fields of a level.
-func (c *Connector) hasLevel(level offsets.Level) bool {
-	store, ok := c.deps.Store.(Clustered)
-	return !ok || store.Level() >= level
-}
 
 // The delay before a failed connector restarts grows from minBackoff to maxBackoff. The delay
 // is reset if the connector makes progress or runs longer than backoffResetAfter.
@@ -36,64 +32,171 @@ const (
 	backoffResetAfter = time.Minute
 )
 
-func (c *Connector) runSessions(ctx context.Context) error {
-	defer c.notifications.posts.Close(drainTimeout)
-	defer c.archive.Close()
-	defer c.registries.start(ctx, registryCheckInterval, c.deps.Logger)()
+// runner runs one session after another, and owns everything that outlasts a session.
+type runner struct {
+	connector *Connector
+	deps      Deps
+	log       *zap.Logger
+	status    *statusBoard
+	cfg       config.Config      // has the latest credentials, and no server list
+	servers   *source.ServerList // nil unless database.hostname is a list
+	lastErr   error              // why the previous session ended; nil before the first
+	memory    memory
+
+	advisor     advisor
+	archive     fallback.Archive
+	disruptions disruptions
+	large       large.Publisher
+	oversized   pipeline.Oversized
+	registries  registryWatch
+	selector    failover.Selector
+	warnLegacy  sync.Once
+}
+
+// memory holds what a session leaves for the next one.
+type memory struct {
+	start    plan.Memory
+	instance string // identifies the last MariaDB server used
+	retries  snapshotRetries
+
+	rolledBack    map[string]bool    // IDs of rolled-back source transactions
+	recovered     []*schema.Table    // missing definitions that were read from the server
+	unrecoverable map[schema.ID]bool // tables for which the server had no usable definition
+
+	delayed          bool // snapshot.delay.ms has elapsed for the next blocking snapshot
+	databasesChecked bool // a check for newly captured databases has found no tables
+}
+
+// checkSplitRollback returns ErrUndoneSplit if s covers part of a transaction that was rolled back.
+func (m *memory) checkSplitRollback(s event.State) error {
+	if s.Split != nil && m.rolledBack[s.Split.Group] {
+		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
+	}
+	return nil
+}
+
+func newRunner(c *Connector) *runner {
+	r := &runner{
+		connector: c, deps: c.deps, log: c.deps.Logger, status: c.status, cfg: c.cfg, servers: c.cfg.Servers,
+		memory:  memory{rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{}},
+		advisor: advisor{log: c.deps.Logger, update: c.status.update, advised: map[event.Finding]bool{}},
+	}
+	r.cfg.Servers, r.registries.reread = nil, c.deps.Reread
+	if c.cfg.Archive != nil {
+		r.selector.Archive = &r.archive
+	}
+	return r
+}
+
+func (r *runner) run(ctx context.Context) error {
+	defer r.status.notifications.posts.Close(drainTimeout)
+	defer r.archive.Close()
+	defer r.registries.start(ctx, registryCheckInterval, r.log)()
 	backoff := &retry.Backoff{Min: minBackoff, Max: maxBackoff}
-	err := backoff.Do(ctx, func() (bool, error) { return c.runSession(ctx, backoff) })
+	err := backoff.Do(ctx, func() (bool, error) { return r.runSession(ctx, backoff) })
 	if ctx.Err() != nil {
-		c.setPhase(Stopped, nil)
+		r.status.setPhase(Stopped, nil)
 		return nil // a requested stop is not an error
 	}
 	return err
 }
 
 // runSession runs one session and reports whether to start another.
-func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (retryable bool, err error) {
-	started, before := time.Now(), c.Status().State
-	err = (&session{Connector: c}).runWatched(ctx)
-	c.deps.Metrics.endSession()
-	progressed := madeProgress(before, c.Status().State)
-	err = c.large.EndSession(&c.cfg, err, progressed, c.Status().State.Position)
-	if ctx.Err() != nil {
+func (r *runner) runSession(ctx context.Context, backoff *retry.Backoff) (again bool, err error) {
+	started, before := time.Now(), r.status.get().State
+	result, err := r.runWatched(ctx)
+	r.deps.Metrics.endSession()
+	after := r.status.get().State
+	progressed := madeProgress(before, after)
+	err = r.large.EndSession(&r.cfg, err, progressed, after.Position)
+	switch {
+	case ctx.Err() != nil:
 		return false, err
-	}
-	if isOwnershipLost(err) {
-		c.setPhase(Stopped, err)
-		c.deps.Logger.Info("another node now owns the connector", zap.Error(err))
+	case isOwnershipLost(err):
+		r.status.setPhase(Stopped, err)
+		r.log.Info("another node now owns the connector", zap.Error(err))
 		return false, nil
-	}
-	if errors.Is(err, target.ErrMax) {
-		c.setPhase(Stopped, nil)
+	case errors.Is(err, target.ErrMax):
+		r.status.setPhase(Stopped, nil)
 		return false, err
 	}
-	c.recordRollback(err)
-	if c.cfg.Format.DeadLetterTopic != "" {
-		err = c.oversized.EndSession(err, progressed)
+	if r.cfg.Format.DeadLetterTopic != "" {
+		err = r.oversized.EndSession(err, progressed)
 	}
-	class, retryable := classifyError(err)
-	if c.cfg.Snapshot.StartsOver() && isPositionLost(err) && !c.discardPosition {
-		c.discardPosition, retryable = true, true
-		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes; run cdcd verify %s --repair afterwards", err, message.ShellWord(c.cfg.Name))
-	}
-	if c.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
-		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)
-	}
-	c.deps.Metrics.recordError(class, err)
-	err = adviceError{err, c.cfg.Name}
-	if !retryable {
-		c.setPhase(Failed, err)
-		c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err))
-		return false, err
-	}
-	c.setPhase(Starting, err)
-	c.deps.Logger.Warn("session ended; restarting from the last stored state", zap.String("class", class), zap.Error(err))
-	if time.Since(started) > backoffResetAfter || progressed || errors.Is(err, errDefinitionRead) || errors.Is(err, errPositionSet) {
+	planned := err == nil && result.restarts()
+	if planned || progressed || time.Since(started) > backoffResetAfter {
 		backoff.Reset()
 	}
-	c.restarted = true
-	return true, err
+	if planned {
+		r.reportEnd(result.class, temporaryError{result.reason, result.class}, true)
+		return true, nil
+	}
+	again = r.handleFailure(err)
+	return again, r.lastErr
+}
+
+// runWatched runs the phases of a session, and interprets its error.
+func (r *runner) runWatched(ctx context.Context) (_ outcome, err error) {
+	var watch serverWatch
+	ctx, watch.cancel = context.WithCancelCause(ctx)
+	defer func() { err = r.stopWatch(ctx, &watch, err) }()
+	s, result, err := r.runPhases(ctx, &watch)
+	err = r.markTemporary(ctx, s, err)
+	login := r.cfg.Source()
+	if s != nil {
+		login = s.cfg.Source()
+		if err != nil {
+			result, err = s.reader.recoverDefinition(ctx, s.info.Instance, err)
+		}
+	}
+	return result, r.archive.Explain(ctx, login, r.deps.Reread, err)
+}
+
+// markTemporary applies [experience.markTemporary] to the error of s, which may be nil.
+func (r *runner) markTemporary(ctx context.Context, s *session, err error) error {
+	if _, retryable := classifyError(err); retryable || err == nil || ctx.Err() != nil {
+		return err
+	}
+	resumed := s != nil && s.at != nil && !s.at.initial
+	past := experience{hasPosition: r.memory.start.Started, hasPublished: resumed || r.deps.Metrics.activity.TotalRows() > 0}
+	if !past.hasPosition {
+		stored, loadErr := r.deps.Store.Load(ctx)
+		if errors.Is(loadErr, ErrUnavailable) {
+			return loadErr
+		}
+		past.hasPosition = !stored.State.Position.IsZero()
+	}
+	return past.markTemporary(err)
+}
+
+// handleFailure remembers and reports the error of a session, and returns true if another may succeed.
+func (r *runner) handleFailure(err error) (retryable bool) {
+	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
+		r.memory.rolledBack[undone.Group] = true
+	}
+	class, retryable := classifyError(err)
+	if r.cfg.Snapshot.StartsOver() && isPositionLost(err) && !r.memory.start.PositionLost {
+		r.memory.start.PositionLost, retryable = true, true
+		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes; run cdcd verify %s --repair afterwards", err, message.ShellWord(r.cfg.Name))
+	}
+	if r.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
+		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)
+	}
+	r.reportEnd(class, err, retryable)
+	return retryable
+}
+
+// reportEnd puts the reason why a session has ended into the metrics, the status and the log.
+func (r *runner) reportEnd(class string, reason error, restarts bool) {
+	r.deps.Metrics.recordError(class, reason)
+	r.lastErr = adviceError{reason, r.cfg.Name}
+	if restarts {
+		r.status.setPhase(Starting, r.lastErr)
+		r.log.Warn("session ended; restarting from the last stored state", zap.String("class", class), zap.Error(r.lastErr))
+	} else {
+		r.status.setPhase(Failed, r.lastErr)
+		r.log.Error("connector failed", zap.String("class", class), zap.Error(r.lastErr))
+	}
 }
 
 // adviceError puts the connector's name into the commands that an error suggests. Lower layers do
@@ -126,23 +229,6 @@ func madeProgress(before, after event.State) bool {
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
 }
 
-// recordRollback adds a source transaction to c.rolledBack if err reports that it was rolled
-// back.
-func (c *Connector) recordRollback(err error) {
-	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
-		c.rolledBack[undone.Group] = true
-	}
-}
-
-// checkSplitRollback returns ErrUndoneSplit if part of a source transaction was already
-// published, according to s, and the server then rolled that transaction back.
-func (c *Connector) checkSplitRollback(s event.State) error {
-	if s.Split != nil && c.rolledBack[s.Split.Group] {
-		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
-	}
-	return nil
-}
-
 // errUnresolved means that a ${...} reference in the configuration, such as a password, can no
 // longer be resolved.
 var errUnresolved = errors.New("cannot reload the configuration")
@@ -150,28 +236,28 @@ var errUnresolved = errors.New("cannot reload the configuration")
 // reloadCredentials resolves the configuration's ${...} references again, because a password
 // may have been rotated. For the database, it updates the address, login and TLS settings. For
 // Kafka and the object store, it updates only the security settings. Other sinks get all options.
-func (c *Connector) reloadCredentials() error {
-	if !c.restarted || c.deps.Reread == nil {
+func (r *runner) reloadCredentials() error {
+	if r.lastErr == nil || r.deps.Reread == nil {
 		return nil
 	}
-	now, err := c.deps.Reread()
+	now, err := r.deps.Reread()
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnresolved, err)
 	}
-	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
-	c.servers = now.Servers
+	r.cfg.Host, r.cfg.Port, r.cfg.User, r.cfg.Password, r.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
+	r.servers = now.Servers
 	// Keep the cached AWS credentials unless the login failed, because STS may be unavailable.
-	if !c.cfg.IAM.Equal(now.IAM) || errors.Is(c.Status().Err, source.ErrAccess) {
-		c.cfg.IAM = now.IAM
+	if !r.cfg.IAM.Equal(now.IAM) || errors.Is(r.lastErr, source.ErrAccess) {
+		r.cfg.IAM = now.IAM
 	}
-	if c.cfg.Archive != nil && now.Archive != nil {
-		c.cfg.Archive = now.Archive
+	if r.cfg.Archive != nil && now.Archive != nil {
+		r.cfg.Archive = now.Archive
 	}
-	if own := c.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
-		c.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
+	if own := r.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
+		r.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
 	}
-	c.cfg.Large.Store.AccessKeyID, c.cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
-	c.cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
-	c.cfg.SinkOptions = now.SinkOptions
+	r.cfg.Large.Store.AccessKeyID, r.cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
+	r.cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
+	r.cfg.SinkOptions = now.SinkOptions
 	return nil
 }

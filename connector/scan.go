@@ -6,11 +6,43 @@ import (
 	"io"
 	"time"
 
+	"go.uber.org/zap"
+
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/archive/fallback"
 	"cdcd/schema"
 	"cdcd/source"
 )
+
+// binlogReader configures a session's dumps, and scans ranges of the binlog.
+type binlogReader struct {
+	cfg        *config.Config
+	deps       Deps
+	log        *zap.Logger
+	status     *statusBoard
+	memory     *memory
+	archive    *fallback.Archive
+	translator *translator
+}
+
+// binlogConfig returns the configuration for reading the binlog from b.
+func (r *binlogReader) binlogConfig(b *startPoint) binlog.Config {
+	options := binlog.ArchiveOptions{Wait: r.archive.UploadWait(), Stored: r.translator.untranslated, Lookahead: true}
+	if r.cfg.Sources.IsSet() {
+		options.Required = r.cfg.Sources.Allows
+	}
+	return binlog.Config{
+		Flavor: r.cfg.Flavor, Host: r.cfg.Host, Port: r.cfg.Port, User: r.cfg.User, Password: r.cfg.Password.Reveal(), Token: r.cfg.Source().TokenFunc(),
+		ServerID: r.cfg.ServerID, TLS: b.tls, RefuseCleartext: !r.cfg.KeyInClear, ConnectTimeout: r.cfg.ConnectTimeout, Session: source.SessionSettings(),
+		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: r.archive.Opened(), Fallback: options,
+		Tables: b.tables, Capture: r.cfg.Filter.Table, Sources: r.cfg.Sources.Published(), Queries: r.cfg.Format.Query, Tags: r.cfg.Format.Tags, Logger: r.log, Health: r.status.setSourceHealth,
+		Undone: r.memory.rolledBack, SpillDir: r.deps.SpillDir, Heartbeat: r.cfg.Heartbeat.ServerPeriod(),
+		Parts:    r.cfg.SchemaChanges.Publish,
+		LeaveOut: r.skipFunc(), Named: r.inspectStatementTable,
+	}
+}
 
 // scanTables handles DDL and table lookups during scanBinlog, in place of the connector's
 // schema tracker.
@@ -27,10 +59,10 @@ type scanTables interface {
 //
 // The connector must have no other binlog dump open, because the server would terminate that
 // dump.
-func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
+func (r *binlogReader) scanBinlog(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
 	f func(event.Item) (enough bool, err error),
 ) error {
-	cfg := c.binlogConfig(b)
+	cfg := r.binlogConfig(b)
 	cfg.Tables, cfg.Capture, cfg.Heartbeat, cfg.Parts, cfg.LeaveOut = tables, capture, scanHeartbeat, false, nil
 	cfg.Unknown, cfg.Logger = tables.Unknown, nil
 	t, err := binlog.Open(ctx, cfg)
@@ -81,10 +113,10 @@ func (c *idleCounter) check(item event.Item) error {
 
 // scanDDL passes each DDL statement from b to the end position to done, until that returns true.
 // The connector must have no other binlog dump open.
-func (c *Connector) scanDDL(ctx context.Context, b *startPoint, end event.Position, done func(schema.DDL) bool) error {
+func (r *binlogReader) scanDDL(ctx context.Context, b *startPoint, end event.Position, done func(schema.DDL) bool) error {
 	watch := &ddlWatch{match: done}
 	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
-	return c.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
+	return r.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
 }
 
 // reachesEnd reports whether item is a commit or a heartbeat at or after end. An earlier
@@ -127,20 +159,3 @@ func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil
 
 // Table returns nil, because a DDL search tracks no table definitions.
 func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }
-
-// binlogConfig returns the configuration for reading the binlog from b.
-func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
-	options := binlog.ArchiveOptions{Wait: c.archive.UploadWait(), Stored: c.untranslated, Lookahead: true}
-	if c.cfg.Sources.IsSet() {
-		options.Required = c.cfg.Sources.Allows
-	}
-	return binlog.Config{
-		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(), Token: c.cfg.Source().TokenFunc(),
-		ServerID: c.cfg.ServerID, TLS: b.tls, RefuseCleartext: !c.cfg.KeyInClear, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
-		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: c.archive.Opened(), Fallback: options,
-		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
-		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
-		Parts:    c.cfg.SchemaChanges.Publish,
-		LeaveOut: c.skipFunc(), Named: c.inspectStatementTable,
-	}
-}

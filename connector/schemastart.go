@@ -50,7 +50,7 @@ const schemaBatchBytes = 64 << 10
 // case, so a consumer that applied the statements would be left with empty tables.
 func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error {
 	changes := newSchemaChanges(s.cfg, s.encoder, b.tracker)
-	if changes == nil || b.setByOperator {
+	if changes == nil || s.plan.SetByOperator {
 		return nil
 	}
 	var batch format.Batch
@@ -67,12 +67,12 @@ func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error
 		if len(batch.Data) < schemaBatchBytes {
 			continue
 		}
-		if err := s.out.Append(ctx, &batch); err != nil {
+		if err := s.out.sink.Append(ctx, &batch); err != nil {
 			return err
 		}
 		batch.Reset()
 	}
-	return s.out.Append(ctx, &batch)
+	return s.out.sink.Append(ctx, &batch)
 }
 
 // initialRecords returns the schema change records with the DROP and CREATE statements for all
@@ -180,7 +180,7 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.out.Append(ctx, &batch)
+	return s.out.sink.Append(ctx, &batch)
 }
 
 // isLast reports whether id is the last table, by name, whose definition is published. Debezium

@@ -18,7 +18,7 @@ import (
 
 func (s *session) newChecker(b *startPoint) *confirm.Checker {
 	return &confirm.Checker{
-		Source: s.cfg.Source(), Binlog: s.binlogConfig(b), Tracker: b.tracker, Encoder: s.encoder, Logger: s.deps.Logger,
+		Source: s.cfg.Source(), Binlog: s.reader.binlogConfig(b), Tracker: b.tracker, Encoder: s.encoder, Logger: s.log,
 		NewTracker: func() *schema.Tracker { return newTracker(s.info) }, IsSameServer: b.isSameServer, IsPermanent: isDefinitionUnavailable,
 	}
 }
@@ -45,12 +45,12 @@ func (s *session) correctLabels(ctx context.Context, b *startPoint) error {
 		}
 	}
 	b.state.Schema, b.reconfigured = b.tracker.Version(), true
-	return s.storeTables(ctx, added)
+	return s.out.storeTables(ctx, added)
 }
 
-func (c *Connector) warnCorrectedLabels(id schema.ID) {
-	c.deps.Logger.Warn("corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
-		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+c.cfg.Name+" --repair"))
+func (s *session) warnCorrectedLabels(id schema.ID) {
+	s.log.Warn("corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
+		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+s.cfg.Name+" --repair"))
 }
 
 // checkedTracker adds the methods with which package binlog checks a statement on the server.
@@ -64,14 +64,14 @@ type checkedTracker struct {
 // withServerChecks extends the tracker of [session.withDDLWarnings] in cfg, if there is one.
 func (s *session) withServerChecks(ctx context.Context, cfg binlog.Config) binlog.Config {
 	if tracker, ok := cfg.Tables.(*warningTracker); ok {
-		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)}
+		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
 	}
 	return cfg
 }
 
 // WatchesExcluded reports whether InspectExcluded needs the changes of a table.
 func (t *checkedTracker) WatchesExcluded(table *schema.Table) bool {
-	return t.c.inbox.IsReading(table.ID) && t.keys.Watches(table)
+	return t.s.inbox.IsReading(table.ID) && t.keys.Watches(table)
 }
 
 // InspectExcluded receives the changes of excluded GTID sources.
@@ -116,7 +116,7 @@ func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer panics.Recover(ctx, nil)
-		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.deps.Logger, id, columns) })
+		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.log, id, columns) })
 	})
 	return func() {
 		cancel()

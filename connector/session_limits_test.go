@@ -58,7 +58,7 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 	}
 	dump := func(ctx context.Context, cfg config.Config) error {
 		first := &startPoint{state: event.State{Position: event.Position{File: "binlog.000001", Offset: 4}}}
-		tailer, err := binlog.Open(ctx, (&Connector{cfg: cfg}).binlogConfig(first))
+		tailer, err := binlog.Open(ctx, testSession(cfg, Deps{}).reader.binlogConfig(first))
 		_ = tailer.Close()
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/retry"
@@ -84,7 +85,7 @@ func TestRun_ProgressResetsTheBackoff(t *testing.T) {
 		}
 		backoff := grownBackoff(t)
 		before := *backoff
-		if again, err := c.runSession(t.Context(), backoff); !again {
+		if again, err := newRunner(c).runSession(t.Context(), backoff); !again {
 			t.Fatal(err)
 		}
 		if reset := *backoff != before; reset != progress {
@@ -113,18 +114,23 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		c, fenced := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil)}), !transactional
 		c.deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-			var out Sink = hookedSink{discardingSink(h.Committed), func() { fenced = c.isTransactional(); cancel() }}
+			var out Sink = hookedSink{discardingSink(h.Committed), func() { fenced = c.status.fenced.Load(); cancel() }}
 			if transactional {
 				out = transactionalSink{out}
 			}
 			return out, nil
 		}
-		if err := c.Run(ctx); err != nil || fenced != transactional || c.isTransactional() {
-			t.Errorf("transactional %v: fenced %v while running and %v afterwards, %v", transactional, fenced, c.isTransactional(), err)
+		if err := c.Run(ctx); err != nil || fenced != transactional || c.status.fenced.Load() {
+			t.Errorf("transactional %v: fenced %v while running and %v afterwards, %v", transactional, fenced, c.status.fenced.Load(), err)
 		}
 		cancel()
 	}
 }
 
 // testSession returns a session without a server and a sink.
-func testSession(cfg config.Config, deps Deps) *session { return &session{Connector: New(cfg, deps)} }
+func testSession(cfg config.Config, deps Deps) *session {
+	r := testRunner(cfg, deps)
+	return r.newSession(r.cfg, plan.Plan{}, database{}, &output{store: deps.Store, log: r.log})
+}
+
+func testRunner(cfg config.Config, deps Deps) *runner { return newRunner(New(cfg, deps)) }

@@ -21,8 +21,7 @@ import (
 // signal that is read again is not applied twice.
 const maxRememberedMoves = 32
 
-// errPositionSet ends the connector's current run after a set-binlog-position signal. The next
-// run starts at the newly stored position.
+// errPositionSet explains the restart after a set-binlog-position signal.
 var errPositionSet = errors.New("a signal changed the connector's binlog position")
 
 // setPosition applies a set-binlog-position signal. If the binlog cannot be read from the
@@ -40,55 +39,51 @@ func (s *session) setPosition(ctx context.Context, last event.State, m *incremen
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		s.deps.Logger.Error("ignoring a signal with an unusable binlog position", zap.String("id", m.ID), zap.Error(err))
+		s.log.Error("ignoring a signal with an unusable binlog position", zap.String("id", m.ID), zap.Error(err))
 	default:
-		s.deps.Logger.Warn("setting the binlog position from a signal", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", found.Position))
+		s.log.Warn("setting the binlog position from a signal", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", found.Position))
 		if next, err = s.moveState(ctx, last, found); err != nil {
 			return err
 		}
 	}
-	if err := s.storeState(ctx, next); err != nil {
+	if err := s.out.storeState(ctx, next); err != nil {
 		return fmt.Errorf("store the signal's position: %w", err)
 	}
 	if m.Done != nil {
 		m.Done()
 	}
-	return errPositionSet
+	return nil
 }
 
 // moveState returns the state at a new position, and stores the table definitions of that position.
 // If they cannot be proven, the state has none, and the next session loads them.
 func (s *session) moveState(ctx context.Context, last event.State, to rewind.Result) (event.State, error) {
-	history, err := s.loadHistory(ctx, last.Schema)
+	history, err := s.out.loadHistory(ctx, last.Schema)
 	if err != nil {
 		return last, err
-	}
-	level := offsets.Newest
-	if store, ok := s.deps.Store.(Clustered); ok {
-		level = store.Level()
 	}
 	stored := Offsets{Connector: s.cfg.Name, Delivery: config.Disabled, Raft: Stored{State: last, Tables: last.Schema}}
 	plan := ResetPlan{State: offsets.Rebase(last, to.Position, offsets.Moved), Archived: len(to.Origins) > 0}
 	next := plan.State
-	plan, err = stored.Prove(ctx, s.cfg, level, history, plan)
+	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
 	if ctx.Err() != nil {
 		return last, ctx.Err()
 	}
 	if plan.State.Schema == 0 {
-		s.deps.Logger.Warn("cannot prove the table definitions at the signal's position", zap.String("summary", plan.Summary), zap.Error(err))
+		s.log.Warn("cannot prove the table definitions at the signal's position", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil
 	}
 	if plan.fingerprintErr != nil {
-		s.warnUndetectedRestore(plan.fingerprintErr)
+		s.translator.warnUndetectedRestore(plan.fingerprintErr)
 	}
 	next.Position, next.Schema, next.Revision, next.ContractRevision = plan.State.Position, plan.State.Schema, plan.State.Revision, plan.State.ContractRevision
-	return next, s.storeTables(ctx, plan.Tables)
+	return next, s.out.storeTables(ctx, plan.Tables)
 }
 
 // resolvePosition resolves the signal's position on the server or in the archive. It retries
 // transient errors.
 func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError) (found rewind.Result, err error) {
-	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.servers != nil {
+	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.hasList {
 		return found, errors.New("a file and offset are ambiguous with a server list; specify gtid_set")
 	}
 	backoff := retry.Backoff{Min: minBackoff}
@@ -99,7 +94,7 @@ func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError)
 		if err == nil || !retryable || ctx.Err() != nil {
 			return false, err
 		}
-		s.deps.Logger.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))
+		s.log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))
 		return true, err
 	})
 	return found, err

@@ -50,10 +50,10 @@ func (t *skipPolicy) shouldSkip(r *event.Rows, err error) bool {
 
 // skipFunc returns the function that decides whether to skip an unreadable row event, or nil if
 // every such event stops the connector.
-func (c *Connector) skipFunc() func(*event.Rows, error) bool {
+func (r *binlogReader) skipFunc() func(*event.Rows, error) bool {
 	t := skipPolicy{
-		unknown: c.cfg.UnknownTables, unrecoverable: c.unrecoverable, damaged: c.cfg.DamagedRows,
-		filter: c.cfg.Filter, logger: c.deps.Logger, metrics: c.deps.Metrics,
+		unknown: r.cfg.UnknownTables, unrecoverable: r.memory.unrecoverable, damaged: r.cfg.DamagedRows,
+		filter: r.cfg.Filter, logger: r.log, metrics: r.deps.Metrics,
 	}
 	if !t.unknown.Skips() && !t.damaged.Skips() {
 		return nil

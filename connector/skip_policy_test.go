@@ -80,7 +80,7 @@ func TestParseConfig_FailureModes(t *testing.T) {
 		if c.UnknownTables != unknown || c.DamagedRows != damaged {
 			t.Errorf("%q: %s, %s", changes, c.UnknownTables, c.DamagedRows)
 		}
-		if asked := New(c, Deps{}).skipFunc() != nil; asked != (len(changes) > 0) {
+		if asked := testSession(c, Deps{}).reader.skipFunc() != nil; asked != (len(changes) > 0) {
 			t.Errorf("%q: asked %v", changes, asked)
 		}
 	}
@@ -91,7 +91,7 @@ func TestParseConfig_FailureModes(t *testing.T) {
 
 func TestSkipPolicy_NotForContracts(t *testing.T) {
 	cfg := parsed(t, "event.processing.failure.handling.mode", "skip", "cdcd.contracts", "{topic: public, table: d.t, key: [id], fields: [{name: id, type: int64}]}")
-	skip := New(cfg, Deps{Logger: zap.NewNop(), Metrics: NewMetrics("c", nil)}).skipFunc()
+	skip := testSession(cfg, Deps{Logger: zap.NewNop(), Metrics: NewMetrics("c", nil)}).reader.skipFunc()
 	for table, want := range map[string]bool{"t": false, "other": true} {
 		if got := skip(&event.Rows{Table: &schema.Table{ID: schema.ID{Database: "d", Name: table}}}, event.ErrDamaged); got != want {
 			t.Errorf("table %s: skipped is %v", table, got)

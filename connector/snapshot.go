@@ -14,6 +14,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
@@ -54,14 +55,14 @@ func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) 
 // newInitialProgress returns the empty progress of an initial snapshot of the captured tables.
 func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracker) (_ *event.Progress, err error) {
 	for id, reason := range tracker.Unread() {
-		if s.snapshotsRows(id) {
+		if snapshotsRows(&s.cfg, id) {
 			return nil, fmt.Errorf("snapshot table %s: cannot parse its definition: %s; exclude it with table.exclude.list", id, reason)
 		}
 	}
 	var ids, known []schema.ID
 	for _, t := range tracker.Tables() {
 		known = append(known, t.ID)
-		if s.snapshotsRows(t.ID) {
+		if snapshotsRows(&s.cfg, t.ID) {
 			ids = append(ids, t.ID)
 		}
 	}
@@ -89,14 +90,14 @@ func (s *session) newProgress(info source.ServerInfo, ids []schema.ID) (*event.P
 // snapshotsRows reports whether the snapshot reads a table's rows. It never reads the signal
 // table.
 // Source: RelationalSnapshotChangeEventSource.prepareTables.
-func (c *Connector) snapshotsRows(id schema.ID) bool {
-	return c.inSnapshot(id) && !c.cfg.Filter.Signals(id)
+func snapshotsRows(cfg *config.Config, id schema.ID) bool {
+	return inSnapshot(cfg, id) && !cfg.Filter.Signals(id)
 }
 
 // inSnapshot reports whether a table is captured and selected for the initial snapshot. Unlike
 // snapshotsRows, it does not exclude the signal table.
-func (c *Connector) inSnapshot(id schema.ID) bool {
-	return c.cfg.Filter.HasChangeTopic(id) && c.cfg.Snapshot.Table(id) || len(publish.Backfills(c.cfg.Format.Contracts, id)) > 0
+func inSnapshot(cfg *config.Config, id schema.ID) bool {
+	return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) || len(publish.Backfills(cfg.Format.Contracts, id)) > 0
 }
 
 func (s *session) newOutputs() *publish.Outputs { return publish.NewOutputs(&s.cfg, s.encoder) }
@@ -143,67 +144,77 @@ func estimateTables(ctx context.Context, srv *source.Server, tables []schema.ID)
 	return rows, bytes, err
 }
 
-// runInitialSnapshot publishes the existing rows before streaming starts.
-func (s *session) runInitialSnapshot(ctx context.Context) error {
+// runInitialSnapshot publishes the existing rows, if the start has opened a view.
+func (s *session) runInitialSnapshot(ctx context.Context) (result outcome, err error) {
+	if err := checkMasks(&s.cfg, s.at.tracker.Tables()); err != nil {
+		return result, err
+	}
+	s.warnOmittedRows(s.at.state.Snapshot)
+	if s.at.snapshot == nil {
+		if s.status.snapshot.Load() == nil {
+			s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, noSnapshotStatus, false))
+		}
+		return result, nil
+	}
 	if err := probeTables(ctx, s.srv, s.info, s.at.snapshot); err != nil {
-		return addSnapshotFix(explainSelect(err), s.info)
+		return result, addSnapshotFix(explainSelect(err), s.info)
 	}
-	s.deps.Logger.Info("starting the initial snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
+	s.log.Info("starting the initial snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
 	s.at.snapshot.notices = s.initialNotices()
-	if err := s.flushSnapshot(ctx, s.publishSnapshotRows(ctx)); err != nil {
-		return s.limitSnapshotRetries(addSnapshotFix(err, s.info), s.at.state.Snapshot.Rows)
+	s.memory.start.ExactProgress = false
+	if result, err = s.publishSnapshotRows(ctx); err != nil {
+		return result, s.memory.retries.limit(addSnapshotFix(err, s.info), s.at.state.Snapshot.Rows)
 	}
-	s.deps.Logger.Info("initial snapshot completed", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.snapshot.Load().Status().Took()))
-	return retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
+	if err := s.flushSnapshot(ctx, result); err != nil || result.restarts() {
+		return result, err
+	}
+	s.log.Info("initial snapshot completed", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.status.snapshot.Load().Status().Took()))
+	return result, retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
 }
 
-// flushSnapshot makes the initial snapshot's progress durable if its view has ended with the result
-// nil or [snapshot.ErrOld]. Without Kafka transactions, this proves that the stored progress covers
-// every published row; see mustReplay. It returns the result, or the error of the flush.
-func (s *session) flushSnapshot(ctx context.Context, result error) error {
-	s.renewsView = false
-	if s.isTransactional() || result != nil && !errors.Is(result, snapshot.ErrOld) {
-		return result
+// flushSnapshot makes the initial snapshot's progress durable after its view has ended or expired.
+// If the sink may repeat records, this proves that the stored progress covers every published row.
+func (s *session) flushSnapshot(ctx context.Context, result outcome) error {
+	if !s.out.guarantee.MayRepeat() {
+		return nil
 	}
-	if err := errors.Join(s.out.Flush(ctx), s.deps.Store.Flush(ctx)); err != nil {
+	if err := s.out.flush(ctx); err != nil {
 		return err
 	}
-	s.renewsView = result != nil && !slices.ContainsFunc(s.at.state.Snapshot.Tables, func(t *event.TableProgress) bool {
+	s.memory.start.ExactProgress = result.restarts() && !slices.ContainsFunc(s.at.state.Snapshot.Tables, func(t *event.TableProgress) bool {
 		return !t.IsComplete() && (t.Begun() || t.Rows > 0)
 	})
-	return result
+	return nil
 }
 
 // publishSnapshotRows writes the rows of the open snapshot to the sink and stores the resulting
-// connector state in s.at.
-func (s *session) publishSnapshotRows(ctx context.Context) error {
+// connector state in s.at. The session restarts if the view expires.
+func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 	if err := s.raiseSnapshotRevision(ctx); err != nil {
-		return err
+		return outcome{}, err
 	}
 	cfg := snapshot.Config{
 		Sessions: s.at.snapshot.snapshotSessions(), Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
 		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
 		Same: s.labels.Wrap(s.at.snapshot.sameTable), Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
-		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.isTransactional(),
+		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.out.guarantee.StoresState(),
 		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at), MySQL56: !s.info.Release.AtLeast(5, 7, 0),
 	}
 	hazards := s.findThrottleHazards(&cfg)
 	reader, err := snapshot.Open(ctx, cfg)
 	if err != nil {
-		return err
+		return outcome{}, err
 	}
-	s.snapshot.Store(&snapshotRun{
-		Reader: reader, signal: s.at.snapshot.signal, hazards: hazards,
-		replays: s.at.snapshot.replays, low: currentPosition(s.at.snapshot.low), rowsBefore: cfg.Progress.Rows,
-	})
-	hazards.warn(s.deps.Logger, s.throttle.Limits(), reader.Status())
+	s.status.snapshot.Store(&snapshotRun{Reader: reader, signal: s.at.snapshot.signal, hazards: hazards})
+	s.memory.start.LastView = plan.View{Replays: s.at.snapshot.replays, Position: currentPosition(s.at.snapshot.low), RowsBefore: cfg.Progress.Rows}
+	hazards.warn(s.log, s.throttle.Limits(), reader.Status())
 	s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, reader.Status, s.at.snapshot.lock != nil))
 	source := Source(reader)
 	if s.at.snapshot.wrap != nil {
 		source = s.at.snapshot.wrap(reader)
 	}
-	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	s.status.setRunning(s.at.state)
 	stopLogging := s.logProgress(ctx, reader)
 	result, err := pipeline.Run(ctx, s.snapshotPipeline(source))
 	err = errors.Join(err, source.Close())
@@ -212,9 +223,12 @@ func (s *session) publishSnapshotRows(ctx context.Context) error {
 	s.at.snapshot = nil
 	s.at.state = result.State
 	if result.Ended {
-		return nil
+		return outcome{}, nil
 	}
-	return explainSelect(err)
+	if errors.Is(err, snapshot.ErrOld) {
+		return outcome{"snapshot", err}, nil
+	}
+	return outcome{}, explainSelect(err)
 }
 
 // snapshotRun is the reader of an initial or blocking snapshot.
@@ -222,10 +236,6 @@ type snapshotRun struct {
 	*snapshot.Reader
 	signal  *string // the signal's ID; nil for the initial snapshot
 	hazards throttleHazards
-	replays bool // see snapshotPlan.replays
-
-	low        event.Position // the position of the view
-	rowsBefore int64          // the rows that earlier views have read
 }
 
 // markDurable notifies the snapshot reader of the progress that the sink has committed. The
@@ -249,7 +259,7 @@ func (r *snapshotRun) markDurable(s event.State) {
 // previousSnapshotStatus returns the statistics of the interrupted snapshot that is being
 // resumed, or the zero Status if that snapshot did not run in this process.
 func (s *session) previousSnapshotStatus(p *event.Progress) snapshot.Status {
-	if r := s.snapshot.Load(); r != nil && p.Rows > 0 {
+	if r := s.status.snapshot.Load(); r != nil && p.Rows > 0 {
 		if status := r.Status(); !status.Complete {
 			return status
 		}
@@ -274,7 +284,7 @@ func (s *session) logProgress(ctx context.Context, r *snapshot.Reader) (end func
 				return
 			case <-tick.C:
 				status := r.Status()
-				s.deps.Logger.Info("snapshot progress", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
+				s.log.Info("snapshot progress", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
 					zap.Float64("rows_per_second", math.Round(status.Speed())), zap.Duration("left", status.Left()),
 					zap.Int("tables", status.Tables), zap.Int("tables_left", status.Remaining))
 			}
@@ -287,36 +297,37 @@ func (s *session) logProgress(ctx context.Context, r *snapshot.Reader) (end func
 // without making progress.
 const maxSnapshotAttempts = 20
 
-// limitSnapshotRetries makes [snapshot.ErrChanged] fatal after maxSnapshotAttempts failures
-// without progress.
-func (s *session) limitSnapshotRetries(err error, rows int64) error {
+// snapshotRetries counts the failures of snapshots on changed table definitions.
+type snapshotRetries struct {
+	rows       int64                    // the rows that the snapshot had read when it last failed
+	failures   int                      // the failures since rows changed
+	difference snapshot.DefinitionError // the error of the previous attempt at a blocking snapshot, or zero
+}
+
+// limit makes [snapshot.ErrChanged] fatal after maxSnapshotAttempts failures without progress.
+func (r *snapshotRetries) limit(err error, rows int64) error {
 	if !errors.Is(err, snapshot.ErrChanged) {
 		return err
 	}
-	if err := s.checkRepeatedDifference(err); err != nil {
+	if r.rows != rows {
+		r.rows, r.failures = rows, 0
+	}
+	if r.failures++; r.failures < maxSnapshotAttempts {
 		return err
 	}
-	if s.rowsAtFailure != rows {
-		s.rowsAtFailure, s.snapshotFailures = rows, 0
-	}
-	if s.snapshotFailures++; s.snapshotFailures < maxSnapshotAttempts {
-		return err
-	}
-	return fmt.Errorf("failed after %d attempts: %v", s.snapshotFailures, err) //nolint:errorlint // not wrapped, so that it is not retried
+	return fmt.Errorf("failed after %d attempts: %v", r.failures, err) //nolint:errorlint // not wrapped, so that it is not retried
 }
 
-// checkRepeatedDifference returns a permanent error if a blocking snapshot finds the same difference from
+// limitBlocking is like limit, but also gives up if a blocking snapshot finds the same difference from
 // the same table version twice. The connector has caught up in between, so concurrent DDL is not the cause.
-func (s *session) checkRepeatedDifference(err error) error {
+func (r *snapshotRetries) limitBlocking(err error, rows int64) error {
 	differs, ok := errors.AsType[*snapshot.DefinitionError](err)
-	table, named := errors.AsType[*snapshot.TableError](err)
-	if !ok || !named || s.snapshot.Load().signal == nil {
-		return nil
+	if table, named := errors.AsType[*snapshot.TableError](err); ok && named && errors.Is(err, snapshot.ErrChanged) {
+		if *differs == r.difference {
+			r.difference, r.failures = snapshot.DefinitionError{}, 0
+			return &snapshot.TableError{ID: table.ID, Err: differs.Unexplained()}
+		}
+		r.difference = *differs
 	}
-	if *differs != s.lastDifference {
-		s.lastDifference = *differs
-		return nil
-	}
-	s.lastDifference, s.snapshotFailures = snapshot.DefinitionError{}, 0
-	return &snapshot.TableError{ID: table.ID, Err: differs.Unexplained()}
+	return r.limit(err, rows)
 }

@@ -10,10 +10,7 @@ import (
 	"unicode"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
-	"go.uber.org/zap"
 
-	"cdcd/binlog"
-	"cdcd/connector/signal"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -24,7 +21,7 @@ import (
 // silently. A table that the server reports as nonexistent is not an error.
 func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) error {
 	for _, id := range s.cfg.Filter.Missing(known) {
-		if !s.snapshotsRows(id) {
+		if !snapshotsRows(&s.cfg, id) {
 			continue
 		}
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
@@ -37,17 +34,6 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		}
 	}
 	return nil
-}
-
-// warnNotSnapshotted warns that the initial snapshot missed u.Table. It does so only if the
-// table was never in the schema history.
-func (c *Connector) warnNotSnapshotted(u *binlog.SchemaError) {
-	// A bare ErrUnknownTable, with no reason appended, means that the table was never in the
-	// schema history.
-	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
-		c.deps.Logger.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
-			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(c.cfg.Name, collectionPattern(u.Table))))
-	}
 }
 
 // collectionPattern returns the pattern that matches a table in a signal's data-collections.

@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
@@ -22,34 +23,26 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	if err := s.verifyLastView(ctx, b.state.Snapshot); err != nil {
 		return err
 	}
-	replay, err := s.mustReplay(ctx)
-	if err != nil {
-		return err
-	}
-	b.state.Snapshot = s.skipTables(b.state.Snapshot, event.InitialSignal, s.cfg.Filter.Table)
+	b.state.Snapshot = skipTables(s.log, b.state.Snapshot, event.InitialSignal, s.cfg.Filter.Table)
 	// The pending backfills determine the snapshot's outputs, so they must be requested first.
 	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
-		if err := s.applyConfig(ctx, b); err != nil {
+		if err := s.reconfigure(b).apply(ctx); err != nil {
 			return err
 		}
-		if history, err = s.loadHistory(ctx, b.state.Schema); err != nil {
+		if history, err = s.out.loadHistory(ctx, b.state.Schema); err != nil {
 			return err
 		}
-	}
-	var previous *event.Position
-	if last := s.snapshot.Load(); last != nil && last.replays && !s.isFinalized() && b.state.Snapshot.Rows > last.rowsBefore {
-		previous = &last.low // otherwise each new view would restart a table for the same DDL
 	}
 	newRequest := func() (*viewRequest, error) {
-		from, err := b.cloneWithTracker(s.info, s.trackerOptions(), history)
+		from, err := b.cloneWithTracker(s.info, trackerOptions(&s.cfg), history)
 		if err != nil {
 			return nil, err
 		}
-		for _, t := range s.recovered {
+		for _, t := range s.memory.recovered {
 			from.tracker.Give(t)
 		}
 		return &viewRequest{
-			from: from, progress: b.state.Snapshot, previous: previous, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(b.state.Signals),
+			from: from, progress: b.state.Snapshot, previous: s.plan.PreviousView, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(b.state.Signals),
 		}, nil
 	}
 	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
@@ -58,12 +51,12 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	if b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest); err != nil {
 		return err
 	}
-	if replay || b.snapshot.replays {
-		b.replayChanges(s.isFinalized())
+	if s.plan.Replays || b.snapshot.replays {
+		b.replayChanges(s.out.isFinalized())
 		// The next session must know that rows may precede their progress, even if it is transactional.
-		b.reconfigured = b.reconfigured || !s.isTransactional()
-		if last := s.snapshot.Load(); !s.isFinalized() && s.isTransactional() && (last == nil || !last.replays) {
-			s.deps.Logger.Warn("deletes may be lost if the connector restarts again before the initial snapshot ends, because the cluster is not finalized",
+		b.reconfigured = b.reconfigured || s.out.guarantee.MayRepeat()
+		if !s.out.isFinalized() && s.out.guarantee.StoresState() && !s.memory.start.LastView.Replays {
+			s.log.Warn("deletes may be lost if the connector restarts again before the initial snapshot ends, because the cluster is not finalized",
 				zap.String("fix", "if it restarts, run cdcd verify --repair after the snapshot"))
 		}
 	}
@@ -74,7 +67,7 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 // verifyLastView returns an error if a restore or a failover has undone transactions that the rows of the
 // initial snapshot contain. The connector's position cannot reveal that, because it is that of the first view.
 func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
-	p, err := s.omitErrant(p)
+	p, err := s.translator.omitErrant(s.info, p)
 	if err != nil || len(p.Views) == 0 || len(p.Views) == 1 && p.Views[0].Window == "" {
 		return err
 	}
@@ -102,8 +95,8 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	}
 	if seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen) {
 		err = fmt.Errorf("%w (position %s, end of the binlog %s)", source.ErrReset, seen, info.Position)
-	} else if err = source.CheckExecuted(ctx, srv, info, seen, s.mayLag(info, seen)); err == nil {
-		err = s.verifyFingerprint(ctx, srv, info, seen)
+	} else if err = source.CheckExecuted(ctx, srv, info, seen, s.translator.mayLag(info, seen)); err == nil {
+		err = s.translator.verifyFingerprint(ctx, srv, info, seen)
 	}
 	if err != nil {
 		return fmt.Errorf("verify the last view of the initial snapshot: %w", err)
@@ -126,7 +119,7 @@ func (s *session) handleChangedTables(b *startPoint) {
 		if b.snapshot.progress.PartlyRead(id) {
 			s.suspender().WarnReplaced(id)
 		}
-		if b.tracker.Table(id) != nil && s.snapshotsRows(id) && hasBegun(b.snapshot.progress, id) {
+		if b.tracker.Table(id) != nil && snapshotsRows(&s.cfg, id) && hasBegun(b.snapshot.progress, id) {
 			s.warnSwapped(id) // the previous view may still have been open; see checkSwaps
 		}
 	}
@@ -136,7 +129,7 @@ func (s *session) handleChangedTables(b *startPoint) {
 	}
 	// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
 	for _, t := range b.snapshot.skipped {
-		if b.snapshot.missing[t.ID] || !s.mayDropInserts() && !b.snapshot.deferred[t.ID] {
+		if b.snapshot.missing[t.ID] || !mayDropInserts(&s.cfg) && !b.snapshot.deferred[t.ID] {
 			continue
 		}
 		var next event.Signals
@@ -152,23 +145,8 @@ func (s *session) handleChangedTables(b *startPoint) {
 
 // mayDropInserts reports whether the stream may omit an inserted row that a snapshot would publish.
 // A snapshot then cannot leave a created or truncated table to the stream.
-func (c *Connector) mayDropInserts() bool {
-	return slices.Contains(c.cfg.Format.Skip, event.Create) || c.cfg.Format.Transforms.DropsRows()
-}
-
-// mustReplay reports whether the sink may have rows that the initial snapshot's stored progress lists
-// as unread. Only progress that was committed together with its rows is exact. Raft's copy is not: it
-// has no row keys, and may be older than the sink's records.
-func (s *session) mustReplay(ctx context.Context) (bool, error) {
-	if last := s.snapshot.Load(); last != nil && last.replays {
-		return true, nil
-	}
-	if !s.isTransactional() {
-		return !s.renewsView, nil
-	}
-	// Raft's state replaces Kafka's only if a command or an at-least-once session has stored it.
-	stored, err := s.deps.Store.Load(ctx)
-	return stored.Writer > 0 && !stored.Fenced && stored.State.Snapshot != nil, err
+func mayDropInserts(cfg *config.Config) bool {
+	return slices.Contains(cfg.Format.Skip, event.Create) || cfg.Format.Transforms.DropsRows()
 }
 
 // replayChanges makes the stream publish every change since the snapshot began, including those that
@@ -184,7 +162,7 @@ func (b *startPoint) replayChanges(finalized bool) {
 }
 
 func (s *session) suspender() incremental.Suspender {
-	return incremental.Suspender{Logger: s.deps.Logger, LogOnly: !s.hasLevel(offsets.Level4)}
+	return incremental.Suspender{Logger: s.log, LogOnly: !s.out.hasLevel(offsets.Level4)}
 }
 
 // backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been

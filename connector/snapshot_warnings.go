@@ -8,7 +8,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/offsets"
@@ -23,7 +22,7 @@ const maxUncommittedCheck = 5 * time.Second
 func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error {
 	b.state.Position = currentPosition(b.snapshot.low)
 	return func(ctx context.Context, uncommitted bool) error {
-		if !uncommitted || !s.isTransactional() {
+		if !uncommitted || s.out.guarantee.MayRepeat() {
 			return s.checkLastView(ctx, &b)
 		}
 		limited, cancel := context.WithTimeout(ctx, min(maxUncommittedCheck, cmp.Or(s.cfg.TransactionTimeout/10, maxUncommittedCheck)))
@@ -38,18 +37,12 @@ func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error 
 
 // checkLastView calls checkSwaps for the view of b, after its last query.
 func (s *session) checkLastView(ctx context.Context, b *startPoint) error {
-	srv, err := source.Dial(ctx, s.cfg.Source())
+	srv, info, err := b.reinspect(ctx, s.cfg.Source())
 	if err != nil {
 		return err
 	}
-	info, err := srv.Inspect(ctx)
 	_ = srv.Close()
-	switch {
-	case err != nil:
-		return err
-	case !b.isSameServer(info):
-		return binlog.ErrMoved
-	case hasReached(b.snapshot.high.Position, info.Position): // scanToView has read this far
+	if hasReached(b.snapshot.high.Position, info.Position) { // scanToView has read this far
 		return nil
 	}
 	for _, session := range b.snapshot.sessions {
@@ -68,7 +61,7 @@ func (s *session) checkLastView(ctx context.Context, b *startPoint) error {
 // resumes.
 func (s *session) checkSwaps(ctx context.Context, b *startPoint, info source.ServerInfo, wasRead func(schema.ID) bool) error {
 	parser := newTracker(info)
-	err := s.scanDDL(ctx, b, info.Position, func(d schema.DDL) bool {
+	err := s.reader.scanDDL(ctx, b, info.Position, func(d schema.DDL) bool {
 		for _, rename := range parser.Renames(d) {
 			if wasRead(rename.To) {
 				s.warnSwapped(rename.To)
@@ -84,12 +77,12 @@ func (s *session) checkSwaps(ctx context.Context, b *startPoint, info source.Ser
 }
 
 func (s *session) warnUnchecked(err error) {
-	s.deps.Logger.Warn("cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
+	s.log.Warn("cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
 		zap.String("fix", "if a table was renamed during the snapshot, run cdcd verify --repair"))
 }
 
 func (s *session) warnSwapped(id schema.ID) {
-	s.deps.Logger.Warn("a table was replaced before a snapshot ended, so its topic may lack rows",
+	s.log.Warn("a table was replaced before a snapshot ended, so its topic may lack rows",
 		zap.Stringer("table", id), zap.String("fix", "run cdcd verify --repair, or snapshot the table"))
 }
 
@@ -101,7 +94,7 @@ func hasBegun(p *event.Progress, id schema.ID) bool {
 
 // encodeDropOptions returns the value of [event.View.Drops], or "" if the cluster cannot store it.
 func (s *session) encodeDropOptions() string {
-	if !s.hasLevel(offsets.Level4) {
+	if !s.out.hasLevel(offsets.Level4) {
 		return ""
 	}
 	return s.cfg.DropOptions()
@@ -117,7 +110,7 @@ func (s *session) warnOmittedRows(p *event.Progress) {
 			continue
 		}
 		for _, id := range v.Omitted {
-			s.deps.Logger.Warn("an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
+			s.log.Warn("an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
 				zap.Stringer("table", id), zap.String("fix", "snapshot the table again"))
 		}
 	}

@@ -1,172 +1,240 @@
 package connector
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/messageid"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
-	"cdcd/offsets"
-	"cdcd/schema"
+	"cdcd/internal/base/panics"
+	"cdcd/retry"
+	"cdcd/sink/format"
 )
 
-// start fences the connector's previous writer and restores the last durable state, or creates
-// the initial state.
-func (s *session) start(ctx context.Context) (*startPoint, error) {
-	t := &takeover{name: s.cfg.Name, store: s.deps.Store}
-	if err := s.out.Takeover(ctx, t); err != nil {
-		return nil, err
+// runPhases runs one session. It returns a nil session if it fails before the load phase. If ctx
+// ends, the records buffered in the sink are still delivered.
+func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session, result outcome, err error) {
+	// Prepare: check what can fail without the stored state, before the previous writer is fenced.
+	var db database
+	defer db.close()
+	if err := r.prepare(ctx, &db); err != nil {
+		return nil, result, err
 	}
-	t.done, t.state = true, s.restoreProgress(t.state)
-	if err := s.checkContractLevel(); err != nil {
-		return nil, err
-	}
-	keysChanged, err := s.chooseKeys(ctx, t)
+
+	// Take over: become the only writer, and read the durable state.
+	out, err := r.openOutput(ctx)
 	if err != nil {
-		return nil, err
+		return nil, result, err
 	}
-	if s.revisions, err = s.openRevisions(t.state); err != nil {
-		return nil, err
-	}
-	if s.servers != nil {
-		if err := s.connectCandidate(ctx, t.state); err != nil {
-			return nil, err
-		}
-	}
-	newEpoch, err := s.resumeSink(ctx, t)
+	defer r.closeOutput(ctx, out)
+	defer panics.Recover(ctx, &err) // runs before closeOutput, which must not flush after a panic
+	stored, number, err := out.takeOver(ctx, r.cfg.Name)
 	if err != nil {
-		return nil, err
+		return nil, result, err
 	}
-	s.updateStatus(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading the tables can be slow
-	if s.deps.Earliest {
-		return s.earliestStartPoint(ctx, t.state)
+
+	// Plan: decide how to start.
+	_, clustered := r.deps.Store.(Clustered)
+	p, err := plan.Make(plan.Input{
+		Config: &r.cfg, Stored: stored, Memory: r.memory.start, Guarantee: out.guarantee,
+		Level: levelOf(r.deps.Store), Clustered: clustered, Earliest: r.deps.Earliest, Epoch: messageid.NewEpoch(number),
+	})
+	if err != nil {
+		return nil, result, err
 	}
-	// Without a position in raft, an idle connector would seem never to have run.
-	onlyInKafka := t.known.State.Position.IsZero() && !t.state.Position.IsZero()
-	return s.prepareStartPoint(ctx, t, keysChanged || newEpoch || onlyInKafka)
+
+	// Connect: fix the server and the configuration.
+	if s, err = r.openSession(ctx, p, &db, out, watch); err != nil {
+		return nil, result, err
+	}
+
+	// Load the position and its table definitions, and commit them with the configuration.
+	at, err := s.load(ctx)
+	defer at.close()
+	if err != nil {
+		return s, result, err
+	}
+	if err := s.commit(ctx, at); err != nil {
+		return s, result, err
+	}
+	s.at = at
+
+	// Snapshot, then stream.
+	defer s.startChecks(ctx)()
+	if result, err = s.runInitialSnapshot(ctx); err == nil && !result.restarts() {
+		result, err = s.stream(ctx, &watch.streaming)
+	}
+	return s, result, s.contractTables(at.tracker).ExplainRows(s.annotateTopicError(err, at.tracker.Tables()))
 }
 
-// prepareStartPoint chooses the start point, applies the configuration to it, and stores the result.
-// stateChanged is true if t.state differs from the stored state.
-func (s *session) prepareStartPoint(ctx context.Context, t *takeover, stateChanged bool) (*startPoint, error) {
-	b, err := s.chooseStartPoint(ctx, t)
-	if err == nil {
-		err = s.loadAddedDatabases(ctx, b)
+// prepare reloads the credentials, opens the object stores and connects to a single server. The
+// choice among several servers depends on the stored state.
+func (r *runner) prepare(ctx context.Context, db *database) error {
+	if err := retry.Sleep(ctx, r.disruptions.delayAfter(r.lastErr, time.Now())); err != nil {
+		return err
 	}
-	if err == nil {
-		err = s.correctLabels(ctx, b)
+	if err := r.reloadCredentials(); err != nil {
+		return err
 	}
-	if err == nil && !b.initial { // storeInitialState has checked the contracts
-		err = s.contractTables(b.tracker).CheckAll(ctx)
+	r.archive.BeginSession(ctx, r.cfg.Archive)
+	if err := r.large.BeginSession(ctx, &r.cfg, r.deps.Metrics.large); err != nil || r.servers != nil {
+		return err
 	}
-	if err == nil {
-		err = s.storeStartChanges(ctx, b, t.state.Position, stateChanged)
-	}
-	if err != nil {
-		b.close()
-		return nil, err
-	}
-	if !s.started && !b.initial && b.snapshot == nil {
-		if err := s.notifySkipped(ctx, b); err != nil {
+	return r.connect(ctx, &r.cfg, db)
+}
+
+// openSession returns a session with the plan's key encoding, on a server that suits the plan.
+func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out *output, watch *serverWatch) (_ *session, err error) {
+	cfg := r.cfg
+	if p.LegacyKeys {
+		if cfg.Format, err = r.legacyFormat(); err != nil {
 			return nil, err
 		}
 	}
-	s.started, s.discardPosition, s.instance = true, false, b.instance
-	for _, t := range s.recovered {
+	encoder, err := r.newEncoder(ctx, cfg.Format, out.sink)
+	if err != nil {
+		return nil, err
+	}
+	if r.servers == nil {
+		r.selector.LoadErrant(&cfg, false, p.State.Position)
+	} else {
+		r.selector.LoadErrant(&cfg, true, p.Stored.Position)
+		if err := r.chooseServer(ctx, &cfg, p.Required, watch); err != nil {
+			return nil, err
+		}
+		if err := r.connect(ctx, &cfg, db); err != nil {
+			return nil, err
+		}
+	}
+	s := r.newSession(cfg, p, *db, out)
+	s.encoder = encoder
+	return s, out.resume(ctx, p)
+}
+
+// legacyFormat returns the record format with the key encoding of cdcd 0.2.
+func (r *runner) legacyFormat() (format.Config, error) {
+	f, warnings, err := r.cfg.LegacyFormat()
+	if err != nil {
+		return f, fmt.Errorf("cannot keep the record key encoding of cdcd 0.2 with this configuration; change the configuration, or set cdcd.key.compatibility=debezium: %w", err)
+	}
+	r.warnLegacy.Do(func() {
+		for _, w := range warnings {
+			r.log.Warn("connector property", zap.Stringer("warning", w))
+		}
+	})
+	return f, nil
+}
+
+// load carries out the plan's action. The caller must close the result, even after an error.
+func (s *session) load(ctx context.Context) (*startPoint, error) {
+	s.status.update(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading can be slow
+	if s.plan.InRaft < s.plan.History {
+		if err := rebuildHistory(ctx, s.deps.Store, s.out.sink, s.plan.InRaft); err != nil {
+			return nil, err
+		}
+	}
+	switch s.plan.Action {
+	case plan.Inspect:
+		return s.earliestStartPoint(ctx, s.plan.State)
+	case plan.Resume, plan.ResumeSnapshot:
+		return s.resume(ctx)
+	case plan.Initialize, plan.ReloadTables:
+	}
+	return s.initialize(ctx)
+}
+
+// commit applies the configuration to a start point, and stores the result.
+func (s *session) commit(ctx context.Context, b *startPoint) error {
+	var steps []func(context.Context, *startPoint) error
+	switch s.plan.Action {
+	case plan.Inspect:
+		return nil
+	case plan.Initialize, plan.ReloadTables:
+		// Once the position is stored, the contracts must publish every row of these definitions.
+		steps = append(steps, s.checkContracts, s.storeInitialState, s.correctLabels, s.storeStartChanges)
+	case plan.ResumeSnapshot:
+		steps = append(steps, s.correctLabels, s.checkContracts, s.storeStartChanges)
+	case plan.Resume:
+		steps = append(steps, s.loadAddedDatabases, s.correctLabels, s.checkContracts, s.storeStartChanges, s.notifySkipped)
+	}
+	for _, step := range steps {
+		if err := step(ctx, b); err != nil {
+			return err
+		}
+	}
+	s.memory.start.Started, s.memory.start.PositionLost = true, false
+	s.memory.instance, s.translator.instance = b.instance, b.instance
+	for _, t := range s.memory.recovered {
 		b.tracker.Give(t)
 	}
 	s.advisor.adviseServer(ctx, s.info, b.tracker)
-	return b, nil
+	return nil
+}
+
+func (s *session) checkContracts(ctx context.Context, b *startPoint) error {
+	return s.contractTables(b.tracker).CheckAll(ctx)
 }
 
 // storeStartChanges stores a new server, configuration, key encoding, message epoch or fingerprint now,
 // because an idle connector commits nothing. This is unnecessary when resuming inside a source
 // transaction: a commit follows soon.
-func (s *session) storeStartChanges(ctx context.Context, b *startPoint, stored event.Position, stateChanged bool) error {
+func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 	moved, err := s.adoptServer(b)
 	if err != nil {
 		return err
 	}
-	if err := s.applyConfig(ctx, b); err != nil || b.state.Split != nil {
+	if err := s.reconfigure(b).apply(ctx); err != nil || b.state.Split != nil {
 		return err
 	}
-	state := b.state
-	if !moved && !b.initial && b.snapshot == nil { // the archive may need the stored file and offset
-		stateChanged = stateChanged || stored.Fingerprint == "" && state.Position.Fingerprint != ""
-		stored.Fingerprint = cmp.Or(stored.Fingerprint, state.Position.Fingerprint)
-		state.Position = stored
+	state, gainedFingerprint := b.state, false
+	if !moved && s.plan.Action == plan.Resume { // the archive may need the stored file and offset
+		state.Position = s.plan.State.Position
+		if gainedFingerprint = state.Position.Fingerprint == "" && b.state.Position.Fingerprint != ""; gainedFingerprint {
+			state.Position.Fingerprint = b.state.Position.Fingerprint
+		}
 	}
-	if moved || b.reconfigured || stateChanged && !b.initial {
-		return s.storeState(ctx, state)
+	if s.plan.MustStore || moved || gainedFingerprint || b.reconfigured {
+		return s.out.storeState(ctx, state)
 	}
 	return nil
-}
-
-// discardsPosition reports whether snapshot.mode replaces the stored position with a new snapshot.
-func (s *session) discardsPosition(state event.State) bool {
-	stored := !state.Position.IsZero() && state.Schema != 0
-	complete := state.Snapshot.IsComplete()
-	return stored && (s.discardPosition || complete && !s.started && s.cfg.Snapshot.Copies(true, false))
-}
-
-// chooseStartPoint applies snapshot.mode. It resumes from the stored state, discards that
-// state, or keeps its position and reloads the table definitions.
-func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoint, error) {
-	mode := s.cfg.Snapshot
-	stored := !t.state.Position.IsZero() && t.state.Schema != 0 // false at a first start, or if an operator set the position
-	incomplete := stored && !t.state.Snapshot.IsComplete()
-	switch {
-	case mode.Recovers() && !s.started && t.state.Position.IsZero():
-		return nil, fmt.Errorf("%w: snapshot.mode=recovery requires a stored position, but there is none; set another mode", ErrNoReset)
-	case mode.Recovers() && !s.started && incomplete:
-		return nil, fmt.Errorf("%w: snapshot.mode=recovery cannot resume an incomplete snapshot; set snapshot.mode=initial", ErrNoReset)
-	case s.discardsPosition(t.state):
-		t.abortsSnapshot = incomplete
-		return s.initialize(ctx, t, offsets.Rebase(t.state, event.Position{}, offsets.Discarded))
-	case stored && (s.started || !mode.Recovers()):
-		return s.resume(ctx, t)
-	}
-	return s.initialize(ctx, t, offsets.Rebase(t.state, t.state.Position, offsets.Reloaded))
 }
 
 // storeInitialState stores the start position and the table definitions, so that a restart
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
-func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
-	// Once the position is stored, the connector must publish every row of this definition.
-	if err := s.contractTables(b.tracker).CheckAll(ctx); err != nil {
-		return err
-	}
-	lists, err := s.initializeLists(b)
+func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
+	lists, err := s.reconfigure(b).initializeLists()
 	if err != nil {
 		return err
 	}
 	if b.state.Position.Fingerprint == "" { // snapshot.mode=recovery keeps the stored one
-		if b.state.Position.Fingerprint, err = s.readFingerprint(ctx, s.srv, s.info, event.Position{}); err != nil {
+		if b.state.Position.Fingerprint, err = s.translator.readFingerprint(ctx, s.srv, s.info, event.Position{}); err != nil {
 			return err
 		}
 	}
-	contracts, err := s.initializeContracts(b)
+	contracts, err := s.reconfigure(b).initializeContracts()
 	if err != nil {
 		return err
 	}
-	tables = slices.Concat(tables, lists, contracts)
+	tables := slices.Concat(b.loaded, lists, contracts)
 	loadPermit := &permit{limiter: s.deps.Turns}
-	if err := loadPermit.do(ctx, func() error { return s.storeTables(ctx, tables) }); err != nil {
+	if err := loadPermit.do(ctx, func() error { return s.out.storeTables(ctx, tables) }); err != nil {
 		return err
 	}
 	if err := s.publishInitialRecords(ctx, b); err != nil {
 		return err
 	}
-	b.definitions = nil
-	if err := s.storeState(ctx, b.state); err != nil {
+	b.definitions, b.loaded = nil, nil
+	if err := s.out.storeState(ctx, b.state); err != nil {
 		return fmt.Errorf("store the connector's start position: %w", err)
 	}
 	b.tracker.Forget() // avoid keeping the tables in memory twice
-	if _, err := s.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {
+	if _, err := s.out.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {
 		return err
 	}
 	if b.snapshot != nil {
@@ -175,6 +243,18 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables [
 			t.Table = b.tracker.Table(t.Table.ID)
 		}
 	}
-	s.deps.Logger.Info("starting with the current table definitions", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
+	s.log.Info("starting with the current table definitions", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
 	return nil
+}
+
+// startChecks starts the background checks of the target, of foreign keys and of labels.
+func (s *session) startChecks(ctx context.Context) (stop func()) {
+	s.deps.Metrics.commits.BeginSession()
+	tables := s.at.tracker.Tables()
+	stopTarget, stopCascades, stopLabels := s.advisor.adviseTarget(ctx, s.out.sink, tables, targetCheckDelay), s.watchCascades(ctx, tables), s.watchLabels(ctx, tables)
+	return func() {
+		stopLabels()
+		stopCascades()
+		stopTarget()
+	}
 }

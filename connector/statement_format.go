@@ -14,19 +14,15 @@ import (
 // inspectStatementTable checks whether a write to a table may also change other tables, for
 // example through triggers. It is used for writes logged with binlog_format=STATEMENT. It
 // queries the table's current definition, normally soon after the write.
-func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (binlog.TableLookup, error) {
-	srv, err := source.Dial(ctx, c.cfg.Source())
+func (r *binlogReader) inspectStatementTable(ctx context.Context, id schema.ID) (binlog.TableLookup, error) {
+	srv, info, err := inspectServer(ctx, r.cfg.Source())
 	if err != nil {
 		return binlog.TableLookup{}, err
 	}
 	defer func() { _ = srv.Quit() }()
-	info, err := srv.Inspect(ctx)
-	if err != nil {
-		return binlog.TableLookup{}, err
-	}
 	lookup, err := queryStatementTable(ctx, srv, info, id)
 	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise watchCascades warns
-		lookup.Cascade, err = findCascade(ctx, srv, id, c.cfg.Filter.Table)
+		lookup.Cascade, err = findCascade(ctx, srv, id, r.cfg.Filter.Table)
 	}
 	return lookup, err
 }

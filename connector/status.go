@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"cdcd/connector/internal/progress"
 	"cdcd/event"
 	"cdcd/internal/health/activity"
 	"cdcd/internal/health/status"
 	"cdcd/internal/server/monitor"
 	"cdcd/snapshot"
+	"cdcd/source"
 )
 
 // Phase is the lifecycle state of a connector.
@@ -53,36 +57,56 @@ type Status struct {
 
 // Status returns the connector's current status.
 func (c *Connector) Status() Status {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s := c.status
-	s.Incomplete, s.LockWait = c.inbox.Missing.Warning(), c.locks.Describe()
-	s.Notifications = c.notifications.list()
-	if r := c.snapshot.Load(); r != nil {
-		progress := r.Status()
-		s.Copy = &progress
+	s := c.status.get()
+	s.Incomplete, s.LockWait = c.inbox.Missing.Warning(), c.status.locks.Describe()
+	s.Notifications = c.status.notifications.list()
+	if r := c.status.snapshot.Load(); r != nil {
+		s.Copy = new(r.Status())
 	}
 	return s
 }
 
-func (c *Connector) updateStatus(f func(*Status)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	f(&c.status)
+// statusBoard holds what a connector's sessions report to other goroutines.
+type statusBoard struct {
+	metrics       *Metrics
+	notifications notificationBuffer
+	locks         source.LockWatch
+	stability     progress.Stability
+	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
+	fenced        atomic.Bool                 // the open sink stores the state, and a takeover fences it
+
+	mu      sync.Mutex // guards current
+	current Status
 }
 
-func (c *Connector) setPhase(p Phase, err error) {
-	c.updateStatus(func(s *Status) { s.Phase, s.Err, s.Source = p, err, nil })
+func (b *statusBoard) get() Status {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.current
 }
 
-func (c *Connector) setSourceHealth(err error) {
-	c.updateStatus(func(s *Status) { s.Source = err })
-	c.deps.Metrics.activity.SetStall(activity.Source, err, time.Now())
+func (b *statusBoard) setRunning(state event.State) {
+	b.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, state })
 }
 
-func (c *Connector) setSinkHealth(err error) {
-	c.updateStatus(func(s *Status) { s.Sink = err })
-	c.deps.Metrics.activity.SetStall(activity.Sink, err, time.Now())
+func (b *statusBoard) update(f func(*Status)) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	f(&b.current)
+}
+
+func (b *statusBoard) setPhase(p Phase, err error) {
+	b.update(func(s *Status) { s.Phase, s.Err, s.Source = p, err, nil })
+}
+
+func (b *statusBoard) setSourceHealth(err error) {
+	b.update(func(s *Status) { s.Source = err })
+	b.metrics.activity.SetStall(activity.Source, err, time.Now())
+}
+
+func (b *statusBoard) setSinkHealth(err error) {
+	b.update(func(s *Status) { s.Sink = err })
+	b.metrics.activity.SetStall(activity.Sink, err, time.Now())
 }
 
 // Reason returns the error that keeps the connector from making progress. It returns nil if the

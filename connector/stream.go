@@ -23,43 +23,61 @@ import (
 	"cdcd/source"
 )
 
-// streamLoop streams changes, pausing for the blocking snapshots that signals request.
-func (s *session) streamLoop(ctx context.Context) error {
-	for {
-		s.watch.streaming.Store(false)
-		if err := s.runBlockingSnapshots(ctx); err != nil {
-			return err
+// stream publishes changes, pausing for blocking snapshots. It clears streaming during a pause.
+func (s *session) stream(ctx context.Context, streaming *atomic.Bool) (result outcome, err error) {
+	if !s.cfg.Snapshot.Streams() {
+		return result, s.waitUntilStopped(ctx)
+	}
+	for err == nil && !result.restarts() {
+		streaming.Store(false)
+		if s.at.state.Signals.NextBlocking() != nil {
+			result, err = s.runNextBlockingSnapshot(ctx)
+			continue
 		}
 		if err := s.loadBackfillTables(ctx); err != nil {
-			return err
+			return result, err
 		}
-		if err := s.storeResolvedRouting(ctx); err != nil {
-			return err
+		if err := s.reconfigure(s.at).storeResolvedRouting(ctx); err != nil {
+			return result, err
 		}
-		s.watch.streaming.Store(true)
-		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
-		if err := s.streamChanges(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
-			return err
-		}
+		streaming.Store(true)
+		s.log.Info("streaming", zap.Stringer("position", s.at.state.Position))
+		result, err = s.streamChanges(ctx, s.info, nil)
 	}
+	return result, err
 }
 
-// streamChanges moves changes from the source to the sink until an error occurs. After
-// [incremental.ErrBlocking] or errEndReached, s.at holds the position at which the stream
-// stopped. If end is nil, the stream is unbounded.
-func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end *boundedSource) error {
-	if err := s.checkSplitRollback(s.at.state); err != nil {
+// waitUntilStopped flushes and then idles. It is used by snapshot modes that do not stream.
+func (s *session) waitUntilStopped(ctx context.Context) error {
+	if err := s.out.flush(ctx); err != nil {
 		return err
 	}
-	cfg := end.adjustConfig(s.withServerChecks(ctx, s.withDDLWarnings(s.binlogConfig(s.at), info)))
+	s.status.setRunning(s.at.state)
+	// This connector does not stream, so mark it as caught up now.
+	s.status.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
+	s.log.Info("snapshot complete; this snapshot.mode does not stream")
+	if pending := s.at.state.Signals.Backfilling(); len(pending) > 0 {
+		s.log.Warn("backfills wait until snapshot.mode is set to a mode that streams", tableFields(pending)...)
+	}
+	return s.out.sink.Wait(ctx)
+}
+
+// streamChanges opens one dump, and moves its changes to the sink until the stream pauses or reaches
+// end, which may be nil. s.at then holds the position at which it stopped.
+func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end *boundedSource) (outcome, error) {
+	if err := s.memory.checkSplitRollback(s.at.state); err != nil {
+		return outcome{}, err
+	}
+	cfg := end.adjustConfig(s.withServerChecks(ctx, s.withDDLWarnings(s.reader.binlogConfig(s.at), info)))
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
-	cfg.Fallback.CountMissing, cfg.Fallback.Lookahead = s.countMissingTables, false
-	defer s.updateStatus(func(st *Status) { st.FromArchive = false })
+	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
+	cfg.Fallback.Lookahead = false
+	defer s.status.update(func(st *Status) { st.FromArchive = false })
 	var verified, reconnecting atomic.Bool
 	cfg.Health = func(err error) {
 		verified.Store(false) // the server may be restored before the next connection
 		reconnecting.Store(err != nil)
-		s.setSourceHealth(err)
+		s.status.setSourceHealth(err)
 	}
 	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
 		verified.Store(false)
@@ -67,59 +85,62 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
-		return s.explainPurged(ctx, err)
+		return outcome{}, s.translator.explainPurged(ctx, err)
 	}
 	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
 		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
 	}
 	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info, &reconnecting), &verified)
 	if err != nil {
-		return errors.Join(err, src.Close())
+		return outcome{}, errors.Join(err, src.Close())
 	}
 	p, err := s.streamPipeline(ctx, end.wrap(src))
 	if err != nil {
-		return errors.Join(err, src.Close())
+		return outcome{}, errors.Join(err, src.Close())
 	}
-	endChannels := s.runChannels(ctx, s.at.state.Signals) // before the status reports that the stream runs
-	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	channels := incremental.Channels{Config: s.cfg.Signals, Inbox: s.inbox, OpenTopic: s.deps.OpenTopic, Logger: s.log}
+	endChannels := channels.Start(ctx, s.at.state.Signals) // before the status reports that the stream runs
+	s.status.setRunning(s.at.state)
 	result, err := pipeline.Run(ctx, p)
-	err = errors.Join(s.explainPurged(ctx, err), src.Close())
+	err = errors.Join(s.translator.explainPurged(ctx, err), src.Close())
 	paused := result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached))
+	if paused {
+		err = nil
+	}
 	if paused && s.cfg.Signals.File != "" {
-		// The file channel would resend a signal that is not durable when the channel ends.
-		err = cmp.Or(s.out.Flush(ctx), err)
+		err = s.out.sink.Flush(ctx) // the file channel would resend a signal that is not durable when it ends
 	}
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return s.setPosition(ctx, result.State, moved)
+		return outcome{"signal", errPositionSet}, s.setPosition(ctx, result.State, moved)
 	}
 	if paused {
-		s.setSourceHealth(nil) // the closed tailer may have been reconnecting
+		s.status.setSourceHealth(nil) // the closed tailer may have been reconnecting
 		s.at.state, s.at.initial = result.State, false
 		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}
-	return err
+	return outcome{}, err
 }
 
 // onSourceSwitch is called when the stream continues in a chain of the archive, or on the server.
 func (s *session) onSourceSwitch(chain *archive.Origin, at event.Position) {
-	s.updateStatus(func(st *Status) { st.FromArchive = chain != nil })
-	s.added.Switch(s.deps.Logger, s.cfg.Filter, s.at.tracker, chain, at)
+	s.status.update(func(st *Status) { st.FromArchive = chain != nil })
+	s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
 }
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
-		Source: src, Encoder: s.encoder, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
-		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
-		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
+		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
+		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
+		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
-		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.storeState}
+		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}
 	}
 	if s.cfg.Format.DeadLetterTopic != "" {
 		p.DeadLetters = &pipeline.DeadLetters{
-			MaxConsecutive: s.cfg.MaxDeadLetters, Oversized: &s.oversized, Logger: s.deps.Logger, Count: s.deps.Metrics.countDeadLetter,
+			MaxConsecutive: s.cfg.MaxDeadLetters, Oversized: s.oversized, Logger: s.log, Count: s.deps.Metrics.countDeadLetter,
 		}
 	}
 	if n := s.newNotifier(); n != nil {
@@ -132,17 +153,17 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 // heartbeats and schema change records to those of snapshotPipeline.
 func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Config, error) {
 	p := s.snapshotPipeline(src)
-	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.deps.Logger)
+	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.log)
 	if err != nil {
 		return p, err
 	}
-	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.skipFunc(), s.at.server
+	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.reader.skipFunc(), s.at.server
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
-	p.OnRead = s.stability.RecordRead
+	p.OnRead = s.status.stability.RecordRead
 	p.OnTableChange = func(changes []schema.Change) {
 		compat.checkChanges(changes)
-		if s.Status().FromArchive {
-			s.added.CheckChanges(s.deps.Logger, s.cfg.Filter, changes)
+		if s.status.get().FromArchive {
+			s.added.CheckChanges(s.log, s.cfg.Filter, changes)
 		}
 	}
 	published := func(t *schema.Table) []int { return layout.FindPublished(ctx, &s.cfg, t).Present }
@@ -167,7 +188,7 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 	if err != nil {
 		return stream, err
 	}
-	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger)
+	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.log)
 	h.initial = h.outputs.Initial(s.at.state.Signals)
 	h.verify = func(ctx context.Context) error {
 		if verified.Swap(true) {
@@ -181,21 +202,9 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 // withIncremental wraps the stream to process signals and incremental snapshots.
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, reconnecting *atomic.Bool) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
-		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.deps.Logger)),
-		Inbox: s.inbox, Logger: s.deps.Logger, Throttle: s.throttle,
+		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.log)),
+		Inbox: s.inbox, Logger: s.log, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
 		SuspendLogOnly: s.suspender().LogOnly, Reconnecting: reconnecting,
 	})
-}
-
-// runChannels forwards signals from the Kafka signal topic and the signal file to the stream,
-// until the returned function is called.
-func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end func()) {
-	channels := incremental.Channels{Config: c.cfg.Signals, Inbox: c.inbox, OpenTopic: c.deps.OpenTopic, Logger: c.deps.Logger}
-	return channels.Start(ctx, begin)
-}
-
-// countMissingTables returns the number of captured tables that a chain of the archive lacks.
-func (s *session) countMissingTables(chain archive.Origin) int {
-	return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain)
 }

@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -45,11 +44,7 @@ func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*sc
 // PublishedContracts returns the values of cdcd.contracts that a schema history records, newest
 // first. They include the last definitions of removed topics, but no contract that failed to start.
 func PublishedContracts(history []*schema.Table) ([]string, error) {
-	var stored string
-	for _, entry := range history {
-		stored = cmp.Or(entry.Contracts, stored)
-	}
-	revisions, err := publish.DecodeHistory(stored)
+	revisions, err := publish.DecodeHistory(recordedAt(history, 0).contracts)
 	return slices.DeleteFunc(revisions.Texts(), func(text string) bool { return text == "" }), err
 }
 
@@ -69,7 +64,7 @@ func trackedTables(cfg config.SchemaChangeConfig, filter *config.Filter) func(sc
 // contractTables returns the checker of the session's contracts.
 func (s *session) contractTables(tracker *schema.Tracker) contractcheck.Tables {
 	return contractcheck.Tables{
-		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker, Logger: s.deps.Logger,
+		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker, Logger: s.log,
 		SessionStart: s.info.Position, LoadTables: s.loadCurrentTables,
 		SetCommand: func(table, group string) string { return schemaSetCommand(s.cfg.Name, table, group) },
 	}
@@ -106,8 +101,8 @@ func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
 // trackerOptions returns options that make the schema tracker skip uncaptured databases, of
 // which a server may have thousands. It returns nil unless
 // schema.history.internal.store.only.captured.* is set.
-func (s *session) trackerOptions() []schema.Option {
-	if tracked := trackedTables(s.cfg.SchemaChanges, s.cfg.Filter); tracked != nil {
+func trackerOptions(cfg *config.Config) []schema.Option {
+	if tracked := trackedTables(cfg.SchemaChanges, cfg.Filter); tracked != nil {
 		return []schema.Option{schema.WithFilter(tracked)}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cdcd/connector/internal/messageid"
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/sink/target"
@@ -34,9 +35,8 @@ type takeover struct {
 	last  *target.StateRecord // the latest record in the state topic, or nil
 	state event.State         // the state to resume from; a zero Position means a first start
 
-	session        uint64 // the number of this session
-	done           bool   // the sink's Takeover has returned
-	abortsSnapshot bool   // the connector discards an unfinished earlier snapshot
+	session uint64 // the number of this session
+	done    bool   // the sink's Takeover has returned
 }
 
 var _ target.Owner = (*takeover)(nil)
@@ -95,53 +95,32 @@ func (t *takeover) reloadState(ctx context.Context) error {
 	return err
 }
 
-// restoreProgress returns the stored state with the signal conditions that raft has encrypted. If this
-// connector committed that state to a deduplicating sink, it also restores the row keys: such a sink
-// ends the session at every disconnect, so a large table might never finish.
-func (s *session) restoreProgress(stored event.State) event.State {
-	s.mu.Lock()
-	own := s.acknowledged
-	s.mu.Unlock()
-	if stored.MessageEpoch == "" || own.MessageEpoch != stored.MessageEpoch || own.N != stored.N {
-		stored.Signals = s.sealer.Open(stored.Signals)
-		return stored
+// takeOver fences the connector's previous writer. It returns the durable state and the number of
+// the new session.
+func (o *output) takeOver(ctx context.Context, name string) (_ plan.Stored, session uint64, _ error) {
+	t := &takeover{name: name, store: o.store}
+	if err := o.sink.Takeover(ctx, t); err != nil {
+		return plan.Stored{}, 0, err
 	}
-	stored.Signals = own.Signals
-	if len(s.cfg.Format.Contracts) == 0 { // Progress.Replay would miss a contract's moved rows
-		stored.Snapshot = own.Snapshot
+	t.done, t.state.Signals = true, o.sealer.Open(t.state.Signals)
+	stored := plan.Stored{State: t.state, Raft: t.known.State, Writer: t.known.Writer, Tables: t.known.Tables, Last: t.last}
+	if t.state.Snapshot.IsComplete() || o.guarantee.MayRepeat() {
+		return stored, t.session, nil
 	}
-	return stored
+	now, err := o.store.Load(ctx) // an unfenced session may have stored a state since Confirm
+	stored.UnfencedSnapshot = now.Writer > 0 && !now.Fenced && now.State.Snapshot != nil
+	return stored, t.session, err
 }
 
-// errNoMessageIDs means that the cluster's storage format cannot store the epoch of message ids.
-var errNoMessageIDs = errors.New("the connector's sink requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
-
-// resumeSink passes the state to a sink that skips replayed records. It reports whether it began a new
-// epoch of message ids, which the caller must store before it streams.
-func (s *session) resumeSink(ctx context.Context, t *takeover) (fresh bool, err error) {
-	state := &t.state
-	if s.dedup == nil {
-		state.MessageEpoch, state.Marks = "", ""
-		return false, nil
+// resume passes the stored state to a sink that skips replayed records.
+func (o *output) resume(ctx context.Context, p plan.Plan) error {
+	if !o.guarantee.NeedsMessageIDs() {
+		return nil
 	}
-	if !s.isFinalized() {
-		return false, errNoMessageIDs
-	}
-	if fresh = state.MessageEpoch == "" || s.discardsPosition(*state); fresh {
-		state.MessageEpoch, state.Marks = messageid.NewEpoch(t.session), ""
-	}
-	epoch := state.MessageEpoch
-	return fresh, s.dedup.Resume(ctx, target.Replay{
-		State: *state, Fresh: fresh,
-		Expired: func(p event.Position) func(string) bool { return messageid.Expired(epoch, p) },
+	return o.dedup.Resume(ctx, target.Replay{
+		State: p.Stored, Fresh: p.NewEpoch,
+		Expired: func(at event.Position) func(string) bool { return messageid.Expired(p.Stored.MessageEpoch, at) },
 	})
-}
-
-// differsFromKafka reports whether the connector state to resume from differs from the last
-// record in the state topic.
-func (t *takeover) differsFromKafka() bool {
-	return t.last == nil || t.last.State.N != t.state.N || t.last.State.Schema != t.state.Schema ||
-		t.last.State.Position.String() != t.state.Position.String()
 }
 
 // lastKafkaSession returns the number of the connector run (session) that last wrote to the

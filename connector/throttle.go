@@ -22,7 +22,7 @@ func (m *Manager) SetSnapshotLimits(old, next Job, limits throttle.Limits) bool 
 	c := s.connector
 	c.throttle.Set(limits)
 	c.deps.Logger.Info("snapshot rate limits changed", zap.Int64("rows_per_second", limits.Rows), zap.Int64("bytes_per_second", limits.Bytes))
-	if r := c.snapshot.Load(); r != nil && r.Status().Ended.IsZero() {
+	if r := c.status.snapshot.Load(); r != nil && r.Status().Ended.IsZero() {
 		r.hazards.warn(c.deps.Logger, limits, r.Status())
 	}
 	return true

@@ -60,7 +60,7 @@ func TestTranslate_Sources(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pos, err := c.translatePosition(t.Context(), srv, info, stored)
+		pos, err := c.translator.translatePosition(t.Context(), srv, info, stored)
 		if err == nil {
 			err = c.readAll(t, pos, info, values)
 		}
@@ -75,13 +75,13 @@ func TestTranslate_Sources(t *testing.T) {
 }
 
 // readAll reads what comes after pos, and expects inserts with these ids.
-func (c *Connector) readAll(t *testing.T, pos event.Position, info source.ServerInfo, values []uint64) error {
+func (s *session) readAll(t *testing.T, pos event.Position, info source.ServerInfo, values []uint64) error {
 	t.Helper()
 	tracker := newTracker(info)
 	if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE d.t (id INT PRIMARY KEY)"}); err != nil {
 		t.Fatal(err)
 	}
-	tail, err := binlog.Open(t.Context(), c.binlogConfig(&startPoint{tables: tracker, state: event.State{Position: pos}, server: info.ServerID}))
+	tail, err := binlog.Open(t.Context(), s.reader.binlogConfig(&startPoint{tables: tracker, state: event.State{Position: pos}, server: info.ServerID}))
 	if err != nil {
 		return err
 	}

@@ -70,8 +70,8 @@ type viewOpener struct {
 
 func (s *session) newViewOpener() *viewOpener {
 	return &viewOpener{
-		&s.cfg, s.deps.Logger, s.rowCounts, s.tableBytes, s.scanBinlog, s.hasLevel(offsets.Level4), s.encodeDropOptions(),
-		publish.NewKeyWatch(&s.cfg, s.encoder, s.deps.Logger),
+		&s.cfg, s.log, s.rowCounts, s.tableBytes, s.reader.scanBinlog, s.out.hasLevel(offsets.Level4), s.encodeDropOptions(),
+		publish.NewKeyWatch(&s.cfg, s.encoder, s.log),
 	}
 }
 

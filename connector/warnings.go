@@ -31,6 +31,7 @@ type advisor struct {
 	advised       map[event.Finding]bool
 	gaps          []loggingGap // server settings that keep changes out of the binlog
 	targetAdvised bool
+	cascades      cascadeWatch
 }
 
 // adviseServer logs warnings about the server and its tables. It also reports in
