@@ -53,7 +53,7 @@ func (g *archiveRig) testMovedTopics() {
 
 func TestListsRecord_OmitsUnencryptedTransforms(t *testing.T) {
 	cfg := parsed(t, "transforms", "h", "transforms.h.type", "org.apache.kafka.connect.transforms.InsertHeader", "transforms.h.header", "h", "transforms.h.value.literal", "hunter2")
-	if text, err := testSession(cfg, Deps{Store: struct{ Store }{}}).reconfigure(nil).encodeLists(); err != nil || strings.Contains(text, "hunter2") {
+	if text, err := testSession(cfg, Deps{Store: struct{ Store }{}}).reconfigure(&startPoint{}).encodeLists(); err != nil || strings.Contains(text, "hunter2") {
 		t.Errorf("got %q, %v", text, err)
 	}
 }

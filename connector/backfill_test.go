@@ -15,7 +15,7 @@ func TestEncodeLists_Reference(t *testing.T) {
 		t.Helper()
 		s := testSession(cfg, Deps{Store: store})
 		s.out.guarantee = guarantee
-		if text, _ := s.reconfigure(nil).encodeLists(); strings.Contains(text, "confidential") != wantPlain {
+		if text, _ := s.reconfigure(&startPoint{}).encodeLists(); strings.Contains(text, "confidential") != wantPlain {
 			t.Errorf("store %T, guarantee %d: got %q", store, guarantee, text)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/retry"
@@ -102,19 +103,21 @@ func (s *session) checkInterruptedView(ctx context.Context, info source.ServerIn
 // definition, and reports the excluded ones. The stream has done so for a backfill.
 func (s *session) suspendMissingTables() {
 	request := s.at.state.Signals.NextBlocking()
-	if _, ok := request.Backfills(); ok {
-		return
-	}
-	for _, t := range request.Tables {
-		captured := s.cfg.Filter.Table(t.ID)
-		lost := captured && s.at.tracker.Table(t.ID) == nil
+	for _, j := range jobs.OfView(request) {
+		captured := s.cfg.Filter.Table(j.Table)
+		lost := captured && s.at.tracker.Table(j.Table) == nil
 		excluded := !captured && request.Progress != nil // otherwise newBlockingProgress reports it
-		if !request.Needs(t.ID) || !lost && !excluded {
-			continue
+		if j.Cause != jobs.Backfill && j.Phase != jobs.Done && (lost || excluded) {
+			s.queueIn(&s.at.state).Suspend(j, captured)
 		}
-		suspender := s.suspender()
-		suspender.LogOnly = suspender.LogOnly || excluded || t.Select != "" || t.Condition != 0
-		s.at.state.Signals = suspender.Suspend(s.at.state.Signals, event.Suspended{ID: t.ID, Signal: request.Signal, Blocking: true})
+	}
+}
+
+// abortView removes the next blocking snapshot from a state, after it has failed.
+func (s *session) abortView(state *event.State, cause error) {
+	cause = explainSelect(cause)
+	if b, waits := s.queueIn(state).AbortView(cause); waits && s.at.tracker.Table(b.Table) != nil { // otherwise loadBackfillTables decides
+		s.backfill.Fail(b.Table, cause)
 	}
 }
 
@@ -122,7 +125,7 @@ func (s *session) suspendMissingTables() {
 // that state to the sink. The binlog position does not change.
 func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error {
 	request := s.at.state.Signals.NextBlocking()
-	s.logAbortedSnapshot(request, cause)
+	s.abortView(&s.at.state, cause)
 	types := []string{event.Started, event.Aborted}
 	if request.Progress != nil {
 		types = types[1:]
@@ -130,7 +133,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 	if err := s.notify(ctx, types...); err != nil {
 		return err
 	}
-	s.at.state.Signals, s.memory.delayed = s.signalsAfterAbort(s.at.state.Signals, cause), false
+	s.memory.delayed = false
 	return s.out.sink.Commit(ctx, s.at.state)
 }
 
@@ -307,11 +310,15 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 	if i := slices.IndexFunc(ids, func(id schema.ID) bool { return s.at.snapshot.missing[id] && request.Needs(id) }); i >= 0 {
 		missing = &snapshot.TableError{ID: ids[i], Err: errTableMissing}
 	}
-	s.at.snapshot.wrap = func(rows Source) Source {
-		return &blockingRows{
-			Source: rows, state: s.at.state, request: request, missing: missing, afterAbort: s.signalsAfterAbort,
-			shouldAbort: func(err error) bool { return s.handleBlockingError(ctx, &request, err) },
+	abort := func(state *event.State, err error) bool {
+		if err = s.memory.retries.limitBlocking(err, request.Progress.Rows); !shouldAbortSnapshot(ctx, err) {
+			return false
 		}
+		s.abortView(state, err)
+		return true
+	}
+	s.at.snapshot.wrap = func(rows Source) Source {
+		return &blockingRows{Source: rows, state: s.at.state, request: request, missing: missing, abort: abort}
 	}
 	log := s.log.With(zap.String("signal", request.Signal))
 	log.Info("starting a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
@@ -345,17 +352,6 @@ func (v *view) blockingMeta(at event.Position, request *event.Blocking) event.Me
 	return m
 }
 
-// handleBlockingError logs err and returns true if only the blocking snapshot must be aborted.
-// It returns false if err must end this run of the connector.
-func (s *session) handleBlockingError(ctx context.Context, request *event.Blocking, err error) bool {
-	err = s.memory.retries.limitBlocking(err, request.Progress.Rows)
-	if !shouldAbortSnapshot(ctx, err) {
-		return false
-	}
-	s.logAbortedSnapshot(request, err)
-	return true
-}
-
 // shouldAbortSnapshot reports whether err is permanent and affects only the snapshot, not the
 // stream. A failed snapshot request must not stop the connector.
 func shouldAbortSnapshot(ctx context.Context, err error) bool {
@@ -367,8 +363,4 @@ func shouldAbortSnapshot(ctx context.Context, err error) bool {
 	}
 	_, retryable := classifyError(err)
 	return !retryable
-}
-
-func (s *session) logAbortedSnapshot(request *event.Blocking, err error) {
-	s.log.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(explainSelect(err)))
 }

@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/schema"
-	"cdcd/snapshot"
 	"cdcd/source"
 )
 
@@ -29,9 +28,7 @@ func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end even
 }
 
 func (s *session) newBound(end event.Position) *boundedSource {
-	changes := newSnapshotChanges(s.at)
-	changes.dropsInserts = mayDropInserts(&s.cfg)
-	return &boundedSource{end: end, changes: changes}
+	return &boundedSource{end: end, changes: jobs.WatchView(s.at.state.Signals, s.at.tracker, mayDropInserts(&s.cfg))}
 }
 
 // hasReached reports whether the stream's position p is at or after end. Either may have only
@@ -56,7 +53,7 @@ type boundedSource struct {
 	reachedEnd bool
 	inTxn      bool
 	idle       idleCounter
-	changes    *snapshotChanges
+	changes    *jobs.ViewChanges
 }
 
 // adjustConfig shortens the heartbeat period, so that the end of the binlog is detected
@@ -85,16 +82,16 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 	item, err := s.Source.Next(ctx)
 	switch i := item.(type) {
 	case event.Begin:
-		s.inTxn, s.changes.lastTxn = true, i.Txn
+		s.inTxn, s.changes.LastTxn = true, i.Txn
 	case *event.Rows:
 		s.inTxn = true
 	case event.DDL:
-		s.inTxn, s.changes.lastTxn = true, i.Meta.Txn
-		s.changes.recordDDL(i)
+		s.inTxn, s.changes.LastTxn = true, i.Meta.Txn
+		s.changes.RecordDDL(i)
 	case event.Commit:
 		s.inTxn = false
 		s.reachedEnd = hasReached(i.Position, s.end)
-		i.Signals = s.changes.updateSignals(i.Signals)
+		i.Signals = s.changes.UpdateSignals(i.Signals)
 		item = i
 	case event.Heartbeat:
 		i.Position.File, i.Position.Offset = i.File, i.Offset
@@ -106,92 +103,18 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 	return item, err
 }
 
-// snapshotChanges tracks the effect of streamed DDL on a pending blocking snapshot. A table
-// that was created or truncated no longer needs a snapshot. A table must be read again from its
-// first row if its key order changed, or is unknown because the name has no definition.
-type snapshotChanges struct {
-	signals   *event.Signals
-	restarted bool                        // a backfill starts over
-	partial   map[schema.ID]*schema.Table // the partly snapshotted tables
-
-	dropsInserts bool // see mayDropInserts
-
-	streamed, reordered map[schema.ID]bool
-	lastTxn             *event.Txn // the last streamed transaction, or nil
-}
-
-func newSnapshotChanges(b *startPoint) *snapshotChanges {
-	f := &snapshotChanges{signals: b.state.Signals, partial: map[schema.ID]*schema.Table{}, streamed: map[schema.ID]bool{}, reordered: map[schema.ID]bool{}}
-	progress := f.signals.NextBlocking().Progress
-	if progress == nil {
-		return f
-	}
-	for _, p := range progress.Tables {
-		if t := b.tracker.Table(p.ID); t != nil && len(p.Parts) > 0 && !p.IsComplete() {
-			f.partial[p.ID] = t
-		}
-	}
-	return f
-}
-
-func (f *snapshotChanges) recordDDL(d event.DDL) {
-	for _, ch := range d.Changes {
-		switch ch.Kind {
-		case schema.Created, schema.Truncated:
-			// Without a statement, the stream has only recovered the definition of an existing table.
-			if f.dropsInserts || d.Text == "" {
-				f.reordered[ch.ID] = f.reordered[ch.ID] || f.signals.NextBlocking().Progress.PartlyRead(ch.ID)
-				delete(f.partial, ch.ID)
-			} else {
-				f.streamed[ch.ID] = true
-			}
-		case schema.Renamed:
-			delete(f.streamed, ch.ID)
-			f.reordered[ch.Previous] = f.reordered[ch.Previous] || f.partial[ch.Previous] != nil
-		case schema.Altered, schema.Dropped, schema.DatabaseChanged, schema.SequenceChanged, schema.Lost:
-		}
-		if before := f.partial[ch.ID]; before != nil {
-			f.reordered[ch.ID] = ch.Table == nil || !snapshot.SameOrder(before, ch.Table)
-		}
-	}
-}
-
-// updateSignals returns the Signals value for a streamed event.Commit. It adjusts the blocking
-// snapshot's progress for the DDL streamed so far. The argument is the Commit's original
-// Signals value, which may be nil.
-func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
-	if set != nil {
-		f.signals = set
-	}
-	request := *f.signals.NextBlocking()
-	if f.lastTxn != nil {
-		request.GTID, request.Thread = f.lastTxn.GTID, f.lastTxn.Thread
-	}
-	// A backfill starts over instead of ending, because a later swap or import can fill the table
-	// without row events.
-	if b, ok := request.Backfills(); ok && f.streamed[b.Table] {
-		f.restarted = true
-	}
-	if f.restarted {
-		request.Progress = nil
-	} else if request.Progress != nil {
-		request.Progress = request.Progress.Restarted(f.reordered).Streamed(f.streamed)
-	}
-	return f.signals.WithNextBlocking(&request)
-}
-
 // blockingRows wraps the row source of a blocking snapshot. It stores the snapshot's progress
 // with the pending request in State.Signals, because State.Snapshot belongs to the initial
 // snapshot.
 type blockingRows struct {
 	Source
-	state       event.State // the connector state at which streaming paused
-	request     event.Blocking
-	missing     error            // aborts the snapshot after the other tables; nil if every table can be read
-	shouldAbort func(error) bool // reports whether an error aborts only the snapshot
-	afterAbort  func(*event.Signals, error) *event.Signals
-	remaining   []event.Item // the items still to return after an abort
-	ended       bool
+	state   event.State // the connector state at which streaming paused
+	request event.Blocking
+	missing error // aborts the snapshot after the other tables; nil if every table can be read
+	// abort removes the snapshot from a state and returns true, unless the error must end the session.
+	abort     func(*event.State, error) bool
+	remaining []event.Item // the items still to return after an abort
+	ended     bool
 }
 
 // Next implements [Source].
@@ -225,25 +148,18 @@ func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, er
 	if errors.Is(err, io.EOF) && s.missing != nil {
 		err = s.missing
 	}
-	if err != nil && !errors.Is(err, io.EOF) && s.shouldAbort(err) {
-		commit := s.newCommit(nil)
-		commit.Signals = s.afterAbort(s.state.Signals, err)
-		s.ended, s.remaining = true, []event.Item{commit}
+	if err != nil && !errors.Is(err, io.EOF) && s.abort(&s.state, err) {
+		s.ended, s.remaining = true, []event.Item{s.newCommit()}
 		return event.Notification{Aggregate: event.InitialSnapshot, Type: event.Aborted}, nil
 	}
 	if c, ok := item.(event.Commit); ok {
-		item = s.newCommit(c.Snapshot)
+		commit := s.newCommit()
+		jobs.Queue{}.In(&commit.Signals).AdvanceView(s.request, c.Snapshot)
+		item = commit
 	}
 	return item, err
 }
 
-// newCommit returns a commit that stores the snapshot progress p. If p is nil or complete, the
-// commit removes the snapshot request from the connector state.
-func (s *blockingRows) newCommit(p *event.Progress) event.Commit {
-	var next *event.Blocking
-	if !p.IsComplete() {
-		request := s.request
-		request.Progress, next = p, &request
-	}
-	return event.Commit{Position: s.state.Position, Snapshot: s.state.Snapshot, Signals: s.state.Signals.WithNextBlocking(next)}
+func (s *blockingRows) newCommit() event.Commit {
+	return event.Commit{Position: s.state.Position, Snapshot: s.state.Snapshot, Signals: s.state.Signals}
 }

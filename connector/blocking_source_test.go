@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
@@ -39,7 +40,7 @@ func TestUpTo_Ends(t *testing.T) {
 	f := func(want int, given ...event.Item) {
 		t.Helper()
 		waits := &event.Signals{Blocking: []*event.Blocking{{}}}
-		s := (&boundedSource{end: at(100), changes: newSnapshotChanges(&startPoint{state: event.State{Signals: waits}})}).wrap(&items{given})
+		s := (&boundedSource{end: at(100), changes: jobs.WatchView(waits, nil, false)}).wrap(&items{given})
 		for n := 0; ; n++ {
 			item, err := s.Next(t.Context())
 			switch c, isCommit := item.(event.Commit); {
@@ -65,63 +66,14 @@ func TestUpTo_Ends(t *testing.T) {
 	f(-1, begin, rows, commit(50), beat(60))
 }
 
-// What statements make of a table of which some rows are copied.
-func TestFates(t *testing.T) {
-	const create = "CREATE TABLE t (id INT PRIMARY KEY, v INT, s VARCHAR(9) NOT NULL)"
-	half := []event.Part{{To: []string{"5"}}, {View: event.Unread}}
-	all, none, both := []event.Part{{}}, []event.Part(nil), []event.Part{{To: []string{"5"}}, {}}
-	f := func(want []event.Part, statements ...string) {
-		t.Helper()
-		tracker := schema.New()
-		follow := func(statement string) []schema.Change {
-			changes, err := tracker.Apply(schema.DDL{Database: "d", Statement: statement})
-			if err != nil {
-				t.Fatalf("%s: %v", statement, err)
-			}
-			return changes
-		}
-		follow(create)
-		follow("CREATE TABLE other LIKE t")
-		id := schema.ID{Database: "d", Name: "t"}
-		waits := &event.Blocking{Progress: &event.Progress{Views: []event.View{{}}, Tables: []*event.TableProgress{{ID: id, Parts: half}}}}
-		fates := newSnapshotChanges(&startPoint{tracker: tracker, state: event.State{Signals: &event.Signals{Blocking: []*event.Blocking{waits}}}})
-		for _, s := range statements {
-			fates.recordDDL(event.DDL{Text: s, Changes: follow(s)})
-		}
-		got := fates.updateSignals(nil).NextBlocking().Progress.Tables[0].Parts
-		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%q: %s", statements, d)
-		}
-	}
-	f(half)
-	f(half, "ALTER TABLE t ADD COLUMN w INT")
-	f(half, "ALTER TABLE t MODIFY id BIGINT UNSIGNED")
-	f(half, "ALTER TABLE t CHANGE id key_of_it INT")
-	f(half, "CREATE TABLE third (id INT PRIMARY KEY)", "DROP TABLE other")
-	f(none, "ALTER TABLE t MODIFY id VARCHAR(20)")
-	f(none, "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (s, id)")
-	f(none, "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (v)")
-	f(none, "ALTER TABLE t DROP COLUMN id, ADD PRIMARY KEY (v)")
-	f(half, "ALTER TABLE t ADD COLUMN w INT FIRST")
-	f(half, "ALTER TABLE t MODIFY id VARCHAR(20)", "ALTER TABLE t MODIFY id INT")
-	f(both, "TRUNCATE TABLE t")
-	f(none, "DROP TABLE t")
-	f(both, "DROP TABLE t", create)
-	f(none, "RENAME TABLE t TO away")
-	f(half, "RENAME TABLE t TO away", "RENAME TABLE away TO t")
-	f(half, "RENAME TABLE t TO away, other TO t")
-	f(all, "DROP TABLE t", "CREATE TABLE t (s VARCHAR(9) PRIMARY KEY)")
-}
-
 // A blocking snapshot is a backlog, and polled commits keep their progress among the signals.
 func TestBlockingRows_Backlog(t *testing.T) {
 	progress := &event.Progress{Tables: []*event.TableProgress{{Parts: []event.Part{{View: event.Unread}}}}}
 	rows := &event.Rows{Table: &schema.Table{}, Op: event.Read, Size: 2 * pipelinetest.ChunkBytes, Meta: event.Meta{Pos: 1}}
 	commit, asked := event.Commit{Snapshot: progress}, event.Blocking{Signal: "s"}
 	source := &blockingRows{
-		afterAbort: new(session).signalsAfterAbort,
-		Source:     &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
-		state:      event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, request: asked,
+		Source: &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
+		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, request: asked,
 	}
 	sink := &pipelinetest.Grouping{}
 	if err := runToEnd(t.Context(), testConfig(source, sink, pipelinetest.Numbered{}, 1<<20)); !errors.Is(err, io.EOF) {

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
-	"cdcd/event"
+	"cdcd/connector/internal/jobs"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -152,7 +152,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 		return err
 	}
 	s.backfill.LoadAfter = end.Position
-	s.at.state.Signals = s.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return missing[b.Table] && absent[b.Table] })
+	s.queueIn(&s.at.state).Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j.IsPendingBackfill() && missing[j.Table] && absent[j.Table] })
 	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
 }
 

@@ -149,10 +149,13 @@ func TestMissingRows_IgnoresEarlierSnapshot(t *testing.T) {
 
 func TestRestartSnapshots(t *testing.T) {
 	moved, other := schema.ID{Database: "d", Name: "a"}, schema.ID{Database: "d", Name: "b"}
-	got := restartSnapshots(&event.Signals{
+	at := &startPoint{}
+	at.state.Signals = &event.Signals{
 		Tables:   []*event.Incremental{{ID: moved, After: []string{"1"}}, {ID: other, After: []string{"1"}}},
 		Blocking: []*event.Blocking{{Signal: "s", Tables: []event.BlockingTable{{ID: moved}}, Progress: &event.Progress{}}},
-	}, []*schema.Table{{ID: moved}})
+	}
+	testSession(config.Config{}, Deps{}).reconfigure(at).restartSnapshots([]*schema.Table{{ID: moved}})
+	got := at.state.Signals
 	if got.Tables[0].After != nil || got.Tables[1].After == nil || got.NextBlocking().Progress != nil {
 		t.Errorf("got %+v, %+v and %+v; want progress only for %s", got.Tables[0], got.Tables[1], got.NextBlocking(), other)
 	}

@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/base/message"
@@ -28,7 +29,7 @@ func (r *reconfiguration) applyRouting(ctx context.Context, previous routing.Rec
 		r.backfillMoved(moved)
 	default:
 		if previous.Routing != next.Routing {
-			r.at.state.Signals = restartSnapshots(r.at.state.Signals, moved)
+			r.restartSnapshots(moved)
 		}
 		r.warnMoved(moved)
 	}
@@ -37,41 +38,23 @@ func (r *reconfiguration) applyRouting(ctx context.Context, previous routing.Rec
 
 // restartSnapshots restarts the unfinished snapshots of moved tables, because their first rows went
 // to the previous topics.
-func restartSnapshots(signals *event.Signals, moved []*schema.Table) *event.Signals {
-	if signals == nil {
-		return nil
-	}
+func (r *reconfiguration) restartSnapshots(moved []*schema.Table) {
 	isMoved := map[schema.ID]bool{}
 	for _, t := range moved {
 		isMoved[t.ID] = true
 	}
-	next := *signals
-	next.Tables = slices.Clone(next.Tables)
-	for i, t := range next.Tables {
-		if isMoved[t.ID] && t.Contract == "" {
-			restarted := *t
-			restarted.After, restarted.Max, restarted.Rows = nil, nil, 0
-			next.Tables[i] = &restarted
-		}
+	r.queue.RestartChunks(func(j jobs.Job) bool { return isMoved[j.Table] && j.Contract == "" })
+	request := r.at.state.Signals.NextBlocking()
+	if slices.ContainsFunc(jobs.OfView(request), func(j jobs.Job) bool { return isMoved[j.Table] && j.Cause == jobs.Signal }) {
+		r.queue.UpdateView(*request, nil)
 	}
-	if b := next.NextBlocking(); b != nil && isOperatorRequest(b) && slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return isMoved[t.ID] }) {
-		restarted := *b
-		restarted.Progress = nil
-		return next.WithNextBlocking(&restarted)
-	}
-	return &next
-}
-
-func isOperatorRequest(b *event.Blocking) bool {
-	_, isBackfill := b.Backfills()
-	return !isBackfill && b.Signal != event.InitialSignal
 }
 
 // recordBlockingSnapshot ends the warnings about the tables that a finished snapshot has read in full.
 func (s *session) recordBlockingSnapshot(b *event.Blocking, absent map[schema.ID]bool) {
-	for _, t := range b.Tables {
-		if isOperatorRequest(b) && t.Select == "" && t.Condition == 0 && !absent[t.ID] {
-			s.inbox.Missing.RecordSnapshot(t.ID, b.Signal)
+	for _, j := range jobs.OfView(b) {
+		if j.Cause == jobs.Signal && !j.IsConditional() && !absent[j.Table] {
+			s.inbox.Missing.RecordSnapshot(j.Table, j.Signal)
 		}
 	}
 }
@@ -100,13 +83,11 @@ func (r *reconfiguration) storeResolvedRouting(ctx context.Context) error {
 // backfillMoved also restarts an unfinished backfill, whose first rows went to the previous topic.
 func (r *reconfiguration) backfillMoved(tables []*schema.Table) {
 	var moved []event.Backfill
-	isMoved := map[event.Backfill]bool{}
 	for _, t := range tables {
-		backfill := event.Backfill{Table: t.ID}
-		moved, isMoved[backfill] = append(moved, backfill), true
+		moved = append(moved, event.Backfill{Table: t.ID})
 	}
 	r.log.Info("backfilling tables whose topics have changed", tableFields(moved)...)
-	r.at.state.Signals = r.at.state.Signals.WithoutBackfill(func(b event.Backfill) bool { return isMoved[b] }).WithBackfill(moved...)
+	r.queue.RestartBackfills(moved...)
 }
 
 func (r *reconfiguration) warnMoved(tables []*schema.Table) {

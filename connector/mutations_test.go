@@ -65,15 +65,6 @@ var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).forgetChangedTab
 		return nil
 	})
 
-var _ = mutant.Replace(mutant.UnknownTableEndsSnapshot, (*snapshotChanges).recordDDL, func(f *snapshotChanges, d event.DDL) {
-	f.recordDDL(d)
-	for _, ch := range d.Changes {
-		if ch.Kind == schema.Lost {
-			f.streamed[ch.ID] = true
-		}
-	}
-})
-
 var _ = mutant.Replace(mutant.ResetDropsConditions, Offsets.Seal, func(s Offsets, plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
 	plan = s.Seal(plan, key, level)
 	plan.Summary, _, _ = strings.Cut(plan.Summary, "Warning: the unfinished snapshots with a condition")
@@ -84,19 +75,6 @@ var _ = mutant.Replace(mutant.RenameEndsSnapshot, (*session).handleChangedTables
 	b.snapshot.vacated = nil
 	s.handleChangedTables(b)
 	clear(b.snapshot.missing)
-})
-
-var _ = mutant.Replace(mutant.SwapEndsBackfill, (*snapshotChanges).recordDDL, func(f *snapshotChanges, d event.DDL) {
-	f.recordDDL(d)
-	for _, ch := range d.Changes {
-		if ch.Kind == schema.Dropped {
-			f.streamed[ch.ID] = true
-		}
-		if ch.Kind == schema.Renamed {
-			f.streamed[ch.Previous] = true
-			delete(f.streamed, ch.ID)
-		}
-	}
 })
 
 var _ = mutant.Replace(mutant.SwapEndsBackfill, (*session).checkInterruptedView, func(*session, context.Context, source.ServerInfo) error { return nil })

@@ -2,18 +2,19 @@ package connector
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/offsets"
-	"cdcd/schema"
 	"cdcd/sink/target"
 )
 
@@ -129,39 +130,14 @@ func (s Offsets) cancelsSignals(next event.State) bool {
 	if next.N == 0 {
 		next = s.kafkaState()
 	}
-	kept := listRequests(next.Signals)
-	for r := range listRequests(last.Signals) {
-		if startsOver := r.signal == event.InitialSignal && next.Position.IsZero(); !kept[r] && !startsOver {
-			return true
-		}
+	kept := map[jobs.Job]bool{}
+	for _, j := range jobs.List(next.Signals) {
+		kept[jobs.Job{Signal: j.Signal, Table: j.Table}] = true
 	}
-	return false
-}
-
-// tableRequest identifies the queued snapshot of one table.
-type tableRequest struct {
-	signal string
-	table  schema.ID
-}
-
-// listRequests returns the queued snapshots, except backfills. signals may be nil.
-func listRequests(signals *event.Signals) map[tableRequest]bool {
-	if signals = signals.WithoutBackfill(func(event.Backfill) bool { return true }); signals == nil {
-		return nil
-	}
-	requests := map[tableRequest]bool{}
-	for _, t := range signals.Tables {
-		requests[tableRequest{t.Signal, t.ID}] = true
-	}
-	for _, b := range signals.Blocking {
-		for _, t := range b.Tables {
-			requests[tableRequest{b.Signal, t.ID}] = true
-		}
-	}
-	for _, t := range signals.Suspended {
-		requests[tableRequest{t.Signal, t.ID}] = true
-	}
-	return requests
+	return slices.ContainsFunc(jobs.List(last.Signals), func(j jobs.Job) bool {
+		startsOver := j.Cause == jobs.Initial && next.Position.IsZero()
+		return !kept[jobs.Job{Signal: j.Signal, Table: j.Table}] && !j.IsPendingBackfill() && !startsOver
+	})
 }
 
 // lastState returns the state that a reset replaces.

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
@@ -52,13 +53,14 @@ type reconfiguration struct {
 	recorder     routing.Recorder
 	recordsLists bool // the schema history may contain lists
 	at           *startPoint
+	queue        jobs.Queue // the jobs in at
 }
 
 func (s *session) reconfigure(at *startPoint) *reconfiguration {
 	_, inMemory := s.deps.Store.(*Memory)
 	_, clustered := s.deps.Store.(Clustered)
 	return &reconfiguration{
-		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, missing: &s.inbox.Missing, at: at,
+		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, missing: &s.inbox.Missing, at: at, queue: s.queueIn(&at.state),
 		recorder:     routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.out.guarantee.StoresState(), MaxBytes: maxRecordedBytes},
 		recordsLists: s.cfg.Snapshot.NewTables || clustered && s.out.isFinalized(),
 	}
@@ -68,7 +70,9 @@ func (s *session) reconfigure(at *startPoint) *reconfiguration {
 // backfill may be due, it keeps the previous lists for applyLists, because the next load does not
 // discard these entries if their commit fails.
 func (r *reconfiguration) initializeLists() (_ []*schema.Table, err error) {
-	r.cancelBackfills(func(event.Backfill) bool { return r.at.snapshot != nil })
+	if r.at.snapshot != nil {
+		r.queue.Cancel(jobs.Reconfigured, jobs.Job.IsPendingBackfill)
+	}
 	if !r.recordsLists {
 		return nil, nil
 	}
@@ -120,7 +124,7 @@ func (r *reconfiguration) apply(ctx context.Context) error {
 	if err := r.applyContracts(ctx); err != nil {
 		return err
 	}
-	r.cancelBackfills(func(backfill event.Backfill) bool { return !r.backfill.Selects(backfill) })
+	r.queue.Cancel(jobs.Reconfigured, func(j jobs.Job) bool { return j.IsPendingBackfill() && !r.backfill.Selects(j.Output()) })
 	err := r.applyLists(ctx)
 	r.at.reconfigured = r.at.reconfigured || r.at.state.Signals != before.Signals || r.at.state.Schema != before.Schema
 	return err
@@ -141,7 +145,7 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 	}
 	if added := history.AddedBackfills(r.cfg.Format.Contracts, r.at.state.Signals.Backfilling(), r.at.tracker); len(added) > 0 {
 		r.log.Info("backfilling contracts", tableFields(added)...)
-		r.at.state.Signals = r.at.state.Signals.WithBackfill(added...)
+		r.queue.AddBackfills(added...)
 	}
 	r.skipUnpublished()
 	return r.out.storeTables(ctx, entries)
@@ -151,25 +155,11 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 // remaining rows would otherwise go to a change topic that the configuration excludes.
 func (r *reconfiguration) skipUnpublished() {
 	if r.at.state.Snapshot != nil {
-		r.at.state.Snapshot = skipTables(r.log, r.at.state.Snapshot, event.InitialSignal, func(id schema.ID) bool { return inSnapshot(r.cfg, id) })
+		r.at.state.Snapshot = r.queue.SkipTables(r.at.state.Snapshot, event.InitialSignal, func(id schema.ID) bool { return inSnapshot(r.cfg, id) })
 	}
 	if request := r.at.state.Signals.NextBlocking(); request != nil && request.Progress != nil {
-		next := *request
-		next.Progress = skipTables(r.log, next.Progress, request.Signal, r.cfg.Filter.Table)
-		r.at.state.Signals = r.at.state.Signals.WithNextBlocking(&next)
+		r.queue.UpdateView(*request, r.queue.SkipTables(request.Progress, request.Signal, r.cfg.Filter.Table))
 	}
-}
-
-// skipTables leaves the other tables to the stream. It also forgets their views, because a later change
-// topic must not miss the changes that only a contract's snapshot rows contain.
-func skipTables(log *zap.Logger, p *event.Progress, signal string, keep func(schema.ID) bool) *event.Progress {
-	skipped, suspender := map[schema.ID]bool{}, incremental.Suspender{Logger: log, LogOnly: true}
-	for _, t := range p.Tables {
-		if skipped[t.ID] = !keep(t.ID); skipped[t.ID] && !t.IsComplete() {
-			suspender.Suspend(nil, event.Suspended{ID: t.ID, Signal: signal})
-		}
-	}
-	return p.Restarted(skipped).Streamed(skipped)
 }
 
 func (r *reconfiguration) applyLists(ctx context.Context) error {
@@ -197,13 +187,6 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 // encodeLists returns the current lists and routing for the schema history.
 func (r *reconfiguration) encodeLists() (string, error) {
 	return r.recorder.Encode(new(r.recorder.NewRecord(routing.Record{})))
-}
-
-func (r *reconfiguration) cancelBackfills(match func(event.Backfill) bool) {
-	if ids := slices.DeleteFunc(r.at.state.Signals.Backfilling(), func(id event.Backfill) bool { return !match(id) }); len(ids) > 0 {
-		r.log.Info("backfill cancelled by the configuration or by a new initial snapshot", tableFields(ids)...)
-		r.at.state.Signals = r.at.state.Signals.WithoutBackfill(match)
-	}
 }
 
 func tableFields[T fmt.Stringer](ids []T) []zap.Field {
@@ -254,20 +237,7 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	}
 	if len(added) > 0 {
 		r.log.Info("backfilling added tables", tableFields(added)...)
-		r.at.state.Signals = r.at.state.Signals.WithBackfill(added...)
+		r.queue.AddBackfills(added...)
 	}
 	return nil
-}
-
-// signalsAfterAbort returns the signal state without its first blocking snapshot, which has
-// failed. The table of a backfill waits again.
-func (s *session) signalsAfterAbort(signals *event.Signals, cause error) *event.Signals {
-	b, ok := signals.NextBlocking().Backfills()
-	if signals = signals.WithNextBlocking(nil); !ok || !s.backfill.Selects(b) {
-		return signals
-	}
-	if s.at.tracker.Table(b.Table) != nil { // otherwise loadBackfillTables decides
-		s.backfill.Fail(b.Table, explainSelect(cause))
-	}
-	return signals.WithBackfill(b)
 }

@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
@@ -70,6 +71,11 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 	}
 	s.reader = binlogReader{cfg: &s.cfg, deps: r.deps, log: r.log, status: r.status, memory: &r.memory, archive: &r.archive, translator: &s.translator}
 	return s
+}
+
+// queueIn returns the snapshot jobs of a state.
+func (s *session) queueIn(state *event.State) jobs.Queue {
+	return jobs.Queue{Log: s.log, Allows: s.backfill.Selects, CanSuspend: s.out.hasLevel(offsets.Level4)}.In(&state.Signals)
 }
 
 // outcome is the result of a phase that has not failed. The zero value continues the session. Any

@@ -9,10 +9,9 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/incremental"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
-	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -23,7 +22,7 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	if err := s.verifyLastView(ctx, b.state.Snapshot); err != nil {
 		return err
 	}
-	b.state.Snapshot = skipTables(s.log, b.state.Snapshot, event.InitialSignal, s.cfg.Filter.Table)
+	b.state.Snapshot = s.queueIn(&b.state).SkipTables(b.state.Snapshot, event.InitialSignal, s.cfg.Filter.Table)
 	// The pending backfills determine the snapshot's outputs, so they must be requested first.
 	if b.tracker.Contracts() != "" || s.cfg.ContractText != "" {
 		if err := s.reconfigure(b).apply(ctx); err != nil {
@@ -114,31 +113,28 @@ func progressTableIDs(p *event.Progress) (ids []schema.ID) {
 // handleChangedTables reports or requeues the tables that DDL changed while the initial snapshot was
 // interrupted.
 func (s *session) handleChangedTables(b *startPoint) {
-	s.backfillSkipped(b)
+	queue := s.queueIn(&b.state)
 	for id := range b.snapshot.replaced {
 		if b.snapshot.progress.PartlyRead(id) {
-			s.suspender().WarnReplaced(id)
+			queue.WarnReplaced(id)
 		}
 		if b.tracker.Table(id) != nil && snapshotsRows(&s.cfg, id) && hasBegun(b.snapshot.progress, id) {
 			s.warnSwapped(id) // the previous view may still have been open; see checkSwaps
 		}
 	}
 	for _, id := range b.snapshot.vacated {
-		suspended := event.Suspended{ID: id, Signal: event.InitialSignal, Blocking: true}
-		b.state.Signals = s.suspender().Suspend(b.state.Signals, suspended)
+		queue.Suspend(jobs.OfInitial(id), true)
 	}
-	// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
 	for _, t := range b.snapshot.skipped {
-		if b.snapshot.missing[t.ID] || !mayDropInserts(&s.cfg) && !b.snapshot.deferred[t.ID] {
-			continue
+		// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
+		if streamLacksRows := mayDropInserts(&s.cfg) || b.snapshot.deferred[t.ID]; streamLacksRows && !b.snapshot.missing[t.ID] {
+			queue.AddOnce(jobs.OfInitial(t.ID))
 		}
-		var next event.Signals
-		if b.state.Signals != nil {
-			next = *b.state.Signals
-		}
-		if !slices.ContainsFunc(next.Blocking, func(r *event.Blocking) bool { return r.Signal == event.InitialSignal && r.Needs(t.ID) }) {
-			next.Blocking = append(slices.Clone(next.Blocking), &event.Blocking{Signal: event.InitialSignal, Tables: []event.BlockingTable{{ID: t.ID}}})
-			b.state.Signals = &next
+		// The table may have been renamed to another name of the same contract. A backfill follows the rename.
+		for _, c := range s.cfg.Format.Contracts {
+			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
+				queue.AddBackfills(event.Backfill{Table: t.ID, Contract: c.Topic})
+			}
 		}
 	}
 }
@@ -158,21 +154,5 @@ func (b *startPoint) replayChanges(finalized bool) {
 		b.state.Snapshot.Replay, p.Replay = true, true
 	} else { // Progress.Replay cannot be stored, so the new view claims no more than the first
 		p.Views[len(p.Views)-1].Low = p.Views[0].Low
-	}
-}
-
-func (s *session) suspender() incremental.Suspender {
-	return incremental.Suspender{Logger: s.log, LogOnly: !s.out.hasLevel(offsets.Level4)}
-}
-
-// backfillSkipped requests a backfill if a resumed initial snapshot skips a table that may have been
-// renamed to another name of the same contract. The backfill follows the rename.
-func (s *session) backfillSkipped(b *startPoint) {
-	for _, t := range b.snapshot.skipped {
-		for _, c := range s.cfg.Format.Contracts {
-			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
-				b.state.Signals = b.state.Signals.WithBackfill(event.Backfill{Table: t.ID, Contract: c.Topic})
-			}
-		}
 	}
 }

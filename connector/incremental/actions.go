@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/java"
@@ -144,8 +145,8 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Log:
 		// Truncate both before and after the replacement. Otherwise a message with many "{}"
 		// placeholders could expand to a huge string.
-		message := strings.ReplaceAll(truncateForLog(a.Message), "{}", e.lastCommit.Position.String())
-		e.log.Info(truncateForLog(message), zap.String("signal", truncateForLog(s.ID)))
+		message := strings.ReplaceAll(jobs.TruncateForLog(a.Message), "{}", e.lastCommit.Position.String())
+		e.log.Info(jobs.TruncateForLog(message), zap.String("signal", jobs.TruncateForLog(s.ID)))
 		if a.Message == dismissMessage && e.inbox.Missing.Dismiss() {
 			e.movedResolved = true
 		}
@@ -166,37 +167,26 @@ func (e *Stream) rejectPatterns(id string, cause error) error {
 	if e.ended() != nil {
 		return errNotApplied
 	}
-	e.log.Warn("ignoring an invalid signal", zap.String("id", truncateForLog(id)), zap.Error(cause))
+	e.log.Warn("ignoring an invalid signal", zap.String("id", jobs.TruncateForLog(id)), zap.Error(cause))
 	err := fmt.Errorf("the signal was ignored: %w", cause)
 	e.reportError(err)
 	return requestError{err, ErrNotCaptured}
 }
 
-// maxLogBytes is how much of a log signal's message or id is logged.
-const maxLogBytes = 4096
-
-func truncateForLog(s string) string {
-	if len(s) <= maxLogBytes {
-		return s
-	}
-	return strings.ToValidUTF8(s[:maxLogBytes], "") + " (truncated)"
-}
-
 // executeSnapshot queues the tables of an execute-snapshot signal.
-func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []requestedTable) {
+func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []jobs.Job) {
 	if len(tables) == 0 {
 		e.log.Warn("ignoring a signal that names no captured table", zap.String("id", id))
 		return
 	}
+	for i := range tables {
+		j := &tables[i]
+		if j.Signal, j.Method, j.Surrogate = id, jobs.Chunks, a.Surrogate; a.Blocking {
+			j.Method, j.After = jobs.View, e.meta.Txn
+		}
+	}
 	if a.Blocking {
-		b := &event.Blocking{Signal: id}
-		if t := e.meta.Txn; t != nil {
-			b.GTID, b.Thread = t.GTID, t.Thread
-		}
-		for _, t := range tables {
-			b.Tables = append(b.Tables, event.BlockingTable{ID: t.id, Select: t.filter})
-		}
-		e.updateSignals(func(n *event.Signals) { n.Blocking = append(slices.Clone(n.Blocking), b) })
+		e.queue.Add(tables...)
 		return
 	}
 	if err := e.cfg.Marks.checkSupported(); err != nil {
@@ -205,16 +195,15 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []requested
 		e.notify(id, event.Aborted, nil)
 		return
 	}
-	running := len(e.signals.Tables) > 0
-	e.updateSignals(func(n *event.Signals) {
-		n.Tables = slices.Clone(n.Tables)
-		for _, t := range tables {
-			n.Tables = append(n.Tables, &event.Incremental{ID: t.id, Signal: id, Filter: t.filter, Surrogate: a.Surrogate})
-		}
-	})
+	defer e.notifyStarted(len(e.signals.Tables))
+	e.queue.Add(tables...)
 	e.log.Info("incremental snapshot requested", zap.String("id", id), zap.Int("tables", len(tables)))
-	if !running {
-		e.notify(id, event.Started, e.queuedTablesData())
+}
+
+// notifyStarted sends STARTED if incremental snapshots are queued, and none was before.
+func (e *Stream) notifyStarted(queuedBefore int) {
+	if queuedBefore == 0 && len(e.signals.Tables) > 0 {
+		e.notify(e.signals.Tables[0].Signal, event.Started, e.queuedTablesData())
 	}
 }
 
@@ -230,17 +219,11 @@ func (e *Stream) reportError(err error) {
 	}
 }
 
-// requestedTable is a table of an execute-snapshot signal, with the filter that applies to it.
-type requestedTable struct {
-	id     schema.ID
-	filter string
-}
-
 // matchTables returns the captured tables that match a signal's patterns, and the patterns that
 // match no table. The tables are in pattern order, and the matches of one pattern are in Debezium's
 // order.
 // Source: AbstractIncrementalSnapshotChangeEventSource.expandAndDedupeDataCollectionIds.
-func (e *Stream) matchTables(a signal.Execute) (tables []requestedTable, unmatched []string, err error) {
+func (e *Stream) matchTables(a signal.Execute) (tables []jobs.Job, unmatched []string, err error) {
 	known := map[string]schema.ID{}
 	for _, t := range e.cfg.Known() {
 		if e.cfg.Capture(t.ID) {
@@ -257,14 +240,14 @@ func (e *Stream) matchTables(a signal.Execute) (tables []requestedTable, unmatch
 		}
 		for _, i := range found {
 			if !added[i] {
-				tables, added[i] = append(tables, requestedTable{id: known[m.names[i]]}), true
+				tables, added[i] = append(tables, jobs.Job{Table: known[m.names[i]]}), true
 			}
 		}
 		if len(found) == 0 {
 			unmatched = append(unmatched, c.Text)
 			if id, ok := config.LiteralName(c.Text); ok {
 				// Queue the table anyway, so that a notification reports it as UNKNOWN_SCHEMA.
-				tables = append(tables, requestedTable{id: id})
+				tables = append(tables, jobs.Job{Table: id})
 			}
 		}
 	}
@@ -278,10 +261,10 @@ func (e *Stream) matchTables(a signal.Execute) (tables []requestedTable, unmatch
 }
 
 // assignFilters sets each table's filter to that of the first condition that matches it.
-func (e *Stream) assignFilters(tables []requestedTable, conditions []signal.Condition) error {
+func (e *Stream) assignFilters(tables []jobs.Job, conditions []signal.Condition) error {
 	names := make([]string, len(tables))
 	for i, t := range tables {
-		names[i] = t.id.String()
+		names[i] = t.Table.String()
 	}
 	m := e.newTableMatcher(names)
 	for _, c := range conditions {
@@ -290,7 +273,7 @@ func (e *Stream) assignFilters(tables []requestedTable, conditions []signal.Cond
 			return err
 		}
 		for _, i := range found {
-			tables[i].filter = cmp.Or(tables[i].filter, c.Filter)
+			tables[i].Condition = cmp.Or(tables[i].Condition, c.Filter)
 		}
 	}
 	return nil
@@ -300,14 +283,10 @@ func (e *Stream) assignFilters(tables []requestedTable, conditions []signal.Cond
 // whose snapshot is queued or suspended. A signal without patterns applies to all of them.
 func (e *Stream) matchQueued(a signal.Stop) (func(schema.ID) bool, error) {
 	var names []string
-	for _, t := range e.signals.Tables {
-		names = append(names, t.ID.String())
-	}
-	for _, b := range e.signals.Backfill {
-		names = append(names, b.Table.String())
-	}
-	for _, t := range e.signals.Suspended {
-		names = append(names, t.ID.String())
+	for _, j := range jobs.List(e.signals) {
+		if isStoppable(j) {
+			names = append(names, j.Table.String())
+		}
 	}
 	m, named := e.newTableMatcher(names), map[string]bool{}
 	for _, c := range a.Collections {
@@ -322,31 +301,30 @@ func (e *Stream) matchQueued(a signal.Stop) (func(schema.ID) bool, error) {
 	return func(id schema.ID) bool { return len(a.Collections) == 0 || named[id.String()] }, nil
 }
 
+// isStoppable reports whether stop-snapshot applies to a job. As in Debezium, it spares a blocking snapshot.
+func isStoppable(j jobs.Job) bool { return j.Method != jobs.View || j.Phase == jobs.Suspended }
+
 // stopSnapshot removes the named tables from the queue.
 func (e *Stream) stopSnapshot(id string, named func(schema.ID) bool) {
-	var stopped []string
-	stops := func(table schema.ID) bool {
-		hit := named(table)
-		if hit {
-			stopped = append(stopped, table.String())
-		}
-		return hit
-	}
-	e.removeSuspended(named)
-	tables := slices.DeleteFunc(slices.Clone(e.signals.Tables), func(t *event.Incremental) bool { return stops(t.ID) })
-	waiting := slices.DeleteFunc(slices.Clone(e.signals.Backfill), func(b event.Backfill) bool { return stops(b.Table) })
-	if len(stopped) == 0 {
+	cancelled := e.queue.Cancel(jobs.Stopped, func(j jobs.Job) bool { return isStoppable(j) && named(j.Table) }, zap.String("id", id))
+	if len(cancelled) == 0 {
 		e.log.Warn("ignoring a stop-snapshot signal: no matching incremental snapshot is running", zap.String("id", id))
+	}
+	var stopped []string
+	for _, j := range cancelled {
+		if j.Phase != jobs.Suspended { // its end was notified when it was suspended
+			stopped = append(stopped, j.Table.String())
+		}
+	}
+	if len(stopped) == 0 {
 		return
 	}
-	e.updateSignals(func(n *event.Signals) { n.Tables, n.Backfill = tables, waiting })
 	e.cancelUnlisted()
 	clear(e.attempts)
 	data := map[string]string{}
-	if len(tables) > 0 {
+	if len(e.signals.Tables) > 0 {
 		data[event.DataCollections] = strings.Join(stopped, ",")
 	}
-	e.log.Info("an incremental snapshot was stopped", zap.String("id", id), zap.Strings("tables", stopped))
 	e.notify(id, event.Aborted, data)
 }
 
@@ -376,7 +354,7 @@ func (e *Stream) queuedTablesData() map[string]string {
 // notify queues an incremental snapshot notification. The notification becomes durable with the
 // stream's next [event.Commit].
 func (e *Stream) notify(id, kind string, data map[string]string) {
-	e.dirty = true
+	e.settled = nil
 	e.ready = append(e.ready, event.Notification{ID: id, Aggregate: event.IncrementalSnapshot, Type: kind, Data: data})
 }
 
@@ -391,22 +369,11 @@ func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremen
 	data[event.ScannedCollection], data[event.RowsScanned], data[event.ScanStatus] = t.ID.String(), strconv.FormatInt(rows, 10), status
 	e.notify(t.Signal, event.ScanCompleted, data)
 	delete(e.attempts, t.ID)
-	e.updateSignals(func(n *event.Signals) {
-		if len(n.Tables) > 0 && n.Tables[0] == t { // the usual case; avoids copying a long queue
-			n.Tables = n.Tables[1:]
-			return
-		}
-		n.Tables = slices.DeleteFunc(slices.Clone(n.Tables), func(o *event.Incremental) bool { return o == t })
-	})
 	e.cfg.Backfill.reexamine()
-	succeeded := status == "SUCCEEDED" || status == "EMPTY"
-	if b, ok := e.backfillOf(t); ok && !succeeded {
-		e.requestBackfill(b)
-	}
-	if _, isBackfill := t.Backfills(); succeeded && !isBackfill && t.Filter == "" && e.inbox.Missing.RecordSnapshot(t.ID, t.Signal) {
+	j, succeeded := jobs.OfChunks(t), e.queue.EndChunks(t, status, rows)
+	if succeeded && j.Cause == jobs.Signal && !j.IsConditional() && e.inbox.Missing.RecordSnapshot(t.ID, t.Signal) {
 		e.movedResolved = true
 	}
-	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", event.Backfill{Table: t.ID, Contract: t.Contract}), zap.String("status", status), zap.Int64("rows", rows))
 	if len(e.signals.Tables) == 0 {
 		e.notify(t.Signal, event.Completed, nil)
 	}

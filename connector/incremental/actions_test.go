@@ -140,7 +140,7 @@ func TestSignal_EndOfStreamStopsMatching(t *testing.T) {
 	e, dropped := start(), false
 	e.handleRequest(Request{Signal: parseSignal(t, "execute-snapshot", slowPatterns, nil), Next: 7, onDropped: func() { dropped = true }})
 	e.handleRequest(Request{Signal: signal.Signal{Action: signal.Log{}}, Next: 8})
-	if !dropped || e.dirty || e.logs.Len() > 0 {
+	if !dropped || e.settled != e.signals || e.logs.Len() > 0 {
 		t.Errorf("dropped: %v, state: %+v, log: %v", dropped, e.signals, e.logs.All())
 	}
 	e = start()

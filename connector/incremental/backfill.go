@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
@@ -108,15 +109,15 @@ func (e *Stream) backfillRenamed() {
 	for _, r := range b.renames {
 		unfinished := e.signals.Backfilling()
 		for _, old := range b.allowedBackfills(r.From) {
-			e.cancelBackfill(old)
+			e.interruptBackfill(old)
+			e.queue.Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j == jobs.OfBackfill(old) })
 		}
 		for _, next := range b.allowedBackfills(r.To) {
 			old := event.Backfill{Table: r.From, Contract: next.Contract}
 			wasPublished := b.Selects(old) || old.Contract == "" && b.filter.HasChangeTopic(r.From)
 			if !wasPublished || slices.Contains(unfinished, old) {
-				e.cancelBackfill(next)
 				e.log.Info("backfilling a renamed table", zap.Stringer("table", next), zap.Stringer("from", r.From))
-				e.requestBackfill(next)
+				e.restartBackfill(next)
 			}
 		}
 	}
@@ -136,12 +137,15 @@ func (e *Stream) retryBackfills(d event.DDL) {
 	}
 }
 
-func (e *Stream) requestBackfill(b event.Backfill) {
-	e.signals, e.dirty, e.cfg.Backfill.unexamined = e.signals.WithBackfill(b), true, true
+// restartBackfill makes a backfill wait, and ends its incremental snapshot if it has one.
+func (e *Stream) restartBackfill(b event.Backfill) {
+	e.interruptBackfill(b)
+	e.queue.AddBackfills(b)
+	e.cfg.Backfill.unexamined = true
 }
 
-// cancelBackfill ends a waiting or incremental backfill.
-func (e *Stream) cancelBackfill(b event.Backfill) {
+// interruptBackfill returns a backfill from the incremental snapshots to the waiting ones.
+func (e *Stream) interruptBackfill(b event.Backfill) {
 	for _, t := range e.signals.Tables {
 		if queued, ok := t.Backfills(); ok && queued == b {
 			e.completeTable(t, t.Rows, "UNKNOWN_SCHEMA")
@@ -149,15 +153,6 @@ func (e *Stream) cancelBackfill(b event.Backfill) {
 		}
 	}
 	delete(e.cfg.Backfill.failed, b.Table)
-	if i := slices.Index(e.signals.Backfill, b); i >= 0 {
-		e.updateSignals(func(n *event.Signals) { n.Backfill = slices.Delete(slices.Clone(n.Backfill), i, i+1) })
-	}
-}
-
-// backfillOf returns the backfill that a queued table belongs to, if any.
-func (e *Stream) backfillOf(t *event.Incremental) (event.Backfill, bool) {
-	b, ok := t.Backfills()
-	return b, ok && e.cfg.Backfill.Selects(b)
 }
 
 // scheduleBackfill moves waiting tables to the queue of incremental snapshots. Tables that cannot
@@ -169,42 +164,31 @@ func (e *Stream) scheduleBackfill() {
 		return
 	}
 	b.unexamined, b.undefined = false, false
-	var waiting, blocking []event.Backfill
-	queue := slices.Clone(e.signals.Tables)
+	var chunked, blocking []event.Backfill
+	queued, unsupported := len(e.signals.Tables), e.cfg.Marks.checkSupported()
 	for _, next := range e.signals.Backfill {
 		switch id := next.Table; {
-		case len(queue) >= 2*e.cfg.Threads+backfillBatch || b.failed[id]:
+		case queued+len(chunked) >= 2*e.cfg.Threads+backfillBatch, b.failed[id]:
 		case e.cfg.Current(id) == nil:
 			b.undefined = true
-		case b.snapshot.Select(id) != "" || !e.hasUsableKey(id) || e.cfg.Marks.checkSupported() != nil:
+		case b.snapshot.Select(id) != "", !e.hasUsableKey(id), unsupported != nil:
 			blocking = append(blocking, next)
 		default:
-			queue = append(queue, &event.Incremental{ID: id, Signal: next.Signal(), Contract: next.Contract})
-			continue
+			chunked = append(chunked, next)
 		}
-		waiting = append(waiting, next)
 	}
-	switch queued := len(e.signals.Tables); {
-	case len(queue) > queued:
-		e.updateSignals(func(n *event.Signals) { n.Tables, n.Backfill = queue, waiting })
-		if queued == 0 {
-			e.notify(queue[0].Signal, event.Started, e.queuedTablesData())
-		}
-	case queued == 0 && len(blocking) > 0:
-		e.scheduleBlockingBackfill(blocking[0])
+	switch {
+	case len(chunked) > 0:
+		e.queue.Schedule(jobs.Chunks, chunked...)
+		e.notifyStarted(queued)
+	case queued > 0 || len(blocking) == 0:
+	case unsupported != nil:
+		e.log.Warn("streaming pauses to backfill a contract, because incremental snapshots are unavailable", zap.Stringer("table", blocking[0]), zap.Error(unsupported))
+		e.queue.Schedule(jobs.View, blocking[0])
+	default:
+		e.log.Warn("streaming pauses to backfill a table that has a select override or no usable key", zap.Stringer("table", blocking[0]))
+		e.queue.Schedule(jobs.View, blocking[0])
 	}
-}
-
-func (e *Stream) scheduleBlockingBackfill(b event.Backfill) {
-	if err := e.cfg.Marks.checkSupported(); err != nil {
-		e.log.Warn("streaming pauses to backfill a contract, because incremental snapshots are unavailable", zap.Stringer("table", b), zap.Error(err))
-	} else {
-		e.log.Warn("streaming pauses to backfill a table that has a select override or no usable key", zap.Stringer("table", b))
-	}
-	e.cancelBackfill(b)
-	e.updateSignals(func(n *event.Signals) {
-		n.Blocking = []*event.Blocking{{Signal: b.Signal(), Tables: []event.BlockingTable{{ID: b.Table}}, Contract: b.Contract}}
-	})
 }
 
 func (e *Stream) hasUsableKey(id schema.ID) bool {
@@ -224,4 +208,35 @@ func (b *Backfill) reexamine() {
 	if b != nil {
 		b.unexamined, b.undefined = true, false
 	}
+}
+
+// RequestBackfill starts or restarts the backfills that the configuration allows for a table, and
+// reports whether they cover all its outputs. The request is part of the stream's next commit. Only
+// the stream's source may call it, from Next.
+func (b *Inbox) RequestBackfill(id schema.ID) bool {
+	h := b.handler.Load()
+	if h == nil || h.stream.cfg.Backfill == nil {
+		return false
+	}
+	e, rules := h.stream, h.stream.cfg.Backfill
+	allowed := rules.allowedBackfills(id)
+	for _, backfill := range allowed {
+		i := slices.IndexFunc(e.signals.Tables, func(t *event.Incremental) bool {
+			queued, ok := t.Backfills()
+			return ok && queued == backfill
+		})
+		if i < 0 || e.signals.Tables[i].After != nil { // otherwise it has not published a row yet
+			e.restartBackfill(backfill)
+		}
+	}
+	outputs := 0
+	if rules.filter.HasChangeTopic(id) {
+		outputs++
+	}
+	for _, c := range rules.contracts {
+		if publish.SourceOf(c, id) != nil {
+			outputs++
+		}
+	}
+	return len(allowed) == outputs
 }

@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/panics"
@@ -90,8 +91,8 @@ func isLargeRows(item event.Item) bool {
 func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	version := e.cfg.Current(t.ID)
 	if version == nil || !e.cfg.Capture(t.ID) {
-		if _, ok := e.backfillOf(t); !ok { // a backfill waits again
-			e.suspend(event.Suspended{ID: t.ID, Signal: t.Signal, Surrogate: t.Surrogate}, t.Filter != "" || !e.cfg.Capture(t.ID))
+		if j := jobs.OfChunks(t); !e.queue.Retries(j) {
+			e.queue.Suspend(j, e.cfg.Capture(t.ID))
 		}
 		e.completeTable(t, t.Rows, "UNKNOWN_SCHEMA")
 		return false
@@ -156,14 +157,7 @@ func (e *Stream) handleTableChange(ch schema.Change) {
 // restartTable makes the incremental snapshots of a table start again from its first row.
 func (e *Stream) restartTable(id schema.ID) {
 	delete(e.orders, id)
-	e.updateSignals(func(n *event.Signals) {
-		n.Tables = slices.Clone(n.Tables)
-		for i, t := range n.Tables {
-			if t.ID == id {
-				n.Tables[i] = &event.Incremental{ID: t.ID, Signal: t.Signal, Filter: t.Filter, Surrogate: t.Surrogate, Contract: t.Contract}
-			}
-		}
-	})
+	e.queue.RestartChunks(func(j jobs.Job) bool { return j.Table == id })
 	e.cancelUnlisted()
 }
 
@@ -229,8 +223,8 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 
 // failTable logs err and removes a table from the queue.
 func (e *Stream) failTable(t *event.Incremental, err error) {
-	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", event.Backfill{Table: t.ID, Contract: t.Contract}), zap.Error(err))
-	if _, ok := e.backfillOf(t); ok {
+	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", jobs.OfChunks(t)), zap.Error(err))
+	if e.queue.Retries(jobs.OfChunks(t)) {
 		e.cfg.Backfill.Fail(t.ID, err)
 	}
 	status := "SQL_EXCEPTION"
@@ -267,10 +261,7 @@ func (e *Stream) emitChunk(c *pendingChunk, rows []*event.Rows) {
 		e.completeTableWithData(data, c.table, t.Rows, "SUCCEEDED")
 		return
 	}
-	e.updateSignals(func(n *event.Signals) {
-		n.Tables = slices.Clone(n.Tables)
-		n.Tables[slices.Index(n.Tables, c.table)] = &t
-	})
+	e.queue.AdvanceChunks(c.table, &t)
 }
 
 // sourceMeta returns the source metadata for snapshot rows: the stream's position and the

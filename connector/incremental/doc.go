@@ -10,6 +10,7 @@
 //	stream.go    the stream; waker.go interrupts a blocked read, stop.go ends the stream
 //	actions.go   the action of each signal
 //	backfill.go  the snapshots of newly captured tables and new contracts
+//	renames.go   the snapshots of renamed and dropped tables
 //	moved_rows.go  rows whose key changes without a record for a contract
 //	chunk.go     a chunk, from its query until its rows are emitted
 //	reader.go    the queries; watermarks.go for servers without GTIDs

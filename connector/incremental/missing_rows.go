@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -50,7 +51,12 @@ func (m *MissingRows) Add(cause Cause, ids []schema.ID, queued *event.Signals, d
 	if m.early == nil {
 		m.early = map[schema.ID]string{}
 	}
-	signals := listSnapshotSignals(queued)
+	signals := map[schema.ID]string{} // the signal of each table's first queued snapshot
+	for _, j := range slices.Backward(jobs.List(queued)) {
+		if j.Phase != jobs.Waiting && j.Phase != jobs.Suspended {
+			signals[j.Table] = j.Signal
+		}
+	}
 	for _, id := range ids {
 		if signal, ok := signals[id]; ok && !w.tables[id] {
 			m.early[id] = signal
@@ -58,23 +64,6 @@ func (m *MissingRows) Add(cause Cause, ids []schema.ID, queued *event.Signals, d
 		w.tables[id] = true
 	}
 	w.describe, w.text = describe, ""
-}
-
-// listSnapshotSignals returns the signal of each table's first queued snapshot.
-func listSnapshotSignals(queued *event.Signals) map[schema.ID]string {
-	if queued == nil {
-		return nil
-	}
-	signals := map[schema.ID]string{}
-	for _, t := range slices.Backward(queued.Tables) {
-		signals[t.ID] = t.Signal
-	}
-	for _, b := range slices.Backward(queued.Blocking) {
-		for _, t := range b.Tables {
-			signals[t.ID] = b.Signal
-		}
-	}
-	return signals
 }
 
 // ReportOmitted adds tables to the warning about the archive. Only the stream's source may call it.

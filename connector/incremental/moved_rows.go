@@ -90,8 +90,6 @@ func (e *Stream) restartSnapshots(id schema.ID) {
 	e.log.Warn("the snapshot of a table restarts, because the stream dropped key changes that are too many or have partial row images", zap.Stringer("table", id))
 	e.restartTable(id)
 	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
-		next := *request
-		next.Progress = next.Progress.Restarted(map[schema.ID]bool{id: true})
-		e.signals = e.signals.WithNextBlocking(&next)
+		e.queue.UpdateView(*request, request.Progress.Restarted(map[schema.ID]bool{id: true}))
 	}
 }

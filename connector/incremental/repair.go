@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/verify/repair"
@@ -60,7 +61,7 @@ func (h *requestHandler) repairWithinLimit(ctx context.Context, r repair.Request
 	for i := len(r.Keys); i < total; i++ {
 		response.Retry = append(response.Retry, i)
 	}
-	h.stream.log.Info("repaired keys", zap.Stringer("table", r.Table), zap.String("topic", truncateForLog(r.Topic)), zap.Int("published", response.Published),
+	h.stream.log.Info("repaired keys", zap.Stringer("table", r.Table), zap.String("topic", jobs.TruncateForLog(r.Topic)), zap.Int("published", response.Published),
 		zap.Int("deleted", response.Deleted), zap.Int("absent", response.Absent), zap.Int("retry", len(response.Retry)), zap.Int("failed", response.Failed))
 	return response, nil
 }
@@ -75,7 +76,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 	}
 	job, err := h.repair.newJob(r, table)
 	if err != nil {
-		return response, rejectRepair(fmt.Errorf("table %s: %w", truncateForLog(r.Table.String()), err))
+		return response, rejectRepair(fmt.Errorf("table %s: %w", jobs.TruncateForLog(r.Table.String()), err))
 	}
 	b := newPendingBarrier(ctx, job)
 	var meta event.Meta

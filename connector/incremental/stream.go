@@ -13,6 +13,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
@@ -55,9 +56,10 @@ type Stream struct {
 	tasks chan func() // callbacks from other goroutines, run between transactions
 
 	signals         *event.Signals
+	queue           jobs.Queue      // the snapshots in signals
 	emitted         *event.Signals  // Stream.signals as of the last emitted event.Commit
 	initialBlocking int             // blocking snapshots pending when the Stream started
-	dirty           bool            // Stream.signals has changed since the last event.Commit
+	settled         *event.Signals  // equals Stream.signals unless a change or a notification needs an event.Commit
 	lastCommit      event.Commit    // the last transaction boundary
 	filePos         event.Position  // the file and offset up to which the binlog has been read
 	meta            event.Meta      // the metadata of the last row event
@@ -114,7 +116,7 @@ type options struct {
 	OnError  func(error) // may be nil
 
 	InInitial      func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
-	SuspendLogOnly bool                 // see [Suspender.LogOnly]
+	SuspendLogOnly bool                 // see [Session.SuspendLogOnly]
 	Published      publishedColumnsFunc // may be nil
 	Reconnecting   *atomic.Bool         // may be nil
 	PatternTime    time.Duration        // 0 for maxPatternTime
@@ -170,14 +172,15 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 		e.signals = &event.Signals{}
 	}
 	e.updateSignals(func(*event.Signals) {})
-	e.dirty = false
+	e.settled = e.signals
+	e.queue = jobs.Queue{Log: log, Allows: cfg.Backfill.Selects, CanSuspend: !cfg.SuspendLogOnly}.In(&e.signals)
 	in.dropUnstored(e.signals.Taken)
 	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)
 	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
 	for _, t := range e.signals.Tables {
 		if t.Condition != 0 {
-			e.failTable(t, fmt.Errorf("signal %s: %w", truncateForLog(t.Signal), event.ErrConditionLost))
+			e.failTable(t, fmt.Errorf("signal %s: %w", jobs.TruncateForLog(t.Signal), event.ErrConditionLost))
 		} else if t.After != nil {
 			e.orders[t.ID] = cfg.Current(t.ID)
 		}
@@ -357,7 +360,7 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	}
 	e.scheduleBackfill()
 	e.startChunks(ctx)
-	if !e.dirty {
+	if e.settled == e.signals {
 		switch {
 		case e.moved != nil:
 			return e.moved
@@ -368,8 +371,7 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 		}
 		return nil
 	}
-	e.dirty = false
-	e.lastCommit.Signals, e.emitted = e.signals, e.signals
+	e.lastCommit.Signals, e.emitted, e.settled = e.signals, e.signals, e.signals
 	e.ready = append(e.ready, e.lastCommit)
 	return nil
 }
@@ -406,7 +408,7 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		if err := e.applyRowSignals(); err != nil {
 			return nil, err
 		}
-		if e.dirty = false; e.emitted != e.signals {
+		if e.settled = e.signals; e.emitted != e.signals {
 			i.Signals, e.emitted = e.signals, e.signals
 			item = i
 		}
@@ -461,7 +463,7 @@ func (e *Stream) updateSignals(f func(*event.Signals)) {
 	next := *e.signals
 	f(&next)
 	next.Paused = next.Paused && len(next.Tables) > 0
-	e.signals, e.dirty = &next, true
+	e.signals = &next
 }
 
 // Close cancels the chunk queries and closes the source.
