@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -123,49 +122,4 @@ func formatGCSummary(s storegc.Summary, dryRun bool) string {
 	}
 	return fmt.Sprintf("%-20s%s in %s\n", "scanned:", humanize.Plural(int(s.Records), "record"), humanize.Plural(int(s.Topics), "topic")) +
 		line("kept, recent:", s.Recent) + line("kept, referenced:", s.Referenced) + line("kept, unrecognized:", s.Unrecognized) + line(action, s.Garbage)
-}
-
-// stepProgress redraws one line on a terminal. Otherwise it prints a line for each step, and
-// every 30 seconds within a step. Write errors are ignored.
-type stepProgress struct {
-	w       io.Writer
-	footer  footer // has no screen unless w is a terminal
-	step    string
-	printed time.Time
-}
-
-func (p *stepProgress) report(step string, done, total int64) { p.reportLeft(step, done, total, 0) }
-
-// reportLeft also shows the time left, unless that is zero.
-func (p *stepProgress) reportLeft(step string, done, total int64, left time.Duration) {
-	interval := 30 * time.Second
-	if p.footer.screen != nil {
-		interval = 200 * time.Millisecond
-	}
-	if step == p.step && time.Since(p.printed) < interval {
-		return
-	}
-	p.step, p.printed = step, time.Now()
-	line := step
-	if done > 0 {
-		line += ": " + humanize.Count(done)
-		if total > 0 {
-			line += fmt.Sprintf(" of %s (%d%%)", humanize.Count(total), done*100/total)
-		}
-	}
-	if left > 0 {
-		line += ", " + humanize.Seconds(left.Seconds()) + " left"
-	}
-	if p.footer.screen == nil {
-		_, _ = fmt.Fprintln(p.w, line)
-		return
-	}
-	columns, _ := p.footer.screen.Size()
-	_ = p.footer.draw([]string{truncateLine(line, columns-1)})
-}
-
-func (p *stepProgress) erase() {
-	if p.footer.screen != nil {
-		_ = p.footer.draw(nil)
-	}
 }
