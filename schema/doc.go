@@ -39,7 +39,7 @@
 // a hidden column.
 //
 // SHOW CREATE TABLE prints "?" for a character beyond U+FFFF in an ENUM or SET label. Such labels
-// are unknown until another query has read them (labels.go).
+// are unknown until another query has read them (labels_query.go).
 //
 // CONVERT TO CHARACTER SET leaves the tracked ENUM and SET labels unchanged. The servers
 // reinterpret the labels' bytes in the new character set, which changes them if they are not

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"strings"
-	"unique"
 )
 
 // ID names a table. Names are as the server stores them, without quotes.
@@ -110,32 +109,4 @@ type Hash [sha256.Size]byte
 func (t *Table) Hash() (Hash, error) {
 	b, err := json.Marshal(t)
 	return sha256.Sum256(b), err
-}
-
-// Share interns the strings of a table definition. Equal strings in different tables then share
-// memory, and the DDL text that they were sliced from can be garbage-collected. Call it before
-// other goroutines can read the table.
-func (t *Table) Share() {
-	internStrings(&t.ID.Database, &t.ID.Name, &t.Charset, &t.Collation, &t.Comment, &t.Engine)
-	for i := range t.Columns {
-		c := &t.Columns[i]
-		internStrings(&c.Name, &c.Charset, &c.Collation, &c.TypeText, &c.Comment, &c.Default.Text)
-		for j := range c.Members {
-			internStrings(&c.Members[j])
-		}
-	}
-	for i := range t.Indexes {
-		internStrings(&t.Indexes[i].Name)
-		for j := range t.Indexes[i].Columns {
-			internStrings(&t.Indexes[i].Columns[j])
-		}
-	}
-}
-
-func internStrings(texts ...*string) {
-	for _, s := range texts {
-		if *s != "" {
-			*s = unique.Make(*s).Value()
-		}
-	}
 }
