@@ -2,11 +2,8 @@ package kafka
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"strings"
 	"time"
 
@@ -40,13 +37,6 @@ type partitionReader struct {
 	topic     string
 	partition int32
 	leader    int32
-}
-
-// record is one record of a fetched batch.
-type record struct {
-	offset     int64
-	key, value []byte
-	headers    []byte // encoded, with their count
 }
 
 // lastState returns the last committed record that holds the connector's position. It searches
@@ -185,156 +175,4 @@ func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Durat
 	}
 	part := &resp.Topics[0].Partitions[0]
 	return part, annotateMissingACL(codeError(part.ErrorCode), "Read", l.topic)
-}
-
-// readBatches calls f for the committed records in [from, to) of a Fetch response, and returns
-// the next offset. Brokers also return aborted records, and list each aborted transaction's
-// producer and first offset. That producer's batches are skipped until its abort marker.
-func readBatches(b []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, from, to int64, f func(record) error) (int64, error) {
-	next, dropped := from, map[int64]bool{}
-	pending := append([]kmsg.FetchResponseTopicPartitionAbortedTransaction(nil), aborted...)
-	for {
-		h, rest, ok := cutBatch(b)
-		if !ok {
-			return next, nil // not an error: a Fetch response may end with a partial batch
-		}
-		if err := h.validate(); err != nil {
-			return next, err
-		}
-		b = rest
-		for i := range pending {
-			if pending[i].FirstOffset <= h.lastOffset() {
-				dropped[pending[i].ProducerID] = true
-				pending[i].FirstOffset = 1<<63 - 1
-			}
-		}
-		switch {
-		case h.attributes()&attrControl != 0:
-			if h.isAbortMarker() {
-				delete(dropped, h.producerID())
-			}
-		case h.attributes()&attrTransactional != 0 && dropped[h.producerID()]:
-		default:
-			if err := h.forEachRecord(from, to, maxInflated, f); err != nil {
-				return next, err
-			}
-		}
-		next = max(next, h.lastOffset()+1)
-	}
-}
-
-// fetchedBatch is a record batch from a Fetch response.
-type fetchedBatch []byte
-
-// cutBatch takes a whole batch off the front of b.
-func cutBatch(b []byte) (h fetchedBatch, rest []byte, ok bool) {
-	if len(b) < headerSize {
-		return nil, b, false
-	}
-	n := int(int32(binary.BigEndian.Uint32(b[offLength:]))) + offLeaderEpoch
-	if n < headerSize || n > len(b) {
-		return nil, b, false
-	}
-	return fetchedBatch(b[:n]), b[n:], true
-}
-
-func (h fetchedBatch) validate() error {
-	if h[offMagic] != 2 {
-		return fmt.Errorf("record batch at offset %d has magic %d: the topic's message format is too old", h.baseOffset(), h[offMagic])
-	}
-	if crc32.Checksum(h[offAttributes:], castagnoli) != binary.BigEndian.Uint32(h[offCRC:]) {
-		return fmt.Errorf("record batch at offset %d: checksum mismatch: %w", h.baseOffset(), kafkago.InvalidMessage)
-	}
-	return nil
-}
-
-func (h fetchedBatch) baseOffset() int64 { return int64(binary.BigEndian.Uint64(h)) }
-func (h fetchedBatch) lastOffset() int64 {
-	return h.baseOffset() + int64(binary.BigEndian.Uint32(h[offLastDelta:]))
-}
-func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
-func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
-
-// isAbortMarker reports whether a control batch is an abort marker. Its single record has the
-// key (version int16, type int16), and type 0 means abort.
-func (h fetchedBatch) isAbortMarker() bool {
-	abort := false
-	err := h.forEachRecord(0, 1<<63-1, maxInflated, func(r record) error {
-		abort = len(r.key) >= 4 && binary.BigEndian.Uint16(r.key[2:]) == 0
-		return nil
-	})
-	return err == nil && abort
-}
-
-// forEachRecord calls f with the records of the batch that are in [from, to). It fails if they
-// decompress to more than limit bytes.
-func (h fetchedBatch) forEachRecord(from, to int64, limit int, f func(record) error) error {
-	count := binary.BigEndian.Uint32(h[offCount:])
-	if count == 0 { // compaction can leave only the batch header
-		return nil
-	}
-	b, err := decompress(Compression(h.attributes()&attrCodec), h[headerSize:], limit)
-	if err != nil {
-		return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
-	}
-	for range count {
-		body, rest, err := cutBytes(b)
-		if err != nil {
-			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
-		}
-		b = rest
-		r, err := parseRecord(body)
-		if err != nil {
-			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
-		}
-		r.offset += h.baseOffset()
-		if r.offset < from || r.offset >= to {
-			continue
-		}
-		if err := f(r); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// parseRecord parses a record. The offset is relative to the batch.
-func parseRecord(b []byte) (r record, err error) {
-	if len(b) < 1 {
-		return r, io.ErrUnexpectedEOF
-	}
-	b = b[1:]                                 // skip the attributes
-	if _, b, err = cutVarint(b); err != nil { // skip the timestamp
-		return r, err
-	}
-	if r.offset, b, err = cutVarint(b); err != nil {
-		return r, err
-	}
-	if r.key, b, err = cutBytes(b); err != nil {
-		return r, err
-	}
-	r.value, r.headers, err = cutBytes(b)
-	return r, err
-}
-
-func cutVarint(b []byte) (int64, []byte, error) {
-	v, n := binary.Varint(b)
-	if n <= 0 {
-		return 0, nil, io.ErrUnexpectedEOF
-	}
-	return v, b[n:], nil
-}
-
-// cutBytes reads a length-prefixed byte string. It returns nil for length -1.
-func cutBytes(b []byte) (value, rest []byte, err error) {
-	n, b, err := cutVarint(b)
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case n < 0:
-		return nil, b, nil
-	case n > int64(len(b)):
-		return nil, nil, io.ErrUnexpectedEOF
-	}
-	return b[:n:n], b[n:], nil
 }

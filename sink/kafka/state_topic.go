@@ -4,17 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
-
-	"cdcd/event"
-	"cdcd/sink/format"
-	"cdcd/sink/target"
 )
 
 // openStateTopic finds or creates the topic that stores the connector's binlog position. It
@@ -220,57 +214,4 @@ func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 		ErrStateTopic, g.stateTopic, resetAdvice(g.connector, "last"))
 	g.k.fail(err)
 	return err
-}
-
-// writeState queues the last records of a Kafka transaction: any new table definitions and the
-// connector's position. Both go to the state topic.
-func (g *txnBatcher) writeState(in *interval) {
-	b := g.stateBatch()
-	for _, t := range g.tables {
-		b.addPlain([]byte(tableKey(t)), compressTable(t))
-		if len(b.buf) > maxStateBatch {
-			g.pushState(in, b)
-			b = g.stateBatch()
-		}
-	}
-	g.tables = nil
-	key, value := g.encode(*in.state)
-	b.addPlain(key, value)
-	g.pushState(in, b)
-}
-
-// maxStateBatch is the size at which a new batch of table definitions is started. The initial
-// schema load can produce thousands of definitions, which in one batch could exceed the state
-// topic's max.message.bytes.
-const maxStateBatch = 256 << 10
-
-func (g *txnBatcher) stateBatch() *batch {
-	return &batch{buf: g.k.bufs.get(minBufferSize)[:headerSize], opened: time.Now()}
-}
-
-func (g *txnBatcher) pushState(in *interval, b *batch) {
-	g.k.held += int64(cap(b.buf))
-	g.k.pushInto(in, g.k.topics[g.stateTopic].partitions[0], b)
-}
-
-// addPlain adds a record with a key and a value.
-func (b *batch) addPlain(key, value []byte) {
-	r := format.Record{KeyLen: int32(len(key)), ValueLen: int32(len(value))}
-	b.add(slices.Concat(key, value), &r)
-}
-
-// stateRecord builds the record that stores the source position s in the state topic.
-func (t *Transactional) stateRecord(s event.State) target.StateRecord {
-	return target.StateRecord{
-		Format: stateFormat, State: s, Session: t.session,
-		Cluster: t.cfg.Cluster, Kafka: t.kafkaID, Mode: ModeExactlyOnce,
-	}
-}
-
-func (t *Transactional) encodeState(s event.State) (key, value []byte) {
-	value, err := marshalState(t.stateRecord(s))
-	if err != nil {
-		t.k.fail(fmt.Errorf("sink: encode the record for the state topic: %w", err))
-	}
-	return []byte(stateKey), value
 }
