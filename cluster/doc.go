@@ -50,7 +50,8 @@
 //	            probe.go         checking that nodes share a directory
 //	            client.go        the command line's client
 //	            recover.go       replacing the membership after losing the majority
-//	            status.go        node status and cluster views
+//	            status.go        node status and readiness
+//	            view.go          cluster views
 //	            metrics.go, errors.go, broadcast.go
 //
 // Placement depends on the monotonic clock in three places: heartbeat.go measures a grant from
