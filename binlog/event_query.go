@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog/internal/column"
 	"cdcd/binlog/internal/fields"
+	"cdcd/internal/base/sqlscan"
 	"cdcd/schema"
 )
 
@@ -124,16 +125,11 @@ func (q queryEvent) firstKeyword() (word, rest string) {
 func skipSpace(s string) string {
 	for {
 		s = strings.TrimLeft(s, " \t\r\n\v\f;(")
-		switch {
-		case strings.HasPrefix(s, "/*!"), strings.HasPrefix(s, "/*M!"):
-			return s
-		case strings.HasPrefix(s, "/*"):
-			_, s, _ = strings.Cut(s[2:], "*/")
-		case strings.HasPrefix(s, "-- "), strings.HasPrefix(s, "#"):
-			_, s, _ = strings.Cut(s, "\n")
-		default:
+		n, _ := sqlscan.Comment(s)
+		if opener, _ := sqlscan.Versioned(s); n == 0 || opener != "" {
 			return s
 		}
+		s = s[n:]
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 // The parser comes from TiDB. It supports only TiDB's types and character sets, and it
@@ -135,7 +137,7 @@ func (r *rewriter) writeName(tokens []token) []token {
 // writeWord writes a word or number. It adds no space if the token directly follows an
 // operator, as in @a or -1.
 func (r *rewriter) writeWord(t token) {
-	if s := r.out.String(); t.gap || s != "" && isWord(s[len(s)-1]) {
+	if s := r.out.String(); t.gap || s != "" && sqlscan.IsWordByte(s[len(s)-1]) {
 		r.out.WriteByte(' ')
 	}
 	r.out.WriteString(t.text)

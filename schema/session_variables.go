@@ -3,10 +3,11 @@ package schema
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 // The system variables that affect a [Session].
@@ -176,8 +177,6 @@ func (s *Session) describeLogging(d DDL, out *Outcome) (err error) {
 	return err
 }
 
-var versionComment = regexp.MustCompile(`^/\*(M?)!(\d{5,6})`)
-
 // disableNewerComments turns the executable comments that the server would skip into ordinary
 // ones, as the server does before it logs a statement.
 func (t *Tracker) disableNewerComments(statement string, mode uint64) string {
@@ -186,16 +185,16 @@ func (t *Tracker) disableNewerComments(statement string, mode uint64) string {
 	}
 	text := []byte(statement)
 	for l := (lexer{rest: statement, mode: mode, flavor: t.flavor}); l.rest != ""; {
-		if m := versionComment.FindStringSubmatch(l.rest); m != nil {
-			v, _ := strconv.Atoi(m[2])
-			onlyMySQL := m[1] == "" && v >= 50700 && v <= 99999
+		if opener, digits := sqlscan.Versioned(l.rest); len(digits) >= 5 {
+			v, _ := strconv.Atoi(digits[:min(len(digits), 6)])
+			onlyMySQL := opener == "/*!" && v >= 50700 && v <= 99999
 			if v == 99999 || v == 999999 || onlyMySQL && t.flavor == FlavorMariaDB || t.serverOlderThan(v/10000, v/100%100, v%100) {
 				text[len(text)-len(l.rest)+len("/*")] = ' '
 				_, l.rest, _ = strings.Cut(l.rest, "*/")
 				continue
 			}
 		}
-		if !l.skipSpace() && !l.skipLine() && !l.skipComment() {
+		if !l.skipSpace() && !l.skipComment() {
 			l.scan()
 		}
 	}

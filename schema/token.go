@@ -3,6 +3,8 @@ package schema
 import (
 	"slices"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 // tokenKind is the lexical class of a token.
@@ -128,7 +130,7 @@ func (l *lexer) advance(n int) string {
 // skipBlanks skips white space and comments, and reports whether there were any.
 func (l *lexer) skipBlanks() bool {
 	before := len(l.rest)
-	for l.skipSpace() || l.skipLine() || l.skipComment() {
+	for l.skipSpace() || l.skipComment() {
 	}
 	return len(l.rest) != before
 }
@@ -138,41 +140,21 @@ func (l *lexer) skipSpace() bool {
 	return len(l.advance(len(l.rest)-len(trimmed))) > 0
 }
 
-// skipLine skips a -- or # comment.
-func (l *lexer) skipLine() bool {
-	dashes := strings.HasPrefix(l.rest, "--") && (len(l.rest) == 2 || l.rest[2] <= ' ')
-	if !dashes && !strings.HasPrefix(l.rest, "#") {
-		return false
-	}
-	end := strings.IndexByte(l.rest, '\n')
-	if end < 0 {
-		end = len(l.rest)
-	}
-	l.advance(end)
-	return true
-}
-
-// skipComment skips a /* */ comment, or the opening or closing delimiter of an executable
-// comment.
+// skipComment skips a comment, or the opening or closing delimiter of an executable comment.
 func (l *lexer) skipComment() bool {
 	if l.inExec && strings.HasPrefix(l.rest, "*/") {
 		l.inExec = false
 		l.advance(2)
 		return true
 	}
-	if !strings.HasPrefix(l.rest, "/*") {
+	n, _ := sqlscan.Comment(l.rest)
+	if n == 0 {
 		return false
 	}
-	if n := l.execPrefixLen(); n > 0 && !l.inExec {
-		l.inExec = true
-		l.advance(n)
-		return true
+	if prefix := l.execPrefixLen(); prefix > 0 && !l.inExec {
+		l.inExec, n = true, prefix
 	}
-	end := strings.Index(l.rest[2:], "*/")
-	if end < 0 {
-		end = len(l.rest)
-	}
-	l.advance(2 + end + 2)
+	l.advance(n)
 	return true
 }
 
@@ -180,17 +162,11 @@ func (l *lexer) skipComment() bool {
 // ordinary comment. On MySQL, /*M! starts an ordinary comment, because only MariaDB executes
 // it.
 func (l *lexer) execPrefixLen() int {
-	n := 0
-	switch {
-	case strings.HasPrefix(l.rest, "/*!"):
-		n = len("/*!")
-	case strings.HasPrefix(l.rest, "/*M!") && l.flavor != FlavorMySQL:
-		n = len("/*M!")
-	default:
+	opener, version := sqlscan.Versioned(l.rest)
+	n, digits := len(opener), len(version)
+	switch after := l.rest[n+digits:]; {
+	case opener == "", opener == "/*M!" && l.flavor == FlavorMySQL:
 		return 0
-	}
-	after := strings.TrimLeft(l.rest[n:], "0123456789")
-	switch digits := len(l.rest) - n - len(after); {
 	case digits < 5: // they belong to the statement
 		return n
 	case digits == 5, l.flavor == FlavorMySQL && (digits > 6 || after != "" && after[0] > ' '):
@@ -207,38 +183,29 @@ func (l *lexer) scan() token {
 	c := l.rest[0]
 	switch {
 	case c == '`', c == '"' && l.mode&modeAnsiQuotes != 0:
-		return token{kind: tokenName, text: unquote(l.scanQuoted(c, false), c)}
+		return token{kind: tokenName, text: unquote(l.scanQuoted(false), c)}
 	case c == '[' && l.mode&modeMSSQL != 0 && l.flavor != FlavorMySQL:
-		return token{kind: tokenName, text: unquote(l.scanQuoted(']', false), ']')}
+		return token{kind: tokenName, text: unquote(l.scanQuoted(false), ']')}
 	case strings.HasPrefix(l.rest, `\N`):
 		l.advance(2)
 		return token{kind: tokenWord, text: "NULL"}
 	case c == '\'', c == '"':
-		return token{kind: tokenString, quote: c, text: l.scanQuoted(c, l.mode&modeNoBackslashEscapes == 0)}
-	case c == '.' && len(l.rest) > 1 && isDigit(l.rest[1]) && !isWord(l.prev), isDigit(c) && l.prev != '.':
+		return token{kind: tokenString, quote: c, text: l.scanQuoted(l.mode&modeNoBackslashEscapes == 0)}
+	case c == '.' && len(l.rest) > 1 && isDigit(l.rest[1]) && !sqlscan.IsWordByte(l.prev), isDigit(c) && l.prev != '.':
 		return l.scanNumber()
-	case isWord(c):
+	case sqlscan.IsWordByte(c):
 		return l.scanWord()
 	}
 	return token{kind: tokenOp, text: l.advance(1)}
 }
 
 // scanQuoted consumes a quoted token and returns the text between the quotes, still escaped.
-func (l *lexer) scanQuoted(quote byte, backslash bool) string {
-	s := l.rest
-	for i := 1; i < len(s); i++ {
-		switch {
-		case s[i] == '\\' && backslash:
-			i++
-		case s[i] == quote && i+1 < len(s) && s[i+1] == quote:
-			i++
-		case s[i] == quote:
-			l.advance(i + 1)
-			return s[1:i]
-		}
+func (l *lexer) scanQuoted(escapes bool) string {
+	n, closed := sqlscan.Quoted(l.rest, escapes)
+	if !closed {
+		return l.advance(n)[1:]
 	}
-	l.advance(len(s))
-	return s[1:]
+	return l.advance(n)[1 : n-1]
 }
 
 // unquote replaces each doubled quote in a name with a single one.
@@ -249,12 +216,12 @@ func unquote(s string, quote byte) string {
 // scanWord reads a keyword or an unquoted name, or a literal that begins like one:
 // x'41', b'1', n'text'.
 func (l *lexer) scanWord() token {
-	n := wordLen(l.rest)
+	n := sqlscan.Word(l.rest)
 	if n == 1 && len(l.rest) > 1 && l.rest[1] == '\'' {
 		switch l.rest[0] {
 		case 'x', 'X', 'b', 'B':
 			prefix := l.advance(1)
-			return token{kind: tokenNumber, text: prefix + "'" + l.scanQuoted('\'', false) + "'"}
+			return token{kind: tokenNumber, text: prefix + "'" + l.scanQuoted(false) + "'"}
 		case 'n', 'N':
 			l.advance(1)
 			return l.scan()
@@ -271,7 +238,7 @@ func (l *lexer) scanNumber() token {
 	}
 	exponent := exponentLen(l.rest[n:])
 	n += exponent
-	word := wordLen(l.rest)
+	word := sqlscan.Word(l.rest)
 	if word <= n || exponent > 0 {
 		return token{kind: tokenNumber, text: l.advance(n)}
 	}
@@ -307,16 +274,4 @@ func isPrefixedNumber(s, prefix, digits string) bool {
 	return ok && s != "" && strings.Trim(s, digits) == ""
 }
 
-func wordLen(s string) int {
-	n := 0
-	for n < len(s) && isWord(s[n]) {
-		n++
-	}
-	return n
-}
-
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
-
-func isWord(c byte) bool {
-	return isDigit(c) || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' || c >= 0x80
-}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"regexp"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 var (
@@ -64,15 +66,12 @@ func scanToken(s string, afterName bool) (t token, n int, err error) {
 		return token{symbol, "."}, 1, nil
 	}
 	if n = len(numberPattern.FindString(s)); n > 0 {
-		if n < len(s) && (isNameByte(s[n]) || s[n] == '.') { // the server may read 1a or 1e1.a as a name
+		if n < len(s) && (sqlscan.IsWordByte(s[n]) || s[n] == '.') { // the server may read 1a or 1e1.a as a name
 			return t, 0, errSyntax
 		}
 		return token{kind: literal}, n, nil
 	}
-	for n < len(s) && isNameByte(s[n]) {
-		n++
-	}
-	if n > 0 {
+	if n = sqlscan.Word(s); n > 0 {
 		return token{word, s[:n]}, n, nil
 	}
 	if text := symbolPattern.FindString(s); text != "" {
@@ -99,8 +98,4 @@ func scanQuoted(s string) (t token, n int, err error) {
 		}
 	}
 	return t, 0, errSyntax
-}
-
-func isNameByte(c byte) bool {
-	return c >= 0x80 || c == '_' || c == '$' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
 }

@@ -1,4 +1,3 @@
-// Package userselect prepares the user-defined SELECT statements of snapshots.
 package userselect
 
 import (
@@ -6,6 +5,7 @@ import (
 	"strings"
 
 	"cdcd/connector/config"
+	"cdcd/internal/base/sqlscan"
 	"cdcd/schema"
 )
 
@@ -32,8 +32,8 @@ func Parse(statement string) Statement {
 func scanSelect(statement string, escapes bool) (s Statement, ok bool) {
 	depth, previous := 0, ""
 	for at := 0; at < len(statement); {
-		n, blank := tokenLength(statement[at:], escapes)
-		if n == 0 {
+		n, blank, closed := tokenLength(statement[at:], escapes)
+		if !closed {
 			return s, false
 		}
 		token := statement[at : at+n]
@@ -53,48 +53,18 @@ func scanSelect(statement string, escapes bool) (s Statement, ok bool) {
 	return s, s.Text != ""
 }
 
-// tokenLength returns the length of the first SQL token of s, or 0 if the token is
-// unterminated. The blank result is true for white space and for a comment that the server
-// ignores.
-func tokenLength(s string, escapes bool) (n int, blank bool) {
-	switch c := s[0]; {
-	case c <= ' ':
-		return 1, true
-	case c == '#', strings.HasPrefix(s, "--") && (len(s) == 2 || s[2] <= ' '):
-		line, _, _ := strings.Cut(s, "\n")
-		return len(line), true
-	case strings.HasPrefix(s, "/*"):
-		body, _, closed := strings.Cut(s[2:], "*/")
-		if !closed {
-			return 0, false
-		}
-		return len("/**/") + len(body), !strings.HasPrefix(body, "!") && !strings.HasPrefix(body, "M!")
-	case c == '\'', c == '"', c == '`':
-		return quotedLength(s, escapes && c != '`'), false
+// tokenLength returns the length of the first SQL token of s. blank is true for white space and
+// for a comment that the server ignores. ok is false if the token is unterminated.
+func tokenLength(s string, escapes bool) (n int, blank, ok bool) {
+	if n, ok = sqlscan.Comment(s); n > 0 {
+		opener, _ := sqlscan.Versioned(s)
+		return n, opener == "", ok
 	}
-	for n < len(s) && isNameByte(s[n]) {
-		n++
+	if c := s[0]; c == '\'' || c == '"' || c == '`' {
+		n, ok = sqlscan.Quoted(s, escapes)
+		return n, false, ok
 	}
-	return max(n, 1), false
-}
-
-// quotedLength returns the length of the quoted token at the start of s, including the quotes.
-// It returns 0 if the token is unterminated. A doubled quote splits the token: "a""b" is read
-// as "a" and "b".
-func quotedLength(s string, escapes bool) int {
-	for i := 1; i < len(s); i++ {
-		switch {
-		case s[i] == s[0]:
-			return i + 1
-		case s[i] == '\\' && escapes:
-			i++
-		}
-	}
-	return 0
-}
-
-func isNameByte(c byte) bool {
-	return c >= 0x80 || c == '_' || c == '$' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+	return max(sqlscan.Word(s), 1), s[0] <= ' ', true
 }
 
 // Complete wraps a user-defined SELECT so that it returns every column of the table. It

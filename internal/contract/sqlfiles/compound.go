@@ -3,6 +3,8 @@ package sqlfiles
 import (
 	"slices"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 // compound tracks the nesting in a stored program, whose semicolons do not end the statement.
@@ -90,7 +92,7 @@ func (c *compound) updateNesting(next string) {
 
 // startsBlock reports whether BEGIN is a keyword between the two tokens, and not a name.
 func startsBlock(previous, next string) bool {
-	return (isWordByte(next[0]) || next[0] == '`' || next == "(") &&
+	return (sqlscan.IsWordByte(next[0]) || next[0] == '`' || next == "(") &&
 		!isAny(next, "FROM", "AS", "INTO", "IS", "AND", "OR", "THEN", "ELSE", "WHEN", "WHERE") &&
 		!isAny(previous, ",", "=", "<", ">", "+", "-", "SELECT", "DECLARE", "WHERE", "BY", "AND", "OR", "ADD", "COLUMN")
 }

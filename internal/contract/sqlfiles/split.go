@@ -89,8 +89,8 @@ func (s *splitter) scan(rest string) (int, error) {
 		}
 		return 1, s.finishStatement()
 	}
-	switch n := commentLength(rest, s.start < 0); {
-	case n < 0:
+	switch n, ok := commentLength(rest, s.start < 0); {
+	case !ok:
 		return 0, s.errorAt(s.offset, "unterminated comment")
 	case n > 0:
 		return n, s.readAccept(rest[:n])
@@ -124,7 +124,8 @@ func (s *splitter) scanToken(rest string) (int, error) {
 	case s.executable && strings.HasPrefix(rest, "*/"):
 		s.executable, n = false, 2
 	default:
-		if n = s.tokenLength(rest); n < 0 {
+		var ok bool
+		if n, ok = s.tokenLength(rest); !ok {
 			return 0, s.errorAt(s.offset, "unterminated string or quoted name")
 		}
 		if err := s.checkToken(rest[:n]); err != nil {

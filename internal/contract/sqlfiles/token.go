@@ -3,42 +3,31 @@ package sqlfiles
 import (
 	"regexp"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
-// commentLength returns the length of the comment that starts text, 0 if there is none, or -1 if
-// it is unterminated. Between statements, clients do not require a space after "--".
-func commentLength(text string, betweenStatements bool) int {
+// commentLength is like [sqlscan.Comment], but returns 0 for an executable comment. Between
+// statements, clients do not require a space after "--".
+func commentLength(text string, betweenStatements bool) (n int, ok bool) {
 	switch {
-	case text[0] == '#', strings.HasPrefix(text, "--") && (betweenStatements || len(text) == 2 || text[2] <= ' '):
+	case betweenStatements && strings.HasPrefix(text, "--"):
 		line, _, _ := strings.Cut(text, "\n")
-		return len(line)
-	case strings.HasPrefix(text, "/*") && executablePrefixLength(text) == 0:
-		return enclosedLength(text, "*/")
+		return len(line), true
+	case executablePrefixLength(text) > 0:
+		return 0, true
 	}
-	return 0
+	return sqlscan.Comment(text)
 }
 
 // executablePrefixLength returns the length of a leading /*! or /*M! and its version, or 0. No
 // server executes version 999999, which mariadb-dump uses for its sandbox command.
 func executablePrefixLength(text string) int {
-	rest, ok := strings.CutPrefix(text, "/*!")
-	if !ok {
-		rest, ok = strings.CutPrefix(text, "/*M!")
-	}
-	if !ok || strings.HasPrefix(rest, "999999") {
+	opener, version := sqlscan.Versioned(text)
+	if strings.HasPrefix(version, "999999") {
 		return 0
 	}
-	return len(text) - len(strings.TrimLeft(rest, "0123456789"))
-}
-
-// enclosedLength returns the length of text up to and including closer, or -1. The text starts
-// with an opener of the same length.
-func enclosedLength(text, closer string) int {
-	n := strings.Index(text[len(closer):], closer)
-	if n < 0 {
-		return -1
-	}
-	return n + 2*len(closer)
+	return len(opener) + len(version)
 }
 
 var (
@@ -46,40 +35,22 @@ var (
 	leadingPlaceholder = regexp.MustCompile(`^` + placeholder.String())
 )
 
-// tokenLength returns the length of the token that starts text, or -1 if it is unterminated.
-func (s *splitter) tokenLength(text string) int {
+// tokenLength returns the length of the token that starts text, and false if it is unterminated.
+func (s *splitter) tokenLength(text string) (n int, ok bool) {
 	switch text[0] {
 	case '\'', '"', '`':
-		return quotedLength(text, text[0] != '`' && !s.noBackslash)
+		return sqlscan.Quoted(text, !s.noBackslash)
 	case '$':
 		if quote := dollarQuote.FindString(text); quote != "" && strings.EqualFold(s.body.last, "AS") {
-			return enclosedLength(text, quote)
+			_, rest, closed := strings.Cut(text[len(quote):], quote)
+			return len(text) - len(rest), closed
 		}
 		if name := leadingPlaceholder.FindString(text); name != "" {
-			return len(name)
+			return len(name), true
 		}
 	}
-	n := 0
-	for n < len(text) && isWordByte(text[n]) && !strings.HasPrefix(text[n:], s.delimiter) && !strings.HasPrefix(text[n:], "${") {
+	for n < len(text) && sqlscan.IsWordByte(text[n]) && !strings.HasPrefix(text[n:], s.delimiter) && !strings.HasPrefix(text[n:], "${") {
 		n++
 	}
-	return max(n, 1)
-}
-
-// quotedLength returns the length of a quoted token, or -1. A doubled quote ends one token and
-// starts another, which does not affect the end of the statement.
-func quotedLength(text string, escapes bool) int {
-	for i := 1; i < len(text); i++ {
-		if text[i] == text[0] {
-			return i + 1
-		}
-		if escapes && text[i] == '\\' {
-			i++
-		}
-	}
-	return -1
-}
-
-func isWordByte(c byte) bool {
-	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' || c >= 0x80
+	return max(n, 1), true
 }

@@ -1,0 +1,2 @@
+// Package userselect prepares the user-defined SELECT statements of snapshots.
+package userselect

@@ -1,0 +1,62 @@
+package sqlscan
+
+import "strings"
+
+// Comment returns the length of a comment, without the newline that ends it, or 0 if there is none.
+// A versioned comment counts as an ordinary one. If it is unterminated, it extends to the end of s
+// and ok is false.
+func Comment(s string) (n int, ok bool) {
+	switch {
+	case strings.HasPrefix(s, "#"), strings.HasPrefix(s, "--") && (len(s) == 2 || s[2] <= ' '):
+		line, _, _ := strings.Cut(s, "\n")
+		return len(line), true
+	case strings.HasPrefix(s, "/*"):
+		_, rest, closed := strings.Cut(s[2:], "*/")
+		return len(s) - len(rest), closed
+	}
+	return 0, true
+}
+
+// Versioned returns the opener of a comment that a server may execute, and the digits that follow
+// it. The opener is "/*!", "/*M!" if only MariaDB executes it, or "" if there is no such comment.
+func Versioned(s string) (opener, digits string) {
+	rest, ok := strings.CutPrefix(s, "/*!")
+	if !ok {
+		if rest, ok = strings.CutPrefix(s, "/*M!"); !ok {
+			return "", ""
+		}
+	}
+	return s[:len(s)-len(rest)], rest[:len(rest)-len(strings.TrimLeft(rest, "0123456789"))]
+}
+
+// Quoted returns the length of the string or name that s[0] opens, including its quotes. A doubled
+// quote does not end it. If escapes is true, a backslash escapes the next byte, except between
+// backquotes. If the token is unterminated, it extends to the end of s and ok is false.
+func Quoted(s string, escapes bool) (n int, ok bool) {
+	quote := s[0]
+	if quote == '[' { // MariaDB with sql_mode=MSSQL
+		quote = ']'
+	}
+	for i := 1; i < len(s); i++ {
+		switch {
+		case s[i] == '\\' && escapes && quote != '`', s[i] == quote && i+1 < len(s) && s[i+1] == quote:
+			i++
+		case s[i] == quote:
+			return i + 1, true
+		}
+	}
+	return len(s), false
+}
+
+// Word returns the length of a keyword or an unquoted name, or 0 if there is none.
+func Word(s string) (n int) {
+	for n < len(s) && IsWordByte(s[n]) {
+		n++
+	}
+	return n
+}
+
+// IsWordByte reports whether c can be part of a keyword or an unquoted name.
+func IsWordByte(c byte) bool {
+	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' || c >= 0x80
+}
