@@ -12,6 +12,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/connector/config"
+	"cdcd/internal/base/sinkwrap"
 	"cdcd/offsets"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -38,77 +39,16 @@ type topicTracker struct {
 func (n *topicTracker) wrapOpener(open connector.SinkOpener) connector.SinkOpener {
 	return func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 		s, err := open(ctx, cfg, h)
-		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
-		switch s := s.(type) { // the wrapper must implement the same interface as s
-		case target.Transactional:
-			return watchedTransactional{s, w}, err
-		case target.Sink:
-			if d, ok := s.(target.Deduplicator); ok {
-				return watchedDeduplicator{watchedSink{s, w}, d}, err
-			}
-			return watchedSink{s, w}, err
+		if s, ok := s.(target.Sink); ok {
+			return sinkwrap.Extend(&topicWatch{sinkwrap.Base{Sink: s}, n, cfg.Name, map[*format.Topic]uint32{}}), err
 		}
 		return s, err
 	}
 }
 
-type watchedTransactional struct {
-	target.Transactional
-	topics *topicWatch
-}
-
-// Append records the batch's topics and passes the batch to the sink.
-func (w watchedTransactional) Append(ctx context.Context, b *format.Batch) error {
-	w.topics.recordTopics(b)
-	return w.Transactional.Append(ctx, b)
-}
-
-type watchedDeduplicator struct {
-	watchedSink
-	target.Deduplicator
-}
-
-type watchedSink struct {
-	target.Sink
-	topics *topicWatch
-}
-
-// Append records the batch's topics and passes the batch to the sink.
-func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
-	w.topics.recordTopics(b)
-	return w.Sink.Append(ctx, b)
-}
-
-// CheckSize implements [target.SizeChecker].
-func (w watchedTransactional) CheckSize(ctx context.Context, b *format.Batch, i int) error {
-	return watchedSink{Sink: w.Transactional}.CheckSize(ctx, b, i)
-}
-
-// CheckSize implements [target.SizeChecker].
-func (w watchedSink) CheckSize(ctx context.Context, b *format.Batch, i int) error {
-	if s, ok := w.Sink.(target.SizeChecker); ok {
-		return s.CheckSize(ctx, b, i)
-	}
-	return nil
-}
-
-// Measure implements [target.Measurer].
-func (w watchedTransactional) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
-	return target.Measure(ctx, w.Transactional, b, i)
-}
-
-// Measure implements [target.Measurer].
-func (w watchedSink) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
-	return target.Measure(ctx, w.Sink, b, i)
-}
-
-// HealthSince implements [target.HealthReporter].
-func (w watchedTransactional) HealthSince(since time.Time) (delivered, outage bool) {
-	return target.HealthSince(w.Transactional, since)
-}
-
-// topicWatch records the topics of one sink. It is not safe for concurrent use.
+// topicWatch is a sink that records its topics.
 type topicWatch struct {
+	sinkwrap.Base
 	tracker   *topicTracker
 	connector string
 	// seen maps each topic to the last collection round of the tracker that recorded the topic.
@@ -116,7 +56,8 @@ type topicWatch struct {
 	seen map[*format.Topic]uint32
 }
 
-func (w *topicWatch) recordTopics(b *format.Batch) {
+// Append records the batch's topics and passes the batch to the sink.
+func (w *topicWatch) Append(ctx context.Context, b *format.Batch) error {
 	round := w.tracker.round.Load() + 1
 	var last *format.Topic
 	for i := range b.Records {
@@ -129,6 +70,7 @@ func (w *topicWatch) recordTopics(b *format.Batch) {
 			w.tracker.add(w.connector, topic.Name)
 		}
 	}
+	return w.Sink.Append(ctx, b)
 }
 
 func (n *topicTracker) add(connector, topic string) {

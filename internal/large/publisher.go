@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/base/sinkwrap"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/cloud/s3store"
 	"cdcd/sink/format"
@@ -98,30 +99,13 @@ func (p *Publisher) Wrap(s target.Sink, atomic bool) (target.Sink, error) {
 	if w.Mode == config.LargeChunk && !atomic {
 		return s, errNoTransactions
 	}
-	w.sink = s
-	if t, ok := s.(target.Transactional); ok {
-		return transactionalSink{w, transactionalBase{t}}, nil
-	}
-	return plainSink{w, plainBase{s}}, nil
+	w.Sink = s
+	return sinkwrap.Extend(w), nil
 }
-
-// The sinks are embedded one level deeper than the writer, so its methods take precedence.
-type (
-	plainBase struct{ target.Sink }
-	plainSink struct {
-		*writer
-		plainBase
-	}
-	transactionalBase struct{ target.Transactional }
-	transactionalSink struct {
-		*writer
-		transactionalBase
-	}
-)
 
 // Examine adds a store that rejects writes to the sink's report.
 func (w *writer) Examine(ctx context.Context, n target.Needs) target.Report {
-	r := w.sink.Examine(ctx, n)
+	r := w.Sink.Examine(ctx, n)
 	if w.store != nil {
 		if err := probe(ctx, w.store, w.connector, 1); err != nil {
 			r.Found = append(r.Found, event.Finding{Fatal: true, Text: "the connector will wait at its first large value: " + err.Error()})
@@ -164,7 +148,7 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool, s
 	if w.lastSize == 0 || !oversize && !unresolved {
 		return err
 	}
-	delivered, outage := target.HealthSince(w.sink, w.firstReplaced)
+	delivered, outage := w.HealthSince(w.firstReplaced)
 	if !oversize && (outage || !delivered && w.store == nil) {
 		return err
 	}

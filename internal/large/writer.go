@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
+	"cdcd/internal/base/sinkwrap"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/large/largevalue"
 	"cdcd/sink/format"
@@ -34,11 +35,11 @@ var errCompacted = errors.New("cdcd.large.values=chunk requires cleanup.policy=d
 
 // writer replaces the large records of one session.
 type writer struct {
+	sinkwrap.Base
 	config.LargeConfig
 
 	connector string
 	exempt    []string
-	sink      target.Sink
 	store     objectstore.Store // nil for chunks
 	metrics   Metrics
 
@@ -92,7 +93,7 @@ func (w *writer) inspect(ctx context.Context, b *format.Batch, i int) (m target.
 		w.limits[r.Topic] = math.MaxInt
 		return m, false, nil
 	}
-	if m, err = target.Measure(ctx, w.sink, b, i); err != nil {
+	if m, err = w.Measure(ctx, b, i); err != nil {
 		return m, false, err
 	}
 	if w.store == nil && m.MayCompact {
@@ -125,25 +126,16 @@ func (w *writer) canReplace(r *format.Record, m target.Measurement) bool {
 
 // CheckSize implements [target.SizeChecker]. A record that can be replaced is not too large.
 func (w *writer) CheckSize(ctx context.Context, b *format.Batch, i int) error {
-	s, ok := w.sink.(target.SizeChecker)
-	if !ok {
-		return nil
-	}
-	if m, err := target.Measure(ctx, w.sink, b, i); err != nil || w.canReplace(&b.Records[i], m) {
+	if m, err := w.Measure(ctx, b, i); err != nil || w.canReplace(&b.Records[i], m) {
 		return err
 	}
-	return s.CheckSize(ctx, b, i)
-}
-
-// Measure implements [target.Measurer].
-func (w *writer) Measure(ctx context.Context, b *format.Batch, i int) (target.Measurement, error) {
-	return target.Measure(ctx, w.sink, b, i)
+	return w.Base.CheckSize(ctx, b, i)
 }
 
 // appendRange appends b.Records[from:to] unchanged.
 func (w *writer) appendRange(ctx context.Context, b *format.Batch, from, to int) error {
 	w.view.Data, w.view.Records = b.Data, b.Records[from:to]
-	err := w.sink.Append(ctx, &w.view)
+	err := w.Sink.Append(ctx, &w.view)
 	w.view.Data, w.view.Records = nil, nil // do not retain a large batch
 	return shiftIndex(err, from)
 }
@@ -221,5 +213,5 @@ func (w *writer) appendOne(ctx context.Context, r format.Record, key, value []by
 	r.Start, r.ValueLen, r.Headers = 0, int32(len(value)), w.headers
 	w.one.Data = append(append(w.one.Data[:0], key...), value...)
 	w.one.Records = append(w.one.Records[:0], r)
-	return w.sink.Append(ctx, &w.one)
+	return w.Sink.Append(ctx, &w.one)
 }
