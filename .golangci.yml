@@ -81,9 +81,9 @@ linters:
             - {pkg: math/rand$, desc: use math/rand/v2}
         product:
           list-mode: lax
-          files: ["!$test", "!**/internal/{test,tools}/**", "!**/cmd/**", "!**/internal/verify/topic/**"]
+          files: ["!$test", "!**/internal/{test,tools}/**", "!**/cmd/**"]
           deny:
-            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumers of tests and cdcd verify}
+            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumers of tests}
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: use the registry that is passed in}
     errcheck:
       exclude-functions:

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/topic"
+	"cdcd/sink/kafka"
 )
 
 // kafkaTopic is the topicReader of a Kafka topic. A topic that does not exist has no partitions,
@@ -27,7 +28,7 @@ func openTopic(ctx context.Context, client *topic.Client, output *compare.Output
 }
 
 func (t *kafkaTopic) refreshInfo(ctx context.Context) (err error) {
-	if t.info, err = t.client.Describe(ctx, t.name); errors.Is(err, topic.ErrMissing) {
+	if t.info, err = t.client.Describe(ctx, t.name); errors.Is(err, kafka.ErrMissingTopic) {
 		return nil
 	}
 	return err
@@ -37,7 +38,7 @@ func (t *kafkaTopic) startOffsets() topic.Offsets { return t.info.Start }
 
 func (t *kafkaTopic) endOffsets(ctx context.Context) (topic.Offsets, error) {
 	end, err := t.client.EndOffsets(ctx, t.name)
-	if errors.Is(err, topic.ErrMissing) {
+	if errors.Is(err, kafka.ErrMissingTopic) {
 		return nil, nil
 	}
 	return end, err

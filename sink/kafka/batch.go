@@ -30,6 +30,7 @@ const (
 // Bit masks for a batch's attributes field.
 const (
 	attrCodec         = 7
+	attrLogAppendTime = 1 << 3
 	attrTransactional = 1 << 4
 	attrControl       = 1 << 5
 )

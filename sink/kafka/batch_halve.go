@@ -45,7 +45,7 @@ func (k *Kafka) halveOldest(p *partition) error {
 // b.frame must have been called.
 func (b *batch) uncompressedRecords() ([]byte, error) {
 	codec := Compression(binary.BigEndian.Uint16(b.buf[offAttributes:]) & attrCodec)
-	return decompress(codec, b.buf[headerSize:], maxInflated)
+	return new(decompressor).decompress(codec, b.buf[headerSize:])
 }
 
 // firstRecord returns the key and value of b's first record, or nil if b is too large to

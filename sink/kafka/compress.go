@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -211,8 +212,14 @@ func addZstdContentSize(batch []byte, size int) []byte {
 // maxInflated limits the decompressed size of a batch, which another producer may have written.
 const maxInflated = 64 << 20
 
-// decompress decodes b with codec c, into at most limit bytes.
-func decompress(c Compression, b []byte, limit int) ([]byte, error) {
+// decompressor decompresses batches into a reused buffer.
+type decompressor struct {
+	limit int // on the size of a result; 0 for maxInflated
+	out   bytes.Buffer
+}
+
+// decompress decodes b with codec c. The result is valid until the next call.
+func (d *decompressor) decompress(c Compression, b []byte) ([]byte, error) {
 	if c == None {
 		return b, nil
 	}
@@ -222,12 +229,13 @@ func decompress(c Compression, b []byte, limit int) ([]byte, error) {
 	}
 	r := codec.NewReader(bytes.NewReader(b))
 	defer r.Close()
-	out, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
-	switch {
+	d.out.Reset()
+	limit := int64(cmp.Or(d.limit, maxInflated))
+	switch n, err := d.out.ReadFrom(io.LimitReader(r, limit+1)); {
 	case err != nil:
 		return nil, fmt.Errorf("decompress %s: %w", c, err)
-	case len(out) > limit:
+	case n > limit:
 		return nil, fmt.Errorf("decompress %s: output exceeds %d bytes", c, limit)
 	}
-	return out, nil
+	return d.out.Bytes(), nil
 }

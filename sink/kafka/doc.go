@@ -62,5 +62,6 @@
 //	topic deleted during a transaction  *ResolveError before the commit; the next owner rewrites the transaction
 //	state topic deleted or foreign      stop with an error; never recreate the topic silently
 //
-// [Reader] consumes the signal topic, and [Scanner] reads whole topics.
+// [Reader] consumes the signal topic. [Consumer] reads data topics through a [Cursor], and [Scanner]
+// uses both to read a whole topic, including its uncommitted records.
 package kafka

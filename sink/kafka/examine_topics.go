@@ -220,7 +220,7 @@ func (c *checker) checkTopicChunk(ctx context.Context, acls missingACLs, chunk [
 		return absent, nil
 	}
 	names := slices.Sorted(maps.Keys(existing))
-	configs, err := c.client.describeConfigs(ctx, anyBroker, kmsg.ConfigResourceTypeTopic, names...)
+	configs, err := c.client.describeConfigs(ctx, anyBroker, kmsg.ConfigResourceTypeTopic, nil, names...)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,44 +14,47 @@ import (
 // record is one record of a fetched batch.
 type record struct {
 	offset     int64
+	timestamp  int64 // in Unix milliseconds
 	key, value []byte
 	headers    []byte // encoded, with their count
 }
 
 // readBatches calls f for the committed records in [from, to) of a Fetch response, and returns
-// the next offset. Brokers also return aborted records, and list each aborted transaction's
-// producer and first offset. That producer's batches are skipped until its abort marker.
-func readBatches(b []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, from, to int64, f func(record) error) (int64, error) {
-	next, dropped := from, map[int64]bool{}
-	pending := append([]kmsg.FetchResponseTopicPartitionAbortedTransaction(nil), aborted...)
-	for {
-		h, rest, ok := cutBatch(b)
-		if !ok {
-			return next, nil // not an error: a Fetch response may end with a partial batch
-		}
-		if err := h.validate(); err != nil {
+// the next offset. f may retain the records. A response may end with a partial batch.
+func readBatches(b []byte, aborted abortedTransactions, from, to int64, f func(record) error) (int64, error) {
+	next, aborted := from, slices.Clone(aborted)
+	for h, rest, ok := cutBatch(b); ok; h, rest, ok = cutBatch(rest) {
+		if err := aborted.readBatch(h, from, to, new(decompressor), f); err != nil {
 			return next, err
-		}
-		b = rest
-		for i := range pending {
-			if pending[i].FirstOffset <= h.lastOffset() {
-				dropped[pending[i].ProducerID] = true
-				pending[i].FirstOffset = 1<<63 - 1
-			}
-		}
-		switch {
-		case h.attributes()&attrControl != 0:
-			if h.isAbortMarker() {
-				delete(dropped, h.producerID())
-			}
-		case h.attributes()&attrTransactional != 0 && dropped[h.producerID()]:
-		default:
-			if err := h.forEachRecord(from, to, maxInflated, f); err != nil {
-				return next, err
-			}
 		}
 		next = max(next, h.lastOffset()+1)
 	}
+	return next, nil
+}
+
+// abortedTransactions lists the producer and first offset of each aborted transaction in a Fetch
+// response. Brokers return the records of these transactions too.
+type abortedTransactions []kmsg.FetchResponseTopicPartitionAbortedTransaction
+
+// readBatch is like h.forEachRecord, but validates h, and skips markers and aborted records. It must
+// receive each batch of the response in order, because an abort marker removes its transaction.
+func (a *abortedTransactions) readBatch(h fetchedBatch, from, to int64, d *decompressor, f func(record) error) error {
+	if err := h.validate(); err != nil {
+		return err
+	}
+	containsBatch := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+		return t.ProducerID == h.producerID() && t.FirstOffset <= h.lastOffset()
+	}
+	switch {
+	case h.attributes()&attrControl != 0:
+		if h.isAbortMarker() {
+			*a = slices.DeleteFunc(*a, containsBatch)
+		}
+		return nil
+	case h.attributes()&attrTransactional != 0 && slices.ContainsFunc(*a, containsBatch):
+		return nil
+	}
+	return h.forEachRecord(from, to, d, f)
 }
 
 // fetchedBatch is a record batch from a Fetch response.
@@ -85,25 +89,32 @@ func (h fetchedBatch) lastOffset() int64 {
 func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
 func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
 
+// timestamp returns the timestamp of a record with the given delta.
+func (h fetchedBatch) timestamp(delta int64) int64 {
+	if h.attributes()&attrLogAppendTime != 0 {
+		return int64(binary.BigEndian.Uint64(h[offMaxTime:]))
+	}
+	return int64(binary.BigEndian.Uint64(h[offBaseTime:])) + delta
+}
+
 // isAbortMarker reports whether a control batch is an abort marker. Its single record has the
 // key (version int16, type int16), and type 0 means abort.
 func (h fetchedBatch) isAbortMarker() bool {
 	abort := false
-	err := h.forEachRecord(0, 1<<63-1, maxInflated, func(r record) error {
+	err := h.forEachRecord(0, 1<<63-1, new(decompressor), func(r record) error {
 		abort = len(r.key) >= 4 && binary.BigEndian.Uint16(r.key[2:]) == 0
 		return nil
 	})
 	return err == nil && abort
 }
 
-// forEachRecord calls f with the records of the batch that are in [from, to). It fails if they
-// decompress to more than limit bytes.
-func (h fetchedBatch) forEachRecord(from, to int64, limit int, f func(record) error) error {
+// forEachRecord calls f with the records of the batch that are in [from, to).
+func (h fetchedBatch) forEachRecord(from, to int64, d *decompressor, f func(record) error) error {
 	count := binary.BigEndian.Uint32(h[offCount:])
 	if count == 0 { // compaction can leave only the batch header
 		return nil
 	}
-	b, err := decompress(Compression(h.attributes()&attrCodec), h[headerSize:], limit)
+	b, err := d.decompress(Compression(h.attributes()&attrCodec), h[headerSize:])
 	if err != nil {
 		return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 	}
@@ -117,7 +128,7 @@ func (h fetchedBatch) forEachRecord(from, to int64, limit int, f func(record) er
 		if err != nil {
 			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 		}
-		r.offset += h.baseOffset()
+		r.offset, r.timestamp = h.baseOffset()+r.offset, h.timestamp(r.timestamp)
 		if r.offset < from || r.offset >= to {
 			continue
 		}
@@ -128,13 +139,13 @@ func (h fetchedBatch) forEachRecord(from, to int64, limit int, f func(record) er
 	return nil
 }
 
-// parseRecord parses a record. The offset is relative to the batch.
+// parseRecord parses a record. The offset and timestamp are relative to the batch.
 func parseRecord(b []byte) (r record, err error) {
 	if len(b) < 1 {
 		return r, io.ErrUnexpectedEOF
 	}
-	b = b[1:]                                 // skip the attributes
-	if _, b, err = cutVarint(b); err != nil { // skip the timestamp
+	b = b[1:] // skip the attributes
+	if r.timestamp, b, err = cutVarint(b); err != nil {
 		return r, err
 	}
 	if r.offset, b, err = cutVarint(b); err != nil {
@@ -167,4 +178,16 @@ func cutBytes(b []byte) (value, rest []byte, err error) {
 		return nil, nil, io.ErrUnexpectedEOF
 	}
 	return b[:n:n], b[n:], nil
+}
+
+func appendScannedHeaders(headers []ScannedHeader, b []byte) ([]ScannedHeader, error) {
+	count, b, err := cutVarint(b)
+	for ; count > 0 && err == nil; count-- {
+		var h ScannedHeader
+		if h.Name, b, err = cutBytes(b); err == nil {
+			h.Value, b, err = cutBytes(b)
+		}
+		headers = append(headers, h)
+	}
+	return headers, err
 }

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// ErrMissingTopic means that the topic of a Reader or Scanner does not exist.
+// ErrMissingTopic means that the topic of a Reader, Consumer or Scanner does not exist.
 var ErrMissingTopic = errors.New("the topic does not exist")
 
 // Reader consumes partition 0 of a topic. The caller tracks the offset; none is committed to
@@ -83,18 +83,11 @@ func (r *Reader) findLeader(ctx context.Context) (*partitionReader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("request metadata from %s for topic %s: %w", brokerList(r.cfg.Brokers), r.topic, err)
 	}
-	m := &resp.Topics[0]
-	switch err := codeError(m.ErrorCode); {
-	case errors.Is(err, kafkago.UnknownTopicOrPartition):
+	l, err := r.client.newPartitionReader(r.topic, &resp.Topics[0])
+	if errors.Is(err, kafkago.UnknownTopicOrPartition) {
 		return nil, fmt.Errorf("%w: %s", ErrMissingTopic, r.topic)
-	case err != nil:
-		return nil, annotateMissingACL(err, "Describe", r.topic)
 	}
-	state := &partitionReader{client: r.client, topic: r.topic, leader: leaderOf(m, 0)}
-	if state.leader == anyBroker {
-		return nil, fmt.Errorf("topic %s: %w", r.topic, kafkago.LeaderNotAvailable)
-	}
-	return state, nil
+	return l, err
 }
 
 // resetToEarliest returns the partition's earliest offset, at which reading resumes after an

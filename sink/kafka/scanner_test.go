@@ -213,13 +213,27 @@ func TestScanner_LeaderChangeAndEmptyFetch(t *testing.T) {
 
 func TestScanner_EmptyBatchAfterGap(t *testing.T) {
 	b := (&kmsg.RecordBatch{FirstOffset: 5, LastOffsetDelta: 2, Length: headerSize - offLeaderEpoch, Magic: 2, Attributes: 1}).AppendTo(nil)
-	p := partitionScan{end: 8}
-	if err := p.decodeBatches(b, nil); err == nil {
+	c := Cursor{response: kmsg.FetchResponseTopicPartition{RecordBatches: b}}
+	if _, err := c.Next(t.Context(), 0, 8); err == nil {
 		t.Error("a wrong checksum was accepted")
 	}
 	binary.BigEndian.PutUint32(b[offCRC:], crc32.Checksum(b[offAttributes:], castagnoli))
-	if err := p.decodeBatches(b, nil); err != nil || p.next != 8 {
-		t.Errorf("next offset = %d, %v; want 8", p.next, err)
+	if _, err := c.Next(t.Context(), 0, 8); err != nil || c.offset != 8 {
+		t.Errorf("next offset = %d, %v; want 8", c.offset, err)
+	}
+}
+
+func TestCursor_Timestamps(t *testing.T) {
+	for attributes, want := range map[int16]int64{0: 103, attrLogAppendTime: 200} {
+		r := (&kmsg.Record{Length: 6, TimestampDelta64: 3}).AppendTo(nil)
+		b := (&kmsg.RecordBatch{
+			Length: int32(headerSize - offLeaderEpoch + len(r)), Magic: 2, Attributes: attributes, FirstTimestamp: 100, MaxTimestamp: 200, NumRecords: 1, Records: r,
+		}).AppendTo(nil)
+		binary.BigEndian.PutUint32(b[offCRC:], crc32.Checksum(b[offAttributes:], castagnoli))
+		c := Cursor{response: kmsg.FetchResponseTopicPartition{RecordBatches: b}}
+		if got, err := c.Next(t.Context(), 0, 1); got == nil || got.Timestamp != want {
+			t.Errorf("record = %+v, %v; want the timestamp %d", got, err, want)
+		}
 	}
 }
 

@@ -46,16 +46,12 @@ func peekOnce(ctx context.Context, cl *client, c TxnConfig) (target.Peeked, erro
 	if err != nil {
 		return target.Peeked{}, err
 	}
-	m := &resp.Topics[0]
-	switch err := codeError(m.ErrorCode); {
+	l, err := cl.newPartitionReader(name, &resp.Topics[0])
+	switch {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
 		return target.Peeked{}, nil
 	case err != nil:
-		return target.Peeked{}, annotateMissingACL(err, "Describe", name)
-	}
-	l := &partitionReader{client: cl, topic: name, leader: leaderOf(m, 0)}
-	if l.leader == anyBroker {
-		return target.Peeked{}, kafkago.LeaderNotAvailable
+		return target.Peeked{}, err
 	}
 	p, err := l.peekState(ctx)
 	if p.Last != nil {

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,20 @@ type partitionReader struct {
 	topic     string
 	partition int32
 	leader    int32
+	topicID   [16]byte // if not zero, a fetch fails if the topic was recreated
+	maxBytes  int32    // the size of a fetch; 0 for readBytes
+}
+
+// newPartitionReader returns a reader for partition 0 of the topic that m describes.
+func (c *client) newPartitionReader(topic string, m *kmsg.MetadataResponseTopic) (*partitionReader, error) {
+	if err := codeError(m.ErrorCode); err != nil {
+		return nil, annotateMissingACL(err, "Describe", topic)
+	}
+	leader := leaderOf(m, 0)
+	if leader == anyBroker {
+		return nil, fmt.Errorf("topic %s: %w", topic, kafkago.LeaderNotAvailable)
+	}
+	return &partitionReader{client: c, topic: topic, leader: leader}, nil
 }
 
 // lastState returns the last committed record that holds the connector's position. It searches
@@ -109,22 +124,35 @@ func (l *partitionReader) offsetRange(ctx context.Context) (start, end int64, er
 }
 
 func (l *partitionReader) listOffset(ctx context.Context, timestamp int64, isolation int8) (int64, error) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.SetVersion(4)
-	req.ReplicaID, req.IsolationLevel = -1, isolation
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.Timestamp, p.CurrentLeaderEpoch = l.partition, timestamp, -1
-	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
-	r, err := l.client.do(ctx, l.leader, req)
+	offsets, err := l.client.listOffsets(ctx, l.leader, l.topic, []int32{l.partition}, timestamp, isolation)
+	return offsets[l.partition], err
+}
+
+// listOffsets returns the offsets at a timestamp for partitions that have the same leader.
+func (c *client) listOffsets(ctx context.Context, leader int32, topic string, partitions []int32, timestamp int64, isolation int8) (map[int32]int64, error) {
+	t := kmsg.ListOffsetsRequestTopic{Topic: topic}
+	for _, p := range partitions {
+		t.Partitions = append(t.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p, Timestamp: timestamp, CurrentLeaderEpoch: -1})
+	}
+	r, err := c.do(ctx, leader, &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, IsolationLevel: isolation, Topics: []kmsg.ListOffsetsRequestTopic{t}})
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	resp := r.(*kmsg.ListOffsetsResponse)
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return 0, kafkago.NetworkException
+	offsets := map[int32]int64{}
+	for _, t := range r.(*kmsg.ListOffsetsResponse).Topics {
+		for _, p := range t.Partitions {
+			if err := codeError(p.ErrorCode); err != nil {
+				return nil, annotateMissingACL(err, "Describe", topic)
+			}
+			offsets[p.Partition] = p.Offset
+		}
 	}
-	found := &resp.Topics[0].Partitions[0]
-	return found.Offset, annotateMissingACL(codeError(found.ErrorCode), "Describe", l.topic)
+	for _, p := range partitions {
+		if _, ok := offsets[p]; !ok {
+			return nil, kafkago.NetworkException
+		}
+	}
+	return offsets, nil
 }
 
 // read calls f for each committed record in the offset range [from, to).
@@ -155,12 +183,15 @@ const stateWait = 100 * time.Millisecond
 func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Duration, isolation int8) (*kmsg.FetchResponseTopicPartition, error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
+	if l.topicID != [16]byte{} {
+		req.SetVersion(l.client.supportedVersion(kmsg.Fetch, 13)) // the first version with topic IDs
+	}
 	req.ReplicaID, req.IsolationLevel, req.SessionEpoch = -1, isolation, -1
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, readBytes
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, cmp.Or(l.maxBytes, readBytes)
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch = l.partition, from, readBytes, -1
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch = l.partition, from, req.MaxBytes, -1
 	t := kmsg.NewFetchRequestTopic()
-	t.Topic, t.Partitions = l.topic, append(t.Partitions, p)
+	t.Topic, t.TopicID, t.Partitions = l.topic, l.topicID, append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	r, err := l.client.do(ctx, l.leader, req)
 	if err != nil {

@@ -198,7 +198,7 @@ func FuzzReadBatches(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, b []byte) {
 		for h, rest, ok := cutBatch(b); ok; h, rest, ok = cutBatch(rest) { // after the checksum
 			_ = h.isAbortMarker()
-			_ = h.forEachRecord(0, 100, maxInflated, func(record) error { return nil })
+			_ = h.forEachRecord(0, 100, new(decompressor), func(record) error { return nil })
 		}
 	})
 }

@@ -156,7 +156,7 @@ func (c *client) topicConfigs(ctx context.Context, name string) (map[string]stri
 // resourceConfigs fetches the configuration of a topic, or of the broker that receives the
 // request.
 func (c *client) resourceConfigs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, name string) (map[string]string, error) {
-	all, err := c.describeConfigs(ctx, broker, kind, name)
+	all, err := c.describeConfigs(ctx, broker, kind, nil, name)
 	if err != nil {
 		return nil, err
 	}
@@ -164,14 +164,14 @@ func (c *client) resourceConfigs(ctx context.Context, broker int32, kind kmsg.Co
 }
 
 // describeConfigs fetches the configurations of several resources, and returns one entry per
-// name.
-func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
+// name. If settings is nil, it fetches all of them.
+func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, settings []string, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.SetVersion(1)
 	for _, name := range names {
 		resource := kmsg.NewDescribeConfigsRequestResource()
 		resource.ResourceType = kind
-		resource.ResourceName = name
+		resource.ResourceName, resource.ConfigNames = name, settings
 		req.Resources = append(req.Resources, resource)
 	}
 	send := c.requestAny

@@ -252,24 +252,8 @@ func (k *Kafka) fetchLimits(ctx context.Context, t *topic) error {
 
 // describeLimits requests the settings that limit a batch, and returns one result per topic.
 func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
-	req := kmsg.NewPtrDescribeConfigsRequest()
-	req.SetVersion(1)
-	for _, name := range names {
-		resource := kmsg.NewDescribeConfigsRequestResource()
-		resource.ResourceType = kmsg.ConfigResourceTypeTopic
-		resource.ResourceName = name
-		resource.ConfigNames = []string{"max.message.bytes", "compression.type", "cleanup.policy"}
-		req.Resources = append(req.Resources, resource)
-	}
-	r, err := k.client.requestAny(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	resp := r.(*kmsg.DescribeConfigsResponse)
-	if len(resp.Resources) != len(names) {
-		return nil, kafkago.NetworkException
-	}
-	return resp.Resources, nil
+	settings := []string{"max.message.bytes", "compression.type", "cleanup.policy"}
+	return k.client.describeConfigs(ctx, anyBroker, kmsg.ConfigResourceTypeTopic, settings, names...)
 }
 
 // applyLimits sets the topic's size limits from r. It assumes Kafka's defaults if the principal

@@ -127,7 +127,7 @@ func (m *groupModel) drain(t *rapid.T, p *partition) []int {
 		if !b.framed {
 			b.frame(m.k.codec, 0, &m.k.bufs)
 		}
-		err := fetchedBatch(b.buf).forEachRecord(0, 1<<62, maxInflated, func(r record) error {
+		err := fetchedBatch(b.buf).forEachRecord(0, 1<<62, new(decompressor), func(r record) error {
 			if r.key == nil {
 				n, err := strconv.Atoi(string(r.value))
 				ns = append(ns, n)

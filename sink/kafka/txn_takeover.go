@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	kafkago "github.com/segmentio/kafka-go"
-
 	"cdcd/sink/target"
 )
 
@@ -97,13 +95,9 @@ func (t *Transactional) withStateReader(ctx context.Context, f func(context.Cont
 		if err != nil {
 			return true, err
 		}
-		m := &resp.Topics[0]
-		if err := codeError(m.ErrorCode); err != nil {
-			return true, annotateMissingACL(err, "Describe", t.stateTopic)
-		}
-		l := &partitionReader{client: t.k.client, topic: t.stateTopic, leader: leaderOf(m, 0)}
-		if l.leader == anyBroker {
-			return true, kafkago.LeaderNotAvailable
+		l, err := t.k.client.newPartitionReader(t.stateTopic, &resp.Topics[0])
+		if err != nil {
+			return true, err
 		}
 		return true, f(ctx, l)
 	})

@@ -61,7 +61,7 @@ func (r *reader) visitPart(ctx context.Context) error {
 		return r.assembleParts(ctx, p)
 	case p.index < p.count-1:
 		return nil
-	case r.visited[p.id] || r.response.LogStartOffset <= first && first < r.origin:
+	case r.visited[p.id] || r.cursor.LogStartOffset() <= first && first < r.origin:
 		delete(r.visited, p.id)
 		return nil
 	}
@@ -76,7 +76,7 @@ func (r *reader) assembleParts(ctx context.Context, first part) error {
 		r.record.Headers[i].Value = bytes.Clone(h.Value)
 	}
 	value := append(make([]byte, 0, min(first.size, maxPreallocation)), r.record.Value...)
-	end := r.response.HighWatermark // the parts' transaction has committed, so they all precede it
+	end := r.cursor.HighWatermark() // the parts' transaction has committed, so they all precede it
 	resume, found := end, int64(1)
 	for index := int64(0); index < first.count-1; {
 		raw, err := r.next(ctx, r.record.Offset, end)
@@ -86,14 +86,14 @@ func (r *reader) assembleParts(ctx context.Context, first part) error {
 		if raw == nil {
 			break
 		}
-		if p := parsePart(raw.Headers); p.id == first.id {
+		if p := parsePart(convertHeaders(nil, raw.Headers)); p.id == first.id {
 			value, index, found = append(value, raw.Value...), p.index, found+1
 		} else {
 			resume = min(resume, raw.Offset)
 		}
 	}
 	if resume < end {
-		r.seek(resume)
+		r.cursor.MoveTo(r.partition, resume)
 		r.visited[first.id] = true
 	}
 	if found < first.count {

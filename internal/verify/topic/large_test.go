@@ -20,7 +20,7 @@ func newPart(value string, index int) *kgo.Record {
 		largevalue.IDHeader: value, largevalue.IndexHeader: index, largevalue.CountHeader: len(value),
 		largevalue.SizeHeader: len(value), largevalue.ChecksumHeader: fmt.Sprintf("%x", sha256.Sum256([]byte(value))),
 	} {
-		r.Headers = append(r.Headers, Header{Key: name, Value: fmt.Append(nil, v)})
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: fmt.Append(nil, v)})
 	}
 	return r
 }
@@ -62,7 +62,7 @@ func TestRead_References(t *testing.T) {
 		{url + "/good", "size=x", invalidHeaders},
 	} {
 		r := record(c.address)
-		r.Headers = []Header{{Key: largevalue.BackedHeader, Value: []byte{1}}, {Key: largevalue.ReferenceHeader, Value: []byte(c.header)}}
+		r.Headers = []kgo.RecordHeader{{Key: largevalue.BackedHeader, Value: []byte{1}}, {Key: largevalue.ReferenceHeader, Value: []byte(c.header)}}
 		f.produce(p, r)
 		f.wantReadAt(fmt.Sprintf("%d:%s", i, c.want), int64(i))
 	}

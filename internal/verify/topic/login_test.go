@@ -81,7 +81,7 @@ func TestLogin_Tokens(t *testing.T) {
 		check(t, err)
 		check(t, describe(t, config))
 		config.SASL = kafka.SASL{Mechanism: "PLAIN"}
-		wantError(t, describe(t, config), "describe topic t: SASL_AUTHENTICATION_FAILED")
+		wantError(t, describe(t, config), "SASL Authentication Failed")
 	}
 }
 

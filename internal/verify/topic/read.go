@@ -2,14 +2,27 @@ package topic
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/internal/large/largevalue"
+	"cdcd/sink/kafka"
+)
+
+// The sizes of Fetch requests.
+const (
+	scanBytes   = 4 << 20
+	lookupBytes = 256 << 10
 )
 
 // Header is a header of a [Record].
-type Header = kgo.RecordHeader
+type Header struct {
+	Key   string
+	Value []byte
+}
 
 // Record is a committed record. It is valid only during the call that receives it.
 type Record struct {
@@ -30,11 +43,10 @@ type Record struct {
 // A range may end between the parts of a value. The value belongs to the range of its first part.
 func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit func(*Record) error) error {
 	r := c.newReader(name, scanBytes, visit)
-	defer c.decoders.Put(r.decoder)
 	for partition, end := range to {
 		r.partition = int32(partition)
 		r.origin = from.At(r.partition)
-		r.seek(r.origin)
+		r.cursor.MoveTo(r.partition, r.origin)
 		if err := r.readRange(ctx, r.origin, end); err != nil {
 			return err
 		}
@@ -46,8 +58,8 @@ func (c *Client) Read(ctx context.Context, name string, from, to Offsets, visit 
 // an earlier Read. It skips records that have since been compacted or have expired.
 func (c *Client) ReadAt(ctx context.Context, name string, partition int32, offsets []int64, visit func(*Record) error) error {
 	r := c.newReader(name, lookupBytes, visit)
-	defer c.decoders.Put(r.decoder)
 	r.partition = partition
+	r.cursor.MoveTo(partition, 0)
 	for _, offset := range offsets {
 		if err := r.readRange(ctx, offset, offset+1); err != nil {
 			return err
@@ -58,7 +70,11 @@ func (c *Client) ReadAt(ctx context.Context, name string, partition int32, offse
 
 // reader resolves the large values among a cursor's records.
 type reader struct {
-	cursor
+	client    *Client
+	cursor    *kafka.Cursor
+	topic     string
+	partition int32
+
 	visit  func(*Record) error
 	record Record
 	origin int64 // values that start before this offset belong to an earlier read
@@ -71,8 +87,8 @@ func (c *Client) newReader(name string, fetchBytes int64, visit func(*Record) er
 		fetchBytes = min(fetchBytes, limit)
 	}
 	return &reader{
-		cursor: cursor{client: c, decoder: c.decoders.Get().(*batchDecoder), topic: name, fetchBytes: int32(fetchBytes)},
-		visit:  visit, visited: map[string]bool{},
+		client: c, cursor: c.kafka.NewCursor(name, int32(fetchBytes), c.limitRate), topic: name,
+		visit: visit, visited: map[string]bool{},
 	}
 }
 
@@ -82,11 +98,11 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 		if raw == nil {
 			return err
 		}
-		r.record = Record{Partition: r.partition, Offset: raw.Offset, Timestamp: raw.Timestamp.UnixMilli(), Key: raw.Key, Value: raw.Value, Headers: raw.Headers}
+		r.record = Record{Partition: r.partition, Offset: raw.Offset, Timestamp: raw.Timestamp, Key: raw.Key, Value: raw.Value, Headers: convertHeaders(r.record.Headers, raw.Headers)}
 		switch {
-		case findHeader(raw.Headers, largevalue.IDHeader) != nil:
+		case findHeader(r.record.Headers, largevalue.IDHeader) != nil:
 			err = r.visitPart(ctx)
-		case raw.Value != nil && string(findHeader(raw.Headers, largevalue.BackedHeader)) == "\x01":
+		case raw.Value != nil && string(findHeader(r.record.Headers, largevalue.BackedHeader)) == "\x01":
 			err = r.visitReference(ctx)
 		default:
 			err = r.visit(&r.record)
@@ -95,6 +111,30 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 			return err
 		}
 	}
+}
+
+// next is like [kafka.Cursor.Next], but adds the topic and advice to an error.
+func (r *reader) next(ctx context.Context, from, end int64) (*kafka.ConsumedRecord, error) {
+	raw, err := r.cursor.Next(ctx, from, end)
+	if errors.Is(err, kafkago.OffsetOutOfRange) {
+		err = fmt.Errorf("%w; the partition was truncated, so run the command with --restart", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read topic %s, %w", r.topic, err)
+	}
+	return raw, nil
+}
+
+// convertHeaders reuses the previous record's headers, which usually have the same names.
+func convertHeaders(previous []Header, raw []kafka.ScannedHeader) []Header {
+	headers := slices.Grow(previous[:0], len(raw))[:len(raw)]
+	for i, h := range raw {
+		if headers[i].Key != string(h.Name) {
+			headers[i].Key = string(h.Name)
+		}
+		headers[i].Value = h.Value
+	}
+	return headers
 }
 
 func findHeader(headers []Header, name string) []byte {

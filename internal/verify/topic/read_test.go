@@ -121,9 +121,8 @@ func TestRead_Transactions(t *testing.T) {
 
 		end, err := f.EndOffsets(t.Context(), "t")
 		check(t, err)
-		c := f.newReader("t", scanBytes, nil)
-		c.seek(15)
-		wantError(t, c.fetch(t.Context(), f.cachedLayout("t")), "still open at offset 15")
+		impatient := open(t, Config{Kafka: f.config.Kafka, Timeout: 2 * time.Second})
+		wantError(t, impatient.Read(t.Context(), "t", Offsets{15}, end, nil), "still open at offset 15")
 		check(t, p.EndTransaction(t.Context(), true))
 		f.wantRead("15:open", 15, end[0])
 	}
@@ -173,8 +172,8 @@ func TestRead_EmptyResponseIsNotTheEnd(t *testing.T) {
 
 func TestRead_MissingOrRecreatedTopic(t *testing.T) {
 	f := newFixture(t, kafkatest.Fake(t, kfake.AllowAutoTopicCreation()), 1, Config{})
-	if _, err := f.Describe(t.Context(), "other"); !errors.Is(err, ErrMissing) {
-		t.Errorf("got %v, want ErrMissing", err)
+	if _, err := f.Describe(t.Context(), "other"); !errors.Is(err, kafka.ErrMissingTopic) {
+		t.Errorf("got %v, want ErrMissingTopic", err)
 	}
 	_, err := f.EndOffsets(t.Context(), "t")
 	check(t, err)
