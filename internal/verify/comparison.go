@@ -18,9 +18,9 @@ type comparison struct {
 	table tableReader
 	topic topicReader
 	// barrier waits until the connector has committed all changes that earlier reads have seen.
-	barrier   func(context.Context) error
-	meter     *meter
-	truncated topic.Offsets // see scanState
+	barrier func(context.Context) error
+	meter   *meter
+	scanned scanState
 
 	path        string // the prefix of the checkpoints' file names
 	identity    string

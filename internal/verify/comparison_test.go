@@ -80,14 +80,13 @@ func (m *model) injectFault(id int, r record) Outcome {
 func (m *model) verify(t *testing.T, path string, bufferBytes int) (map[int]Outcome, error) {
 	t.Helper()
 	c := &comparison{table: m, topic: m, barrier: m.barrier, meter: &meter{}, path: path, bufferBytes: bufferBytes}
-	var state scanState
-	candidates, err := c.findCandidates(t.Context(), &state)
+	candidates, err := c.findCandidates(t.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer candidates.Close()
 	found := map[int]Outcome{}
-	return found, c.recheck(t.Context(), candidates, state.Topic.Position, func(o *observation) error {
+	return found, c.recheck(t.Context(), candidates, c.scanned.Topic.Position, func(o *observation) error {
 		key := o.lookup
 		if key == nil {
 			key = o.live[0].raw.Key

@@ -49,7 +49,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 		}
 		in.sorters = []*spill.Sorter{resolved}
 	}
-	h := history{marks: in.marks, truncated: c.truncated}
+	h := history{marks: in.marks, truncated: c.scanned.Truncated}
 	out := entryWriter{Sorter: candidates}
 	finishKey := func() error {
 		if h.correct() || in.recheck && !h.rechecked {

@@ -64,7 +64,7 @@ func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (er
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
 	var with *record
 	if len(o.live) == 1 && o.before.countLive() == 1 {
-		with, o.truncated = o.live[0], o.live[0].precedes(c.truncated)
+		with, o.truncated = o.live[0], o.live[0].precedes(c.scanned.Truncated)
 	}
 	o.rowKey, o.result, err = c.table.compareRow(ctx, r, with)
 	c.limitValues(o)

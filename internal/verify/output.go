@@ -22,7 +22,7 @@ type outputRun struct {
 	table   *databaseTable
 	topic   *kafkaTopic
 	repairs *repairQueue
-	scanned scanState
+	scanned *scanState
 	facts   *circumstances // nil until the first finding after each barrier
 	result  Result
 }
@@ -48,7 +48,8 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if v.Values {
 		c.maxValues = v.MaxFindings
 	}
-	candidates, err := c.findCandidates(ctx, &r.scanned)
+	r.scanned = &c.scanned
+	candidates, err := c.findCandidates(ctx)
 	if err != nil {
 		return err
 	}

@@ -44,11 +44,10 @@ func (s *seekCounter) readAt(ctx context.Context, partition int32, offsets []int
 func recheckAll(t *testing.T, c *comparison) (found []*observation) {
 	t.Helper()
 	c.meter, c.path, c.bufferBytes = &meter{}, filepath.Join(t.TempDir(), "t"), 1<<10
-	var state scanState
-	candidates, err := c.findCandidates(t.Context(), &state)
+	candidates, err := c.findCandidates(t.Context())
 	check(t, err)
 	defer candidates.Close()
-	check(t, c.recheck(t.Context(), candidates, state.Topic.Position, func(o *observation) error {
+	check(t, c.recheck(t.Context(), candidates, c.scanned.Topic.Position, func(o *observation) error {
 		found = append(found, o)
 		return nil
 	}))

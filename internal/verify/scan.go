@@ -59,9 +59,9 @@ type scanState struct {
 }
 
 // findCandidates scans and joins, or resumes from a checkpoint. The caller closes the sorter.
-func (c *comparison) findCandidates(ctx context.Context, state *scanState) (*spill.Sorter, error) {
+func (c *comparison) findCandidates(ctx context.Context) (*spill.Sorter, error) {
+	state := &c.scanned
 	candidates, complete, err := spill.Open(c.path+"-candidates", c.identity, c.bufferBytes, state)
-	c.truncated = state.Truncated
 	if state.resumed = complete; err == nil && !complete {
 		err = c.scanAndJoin(ctx, state, candidates)
 	}
@@ -95,7 +95,6 @@ func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidat
 	if state.Truncated, err = c.locateTruncates(ctx, state.Topic.Truncates); err != nil {
 		return err
 	}
-	c.truncated = state.Truncated
 	in := joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: state.Table.Marks, aliases: state.Table.Aliases}
 	if err := c.join(ctx, in, candidates); err != nil {
 		return err
