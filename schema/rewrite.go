@@ -180,13 +180,8 @@ func (r *rewritten) lookupNote(s string) (*columnNote, bool) {
 func cutItem(tokens []token) (item, rest []token) {
 	depth := 0
 	for i, t := range tokens {
-		switch {
-		case t.is("("):
-			depth++
-		case depth == 0 && t.isAny(",", ")"):
+		if depth += depthDelta(t); depth < 0 || depth == 0 && t.is(",") {
 			return tokens[:i], tokens[i:]
-		case t.is(")"):
-			depth--
 		}
 	}
 	return tokens, nil
@@ -195,20 +190,8 @@ func cutItem(tokens []token) (item, rest []token) {
 // parenLen returns the number of tokens in a leading parenthesized expression, or 0 if there is
 // none.
 func parenLen(tokens []token) int {
-	depth := 0
-	for i, t := range tokens {
-		switch {
-		case t.is("("):
-			depth++
-		case t.is(")"):
-			depth--
-		}
-		if depth == 0 {
-			if i == 0 {
-				return 0
-			}
-			return i + 1
-		}
+	if i := closingParen(tokens); i > 0 && i < len(tokens) {
+		return i + 1
 	}
 	return 0
 }
