@@ -3,6 +3,8 @@ package schema
 import (
 	"math/big"
 	"strings"
+
+	"cdcd/internal/base/sqlscan"
 )
 
 // stringValue returns the unescaped value of a string literal.
@@ -16,8 +18,9 @@ func (t token) stringValue(mode uint64) string {
 		switch {
 		case c == '\\' && i+1 < len(t.text) && mode&modeNoBackslashEscapes == 0:
 			i++
-			b.WriteString(decodeEscape(t.text[i]))
-			continue
+			if c = sqlscan.Unescape(t.text[i]); c == '%' || c == '_' {
+				b.WriteByte('\\') // the server keeps these escapes for LIKE
+			}
 		case c == t.quote:
 			i++ // skip the second character of a doubled quote
 		}
@@ -44,28 +47,6 @@ func (t token) bytesValue() (string, bool) {
 		return "", false
 	}
 	return string(n.FillBytes(make([]byte, (len(digits)*bits+7)/8))), true
-}
-
-// decodeEscape returns the value of a backslash followed by c. Source: MySQL reference manual,
-// String Literals.
-func decodeEscape(c byte) string {
-	switch c {
-	case '0':
-		return "\x00"
-	case 'b':
-		return "\b"
-	case 'n':
-		return "\n"
-	case 'r':
-		return "\r"
-	case 't':
-		return "\t"
-	case 'Z':
-		return "\x1a"
-	case '%', '_':
-		return `\` + string(c)
-	}
-	return string(c)
 }
 
 // QuoteText returns s as a string literal that both the server and the parser accept.

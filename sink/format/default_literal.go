@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/internal/base/sqlscan"
 	"cdcd/schema"
 )
 
@@ -77,28 +78,9 @@ func unescapeString(s string) string {
 			i++
 		case c == '\\' && i+1 < len(s):
 			i++
-			c = unescapeByte(s[i])
+			c = sqlscan.Unescape(s[i])
 		}
 		b.WriteByte(c)
 	}
 	return b.String()
-}
-
-func unescapeByte(c byte) byte {
-	switch c {
-	case 'n':
-		return '\n'
-	case 't':
-		return '\t'
-	case 'r':
-		return '\r'
-	case 'b':
-		return '\b'
-	case '0':
-		return 0
-	case 'Z':
-		return 0x1a
-	default:
-		return c
-	}
 }

@@ -48,6 +48,15 @@ func Quoted(s string, escapes bool) (n int, ok bool) {
 	return len(s), false
 }
 
+// Unescape returns the byte that c represents after a backslash.
+// Source: MySQL reference manual, String Literals.
+func Unescape(c byte) byte {
+	if i := strings.IndexByte("0bnrtZ", c); i >= 0 {
+		return "\x00\b\n\r\t\x1a"[i]
+	}
+	return c
+}
+
 // Word returns the length of a keyword or an unquoted name, or 0 if there is none.
 func Word(s string) (n int) {
 	for n < len(s) && IsWordByte(s[n]) {
