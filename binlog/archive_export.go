@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -41,7 +42,7 @@ func ExportArchive(ctx context.Context, a *archive.Archive, w io.Writer, from, t
 		err = x.copyChain(ctx, a)
 	}
 	head, _ := c.Head()
-	atHead, _ := archive.Covers(x.at, head.End) // Read has parsed both
+	atHead, _ := position.Covers(x.at, head.End) // Read has parsed both
 	if errors.Is(err, errExportDone) || errors.Is(err, archive.ErrNotArchived) && atHead && x.chains > 0 && to.Position.IsZero() {
 		switch {
 		case !x.started && from.Time.IsZero():
@@ -83,8 +84,8 @@ type exporter struct {
 // isReversed compares limits of the same kind.
 func (x *exporter) isReversed() bool {
 	from, to := x.from.Position, x.to.Position
-	after, _ := archive.Covers(from, to) // Read reports a malformed set
-	before, _ := archive.Covers(to, from)
+	after, _ := position.Covers(from, to) // Read reports a malformed set
+	before, _ := position.Covers(to, from)
 	return after && !before && x.from.timeline == x.to.timeline || !x.to.Time.IsZero() && x.to.Time.Before(x.from.Time)
 }
 
@@ -92,7 +93,7 @@ func (x *exporter) isReversed() bool {
 func (x *exporter) reached(l exportLimit, micros int64) bool {
 	switch {
 	case l.Position.GTIDs != nil:
-		covered, _ := archive.Covers(x.at, l.Position) // a malformed limit is never reached
+		covered, _ := position.Covers(x.at, l.Position) // a malformed limit is never reached
 		return covered
 	case l.Position.File != "":
 		return x.timeline == l.timeline && Reached(x.at.File, x.at.Offset, l.Position)

@@ -4,34 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
-	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
 // Reached reports whether a binlog file and offset are at or after the given end position.
 func Reached(file string, offset uint64, end event.Position) bool {
 	return ComparePlaces(file, offset, end.File, end.Offset) >= 0
-}
-
-// MissingMariaDB compares two MariaDB GTID sets and returns the GTIDs of the first that are
-// missing from the second. A GTID is missing if the second set lacks its domain, or has a lower
-// sequence number for the same domain and server. Sequence numbers from different servers are
-// not compared, because only gtid_strict_mode orders them.
-func MissingMariaDB(read, end string) (string, error) {
-	wanted, err1 := gtid.ParseMariaDBSet(read)
-	available, err2 := gtid.ParseMariaDBSet(end)
-	if err := errors.Join(err1, err2); err != nil {
-		return "", err
-	}
-	return slices.DeleteFunc(wanted, func(g gtid.MariaDB) bool {
-		return slices.ContainsFunc(available, func(t gtid.MariaDB) bool {
-			return t.Domain == g.Domain && (t.Server != g.Server || t.Seq >= g.Seq)
-		})
-	}).String(), nil
 }
 
 // Subtract returns the GTIDs of set that are not in other. If included is not nil, it omits the
@@ -41,40 +23,19 @@ func MissingMariaDB(read, end string) (string, error) {
 // the earlier GTIDs of its own domain and server only, so a server that has diverged does not
 // appear to contain a GTID.
 func Subtract(flavor event.Flavor, set, other string, included func(source string) bool) (string, error) {
-	if included == nil {
-		included = func(string) bool { return true }
-	}
-	if flavor == event.MariaDB {
-		return subtractMariaDB(set, other, included)
-	}
-	a, err1 := gtid.ParseMySQLSet(set)
-	b, err2 := gtid.ParseMySQLSet(other)
+	a, err1 := parseGTIDs(flavor, set)
+	b, err2 := position.ParseSet(flavor, other)
 	if err := errors.Join(err1, err2); err != nil {
 		return "", err
 	}
-	rest, _ := a.Without(b).Divide(included)
-	return rest.String(), nil
+	return a.Before.Without(b).Select(included).String(), nil
 }
 
-func subtractMariaDB(set, other string, included func(source string) bool) (string, error) {
-	rest, err := gtid.ParseMariaDBSet(set)
-	if err != nil {
-		return "", err
-	}
-	last := map[string]uint64{}
-	for text := range strings.SplitSeq(other, ",") {
-		one, err := gtid.ParseMariaDBSet(text)
-		if err != nil {
-			return "", err
-		}
-		for _, g := range one {
-			last[g.Source()] = g.Seq
-		}
-	}
-	return slices.DeleteFunc(rest, func(g gtid.MariaDB) bool { return g.Seq <= last[g.Source()] || !included(g.Source()) }).String(), nil
+func parseGTIDs(flavor event.Flavor, text string) (position.Point, error) {
+	return position.Parse(event.Position{Flavor: flavor, GTIDs: event.GTIDText(text)})
 }
 
-// Elsewhere returns the GTID set to resume from after a failover, if the connector filters
+// GTIDsAfterFailover returns the GTID set to resume from after a failover, if the connector filters
 // transactions by GTID source (the originating server). The arguments are the GTIDs read from
 // the old server, and the new server's gtid_executed and gtid_purged.
 //
@@ -86,36 +47,17 @@ func subtractMariaDB(set, other string, included func(source string) bool) (stri
 //
 // A MariaDB set holds only the last GTID of each domain. A domain is dropped if that GTID's
 // source is excluded and the new server does not have the domain.
-func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
+func GTIDsAfterFailover(flavor event.Flavor, set, executed, purged event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
 	if flavor == event.MariaDB {
-		return mariaSetAfterFailover(set, executed, included)
+		purged = event.GTIDText("") // it may be nil
 	}
-	var sets [3]*gtid.MySQLSet
-	for i, text := range []event.GTIDSet{set, executed, purged} {
-		var err error
-		if sets[i], err = gtid.ParseMySQLSet(text.String()); err != nil {
-			return nil, err
-		}
-	}
-	kept, others := sets[0].Divide(included)
-	_, purgedOthers := sets[2].Divide(included)
-	kept.Merge(others.Intersect(sets[1]))
-	kept.Merge(purgedOthers)
-	return kept, nil
-}
-
-func mariaSetAfterFailover(set, executed event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
-	read, err := gtid.ParseMariaDBSet(set.String())
-	if err != nil {
+	read, err1 := parseGTIDs(flavor, set.String())
+	logged, err2 := position.ParseSet(flavor, executed.String())
+	gone, err3 := position.ParseSet(flavor, purged.String())
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}
-	known, err := gtid.ParseMariaDBSet(executed.String())
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(read, func(g gtid.MariaDB) bool {
-		return !included(g.Source()) && !slices.ContainsFunc(known, func(k gtid.MariaDB) bool { return k.Domain == g.Domain })
-	}), nil
+	return event.GTIDText(read.Before.AfterFailover(logged, gone, included).String()), nil
 }
 
 // ErrBadGTID means that a stored or configured GTID set cannot be parsed.

@@ -5,11 +5,14 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
 // ExecutedSet is the set of transactions that precede a position. It is safe for concurrent use.
+//
+// It is meant for the transactions of one stream, and so compares only the domain and sequence number
+// of MariaDB GTIDs. It cannot show whether another server has a transaction.
 type ExecutedSet struct {
 	flavor event.Flavor
 	mysql  *gtid.MySQLSet  // nil unless the position has MySQL GTIDs
@@ -92,17 +95,12 @@ func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
 	if c.flavor != event.MariaDB {
 		return o.mysql.Includes(c.mysql), nil
 	}
-	for _, g := range c.maria {
-		if !o.maria.Contains(g) {
-			return false, nil
-		}
-	}
-	return true, nil
+	return containsDomains(o.maria, c.maria), nil
 }
 
 // ComparePlaces compares two positions in one server's binlog by file and offset. The result is
 // negative if the first is earlier. A longer file name sorts later: binlog.1000000 follows
 // binlog.999999.
 func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uint64) int {
-	return archive.ComparePlaces(file, offset, otherFile, otherOffset)
+	return position.CompareOffsets(file, offset, otherFile, otherOffset)
 }

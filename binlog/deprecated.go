@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"errors"
 	"slices"
 
 	"cdcd/event"
@@ -36,4 +37,26 @@ func IsPlace(p event.Position, result string, valid bool) (bool, error) {
 	}
 	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
 	return err == nil && slices.Equal(logged, read), err
+}
+
+// MissingMariaDB compares two MariaDB GTID sets and returns the GTIDs of the first that are
+// missing from the second. A GTID is missing if the second set lacks its domain, or has a lower
+// sequence number for the same domain and server. Sequence numbers from different servers are
+// not compared, because only gtid_strict_mode orders them.
+//
+// Deprecated: use [Subtract] with gtid_binlog_state, which also detects a server that has diverged.
+func MissingMariaDB(read, end string) (string, error) {
+	wanted, err1 := parseGTIDs(event.MariaDB, read)
+	available, err2 := parseGTIDs(event.MariaDB, end)
+	if err := errors.Join(err1, err2); err != nil {
+		return "", err
+	}
+	return available.Unreached(wanted.Before).String(), nil
+}
+
+// Elsewhere is the former name of [GTIDsAfterFailover].
+//
+// Deprecated: use [GTIDsAfterFailover].
+func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
+	return GTIDsAfterFailover(flavor, set, executed, purged, included)
 }

@@ -18,6 +18,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/position"
 )
 
 // netWriteTimeout is the dump connection's net_write_timeout: how long the server waits for
@@ -46,7 +47,7 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePla
 	if p := plan.request; p.File != "" {
 		return dumpFile(c, cfg, p.File, max(uint32(p.Offset), uint32(len(magic))))
 	}
-	if err := checkRetained(c, cfg.Flavor, plan.request.GTIDs); err != nil {
+	if err := checkRetained(ctx, c, cfg.Flavor, plan.request.GTIDs); err != nil {
 		return err
 	}
 	return dumpGTIDs(c, cfg, plan.request.GTIDs.String())
@@ -58,20 +59,15 @@ var errNeedsPurged = fmt.Errorf("%w, according to gtid_purged", ErrPurged)
 
 // checkRetained returns errNeedsPurged if MySQL 5.6 has purged a transaction that is not in read.
 // Its early releases skip such transactions if gtid_purged was set by a restore.
-func checkRetained(c *client.Conn, flavor event.Flavor, read event.GTIDSet) error {
+func checkRetained(ctx context.Context, c *client.Conn, flavor event.Flavor, read event.GTIDSet) error {
 	if flavor != event.MySQL || !isMySQL56(c) {
 		return nil
 	}
-	result, err := c.Execute("SELECT @@GLOBAL.gtid_purged")
+	server, err := Inspect(ctx, queryOn(c), flavor, position.Retained)
 	if err != nil {
 		return err
 	}
-	defer result.Close()
-	purged, err := result.GetString(0, 0)
-	if err != nil {
-		return err
-	}
-	if unread, err := Subtract(flavor, purged, read.String(), nil); err != nil || unread != "" {
+	if retained, err := server.Retains(event.Position{GTIDs: read}); !retained {
 		return cmp.Or(err, errNeedsPurged)
 	}
 	return nil

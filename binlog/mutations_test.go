@@ -15,7 +15,12 @@ var _ = mutant.Replace(mutant.MidReconnect, (*Tailer).handleStreamError, func(t 
 	return err
 })
 
-var _ = mutant.Replace(mutant.ForgetRestore, checkMariaDBReuse, func(context.Context, queryFunc, event.Position, string) error { return nil })
+var _ = mutant.Replace(mutant.ForgetRestore, checkReuse, func(ctx context.Context, query queryFunc, flavor event.Flavor, p event.Position, file string) error {
+	if flavor == event.MariaDB {
+		return nil
+	}
+	return checkReuse(ctx, query, flavor, p, file)
+})
 
 var _ = mutant.Replace(mutant.ForgetRestore, verifyFingerprint, func(ctx context.Context, cfg Config, p event.Position) (string, error) {
 	if cfg.Flavor == event.MariaDB {

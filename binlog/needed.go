@@ -7,11 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/position/gtid"
+	"cdcd/internal/position"
 )
 
 // NeededFile is the oldest binlog file that a reader needs to resume at a position.
@@ -37,13 +36,16 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	if err != nil {
 		return NeededFile{}, err
 	}
-	start, gtids, err := resumePoints(server, p)
+	start, err := position.Needed(p)
 	if err != nil {
 		return NeededFile{}, err
 	}
+	if p.Server != server {
+		start.File, start.Offset = "", 0
+	}
 	i := slices.IndexFunc(files, func(f listedFile) bool { return f.name == start.File && f.size >= start.Offset })
-	if gtids.GTIDs != nil {
-		read, err := countRead(ctx, query, files[i+1:], gtids)
+	if start.GTIDs != nil {
+		read, err := countRead(ctx, query, files[i+1:], start)
 		if err != nil {
 			return NeededFile{}, err
 		}
@@ -65,58 +67,20 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	return needed, nil
 }
 
-// resumePoints returns where a dump must start in order to resume at p. It returns that
-// position in two forms: by file and offset, and by GTID set. A form that cannot be used is
-// zero. If p lists prepared XA branches, the dump starts before them, because their rows must
-// be read again.
-func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Position, err error) {
-	branch := slices.IndexFunc(p.Prepared, hasRows)
-	switch {
-	case p.Server != server:
-	case branch < 0:
-		byFile = event.Position{File: p.File, Offset: p.Offset}
-	// Use the XA branch's file and offset only if p has no GTIDs. GTIDs allow a failover, after
-	// which the branch's file and offset would belong to another server.
-	case p.GTIDs == nil:
-		byFile = branchPosition(p.Prepared[branch])
-	}
-	if p.GTIDs == nil {
-		return byFile, byGTIDs, nil
-	}
-	p.File, p.Offset = "", 0
-	plan, err := planResume(p, newXABuffer(0, ""))
-	if plan.request.File != "" {
-		return plan.request, byGTIDs, err
-	}
-	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.request.GTIDs}, err
-}
-
 // countRead returns how many of the binlog files position p has reached. A file is reached if p
 // contains every transaction logged before that file.
 func countRead(ctx context.Context, query queryFunc, files []listedFile, p event.Position) (int, error) {
 	var failed error
 	unread := func(i int) bool {
-		read, err := readBefore(ctx, query, files[i].name, p)
-		failed = errors.Join(failed, err)
+		before, err1 := gtidsBefore(ctx, query, p.Flavor, files[i].name)
+		read, err2 := position.Covers(p, event.Position{Flavor: p.Flavor, GTIDs: before})
+		failed = errors.Join(failed, err1, err2)
 		return !read
 	}
 	if len(files) == 0 || !unread(len(files)-1) { // common case: p has reached the last file
 		return len(files), failed
 	}
 	return sort.Search(len(files)-1, unread), failed
-}
-
-// readBefore reports whether p contains all transactions that were logged before a file.
-func readBefore(ctx context.Context, query queryFunc, file string, p event.Position) (bool, error) {
-	before, err := gtidsBefore(ctx, query, p.Flavor, file)
-	if err != nil {
-		return false, err
-	}
-	cover, err := NewCover(event.Position{Flavor: p.Flavor, GTIDs: before})
-	if err != nil {
-		return false, err
-	}
-	return cover.PassedBy(p)
 }
 
 // gtidsBefore returns the transactions that were logged before a file.
@@ -138,78 +102,6 @@ func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file
 // isDeleted reports whether f was deleted without PURGE BINARY LOGS. MySQL also lists other files that
 // it cannot open with size 0.
 func (f listedFile) isDeleted() bool { return f.size == 0 }
-
-// retention describes the part of its binlog that a server still has.
-type retention struct {
-	// first is the earliest position at which a dump can start. On MariaDB, the GTIDs of end have an
-	// entry for each domain and server, as [Subtract] expects.
-	first, end event.Position
-	executed   gtid.Set
-	latest     map[[2]uint32]uint64 // MariaDB's last sequence number of each domain and server
-}
-
-func inspectRetention(ctx context.Context, cfg Config) (r retention, err error) {
-	err = onNewConnection(ctx, cfg, func(query queryFunc) error {
-		files, err := listBinlogFiles(ctx, query)
-		if err != nil {
-			return err
-		}
-		if files = slices.DeleteFunc(files, listedFile.isDeleted); len(files) == 0 {
-			return fmt.Errorf("%w: it lists no files", ErrDump)
-		}
-		last := files[len(files)-1]
-		r.first = event.Position{Flavor: cfg.Flavor, Server: cfg.Server, File: files[0].name, Offset: uint64(len(magic))}
-		r.end = event.Position{File: last.name, Offset: last.size}
-		if cfg.Flavor == event.MariaDB {
-			return r.loadMariaDBGTIDs(ctx, query)
-		}
-		v := &offsetVerifier{query: query, at: event.Position{GTIDs: event.GTIDText("")}}
-		if err := v.loadGTIDs(ctx); err != nil {
-			return err
-		}
-		v.executed.Merge(v.committing)
-		r.first.GTIDs, r.end.GTIDs, r.executed = v.purged, v.executed, v.executed
-		return nil
-	})
-	if err != nil {
-		return r, fmt.Errorf("inspect the binlog of %s:%d: %w", cfg.Host, cfg.Port, classifyDumpError(err, resumePlan{}))
-	}
-	return r, nil
-}
-
-func (r *retention) loadMariaDBGTIDs(ctx context.Context, query queryFunc) error {
-	// A replica that was restored from a backup has the backup's GTIDs only in gtid_slave_pos.
-	rows, err := query(ctx, PlaceQuery(r.first)+", CONCAT(@@GLOBAL.gtid_slave_pos, ',', @@GLOBAL.gtid_binlog_state)")
-	if err != nil {
-		return err
-	}
-	if len(rows) != 1 || len(rows[0]) != 2 || !rows[0][0].Valid {
-		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, r.first.File)
-	}
-	r.first.GTIDs, r.end.GTIDs = event.GTIDText(rows[0][0].String), event.GTIDText(rows[0][1].String)
-	r.executed, r.latest = gtid.MariaDBSet{}, map[[2]uint32]uint64{}
-	for text := range strings.SplitSeq(rows[0][1].String, ",") {
-		if g, ok := gtid.ParseMariaDB(text); ok {
-			source := [2]uint32{g.Domain, g.Server}
-			r.executed, r.latest[source] = r.executed.Add(g), max(r.latest[source], g.Seq)
-		}
-	}
-	return nil
-}
-
-// hasExecuted reports whether the server has a transaction, which it may have purged.
-func (r *retention) hasExecuted(id gtid.ID) bool {
-	switch g := id.(type) {
-	case *gtid.MySQL:
-		return r.executed.(*gtid.MySQLSet).Contains(g)
-	case gtid.MariaDB:
-		if last, known := r.latest[[2]uint32{g.Domain, g.Server}]; known {
-			return g.Seq <= last
-		}
-		return r.executed.(gtid.MariaDBSet).Contains(g) // a backup names only a domain's last server
-	}
-	return false
-}
 
 // LastWrite estimates the file's modification time. The server uses that time to expire binlog
 // files, but does not expose it through SQL. The estimate may be too early. f.Next must not be

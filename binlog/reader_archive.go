@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -74,7 +75,7 @@ func newArchiveReader(cfg readerConfig, cursor *archive.Cursor, start event.Posi
 // the prepared XA branches that are not buffered.
 func neededFrom(start event.Position, buffered *xaBuffer) (event.Position, error) {
 	start.Prepared = buffered.missingBranches(start.Prepared)
-	return archive.Needed(start)
+	return position.Needed(start)
 }
 
 // stepArchived handles the event whose header stepEvent has parsed.

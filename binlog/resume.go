@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -50,7 +51,7 @@ func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 		// This dump can be requested only by file and offset, so verify only those and not the
 		// GTIDs.
 		end := event.Position{Flavor: start.Flavor, File: start.File, Offset: start.Offset}
-		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(end)}, nil
+		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: end}, nil
 	}
 	return resumePlan{}, offsetTooLargeError(branchPosition(missing[0]))
 }
@@ -61,37 +62,16 @@ func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 func planPlain(start event.Position) (resumePlan, error) {
 	switch {
 	case start.File != "" && start.Offset < 1<<32:
-		return resumePlan{request: event.Position{File: start.File, Offset: start.Offset}, verify: positionToVerify(start)}, nil
+		return resumePlan{request: event.Position{File: start.File, Offset: start.Offset}, verify: start}, nil
 	case start.GTIDs == nil:
 		return resumePlan{}, offsetTooLargeError(start)
 	}
 	return resumePlan{request: event.Position{GTIDs: start.GTIDs}, mayRewind: true}, nil
 }
 
-// positionToVerify returns the position to check against the server's binlog before a dump by
-// file and offset. It returns the zero position for MariaDB without GTIDs, because the MariaDB
-// check compares GTIDs.
-func positionToVerify(start event.Position) event.Position {
-	if start.Flavor == event.MariaDB && start.GTIDs == nil {
-		return event.Position{}
-	}
-	return start
-}
-
 func planMySQL(start event.Position, missing []event.Branch) (resumePlan, error) {
-	set, err := gtid.ParseMySQLSet(start.GTIDs.String())
-	if err != nil {
-		return resumePlan{}, err
-	}
-	for _, b := range missing {
-		g, err := gtid.ParseMySQLSet(b.GTID)
-		if err != nil {
-			return resumePlan{}, err
-		}
-		set = set.Without(g)
-	}
-	replay := &catchUp{missing: missing, reached: true}
-	return resumePlan{request: event.Position{GTIDs: set}, catchUp: replay, mayRewind: true}, nil
+	request, err := position.Needed(event.Position{GTIDs: start.GTIDs, Prepared: missing})
+	return resumePlan{request: request, catchUp: &catchUp{missing: missing, reached: true}, mayRewind: true}, err
 }
 
 // planMaria chooses where a MariaDB dump starts so that the missing XA branches are read again.
@@ -100,7 +80,7 @@ func planMySQL(start event.Position, missing []event.Branch) (resumePlan, error)
 // precedes all the other branches too, in every replication domain.
 func planMaria(start event.Position, missing []event.Branch) (resumePlan, error) {
 	if start.File != "" && missing[0].Offset < 1<<32 && !slices.ContainsFunc(missing, func(b event.Branch) bool { return b.Offset == 0 }) {
-		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(start)}, nil
+		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: start}, nil
 	}
 	end, err := gtid.ParseMariaDBSet(start.GTIDs.String())
 	if err != nil {
@@ -207,7 +187,9 @@ func (c *catchUp) chooseAction(file string, pos uint64, id gtid.ID) (groupAction
 	if c.indexMissing(file, pos, id) >= 0 {
 		return actionReread, nil
 	}
-	if action == actionYield && len(c.missing) > 0 && (c.until.File != "" || c.behind != nil && len(c.behind) == 0) {
+	passedAllDomains := c.behind != nil && len(c.behind) == 0
+	followsAllBranches := action == actionYield && (c.until.File != "" || passedAllDomains)
+	if followsAllBranches && len(c.missing) > 0 {
 		return action, fmt.Errorf("XA branch %s, prepared at %s:%d: %w", c.missing[0].XID, c.missing[0].File, c.missing[0].Offset, ErrBranchLost)
 	}
 	return action, nil

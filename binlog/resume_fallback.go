@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/go-mysql-org/go-mysql/client"
 	"go.uber.org/zap"
 
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -69,16 +69,15 @@ func (t *Tailer) fallBackToGTIDs(err error) {
 // lost in a binlog reset. After a purge, gtid_purged contains every transaction read so far. If
 // unread transactions were purged too, the server itself rejects the dump, so that case is not
 // checked here.
-func (l *abandonedOffset) verifyPurged(c *client.Conn) error {
+func (l *abandonedOffset) verifyPurged(ctx context.Context, query queryFunc) error {
 	if l.err == nil {
 		return nil
 	}
-	result, err := c.Execute(fmt.Sprintf("SELECT @@GLOBAL.gtid_mode = 'ON' AND GTID_SUBSET('%s', @@GLOBAL.gtid_purged)", l.at.GTIDs))
+	server, err := Inspect(ctx, query, event.MySQL, position.Retained)
 	if err != nil {
 		return err
 	}
-	defer result.Close()
-	if deleted, err := result.GetInt(0, 0); err != nil || deleted == 0 {
+	if purged, err := position.Covers(server.Oldest.Position, l.at); !purged || !server.HasGTIDs {
 		return errors.Join(err, l.err)
 	}
 	return nil
@@ -182,17 +181,14 @@ func executedBeforeUnread(ctx context.Context, cfg Config, read *gtid.MySQLSet) 
 
 // queryGTIDSets returns MySQL's gtid_executed and gtid_purged.
 func queryGTIDSets(ctx context.Context, cfg Config) (executed, purged *gtid.MySQLSet, _ error) {
-	server, err := inspectRetention(ctx, cfg)
-	if err != nil {
-		return nil, nil, err
-	}
-	executed, purged = server.mysqlSets()
-	return executed, purged, nil
+	server, err := inspectServer(ctx, cfg)
+	executed, purged = mysqlSets(&server)
+	return executed, purged, err
 }
 
-// mysqlSets returns gtid_executed and gtid_purged. The server must be MySQL.
-func (r *retention) mysqlSets() (executed, purged *gtid.MySQLSet) {
-	return r.end.GTIDs.(*gtid.MySQLSet), r.first.GTIDs.(*gtid.MySQLSet)
+// mysqlSets returns gtid_executed with the committing transactions, and gtid_purged.
+func mysqlSets(s *position.Server) (executed, purged *gtid.MySQLSet) {
+	return s.Logged.Union(s.Applied).MySQL(), s.Oldest.Before.MySQL()
 }
 
 // checkIncident makes r fail if the archive contains an incident between t.last and the next
@@ -236,8 +232,8 @@ func (t *Tailer) findIncident(ctx context.Context, r *reader) error {
 	foreign := map[string]bool{} // timelines whose events contradict the position's offset
 	var unread error             // an unreadable range must not hide an incident in another
 	for _, segments := range slices.Backward(catalog.Ranges()) {
-		started, _ := archive.Covers(at, segments.First.Start) // the catalog has parsed its positions
-		if reaches, _ := archive.Covers(segments.Last.End, at); !started || !reaches {
+		started, _ := position.Covers(at, segments.First.Start) // the catalog has parsed its positions
+		if reaches, _ := position.Covers(segments.Last.End, at); !started || !reaches {
 			continue
 		}
 		s := incidentScan{archive: t.cfg.Archive, read: read}
@@ -280,7 +276,7 @@ type incidentScan struct {
 
 // scanRange returns an [ErrIncident] if an incident follows at, which must lie in r.
 func (s *incidentScan) scanRange(ctx context.Context, r archive.Range, at event.Position) error {
-	name, err := searchRange(ctx, s.archive, r, func(h *archive.Header) (bool, error) { return archive.Covers(h.End, at) })
+	name, err := searchRange(ctx, s.archive, r, func(h *archive.Header) (bool, error) { return position.Covers(h.End, at) })
 	if err != nil {
 		return err
 	}

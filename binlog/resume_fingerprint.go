@@ -159,17 +159,7 @@ func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) (strin
 	case p.GTIDs == nil:
 		return "", binlogResetError(p)
 	}
-	err := onNewConnection(ctx, cfg, func(q queryFunc) error {
-		if cfg.Flavor == event.MariaDB {
-			return checkMariaDBReuse(ctx, q, p, f.name)
-		}
-		v := &offsetVerifier{query: q, at: p}
-		err := v.loadGTIDs(ctx)
-		if err == nil && v.hasOwn(v.read.Without(v.purged)) {
-			err = binlogResetError(p)
-		}
-		return err
-	})
+	err := onNewConnection(ctx, cfg, func(q queryFunc) error { return checkReuse(ctx, q, cfg.Flavor, p, f.name) })
 	if err != nil {
 		return "", classifyDumpError(err, resumePlan{})
 	}

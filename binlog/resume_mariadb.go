@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -32,9 +32,12 @@ func quoteFile(name string) string {
 
 // verifyMariaDBOffset is [VerifyOffset] for MariaDB.
 func verifyMariaDBOffset(ctx context.Context, query queryFunc, p event.Position) (bool, error) {
+	if p.GTIDs == nil {
+		return true, nil
+	}
 	result, err := compareMariaDBOffset(ctx, query, p)
 	if err == nil && result == offsetInvalid {
-		err = checkMariaDBReuse(ctx, query, p, p.File)
+		err = checkReuse(ctx, query, event.MariaDB, p, p.File)
 	}
 	return result == offsetValid, err
 }
@@ -77,72 +80,6 @@ func containsDomains(set, other gtid.MariaDBSet) bool {
 	return !slices.ContainsFunc(other, func(g gtid.MariaDB) bool { return !set.Contains(g) })
 }
 
-// mariaDBBinlog describes the binlog of a MariaDB server.
-type mariaDBBinlog struct {
-	server     string
-	galera     bool
-	firstFile  string
-	first, end gtid.MariaDBSet // the GTIDs before the first file, and at the end of the last
-}
-
-func inspectMariaDBBinlog(ctx context.Context, query queryFunc) (b mariaDBBinlog, _ error) {
-	files, err := listBinlogFiles(ctx, query)
-	if files = slices.DeleteFunc(files, listedFile.isDeleted); err != nil || len(files) == 0 {
-		return b, cmp.Or(err, fmt.Errorf("%w: it lists no files", ErrDump))
-	}
-	b.firstFile = files[0].name
-	// A build without Galera has no variable wsrep_on.
-	rows, err := query(ctx, PlaceQuery(event.Position{File: b.firstFile, Offset: uint64(len(magic))})+", @@GLOBAL.gtid_binlog_pos, @@GLOBAL.server_id, "+
-		"(SELECT variable_value FROM information_schema.global_variables WHERE variable_name = 'wsrep_on')")
-	if err != nil {
-		return b, err
-	}
-	if len(rows) != 1 || len(rows[0]) != 4 || !rows[0][0].Valid {
-		return b, fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, b.firstFile)
-	}
-	var err1, err2 error
-	b.first, err1 = gtid.ParseMariaDBSet(rows[0][0].String)
-	b.end, err2 = gtid.ParseMariaDBSet(rows[0][1].String)
-	b.server, b.galera = rows[0][2].String, rows[0][3].String == "ON"
-	return b, errors.Join(err1, err2)
-}
-
-// hasPurged reports whether the transaction g, which was read in or before a file, precedes the
-// first file.
-func (b *mariaDBBinlog) hasPurged(g gtid.MariaDB, file string) bool {
-	return slices.ContainsFunc(b.first, func(f gtid.MariaDB) bool {
-		// Without gtid_strict_mode, another server may have continued with a lower number.
-		return f.Domain == g.Domain && (f.Seq >= g.Seq || f.Server != g.Server && b.startsAfter(file))
-	})
-}
-
-func (b *mariaDBBinlog) startsAfter(file string) bool {
-	return ComparePlaces(file, 0, b.firstFile, 0) < 0
-}
-
-// checkMariaDBReuse is called if the server does not have the file from which p was read. It
-// returns an [ErrPurged] if p has a GTID of the server itself that is not purged, because the
-// server assigns such a GTID again. Galera nodes are exempt, because they log each other's
-// transactions, often under one server_id; see [IsSameNode].
-func checkMariaDBReuse(ctx context.Context, query queryFunc, p event.Position, file string) error {
-	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
-	if err != nil {
-		return err
-	}
-	b, err := inspectMariaDBBinlog(ctx, query)
-	if err != nil || b.galera {
-		return err
-	}
-	for _, g := range read {
-		// The caller decides whether a missing domain matters, because gtid.source.* may exclude it.
-		inUse := slices.ContainsFunc(b.end, func(e gtid.MariaDB) bool { return e.Domain == g.Domain })
-		if inUse && strconv.FormatUint(uint64(g.Server), 10) == b.server && !b.hasPurged(g, file) {
-			return binlogResetError(p)
-		}
-	}
-	return nil
-}
-
 // IsSameNode reports whether p was read from the current binlog of the MariaDB server of cfg,
 // rather than from another server, which may have the same server_id. instance is the
 // Config.Instance with which p was read, or "" if that is unknown. query runs on the same server.
@@ -169,12 +106,11 @@ func IsSameNode(ctx context.Context, cfg Config, query func(context.Context, str
 	case offset != offsetInvalid, p.File == "" && file != offsetFileGone:
 		return true, nil
 	}
-	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
-	if err != nil {
+	server, err := Inspect(ctx, query, event.MariaDB, position.Files)
+	if err != nil || !server.HasPurgedFile(cmp.Or(p.File, f.name)) {
 		return false, err
 	}
-	b, err := inspectMariaDBBinlog(ctx, query)
-	return err == nil && b.startsAfter(cmp.Or(p.File, f.name)) && containsDomains(b.first, read), err
+	return position.Covers(server.Oldest.Position, event.Position{Flavor: event.MariaDB, GTIDs: p.GTIDs})
 }
 
 // ErrRepeated means that a MariaDB server sent a transaction that was already read, according

@@ -13,6 +13,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
 
@@ -30,48 +31,62 @@ type queryFunc = func(ctx context.Context, statement string) ([][]sql.NullString
 // the caller must resume by GTIDs. The error is an [ErrPurged] if the binlog was reset and no
 // dump can resume at p.
 //
-// A MariaDB position needs a file and GTIDs. If a MySQL position has no file, VerifyOffset
-// reports whether the server has all of its GTIDs. If it has no GTIDs, VerifyOffset can only
-// verify that an event starts at the offset.
+// A MariaDB position needs a file, and is accepted if it has no GTIDs to compare. If a MySQL
+// position has no file, VerifyOffset reports whether the server has all of its GTIDs. If it has no
+// GTIDs, VerifyOffset can only verify that an event starts at the offset.
 func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), p event.Position) (bool, error) {
 	if p.Flavor == event.MariaDB {
 		return verifyMariaDBOffset(ctx, query, p)
 	}
-	none := &gtid.MySQLSet{}
-	v := &offsetVerifier{query: query, at: p, read: none, executed: none, committing: none, purged: none}
-	if p.GTIDs != nil {
-		if err := v.loadGTIDs(ctx); err != nil {
-			return false, err
-		}
+	read, err := position.Parse(p)
+	var server position.Server
+	if err == nil && p.GTIDs != nil {
+		server, err = Inspect(ctx, query, p.Flavor, position.Retained)
 	}
-	switch missing := v.read.Without(v.executed).Without(v.committing); {
-	case v.hasOwn(missing):
+	switch missing := server.Lacks(read.Before); {
+	case err != nil:
+		return false, err
+	case !server.Own(missing).Empty():
 		return false, binlogResetError(p)
-	case v.byGTID && (p.File == "" || !missing.Empty()):
+	case server.HasGTIDs && (p.File == "" || !missing.Empty()):
 		return missing.Empty(), nil
 	case p.File == "":
 		// The position has only GTIDs, but gtid_mode is not ON. Let the dump request fail, so
 		// that the server's error explains the problem.
 		return true, nil
 	}
+	v := &offsetVerifier{query: query, at: p, uuid: server.ID, read: read.Before.MySQL(), executed: server.Logged.MySQL(), purged: server.Oldest.Before.MySQL()}
 	result, err := v.verify(ctx)
 	if _, refused := errors.AsType[*mysql.MyError](err); refused {
 		result, err = offsetUnknown, nil
 	}
-	if result == offsetFileGone && v.byGTID {
-		err = v.loadGTIDs(ctx) // reload gtid_purged: the file may have just been purged
-	}
 	switch {
 	case err != nil:
 		return false, err
-	case result == offsetValid, !v.byGTID && result != offsetInvalid:
-		return true, nil
-	case !v.byGTID, result != offsetUnknown && v.hasOwn(v.read.Without(v.purged)):
-		// Fail instead of resuming by GTIDs. After a binlog reset, new transactions reuse the
-		// GTID numbers that are not in gtid_purged, and would be skipped as already read.
+	case !server.HasGTIDs && result == offsetInvalid:
 		return false, binlogResetError(p)
+	case !server.HasGTIDs, result == offsetValid:
+		return true, nil
+	case result == offsetUnknown:
+		return false, nil
 	}
-	return false, nil
+	return false, checkReuse(ctx, query, p.Flavor, p, p.File)
+}
+
+// checkReuse is called if the server does not have the file from which p was read. It returns an
+// [ErrReplaced] if new transactions may have GTIDs of p, because a dump by GTIDs would skip them.
+// Galera nodes are exempt, because they log each other's transactions, often under one server_id;
+// see [IsSameNode].
+func checkReuse(ctx context.Context, query queryFunc, flavor event.Flavor, p event.Position, file string) error {
+	read, err := position.ParseSet(flavor, p.GTIDs.String())
+	if err != nil {
+		return err
+	}
+	server, err := Inspect(ctx, query, flavor, position.Retained) // the file may have just been purged
+	if err == nil && !server.Galera && server.Reuses(read, file) {
+		return binlogResetError(p)
+	}
+	return err
 }
 
 // ErrReplaced accompanies an [ErrPurged] if the server reuses the position's GTIDs or offset for
@@ -99,16 +114,9 @@ const (
 type offsetVerifier struct {
 	query queryFunc
 	at    event.Position
+	uuid  string // server_uuid
 
-	byGTID bool   // the position has GTIDs and gtid_mode is ON
-	uuid   string // server_uuid
-
-	read     *gtid.MySQLSet // GTIDs of the transactions that were already read
-	executed *gtid.MySQLSet
-	// committing holds the GTIDs in gtid_owned. The server may send these transactions to
-	// replicas before it adds them to gtid_executed.
-	committing *gtid.MySQLSet
-	purged     *gtid.MySQLSet
+	read, executed, purged *gtid.MySQLSet // the GTIDs of the position, and of the server
 }
 
 var (
@@ -125,33 +133,6 @@ func parseOwned(text string) *gtid.MySQLSet {
 		return &gtid.MySQLSet{}
 	}
 	return set
-}
-
-func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
-	if v.read, err = gtid.ParseMySQLSet(v.at.GTIDs.String()); err != nil {
-		return err
-	}
-	// A GTID moves from gtid_owned to gtid_executed on commit. Reading them in that order
-	// ensures that it appears in at least one.
-	rows, err := v.query(ctx, "SELECT @@GLOBAL.gtid_owned, @@GLOBAL.gtid_executed, @@GLOBAL.gtid_purged, @@GLOBAL.gtid_mode, @@GLOBAL.server_uuid")
-	if err != nil {
-		return err
-	}
-	if len(rows) != 1 || len(rows[0]) != 5 {
-		return errors.New("cannot parse the server's GTID variables")
-	}
-	row := rows[0]
-	v.committing, v.byGTID, v.uuid = parseOwned(row[0].String), row[3].String == "ON", row[4].String
-	if v.executed, err = gtid.ParseMySQLSet(row[1].String); err != nil {
-		return err
-	}
-	v.purged, err = gtid.ParseMySQLSet(row[2].String)
-	return err
-}
-
-// hasOwn reports whether a set contains a GTID that the server itself assigned.
-func (v *offsetVerifier) hasOwn(s *gtid.MySQLSet) bool {
-	return s.HasSource(v.uuid)
 }
 
 func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
@@ -275,7 +256,7 @@ func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet
 		switch {
 		case err != nil:
 			return offsetUnknown, err
-		case v.read.Includes(one) && seen.Empty() && v.hasOwn(one):
+		case v.read.Includes(one) && seen.Empty() && one.HasSource(v.uuid):
 			return offsetInvalid, nil
 		case v.read.Includes(one):
 			// An already-read transaction follows the offset. This is inconclusive, because the

@@ -32,14 +32,15 @@ var errUnreadable = fmt.Errorf("%w, which may have been reset", ErrDump)
 // connection that is about to request the dump.
 func (r resumePlan) verifyPosition(ctx context.Context, c *client.Conn, flavor event.Flavor) error {
 	if r.abandoned != nil {
-		if err := r.abandoned.verifyPurged(c); err != nil {
+		if err := r.abandoned.verifyPurged(ctx, queryOn(c)); err != nil {
 			return err
 		}
 	}
 	if r.verify.IsZero() {
 		return nil
 	}
-	valid, err := verifyFlavorOffset(ctx, queryOn(c), flavor, r.verify)
+	r.verify.Flavor = flavor
+	valid, err := VerifyOffset(ctx, queryOn(c), r.verify)
 	if err == nil && !valid {
 		return errPositionMismatch
 	}
@@ -49,17 +50,12 @@ func (r resumePlan) verifyPosition(ctx context.Context, c *client.Conn, flavor e
 // probePosition reports whether a dump could resume at the file and offset of p. It opens its own
 // connection.
 func probePosition(ctx context.Context, cfg Config, p event.Position) (valid bool, err error) {
+	p.Flavor = cfg.Flavor
 	err = onNewConnection(ctx, cfg, func(q queryFunc) (err error) {
-		valid, err = verifyFlavorOffset(ctx, q, cfg.Flavor, p)
+		valid, err = VerifyOffset(ctx, q, p)
 		return err
 	})
 	return valid, err
-}
-
-// verifyFlavorOffset is [VerifyOffset] for a position whose flavor may be unset.
-func verifyFlavorOffset(ctx context.Context, query queryFunc, flavor event.Flavor, p event.Position) (bool, error) {
-	p.Flavor = flavor
-	return VerifyOffset(ctx, query, p)
 }
 
 // queryOn returns a queryFunc that runs statements on a dump connection. The function ignores
@@ -96,9 +92,8 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	// verifyPosition also checks before the next dump, but misses the reuse if the new
 	// transactions happen to end at the old offset. If this query fails, verifyPosition is the
 	// only check.
-	v := &offsetVerifier{at: t.last}
-	if t.cfg.Flavor == event.MySQL && onNewConnection(ctx, t.cfg, func(q queryFunc) error { v.query = q; return v.loadGTIDs(ctx) }) == nil &&
-		v.hasOwn(v.read.Without(v.purged)) {
+	check := func(q queryFunc) error { return checkReuse(ctx, q, event.MySQL, t.last, t.last.File) }
+	if t.cfg.Flavor == event.MySQL && errors.Is(onNewConnection(ctx, t.cfg, check), ErrReplaced) {
 		return fmt.Errorf("%w. The dump ended with: %s", binlogResetError(t.last), cause.Error())
 	}
 	return fmt.Errorf("%w (position %s): %w", errPositionMismatch, t.last, cause)
@@ -201,4 +196,13 @@ func (t *Tailer) verifyFile(ctx context.Context, file fileIdentity) error {
 		return binlogResetError(t.last)
 	}
 	return t.resetError(ctx, fmt.Errorf("binlog file %s was replaced while it was read", file.name))
+}
+
+// checkOnlyPurged returns mismatch unless a purge explains why the server lacks a file. After a purge,
+// unlike a reset, the caller can still compare the offsets that it has seen.
+func (t *Tailer) checkOnlyPurged(ctx context.Context, file string, mismatch error) error {
+	if server, err := inspectServer(ctx, t.cfg); err != nil || server.HasPurgedFile(file) {
+		return err
+	}
+	return mismatch
 }

@@ -15,7 +15,7 @@ import (
 	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
-	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
@@ -203,18 +203,17 @@ func (w *witnessSearch) compareAt(ctx context.Context, cfg Config, file string, 
 
 // serverHistory finds transactions in a server's binlog.
 type serverHistory struct {
-	retention
+	position.Server
 
 	cfg       Config
 	files     []listedFile // without the deleted ones
 	deleted   string       // the first listed file that was deleted, if any
 	tolerance witness.Tolerance
-	galera    bool
 }
 
 func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err error) {
 	h := &serverHistory{cfg: cfg, tolerance: witness.Replicated}
-	if h.retention, err = inspectRetention(ctx, cfg); err != nil {
+	if h.Server, err = inspectServer(ctx, cfg); err != nil {
 		return nil, err
 	}
 	return h, h.query(ctx, func(q queryFunc) (err error) {
@@ -228,7 +227,7 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 		rows, err := q(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('secure_timestamp', 'wsrep_on')")
 		for _, cell := range slices.Concat(rows...) {
 			// Galera nodes may log another time than the origin did (MDEV-35157).
-			if h.galera = h.galera || cell.String == "ON"; h.galera || cell.String == "YES" {
+			if h.Galera = h.Galera || cell.String == "ON"; h.Galera || cell.String == "YES" {
 				h.tolerance = witness.Retimed
 			}
 		}
@@ -247,7 +246,7 @@ func (h *serverHistory) query(ctx context.Context, f func(queryFunc) error) erro
 // the transaction was purged.
 func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFile, err error) {
 	target := event.Position{Flavor: h.cfg.Flavor, GTIDs: event.GTIDText(id)}
-	if purged, err := archive.Covers(h.first, target); err != nil || purged {
+	if purged, err := position.Covers(h.Oldest.Position, target); err != nil || purged {
 		return file, err
 	}
 	err = h.query(ctx, func(q queryFunc) (failed error) {
@@ -257,7 +256,7 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 				failed = fmt.Errorf("%w: %s", errConnectionLost, err.Error())
 				return true
 			}
-			passed, err := archive.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
+			passed, err := position.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
 			if failed = cmp.Or(failed, err); !passed {
 				file = h.files[i] // each such call has a later file
 			}
@@ -312,7 +311,7 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
 func (c Config) isCompared(w *witness.Txn) bool {
-	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && (c.Fallback.Required == nil || c.Fallback.Required(w.Source()))
+	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && c.requires(w.Source())
 }
 
 // searchWitnesses returns an [ErrPurged] if the server has another transaction under the GTID of a
@@ -340,14 +339,14 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 			return "", reusedGTIDError(want, p)
 		case (file != "" || h.deleted != "") && found.offset == 0: // a lagging server may log it later, or the file may return
 			f.Verified = false
-		case file == h.end.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
+		case file == h.End.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
 			f.Txns[i], f.Offset = found.logged, found.offset
 		}
 	}
 	if !f.Verified {
 		return p.Fingerprint, nil
 	}
-	if f.File, err = describeFile(ctx, cfg, h.end); errors.Is(err, ErrPurged) {
+	if f.File, err = describeFile(ctx, cfg, h.End.Position); errors.Is(err, ErrPurged) {
 		return p.Fingerprint, nil
 	}
 	return f.String(), err

@@ -7,11 +7,11 @@ import (
 	"cdcd/event"
 )
 
-func TestElsewhere(t *testing.T) {
+func TestGTIDsAfterFailover(t *testing.T) {
 	f := func(flavor event.Flavor, set, executed, purged, left, want string) {
 		t.Helper()
 		matters := func(source string) bool { return source != left }
-		got, err := Elsewhere(flavor, event.GTIDText(set), event.GTIDText(executed), event.GTIDText(purged), matters)
+		got, err := GTIDsAfterFailover(flavor, event.GTIDText(set), event.GTIDText(executed), event.GTIDText(purged), matters)
 		if err != nil || got.String() != want {
 			t.Errorf("%s at %s, which lacks %s: got %v, %v, want %s", set, executed, purged, got, err, want)
 		}
@@ -28,7 +28,7 @@ func TestElsewhere(t *testing.T) {
 	f(event.MariaDB, "0-1-7,5-2-9", "0-1-8,5-3-1", "", "5-2", "0-1-7,5-2-9")
 	f(event.MariaDB, "0-1-7,5-2-9", "0-1-8", "", "5-3", "0-1-7,5-2-9")
 	for _, flavor := range []event.Flavor{event.MySQL, event.MariaDB} {
-		if _, err := Elsewhere(flavor, event.GTIDText("nonsense"), event.GTIDText(""), event.GTIDText(""), nil); err == nil {
+		if _, err := GTIDsAfterFailover(flavor, event.GTIDText("nonsense"), event.GTIDText(""), event.GTIDText(""), nil); err == nil {
 			t.Error("nonsense is a set")
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/gtid"
 	"cdcd/schema"
@@ -101,7 +102,7 @@ func SurveyFrom(ctx context.Context, cfg Config, end event.Position, visit func(
 		}
 		if Retryable(err) {
 			// A dump by GTIDs ends before the end's offset if it skips the last transactions.
-			if complete, _ := archive.Covers(t.last, end); complete {
+			if complete, _ := position.Covers(t.last, end); complete {
 				return end, nil
 			}
 		} else if err = t.handleStreamError(ctx, err); err == nil {
@@ -123,8 +124,8 @@ func SurveyChain(ctx context.Context, cursor *archive.Cursor, end event.Position
 
 // OldestRetained returns the earliest position at which the server can start a dump.
 func OldestRetained(ctx context.Context, cfg Config) (event.Position, error) {
-	server, err := inspectRetention(ctx, cfg.withDefaults())
-	return server.first, err
+	server, err := inspectServer(ctx, cfg.withDefaults())
+	return server.Oldest.Position, err
 }
 
 // ClassifyErrant adds the harmless transactions among ids to cfg.Errant. ids are GTIDs that originated
@@ -215,14 +216,11 @@ func executedBefore(ctx context.Context, query queryFunc, flavor event.Flavor, f
 	if err != nil || flavor == event.MariaDB {
 		return logged, err
 	}
-	rows, err := query(ctx, "SELECT @@GLOBAL.gtid_purged")
+	server, err := Inspect(ctx, query, flavor, position.Retained)
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) != 1 || len(rows[0]) != 1 {
-		return nil, errors.New("cannot parse the server's GTID variables")
-	}
-	return gtid.ParseMySQLSet(logged.String() + "," + rows[0][0].String)
+	return gtid.ParseMySQLSet(logged.String() + "," + server.Oldest.Before.String())
 }
 
 // survey collects groups from a reader that captures no table.

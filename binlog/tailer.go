@@ -410,10 +410,7 @@ func (t *Tailer) verifyHeartbeats(ctx context.Context) error {
 	if err != nil || result == offsetValid {
 		return err
 	}
-	if server, err := inspectRetention(ctx, t.cfg); err != nil || !Reached(t.beatFile.name, t.beatFile.size, server.first) {
-		return err // nil if the file was only purged
-	}
-	return errPositionMismatch
+	return t.checkOnlyPurged(ctx, t.beatFile.name, errPositionMismatch)
 }
 
 var errClosed = errors.New("the binlog reader is closed")

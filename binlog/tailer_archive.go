@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 	"cdcd/retry"
 )
@@ -29,7 +30,7 @@ type ArchiveOptions struct {
 	// Wait limits the wait for a segment that may not be uploaded yet.
 	Wait time.Duration
 	// Required reports whether the server must have the transactions of a GTID source; see
-	// [Elsewhere].
+	// [GTIDsAfterFailover].
 	Required func(source string) bool
 	// Stored is Config.Start before its file and offset were removed. They identify the position
 	// if a binlog reset has repeated its GTIDs.
@@ -44,9 +45,13 @@ type ArchiveOptions struct {
 	Lookahead bool
 }
 
+func (c Config) requires(source string) bool {
+	return c.Fallback.Required == nil || c.Fallback.Required(source)
+}
+
 // detour is the state of a Tailer from the server's rejection of its position until the next dump.
 type detour struct {
-	server   retention
+	server   position.Server
 	catalog  *archive.Catalog
 	timeline string // the archive's name for the server's binlog; "" if it is unknown
 	adapted  bool   // skipExcluded has changed the position
@@ -98,9 +103,8 @@ func (t *Tailer) openSource(ctx context.Context) error {
 	if t.cfg.Archive == nil || t.last.File == "" || !errors.Is(err, errPositionMismatch) {
 		return err
 	}
-	// After a purge, unlike a reset, the caller can still compare the offsets that it has seen.
-	if server, queryErr := inspectRetention(ctx, t.cfg); queryErr != nil || Reached(t.last.File, t.last.Offset, server.first) {
-		return cmp.Or(queryErr, err)
+	if err := t.checkOnlyPurged(ctx, t.last.File, err); err != nil {
+		return err
 	}
 	t.fallBackToGTIDs(nil)
 	return t.connect(ctx)
@@ -118,7 +122,7 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 		return false, err
 	}
 	d.from.Flavor, d.from.Server = t.cfg.Flavor, cmp.Or(d.from.Server, t.cfg.Server)
-	retained, err := archive.Covers(d.from, d.server.first)
+	retained, err := d.server.Retains(d.from)
 	switch {
 	case err != nil:
 		return false, err
@@ -142,7 +146,7 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 	case errors.Is(err, archive.ErrNotArchived) && d.awaitsUpload(t.cfg.Fallback.Wait):
 		return true, err
 	}
-	if changed, err := t.skipExcluded(t.cfg.Sources != nil); changed || err != nil {
+	if changed, err := t.skipExcluded(t.cfg.Sources); changed || err != nil {
 		d.rejection, d.failure = nil, nil
 		return changed, err
 	}
@@ -157,14 +161,14 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 // next archived transaction.
 func (t *Tailer) refreshServer(ctx context.Context) error {
 	d := t.detour
-	server, err := inspectRetention(ctx, t.cfg)
+	server, err := inspectServer(ctx, t.cfg)
 	if err != nil {
 		return err
 	}
-	if !Reached(server.end.File, server.end.Offset, d.server.end) {
+	if server.End.CompareOffset(d.server.End) < 0 {
 		return fmt.Errorf("%w (position %s)", errPositionMismatch, t.last)
 	}
-	if d.server = server; d.lacking == nil || server.hasExecuted(d.lacking) {
+	if d.server = server; d.lacking == nil || server.Has(d.lacking) {
 		d.lacking = nil
 		return nil
 	}
@@ -172,7 +176,7 @@ func (t *Tailer) refreshServer(ctx context.Context) error {
 		d.lacking = nil
 		return err
 	}
-	if retained, _ := archive.Covers(t.last, server.first); retained && t.cfg.Fallback.Lookahead { // chooseSource reports a malformed set
+	if retained, _ := server.Retains(t.last); retained && t.cfg.Fallback.Lookahead { // chooseSource reports a malformed set
 		d.lacking = nil
 		return nil
 	}
@@ -182,7 +186,8 @@ func (t *Tailer) refreshServer(ctx context.Context) error {
 			last = r.Last
 		}
 	}
-	all, err := Subtract(t.cfg.Flavor, fmt.Sprint(last.End.GTIDs), server.end.GTIDs.String(), t.cfg.Fallback.Required)
+	end, err := position.Parse(last.End)
+	all := server.Lacks(end.Before).Select(t.cfg.Fallback.Required)
 	return cmp.Or(err, fmt.Errorf("%w: %s, beginning with %s in segment %s", ErrArchiveAhead, all, d.lacking, d.chain.Name))
 }
 
@@ -233,7 +238,7 @@ func (t *Tailer) skipErrant(ctx context.Context) (bool, error) {
 	if t.cfg.Errant == nil || t.last.GTIDs == nil {
 		return false, nil
 	}
-	executed, purged := t.detour.server.mysqlSets()
+	executed, purged := mysqlSets(&t.detour.server)
 	own, _ := t.cfg.Errant.Divide(t.cfg.Server)
 	unread, err := Subtract(event.MySQL, own.Intersect(purged).String(), t.last.GTIDs.String(), nil)
 	if unread != "" {
@@ -256,7 +261,7 @@ func (d *detour) awaitsUpload(limit time.Duration) bool {
 		d.waitUntil = time.Now().Add(limit)
 	}
 	if head, ok := d.catalog.Head(); ok {
-		if atEnd, _ := archive.Covers(d.from, head.End); !atEnd { // the catalog has parsed both
+		if atEnd, _ := position.Covers(d.from, head.End); !atEnd { // the catalog has parsed both
 			return false
 		}
 	}
@@ -264,17 +269,15 @@ func (d *detour) awaitsUpload(limit time.Duration) bool {
 	return time.Now().Before(d.waitUntil)
 }
 
-// skipExcluded applies [Elsewhere] to t.last, and reports whether that changed it.
-func (t *Tailer) skipExcluded(purgedToo bool) (bool, error) {
-	server := &t.detour.server
-	if t.cfg.Fallback.Required == nil || t.last.GTIDs == nil || server.end.GTIDs == nil {
+// skipExcluded applies [GTIDsAfterFailover] to t.last, and reports whether that changed it. It
+// skips no purged transaction if published is nil.
+func (t *Tailer) skipExcluded(published func(source string) bool) (bool, error) {
+	if t.cfg.Fallback.Required == nil || t.last.GTIDs == nil {
 		return false, nil
 	}
-	purged := server.first.GTIDs
-	if !purgedToo {
-		purged = event.GTIDText("")
-	}
-	set, err := Elsewhere(t.cfg.Flavor, t.last.GTIDs, server.executed, purged, t.cfg.Fallback.Required)
+	need := position.Need{From: t.last, Required: t.cfg.Fallback.Required, Published: published}
+	v, err := position.Continue(need, &t.detour.server, event.Position{})
+	set := event.GTIDText(v.Start.String())
 	if err != nil || set.String() == t.last.GTIDs.String() {
 		return false, err
 	}
@@ -285,7 +288,7 @@ func (t *Tailer) skipExcluded(purgedToo bool) (bool, error) {
 }
 
 func (t *Tailer) returnToServer(ctx context.Context) error {
-	if _, err := t.skipExcluded(false); err != nil {
+	if _, err := t.skipExcluded(nil); err != nil {
 		return err
 	}
 	if _, err := t.skipErrant(ctx); err != nil {
@@ -352,7 +355,7 @@ func (t *Tailer) identifyTimeline(ctx context.Context) error {
 	d := t.detour
 	if d.catalog != nil {
 		head, ok := d.catalog.Head()
-		if passed, err := archive.Covers(d.from, head.End); err != nil || ok && !passed {
+		if passed, err := position.Covers(d.from, head.End); err != nil || ok && !passed {
 			return err
 		}
 	}
@@ -380,14 +383,14 @@ func (t *Tailer) limitReplay(p *chainReplay) error {
 	d := t.detour
 	if d.chain.Timeline != d.timeline {
 		if p.byOffset {
-			return &archive.GapError{From: d.from, To: d.server.first}
+			return &archive.GapError{From: d.from, To: d.server.Oldest.Position}
 		}
 		if t.cfg.LocalGTIDs && d.chain.Instance != t.cfg.Instance {
 			return fmt.Errorf("segment %s is from Galera node %s, and GTIDs differ between nodes; connect to that node", d.chain.Name, d.chain.Instance)
 		}
 		p.foreign = d.chain.Start.Server
 		p.admit = func(id gtid.ID) bool {
-			if required := t.cfg.Fallback.Required; !d.server.hasExecuted(id) && !t.isHarmless(id) && (required == nil || required(id.Source())) {
+			if !d.server.Has(id) && !t.isHarmless(id) && t.cfg.requires(id.Source()) {
 				d.lacking = id
 			}
 			return d.lacking == nil
@@ -410,12 +413,9 @@ func (t *Tailer) limitReplay(p *chainReplay) error {
 // A chain with another filter may have more tables. A later one of another timeline may have other
 // transactions under the same GTIDs or sequence numbers, which the server cannot reveal.
 func (d *detour) findStops(at event.Position, byOffset bool) (stops []event.Position) {
-	isAhead := func(stop event.Position) bool {
-		passed, _ := archive.Covers(at, stop) // NewCover reports a malformed set
-		return !passed && (byOffset || stop.GTIDs != nil)
-	}
-	if isAhead(d.server.first) {
-		stops = append(stops, d.server.first)
+	isStop := func(p event.Position) bool { return isAhead(p, at) && (byOffset || p.GTIDs != nil) }
+	if isStop(d.server.Oldest.Position) {
+		stops = append(stops, d.server.Oldest.Position)
 	}
 	seen := map[archive.Origin]event.Position{d.chain.Origin: {}}
 	for _, r := range d.catalog.Ranges() {
@@ -424,9 +424,9 @@ func (d *detour) findStops(at event.Position, byOffset bool) (stops []event.Posi
 		if h.Timeline != d.chain.Timeline {
 			skip = skip || byOffset || h.Name.Chain.Number <= d.chain.Name.Chain.Number
 		} else if skip && h.Origin != d.chain.Origin { // a newer chain may start earlier
-			skip, _ = archive.Covers(h.Start, start)
+			skip, _ = position.Covers(h.Start, start)
 		}
-		if !skip && isAhead(h.Start) {
+		if !skip && isStop(h.Start) {
 			stops, seen[h.Origin] = append(stops, h.Start), h.Start
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 )
 
 // seam is a position at which a Tailer leaves the archived binlog of one timeline for another
@@ -56,14 +57,14 @@ func (d *detour) findSeams() (seams []seam) {
 		}
 	}
 	if d.chain.Timeline != d.timeline {
-		seams = append(seams, seam{start: d.server.first})
+		seams = append(seams, seam{start: d.server.Oldest.Position})
 	}
 	return slices.DeleteFunc(seams, func(s seam) bool { return s.start.GTIDs == nil || !isAhead(s.start, d.from) })
 }
 
 // isAhead reports whether p follows a transaction that other does not. Both are well-formed.
 func isAhead(p, other event.Position) bool {
-	passed, _ := archive.Covers(other, p)
+	passed, _ := position.Covers(other, p)
 	return !passed
 }
 
@@ -78,9 +79,9 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
 	}
 	// A primary's first file after a restore begins exactly where the histories part.
-	txns = slices.DeleteFunc(txns, func(w witness.Txn) bool {
-		return strings.HasSuffix(start.File, ".000001") && !server.galera && (w.Source() == start.Server || strings.HasSuffix(w.Source(), "-"+start.Server))
-	})
+	if primary := (position.Server{ID: start.Server}); strings.HasSuffix(start.File, ".000001") && !server.Galera {
+		txns = slices.DeleteFunc(txns, func(w witness.Txn) bool { return primary.Originated(w.Source()) })
+	}
 	var results []witnessSearch
 	if next == nil {
 		results, err = server.compare(ctx, txns...)
@@ -107,7 +108,7 @@ func (t *Tailer) searchArchive(ctx context.Context, r archive.Range, w *witnessS
 	if isAhead(target, r.Last.End) {
 		return nil
 	}
-	last, err := searchRange(ctx, t.cfg.Archive, r, func(h *archive.Header) (bool, error) { return archive.Covers(h.End, target) })
+	last, err := searchRange(ctx, t.cfg.Archive, r, func(h *archive.Header) (bool, error) { return position.Covers(h.End, target) })
 	if err != nil {
 		return err
 	}
@@ -139,7 +140,7 @@ func (t *Tailer) readAfterSeam(ctx context.Context, start event.Position) (txns 
 	before, err1 := NewCover(start)
 	read, err2 := NewCover(d.from)
 	first, err3 := searchRange(ctx, t.cfg.Archive, r, func(h *archive.Header) (bool, error) {
-		passed, err := archive.Covers(start, h.End)
+		passed, err := position.Covers(start, h.End)
 		return !passed, err
 	})
 	if err := errors.Join(err1, err2, err3); err != nil {

@@ -10,7 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/internal/jobs"
 	"cdcd/event"
-	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/source"
 )
 
@@ -37,7 +37,7 @@ func hasReached(p, end event.Position) bool {
 	if p.File != "" && end.File != "" || p.GTIDs == nil || end.GTIDs == nil {
 		return binlog.Reached(p.File, p.Offset, end)
 	}
-	reached, _ := archive.Covers(p, end) // the reader has parsed both sets
+	reached, _ := position.Covers(p, end) // the reader has parsed both sets
 	return reached
 }
 

@@ -164,7 +164,7 @@ func (t *translator) adaptGTIDSet(ctx context.Context, srv *source.Server, info 
 	if t.cfg.Sources.Published() == nil {
 		purged = ""
 	}
-	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, t.cfg.Sources.Allows)
+	set, err := binlog.GTIDsAfterFailover(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, t.cfg.Sources.Allows)
 	if err != nil {
 		return pos, nil, err
 	}

@@ -12,8 +12,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/signal"
 	"cdcd/event"
-	"cdcd/internal/archive"
 	"cdcd/internal/base/message"
+	"cdcd/internal/position"
 	"cdcd/internal/reset/rewind"
 	"cdcd/schema"
 	"cdcd/source"
@@ -143,7 +143,7 @@ func (r *binlogReader) checkUnchanged(ctx context.Context, srv *source.Server, u
 	// the archive. The scan then starts at the stored position.
 	if stored := r.status.get().State.Position; r.cfg.Archive != nil && u.Before.GTIDs == nil && stored.GTIDs != nil && !strings.HasPrefix(u.Group, u.Before.File) {
 		stored.File, stored.Offset, passed = "", 0, false
-		if b.state.Position, err = archive.Needed(stored); err != nil {
+		if b.state.Position, err = position.Needed(stored); err != nil {
 			return nil, err
 		}
 	}
@@ -152,7 +152,7 @@ func (r *binlogReader) checkUnchanged(ctx context.Context, srv *source.Server, u
 	}}
 	err = r.scanBinlog(ctx, b, end.Position, watch, func(schema.ID) bool { return false }, func(item event.Item) (_ bool, err error) {
 		if commit, ok := item.(event.Commit); ok && !passed {
-			passed, err = archive.Covers(commit.Position, event.Position{Flavor: r.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})
+			passed, err = position.Covers(commit.Position, event.Position{Flavor: r.cfg.Flavor, GTIDs: event.GTIDText(u.Group)})
 		}
 		return watch.found != nil, err
 	})

@@ -88,7 +88,7 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 		seen.GTIDs = event.GTIDText(last.Window)
 	}
 	if s.cfg.Sources.IsSet() && seen.GTIDs != nil && info.Position.GTIDs != nil {
-		if seen.GTIDs, err = binlog.Elsewhere(info.Flavor, seen.GTIDs, info.Position.GTIDs, event.GTIDText(""), s.cfg.Sources.Allows); err != nil {
+		if seen.GTIDs, err = binlog.GTIDsAfterFailover(info.Flavor, seen.GTIDs, info.Position.GTIDs, event.GTIDText(""), s.cfg.Sources.Allows); err != nil {
 			return err
 		}
 	}

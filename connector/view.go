@@ -325,7 +325,7 @@ func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view,
 	// A position in the archive may have excluded transactions that this server lacks.
 	if o.cfg.Archive != nil && o.cfg.Sources.IsSet() && at.File == "" && v.low.Position.GTIDs != nil {
 		var err error
-		if at.GTIDs, err = binlog.Elsewhere(o.cfg.Flavor, at.GTIDs, v.low.Position.GTIDs, event.GTIDText(""), o.cfg.Sources.Allows); err != nil {
+		if at.GTIDs, err = binlog.GTIDsAfterFailover(o.cfg.Flavor, at.GTIDs, v.low.Position.GTIDs, event.GTIDText(""), o.cfg.Sources.Allows); err != nil {
 			return err
 		}
 	}

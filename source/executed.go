@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/position/gtid"
+	"cdcd/internal/position"
 )
 
 var (
@@ -40,65 +39,43 @@ func CheckExecuted(ctx context.Context, s Querier, info ServerInfo, pos event.Po
 	if pos.GTIDs == nil || pos.GTIDs.String() == "" {
 		return nil
 	}
-	missing, err := missingGTIDs(ctx, s, info, pos.GTIDs.String())
-	switch {
-	case err != nil || missing == "":
-		return err
-	case !lags && info.Flavor == event.MySQL && info.Position.GTIDs == event.GTIDText("") && !strings.Contains(missing, info.ServerID):
-		return fmt.Errorf("%w (position %s, missing %s)", errReloading, pos, missing)
-	case !lags:
-		return fmt.Errorf("%w (position %s, missing %s)", ErrReset, pos, missing)
-	default:
-		return fmt.Errorf("%w (position %s, missing %s)", ErrLagging, pos, missing)
-	}
+	_, err := CheckNeed(ctx, s, info, position.Need{From: pos, MayLag: lags}, position.Executed)
+	return err
 }
 
-// missingGTIDs returns the part of a GTID set that the server does not have.
-func missingGTIDs(ctx context.Context, s Querier, info ServerInfo, read string) (string, error) {
-	switch {
-	case info.Flavor == event.MariaDB && info.Position.GTIDs != nil:
-		return missingMariaDB(ctx, s, read, info.Position.GTIDs.String())
-	case info.GTIDMode != "ON":
-		return "", nil
+// CheckNeed is like [CheckExecuted] for all that a reader needs. Purged transactions are not an error,
+// because the archive may have them. The verdict is zero unless the position and the server have GTIDs.
+func CheckNeed(ctx context.Context, s Querier, info ServerInfo, need position.Need, scope position.Scope) (v position.Verdict, err error) {
+	if need.From.GTIDs == nil || !info.TracksSnapshots() {
+		return v, nil
 	}
-	subtract := fmt.Sprintf("SELECT GTID_SUBTRACT('%s', @@GLOBAL.gtid_executed)", read)
-	missing, err := QueryGTIDs(ctx, s, subtract)
-	if err != nil || missing == "" {
-		return "", err
+	v, err = decide(ctx, s, info, need, scope)
+	if info.Flavor != event.MariaDB && !v.Missing.Empty() {
+		// A transaction reaches the binlog shortly before gtid_executed, so wait briefly and check again.
+		if _, err := s.Query(ctx, fmt.Sprintf("SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 3)", v.Missing)); err != nil {
+			return v, err
+		}
+		v, err = decide(ctx, s, info, need, scope)
 	}
-	// A transaction reaches the binlog shortly before gtid_executed, so wait briefly and check
-	// again.
-	if _, err := s.Query(ctx, fmt.Sprintf("SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 3)", missing)); err != nil {
-		return "", err
+	switch v.Outcome {
+	case position.FromServer, position.ViaArchive, position.Purged:
+		return v, err
+	case position.Lagging:
+		err = ErrLagging
+	case position.Reloading:
+		err = errReloading
+	case position.Reset:
+		err = ErrReset
 	}
-	missing, err = QueryGTIDs(ctx, s, subtract)
-	return string(missing), err
+	return v, fmt.Errorf("%w (position %s, missing %s)", err, need.From, v.Missing)
 }
 
-// missingMariaDB extends [binlog.MissingMariaDB] to a replica that has yet to apply the first
-// transaction of a new primary. The last GTID of its domain is then lower, and from another server.
-func missingMariaDB(ctx context.Context, s Querier, read, end string) (string, error) {
-	if missing, err := binlog.MissingMariaDB(read, end); err != nil || missing != "" {
-		return missing, err
-	}
-	ahead, err1 := gtid.ParseMariaDBSet(read)
-	last, err2 := gtid.ParseMariaDBSet(end)
-	ahead = slices.DeleteFunc(ahead, func(g gtid.MariaDB) bool {
-		return slices.ContainsFunc(last, func(l gtid.MariaDB) bool { return l.Domain == g.Domain && l.Seq >= g.Seq })
-	})
-	if err := errors.Join(err1, err2); err != nil || len(ahead) == 0 {
-		return "", err
-	}
-	// Without gtid_strict_mode, the server may have these GTIDs nevertheless.
-	rows, err := s.Query(ctx, "SELECT @@GLOBAL.gtid_binlog_state, @@GLOBAL.gtid_slave_pos")
+func decide(ctx context.Context, s Querier, info ServerInfo, need position.Need, scope position.Scope) (position.Verdict, error) {
+	server, err := binlog.Inspect(ctx, s.Query, info.Flavor, scope)
 	if err != nil {
-		return "", err
+		return position.Verdict{}, err
 	}
-	unlogged, err := binlog.Subtract(event.MariaDB, ahead.String(), rows[0][0].String, nil)
-	if err != nil {
-		return "", err
-	}
-	return binlog.Subtract(event.MariaDB, unlogged, rows[0][1].String, nil)
+	return position.Continue(need, &server, event.Position{})
 }
 
 // HasOffset reports whether the file and offset of pos are valid on this server. It also

@@ -9,11 +9,15 @@ import (
 	"cdcd/event"
 )
 
-// lackingServer answers every query with the GTIDs that it lacks.
-type lackingServer string
+// fixedRow answers every query with the same row.
+type fixedRow []string
 
-func (s lackingServer) Query(context.Context, string) ([][]sql.NullString, error) {
-	return [][]sql.NullString{{{String: string(s), Valid: true}}}, nil
+func (r fixedRow) Query(context.Context, string) ([][]sql.NullString, error) {
+	var row []sql.NullString
+	for _, text := range r {
+		row = append(row, sql.NullString{String: text, Valid: true})
+	}
+	return [][]sql.NullString{row}, nil
 }
 
 // TestCheckExecuted_ReloadInProgress checks that only a replica without any GTIDs is waited for.
@@ -22,7 +26,7 @@ func TestCheckExecuted_ReloadInProgress(t *testing.T) {
 	f := func(executed, missing string, waits bool) {
 		t.Helper()
 		info := ServerInfo{Flavor: event.MySQL, ServerID: own, GTIDMode: "ON", Position: event.Position{GTIDs: event.GTIDText(executed)}}
-		err := CheckExecuted(t.Context(), lackingServer(missing), info, event.Position{GTIDs: event.GTIDText(missing)}, false)
+		err := CheckExecuted(t.Context(), fixedRow{"", executed, "", "ON", own}, info, event.Position{GTIDs: event.GTIDText(missing)}, false)
 		if IsTransient(err) != waits || errors.Is(err, ErrReset) == waits {
 			t.Errorf("executed %q, missing %q: %v", executed, missing, err)
 		}

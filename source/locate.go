@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/position"
 )
 
 // ErrNoPlace reports that the server cannot stream from the requested position.
@@ -48,7 +49,7 @@ func Locate(ctx context.Context, cfg Config, text string) (event.Position, error
 func locate(ctx context.Context, s *Server, cfg Config, info ServerInfo, pos event.Position) (event.Position, error) {
 	pos.Server = info.ServerID
 	if pos.GTIDs != nil {
-		return pos, locateSet(ctx, s, info, pos.GTIDs.String())
+		return pos, locateSet(ctx, s, info, pos)
 	}
 	pos, err := locateFile(ctx, s, info, pos)
 	if err != nil || info.GTIDMode != "ON" {
@@ -108,27 +109,16 @@ func isInsideTransaction(flavor event.Flavor, row []sql.NullString) bool {
 
 // locateSet verifies that streaming can start after a GTID set. It fails if the server has not
 // yet executed a transaction in the set, or has purged one that is not in the set.
-func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) error {
-	switch {
-	case info.Flavor == event.MySQL && info.GTIDMode != "ON":
+func locateSet(ctx context.Context, s Querier, info ServerInfo, pos event.Position) error {
+	if info.Flavor == event.MySQL && info.GTIDMode != "ON" {
 		return fmt.Errorf("%w: the server's gtid_mode is %s; specify file:offset", ErrNoPlace, info.GTIDMode)
-	case info.Flavor == event.MariaDB && info.Position.GTIDs != nil:
-		missing, err := missingMariaDB(ctx, s, set, info.Position.GTIDs.String())
-		if missing != "" {
-			return fmt.Errorf("%w: the server does not have %s yet; the end of its binlog is %s", ErrNoPlace, missing, info.Position)
-		}
-		return err
 	}
-	missing, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT GTID_SUBTRACT('%s', @@GLOBAL.gtid_executed)", set))
-	if err != nil {
-		return err
-	}
-	if missing != "" {
-		return fmt.Errorf("%w: the server does not have %s yet", ErrNoPlace, missing)
-	}
-	purged, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT GTID_SUBTRACT(@@GLOBAL.gtid_purged, '%s')", set))
-	if err == nil && purged != "" {
-		err = fmt.Errorf("%w: the server has purged %s; these transactions are still needed, because they are not in the set of GTIDs that you specified", ErrNoPlace, purged)
+	v, err := decide(ctx, s, info, position.Need{From: pos}, position.Retained)
+	switch {
+	case !v.Missing.Empty():
+		return fmt.Errorf("%w: the server does not have %s yet; the end of its binlog is %s", ErrNoPlace, v.Missing, info.Position)
+	case !v.Lost.Empty():
+		return fmt.Errorf("%w: the server has purged %s; these transactions are still needed, because they are not in the set of GTIDs that you specified", ErrNoPlace, v.Lost)
 	}
 	return err
 }

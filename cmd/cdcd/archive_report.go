@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/health/humanize"
+	"cdcd/internal/position"
 )
 
 func archiveListCommand() *cobra.Command {
@@ -96,12 +97,12 @@ func verifyStoredPosition(ctx context.Context, f archiveFlags, c *archive.Catalo
 	if err != nil || stored.IsZero() {
 		return err
 	}
-	needed, err := archive.Needed(stored)
+	needed, err := position.Needed(stored)
 	if err != nil {
 		return err
 	}
 	first, _ := c.Oldest()
-	if covers, err := archive.Covers(needed, first.Start); covers || err != nil {
+	if covers, err := position.Covers(needed, first.Start); covers || err != nil {
 		return err
 	}
 	if _, reachable, err := c.Reach(ctx, needed); reachable || err != nil {

@@ -8,7 +8,8 @@ import (
 	"slices"
 	"sync"
 
-	"cdcd/internal/position/gtid"
+	"cdcd/event"
+	"cdcd/internal/position"
 )
 
 const maxCacheBytes = 16 << 20
@@ -17,13 +18,13 @@ const maxCacheBytes = 16 << 20
 type entry struct {
 	Header
 	start, end point
-	skipped    *gtid.MySQLSet
+	skipped    position.Set
 }
 
 func parseEntry(h Header) (entry, error) {
 	start, err1 := parsePoint(h.Start)
 	end, err2 := parsePoint(h.End)
-	skipped, err3 := gtid.ParseMySQLSet(h.Skipped)
+	skipped, err3 := position.ParseSet(event.MySQL, h.Skipped)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return entry{}, annotateSegment(h.Name, damageError(err.Error()))
 	}
@@ -33,9 +34,9 @@ func parseEntry(h Header) (entry, error) {
 // required returns the position that earlier segments must reach, so that no gap precedes e.
 func (e entry) required() point {
 	p := e.start
-	if e.Skipped != "" && p.mysql != nil {
-		p.mysql = p.mysql.Without(e.skipped)
-		p.GTIDs = p.mysql
+	if e.Skipped != "" && p.GTIDs != nil {
+		p.Before = p.Before.Without(e.skipped)
+		p.GTIDs = p.Before
 	}
 	return p
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 )
 
 var errEmpty = errors.New("the binlog archive is empty")
@@ -32,7 +33,7 @@ func (c *Catalog) Locate(ctx context.Context, l Limit) (pos event.Position, time
 	case l.Position.File != "":
 		var e entry
 		err = c.archive.withCatalog(ctx, c, func(c *Catalog) (err error) {
-			e, err = c.locateOffset(ctx, point{Position: l.Position})
+			e, err = c.locateOffset(ctx, point{Point: position.Point{Position: l.Position}})
 			return err
 		})
 		return e.Start, e.Timeline, err
@@ -97,10 +98,10 @@ func (c *Catalog) findBefore(ctx context.Context, t time.Time) (_ point, err err
 // locateOffset returns the segment that contains p's file and offset, on whichever server.
 func (c *Catalog) locateOffset(ctx context.Context, p point) (found entry, _ error) {
 	for _, r := range c.runs {
-		if p.compareOffset(r.first.start) < 0 || p.compareOffset(r.last.end) > 0 {
+		if p.CompareOffset(r.first.start.Point) < 0 || p.CompareOffset(r.last.end.Point) > 0 {
 			continue
 		}
-		e, err := c.archive.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
+		e, err := c.archive.search(ctx, r, func(e entry) bool { return e.end.CompareOffset(p.Point) >= 0 })
 		if e.Name == r.first.Name {
 			e = r.first
 		}

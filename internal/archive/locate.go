@@ -119,11 +119,13 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 		return true, nil
 	}
 	// A rotation changes the file and not the GTIDs, so such a position may be outside r's files.
-	if p.equals(r.last.end) && p.compareOffset(r.last.end) >= 0 || p.equals(r.first.start) && p.compareOffset(r.first.start) <= 0 {
+	atEnd := p.equals(r.last.end) && p.CompareOffset(r.last.end.Point) >= 0
+	atStart := p.equals(r.first.start) && p.CompareOffset(r.first.start.Point) <= 0
+	if atStart || atEnd {
 		return true, nil
 	}
 	e, consistent, err := c.archive.searchOffset(ctx, r, p)
-	if !consistent || p.compareOffset(e.start) < 0 || p.compareOffset(e.end) > 0 {
+	if !consistent || p.CompareOffset(e.start.Point) < 0 || p.CompareOffset(e.end.Point) > 0 {
 		return false, err
 	}
 	return c.archive.hasOffset(ctx, e, p)
@@ -132,14 +134,14 @@ func (c *Catalog) matchesEvents(ctx context.Context, r *run, p point) (bool, err
 // searchOffset returns r's first segment that reaches p's file and offset, or its last. It reports
 // whether p's transactions also place it in that segment.
 func (a *Archive) searchOffset(ctx context.Context, r *run, p point) (e entry, consistent bool, err error) {
-	e, err = a.search(ctx, r, func(e entry) bool { return e.end.compareOffset(p) >= 0 })
+	e, err = a.search(ctx, r, func(e entry) bool { return e.end.CompareOffset(p.Point) >= 0 })
 	return e, err == nil && p.covers(e.start) && e.end.covers(p), err
 }
 
 // hasOffset reports whether p is an event boundary of the segment. A restored server may repeat
 // an offset in a later file, so the file must match too.
 func (a *Archive) hasOffset(ctx context.Context, e entry, p point) (found bool, err error) {
-	found = p.compareOffset(e.start) == 0 || p.compareOffset(e.end) == 0
+	found = p.CompareOffset(e.start.Point) == 0 || p.CompareOffset(e.end.Point) == 0
 	if !found {
 		err = a.ScanEvents(ctx, e.Name, func(file string, v Event) {
 			found = found || file == p.File && (v.Start == p.Offset || v.End == p.Offset)

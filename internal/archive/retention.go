@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/position"
 )
 
 const (
@@ -88,7 +89,7 @@ func (c *Catalog) findUnneeded(ctx context.Context, needed []event.Position) ([]
 	keep.add(c.head.last.Name)
 	keep.add(c.runs[len(c.runs)-1].last.Name) // the current chain, if a stale one is ahead
 	for _, pos := range needed {
-		pos, err := Needed(pos)
+		pos, err := position.Needed(pos)
 		if err != nil {
 			return nil, err
 		}

@@ -44,7 +44,7 @@ func renameTimeline(runs []*run, from, to string) {
 // hasSameBinlog reports whether r contains the end of an earlier segment, in the same binlog file.
 func (a *Archive) hasSameBinlog(ctx context.Context, earlier entry, r *run) (bool, error) {
 	p := earlier.end
-	if earlier.Instance != r.first.Instance || !p.sharesFiles(r.last.end) || p.compareOffset(r.first.start) < 0 || p.compareOffset(r.last.end) > 0 {
+	if earlier.Instance != r.first.Instance || !p.sharesFiles(r.last.end) || p.CompareOffset(r.first.start.Point) < 0 || p.CompareOffset(r.last.end.Point) > 0 {
 		return false, nil
 	}
 	e, consistent, err := a.searchOffset(ctx, r, p)

@@ -10,7 +10,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/archive"
+	"cdcd/internal/position"
 )
 
 // offset is a source offset in Debezium's format. It is zero if the connector has none.
@@ -64,7 +64,7 @@ func (o offset) position(flavor event.Flavor) event.Position {
 
 // covers reports whether every transaction before other also precedes o.
 func (o offset) covers(other offset, flavor event.Flavor) (bool, error) {
-	return archive.Covers(o.position(flavor), other.position(flavor))
+	return position.Covers(o.position(flavor), other.position(flavor))
 }
 
 // readOffset ignores the offsets that Kafka Connect keeps for earlier topic prefixes.

@@ -156,7 +156,7 @@ func (l *location) translate(sources Sources, harmless string) (found bool, err 
 	if sources.Published() != nil { // the rows of excluded sources are not needed
 		purged = s.info.Purged
 	}
-	if l.GTIDs, err = binlog.Elsewhere(l.Flavor, l.GTIDs, s.info.Position.GTIDs, purged, sources.Allows); err != nil {
+	if l.GTIDs, err = binlog.GTIDsAfterFailover(l.Flavor, l.GTIDs, s.info.Position.GTIDs, purged, sources.Allows); err != nil {
 		return false, err
 	}
 	if harmless != "" {

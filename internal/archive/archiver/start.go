@@ -5,6 +5,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 )
 
 // point is a position at which a chain may start.
@@ -79,7 +80,7 @@ func (v view) candidates(filter archive.Origin) []point {
 
 // reached reports whether every transaction before target is known to precede p too.
 func reached(p, target event.Position) bool {
-	covers, err := archive.Covers(p, target)
+	covers, err := position.Covers(p, target)
 	return covers && err == nil
 }
 
@@ -97,7 +98,7 @@ func neededPositions(state event.State) ([]event.Position, error) {
 		if p.IsZero() {
 			continue
 		}
-		needed, err := archive.Needed(p)
+		needed, err := position.Needed(p)
 		if err != nil {
 			return nil, err
 		}

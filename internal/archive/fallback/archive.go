@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/source"
 )
 
@@ -64,7 +65,7 @@ func (a *Archive) Reach(ctx context.Context, pos event.Position) (_ event.Positi
 	if a.err != nil {
 		return pos, a.err
 	}
-	end, err := archive.Needed(pos)
+	end, err := position.Needed(pos)
 	if err != nil {
 		return pos, err
 	}
@@ -142,6 +143,6 @@ func IsPurged(ctx context.Context, srv *source.Server, info source.ServerInfo, p
 		file, err := binlog.OldestNeeded(ctx, srv.Query, info.ServerID, pos)
 		return file.Name == "", err
 	}
-	retained, err := archive.Covers(pos, event.Position{Flavor: info.Flavor, GTIDs: info.Purged})
+	retained, err := position.Covers(pos, event.Position{Flavor: info.Flavor, GTIDs: info.Purged})
 	return !retained, err
 }

@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 )
 
 var errNothingOlder = errors.New("the readable part of the binlog archive starts too late")
@@ -65,7 +66,7 @@ func describeLastGap(catalog *archive.Catalog) error {
 // surveyFrom runs s from the start of a segment to the end of the server's binlog.
 func (p *planner) surveyFrom(ctx context.Context, a *archive.Archive, first archive.Header, s *search) (event.Position, error) {
 	if !p.Position.IsZero() {
-		if inside, err := archive.Covers(p.Position, first.Start); !inside {
+		if inside, err := position.Covers(p.Position, first.Start); !inside {
 			return first.Start, cmp.Or(err, errNothingOlder)
 		}
 	}
@@ -108,7 +109,7 @@ func (p *planner) checkArchived(first *binlog.Group, uploaded time.Time) error {
 // originsAfter returns the distinct origins of the chains that end after a position.
 func originsAfter(catalog *archive.Catalog, at event.Position) (origins []archive.Origin) {
 	for _, r := range catalog.Ranges() {
-		passed, _ := archive.Covers(at, r.Last.End) // both were parsed before
+		passed, _ := position.Covers(at, r.Last.End) // both were parsed before
 		if !passed && !slices.Contains(origins, r.Last.Origin) {
 			origins = append(origins, r.Last.Origin)
 		}

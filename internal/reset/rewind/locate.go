@@ -1,6 +1,7 @@
 package rewind
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/position"
 	"cdcd/source"
 )
 
@@ -17,24 +19,19 @@ import (
 // store is nil. The result has only Position and Origins.
 func Locate(ctx context.Context, login source.Config, store *archive.Config, text string) (Result, error) {
 	at, refusal := source.Locate(ctx, login, text)
-	// MariaDB accepts a purged GTID set until the dump starts.
-	unverified := refusal == nil && at.Flavor == event.MariaDB && at.File == ""
-	if store == nil || !unverified && !errors.Is(refusal, source.ErrNoPlace) {
+	if store == nil || !errors.Is(refusal, source.ErrNoPlace) {
 		return Result{Position: at}, refusal
 	}
-	if at.File != "" {
-		at.GTIDs = nil
-	}
-	oldest, purged, err := checkPurged(ctx, login, at)
-	switch {
-	case err != nil:
+	server, err := inspectBinlog(ctx, login, at.Server)
+	if err != nil {
 		return Result{}, err
-	case !purged:
-		return Result{Position: at}, refusal
-	case unverified:
-		refusal = refusef("the server's binlog starts at %s", oldest)
 	}
-	found, err := locateArchived(ctx, *store, at, oldest)
+	if at.File != "" { // any file and offset may be archived, because they may be those of a previous server
+		at.GTIDs = nil
+	} else if v, err := position.Continue(position.Need{From: at}, &server, event.Position{}); v.Outcome != position.Purged || !server.HasGTIDs {
+		return Result{Position: at}, cmp.Or(err, refusal)
+	}
+	found, err := locateArchived(ctx, *store, at, &server)
 	switch {
 	case errors.Is(err, archive.ErrUnavailable):
 		return Result{}, err
@@ -44,34 +41,21 @@ func Locate(ctx context.Context, login source.Config, store *archive.Config, tex
 	return found, nil
 }
 
-// checkPurged returns the server's oldest position, and reports whether at may precede it. Any file
-// and offset may, because they may be those of a previous server.
-func checkPurged(ctx context.Context, login source.Config, at event.Position) (oldest event.Position, purged bool, err error) {
-	if login, err = login.Choose(ctx, at.Server); err != nil {
-		return oldest, false, err
+// inspectBinlog prefers the given server of a list.
+func inspectBinlog(ctx context.Context, login source.Config, serverID string) (none position.Server, err error) {
+	if login, err = login.Choose(ctx, serverID); err != nil {
+		return none, err
 	}
 	srv, err := source.Dial(ctx, login)
 	if err != nil {
-		return oldest, false, err
+		return none, err
 	}
 	defer srv.Close()
-	info, err := srv.Inspect(ctx)
-	if err != nil {
-		return oldest, false, err
-	}
-	oldest, err = binlog.OldestRetained(ctx, srv.BinlogConfig(login, info))
-	if err != nil || at.GTIDs == nil || info.Position.GTIDs == nil {
-		return oldest, at.GTIDs == nil, err
-	}
-	if retained, err := archive.Covers(at, oldest); retained || err != nil {
-		return oldest, false, err
-	}
-	executed, err := archive.Covers(info.Position, at)
-	return oldest, executed, err
+	return binlog.Inspect(ctx, srv.Query, login.Flavor, position.Files)
 }
 
 // locateArchived verifies that the archive has no gap from a position to the server's oldest one.
-func locateArchived(ctx context.Context, store archive.Config, at, oldest event.Position) (Result, error) {
+func locateArchived(ctx context.Context, store archive.Config, at event.Position, server *position.Server) (Result, error) {
 	a, err := archive.Open(ctx, store)
 	if err != nil {
 		return Result{}, err
@@ -93,7 +77,7 @@ func locateArchived(ctx context.Context, store archive.Config, at, oldest event.
 	if !ok {
 		return Result{}, notArchivedError(catalog, "the binlog archive does not contain the position")
 	}
-	if joined, _ := archive.Covers(last.End, oldest); !joined { // both were parsed before
+	if joined, _ := server.Retains(last.End); !joined { // the catalog has parsed it
 		return Result{}, notArchivedError(catalog, "the binlog archive has a gap after "+last.End.String())
 	}
 	return Result{Position: at, Origins: originsAfter(catalog, at)}, nil

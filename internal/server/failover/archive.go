@@ -32,7 +32,7 @@ func (s *Selector) checkBridged(ctx context.Context, srv *source.Server, found *
 	}
 	// The next chain may begin after transactions that gtid.source.* excludes.
 	if sources.Published() != nil && archive.IsAbsent(reason) {
-		set, err := binlog.Elsewhere(found.info.Flavor, end.GTIDs, event.GTIDText(found.position), found.info.Purged, sources.Allows)
+		set, err := binlog.GTIDsAfterFailover(found.info.Flavor, end.GTIDs, event.GTIDText(found.position), found.info.Purged, sources.Allows)
 		if err != nil {
 			return err
 		}
