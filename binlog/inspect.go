@@ -14,7 +14,7 @@ import (
 )
 
 // Inspect reads the facts about a server's binlog that determine whether a reader can continue there.
-func Inspect(ctx context.Context, query queryFunc, flavor event.Flavor, scope position.Scope) (s position.Server, err error) {
+func Inspect(ctx context.Context, query queryFunc, flavor event.Flavor, scope position.Scope) (s position.Facts, err error) {
 	readGTIDs, needsFiles := readMySQLGTIDs, scope == position.Files
 	if flavor == event.MariaDB {
 		readGTIDs, needsFiles = readMariaDBGTIDs, scope >= position.Retained
@@ -34,23 +34,23 @@ func Inspect(ctx context.Context, query queryFunc, flavor event.Flavor, scope po
 	return s, err
 }
 
-func readMySQLGTIDs(ctx context.Context, query queryFunc, _ string) (position.Server, error) {
+func readMySQLGTIDs(ctx context.Context, query queryFunc, _ string) (position.Facts, error) {
 	// A GTID moves from gtid_owned to gtid_executed on commit. Reading them in that order
 	// ensures that it appears in at least one.
 	row, err := queryRow(ctx, query, "@@GLOBAL.gtid_owned", "@@GLOBAL.gtid_executed", "@@GLOBAL.gtid_purged", "@@GLOBAL.gtid_mode", "@@GLOBAL.server_uuid")
 	if err != nil {
-		return position.Server{}, err
+		return position.Facts{}, err
 	}
 	end, err1 := parseGTIDs(event.MySQL, row[1].String)
 	oldest, err2 := parseGTIDs(event.MySQL, row[2].String)
-	return position.Server{
+	return position.Facts{
 		ID: row[4].String, HasGTIDs: row[3].String == "ON",
 		Logged: end.Before, Applied: position.MySQLSet(parseOwned(row[0].String)), Oldest: oldest, End: end,
 	}, errors.Join(err1, err2)
 }
 
 // readMariaDBGTIDs reads only the scope position.Executed if firstFile is "".
-func readMariaDBGTIDs(ctx context.Context, query queryFunc, firstFile string) (position.Server, error) {
+func readMariaDBGTIDs(ctx context.Context, query queryFunc, firstFile string) (position.Facts, error) {
 	purged, galera := "''", "''"
 	if firstFile != "" {
 		purged = fmt.Sprintf("BINLOG_GTID_POS(%s, %d)", quoteFile(firstFile), len(magic))
@@ -59,16 +59,16 @@ func readMariaDBGTIDs(ctx context.Context, query queryFunc, firstFile string) (p
 	}
 	row, err := queryRow(ctx, query, purged, "@@GLOBAL.gtid_binlog_pos", "@@GLOBAL.gtid_binlog_state", "@@GLOBAL.gtid_slave_pos", "@@GLOBAL.server_id", galera)
 	if err != nil {
-		return position.Server{}, err
+		return position.Facts{}, err
 	}
 	if firstFile != "" && !row[0].Valid {
-		return position.Server{}, fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, firstFile)
+		return position.Facts{}, fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, firstFile)
 	}
 	oldest, err1 := parseGTIDs(event.MariaDB, row[0].String)
 	end, err2 := parseGTIDs(event.MariaDB, row[1].String)
 	logged, err3 := position.ParseSet(event.MariaDB, row[2].String)
 	applied, err4 := position.ParseSet(event.MariaDB, row[3].String)
-	return position.Server{
+	return position.Facts{
 		ID: row[4].String, HasGTIDs: true, Galera: row[5].String == "ON",
 		Logged: logged, Applied: applied, Oldest: oldest, End: end,
 	}, errors.Join(err1, err2, err3, err4)
@@ -87,7 +87,7 @@ func queryRow(ctx context.Context, query queryFunc, expressions ...string) ([]sq
 }
 
 // inspectServer reads all facts on a new connection.
-func inspectServer(ctx context.Context, cfg Config) (s position.Server, err error) {
+func inspectServer(ctx context.Context, cfg Config) (s position.Facts, err error) {
 	err = onNewConnection(ctx, cfg, func(query queryFunc) (err error) {
 		s, err = Inspect(ctx, query, cfg.Flavor, position.Files)
 		return err

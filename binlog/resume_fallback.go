@@ -187,7 +187,7 @@ func queryGTIDSets(ctx context.Context, cfg Config) (executed, purged *gtid.MySQ
 }
 
 // mysqlSets returns gtid_executed with the committing transactions, and gtid_purged.
-func mysqlSets(s *position.Server) (executed, purged *gtid.MySQLSet) {
+func mysqlSets(s *position.Facts) (executed, purged *gtid.MySQLSet) {
 	return s.Logged.Union(s.Applied).MySQL(), s.Oldest.Before.MySQL()
 }
 

@@ -39,7 +39,7 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 		return verifyMariaDBOffset(ctx, query, p)
 	}
 	read, err := position.Parse(p)
-	var server position.Server
+	var server position.Facts
 	if err == nil && p.GTIDs != nil {
 		server, err = Inspect(ctx, query, p.Flavor, position.Retained)
 	}

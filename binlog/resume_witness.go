@@ -203,7 +203,7 @@ func (w *witnessSearch) compareAt(ctx context.Context, cfg Config, file string, 
 
 // serverHistory finds transactions in a server's binlog.
 type serverHistory struct {
-	position.Server
+	position.Facts
 
 	cfg       Config
 	files     []listedFile // without the deleted ones
@@ -213,7 +213,7 @@ type serverHistory struct {
 
 func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err error) {
 	h := &serverHistory{cfg: cfg, tolerance: witness.Replicated}
-	if h.Server, err = inspectServer(ctx, cfg); err != nil {
+	if h.Facts, err = inspectServer(ctx, cfg); err != nil {
 		return nil, err
 	}
 	return h, h.query(ctx, func(q queryFunc) (err error) {

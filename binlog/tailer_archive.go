@@ -51,7 +51,7 @@ func (c Config) requires(source string) bool {
 
 // detour is the state of a Tailer from the server's rejection of its position until the next dump.
 type detour struct {
-	server   position.Server
+	server   position.Facts
 	catalog  *archive.Catalog
 	timeline string // the archive's name for the server's binlog; "" if it is unknown
 	adapted  bool   // skipExcluded has changed the position

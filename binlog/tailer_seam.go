@@ -79,7 +79,7 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
 	}
 	// A primary's first file after a restore begins exactly where the histories part.
-	if primary := (position.Server{ID: start.Server}); strings.HasSuffix(start.File, ".000001") && !server.Galera {
+	if primary := (position.Facts{ID: start.Server}); strings.HasSuffix(start.File, ".000001") && !server.Galera {
 		txns = slices.DeleteFunc(txns, func(w witness.Txn) bool { return primary.Originated(w.Source()) })
 	}
 	var results []witnessSearch

@@ -49,16 +49,13 @@ type Verdict struct {
 
 // Continue decides whether a reader can continue on a server. archived is the position up to which the
 // archive continues n.From, or zero. Continue fails only for a malformed GTID set.
-func Continue(n Need, s *Server, archived event.Position) (v Verdict, _ error) {
+func Continue(n Need, s *Facts, archived event.Position) (v Verdict, _ error) {
 	n.From.Flavor = s.End.Flavor
-	// A branch without a GTID is read by file and offset, which the dump verifies.
-	n.From.Prepared = omit(n.From.Prepared, func(b event.Branch) bool { return b.GTID == "" })
 	read, err1 := Parse(n.From)
 	seen, err2 := ParseSet(n.From.Flavor, strings.Join(n.Seen, ","))
-	needed, err3 := Needed(n.From)
-	from, err4 := Parse(needed)
-	archiveEnd, err5 := Parse(archived)
-	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
+	from, err3 := parseNeeded(n.From)
+	archiveEnd, err4 := parseNeeded(archived)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return v, err
 	}
 	v.findMissing(n, s, read.Before, seen)
@@ -81,8 +78,16 @@ func Continue(n Need, s *Server, archived event.Position) (v Verdict, _ error) {
 	return v, nil
 }
 
+// parseNeeded ignores a branch without a GTID, because the dump verifies its file and offset.
+func parseNeeded(pos event.Position) (Point, error) {
+	pos.Prepared = omit(pos.Prepared, func(b event.Branch) bool { return b.GTID == "" })
+	needed, err1 := Needed(pos)
+	p, err2 := Parse(needed)
+	return p, errors.Join(err1, err2)
+}
+
 // findMissing determines whether the server has executed what was read.
-func (v *Verdict) findMissing(n Need, s *Server, read, seen Set) {
+func (v *Verdict) findMissing(n Need, s *Facts, read, seen Set) {
 	purged := s.Oldest.Before
 	executed := s.Logged.Union(Set{mysql: s.Applied.mysql})
 	v.Start = read.AfterFailover(executed, purged.Without(purged.Select(n.Published)), n.Required)
@@ -96,7 +101,7 @@ func (v *Verdict) findMissing(n Need, s *Server, read, seen Set) {
 }
 
 // findLost determines whether the server retains what follows a point.
-func (v *Verdict) findLost(n Need, s *Server, from Point) {
+func (v *Verdict) findLost(n Need, s *Facts, from Point) {
 	purged := from.unread(s.Oldest.Before, bySequence)
 	harmful := purged.Without(s.Own(n.Harmless))
 	// A MariaDB GTID of an excluded source may follow transactions of any other.

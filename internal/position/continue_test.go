@@ -44,8 +44,8 @@ func (p parser) point(text string) Point {
 }
 
 // server returns MySQL server B, or MariaDB server 2.
-func (p parser) server(oldest, logged, applied string) *Server {
-	s := &Server{ID: "2", Logged: p.set(logged), Applied: p.set(applied), Oldest: p.point(oldest), End: p.point(logged)}
+func (p parser) server(oldest, logged, applied string) *Facts {
+	s := &Facts{ID: "2", Logged: p.set(logged), Applied: p.set(applied), Oldest: p.point(oldest), End: p.point(logged)}
 	if p.flavor == event.MySQL {
 		s.ID = expand("B")
 	}
@@ -129,7 +129,7 @@ func TestMariaDB_SetAndPointDiffer(t *testing.T) {
 	}
 }
 
-func TestServer_Reuses(t *testing.T) {
+func TestFacts_Reuses(t *testing.T) {
 	for _, c := range []struct {
 		read, file, oldest, logged string
 		want                       bool

@@ -1,6 +1,6 @@
 // Package position decides whether a reader can continue from a binlog position. It performs no I/O.
 //
-// [Continue] compares a reader's [Need] with a [Server], which binlog.Inspect reads, and with the
+// [Continue] compares a reader's [Need] with the [Facts] from binlog.Inspect, and with the
 // archive. The caller maps the [Verdict] to its own policy: for example, the archiver continues on
 // a server for which the connector must wait.
 //

@@ -183,7 +183,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	err = c.run(ctx)
 	a.avoided = source.Endpoint{}
 	if errors.Is(err, binlog.ErrDump) || errors.Is(err, binlog.ErrLogin) {
-		a.avoided = c.start.server.endpoint
+		a.avoided = c.start.server.Endpoint
 	}
 	if errors.Is(err, binlog.ErrPurged) {
 		a.refused[c.start.key()] = true

@@ -49,7 +49,7 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 	}
 	s := start.server
 	c := &chain{Archiver: a, start: start, writer: archive.WriterConfig{Number: v.nextNumber, Origin: a.cfg.Origin, Start: start.Position, Skipped: start.skipped}}
-	c.writer.Origin.Timeline, c.writer.Origin.Instance = rand.Text(), s.info.Instance
+	c.writer.Origin.Timeline, c.writer.Origin.Instance = rand.Text(), s.Info.Instance
 	if start.previous != nil {
 		c.writer.Previous, c.last = start.previous.Name.String(), &start.previous.Name
 	}
@@ -58,7 +58,7 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 	}
 	if start.lacking != "" && a.tracker.shouldLog("lacking", start.lacking) {
 		a.log.Warn("the server lacks transactions that were already read; archiving those that it has",
-			zap.Stringer("server", s.endpoint), zap.String("gtids", start.lacking))
+			zap.Stringer("server", s.Endpoint), zap.String("gtids", start.lacking))
 	}
 	c.skipped, a.skipToNeeded = a.skipToNeeded, false
 	a.tracker.beginChain(start, a.cfg.Source.List != nil)
@@ -78,11 +78,12 @@ func (c *chain) relateToHead(ctx context.Context, head *archive.Header) (err err
 			return err
 		}
 	}
-	sameServer := head.End.Server == s.info.ServerID && head.Instance == s.info.Instance
-	purged := reached(s.oldest, head.End) && (sameServer || !s.info.LocalGTIDs)
+	sameServer := head.End.Server == s.ID && head.Instance == s.Info.Instance
+	purged := reached(s.Oldest.Position, head.End) && (sameServer || !s.Info.LocalGTIDs)
+	hasOffset := located != nil && located.File != ""
+	hadOffset := purged && sameServer && head.End.File != "" && s.HasPurgedFile(head.End.File)
 	switch {
-	case located != nil && located.File != "",
-		purged && sameServer && head.End.File != "" && binlog.ComparePlaces(s.oldest.File, 0, head.End.File, 0) > 0:
+	case hasOffset, hadOffset:
 		c.writer.Origin.Timeline = head.Timeline
 	case c.writer.Previous == "" && head.End.GTIDs != nil && (located != nil || purged):
 		c.writer.Previous = head.Name.String()
@@ -93,7 +94,7 @@ func (c *chain) relateToHead(ctx context.Context, head *archive.Header) (err err
 // chooseStart returns the first of the points that a server has.
 func (a *Archiver) chooseStart(ctx context.Context, all servers, points []point) (*location, error) {
 	if len(points) == 0 {
-		return &location{Position: all[0].info.Position, server: all[0]}, nil
+		return &location{Position: all[0].Info.Position, server: all[0]}, nil
 	}
 	for _, p := range points {
 		if l, err := a.locateOnAny(ctx, all, p); l != nil || err != nil {
@@ -147,14 +148,14 @@ func (c *chain) run(ctx context.Context) error {
 
 func (c *chain) record(ctx context.Context, w *archive.Writer) error {
 	s := c.start.server
-	cfg := s.dump
+	cfg := s.Dump
 	cfg.ServerID, cfg.Start, cfg.Heartbeat = c.cfg.Archive.ServerID, c.start.Position, heartbeat
 	cfg.Capture, cfg.Sources = c.cfg.Filter.Table, c.cfg.Sources.Published()
 	if c.tracker.shouldLog("start", c.start.key()) {
-		c.log.Info("archiving the binlog", zap.Stringer("server", s.endpoint), zap.Stringer("position", cfg.Start), zap.String("archive", c.archive.URL()))
+		c.log.Info("archiving the binlog", zap.Stringer("server", s.Endpoint), zap.Stringer("position", cfg.Start), zap.String("archive", c.archive.URL()))
 	}
 	err := binlog.Record(ctx, cfg, w, func(committed time.Time, idle bool) { c.tracker.addProgress(committed, idle, w.Due().IsZero()) })
-	return fmt.Errorf("archive the binlog of %s: %w", s.endpoint, err)
+	return fmt.Errorf("archive the binlog of %s: %w", s.Endpoint, err)
 }
 
 // admit permits an upload if there is room and the table filter is still current. It does not

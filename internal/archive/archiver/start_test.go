@@ -7,7 +7,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/source"
+	"cdcd/internal/position"
+	"cdcd/internal/server"
 )
 
 func TestCandidates(t *testing.T) {
@@ -79,17 +80,27 @@ func TestTranslate(t *testing.T) {
 		at := func(set string) event.Position {
 			return event.Position{Flavor: flavor, GTIDs: event.GTIDText(expand(set))}
 		}
-		l := location{Position: at(c.head), server: &server{
-			info:   source.ServerInfo{Flavor: flavor, ServerID: expand(c.server), Position: at(end), Purged: event.GTIDText(expand(c.oldest))},
-			oldest: at(c.oldest), executed: expand(c.executed),
-		}}
+		parse := func(text string) position.Set {
+			set, err := position.ParseSet(flavor, expand(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return set
+		}
+		facts := position.Facts{
+			ID: expand(c.server), Logged: parse(c.executed),
+			Oldest: position.Point{Position: at(c.oldest), Before: parse(c.oldest)}, End: position.Point{Position: at(end), Before: parse(end)},
+		}
+		l := location{Position: at(c.head), server: &candidate{Server: &server.Server{Facts: facts}}}
 		got, harmless := "lost", ""
 		if strings.Contains(c.name, "harmless") {
 			harmless = "B:1-2"
 		}
-		if found, err := l.translate(excludedSource(expand("X")), expand(harmless)); err != nil {
+		included := excludedSource(expand("X")).Allows
+		need := position.Need{From: l.Position, Required: included, Published: included, Harmless: parse(harmless)}
+		if v, err := position.Continue(need, &facts, event.Position{}); err != nil {
 			t.Fatal(err)
-		} else if found {
+		} else if l.translate(v) {
 			got = l.GTIDs.String()
 		}
 		if got != expand(c.want) {

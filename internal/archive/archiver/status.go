@@ -171,7 +171,7 @@ func (t *tracker) beginChain(start *location, inList bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.status.Server = ""; inList {
-		t.status.Server = start.server.endpoint.String()
+		t.status.Server = start.server.Endpoint.String()
 	}
 	t.chain, t.end, t.detached = archive.ChainID{}, start.Position, start.String() != t.status.To.String()
 }

@@ -3,13 +3,13 @@ package archiver
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/position"
+	"cdcd/internal/server"
 	"cdcd/retry"
 	"cdcd/source"
 )
@@ -24,10 +24,10 @@ const (
 // watch applies retention while the chain is written, and returns the reason to end the chain.
 func (c *chain) watch(ctx context.Context) error {
 	var (
-		stall    stallDetector
-		backoff  = retry.Backoff{Min: pollInterval, Max: time.Minute}
-		failures int
-		next     time.Time
+		checkServer = c.watchServer()
+		backoff     = retry.Backoff{Min: pollInterval, Max: time.Minute}
+		failures    int
+		next        time.Time
 	)
 	for retry.Sleep(ctx, pollInterval) == nil {
 		if cfg, err := c.connector.Config(false); err != nil {
@@ -35,13 +35,8 @@ func (c *chain) watch(ctx context.Context) error {
 		} else if !cfg.continues(c.cfg) {
 			return errReconfigured
 		}
-		if stall.shouldLeaveMember(ctx, c.cfg, c.start.server) {
-			c.preferred = source.Endpoint{}
-			return errDetached
-		}
-		if ahead := stall.findReplacement(ctx, c.cfg, c.start.server); ahead != nil {
-			c.preferred = ahead.endpoint
-			return errStalled
+		if err := checkServer(ctx); err != nil {
+			return err
 		}
 		if changed := c.followNeeded(); !changed && !c.listingDue() || time.Now().Before(next) {
 			continue
@@ -68,15 +63,15 @@ func (c *chain) watch(ctx context.Context) error {
 // connector has started on another Galera node.
 func (c *chain) checkSameNode(ctx context.Context, needed event.Position) error {
 	own := c.start.server
-	if !own.info.LocalGTIDs || needed.IsZero() {
+	if !own.Info.LocalGTIDs || needed.IsZero() {
 		return nil
 	}
-	now, err := dialServer(ctx, c.cfg, own.endpoint)
+	now, err := dialServer(ctx, c.cfg, own.Endpoint, position.Executed)
 	if err != nil {
 		return err
 	}
 	defer servers{now}.close()
-	if err = c.checkNode(ctx, now, point{Position: needed}); now.info.Instance != own.info.Instance || errors.Is(err, source.ErrGaleraNode) {
+	if err = c.checkNode(ctx, now, point{Position: needed}); now.Info.Instance != own.Info.Instance || errors.Is(err, source.ErrGaleraNode) {
 		return errOtherNode
 	}
 	return err
@@ -133,75 +128,48 @@ func (c *chain) checkCoverage(ctx context.Context, all servers, v view) (err err
 // isReachedBy reports whether a listing alone shows that the needed position leads to v.intact.
 func (c *chain) isReachedBy(v view) bool {
 	if last := v.frontier.segment; last != nil {
-		return last.Name.Chain.Number == c.writer.Number && reached(last.End, v.intact) ||
-			c.start.previous != nil && last.Name == c.start.previous.Name && reached(c.start.Position, v.intact)
+		inChain := last.Name.Chain.Number == c.writer.Number && reached(last.End, v.intact)
+		isPredecessor := c.start.previous != nil && last.Name == c.start.previous.Name && reached(c.start.Position, v.intact)
+		return inChain || isPredecessor
 	}
 	// The connector is usually ahead of the last upload.
 	return c.tracker.isCovered() && v.head != nil && reached(v.needed, v.head.End) && reached(v.needed, v.intact)
 }
 
-// stallDetector compares the archiver's server with the others of its list.
-type stallDetector struct {
-	next     time.Time
-	executed string // the server's GTIDs at the previous comparison
-	behind   bool   // another server was ahead then
-
-	nextMemberCheck time.Time
-}
-
-// shouldLeaveMember reports whether the current server has become detached from its group, and another
-// one is healthy.
-func (d *stallDetector) shouldLeaveMember(ctx context.Context, cfg *Config, current *server) bool {
-	if !current.member || current.detached || time.Now().Before(d.nextMemberCheck) {
-		return false
+// watchServer returns a function that ends the chain if another server of the list should replace its
+// own. An unusable server counts as one that applies nothing.
+func (c *chain) watchServer() func(context.Context) error {
+	var next time.Time
+	var failure error
+	now := c.start.server.Server
+	w := server.Watch{
+		Current: now, List: c.cfg.Source.List, Required: c.cfg.Sources.Allows, Logger: c.log,
+		Dial: func(ctx context.Context, e source.Endpoint) (*source.Server, error) {
+			return source.Dial(ctx, c.cfg.loginAt(e))
+		},
+		Examine: func(ctx context.Context, conn *source.Server, e source.Endpoint) (*server.Server, error) {
+			return c.cfg.examine(ctx, conn, e, position.Executed)
+		},
+		Refresh: func(context.Context) (*server.Server, error) { return now, failure },
 	}
-	defer func() { d.nextMemberCheck = time.Now().Add(min(cfg.Source.List.StallTimeout/3, 10*time.Second)) }()
-	now, err := dialServer(ctx, cfg, current.endpoint)
-	if err != nil {
-		return false // findReplacement handles an unusable server
-	}
-	if (servers{now}).close(); !now.detached {
-		return false
-	}
-	all, _ := dialServers(ctx, cfg)
-	all.close()
-	return slices.ContainsFunc(all, func(s *server) bool { return !s.detached && !s.stopped })
-}
-
-// findReplacement returns a server that is ahead of the current one, if that has applied nothing
-// for the stall timeout since it was seen behind.
-func (d *stallDetector) findReplacement(ctx context.Context, cfg *Config, current *server) *server {
-	list := cfg.Source.List
-	if list == nil || time.Now().Before(d.next) {
-		return nil
-	}
-	defer func() { d.next = time.Now().Add(list.StallTimeout) }()
-	previous := *d
-	now, err := dialServer(ctx, cfg, current.endpoint)
-	if err == nil {
-		servers{now}.close()
-		d.executed, d.behind = now.executed, false
-		if previous.executed != "" && now.isAhead(previous.executed, cfg.Sources, now.replicating || now.stopped) {
+	return func(ctx context.Context) error {
+		if w.List == nil || time.Now().Before(next) {
 			return nil
 		}
-	}
-	all, _ := dialServers(ctx, cfg) // without a usable server, the dump continues or fails by itself
-	all.close()
-	for _, s := range all {
-		// A server with a stopped channel may be a promoted replica, so its own writes count.
-		if s.endpoint != current.endpoint && s.isAhead(d.executed, cfg.Sources, s.replicating) {
-			if d.behind = true; previous.behind {
-				return s
-			}
+		defer func() { next = time.Now().Add(server.CheckInterval(w.List)) }()
+		s, err := dialServer(ctx, c.cfg, now.Endpoint, position.Executed)
+		if failure = err; err == nil {
+			now, _ = s.Server, s.conn.Quit()
 		}
+		// A chain starts on a detached member only if no healthy one has its position.
+		if healthy, _ := w.CheckMember(ctx); healthy != nil && !w.Current.IsDetached() {
+			c.preferred = source.Endpoint{}
+			return errDetached
+		}
+		if ahead, _ := w.CheckStall(ctx, now.Logged); ahead != nil {
+			c.preferred = ahead.Endpoint
+			return errStalled
+		}
+		return nil
 	}
-	return nil
-}
-
-// isAhead reports whether s has a transaction that is not in executed.
-func (s *server) isAhead(executed string, sources Sources, ignoreOwn bool) bool {
-	extra, err := binlog.Subtract(s.info.Flavor, s.info.Position.GTIDs.String(), executed, func(source string) bool {
-		return sources.Allows(source) && (!ignoreOwn || !s.originated(source))
-	})
-	return extra != "" && err == nil
 }

@@ -42,7 +42,7 @@ func Locate(ctx context.Context, login source.Config, store *archive.Config, tex
 }
 
 // inspectBinlog prefers the given server of a list.
-func inspectBinlog(ctx context.Context, login source.Config, serverID string) (none position.Server, err error) {
+func inspectBinlog(ctx context.Context, login source.Config, serverID string) (none position.Facts, err error) {
 	if login, err = login.Choose(ctx, serverID); err != nil {
 		return none, err
 	}
@@ -55,7 +55,7 @@ func inspectBinlog(ctx context.Context, login source.Config, serverID string) (n
 }
 
 // locateArchived verifies that the archive has no gap from a position to the server's oldest one.
-func locateArchived(ctx context.Context, store archive.Config, at event.Position, server *position.Server) (Result, error) {
+func locateArchived(ctx context.Context, store archive.Config, at event.Position, server *position.Facts) (Result, error) {
 	a, err := archive.Open(ctx, store)
 	if err != nil {
 		return Result{}, err

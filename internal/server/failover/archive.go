@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"cdcd/binlog"
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
-	"cdcd/source"
+	"cdcd/internal/position"
+	"cdcd/internal/server"
 )
 
 // Archive is the connector's binlog archive; see fallback.Archive.
@@ -19,32 +19,34 @@ type Archive interface {
 	UploadWait() time.Duration
 }
 
-// checkBridged verifies that the archive covers the purged transactions after pos. The error is a
+// checkBridged verifies that the archive covers the purged transactions. The error is a
 // binlog.ErrPurged, which may cause a new snapshot, only if those changes are certainly lost.
-func (s *Selector) checkBridged(ctx context.Context, srv *source.Server, found *server, pos event.Position, sources config.Sources) error {
-	end, reason := s.Archive.Reach(ctx, pos)
+func (s *Selector) checkBridged(ctx context.Context, found *server.Server, need position.Need) error {
+	end, reason := s.Archive.Reach(ctx, need.From)
 	if end.GTIDs == nil {
-		end = pos
+		end = need.From
 	}
-	err := found.checkRetained(ctx, srv, end, sources)
-	if !errors.Is(err, binlog.ErrPurged) {
+	v, err := position.Continue(need, &found.Facts, end)
+	if err != nil || v.Lost.Empty() {
 		return err
 	}
 	// The next chain may begin after transactions that gtid.source.* excludes.
-	if sources.Published() != nil && archive.IsAbsent(reason) {
-		set, err := binlog.GTIDsAfterFailover(found.info.Flavor, end.GTIDs, event.GTIDText(found.position), found.info.Purged, sources.Allows)
+	if need.Published != nil && archive.IsAbsent(reason) {
+		set, err := binlog.GTIDsAfterFailover(found.Info.Flavor, end.GTIDs, found.End.GTIDs, found.Oldest.GTIDs, need.Required)
 		if err != nil {
 			return err
 		}
-		if text := set.String(); text != end.GTIDs.String() && text != pos.GTIDs.String() {
-			return s.checkBridged(ctx, srv, found, event.Position{Flavor: found.info.Flavor, GTIDs: set}, sources)
+		if text := set.String(); text != end.GTIDs.String() && text != need.From.GTIDs.String() {
+			need.From = event.Position{Flavor: found.Info.Flavor, GTIDs: set}
+			return s.checkBridged(ctx, found, need)
 		}
 	}
 	if text := end.String(); text != s.archiveEnd {
 		s.archiveEnd, s.archiveEndSeen = text, time.Now()
 	}
-	if !archive.IsAbsent(reason) || errors.Is(reason, archive.ErrNotArchived) && time.Since(s.archiveEndSeen) < s.Archive.UploadWait() {
-		return fmt.Errorf("%s: %w", err.Error(), reason)
+	awaitsUpload := errors.Is(reason, archive.ErrNotArchived) && time.Since(s.archiveEndSeen) < s.Archive.UploadWait()
+	if awaitsUpload || !archive.IsAbsent(reason) {
+		return fmt.Errorf("%s: %w", purgedError(v).Error(), reason)
 	}
-	return fmt.Errorf("%w: %w", err, reason)
+	return fmt.Errorf("%w: %w", purgedError(v), reason)
 }

@@ -3,7 +3,6 @@ package failover
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -11,7 +10,9 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/server"
 )
 
 // A server scans a binlog file to find an errant transaction, so the searches are limited. An
@@ -30,68 +31,72 @@ func (s *Selector) LoadErrant(cfg *config.Config, hasList bool, stored event.Pos
 	}
 }
 
-// listHarmless returns the harmless errant transactions of a server, and those of the other servers.
-func (s *Selector) listHarmless(found *server) (own, others string) {
-	a, b := s.Errant.Divide(found.info.ServerID)
-	return a.String(), b.String()
-}
+func (s *Selector) harmless() position.Set { return position.MySQLSet(s.Errant.GTIDs()) }
 
 // errantSource returns the UUID under which the server logs errant transactions, or "" for a primary.
 // A group logs its transactions under another UUID.
-func (s *server) errantSource() string {
-	if s.isReplica() || s.replication.Member != nil {
-		return s.info.ServerID
+func errantSource(s *server.Server) string {
+	if s.IsReplica() || s.Replication.Member != nil {
+		return s.ID
 	}
 	return ""
 }
 
-// ownGTIDs returns the transactions of errantSource in s.settled that are not in other.
-func (s *server) ownGTIDs(other string) string {
-	own, _ := binlog.Subtract(event.MySQL, s.settled, other, func(source string) bool { return source == s.errantSource() }) // checkCandidate reports a malformed set
-	return own
+// unclassified returns the transactions of a set that are from a server's errantSource, and are not known
+// to be harmless.
+func (s *Selector) unclassified(on *server.Server, set position.Set) position.Set {
+	return set.Select(func(source string) bool { return source == errantSource(on) }).Without(s.harmless())
 }
 
-// joinSets returns the union of two GTID sets. b must be "" on MariaDB.
-func joinSets(a, b string) string { return strings.TrimSuffix(a+","+b, ",") }
+// settledGTIDs has the GTIDs that each server, by UUID, had at the previous periodic check. Newer ones of a
+// primary that also replicates are missing elsewhere only because of lag.
+type settledGTIDs map[string]position.Set
+
+func settle(servers []*server.Server) settledGTIDs {
+	settled := settledGTIDs{}
+	for _, s := range servers {
+		settled[s.ID] = s.Logged
+	}
+	return settled
+}
 
 // ClassifyErrant searches the replicas of the list for harmless errant transactions, unless the chosen
 // server has none to classify. It needs only the Config, Login and Logger of the session.
 func (s *Selector) ClassifyErrant(ctx context.Context, session Session) {
-	if s.Errant == nil || s.current != nil && s.current.ownGTIDs(s.current.ownHarmless) == "" {
+	if s.Errant == nil || s.current != nil && s.unclassified(s.current, s.current.Logged).Empty() {
 		return
 	}
 	w := newWatcher(s, session)
-	var inspected []*server
+	var inspected []*server.Server
 	for _, e := range w.Login.List.Endpoints {
 		if found, _ := w.probe(ctx, e, event.State{}, event.State{}); found != nil {
 			inspected = append(inspected, found)
 		}
 	}
-	w.classifyErrant(ctx, inspected, firstSearchTimeout)
+	w.classifyErrant(ctx, inspected, settle(inspected), firstSearchTimeout)
 }
 
 // updateErrant brings the registry up to date with the current server and the given other ones. It
 // reports whether the registry has changed.
-func (w *watcher) updateErrant(ctx context.Context, published event.Position, others []*server) (changed bool) {
+func (w *watcher) updateErrant(ctx context.Context, published event.Position, others []*server.Server) (changed bool) {
 	registry := w.selector.Errant
 	if registry == nil {
 		return false
 	}
-	before, previous := registry.Line(), w.executed
-	w.executed = map[string]string{}
+	before, settled := registry.Line(), w.settled
+	w.settled = settle(others)
 	for _, s := range others {
-		s.settled, w.executed[s.info.ServerID] = previous[s.info.ServerID], s.executed
-		if lost, _ := binlog.Subtract(event.MySQL, s.ownHarmless, s.executed, nil); lost != "" { // it was rebuilt
-			registry.Forget(s.info.ServerID)
+		if lost := s.Own(w.selector.harmless()).Without(s.Logged); !lost.Empty() { // it was rebuilt
+			registry.Forget(s.ID)
 		}
 	}
-	if time.Now().After(w.nextClassification) && published.GTIDs != nil && w.hasUnclassified(published, others) {
-		if current, _ := w.probe(ctx, w.selector.current.endpoint, event.State{}, event.State{}); current != nil {
-			current.settled = published.GTIDs.String()
-			others = append(others, current)
+	read, _ := position.Parse(published) // checkPosition reports a malformed set
+	if time.Now().After(w.nextClassification) && read.GTIDs != nil && w.hasUnclassified(read.Before, others, settled) {
+		if current, _ := w.probe(ctx, w.selector.current.Endpoint, event.State{}, event.State{}); current != nil {
+			others, settled[current.ID] = append(others, current), read.Before
 		}
 		began := time.Now()
-		w.classifyErrant(ctx, others, searchTimeout)
+		w.classifyErrant(ctx, others, settled, searchTimeout)
 		w.nextClassification = time.Now().Add(searchPauseFactor * time.Since(began))
 	}
 	return registry.Line() != before
@@ -100,31 +105,30 @@ func (w *watcher) updateErrant(ctx context.Context, published event.Position, ot
 // hasUnclassified reports whether the position has GTIDs of the current server that another one lacks,
 // or lacks errant GTIDs of another server. Only then is a connection to the current server needed. That
 // server may have become a replica since it was chosen.
-func (w *watcher) hasUnclassified(pos event.Position, others []*server) bool {
-	read, harmless := pos.GTIDs.String(), w.selector.Errant.GTIDs().String()
-	return slices.ContainsFunc(others, func(s *server) bool {
-		missing, _ := binlog.Subtract(event.MySQL, read, joinSets(s.executed, harmless), w.selector.current.originated) // checkCandidate reports a malformed set
-		return w.needsSearch(missing) || w.needsSearch(s.ownGTIDs(joinSets(read, harmless)))
+func (w *watcher) hasUnclassified(read position.Set, others []*server.Server, settled settledGTIDs) bool {
+	own := w.selector.current.Own(read).Without(w.selector.harmless())
+	return slices.ContainsFunc(others, func(s *server.Server) bool {
+		return w.needsSearch(own.Without(s.Logged)) || w.needsSearch(w.selector.unclassified(s, settled[s.ID]).Without(read))
 	})
 }
 
 // classifyErrant classifies each replica's own transactions that another of the servers lacks.
-func (w *watcher) classifyErrant(ctx context.Context, servers []*server, timeout time.Duration) {
+func (w *watcher) classifyErrant(ctx context.Context, servers []*server.Server, settled settledGTIDs, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for _, s := range servers {
 		for _, other := range servers {
-			harmless, _ := w.selector.listHarmless(s)
-			wanted := s.ownGTIDs(joinSets(other.executed, harmless))
+			wanted := w.selector.unclassified(s, settled[s.ID]).Without(other.Logged)
 			if !w.needsSearch(wanted) {
 				continue
 			}
-			s.dump.Errant = w.selector.Errant
-			switch blocker, err := binlog.ClassifyErrant(ctx, s.dump, wanted); {
+			s.Dump.Errant = w.selector.Errant
+			switch blocker, err := binlog.ClassifyErrant(ctx, s.Dump, wanted.String()); {
 			case err != nil:
-				w.Logger.Info("cannot read the errant transactions of a server; retrying later", zap.Stringer("server", s.endpoint), zap.Error(err))
+				w.Logger.Info("cannot read the errant transactions of a server; retrying later", zap.Stringer("server", s.Endpoint), zap.Error(err))
 			case blocker != "":
-				w.blockers = append(w.blockers[max(0, len(w.blockers)-maxBlockers):], blocker)
+				set, _ := position.ParseSet(event.MySQL, blocker) // binlog has formatted it
+				w.blockers = append(w.blockers[max(0, len(w.blockers)-maxBlockers):], set)
 			}
 		}
 	}
@@ -134,10 +138,7 @@ func (w *watcher) classifyErrant(ctx context.Context, servers []*server, timeout
 const maxBlockers = 256
 
 // needsSearch reports whether GTIDs of one server prevent a move, and may all be harmless.
-func (w *watcher) needsSearch(set string) bool {
-	source, _, _ := strings.Cut(set, ":")
-	return set != "" && w.Config.Sources.Allows(source) && !slices.ContainsFunc(w.blockers, func(blocker string) bool {
-		rest, _ := binlog.Subtract(event.MySQL, blocker, set, nil) // both were parsed before
-		return rest == ""
-	})
+func (w *watcher) needsSearch(set position.Set) bool {
+	isBlocked := slices.ContainsFunc(w.blockers, func(blocker position.Set) bool { return blocker.Without(set).Empty() })
+	return !isBlocked && !set.Select(w.Config.Sources.Allows).Empty()
 }

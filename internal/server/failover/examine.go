@@ -37,18 +37,18 @@ func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
 	for {
 		found, err := s.probe(ctx, x.Config, x.Config.Source(), e, x.state)
 		switch {
-		case found != nil && found.info.LocalGTIDs && !x.state.Position.IsZero():
+		case found != nil && found.Info.LocalGTIDs && !x.state.Position.IsZero():
 			return errors.New("GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")
 		case errors.Is(err, errMissing) && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
 			continue
 		case err != nil:
 			return err
-		case found.errant != "":
-			_, reason := found.drawback()
+		case !found.Errant.Empty():
+			_, reason := found.Drawback()
 			return errors.New(reason)
 		case x.state.Position.IsZero():
 			// The address matches no server ID, so every later server is another node.
-			x.state.Position = event.Position{Flavor: found.info.Flavor, Server: e.String(), GTIDs: event.GTIDText(found.position)}
+			x.state.Position = event.Position{Flavor: found.Info.Flavor, Server: e.String(), GTIDs: found.End.GTIDs}
 		}
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/server/monitor"
+	"cdcd/internal/server"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/proxy"
@@ -74,11 +74,10 @@ func (p *pair) isBehind(i int, state event.State) bool {
 	p.t.Helper()
 	s := &Selector{first: p.cfg.Servers.Endpoints[i]}
 	p.chooses(s, state, i)
-	w := watcher{
-		Session:  Session{Config: &p.cfg, Login: p.cfg.Source(), Logger: zap.NewNop(), State: func() event.State { return state }},
-		selector: s, conn: p.dial(i), stall: stall{executed: s.current.executed},
-	}
-	found, _ := w.findAhead(p.t.Context())
+	w := newWatcher(s, Session{Config: &p.cfg, Login: p.cfg.Source(), Logger: zap.NewNop(), State: func() event.State { return state }})
+	w.conn, w.watch.List = p.dial(i), &source.ServerList{Endpoints: p.cfg.Servers.Endpoints} // without a stall timeout
+	w.watch.CheckStall(p.t.Context(), s.current.Logged)
+	found, _ := w.watch.CheckStall(p.t.Context(), s.current.Logged)
 	return found != nil
 }
 
@@ -126,7 +125,7 @@ func (p *pair) testPreference() {
 	_ = s.Reject(binlog.ErrBranchLost)
 	p.chooses(&s, state, 1)
 	state.Position.GTIDs = nil
-	if _, err := s.Choose(p.t.Context(), &p.cfg, p.cfg.Source(), state); !errors.Is(err, errNoGTIDs) {
+	if _, err := s.Choose(p.t.Context(), &p.cfg, p.cfg.Source(), state); !errors.Is(err, server.ErrNoGTIDs) {
 		p.t.Errorf("without GTIDs: %v", err)
 	}
 }
@@ -261,10 +260,6 @@ func (p *pair) testErrant() {
 	state.Position.Server = ""
 	p.chooses(&s, state, 0)
 	p.replica.Exec(p.t, "CREATE DATABASE errant1; CREATE DATABASE errant2")
-	w := watcher{Session: Session{Config: &p.cfg, Login: p.cfg.Source()}, selector: &s, stall: stall{executed: s.current.executed}}
-	if now, err := queryGTIDs(p.t.Context(), p.dial(0), p.cfg.Flavor); err != nil || w.hasAdvanced(now) {
-		p.t.Errorf("a replica's own writes count as progress: %v", err)
-	}
 	p.chooses(&Selector{}, state, 1)
 	x, entries := Examiner{Config: &p.cfg}, p.cfg.Servers.Endpoints
 	if first, second := x.Examine(p.t.Context(), entries[1]), x.Examine(p.t.Context(), entries[0]); first != nil || !strings.Contains(fmt.Sprint(second), "errant") {
@@ -282,32 +277,14 @@ func (p *pair) testErrant() {
 	p.refuses(&Selector{}, p.write(), "missing GTIDs") // although MariaDB's sequence number is higher
 }
 
-func TestPenalty(t *testing.T) {
-	running := monitor.Thread{Running: true}
-	for _, c := range []struct {
-		status        monitor.Status
-		want, stopped bool
-	}{
-		{monitor.Status{Member: &monitor.Member{}}, false, false},
-		{monitor.Status{Member: &monitor.Member{Fault: "it has left"}}, true, true},
-		{monitor.Status{Channels: []monitor.Channel{{IO: running}}}, true, true},
-		{monitor.Status{Channels: []monitor.Channel{{IO: running, SQL: running, Delay: 1}}}, true, false},
-	} {
-		s := server{info: source.ServerInfo{RowImage: "FULL"}, replication: &c.status}
-		if (s.penalty() > 0) != c.want || (s.stopReason() != "") != c.stopped {
-			t.Errorf("%+v: penalty %d, reason %q", c.status, s.penalty(), s.stopReason())
-		}
-	}
-}
-
 func TestNoCandidateError(t *testing.T) {
-	invalid, down := SettingsError{errNoGTIDs}, source.ErrTimeout
+	invalid, down := SettingsError{server.ErrNoGTIDs}, source.ErrTimeout
 	for _, c := range []struct {
 		errs       []error
 		startsOver bool
 		want       error
 	}{
-		{[]error{invalid, invalid}, false, errNoGTIDs},
+		{[]error{invalid, invalid}, false, server.ErrNoGTIDs},
 		{[]error{source.ErrInitial, source.ErrInitial}, false, source.ErrInitial},
 		{[]error{invalid, down}, false, ErrNoCandidate},
 		{[]error{binlog.ErrPurged, binlog.ErrPurged}, false, ErrNoCandidate},

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -35,7 +36,7 @@ type Selector struct {
 	Archive  Archive          // nil if the archive is off
 	Errant   *errant.Registry // set by LoadErrant; may be nil
 
-	current *server // nil until Choose has succeeded
+	current *server.Server // nil until Choose has succeeded
 	// first is the server to try first: the current one, or the replacement that Watch found.
 	first    source.Endpoint
 	last     source.Endpoint // the server that stopped responding, to be tried last
@@ -56,14 +57,15 @@ type rejection struct {
 // from its group. Among the others, it takes the first with the lowest penalty.
 func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.Config, state event.State) (source.Endpoint, error) {
 	if !state.Position.IsZero() && state.Position.GTIDs == nil {
-		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", errNoGTIDs, state.Position)
+		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", server.ErrNoGTIDs, state.Position)
 	}
-	var best *server
+	var best *server.Server
 	s.Problems = nil
 	// Without a previous session, any later entry may be the stored position's server.
 	searching := s.current == nil && state.Position.Server != ""
 	for _, e := range s.orderEndpoints(login.List) {
-		if best != nil && (e == s.last || !searching && best.penalty() == 0) {
+		isFinal := best != nil && !searching && best.Penalty() == 0
+		if isFinal || best != nil && e == s.last {
 			break
 		}
 		found, err := s.probe(ctx, cfg, login, e, state)
@@ -71,28 +73,29 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
 			continue
 		}
-		if _, reason := found.drawback(); reason != "" {
+		if _, reason := found.Drawback(); reason != "" {
 			s.Problems = append(s.Problems, fmt.Errorf("%s: %s", e, reason))
 		}
-		if (e == s.first || searching && found.info.ServerID == state.Position.Server) && !found.isDetached() {
+		isPrevious := e == s.first || searching && found.ID == state.Position.Server
+		if isPrevious && !found.IsDetached() {
 			best = found
 			break
 		}
-		if best == nil || found.penalty() < best.penalty() {
+		if best == nil || found.Penalty() < best.Penalty() {
 			best = found
 		}
 	}
 	if best == nil {
 		if s.current != nil { // after an outage of all servers, resume on the same one
-			s.first, s.last = s.current.endpoint, source.Endpoint{}
+			s.first, s.last = s.current.Endpoint, source.Endpoint{}
 		}
 		return source.Endpoint{}, cmp.Or(context.Cause(ctx), noCandidateError(s.Problems, cfg.Snapshot.StartsOver()))
 	}
-	s.current, s.first, s.last = best, best.endpoint, source.Endpoint{}
+	s.current, s.first, s.last = best, best.Endpoint, source.Endpoint{}
 	if s.Errant != nil {
-		s.Errant.SetReplica(best.errantSource())
+		s.Errant.SetReplica(errantSource(best))
 	}
-	return best.endpoint, nil
+	return best.Endpoint, nil
 }
 
 func (s *Selector) orderEndpoints(list *source.ServerList) []source.Endpoint {
@@ -125,60 +128,20 @@ func dial(ctx context.Context, login source.Config, e source.Endpoint) (*source.
 }
 
 // probe inspects a server, and returns an error unless it is a candidate.
-func (s *Selector) probe(ctx context.Context, cfg *config.Config, login source.Config, e source.Endpoint, state event.State) (*server, error) {
+func (s *Selector) probe(ctx context.Context, cfg *config.Config, login source.Config, e source.Endpoint, state event.State) (*server.Server, error) {
 	srv, err := dial(ctx, login, e)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = srv.Quit() }()
-	found, err := inspect(ctx, srv, cfg)
-	if err != nil {
-		return nil, err
-	}
-	found.endpoint = e
-	return found, s.checkCandidate(ctx, srv, found, login, cfg.Sources, state, state)
-}
-
-// checkCandidate returns an error unless the server has the transactions of published, and can resume
-// from state. published is state, or an earlier one to allow for replication lag.
-func (s *Selector) checkCandidate(ctx context.Context, srv *source.Server, found *server, login source.Config, sources config.Sources, published, state event.State) error {
-	found.dump = srv.BinlogConfig(login.At(found.endpoint), found.info)
-	found.ownHarmless, found.otherHarmless = s.listHarmless(found)
-	tables := cmp.Or(s.tables.Load(), new([]schema.ID))
-	if err := found.checkLogging(*tables); err != nil || state.Position.GTIDs == nil {
-		return err
-	}
-	if r := s.rejected[found.endpoint]; time.Now().Before(r.expires) {
-		return r.err
-	}
-	var instance string
-	if s.current != nil && s.current.info.ServerID == state.Position.Server {
-		instance = s.current.info.Instance
-	}
-	if err := srv.CheckGaleraNode(ctx, login.At(found.endpoint), found.info, state.Position, instance, sources.Allows); err != nil {
-		return err
-	}
-	if err := found.checkContains(published, sources); err != nil {
-		return err
-	}
-	own, err := binlog.Subtract(found.info.Flavor, found.position, joinSets(state.Position.GTIDs.String(), found.ownHarmless), found.originated)
-	if err != nil {
-		return err
-	}
-	if found.isReplica() {
-		found.errant = own
-	}
-	if err := found.checkRetained(ctx, srv, state.Position, sources); s.Archive == nil || !errors.Is(err, binlog.ErrPurged) {
-		return err
-	}
-	return s.checkBridged(ctx, srv, found, state.Position, sources)
+	return s.examine(ctx, srv, cfg, login, e, state, state)
 }
 
 // CheckTables verifies that the current server logs the captured tables, and requires that of
 // later candidates. Choose alone would miss a table that a filter has kept from being created.
 func (s *Selector) CheckTables(tables []schema.ID) error {
 	s.tables.Store(&tables)
-	if err := s.current.checkLogging(tables); err != nil {
+	if err := s.current.CheckLogging(tables); err != nil {
 		return s.leavingError(err)
 	}
 	return nil
@@ -187,7 +150,7 @@ func (s *Selector) CheckTables(tables []schema.ID) error {
 // AffectsAll reports whether an error of the current server rules out the others too. If a primary
 // reuses its GTIDs, its replicas receive the new transactions, and would appear to have the position.
 func (s *Selector) AffectsAll(err error) bool {
-	return errors.Is(err, binlog.ErrReplaced) && !s.current.isReplica() && !s.current.readOnly
+	return errors.Is(err, binlog.ErrReplaced) && !s.current.IsReplica() && !s.current.Replication.ReadOnly
 }
 
 // Reject records that the current server could not resume the stream although it appeared to be a
@@ -197,10 +160,10 @@ func (s *Selector) Reject(err error) error {
 	if s.rejected == nil {
 		s.rejected = map[source.Endpoint]rejection{}
 	}
-	s.rejected[s.current.endpoint] = rejection{err, time.Now().Add(rejectionTTL)}
+	s.rejected[s.current.Endpoint] = rejection{err, time.Now().Add(rejectionTTL)}
 	return s.leavingError(err)
 }
 
 func (s *Selector) leavingError(reason error) error {
-	return fmt.Errorf("%w %s: %v", ErrLeaving, s.current.endpoint, reason) //nolint:errorlint // one server's error must not stop the connector or cause a snapshot
+	return fmt.Errorf("%w %s: %v", ErrLeaving, s.current.Endpoint, reason) //nolint:errorlint // one server's error must not stop the connector or cause a snapshot
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/server"
 	"cdcd/internal/server/monitor"
 	"cdcd/retry"
 	"cdcd/source"
@@ -18,7 +19,7 @@ func (s *Selector) CheckStandbys(ctx context.Context, session Session, report fu
 	own := &Selector{Archive: s.Archive, Errant: s.Errant, current: s.current, rejected: s.rejected}
 	w := newWatcher(own, session)
 	// A healthy replica lags a little, so it needs only the transactions of the previous check.
-	for previous := w.State(); retry.Sleep(ctx, w.checkInterval()) == nil; {
+	for previous := w.State(); retry.Sleep(ctx, server.CheckInterval(w.Login.List)) == nil; {
 		own.tables.Store(s.tables.Load())
 		state := w.State()
 		result, inspected := w.checkStandbys(ctx, previous, state)
@@ -34,16 +35,16 @@ func (s *Selector) CheckStandbys(ctx context.Context, session Session, report fu
 
 // checkStandbys counts the other servers that have the transactions of previous, retain those after
 // state, and still receive changes. It also returns the servers that it could inspect.
-func (w *watcher) checkStandbys(ctx context.Context, previous, state event.State) (result *monitor.Standbys, inspected []*server) {
+func (w *watcher) checkStandbys(ctx context.Context, previous, state event.State) (result *monitor.Standbys, inspected []*server.Server) {
 	result = &monitor.Standbys{}
 	var reasons []string
-	for _, e := range w.otherEndpoints() {
+	for _, e := range w.watch.Others() {
 		found, err := w.probe(ctx, e, previous, state)
 		if found != nil {
 			inspected = append(inspected, found)
 		}
-		if err == nil && found.stopReason() != "" {
-			err = errors.New(found.stopReason())
+		if err == nil && found.StopReason() != "" {
+			err = errors.New(found.StopReason())
 		}
 		if err != nil {
 			reasons = append(reasons, fmt.Sprintf("%s: %v", e, err))
@@ -57,16 +58,11 @@ func (w *watcher) checkStandbys(ctx context.Context, previous, state event.State
 
 // probe inspects another server. It returns an error unless the server has the transactions of
 // published, and retains those after state.
-func (w *watcher) probe(ctx context.Context, e source.Endpoint, published, state event.State) (*server, error) {
+func (w *watcher) probe(ctx context.Context, e source.Endpoint, published, state event.State) (*server.Server, error) {
 	srv, err := w.dial(ctx, e)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = srv.Quit() }()
-	found, err := inspect(ctx, srv, w.Config)
-	if err != nil {
-		return nil, err
-	}
-	found.endpoint = e
-	return found, w.selector.checkCandidate(ctx, srv, found, w.Login, w.Config.Sources, published, state)
+	return w.selector.examine(ctx, srv, w.Config, w.Login, e, published, state)
 }

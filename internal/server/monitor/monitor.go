@@ -37,6 +37,7 @@ type Status struct {
 	Channels       []Channel
 	Member         *Member   // nil unless the server is known to be in a group
 	Standbys       *Standbys // nil unless the connector has checked its list of servers
+	ReadOnly       bool
 	FilteredTables int
 	FilteredNames  string // the first few filtered tables
 	Server         string // the checked server, if the connector has a list
@@ -429,6 +430,7 @@ func (c *checker) readVariables(ctx context.Context) error {
 	for _, row := range rows {
 		c.variables[row[0].String] = row[1].String
 	}
+	c.status.ReadOnly = cmp.Or(c.variables["read_only"], "OFF") != "OFF"
 	return err
 }
 

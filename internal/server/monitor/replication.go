@@ -111,7 +111,7 @@ func (c *checker) checkReplication(ctx context.Context) error {
 		c.status.Channels = append(c.status.Channels, channel)
 		c.checkChannel(channel)
 	}
-	if len(rows) == 0 && c.readOnly() && !c.info.Galera && !c.usesGroupReplication() {
+	if len(rows) == 0 && c.status.ReadOnly && !c.info.Galera && !c.usesGroupReplication() {
 		c.addProblem("no channel", "the server is read-only and has no replication channel, so it receives no changes").
 			withFix("configure replication, or point database.hostname to another server")
 	}
@@ -120,11 +120,6 @@ func (c *checker) checkReplication(ctx context.Context) error {
 	}
 	c.status.ReplicationChecked = true
 	return nil
-}
-
-func (c *checker) readOnly() bool {
-	value := c.variables["read_only"]
-	return value != "" && value != "OFF"
 }
 
 func (c *checker) checkChannel(channel Channel) {
@@ -175,7 +170,7 @@ func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		replicates := c.readOnly() || c.variables["gtid_slave_pos"] != ""
+		replicates := c.status.ReadOnly || c.variables["gtid_slave_pos"] != ""
 		for _, row := range rows {
 			replicates = replicates || len(row) > 1 && strings.Trim(row[1].String, "0.") != ""
 		}

@@ -15,12 +15,12 @@ type Scope uint8
 // Each scope includes the previous ones.
 const (
 	Executed Scope = iota // the executed GTIDs
-	Retained              // the GTIDs of Server.Oldest, and Server.Galera
+	Retained              // the GTIDs of Facts.Oldest, and Facts.Galera
 	Files                 // the files and offsets
 )
 
-// Server describes a server's binlog at one moment.
-type Server struct {
+// Facts describes a server's binlog at one moment.
+type Facts struct {
 	ID       string // server_uuid, or MariaDB's server_id
 	HasGTIDs bool   // false on MySQL unless gtid_mode is ON
 	Galera   bool
@@ -35,15 +35,15 @@ type Server struct {
 }
 
 // Originated reports whether a GTID source, a UUID or MariaDB's domain and server ID, is s.
-func (s *Server) Originated(source string) bool {
+func (s *Facts) Originated(source string) bool {
 	return source == s.ID || strings.HasSuffix(source, "-"+s.ID)
 }
 
 // Own returns the GTIDs of a set that s itself assigned.
-func (s *Server) Own(set Set) Set { return set.Select(s.Originated) }
+func (s *Facts) Own(set Set) Set { return set.Select(s.Originated) }
 
 // Has reports whether s has executed a transaction, which it may have purged.
-func (s *Server) Has(id gtid.ID) bool {
+func (s *Facts) Has(id gtid.ID) bool {
 	if g, ok := id.(*gtid.MySQL); ok {
 		return s.Logged.mysql.Contains(g) || s.Applied.mysql.Contains(g)
 	}
@@ -58,25 +58,25 @@ func (s *Server) Has(id gtid.ID) bool {
 	return s.Applied.overtakes(g, bySequence)
 }
 
-// Lacks returns the GTIDs of a set for which [Server.Has] is false.
-func (s *Server) Lacks(set Set) Set {
+// Lacks returns the GTIDs of a set for which [Facts.Has] is false.
+func (s *Facts) Lacks(set Set) Set {
 	return Set{set.Without(s.Logged).Without(s.Applied).mysql, omit(set.maria, func(g gtid.MariaDB) bool { return s.Has(g) })}
 }
 
 // Retains reports whether s has purged nothing after pos.
-func (s *Server) Retains(pos event.Position) (bool, error) {
+func (s *Facts) Retains(pos event.Position) (bool, error) {
 	p, err := Parse(pos)
 	return err == nil && p.Covers(s.Oldest), err
 }
 
 // HasPurgedFile reports whether a file name precedes the server's first file.
-func (s *Server) HasPurgedFile(name string) bool {
+func (s *Facts) HasPurgedFile(name string) bool {
 	return CompareOffsets(name, 0, s.Oldest.File, 0) < 0
 }
 
 // Reuses reports whether s may assign a GTID again that was read in or before a file, given that s no
 // longer has that file. After a reset, a server reuses those of its own GTIDs that are not purged.
-func (s *Server) Reuses(read Set, file string) bool {
+func (s *Facts) Reuses(read Set, file string) bool {
 	// Without gtid_strict_mode, another server may have continued with a lower number.
 	own := s.Oldest.unread(s.Own(read), func(last, g gtid.MariaDB) bool { return last.Seq >= g.Seq || s.HasPurgedFile(file) })
 	// Continue decides whether a missing domain matters, because gtid.source.* may exclude it.
@@ -86,7 +86,7 @@ func (s *Server) Reuses(read Set, file string) bool {
 // Common reduces the GTIDs of a position to the server's own history. A MariaDB GTID moves back to
 // the last one from its source, or else to the oldest position. If neither exists, it is left for
 // the server to accept or reject.
-func (s *Server) Common(read Set) Set {
+func (s *Facts) Common(read Set) Set {
 	common, oldest := Set{*read.mysql.Intersect(&s.Logged.mysql), slices.Clone(read.maria)}, s.Oldest.Before.maria
 	for i, g := range read.maria {
 		if last := s.Logged.last(g); last > 0 {
