@@ -11,7 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/archive/fallback"
+	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/source"
 )
@@ -69,26 +69,13 @@ func (t *translator) translatePosition(ctx context.Context, srv *source.Server, 
 	if err != nil {
 		return pos, err
 	}
-	// Query the server's binlog position again if pos may be ahead of info.Position. The
-	// connector's previous node may have kept reading the binlog since the first query.
-	if !hasOffset || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
-		if err := errors.Join(source.InspectBinlogEnd(ctx, srv, &info), source.InspectGTIDSets(ctx, srv, &info)); err != nil {
-			return pos, fmt.Errorf("inspect the server: %w", err)
-		}
-	}
 	t.untranslated = pos
-	required := pos
-	if !hasOffset || t.cfg.Archive != nil && pos.File == "" {
-		if pos, required.GTIDs, err = t.adaptGTIDSet(ctx, srv, info, pos); err != nil {
-			return pos, err
-		}
+	if hasOffset && pos.File != "" {
+		err = source.CheckExecuted(ctx, srv, info, pos, t.mayLag(info, pos))
+	} else {
+		pos, err = t.adaptGTIDs(ctx, srv, info, pos, !hasOffset || t.cfg.Archive != nil)
 	}
-	if !hasOffset || pos.File == "" {
-		if pos, required, err = t.adaptErrant(ctx, srv, info, pos, required); err != nil {
-			return pos, err
-		}
-	}
-	if err := source.CheckExecuted(ctx, srv, info, required, t.mayLag(info, pos)); err != nil {
+	if err != nil {
 		return pos, err
 	}
 	t.foreignOffset = ""
@@ -98,7 +85,7 @@ func (t *translator) translatePosition(ctx context.Context, srv *source.Server, 
 		pos.File, pos.Offset = "", 0
 	}
 	// Release 0.3 stored no fingerprint, and the stream would add no witness for an idle source.
-	if pos.Server != info.ServerID || pos.Fingerprint == "" && t.storesFingerprints {
+	if lacksFingerprint := pos.Fingerprint == "" && t.storesFingerprints; lacksFingerprint || pos.Server != info.ServerID {
 		pos.Fingerprint, err = t.readFingerprint(ctx, srv, info, pos)
 	}
 	return pos, err
@@ -149,57 +136,34 @@ func (t *translator) warnUndetectedRestore(cause error) {
 	t.log.Warn("a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
 }
 
-// adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
-// GTID sources. The new server may have purged transactions from those sources. If
-// gtid.source.filter.dml.events is true (the default), their rows would not be published
-// anyway, so they are marked as read. If it is false, they stop the connector.
+// adaptGTIDs verifies a position without a valid offset, and adapts it to the harmless errant transactions
+// that the server lacks or has purged. If pos may be foreign, the same applies to the sources that
+// gtid.source.* excludes. Their purged transactions stop the connector only if it publishes their rows.
 //
-// The second result is the set that the server must have. If the archive is read first, pos stays
-// unchanged, because the archive has those transactions and their DDL.
-func (t *translator) adaptGTIDSet(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, event.GTIDSet, error) {
-	if !t.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
-		return pos, pos.GTIDs, nil
+// If the archive is read first, pos stays unchanged, because the archive has those transactions and their DDL.
+func (t *translator) adaptGTIDs(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position, mayBeForeign bool) (event.Position, error) {
+	need := position.Need{From: pos, Harmless: position.MySQLSet(t.errant.GTIDs()), MayLag: t.mayLag(info, pos)}
+	if mayBeForeign {
+		need.Required, need.Published = t.cfg.Sources.Allows, t.cfg.Sources.Published()
 	}
-	purged := info.Purged
-	if t.cfg.Sources.Published() == nil {
-		purged = ""
+	v, err := source.CheckNeed(ctx, srv, info, need, position.Retained)
+	if err != nil || pos.GTIDs == nil || info.Position.GTIDs == nil {
+		return pos, err
 	}
-	set, err := binlog.GTIDsAfterFailover(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, t.cfg.Sources.Allows)
-	if err != nil {
-		return pos, nil, err
+	if t.cfg.Archive != nil && !v.Lost.Union(v.Excluded).Empty() {
+		return pos, nil
 	}
-	if t.cfg.Archive != nil {
-		if needsArchive, err := fallback.IsPurged(ctx, srv, info, pos); needsArchive || err != nil {
-			return pos, set, err
-		}
-	}
-	if set.String() != pos.GTIDs.String() {
+	if start := v.Start.String(); t.cfg.Sources.IsSet() && start != pos.GTIDs.String() {
 		t.log.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
-			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
+			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", v.Start))
+		pos.GTIDs = event.GTIDText(start)
 	}
-	pos.GTIDs = set
-	return pos, set, nil
-}
-
-// adaptErrant applies [binlog.AdaptErrant] to pos, and removes the harmless errant transactions from
-// required. If the archive is read first, pos stays unchanged, because the archive has them too.
-func (t *translator) adaptErrant(ctx context.Context, srv *source.Server, info source.ServerInfo, pos, required event.Position) (_, _ event.Position, err error) {
-	harmless := t.errant
-	if harmless.Line() == "" || pos.GTIDs == nil {
-		return pos, required, nil
-	}
-	required.Fingerprint = errant.WithLine("", harmless.Line())
-	required = errant.Required(required, info.ServerID)
-	if t.cfg.Archive != nil {
-		own, _ := harmless.Divide(info.ServerID)
-		if needsArchive, err := fallback.IsPurged(ctx, srv, info, event.Position{GTIDs: event.GTIDText(pos.GTIDs.String() + "," + own.String())}); needsArchive || err != nil {
-			return pos, required, err
-		}
+	if need.Harmless.Empty() {
+		return pos, nil
 	}
 	cfg := srv.BinlogConfig(t.cfg.Source(), info)
-	cfg.Errant, cfg.Logger = harmless, t.log
-	pos, err = binlog.AdaptErrant(ctx, cfg, pos)
-	return pos, required, err
+	cfg.Errant, cfg.Logger = t.errant, t.log
+	return binlog.AdaptErrant(ctx, cfg, pos)
 }
 
 // omitErrant returns a snapshot's progress without the harmless errant transactions that the server

@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/reset/rewind"
+	"cdcd/internal/server"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
@@ -145,17 +146,11 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.
-func (s *serverProbe) listTablesToArchive(ctx context.Context) (tables []schema.ID, err error) {
+func (s *serverProbe) listTablesToArchive(ctx context.Context) ([]schema.ID, error) {
 	if s.cfg.Archive == nil {
 		return nil, nil
 	}
-	rows, err := s.srv.Query(ctx, "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type <> 'VIEW' ORDER BY 1, 2")
-	for _, row := range rows {
-		if id := (schema.ID{Database: row[0].String, Name: row[1].String}); s.cfg.Filter.Table(id) && !s.cfg.Filter.Signals(id) {
-			tables = append(tables, id)
-		}
-	}
-	return tables, err
+	return server.ListTables(ctx, s.srv, func(id schema.ID) bool { return s.cfg.Filter.Table(id) && !s.cfg.Filter.Signals(id) })
 }
 
 // describeArchived returns "" unless only the archive has the position. It names the tables that

@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/position"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -70,15 +71,11 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	if err != nil || len(p.Views) == 0 || len(p.Views) == 1 && p.Views[0].Window == "" {
 		return err
 	}
-	srv, err := source.Dial(ctx, s.cfg.Source())
+	srv, info, err := inspectServer(ctx, s.cfg.Source())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = srv.Close() }()
-	info, err := srv.Inspect(ctx)
-	if err != nil {
-		return err
-	}
 	if info.ServerID != s.info.ServerID || info.Instance != s.info.Instance {
 		return binlog.ErrMoved
 	}
@@ -87,14 +84,15 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	if last.Window != "" {
 		seen.GTIDs = event.GTIDText(last.Window)
 	}
-	if s.cfg.Sources.IsSet() && seen.GTIDs != nil && info.Position.GTIDs != nil {
-		if seen.GTIDs, err = binlog.GTIDsAfterFailover(info.Flavor, seen.GTIDs, info.Position.GTIDs, event.GTIDText(""), s.cfg.Sources.Allows); err != nil {
-			return err
-		}
-	}
-	if seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen) {
+	need := position.Need{From: seen, Required: s.cfg.Sources.Allows, MayLag: s.translator.mayLag(info, seen)}
+	v, err := source.CheckNeed(ctx, srv, info, need, position.Executed)
+	switch {
+	case seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen):
 		err = fmt.Errorf("%w (position %s, end of the binlog %s)", source.ErrReset, seen, info.Position)
-	} else if err = source.CheckExecuted(ctx, srv, info, seen, s.translator.mayLag(info, seen)); err == nil {
+	case seen.GTIDs != nil && info.Position.GTIDs != nil:
+		seen.GTIDs = v.Start
+	}
+	if err == nil {
 		err = s.translator.verifyFingerprint(ctx, srv, info, seen)
 	}
 	if err != nil {

@@ -135,14 +135,3 @@ func isReplicating(ctx context.Context, login source.Config) (bool, error) {
 	err = source.InspectReplication(ctx, srv, &info)
 	return info.Replicates, err
 }
-
-// IsPurged reports whether the server has purged a transaction after the GTIDs of pos.
-func IsPurged(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (bool, error) {
-	pos = event.Position{Flavor: info.Flavor, GTIDs: pos.GTIDs}
-	if info.Flavor == event.MariaDB {
-		file, err := binlog.OldestNeeded(ctx, srv.Query, info.ServerID, pos)
-		return file.Name == "", err
-	}
-	retained, err := position.Covers(pos, event.Position{Flavor: info.Flavor, GTIDs: info.Purged})
-	return !retained, err
-}
