@@ -122,7 +122,7 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 	for _, ch := range changes {
 		for _, id := range []schema.ID{ch.ID, ch.Previous} {
 			if ch.Kind != schema.Truncated && publishesRows(w.s.cfg.Filter, id) {
-				w.s.advisor.cascades.queueCheck(id)
+				w.s.advisor.queueCascadeCheck(id)
 			}
 		}
 	}

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/base/panics"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -37,63 +37,40 @@ type cascadeWatch struct {
 	// it.
 	known cascadingKeys
 
-	mu      sync.Mutex         // guards pending and wake
+	wake chan struct{} // wakes the checker; has a buffer of one
+
+	mu      sync.Mutex         // guards pending
 	pending map[schema.ID]bool // tables to check
-	wake    chan struct{}      // wakes the checker; nil if it is not running
 }
 
-// watchCascades checks the captured tables, and any tables queued later, for cascading foreign
-// keys. It runs in the background until stop is called.
-func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (stop func()) {
-	w := &s.advisor.cascades
-	if !s.cfg.Snapshot.Streams() {
-		s.deps.Metrics.cascadingKeys.Set(0)
-		return func() {}
-	}
-	wake := make(chan struct{}, 1)
-	w.reset(wake)
-	for id := range w.known { // recheck, in case the table was dropped
-		w.queueCheck(id)
-	}
-	w.queueCheck(capturedIDs(s.cfg.Filter, tables)...)
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer panics.Recover(ctx, nil)
-		for {
-			select {
-			case <-ctx.Done():
-			case <-wake:
-			}
-			if retry.Sleep(ctx, cascadeCheckDelay) != nil {
-				return
-			}
-			if err := s.checkCascades(ctx, w.takeQueued()); err != nil && ctx.Err() == nil {
-				s.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
-			}
-		}
-	})
-	return func() {
-		cancel()
-		wg.Wait()
-		w.reset(nil)
-	}
-}
-
-func (w *cascadeWatch) reset(wake chan struct{}) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.wake, w.pending = wake, map[schema.ID]bool{}
-}
-
-// queueCheck schedules a check of the given tables for cascading foreign keys. It does not
-// block.
-func (w *cascadeWatch) queueCheck(ids ...schema.ID) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.wake == nil {
+// watchCascades checks the captured tables, and any tables queued later, for cascading foreign keys
+// until ctx ends. It sets the gauge to their number.
+func (a *advisor) watchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table, gauge prometheus.Gauge) {
+	if !a.cfg.Snapshot.Streams() {
+		gauge.Set(0)
 		return
 	}
+	w := &a.cascades
+	a.queueCascadeCheck(slices.AppendSeq(capturedIDs(a.cfg.Filter, tables), maps.Keys(w.known))...) // a known table may have been dropped
+	for {
+		select {
+		case <-ctx.Done():
+		case <-w.wake:
+		}
+		if retry.Sleep(ctx, cascadeCheckDelay) != nil {
+			return
+		}
+		if err := a.checkCascades(ctx, info, w.takeQueued(), gauge); err != nil && ctx.Err() == nil {
+			a.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
+		}
+	}
+}
+
+// queueCascadeCheck schedules a check of the given tables for cascading foreign keys. It does not block.
+func (a *advisor) queueCascadeCheck(ids ...schema.ID) {
+	w := &a.cascades
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for _, id := range ids {
 		w.pending[id] = true
 		select {
@@ -114,31 +91,31 @@ func (w *cascadeWatch) takeQueued() []schema.ID {
 
 // checkCascades reads the cascading foreign keys of the given tables, logs the new ones and
 // updates the cdcd_cascading_foreign_keys gauge.
-func (s *session) checkCascades(ctx context.Context, ids []schema.ID) error {
+func (a *advisor) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID, gauge prometheus.Gauge) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	srv, err := source.Dial(ctx, s.cfg.Source())
+	srv, err := source.Dial(ctx, a.cfg.Source())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = srv.Quit() }()
-	found, err := readCascadingKeys(ctx, srv, s.info, ids)
-	for _, f := range cascadeFindings(s.info, found, s.advisor.cascades.known) {
-		s.log.Warn(f.Text, zap.String("fix", f.Fix))
+	found, err := readCascadingKeys(ctx, srv, info, ids)
+	for _, f := range cascadeFindings(info, found, a.cascades.known) {
+		a.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	for id, keys := range s.advisor.cascades.known {
+	for id, keys := range a.cascades.known {
 		if _, checked := found[id]; !checked {
 			found[id] = keys
 		}
 	}
 	maps.DeleteFunc(found, func(_ schema.ID, keys []string) bool { return len(keys) == 0 })
-	s.advisor.cascades.known = found
+	a.cascades.known = found
 	total := 0
 	for _, keys := range found {
 		total += len(keys)
 	}
-	s.deps.Metrics.cascadingKeys.Set(float64(total))
+	gauge.Set(float64(total))
 	return err
 }
 

@@ -7,7 +7,6 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/internal/test/env/kafkatest"
-	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
@@ -31,9 +30,7 @@ func TestAdviseKafka(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			end := c.advisor.adviseTarget(t.Context(), out, tracker.Tables(), 0)
-			wait.Until(t, "a warning is logged", func() bool { return said.Len() > 0 })
-			end()
+			c.advisor.adviseTarget(t.Context(), out, tracker.Tables(), 0)
 		}
 		if err := out.Close(); err != nil {
 			t.Error(err)

@@ -51,18 +51,11 @@ func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error
 
 // start checks the registries periodically until the returned function is called.
 func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *zap.Logger) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer panics.Recover(ctx, nil)
+	return panics.Go(ctx, func(ctx context.Context) {
 		for retry.Sleep(ctx, interval) == nil {
 			w.verifySchemas(ctx, log)
 		}
 	})
-	return func() {
-		cancel()
-		wg.Wait()
-	}
 }
 
 func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {

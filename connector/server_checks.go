@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/confirm"
 	"cdcd/event"
-	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
 )
@@ -103,8 +101,8 @@ func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, chang
 	return nil
 }
 
-// watchLabels runs [confirm.Checker.WatchLabels] in the background until stop is called.
-func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop func()) {
+// newLabelWatch returns a function that runs [confirm.Checker.WatchLabels] until its context ends.
+func (s *session) newLabelWatch(tables []*schema.Table) func(context.Context) {
 	for _, t := range tables {
 		if publishesRows(s.cfg.Filter, t.ID) {
 			s.labels.Add(t, s.at.state.Position, "")
@@ -112,14 +110,7 @@ func (s *session) watchLabels(ctx context.Context, tables []*schema.Table) (stop
 	}
 	checker, release := s.newChecker(new(*s.at)), s.info.Release // the session changes s.at
 	checker.Tracker = checker.NewTracker()
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer panics.Recover(ctx, nil)
+	return func(ctx context.Context) {
 		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.log, id, columns) })
-	})
-	return func() {
-		cancel()
-		wg.Wait()
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"go.uber.org/zap"
@@ -22,20 +21,21 @@ import (
 // serverWatch ends a session if its server, one of a list, fails.
 type serverWatch struct {
 	cancel    context.CancelCauseFunc // cancels the session
-	running   sync.WaitGroup
-	started   bool
+	stop      func()                  // nil until a server is chosen
 	streaming atomic.Bool
 }
 
 // stopWatch ends the watch of a session that has returned err. It returns a failover.ErrLeaving if
 // another server of the list may succeed.
 func (r *runner) stopWatch(ctx context.Context, watch *serverWatch, err error) error {
-	watch.cancel(nil)
-	watch.running.Wait()
+	if watch.cancel(nil); watch.stop == nil {
+		return err
+	}
+	watch.stop()
 	switch cause := context.Cause(ctx); {
 	case errors.Is(cause, failover.ErrLeaving):
 		return cause
-	case watch.started && isUnresumable(err) && !r.selector.AffectsAll(err):
+	case isUnresumable(err) && !r.selector.AffectsAll(err):
 		return r.selector.Reject(err)
 	}
 	return err
@@ -104,17 +104,10 @@ func (r *runner) startWatch(ctx context.Context, watch *serverWatch, cfg *config
 			return cfg.Source(), err
 		},
 	}
-	watch.started = true
-	watch.running.Go(func() {
-		defer panics.Recover(ctx, nil)
-		watch.cancel(r.selector.Watch(ctx, watched))
-	})
-	watch.running.Go(func() {
-		defer panics.Recover(ctx, nil)
-		r.selector.CheckStandbys(ctx, watched, func(found *monitor.Standbys) {
-			r.status.update(func(st *Status) { st.Standbys = found })
-		})
-	})
+	report := func(found *monitor.Standbys) { r.status.update(func(st *Status) { st.Standbys = found }) }
+	watch.stop = panics.Go(ctx,
+		func(ctx context.Context) { watch.cancel(r.selector.Watch(ctx, watched)) },
+		func(ctx context.Context) { r.selector.CheckStandbys(ctx, watched, report) })
 }
 
 // adoptServer verifies that the chosen server logs the captured tables. If the position belongs

@@ -61,7 +61,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 	s := &session{
 		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out,
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
-		advisor: &r.advisor, selector: &r.selector, oversized: &r.oversized,
+		advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
 	s.advisor.cfg = &s.cfg
 	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -215,7 +214,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 		source = s.at.snapshot.wrap(reader)
 	}
 	s.status.setRunning(s.at.state)
-	stopLogging := s.logProgress(ctx, reader)
+	stopLogging := panics.Go(ctx, func(ctx context.Context) { logProgress(ctx, s.log, reader) })
 	result, err := pipeline.Run(ctx, s.snapshotPipeline(source))
 	err = errors.Join(err, source.Close())
 	stopLogging()
@@ -270,27 +269,14 @@ func (s *session) previousSnapshotStatus(p *event.Progress) snapshot.Status {
 // progressLogInterval is how often snapshot progress is logged.
 const progressLogInterval = 10 * time.Second
 
-// logProgress logs snapshot progress periodically until the returned function is called.
-func (s *session) logProgress(ctx context.Context, r *snapshot.Reader) (end func()) {
-	ended := make(chan struct{})
-	var done sync.WaitGroup
-	done.Go(func() {
-		defer panics.Recover(ctx, nil)
-		tick := time.NewTicker(progressLogInterval)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ended:
-				return
-			case <-tick.C:
-				status := r.Status()
-				s.log.Info("snapshot progress", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
-					zap.Float64("rows_per_second", math.Round(status.Speed())), zap.Duration("left", status.Left()),
-					zap.Int("tables", status.Tables), zap.Int("tables_left", status.Remaining))
-			}
-		}
-	})
-	return func() { close(ended); done.Wait() }
+// logProgress logs a snapshot's progress periodically until ctx ends.
+func logProgress(ctx context.Context, log *zap.Logger, r *snapshot.Reader) {
+	for retry.Sleep(ctx, progressLogInterval) == nil {
+		status := r.Status()
+		log.Info("snapshot progress", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
+			zap.Float64("rows_per_second", math.Round(status.Speed())), zap.Duration("left", status.Left()),
+			zap.Int("tables", status.Tables), zap.Int("tables_left", status.Remaining))
+	}
 }
 
 // maxSnapshotAttempts limits how often a snapshot may fail on a changed table definition

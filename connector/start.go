@@ -251,10 +251,12 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 func (s *session) startChecks(ctx context.Context) (stop func()) {
 	s.deps.Metrics.commits.BeginSession()
 	tables := s.at.tracker.Tables()
-	stopTarget, stopCascades, stopLabels := s.advisor.adviseTarget(ctx, s.out.sink, tables, targetCheckDelay), s.watchCascades(ctx, tables), s.watchLabels(ctx, tables)
-	return func() {
-		stopLabels()
-		stopCascades()
-		stopTarget()
-	}
+	return panics.Go(ctx,
+		func(ctx context.Context) { s.advisor.adviseTarget(ctx, s.out.sink, tables, targetCheckDelay) },
+		func(ctx context.Context) { s.advisor.watchCascades(ctx, s.info, tables, s.deps.Metrics.cascadingKeys) },
+		s.newLabelWatch(tables))
 }
+
+// targetCheckDelay postpones the background check of Kafka's settings, to avoid extra load
+// while many connectors start at once.
+const targetCheckDelay = 5 * time.Second

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -24,7 +22,7 @@ import (
 type advisor struct {
 	cfg    *config.Config
 	log    *zap.Logger
-	update func(func(*Status))
+	report func(unlogged error)
 
 	// advised holds the warnings already logged. The value is true if the warning later proved
 	// to be a false alarm.
@@ -32,6 +30,11 @@ type advisor struct {
 	gaps          []loggingGap // server settings that keep changes out of the binlog
 	targetAdvised bool
 	cascades      cascadeWatch
+}
+
+// newAdvisor returns an advisor that passes the settings that keep changes out of the binlog to report.
+func newAdvisor(log *zap.Logger, report func(unlogged error)) *advisor {
+	return &advisor{log: log, report: report, advised: map[event.Finding]bool{}, cascades: cascadeWatch{wake: make(chan struct{}, 1), pending: map[schema.ID]bool{}}}
 }
 
 // adviseServer logs warnings about the server and its tables. It also reports in
@@ -73,7 +76,7 @@ func (a *advisor) updateGapStatus() {
 	for _, g := range a.gaps {
 		errs = append(errs, errors.New(g.String()))
 	}
-	a.update(func(s *Status) { s.Unlogged = errors.Join(errs...) })
+	a.report(errors.Join(errs...))
 }
 
 // gapWatcher watches the binlog stream after a warning that the server does not log some
@@ -192,42 +195,25 @@ func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []str
 	return names
 }
 
-// targetCheckDelay postpones the background check of Kafka's settings, to avoid extra load
-// while many connectors start at once.
-const targetCheckDelay = 5 * time.Second
-
 // targetCheckTimeout limits the duration of the background check of Kafka's settings.
 const targetCheckTimeout = time.Minute
 
-// adviseTarget checks the sink's destination, usually Kafka, in the background after a delay
-// and logs any problems. The check runs once in the connector's lifetime. The returned function
-// cancels it.
-func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) (end func()) {
-	if a.targetAdvised {
-		return func() {}
-	}
+// adviseTarget checks the sink's destination, usually Kafka, after a delay and logs any problems. The
+// check completes once in the connector's lifetime.
+func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, targetCheckTimeout)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer panics.Recover(ctx, nil)
-		if retry.Sleep(ctx, after) != nil {
-			return
-		}
-		n, err := targetNeeds(ctx, *a.cfg, tables)
-		if err != nil {
-			return // streaming fails with the same error and reports it
-		}
-		r := out.Examine(ctx, n)
-		if ctx.Err() != nil {
-			return
-		}
-		a.targetAdvised = true
+	defer cancel()
+	if a.targetAdvised || retry.Sleep(ctx, after) != nil {
+		return
+	}
+	n, err := targetNeeds(ctx, *a.cfg, tables)
+	if err != nil {
+		return // streaming fails with the same error and reports it
+	}
+	r := out.Examine(ctx, n)
+	if a.targetAdvised = ctx.Err() == nil; a.targetAdvised {
 		for _, f := range r.Found {
 			a.log.Warn(f.Text, zap.String("fix", f.Fix))
 		}
-	})
-	return func() {
-		cancel()
-		wg.Wait()
 	}
 }

@@ -86,18 +86,3 @@ func (s *Signals) WithBackfill(more ...Backfill) *Signals {
 	})
 	return &next
 }
-
-// WithoutBackfill returns a copy of s without the matching backfills. It returns s itself, which
-// may be nil, if none matches.
-func (s *Signals) WithoutBackfill(match func(Backfill) bool) *Signals {
-	if !slices.ContainsFunc(s.Backfilling(), match) {
-		return s
-	}
-	matches := func(b Backfill, ok bool) bool { return ok && match(b) }
-	next := *s
-	next.Backfill = slices.DeleteFunc(slices.Clone(s.Backfill), match)
-	next.Tables = slices.DeleteFunc(slices.Clone(s.Tables), func(t *Incremental) bool { return matches(t.Backfills()) })
-	next.Blocking = slices.DeleteFunc(slices.Clone(s.Blocking), func(b *Blocking) bool { return matches(b.Backfills()) })
-	next.Paused = next.Paused && len(next.Tables) > 0
-	return &next
-}

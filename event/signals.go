@@ -136,18 +136,6 @@ func (s *Signals) NextBlocking() *Blocking {
 	return s.Blocking[0]
 }
 
-// WithNextBlocking returns a copy of s in which b replaces the first blocking snapshot in the queue.
-// If b is nil, that snapshot is removed.
-func (s *Signals) WithNextBlocking(b *Blocking) *Signals {
-	next := *s
-	next.Blocking = nil
-	if b != nil {
-		next.Blocking = append(next.Blocking, b)
-	}
-	next.Blocking = append(next.Blocking, s.Blocking[1:]...)
-	return &next
-}
-
 // WithoutKeys returns a copy of s without key values, for storage that must not contain row
 // data. The snapshot of an unfinished table then restarts from its first row. Tables with an
 // unencrypted condition are removed from the queue, because the condition may contain row data too.

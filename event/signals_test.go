@@ -16,11 +16,11 @@ func TestSignals_Asked(t *testing.T) {
 	}
 	first, second := &event.Blocking{Signal: "1"}, &event.Blocking{Signal: "2"}
 	s := &event.Signals{Offset: 3, Blocking: []*event.Blocking{first, second}}
-	begun := s.WithNextBlocking(&event.Blocking{Signal: "1", GTID: "g"})
+	begun := s.WithAsked(&event.Blocking{Signal: "1", GTID: "g"})
 	if s.NextBlocking() != first || begun.NextBlocking().GTID != "g" || begun.Blocking[1] != second || begun.Offset != 3 {
 		t.Errorf("changed to %+v", begun)
 	}
-	if rest := begun.WithNextBlocking(nil); rest.NextBlocking() != second || rest.WithNextBlocking(nil).NextBlocking() != nil || len(s.Blocking) != 2 {
+	if rest := begun.WithAsked(nil); rest.NextBlocking() != second || rest.WithAsked(nil).NextBlocking() != nil || len(s.Blocking) != 2 {
 		t.Errorf("left %+v of %+v", rest, s)
 	}
 }

@@ -1,8 +1,8 @@
 package incremental
 
 import (
+	"cmp"
 	"context"
-	"sync"
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
@@ -31,30 +31,18 @@ type Channels struct {
 // function is called. It logs and retries read errors. The signal topic is read from
 // initial.Offset, or from the beginning if initial is nil.
 func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func()) {
-	ctx, cancel := context.WithCancel(ctx)
 	c.Inbox.open.Store(true)
-	var channels sync.WaitGroup
-	log := c.Logger
+	var channels []func(context.Context)
 	if path := c.Config.File; path != "" {
-		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: healthLogger{log: log.With(zap.String("file", path))}}
-		channels.Go(func() {
-			defer panics.Recover(ctx, nil)
-			c.pollLoop(ctx, f.poll)
-		})
+		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: healthLogger{log: c.Logger.With(zap.String("file", path))}}
+		channels = append(channels, func(ctx context.Context) { c.pollLoop(ctx, f.poll) })
 	}
 	if t := c.Config.Kafka; t.Name != "" && c.OpenTopic != nil {
-		from := int64(0)
-		if initial != nil {
-			from = initial.Offset
-		}
-		channels.Go(func() {
-			defer panics.Recover(ctx, nil)
-			c.consumeTopic(ctx, t, from)
-		})
+		channels = append(channels, func(ctx context.Context) { c.consumeTopic(ctx, t, cmp.Or(initial, &event.Signals{}).Offset) })
 	}
+	stop := panics.Go(ctx, channels...)
 	return func() {
-		cancel()
-		channels.Wait()
+		stop()
 		c.Inbox.open.Store(false)
 	}
 }

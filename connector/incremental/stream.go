@@ -186,15 +186,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	var listening sync.WaitGroup
-	listening.Go(func() {
-		defer panics.Recover(ctx, nil)
-		e.receiveRequests(ctx)
-	})
-	listening.Go(func() {
-		defer panics.Recover(ctx, nil)
-		e.watchThrottle(ctx)
-	})
+	stop := panics.Go(ctx, e.receiveRequests, e.watchThrottle)
 	e.ended = func() error {
 		if ctx.Err() == nil {
 			return nil
@@ -202,7 +194,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 		return context.Cause(ctx)
 	}
 	e.afterClose = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
-	e.stopReceiving = func() { cancel(); listening.Wait() }
+	e.stopReceiving = func() { cancel(); stop() }
 	return e
 }
 

@@ -173,3 +173,20 @@ func Supervise(ctx context.Context, timeout time.Duration, run func(context.Cont
 	}
 	return e
 }
+
+// Go runs each function in a goroutine that defers [Recover]. stop cancels their context, and waits
+// until they have returned.
+func Go(ctx context.Context, functions ...func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	for _, f := range functions {
+		running.Go(func() {
+			defer Recover(ctx, nil)
+			f(ctx)
+		})
+	}
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
