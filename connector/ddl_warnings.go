@@ -8,7 +8,9 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/source"
@@ -81,7 +83,7 @@ func discardsRows(t *schema.Table) bool { return strings.EqualFold(t.Engine, "BL
 
 // warnChangedValues warns if SELECT and the topics disagree on a column after a statement. before may be nil.
 func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.Table) {
-	published := func(id schema.ID) bool { return publishesRows(w.s.cfg.Filter, id) }
+	published := func(id schema.ID) bool { return routing.PublishesRows(w.s.cfg.Filter, id) }
 	// An online schema change alters an uncaptured copy in the same database.
 	if columns := after.LabelsDamagedBy(d, w.Flavor(), before); columns != nil && w.Holds(after.ID.Database, published) {
 		warnDamagedLabels(w.s.log, after.ID, columns)
@@ -121,8 +123,8 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 	for _, ch := range changes {
 		for _, id := range []schema.ID{ch.ID, ch.Previous} {
-			if ch.Kind != schema.Truncated && publishesRows(w.s.cfg.Filter, id) {
-				w.s.advisor.queueCascadeCheck(id)
+			if ch.Kind != schema.Truncated && routing.PublishesRows(w.s.cfg.Filter, id) {
+				w.s.advisor.QueueCascadeCheck(id)
 			}
 		}
 	}
@@ -130,7 +132,7 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 
 func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.Position, group string) {
 	for _, ch := range changes {
-		if t := w.Table(ch.ID); t != nil && ch.Kind != schema.Truncated && publishesRows(w.s.cfg.Filter, ch.ID) {
+		if t := w.Table(ch.ID); t != nil && ch.Kind != schema.Truncated && routing.PublishesRows(w.s.cfg.Filter, ch.ID) {
 			w.s.labels.Add(t, before, group)
 		}
 	}
@@ -178,7 +180,7 @@ func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
 
 // warnUnloggedChanges warns that a DDL statement changed rows of captured tables without
 // writing row events. A metric counts every such table, but the log names at most
-// maxLoggedNames tables.
+// advice.MaxLoggedNames tables.
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
 	cfg, log, position := &w.s.cfg, w.s.log, d.Group
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
@@ -189,17 +191,17 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d 
 			w.Table(ch.Table) != nil
 		// A contract follows its table to another name, or stops the connector.
 		followed := ch.Operation == "RENAME TABLE" && !ch.Adds && !cfg.Filter.HasChangeTopic(ch.Table)
-		return hasRecord || followed || !publishesRows(cfg.Filter, ch.Table)
+		return hasRecord || followed || !routing.PublishesRows(cfg.Filter, ch.Table)
 	})
 	for i, ch := range changes {
 		w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
-		if i < maxLoggedNames {
+		if i < advice.MaxLoggedNames {
 			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table) && w.Table(ch.Table) != nil)
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
 				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
 		}
 	}
-	if more := len(changes) - maxLoggedNames; more > 0 {
+	if more := len(changes) - advice.MaxLoggedNames; more > 0 {
 		log.Warn("a statement also changed rows in other tables without row events; these tables are not logged individually", zap.Int("count", more),
 			zap.String("operation", changes[0].Operation), zap.String("position", position))
 	}

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/advice"
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
@@ -204,7 +205,7 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 		t.Fatal(err)
 	}
 	info.LogsCascades = false
-	found, err := readCascadingKeys(t.Context(), srv, info, ids)
+	found, err := advice.ReadCascadingKeys(t.Context(), srv, info, ids)
 	if err != nil || len(found) != len(ids) || len(found[ids[0]]) != 1 {
 		t.Errorf("checked %d of %d tables, found %q: %v", len(found), len(ids), found[ids[0]], err)
 	}
@@ -221,16 +222,6 @@ func TestCascadeWarnings_Replica(t *testing.T) {
 		t.Errorf("check --connect found %v", report.Found)
 	}
 	server.Exec(t, "RESET REPLICA ALL")
-}
-
-func TestCascadeFindings_Bounded(t *testing.T) {
-	found := cascadingKeys{}
-	for i := range maxLoggedNames + 7 {
-		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []string{"k"}
-	}
-	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != maxLoggedNames+1 || !strings.Contains(got[maxLoggedNames].Text, "7 more cascading foreign keys in captured tables") {
-		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])
-	}
 }
 
 func TestAddedTables(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"go.uber.org/zap"
-
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/large"
@@ -30,7 +30,7 @@ type CheckResult struct {
 // store of large values.
 func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []CheckResult {
 	all, tables := examineServers(ctx, cfg)
-	needs, err := targetNeeds(ctx, cfg, tables)
+	needs, err := advice.TargetNeeds(ctx, cfg, tables)
 	if err != nil {
 		return append(all, CheckResult{out.Name(), fatalReport(err)})
 	}
@@ -69,7 +69,7 @@ func examineServers(ctx context.Context, cfg config.Config) (all []CheckResult, 
 			tables = found
 		}
 	}
-	examineCandidates(ctx, &failover.Examiner{Config: &cfg, Tables: capturedIDs(cfg.Filter, tables)}, all)
+	examineCandidates(ctx, &failover.Examiner{Config: &cfg, Tables: routing.CapturedIDs(cfg.Filter, tables)}, all)
 	return all, tables
 }
 
@@ -141,15 +141,15 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	tables = tracker.Tables()
 	r.Facts = append(r.Facts, fmt.Sprintf("captured tables: %d", len(tables)))
 	if cfg.Snapshot.Streams() {
-		for _, g := range findLoggingGaps(info, cfg.Filter, tables) {
+		for _, g := range advice.FindLoggingGaps(info, cfg.Filter, tables) {
 			r.Found = append(r.Found, g.Finding)
 		}
 		examineReplication(ctx, srv, info, &cfg, &r)
 	}
 	contractcheck.ExamineTables(&cfg, info.RowImage, tracker, &r)
-	r.Found = append(r.Found, examineKeys(ctx, cfg, tables)...)
+	r.Found = append(r.Found, advice.ExamineKeys(ctx, cfg, tables)...)
 	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
-	r.Found = append(r.Found, examineCascades(ctx, srv, cfg, info, tables)...)
+	r.Found = append(r.Found, advice.ExamineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }
 
@@ -188,76 +188,4 @@ func findUnmatchedEntries(ctx context.Context, s source.Querier, info source.Ser
 		})
 	}
 	return found
-}
-
-// destinationTopic returns the topic of a table's records, and reports whether the records have
-// a key. The topic is "" if it depends on row values.
-func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed bool) {
-	if len(f.transforms) > 0 {
-		r, _ := f.describeRecords(t)
-		return r.topic, r.key != nil
-	}
-	topic, err := f.records.Encoder.Topic(t)
-	if err != nil { // reported later, when a row of the table is encoded
-		return "", false
-	}
-	return topic, f.records.Encoder.Keyed(t)
-}
-
-// targetNeeds returns the topics and features that a connector with these tables requires of
-// Kafka.
-func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {
-	n := target.Needs{
-		Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested && cfg.Large.Mode != config.LargeChunk,
-		Tombstones: cfg.Format.Tombstones, LargeValues: cfg.Large.Mode != "",
-	}
-	f, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
-	if err != nil {
-		return n, err
-	}
-	at := map[string]int{}
-	add := func(topic, keyless string) {
-		i, known := at[topic]
-		switch {
-		case topic == "":
-		case !known:
-			at[topic] = len(n.Topics)
-			n.Topics = append(n.Topics, target.Destination{Name: topic, Keyless: keyless, Chunked: large.IsChunked(&cfg, topic)})
-		case n.Topics[i].Keyless == "":
-			n.Topics[i].Keyless = keyless
-		}
-	}
-	for _, t := range tables {
-		if !cfg.Filter.HasChangeTopic(t.ID) {
-			continue
-		}
-		topic, keyed := f.destinationTopic(t)
-		if topic != "" && topic == cfg.Format.DeadLetterTopic {
-			return n, fmt.Errorf("table %s: topic %s is also the dead letter topic; change cdcd.dead.letter.topic", t.ID, topic)
-		}
-		if keyed {
-			add(topic, "")
-		} else {
-			add(topic, t.ID.String())
-		}
-	}
-	for _, c := range cfg.Format.Contracts {
-		if _, known := at[c.Topic]; known {
-			return n, fmt.Errorf("contract %s: the topic is also a change topic; rename the contract's topic", c.Topic)
-		}
-		add(c.Topic, "")
-		n.Topics[at[c.Topic]].Contract = true
-	}
-	if cfg.SchemaChanges.Publish {
-		add(cfg.Format.TopicPrefix, "")
-	}
-	if cfg.Heartbeat.Interval > 0 {
-		add(cfg.Heartbeat.Topic, "")
-	}
-	if cfg.TransactionTopic != "" {
-		add(cfg.Format.TopicPrefix+cfg.Format.TopicDelimiter+cfg.TransactionTopic, "")
-	}
-	add(cfg.Notifications.Topic, "")
-	add(cfg.Format.DeadLetterTopic, "")
-	return n, nil
 }

@@ -10,44 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/wait"
-	"cdcd/schema"
-	"cdcd/source"
 )
-
-func TestGaps(t *testing.T) {
-	t.Parallel()
-	f := func(name, want string, info source.ServerInfo, config ...string) {
-		t.Helper()
-		var tables []*schema.Table
-		for _, id := range []schema.ID{{Database: "a", Name: "t"}, {Database: "a", Name: "u"}, {Database: "b", Name: "t"}, {Database: "c", Name: "t"}} {
-			tables = append(tables, &schema.Table{ID: id})
-		}
-		var got []string
-		for _, g := range findLoggingGaps(info, parsed(t, config...).Filter, tables) {
-			_, text, _ := strings.Cut(g.Text, " (")
-			if g.intended {
-				text += ", as is meant"
-			}
-			got = append(got, text)
-		}
-		if strings.Join(got, "; ") != want {
-			t.Errorf("%s: got %q", name, got)
-		}
-	}
-	const (
-		replica = "log_slave_updates or log_replica_updates is OFF), so only changes made directly on this server are published"
-		ignored = "binlog-ignore-db): changes in a are never published"
-	)
-	f("a server that logs everything", "", source.ServerInfo{LogsReplicated: true, Replicates: true})
-	f("a server alone", "", source.ServerInfo{})
-	f("a replica", replica, source.ServerInfo{Replicates: true})
-	f("a database that is not captured", "", source.ServerInfo{BinlogIgnoreDB: []string{"a", "mysql"}}, "table.include.list", `b\..*`)
-	f("a database that is captured by name", ignored, source.ServerInfo{BinlogIgnoreDB: []string{"a"}}, "table.include.list", `b\..*,a\.t`)
-	f("one of all", ignored+", as is meant", source.ServerInfo{BinlogIgnoreDB: []string{"a"}})
-	f("all of all", "binlog-ignore-db): changes in a, b, c are never published", source.ServerInfo{BinlogIgnoreDB: []string{"a", "b", "c"}})
-	f("the others", "binlog-do-db): changes in b, c are never published", source.ServerInfo{BinlogDoDB: []string{"A"}, BinlogIgnoreDB: []string{"a"}}, "database.include.list", "a,b,c")
-	f("both", replica+"; "+ignored, source.ServerInfo{Replicates: true, BinlogIgnoreDB: []string{"a"}}, "database.include.list", "a")
-}
 
 // TestGaps_Live follows a replica that logs neither what it replicates nor one of the
 // databases. It says so, and goes on: what is written to it directly is published.

@@ -30,7 +30,7 @@ func TestAdviseKafka(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			c.advisor.adviseTarget(t.Context(), out, tracker.Tables(), 0)
+			c.advisor.CheckTarget(t.Context(), out, tracker.Tables(), 0)
 		}
 		if err := out.Close(); err != nil {
 			t.Error(err)

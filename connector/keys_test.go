@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"cdcd/connector/internal/advice"
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
@@ -83,13 +84,13 @@ func TestKeyWarnings_AfterDDL(t *testing.T) {
 	f := func(columns string, want []string, props ...string) {
 		t.Helper()
 		core, logs := observer.New(zap.WarnLevel)
-		checker, err := newCompatChecker(t.Context(), parsed(t, props...), nil, zap.New(core))
+		checker, err := advice.NewCompatChecker(t.Context(), parsed(t, props...), nil, zap.New(core))
 		if err != nil {
 			t.Fatal(err)
 		}
 		tracker := schema.New()
-		checker.checkChanges(applyDDL(t, tracker, "CREATE TABLE t ("+columns+")"))
-		checker.checkChanges(applyDDL(t, tracker, "ALTER TABLE t ADD other TIMESTAMP(3)")) // repeats no warning
+		checker.CheckChanges(applyDDL(t, tracker, "CREATE TABLE t ("+columns+")"))
+		checker.CheckChanges(applyDDL(t, tracker, "ALTER TABLE t ADD other TIMESTAMP(3)")) // repeats no warning
 		if !slices.EqualFunc(logs.All(), want, func(e observer.LoggedEntry, fix string) bool {
 			return strings.Contains(e.Message, "d.t.k") && strings.Contains(fmt.Sprint(e.ContextMap()["fix"]), fix)
 		}) {

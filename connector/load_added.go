@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/jobs"
+	"cdcd/connector/internal/routing"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -64,7 +65,7 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	// This Load only collects database names: its filter rejects every table.
 	added := map[string]bool{}
 	err = schema.Load(ctx, srv, newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
-		if !known[id.Database] && publishesRows(s.cfg.Filter, id) {
+		if !known[id.Database] && routing.PublishesRows(s.cfg.Filter, id) {
 			added[id.Database] = true
 		}
 		return false

@@ -1,11 +1,6 @@
 package connector
 
-import (
-	"slices"
-	"testing"
-
-	"cdcd/connector/config"
-)
+import "cdcd/internal/test/env/configtest"
 
 const (
 	confluentAvro     = "io.confluent.connect.avro.AvroConverter"
@@ -14,23 +9,4 @@ const (
 	apicurioAvro      = "io.apicurio.registry.utils.converter.AvroConverter"
 )
 
-// shop returns valid properties, changed by pairs of name and value.
-func shop(changes ...string) map[string]string {
-	props := map[string]string{
-		"connector.class": "MySql", "topic.prefix": "demo", "snapshot.mode": "no_data", "include.schema.changes": "false",
-		"database.hostname": "127.0.0.1", "database.user": "cdcd", "database.password": "s3cret", "database.server.id": "184054",
-	}
-	for pair := range slices.Chunk(changes, 2) {
-		props[pair[0]] = pair[1]
-	}
-	return props
-}
-
-func parsed(t *testing.T, changes ...string) config.Config {
-	t.Helper()
-	c, warnings, err := config.Parse("shop", shop(changes...))
-	if err != nil || len(warnings) > 0 {
-		t.Fatalf("%q: warnings %v, error %v", changes, warnings, err)
-	}
-	return c
-}
+var shop, parsed = configtest.Shop, configtest.Parsed

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
@@ -190,7 +191,7 @@ func (r *reconfiguration) encodeLists() (string, error) {
 }
 
 func tableFields[T fmt.Stringer](ids []T) []zap.Field {
-	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), maxLoggedNames)])}
+	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), advice.MaxLoggedNames)])}
 }
 
 // handleAddedTables requests the backfill of the captured tables that the previous lists excluded. Without

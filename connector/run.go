@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
@@ -43,7 +44,7 @@ type runner struct {
 	lastErr   error              // why the previous session ended; nil before the first
 	memory    memory
 
-	advisor     *advisor
+	advisor     *advice.Advisor
 	archive     fallback.Archive
 	disruptions disruptions
 	large       large.Publisher
@@ -79,7 +80,7 @@ func newRunner(c *Connector) *runner {
 	r := &runner{
 		connector: c, deps: c.deps, log: c.deps.Logger, status: c.status, cfg: c.cfg, servers: c.cfg.Servers,
 		memory:  memory{rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{}},
-		advisor: newAdvisor(c.deps.Logger, func(err error) { c.status.update(func(s *Status) { s.Unlogged = err }) }),
+		advisor: advice.New(c.deps.Logger, func(err error) { c.status.update(func(s *Status) { s.Unlogged = err }) }),
 	}
 	r.cfg.Servers, r.registries.reread = nil, c.deps.Reread
 	if c.cfg.Archive != nil {

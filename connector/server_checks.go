@@ -9,6 +9,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
@@ -104,7 +105,7 @@ func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, chang
 // newLabelWatch returns a function that runs [confirm.Checker.WatchLabels] until its context ends.
 func (s *session) newLabelWatch(tables []*schema.Table) func(context.Context) {
 	for _, t := range tables {
-		if publishesRows(s.cfg.Filter, t.ID) {
+		if routing.PublishesRows(s.cfg.Filter, t.ID) {
 			s.labels.Add(t, s.at.state.Position, "")
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/server/failover"
@@ -120,7 +121,7 @@ func (s *session) adoptServer(b *startPoint) (moved bool, err error) {
 	if err != nil || !s.hasList {
 		return false, err
 	}
-	if err := s.selector.CheckTables(capturedIDs(s.cfg.Filter, b.tracker.Tables())); err != nil {
+	if err := s.selector.CheckTables(routing.CapturedIDs(s.cfg.Filter, b.tracker.Tables())); err != nil {
 		return false, err
 	}
 	if b.state.Split != nil {

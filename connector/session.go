@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
@@ -40,7 +41,7 @@ type session struct {
 	status    *statusBoard
 	inbox     *incremental.Inbox
 	throttle  *throttle.Limiter
-	advisor   *advisor
+	advisor   *advice.Advisor
 	selector  *failover.Selector
 	oversized *pipeline.Oversized
 
@@ -63,7 +64,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
 		advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
-	s.advisor.cfg = &s.cfg
+	s.advisor.Config = &s.cfg
 	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}
 	s.translator = translator{
 		cfg: &s.cfg, log: r.log, errant: r.selector.Errant, instance: r.memory.instance,

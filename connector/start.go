@@ -172,7 +172,7 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 	for _, t := range s.memory.recovered {
 		b.tracker.Give(t)
 	}
-	s.advisor.adviseServer(ctx, s.info, b.tracker)
+	s.advisor.CheckServer(ctx, s.info, b.tracker)
 	return nil
 }
 
@@ -252,8 +252,8 @@ func (s *session) startChecks(ctx context.Context) (stop func()) {
 	s.deps.Metrics.commits.BeginSession()
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
-		func(ctx context.Context) { s.advisor.adviseTarget(ctx, s.out.sink, tables, targetCheckDelay) },
-		func(ctx context.Context) { s.advisor.watchCascades(ctx, s.info, tables, s.deps.Metrics.cascadingKeys) },
+		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },
+		func(ctx context.Context) { s.advisor.WatchCascades(ctx, s.info, tables, s.deps.Metrics.cascadingKeys) },
 		s.newLabelWatch(tables))
 }
 

@@ -1,16 +1,10 @@
 package connector
 
 import (
-	"strings"
 	"testing"
 
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
-
 	"cdcd/binlog"
-	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/schema"
 	"cdcd/source"
 )
 
@@ -47,38 +41,4 @@ func TestReached(t *testing.T) {
 	f("binlog.999999", 500, true)
 	f("binlog.999998", 501, false)
 	f("binlog.1000000", 4, true)
-}
-
-// TestFilter_Unasked: what a list under an old name would leave out is named, and captured.
-func TestFilter_Unasked(t *testing.T) {
-	f := func(want string, changes ...string) {
-		t.Helper()
-		tables := []schema.ID{{Database: "shop", Name: "orders"}, {Database: "shop", Name: "people"}, {Database: "crm", Name: "people"}, {Database: "mysql", Name: "user"}}
-		cfg, _, err := config.Parse("shop", shop(changes...))
-		if err != nil {
-			t.Fatal(err)
-		}
-		core, logs := observer.New(zap.WarnLevel)
-		c := &advisor{cfg: &cfg, log: zap.New(core)}
-		tracker := schema.New()
-		for _, id := range tables {
-			tracker.Put(&schema.Table{ID: id})
-		}
-		c.warnIneffectiveFilters(tracker)
-		var got []string
-		for _, e := range logs.All() {
-			for _, name := range e.ContextMap()["tables"].([]any) {
-				got = append(got, name.(string))
-			}
-		}
-		if s := strings.Join(got, " "); s != want {
-			t.Errorf("%q: got %q, want %q", changes, s, want)
-		}
-	}
-	f("")
-	f("crm.people shop.people", "table.whitelist", `shop\.orders`)
-	f("shop.people", "table.whitelist", `shop\.orders`, "database.include.list", "shop")
-	f("shop.orders", "table.blacklist", `shop\.orders`)
-	f("crm.people", "database.whitelist", "shop")
-	f("", "table.whitelist", `shop\.orders`, "table.include.list", `shop\.people`)
 }

@@ -3,10 +3,10 @@ package connector
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/advice"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -21,31 +21,10 @@ func (r *binlogReader) inspectStatementTable(ctx context.Context, id schema.ID) 
 	}
 	defer func() { _ = srv.Quit() }()
 	lookup, err := queryStatementTable(ctx, srv, info, id)
-	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise watchCascades warns
-		lookup.Cascade, err = findCascade(ctx, srv, id, r.cfg.Filter.Table)
+	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise WatchCascades warns
+		lookup.Cascade, err = advice.FindCascade(ctx, srv, id, r.cfg.Filter.Table)
 	}
 	return lookup, err
-}
-
-// findCascade returns a captured table to which the changes of a parent cascade, or zero.
-func findCascade(ctx context.Context, s source.Querier, parent schema.ID, captured func(schema.ID) bool) (schema.ID, error) {
-	keys, err := s.Query(ctx, "SELECT UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, CONSTRAINT_SCHEMA, TABLE_NAME"+fromCascadingKeys)
-	if err != nil {
-		return schema.ID{}, fmt.Errorf("look up foreign keys: %w", err)
-	}
-	children := map[schema.ID][]schema.ID{}
-	for _, k := range keys {
-		id := schema.ID{Database: k[0].String, Name: k[1].String}
-		children[id] = append(children[id], schema.ID{Database: k[2].String, Name: k[3].String})
-	}
-	for queue := []schema.ID{parent}; len(queue) > 0; queue = queue[1:] {
-		if i := slices.IndexFunc(children[queue[0]], captured); i >= 0 {
-			return children[queue[0]][i], nil
-		}
-		queue = append(queue, children[queue[0]]...)
-		delete(children, queue[0])
-	}
-	return schema.ID{}, nil
 }
 
 func queryStatementTable(ctx context.Context, s source.Querier, info source.ServerInfo, id schema.ID) (binlog.TableLookup, error) {

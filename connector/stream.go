@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/layout"
 	"cdcd/event"
@@ -91,7 +92,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
 		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
 	}
-	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info, &reconnecting), &verified)
+	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.WatchGaps(tailer), info, &reconnecting), &verified)
 	if err != nil {
 		return outcome{}, errors.Join(err, src.Close())
 	}
@@ -154,7 +155,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 // heartbeats and schema change records to those of snapshotPipeline.
 func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Config, error) {
 	p := s.snapshotPipeline(src)
-	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.log)
+	compat, err := advice.NewCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.log)
 	if err != nil {
 		return p, err
 	}
@@ -162,7 +163,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
 	p.OnRead = s.status.stability.RecordRead
 	p.OnTableChange = func(changes []schema.Change) {
-		compat.checkChanges(changes)
+		compat.CheckChanges(changes)
 		if s.status.get().FromArchive {
 			s.added.CheckChanges(s.log, s.cfg.Filter, changes)
 		}

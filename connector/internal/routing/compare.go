@@ -151,3 +151,23 @@ func selectUnder(values url.Values, prefix string) url.Values {
 	}
 	return selected
 }
+
+// PublishesRows reports whether a table is captured and is not the signal table.
+func PublishesRows(filter *config.Filter, id schema.ID) bool {
+	return !id.IsDatabase() && filter.Table(id) && !filter.Signals(id)
+}
+
+// CapturedIDs returns the names of the tables whose rows are published.
+func CapturedIDs(filter *config.Filter, tables []*schema.Table) []schema.ID {
+	return SelectIDs(tables, func(id schema.ID) bool { return PublishesRows(filter, id) })
+}
+
+// SelectIDs returns the names of the matching tables, or of all if match is nil.
+func SelectIDs(tables []*schema.Table, match func(schema.ID) bool) (ids []schema.ID) {
+	for _, t := range tables {
+		if match == nil || match(t.ID) {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids
+}

@@ -1,4 +1,4 @@
-package connector
+package advice
 
 import (
 	"fmt"
@@ -9,22 +9,21 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/config"
-	"cdcd/event"
+	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
-	"cdcd/source"
 )
 
 // foretold are the warnings about the last of some statements, given the properties of a
 // connector.
 func foretold(t *testing.T, props []string, statements ...string) (texts []string) {
 	t.Helper()
-	cfg, _, err := config.Parse("shop", shop(props...))
+	cfg, _, err := config.Parse("shop", configtest.Shop(props...))
 	if err != nil {
 		t.Fatal(err)
 	}
 	core, logs := observer.New(zap.WarnLevel)
-	tracker := newTracker(source.ServerInfo{Flavor: event.MySQL, DefaultEngine: "InnoDB"})
-	f, err := newCompatChecker(t.Context(), cfg, nil, zap.New(core))
+	tracker := schema.New(schema.WithFlavor(cfg.Flavor.Dialect()))
+	f, err := NewCompatChecker(t.Context(), cfg, nil, zap.New(core))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +33,7 @@ func foretold(t *testing.T, props []string, statements ...string) (texts []strin
 			t.Fatal(err)
 		}
 		logs.TakeAll()
-		f.checkChanges(changes)
+		f.CheckChanges(changes)
 	}
 	for _, entry := range logs.TakeAll() {
 		fields := entry.ContextMap()
@@ -46,6 +45,7 @@ func foretold(t *testing.T, props []string, statements ...string) (texts []strin
 // TestCompatibility: a statement is told that a schema registry refuses by default, and one
 // that changes the bytes of keys, in whatever format they are.
 func TestCompatibility(t *testing.T) {
+	const confluentAvro = "io.confluent.connect.avro.AvroConverter"
 	avro := []string{
 		"key.converter", confluentAvro, "key.converter.schema.registry.url", "http://r:1",
 		"value.converter", confluentAvro, "value.converter.schema.registry.url", "http://r:1",

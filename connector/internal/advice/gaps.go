@@ -1,18 +1,22 @@
-package connector
+package advice
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"cdcd/connector/config"
+	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
-// loggingGap is a server setting that keeps changes to captured tables out of the binlog.
-type loggingGap struct {
+// LoggingGap is a server setting that keeps changes to captured tables out of the binlog.
+type LoggingGap struct {
 	event.Finding
 	// disproved is called with the database of a change that was read from the binlog. It
 	// returns true if that change shows that the warning is a false alarm.
@@ -22,11 +26,11 @@ type loggingGap struct {
 	intended bool
 }
 
-// findLoggingGaps returns the settings that keep changes to the captured tables out of the
+// FindLoggingGaps returns the settings that keep changes to the captured tables out of the
 // binlog.
-func findLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []loggingGap) {
+func FindLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []LoggingGap) {
 	if info.Replicates && !info.LogsReplicated {
-		found = append(found, loggingGap{
+		found = append(found, LoggingGap{
 			Finding: event.Finding{
 				Text: "the server does not log replicated changes (log_slave_updates or log_replica_updates is OFF), " +
 					"so only changes made directly on this server are published",
@@ -43,7 +47,7 @@ func findLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*sc
 	if len(info.BinlogDoDB) > 0 {
 		option, fix = "binlog-do-db", "add one binlog-do-db option for each database"
 	}
-	return append(found, loggingGap{
+	return append(found, LoggingGap{
 		Finding: event.Finding{
 			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(ignored, maxListedDatabases)),
 			Fix:  fix + " in the server's option file and restart it, or do not capture these databases",
@@ -74,3 +78,66 @@ func unloggedDatabases(info source.ServerInfo, filter *config.Filter, tables []*
 
 // maxListedDatabases limits the number of database names in one warning.
 const maxListedDatabases = 10
+
+func (a *Advisor) updateGapStatus() {
+	var errs []error
+	for _, g := range a.gaps {
+		errs = append(errs, errors.New(g.String()))
+	}
+	a.report(errors.Join(errs...))
+}
+
+// gapWatcher watches the binlog stream after a warning that the server does not log some
+// captured changes. If such changes do arrive, it clears the warning. For example, a replica
+// without log_replica_updates still logs the writes made directly to it.
+type gapWatcher struct {
+	incremental.Source
+	advisor *Advisor
+}
+
+// WatchGaps wraps the binlog stream in a gapWatcher if there is a warning about unlogged
+// changes. Otherwise it returns the stream unchanged.
+func (a *Advisor) WatchGaps(stream incremental.Source) incremental.Source {
+	if len(a.gaps) == 0 {
+		return stream
+	}
+	return gapWatcher{stream, a}
+}
+
+// Next returns the next item of the stream.
+func (l gapWatcher) Next(ctx context.Context) (event.Item, error) {
+	item, err := l.Source.Next(ctx)
+	l.observeItem(item)
+	return item, err
+}
+
+// Poll implements [event.Poller].
+func (l gapWatcher) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
+	item, more, err := event.Poll(ctx, l.Source, deadline)
+	l.observeItem(item)
+	return item, more, err
+}
+
+func (l gapWatcher) observeItem(item event.Item) {
+	switch i := item.(type) {
+	case *event.Transaction:
+		for _, rows := range i.Rows {
+			l.observeItem(rows)
+		}
+	case *event.Rows:
+		if !l.advisor.Config.Filter.Signals(i.Table.ID) {
+			l.advisor.disproveGaps(i.Table.ID.Database)
+		}
+	}
+}
+
+func (a *Advisor) disproveGaps(database string) {
+	if !slices.ContainsFunc(a.gaps, func(g LoggingGap) bool { return g.disproved(database) }) {
+		return
+	}
+	a.gaps = slices.DeleteFunc(a.gaps, func(g LoggingGap) bool {
+		a.advised[g.Finding] = g.disproved(database)
+		return a.advised[g.Finding]
+	})
+	a.updateGapStatus()
+}

@@ -1,4 +1,4 @@
-package connector
+package advice
 
 import (
 	"context"
@@ -17,9 +17,9 @@ import (
 // maxListedColumns limits the number of column names in a warning about record keys.
 const maxListedColumns = 10
 
-// examineKeys returns the findings about the record keys of the captured tables.
-func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
-	checker, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
+// ExamineKeys returns the findings about the record keys of the captured tables.
+func ExamineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
+	checker, err := NewCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
 		// The same error is reported later, when the connector starts or Kafka is checked.
 		return nil
@@ -29,7 +29,7 @@ func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table)
 
 // keyFindings returns warnings about columns that can give one row two different record keys,
 // or two rows the same record key, and about unknown labels. There is one warning for each cause.
-func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Finding) {
+func (f *CompatChecker) keyFindings(tables ...*schema.Table) (found []event.Finding) {
 	var snapshot, text, adjusted, defaults, labels []string
 	for _, t := range tables {
 		if t != nil && f.capture(t.ID) {
@@ -63,7 +63,7 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 	return found
 }
 
-func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
+func (f *CompatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 	var added []int
 	if f.transforms.KeysFromValues() {
 		r, _ := f.describeRecords(t)
@@ -74,7 +74,7 @@ func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 
 // warnKeys logs the record key warnings that apply to a table's new definition but not to its
 // old one. The old definition is nil for a new table.
-func (f *compatChecker) warnKeys(before, now *schema.Table) {
+func (f *CompatChecker) warnKeys(before, now *schema.Table) {
 	found := f.keyFindings(now)
 	if len(found) == 0 {
 		return

@@ -1,4 +1,4 @@
-package connector
+package advice
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -25,17 +26,17 @@ import (
 // check.
 const cascadeCheckDelay = time.Second
 
-// cascadingKeys maps a table to descriptions of its cascading foreign keys.
-type cascadingKeys map[schema.ID][]string
+// CascadingKeys maps a table to descriptions of its cascading foreign keys.
+type CascadingKeys map[schema.ID][]string
 
 // cascadeWatch warns about the cascading foreign keys of captured tables. The schema history
 // does not contain foreign keys, so it queries the server at the start of each session and
 // after DDL. It uses its own goroutine and connection, because the queries take seconds for
 // thousands of tables.
 type cascadeWatch struct {
-	// known holds the foreign keys already logged. Only the watchCascades goroutine modifies
+	// known holds the foreign keys already logged. Only the WatchCascades goroutine modifies
 	// it.
-	known cascadingKeys
+	known CascadingKeys
 
 	wake chan struct{} // wakes the checker; has a buffer of one
 
@@ -43,15 +44,15 @@ type cascadeWatch struct {
 	pending map[schema.ID]bool // tables to check
 }
 
-// watchCascades checks the captured tables, and any tables queued later, for cascading foreign keys
+// WatchCascades checks the captured tables, and any tables queued later, for cascading foreign keys
 // until ctx ends. It sets the gauge to their number.
-func (a *advisor) watchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table, gauge prometheus.Gauge) {
-	if !a.cfg.Snapshot.Streams() {
+func (a *Advisor) WatchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table, gauge prometheus.Gauge) {
+	if !a.Config.Snapshot.Streams() {
 		gauge.Set(0)
 		return
 	}
 	w := &a.cascades
-	a.queueCascadeCheck(slices.AppendSeq(capturedIDs(a.cfg.Filter, tables), maps.Keys(w.known))...) // a known table may have been dropped
+	a.QueueCascadeCheck(slices.AppendSeq(routing.CapturedIDs(a.Config.Filter, tables), maps.Keys(w.known))...) // a known table may have been dropped
 	for {
 		select {
 		case <-ctx.Done():
@@ -66,8 +67,8 @@ func (a *advisor) watchCascades(ctx context.Context, info source.ServerInfo, tab
 	}
 }
 
-// queueCascadeCheck schedules a check of the given tables for cascading foreign keys. It does not block.
-func (a *advisor) queueCascadeCheck(ids ...schema.ID) {
+// QueueCascadeCheck schedules a check of the given tables for cascading foreign keys. It does not block.
+func (a *Advisor) QueueCascadeCheck(ids ...schema.ID) {
 	w := &a.cascades
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -91,16 +92,16 @@ func (w *cascadeWatch) takeQueued() []schema.ID {
 
 // checkCascades reads the cascading foreign keys of the given tables, logs the new ones and
 // updates the cdcd_cascading_foreign_keys gauge.
-func (a *advisor) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID, gauge prometheus.Gauge) error {
+func (a *Advisor) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID, gauge prometheus.Gauge) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	srv, err := source.Dial(ctx, a.cfg.Source())
+	srv, err := source.Dial(ctx, a.Config.Source())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = srv.Quit() }()
-	found, err := readCascadingKeys(ctx, srv, info, ids)
+	found, err := ReadCascadingKeys(ctx, srv, info, ids)
 	for _, f := range cascadeFindings(info, found, a.cascades.known) {
 		a.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
@@ -119,12 +120,12 @@ func (a *advisor) checkCascades(ctx context.Context, info source.ServerInfo, ids
 	return err
 }
 
-// examineCascades returns the findings about cascading foreign keys for [ExamineWith].
-func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []event.Finding) {
+// ExamineCascades returns the findings about cascading foreign keys for cdcd check.
+func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []event.Finding) {
 	if !cfg.Snapshot.Streams() {
 		return nil
 	}
-	keys, err := readCascadingKeys(ctx, srv, info, capturedIDs(cfg.Filter, tables))
+	keys, err := ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables))
 	found = append(found, cascadeFindings(info, keys, nil)...)
 	if err != nil {
 		found = append(found, event.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
@@ -132,23 +133,9 @@ func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 	return found
 }
 
-// publishesRows reports whether a table is captured and is not the signal table.
-func publishesRows(filter *config.Filter, id schema.ID) bool {
-	return !id.IsDatabase() && filter.Table(id) && !filter.Signals(id)
-}
-
-func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID) {
-	for _, t := range tables {
-		if publishesRows(filter, t.ID) {
-			ids = append(ids, t.ID)
-		}
-	}
-	return ids
-}
-
 // cascadeFindings returns a warning for each newly found cascading foreign key, skipping the
-// known ones. After maxLoggedNames warnings, a final warning reports how many were omitted.
-func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []event.Finding) {
+// known ones. After MaxLoggedNames warnings, a final warning reports how many were omitted.
+func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findings []event.Finding) {
 	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
 	for id, keys := range found {
@@ -163,10 +150,10 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 	if info.LogsCascades {
 		consequence = ": this replica logs cascaded changes only if its source does; otherwise consumers keep stale rows"
 	}
-	for _, key := range added[:min(len(added), maxLoggedNames)] {
+	for _, key := range added[:min(len(added), MaxLoggedNames)] {
 		findings = append(findings, event.Finding{Text: key + consequence, Fix: fix})
 	}
-	if more := len(added) - maxLoggedNames; more > 0 {
+	if more := len(added) - MaxLoggedNames; more > 0 {
 		findings = append(findings, event.Finding{Text: fmt.Sprintf("%d more cascading foreign keys in captured tables are not listed", more), Fix: fix})
 	}
 	return findings
@@ -201,12 +188,12 @@ const fromCascadingKeys = " FROM information_schema.REFERENTIAL_CONSTRAINTS WHER
 // cascadeBatchSize is the number of table definitions that are read in one round trip.
 const cascadeBatchSize = 128
 
-// readCascadingKeys returns the cascading foreign keys of the given tables. Every table that
+// ReadCascadingKeys returns the cascading foreign keys of the given tables. Every table that
 // was checked has a map entry, even if an error is returned. A nil entry means that there is
 // nothing to warn about, for example because the server logs all cascaded changes or the table
 // was dropped.
-func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
-	found := cascadingKeys{}
+func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (CascadingKeys, error) {
+	found := CascadingKeys{}
 	candidates, err := selectCandidates(ctx, q, info, ids)
 	if err != nil {
 		return found, err
@@ -237,7 +224,7 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 }
 
 // readBatch reads the cascading foreign keys of the given tables into k, in one round trip.
-func (k cascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
+func (k CascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
 	statements := make([]string, len(ids))
 	for i, id := range ids {
 		statements[i] = schema.ShowCreateTable(id)
@@ -253,4 +240,25 @@ func (k cascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...s
 		k[id] = schema.CascadingKeys(rows[i][1].String)
 	}
 	return nil
+}
+
+// FindCascade returns a captured table to which the changes of a parent cascade, or zero.
+func FindCascade(ctx context.Context, s source.Querier, parent schema.ID, captured func(schema.ID) bool) (schema.ID, error) {
+	keys, err := s.Query(ctx, "SELECT UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, CONSTRAINT_SCHEMA, TABLE_NAME"+fromCascadingKeys)
+	if err != nil {
+		return schema.ID{}, fmt.Errorf("look up foreign keys: %w", err)
+	}
+	children := map[schema.ID][]schema.ID{}
+	for _, k := range keys {
+		id := schema.ID{Database: k[0].String, Name: k[1].String}
+		children[id] = append(children[id], schema.ID{Database: k[2].String, Name: k[3].String})
+	}
+	for queue := []schema.ID{parent}; len(queue) > 0; queue = queue[1:] {
+		if i := slices.IndexFunc(children[queue[0]], captured); i >= 0 {
+			return children[queue[0]][i], nil
+		}
+		queue = append(queue, children[queue[0]]...)
+		delete(children, queue[0])
+	}
+	return schema.ID{}, nil
 }

@@ -1,4 +1,4 @@
-package connector
+package advice
 
 import (
 	"bytes"
@@ -16,10 +16,10 @@ import (
 	"cdcd/sink/transform"
 )
 
-// compatChecker warns as soon as DDL changes the serialized record keys of a captured table, or
+// CompatChecker warns as soon as DDL changes the serialized record keys of a captured table, or
 // produces a schema that a schema registry would reject. It assumes the default compatibility
 // rules and does not contact a registry.
-type compatChecker struct {
+type CompatChecker struct {
 	log        *zap.Logger
 	capture    func(schema.ID) bool
 	transforms transform.Chain
@@ -27,9 +27,9 @@ type compatChecker struct {
 	records    *layout.Describer
 }
 
-// newCompatChecker returns a checker that compares later DDL with the given table definitions.
-func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.Table, log *zap.Logger) (*compatChecker, error) {
-	f := &compatChecker{log: log, capture: cfg.Filter.HasChangeTopic, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
+// NewCompatChecker returns a checker that compares later DDL with the given table definitions.
+func NewCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.Table, log *zap.Logger) (*CompatChecker, error) {
+	f := &CompatChecker{log: log, capture: cfg.Filter.HasChangeTopic, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
 	for _, t := range tables {
 		if f.capture(t.ID) {
 			f.tables[t.ID] = t
@@ -40,10 +40,10 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 	return f, err
 }
 
-// checkChanges warns if a DDL statement changes the record keys of a captured table or makes
+// CheckChanges warns if a DDL statement changes the record keys of a captured table or makes
 // its schema incompatible. A table that takes over another table's name, as in an online schema
 // change, is compared with the table that it replaces, because both use the same topic.
-func (f *compatChecker) checkChanges(changes []schema.Change) {
+func (f *CompatChecker) CheckChanges(changes []schema.Change) {
 	for _, ch := range changes {
 		switch ch.Kind {
 		case schema.Created, schema.Altered, schema.Renamed:
@@ -73,7 +73,7 @@ type recordLayout struct {
 // describeRecords returns the topic, key and schemas of a table's records. It returns false if
 // this layout depends on row values, or if the table cannot be encoded. An encoding error is
 // ignored here, because it occurs again when the table's next row is encoded.
-func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
+func (f *CompatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
 	templates, err := f.records.Encoder.Templates(t)
 	if err != nil {
 		return out, false
@@ -98,7 +98,7 @@ func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok b
 	return out, true
 }
 
-func (f *compatChecker) compareTables(before, now *schema.Table) {
+func (f *CompatChecker) compareTables(before, now *schema.Table) {
 	old, okOld := f.describeRecords(before)
 	next, okNext := f.describeRecords(now)
 	if !okOld || !okNext {
@@ -115,7 +115,7 @@ func (f *compatChecker) compareTables(before, now *schema.Table) {
 
 // warnIncompatible logs the schema changes that a registry rejects at its default compatibility
 // level.
-func (f *compatChecker) warnIncompatible(t *schema.Table, c *registry.Config, old, next registry.Schema) {
+func (f *CompatChecker) warnIncompatible(t *schema.Table, c *registry.Config, old, next registry.Schema) {
 	if c == nil || c.Find != registry.Register || old.Subject != next.Subject {
 		return
 	}
