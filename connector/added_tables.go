@@ -25,7 +25,8 @@ import (
 // Pass nil if the previous filter is unknown. AddedTables then fails if it needs that filter.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
 	// A connector first stores its lists and its key version at the same start.
-	if plan.StartsWithSnapshot(&cfg, stored) || cfg.Snapshot.NewTables && stored.Keys != "" {
+	backfills := cfg.Snapshot.NewTables && stored.Keys != ""
+	if plan.StartsWithSnapshot(&cfg, stored) || backfills {
 		return nil, nil, nil
 	}
 	if previous == nil {

@@ -230,10 +230,9 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.s.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || cfg.Filter.HasChangeTopic(ch.Previous) || !cfg.Filter.HasChangeTopic(ch.ID) || !snapshotsRows(cfg, ch.ID) || cfg.Name == "" {
-			continue
-		}
-		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
+		gainsTopic := ch.Kind == schema.Renamed && !cfg.Filter.HasChangeTopic(ch.Previous) && cfg.Filter.HasChangeTopic(ch.ID)
+		vacatesName := func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }
+		if !gainsTopic || !snapshotsRows(cfg, ch.ID) || cfg.Name == "" || slices.ContainsFunc(changes, vacatesName) {
 			continue
 		}
 		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",

@@ -174,7 +174,8 @@ func (h *handover) remainingRows(ctx context.Context, filter snapshot.ChangeFilt
 			return []*event.Rows{r}, nil
 		}
 	}
-	if len(filter.Parts) == 1 && filter.Parts[0].View == 0 && (o.Name != "" || o.Encode != nil) {
+	lacksRanges := len(filter.Parts) == 1 && filter.Parts[0].View == 0
+	if lacksRanges && (o.Name != "" || o.Encode != nil) {
 		// The actual ranges are unknown, so a row may have moved between any two views.
 		filter.Parts = []event.Part{{}, {View: len(filter.Views) - 1}}
 		return filter.Replay(r, o)

@@ -126,7 +126,8 @@ func (s *slot) keepsRunning(j Job) bool {
 	if !s.job.sameAssignment(j) {
 		return false
 	}
-	return !j.HandingOver || s.connector != nil && s.connector.status.fenced.Load()
+	fenced := s.connector != nil && s.connector.status.fenced.Load()
+	return !j.HandingOver || fenced
 }
 
 // scheduleLocked starts j's connector, or queues j until the connector's previous instance

@@ -100,7 +100,8 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
 	next.Signals = sealer.Seal(next.Signals)
 	kept := next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
-	if (last.Signals.HasConditions() || last.Signals.HasSealedConditions()) && !kept && !cancels {
+	conditional := slices.ContainsFunc(jobs.List(last.Signals), jobs.Job.IsConditional)
+	if conditional && !kept && !cancels {
 		warn("the unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	return plan

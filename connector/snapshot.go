@@ -96,7 +96,8 @@ func snapshotsRows(cfg *config.Config, id schema.ID) bool {
 // inSnapshot reports whether a table is captured and selected for the initial snapshot. Unlike
 // snapshotsRows, it does not exclude the signal table.
 func inSnapshot(cfg *config.Config, id schema.ID) bool {
-	return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) || len(publish.Backfills(cfg.Format.Contracts, id)) > 0
+	forChangeTopic := cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id)
+	return forChangeTopic || len(publish.Backfills(cfg.Format.Contracts, id)) > 0
 }
 
 func (s *session) newOutputs() *publish.Outputs { return publish.NewOutputs(&s.cfg, s.encoder) }

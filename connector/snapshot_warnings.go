@@ -102,7 +102,8 @@ func (s *session) encodeDropOptions() string {
 
 // warnOmittedRows warns if the initial snapshot has left rows to the stream, which may now drop them.
 func (s *session) warnOmittedRows(p *event.Progress) {
-	if p == nil || !publish.DropsChanges(&s.cfg) && s.cfg.Sources.Published() == nil {
+	keepsAllChanges := !publish.DropsChanges(&s.cfg) && s.cfg.Sources.Published() == nil
+	if p == nil || keepsAllChanges {
 		return
 	}
 	for _, v := range p.Views {

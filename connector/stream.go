@@ -183,7 +183,8 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 // verifies the snapshot's last view whenever verified is false.
 func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, error) {
 	p := s.at.state.Snapshot
-	if p == nil || len(p.Views) < 2 && !slices.ContainsFunc(p.Views, func(v event.View) bool { return v.Omitted != nil }) {
+	omitsRows := func(v event.View) bool { return v.Omitted != nil }
+	if overlapsStream := p != nil && (len(p.Views) > 1 || slices.ContainsFunc(p.Views, omitsRows)); !overlapsStream {
 		return stream, nil
 	}
 	h, err := newHandover(stream, p, func(ctx context.Context) (*source.Server, error) { return source.Dial(ctx, s.cfg.Source()) })

@@ -145,6 +145,8 @@ func lastKafkaSession(c target.Claim) uint64 {
 func Decide(connector string, c target.Claim, known Stored) (event.State, error) {
 	unfenced := known.Writer > 0 && !known.Fenced
 	resetToKafka := unfenced && known.State.N == 0
+	raftIsLater := c.Last != nil && known.Writer > c.Last.Session
+	adoptsKafka := resetToKafka && raftIsLater
 	to := func(to string) string { return target.ResetCommand(connector, to) }
 	repair := "then run cdcd verify " + message.ShellWord(connector) + " --repair"
 	switch {
@@ -157,9 +159,9 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case c.Last == nil && known.Fenced && known.State.N > 0:
 		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s). Resume there with %s or, if the data topics may lack changes, as a mirror does, rewind to before them with %s, %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("TIME"), repair)
-	case c.Last == nil, unfenced && !resetToKafka && known.Writer > c.Last.Session:
+	case c.Last == nil, unfenced && !resetToKafka && raftIsLater:
 		return known.State, nil
-	case c.Foreign != nil && (!resetToKafka || known.Writer <= c.Last.Session):
+	case c.Foreign != nil && !adoptsKafka:
 		return event.State{}, c.Foreign
 	case known.Session > 0 && c.Last.Session > known.Session:
 		return event.State{}, fmt.Errorf("%w (the last state record is from session %d, but the latest session in raft is %d). Stop the other deployment and resume with %s or, if there is none, with %s, %s",

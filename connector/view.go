@@ -238,13 +238,15 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		plan.replays = len(restarted) > 0
 	}
 	for _, p := range u.progress.Tables {
-		if w.Table(p.ID) == nil || u.blocking && !o.cfg.Filter.Table(p.ID) {
+		excluded := u.blocking && !o.cfg.Filter.Table(p.ID)
+		if w.Table(p.ID) == nil || excluded {
 			plan.missing[p.ID] = true
 		}
 		if p.IsComplete() || !w.streamed[p.ID] {
 			continue
 		}
-		if plan.skipped = append(plan.skipped, p); w.renamed[p.ID] && !w.deferred[p.ID] || plan.missing[p.ID] {
+		renamedAway := w.renamed[p.ID] && !w.deferred[p.ID]
+		if plan.skipped = append(plan.skipped, p); renamedAway || plan.missing[p.ID] {
 			plan.vacated = append(plan.vacated, p.ID)
 		}
 	}
@@ -255,7 +257,8 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snapshot.Window) (err error) {
 	var contractsOnly []snapshot.Table
 	for _, p := range plan.progress.Tables {
-		if p.IsComplete() || u.blocking && plan.missing[p.ID] { // see blockingRows.missing
+		abortsLater := u.blocking && plan.missing[p.ID]
+		if p.IsComplete() || abortsLater { // see blockingRows.missing
 			continue
 		}
 		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID], Bytes: o.tableBytes[p.ID]}

@@ -108,34 +108,35 @@ func (w *viewWatch) Unknown(group string) {
 //   - The statement may have run after the view was opened. The error is [snapshot.ErrWindow],
 //     which causes a retry with a new view.
 func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
-	has, err := w.cover.Has(d.Group)
+	inView, err := w.cover.Has(d.Group)
 	switch {
 	case err != nil:
 		return nil, err
-	case (w.loaded || !has) && !w.changesCaptured(d):
+	case (w.loaded || !inView) && !w.changesCaptured(d):
 		w.otherDDL = append(w.otherDDL, d)
 		return nil, nil
 	case w.loaded:
 		return nil, errConcurrentDDL
-	case !has:
+	case !inView:
 		return nil, fmt.Errorf("%w: DDL ran while the snapshot was starting", snapshot.ErrWindow)
 	}
-	if has, err = w.previous.Has(d.Group); err != nil {
+	inPrevious, err := w.previous.Has(d.Group)
+	if err != nil {
 		return nil, err
 	}
 	for id, before := range w.partial {
-		if !has && before == nil {
+		if !inPrevious && before == nil {
 			w.partial[id] = w.Table(id)
 		}
 	}
 	changes, err := w.Tracker.Follow(d)
 	for _, ch := range changes {
 		w.markStreamed(ch)
-		if !has && (ch.Kind == schema.Created || ch.Kind == schema.Truncated) {
+		if !inPrevious && (ch.Kind == schema.Created || ch.Kind == schema.Truncated) {
 			w.emptied[ch.ID] = true
 		}
 	}
-	if !has {
+	if !inPrevious {
 		for _, rename := range w.Renames(d) {
 			w.replaced[rename.To] = true
 		}
@@ -244,7 +245,8 @@ func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 		if w.certain, err = w.cover.Has(i.Group()); err != nil {
 			return true, err
 		}
-		w.certain = w.certain && (!w.blocking || !i.Branch) || w.isAfterView(i)
+		mayBeInvisible := w.blocking && i.Branch
+		w.certain = (w.certain && !mayBeInvisible) || w.isAfterView(i)
 		if len(w.partial) > 0 && !w.loaded {
 			earlier, err := w.previous.Has(i.Group())
 			if err != nil {

@@ -330,7 +330,8 @@ func (e *Stream) stopSnapshot(id string, named func(schema.ID) bool) {
 
 // setPaused pauses or resumes the reading of new chunks.
 func (e *Stream) setPaused(id string, paused bool) {
-	if e.signals.Paused == paused || paused && len(e.signals.Tables) == 0 {
+	pausesNothing := paused && len(e.signals.Tables) == 0
+	if e.signals.Paused == paused || pausesNothing {
 		e.log.Warn("ignoring a pause or resume signal: no incremental snapshot is running, or it is already in that state", zap.String("id", id))
 		return
 	}

@@ -95,7 +95,8 @@ func (b *Backfill) NoteDDL(tracker *schema.Tracker, d schema.DDL) {
 		replaced[r.To] = existed[r.To] || tracker.Table(r.To) != nil
 	}
 	b.renames = slices.DeleteFunc(b.renames, func(r schema.Rename) bool {
-		return replaced[r.To] || replaced[r.From] && b.filter.Table(r.From)
+		isOldCopy := replaced[r.From] && b.filter.Table(r.From)
+		return replaced[r.To] || isOldCopy
 	})
 }
 

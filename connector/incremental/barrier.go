@@ -51,7 +51,8 @@ func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed 
 	if h != nil && r.Wait {
 		response.Position, response.Reached, err = h.awaitPosition(ctx, r.Position)
 	}
-	if response.Streaming = response.Reached || h != nil && h == b.handler.Load(); response.Streaming {
+	sameStream := h != nil && h == b.handler.Load()
+	if response.Streaming = response.Reached || sameStream; response.Streaming {
 		response.Server = net.JoinHostPort(h.login.Host, strconv.Itoa(int(h.login.Port)))
 	}
 	response.Snapshots = unfinishedSnapshots(committed())

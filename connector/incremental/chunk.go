@@ -148,10 +148,9 @@ func (e *Stream) handleTableChange(ch schema.Change) {
 		c.stale = c.stale || c.table.ID == ch.ID || c.table.ID == ch.Previous
 	}
 	before := e.orders[ch.ID]
-	if before == nil || ch.Table == nil || snapshot.SameOrder(before, ch.Table) && !e.usesSurrogateKey(ch.ID) {
-		return
+	if altered := before != nil && ch.Table != nil; altered && (!snapshot.SameOrder(before, ch.Table) || e.usesSurrogateKey(ch.ID)) {
+		e.restartTable(ch.ID)
 	}
-	e.restartTable(ch.ID)
 }
 
 // restartTable makes the incremental snapshots of a table start again from its first row.
@@ -196,7 +195,8 @@ func (e *Stream) windowClosed(c *pendingChunk) bool {
 func (e *Stream) finishChunk(c *pendingChunk) error {
 	err := c.result.err
 	differs, isDifference := errors.AsType[*snapshot.DefinitionError](err)
-	if errors.Is(err, errRetryChunk) || (err == nil || isDifference) && (c.stale || e.cfg.Current(c.table.ID) != c.version) {
+	outdated := (err == nil || isDifference) && (c.stale || e.cfg.Current(c.table.ID) != c.version)
+	if errors.Is(err, errRetryChunk) || outdated {
 		return nil // the chunk is read again with the current definition
 	}
 	var rows []*event.Rows

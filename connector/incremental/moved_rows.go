@@ -60,7 +60,8 @@ func (e *Stream) trackMoves(r *event.Rows) error {
 		return err
 	}
 	for _, o := range outputs.All() {
-		if !o.IsContract() && o.Encode == nil || !e.isReading(r.Table.ID, o.Name) {
+		keepsAllChanges := !o.IsContract() && o.Encode == nil
+		if keepsAllChanges || !e.isReading(r.Table.ID, o.Name) {
 			continue
 		}
 		i := slices.IndexFunc(e.moves, func(m contractMoves) bool { return m.table == r.Table.ID && m.topic == o.Name })

@@ -281,7 +281,8 @@ func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) 
 		return nil, nil //nolint:nilnil // run the queued tasks before a read that may block
 	}
 	item, err := read(readCtx)
-	if err != nil && readCtx.Err() != nil && ctx.Err() == nil && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
+	woken := err != nil && readCtx.Err() != nil && ctx.Err() == nil
+	if woken && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
 		err = nil // postTask interrupted the read on purpose
 	}
 	if item == nil || err != nil {

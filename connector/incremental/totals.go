@@ -22,7 +22,8 @@ const maxCountedRows = 1_000_000
 // Source: AbstractIncrementalSnapshotChangeEventSource.resolveTotalRowCount.
 func expectedRows(ctx context.Context, s *source.Server, view snapshot.Session, j chunkJob, last snapshot.Key) (int64, error) {
 	estimate, err := source.EstimateRows(ctx, s, j.table.ID)
-	if err != nil || !j.totals || estimate > maxCountedRows || estimate > 0 && !j.filtered {
+	hasEstimate := estimate > 0 && !j.filtered
+	if err != nil || !j.totals || estimate > maxCountedRows || hasEstimate {
 		return estimate, err
 	}
 	return j.increment.Count(ctx, view, last, maxCountedRows)
