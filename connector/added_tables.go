@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"cdcd/connector/config"
@@ -36,10 +37,7 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, t := range tracker.Tables() {
-		tables = append(tables, t.ID.String())
-	}
-	for id := range tracker.Unread() {
+	for _, id := range slices.AppendSeq(routing.SelectIDs(tracker.Tables(), nil), maps.Keys(tracker.Unread())) {
 		tables = append(tables, id.String())
 	}
 	slices.Sort(tables)

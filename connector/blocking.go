@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/jobs"
+	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/retry"
@@ -140,14 +141,8 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 // openBlockingView opens a consistent read view for the first requested blocking snapshot.
 func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info source.ServerInfo) (*snapshotPlan, error) {
 	request := s.at.state.Signals.NextBlocking()
-	var captured []schema.ID
-	for _, t := range s.at.tracker.Tables() {
-		if s.cfg.Filter.Table(t.ID) {
-			captured = append(captured, t.ID)
-		}
-	}
 	var err error
-	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, srv, captured); err != nil {
+	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, srv, routing.SelectIDs(s.at.tracker.Tables(), s.cfg.Filter.Table)); err != nil {
 		return nil, err
 	}
 	progress := request.Progress
@@ -236,14 +231,11 @@ func (s *session) blockingQueries(request *event.Blocking) func(schema.ID) strin
 	if _, ok := request.Backfills(); ok || request.Signal == event.InitialSignal {
 		return func(id schema.ID) string { return userselect.Parse(s.cfg.Snapshot.Select(id)).Text }
 	}
-	return func(id schema.ID) string {
-		for _, t := range request.Tables {
-			if t.ID == id {
-				return userselect.Parse(t.Select).Text
-			}
-		}
-		return ""
+	selects := map[schema.ID]string{}
+	for _, t := range slices.Backward(request.Tables) {
+		selects[t.ID] = t.Select
 	}
+	return func(id schema.ID) string { return userselect.Parse(selects[id]).Text }
 }
 
 // hasSelect reports whether a blocking snapshot's signal contains a SELECT statement.

@@ -56,24 +56,6 @@ type boundedSource struct {
 	changes    *jobs.ViewChanges
 }
 
-// adjustConfig shortens the heartbeat period, so that the end of the binlog is detected
-// quickly. If s is nil, it returns cfg unchanged.
-func (s *boundedSource) adjustConfig(cfg binlog.Config) binlog.Config {
-	if s != nil {
-		cfg.Heartbeat = scanHeartbeat
-	}
-	return cfg
-}
-
-// wrap returns stream bounded by s, or stream itself if s is nil.
-func (s *boundedSource) wrap(stream Source) Source {
-	if s == nil {
-		return stream
-	}
-	s.Source = stream
-	return s
-}
-
 // Next implements [Source].
 func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 	if s.reachedEnd {

@@ -40,7 +40,7 @@ func TestUpTo_Ends(t *testing.T) {
 	f := func(want int, given ...event.Item) {
 		t.Helper()
 		waits := &event.Signals{Blocking: []*event.Blocking{{}}}
-		s := (&boundedSource{end: at(100), changes: jobs.WatchView(waits, nil, false)}).wrap(&items{given})
+		s := &boundedSource{Source: &items{given}, end: at(100), changes: jobs.WatchView(waits, nil, false)}
 		for n := 0; ; n++ {
 			item, err := s.Next(t.Context())
 			switch c, isCommit := item.(event.Commit); {

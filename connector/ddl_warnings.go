@@ -7,7 +7,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
@@ -32,15 +31,6 @@ type warningTracker struct {
 	*schema.Tracker
 	s    *session
 	info source.ServerInfo
-}
-
-// withDDLWarnings wraps the schema tracker in cfg with a warningTracker. It returns cfg
-// unchanged if table definitions are read on demand instead of being tracked.
-func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
-	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
-		cfg.Tables = &warningTracker{tracker, s, info}
-	}
-	return cfg
 }
 
 // Follow implements [binlog.Tables].

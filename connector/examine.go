@@ -98,12 +98,11 @@ func examineCandidates(ctx context.Context, x *failover.Examiner, results []Chec
 
 // examineServer checks the server and returns the captured tables that the account can see.
 func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tables []*schema.Table) {
-	srv, err := source.Dial(ctx, cfg.Source())
+	srv, info, err := inspectServer(ctx, cfg.Source())
 	if err != nil {
 		return fatalReport(err), nil
 	}
 	defer func() { _ = srv.Close() }()
-	info, err := srv.Inspect(ctx)
 	for _, inspect := range []func(context.Context, source.Querier, *source.ServerInfo) error{source.InspectRDS, source.InspectReplication, source.InspectReplicas} {
 		if err == nil {
 			err = inspect(ctx, srv, &info)
@@ -169,11 +168,7 @@ func examineReplication(ctx context.Context, srv *source.Server, info source.Ser
 // findUnmatchedEntries returns a finding for each include list entry whose table does not exist
 // or is not readable by the account.
 func findUnmatchedEntries(ctx context.Context, s source.Querier, info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []event.Finding) {
-	var known []schema.ID
-	for _, t := range tables {
-		known = append(known, t.ID)
-	}
-	for _, entry := range filter.Idle(known) {
+	for _, entry := range filter.Idle(routing.SelectIDs(tables, nil)) {
 		if id, ok := config.LiteralName(entry); ok {
 			if _, err := s.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0"); source.IsDenied(err) {
 				found = append(found, event.Finding{

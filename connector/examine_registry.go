@@ -23,7 +23,7 @@ func examineRegistries(ctx context.Context, cfg config.Config) (all []CheckResul
 		_, err := config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
 			if ok, checked := usable[c.URLs[0]]; ok || !checked {
 				r := examineRegistry(ctx, c)
-				failed := slices.ContainsFunc(r.Found, func(f event.Finding) bool { return f.Fatal })
+				failed := CheckResult{Report: r}.isFatal()
 				if usable[c.URLs[0]] = !failed; failed || !checked {
 					all = append(all, CheckResult{"schema registry", r})
 				}

@@ -34,17 +34,10 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		s.log.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
 	}
 	if len(tables) > 0 {
-		for _, t := range tables {
-			b.tracker.Put(t)
-		}
-		if err := s.out.storeTables(ctx, tables); err != nil {
-			return err
-		}
-		b.state.Schema = b.tracker.Version()
+		b.putTables(tables)
+		return s.out.storeTables(ctx, tables) // the session may end before they are committed, so the next one checks again
 	}
-	// This run of the connector may end before the added definitions are committed, so the next
-	// run must check again.
-	s.memory.databasesChecked = len(tables) == 0
+	s.memory.databasesChecked = true
 	return nil
 }
 
@@ -173,15 +166,19 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 }
 
 func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
-	for _, t := range tables {
-		s.at.tracker.Put(t)
-	}
-	if err := s.contractTables(s.at.tracker).CheckAll(ctx); err != nil {
+	s.at.putTables(tables)
+	if err := s.checkContracts(ctx, s.at); err != nil {
 		return err
 	}
-	s.at.state.Schema = s.at.tracker.Version()
 	if err := errors.Join(checkMasks(&s.cfg, s.at.tracker.Tables()), s.out.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
 		return err
 	}
 	return s.out.storeState(ctx, s.at.state)
+}
+
+func (b *startPoint) putTables(tables []*schema.Table) {
+	for _, t := range tables {
+		b.tracker.Put(t)
+	}
+	b.state.Schema = b.tracker.Version()
 }

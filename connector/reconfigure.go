@@ -204,10 +204,7 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 		}
 		return nil // expected after an upgrade
 	}
-	ids := slices.Collect(maps.Keys(r.at.tracker.Unread()))
-	for _, t := range r.at.tracker.Tables() {
-		ids = append(ids, t.ID)
-	}
+	ids := slices.AppendSeq(routing.SelectIDs(r.at.tracker.Tables(), nil), maps.Keys(r.at.tracker.Unread()))
 	// The schema history lacks the tables that were untracked or hidden from the account.
 	err = schema.Load(ctx, r.srv, newTracker(r.info, schema.WithFilter(func(id schema.ID) bool {
 		ids = append(ids, id)

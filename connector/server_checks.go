@@ -7,7 +7,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
@@ -58,14 +57,6 @@ type checkedTracker struct {
 	checker *confirm.Checker
 	ctx     context.Context //nolint:containedctx // the reader applies a statement without a context
 	keys    *publish.KeyWatch
-}
-
-// withServerChecks extends the tracker of [session.withDDLWarnings] in cfg, if there is one.
-func (s *session) withServerChecks(ctx context.Context, cfg binlog.Config) binlog.Config {
-	if tracker, ok := cfg.Tables.(*warningTracker); ok {
-		cfg.Tables = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
-	}
-	return cfg
 }
 
 // WatchesExcluded reports whether InspectExcluded needs the changes of a table.

@@ -28,8 +28,9 @@ func TestSkipPolicy(t *testing.T) {
 	refused := map[schema.ID]bool{}
 	f := func(unknown, damaged config.FailureMode, cause error, level, reason string) {
 		t.Helper()
-		tol := skipPolicy{filter: &config.Filter{}, unknown: unknown, unrecoverable: refused, damaged: damaged, logger: zap.New(core), metrics: metrics}
-		got := tol.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
+		r := testSession(config.Config{Filter: &config.Filter{}, UnknownTables: unknown, DamagedRows: damaged}, Deps{Logger: zap.New(core), Metrics: metrics}).reader
+		r.memory.unrecoverable = refused
+		got := r.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
 		entries := logs.TakeAll()
 		if got != (level != "") || len(entries) > 1 || got != (len(entries) == 1) {
 			t.Errorf("%s, %s, %v: left out %v, %d entries", unknown, damaged, cause, got, len(entries))

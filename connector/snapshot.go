@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
@@ -58,14 +59,8 @@ func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracke
 			return nil, fmt.Errorf("snapshot table %s: cannot parse its definition: %s; exclude it with table.exclude.list", id, reason)
 		}
 	}
-	var ids, known []schema.ID
-	for _, t := range tracker.Tables() {
-		known = append(known, t.ID)
-		if snapshotsRows(&s.cfg, t.ID) {
-			ids = append(ids, t.ID)
-		}
-	}
-	if err := s.checkHiddenTables(ctx, known); err != nil {
+	ids := routing.SelectIDs(tracker.Tables(), func(id schema.ID) bool { return snapshotsRows(&s.cfg, id) })
+	if err := s.checkHiddenTables(ctx, routing.SelectIDs(tracker.Tables(), nil)); err != nil {
 		return nil, err
 	}
 	if s.rowCounts, s.tableBytes, err = estimateTables(ctx, s.srv, ids); err != nil {
@@ -194,12 +189,18 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 		return outcome{}, err
 	}
 	cfg := snapshot.Config{
-		Sessions: s.at.snapshot.snapshotSessions(), Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
+		Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
 		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
 		Same: s.labels.Wrap(s.at.snapshot.sameTable), Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
 		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
-		Notices: s.at.snapshot.notices, Throttle: s.snapshotThrottle(), Transactional: s.out.guarantee.StoresState(),
+		Notices: s.at.snapshot.notices, Transactional: s.out.guarantee.StoresState(),
 		Missing: s.at.snapshot.missing, Finish: s.newFinishFunc(*s.at), MySQL56: !s.info.Release.AtLeast(5, 7, 0),
+	}
+	for _, srv := range s.at.snapshot.sessions {
+		cfg.Sessions = append(cfg.Sessions, source.SnapshotSession{Server: srv})
+	}
+	if s.at.snapshot.lock == nil { // a snapshot that blocks writes is not throttled
+		cfg.Throttle = s.throttle
 	}
 	hazards := s.findThrottleHazards(&cfg)
 	reader, err := snapshot.Open(ctx, cfg)

@@ -10,7 +10,6 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
-	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -90,14 +89,6 @@ func (s *session) warnSwapped(id schema.ID) {
 // some finished tables.
 func hasBegun(p *event.Progress, id schema.ID) bool {
 	return !slices.ContainsFunc(p.Tables, func(t *event.TableProgress) bool { return t.ID == id && !t.Begun() })
-}
-
-// encodeDropOptions returns the value of [event.View.Drops], or "" if the cluster cannot store it.
-func (s *session) encodeDropOptions() string {
-	if !s.out.hasLevel(offsets.Level4) {
-		return ""
-	}
-	return s.cfg.DropOptions()
 }
 
 // warnOmittedRows warns if the initial snapshot has left rows to the stream, which may now drop them.

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/archive"
@@ -70,7 +71,13 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err := s.memory.checkSplitRollback(s.at.state); err != nil {
 		return outcome{}, err
 	}
-	cfg := end.adjustConfig(s.withServerChecks(ctx, s.withDDLWarnings(s.reader.binlogConfig(s.at), info)))
+	cfg := s.reader.binlogConfig(s.at)
+	if s.plan.Action != plan.Inspect { // which reads definitions on demand instead of tracking them
+		cfg.Tables = &checkedTracker{&warningTracker{s.at.tracker, s, info}, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
+	}
+	if end != nil {
+		cfg.Heartbeat = scanHeartbeat
+	}
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
 	cfg.Fallback.Lookahead = false
@@ -83,7 +90,8 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
 		verified.Store(false)
-		s.onSourceSwitch(chain, at)
+		s.status.update(func(st *Status) { st.FromArchive = chain != nil })
+		s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
 	}
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
@@ -96,7 +104,10 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err != nil {
 		return outcome{}, errors.Join(err, src.Close())
 	}
-	p, err := s.streamPipeline(ctx, end.wrap(src))
+	if end != nil {
+		end.Source, src = src, end
+	}
+	p, err := s.streamPipeline(ctx, src)
 	if err != nil {
 		return outcome{}, errors.Join(err, src.Close())
 	}
@@ -122,12 +133,6 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}
 	return outcome{}, err
-}
-
-// onSourceSwitch is called when the stream continues in a chain of the archive, or on the server.
-func (s *session) onSourceSwitch(chain *archive.Origin, at event.Position) {
-	s.status.update(func(st *Status) { st.FromArchive = chain != nil })
-	s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
 }
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.

@@ -28,15 +28,6 @@ func (m *Manager) SetSnapshotLimits(old, next Job, limits throttle.Limits) bool 
 	return true
 }
 
-// snapshotThrottle returns the limiter of an initial or blocking snapshot. A snapshot that blocks
-// writes has none.
-func (s *session) snapshotThrottle() *throttle.Limiter {
-	if s.at.snapshot.lock != nil {
-		return nil
-	}
-	return s.throttle
-}
-
 // throttleHazards holds the properties of an initial or blocking snapshot that cause warnings
 // about its rate limits.
 type throttleHazards struct {

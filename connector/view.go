@@ -58,21 +58,17 @@ func (v *view) unlock() {
 
 // viewOpener opens the consistent read views from which a snapshot reads rows.
 type viewOpener struct {
-	cfg          *config.Config
-	log          *zap.Logger
-	rowCounts    map[schema.ID]int64
-	tableBytes   map[schema.ID]int64
-	scan         func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
-	fingerprints bool   // the cluster can store a view's fingerprint
-	drops        string // see encodeDropOptions
-	keys         *publish.KeyWatch
+	cfg           *config.Config
+	log           *zap.Logger
+	rowCounts     map[schema.ID]int64
+	tableBytes    map[schema.ID]int64
+	reader        *binlogReader
+	storesDetails bool // the cluster can store a view's fingerprint and omitted tables
+	keys          *publish.KeyWatch
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{
-		&s.cfg, s.log, s.rowCounts, s.tableBytes, s.reader.scanBinlog, s.out.hasLevel(offsets.Level4), s.encodeDropOptions(),
-		publish.NewKeyWatch(&s.cfg, s.encoder, s.log),
-	}
+	return &viewOpener{&s.cfg, s.log, s.rowCounts, s.tableBytes, &s.reader, s.out.hasLevel(offsets.Level4), publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
 }
 
 // dialView opens one server connection for each snapshot thread.
@@ -292,13 +288,13 @@ func (plan *snapshotPlan) changeTables() []snapshot.Table {
 
 // describeView returns the stored form of a view whose binlog scan has ended.
 func (o *viewOpener) describeView(v *view, w *viewWatch, p *event.Progress) event.View {
-	stored := event.View{Low: currentPosition(v.low)}
+	stored, drops := event.View{Low: currentPosition(v.low)}, o.cfg.DropOptions()
 	for _, t := range p.Tables {
-		if o.drops != "" && w.window.Touched(t.ID).OmitsRows() {
-			stored.Omitted, stored.Drops = append(stored.Omitted, t.ID), o.drops
+		if o.storesDetails && drops != "" && w.window.Touched(t.ID).OmitsRows() {
+			stored.Omitted, stored.Drops = append(stored.Omitted, t.ID), drops
 		}
 	}
-	if o.fingerprints {
+	if o.storesDetails {
 		stored.Low.Fingerprint = w.end.Fingerprint
 	}
 	if w.end.GTIDs != nil {
@@ -368,13 +364,4 @@ func sameTable(info source.ServerInfo, log *zap.Logger) func(*schema.Table, stri
 		}
 		return true, nil
 	}
-}
-
-// snapshotSessions returns v's server connections as [snapshot.Session] values.
-func (v *view) snapshotSessions() []snapshot.Session {
-	out := make([]snapshot.Session, len(v.sessions))
-	for i, s := range v.sessions {
-		out[i] = source.SnapshotSession{Server: s}
-	}
-	return out
 }

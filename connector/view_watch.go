@@ -50,7 +50,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 	if u.loaded && !u.blocking && !start.mayHaveAdvanced(end) {
 		return w, nil
 	}
-	err = o.scan(ctx, &start, end, w, func(id schema.ID) bool { return w.unfinished[id] }, w.handleItem)
+	err = o.reader.scanBinlog(ctx, &start, end, w, func(id schema.ID) bool { return w.unfinished[id] }, w.handleItem)
 	return w, err
 }
 

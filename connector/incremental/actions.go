@@ -364,8 +364,7 @@ func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) 
 	e.completeTableWithData(e.queuedTablesData(), t, rows, status)
 }
 
-// completeTableWithData removes a table from the queue and sends its completion notification.
-// The notification contains the given data, plus the table's name, row count and status.
+// completeTableWithData is like completeTable, with more data in the notification.
 func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremental, rows int64, status string) {
 	data[event.ScannedCollection], data[event.RowsScanned], data[event.ScanStatus] = t.ID.String(), strconv.FormatInt(rows, 10), status
 	e.notify(t.Signal, event.ScanCompleted, data)

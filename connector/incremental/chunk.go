@@ -167,18 +167,15 @@ func (e *Stream) usesSurrogateKey(id schema.ID) bool {
 
 // finishChunks emits or discards the chunks that are ready. A chunk is ready once its query has
 // returned and the binlog stream has passed every transaction that the query may have seen.
-func (e *Stream) finishChunks() error {
+func (e *Stream) finishChunks() {
 	for _, c := range slices.Clone(e.chunks) {
 		if c.result == nil || !e.windowClosed(c) {
 			continue
 		}
 		e.chunks = slices.DeleteFunc(e.chunks, func(o *pendingChunk) bool { return o == c })
 		c.cancel()
-		if err := e.finishChunk(c); err != nil {
-			return err
-		}
+		e.finishChunk(c)
 	}
-	return nil
 }
 
 // windowClosed reports whether the stream has passed every transaction that the chunk's query
@@ -192,12 +189,12 @@ func (e *Stream) windowClosed(c *pendingChunk) bool {
 
 // finishChunk emits a chunk, or discards it for a retry if concurrent changes made it
 // unreliable.
-func (e *Stream) finishChunk(c *pendingChunk) error {
+func (e *Stream) finishChunk(c *pendingChunk) {
 	err := c.result.err
 	differs, isDifference := errors.AsType[*snapshot.DefinitionError](err)
 	outdated := (err == nil || isDifference) && (c.stale || e.cfg.Current(c.table.ID) != c.version)
 	if errors.Is(err, errRetryChunk) || outdated {
-		return nil // the chunk is read again with the current definition
+		return // the chunk is read again with the current definition
 	}
 	var rows []*event.Rows
 	if err == nil {
@@ -205,20 +202,18 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 	}
 	if errors.Is(err, snapshot.ErrChanged) || errors.Is(err, snapshot.ErrWindow) {
 		if e.attempts[c.table.ID]++; e.attempts[c.table.ID] < maxChunkAttempts {
-			return nil
+			return
 		}
 	}
 	if isDifference {
 		err = differs.Unexplained()
 	}
 	if err != nil {
-		delete(e.attempts, c.table.ID)
 		e.failTable(c.table, err)
-		return nil
+		return
 	}
 	delete(e.attempts, c.table.ID) // the next chunk starts with no failed attempts
 	e.emitChunk(c, rows)
-	return nil
 }
 
 // failTable logs err and removes a table from the queue.

@@ -49,14 +49,11 @@ func (e *Stream) commitTracking(end event.Position) error {
 			continue
 		}
 		n := txnKeys{e.txnBegin.Group(), e.txnBegin.Branch, end, t}
-		if seen, err := c.sawTransaction(n); seen || err != nil {
-			if err != nil {
-				return err
-			}
-			continue
+		if seen, err := c.sawTransaction(n); err != nil {
+			return err
+		} else if !seen {
+			c.txns, c.keyCount = append(c.txns, n), c.keyCount+1+t.Size()
 		}
-		c.txns = append(c.txns, n)
-		c.keyCount += 1 + t.Size()
 	}
 	e.window = nil
 	return nil

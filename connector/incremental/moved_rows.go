@@ -11,17 +11,17 @@ import (
 	"cdcd/snapshot"
 )
 
-// contractMoves holds the rows that the open transaction has moved without a record for an output.
+// contractMoves holds the rows that the open transaction has moved without a record for an output, or for any if output is "".
 type contractMoves struct {
 	snapshot.MovedRows
 	table schema.ID
 	topic string
 }
 
-// isReading reports whether a snapshot may have read part of a table for an output.
-func (e *Stream) isReading(id schema.ID, topic string) bool {
+// isReading reports whether a snapshot may have read part of a table for an output, or for any if output is "".
+func (e *Stream) isReading(id schema.ID, output string) bool {
 	feeds := func(b event.Backfill, isBackfill bool) bool {
-		return !isBackfill || b.Output() == cmp.Or(topic, event.ChangeTopicOnly)
+		return !isBackfill || output == "" || b.Output() == output
 	}
 	for _, t := range e.signals.Tables {
 		if t.ID == id && (t.After != nil || e.hasChunk(t)) && feeds(t.Backfills()) {
@@ -35,14 +35,7 @@ func (e *Stream) isReading(id schema.ID, topic string) bool {
 // IsReading reports whether a snapshot may have read part of a table. Only the stream's source may call it.
 func (b *Inbox) IsReading(id schema.ID) bool {
 	h := b.handler.Load()
-	if h == nil {
-		return false
-	}
-	e := h.stream
-	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
-		return true
-	}
-	return slices.ContainsFunc(e.signals.Tables, func(t *event.Incremental) bool { return t.ID == id && (t.After != nil || e.hasChunk(t)) })
+	return h != nil && h.stream.isReading(id, "")
 }
 
 // mayMoveRows reports whether trackMoves must inspect a row event.
@@ -61,7 +54,7 @@ func (e *Stream) trackMoves(r *event.Rows) error {
 	}
 	for _, o := range outputs.All() {
 		keepsAllChanges := !o.IsContract() && o.Encode == nil
-		if keepsAllChanges || !e.isReading(r.Table.ID, o.Name) {
+		if keepsAllChanges || !e.isReading(r.Table.ID, cmp.Or(o.Name, event.ChangeTopicOnly)) {
 			continue
 		}
 		i := slices.IndexFunc(e.moves, func(m contractMoves) bool { return m.table == r.Table.ID && m.topic == o.Name })

@@ -35,9 +35,7 @@ func TestIncremental_ChunkBeforeAStatement(t *testing.T) {
 		if _, err := e.handleItem(event.DDL{Changes: []schema.Change{ch}}); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.finishChunks(); err != nil {
-			t.Fatal(err)
-		}
+		e.finishChunks()
 		rows := 0
 		for _, item := range e.ready {
 			if r, ok := item.(*event.Rows); ok {

@@ -348,9 +348,7 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	for len(e.tasks) > 0 { // cannot block, because this is the only receiver
 		(<-e.tasks)()
 	}
-	if err := e.finishChunks(); err != nil {
-		return err
-	}
+	e.finishChunks()
 	e.scheduleBackfill()
 	e.startChunks(ctx)
 	if e.settled == e.signals {

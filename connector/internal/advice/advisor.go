@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/schema"
@@ -82,10 +83,7 @@ func (a *Advisor) warnUnknownTables(tracker *schema.Tracker) {
 // of a typo. It also warns if an ignored Debezium 1.x property, such as table.whitelist, would
 // have excluded captured tables.
 func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
-	var known []schema.ID
-	for _, t := range tracker.Tables() {
-		known = append(known, t.ID)
-	}
+	known := routing.SelectIDs(tracker.Tables(), nil)
 	for _, entry := range a.Config.Filter.Idle(known) {
 		a.log.Warn("an entry of table.include.list or signal.data.collection matches no table; check the spelling, that the table exists, and the account's privileges",
 			zap.String("entry", entry))
