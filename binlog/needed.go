@@ -1,9 +1,9 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -45,7 +45,7 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	}
 	i := slices.IndexFunc(files, func(f listedFile) bool { return f.name == start.File && f.size >= start.Offset })
 	if start.GTIDs != nil {
-		read, err := countRead(ctx, query, files[i+1:], start)
+		read, err := countFiles(ctx, query, p.Flavor, files[i+1:], func(file event.Position) (bool, error) { return position.Covers(start, file) })
 		if err != nil {
 			return NeededFile{}, err
 		}
@@ -67,20 +67,20 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	return needed, nil
 }
 
-// countRead returns how many of the binlog files position p has reached. A file is reached if p
-// contains every transaction logged before that file.
-func countRead(ctx context.Context, query queryFunc, files []listedFile, p event.Position) (int, error) {
+// countFiles returns the number of leading files whose start matches. No later file may match.
+func countFiles(ctx context.Context, query queryFunc, flavor event.Flavor, files []listedFile, match func(start event.Position) (bool, error)) (int, error) {
 	var failed error
-	unread := func(i int) bool {
-		before, err1 := gtidsBefore(ctx, query, p.Flavor, files[i].name)
-		read, err2 := position.Covers(p, event.Position{Flavor: p.Flavor, GTIDs: before})
-		failed = errors.Join(failed, err1, err2)
-		return !read
+	differs := func(i int) bool {
+		before, err1 := gtidsBefore(ctx, query, flavor, files[i].name)
+		matches, err2 := match(event.Position{Flavor: flavor, GTIDs: before})
+		failed = cmp.Or(failed, err1, err2)
+		return !matches
 	}
-	if len(files) == 0 || !unread(len(files)-1) { // common case: p has reached the last file
-		return len(files), failed
+	count := len(files)
+	if count > 0 && differs(count-1) { // usually, all files match
+		count = sort.Search(count-1, differs)
 	}
-	return sort.Search(len(files)-1, unread), failed
+	return count, failed
 }
 
 // gtidsBefore returns the transactions that were logged before a file.

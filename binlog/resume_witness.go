@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 
 	"go.uber.org/zap"
@@ -249,23 +248,18 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 	if purged, err := position.Covers(h.Oldest.Position, target); err != nil || purged {
 		return file, err
 	}
-	err = h.query(ctx, func(q queryFunc) (failed error) {
-		follows := func(i int) bool {
-			gtids, err := gtidsBefore(ctx, q, h.cfg.Flavor, h.files[i].name)
-			if err != nil { // the file may have been purged after the listing
-				failed = fmt.Errorf("%w: %s", errConnectionLost, err.Error())
-				return true
-			}
-			passed, err := position.Covers(event.Position{Flavor: h.cfg.Flavor, GTIDs: gtids}, target)
-			if failed = cmp.Or(failed, err); !passed {
-				file = h.files[i] // each such call has a later file
-			}
-			return passed
+	err = h.query(ctx, func(q queryFunc) error {
+		n, err := countFiles(ctx, q, h.cfg.Flavor, h.files, func(start event.Position) (bool, error) {
+			passed, err := position.Covers(start, target)
+			return !passed, err
+		})
+		if err != nil { // a file may have been purged after the listing
+			return fmt.Errorf("%w: %s", errConnectionLost, err.Error())
 		}
-		if last := len(h.files) - 1; last >= 0 && follows(last) {
-			sort.Search(last, follows)
+		if n > 0 {
+			file = h.files[n-1]
 		}
-		return failed
+		return nil
 	})
 	return file, err
 }

@@ -28,24 +28,25 @@ func (e SettingsError) Error() string { return e.Err.Error() }
 func (e SettingsError) Unwrap() error { return e.Err }
 
 // inspect reads the settings, replication state and GTIDs of a server.
-func inspect(ctx context.Context, conn *source.Server, cfg *config.Config, login source.Config, e source.Endpoint) (*server.Server, error) {
-	found, err := server.Identify(ctx, conn, login, e)
+func (w *watcher) inspect(ctx context.Context, conn *source.Server, e source.Endpoint) (*server.Server, error) {
+	found, err := server.Identify(ctx, conn, w.Login, e)
 	if err != nil {
 		return nil, err
 	}
-	if err := found.CheckSettings(login); err != nil {
+	if err := found.CheckSettings(w.Login); err != nil {
 		return nil, SettingsError{err}
 	}
-	return found, found.Inspect(ctx, conn, &monitor.Config{Source: login, Filter: cfg.Filter}, position.Retained)
+	return found, found.Inspect(ctx, conn, &monitor.Config{Source: w.Login, Filter: w.Config.Filter}, position.Retained)
 }
 
 // examine inspects a server. It also returns an error unless the server has the transactions of published,
 // and can resume from state. published is state, or an earlier one to allow for replication lag.
-func (s *Selector) examine(ctx context.Context, conn *source.Server, cfg *config.Config, login source.Config, e source.Endpoint, published, state event.State) (*server.Server, error) {
-	found, err := inspect(ctx, conn, cfg, login, e)
+func (w *watcher) examine(ctx context.Context, conn *source.Server, e source.Endpoint, published, state event.State) (*server.Server, error) {
+	found, err := w.inspect(ctx, conn, e)
 	if err != nil {
 		return nil, err
 	}
+	s, sources := w.selector, w.Config.Sources
 	tables := cmp.Or(s.tables.Load(), new([]schema.ID))
 	if err := found.CheckLogging(*tables); err != nil || state.Position.GTIDs == nil {
 		return found, err
@@ -57,10 +58,10 @@ func (s *Selector) examine(ctx context.Context, conn *source.Server, cfg *config
 	if s.current != nil && s.current.ID == state.Position.Server {
 		instance = s.current.Info.Instance
 	}
-	if err := conn.CheckGaleraNode(ctx, login.At(e), found.Info, state.Position, instance, cfg.Sources.Allows); err != nil {
+	if err := conn.CheckGaleraNode(ctx, w.Login.At(e), found.Info, state.Position, instance, sources.Allows); err != nil {
 		return found, err
 	}
-	return found, s.checkPosition(ctx, found, s.needOf(published, cfg.Sources), s.needOf(state, cfg.Sources))
+	return found, s.checkPosition(ctx, found, s.needOf(published, sources), s.needOf(state, sources))
 }
 
 // needOf includes a split transaction, and the transactions that an initial snapshot has seen.

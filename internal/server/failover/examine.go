@@ -28,14 +28,15 @@ type Examiner struct {
 // first usable server. It allows the failover timeout for replication lag.
 func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
 	s := Selector{Errant: x.errant}
+	session := Session{Config: x.Config, Login: x.Config.Source(), Logger: zap.NewNop()}
 	s.tables.Store(&x.Tables)
 	if s.LoadErrant(x.Config, true, event.Position{}); s.Errant != x.errant {
 		x.errant = s.Errant
-		s.ClassifyErrant(ctx, Session{Config: x.Config, Login: x.Config.Source(), Logger: zap.NewNop()})
+		s.ClassifyErrant(ctx, session)
 	}
 	deadline := time.Now().Add(x.Config.Servers.Timeout)
 	for {
-		found, err := s.probe(ctx, x.Config, x.Config.Source(), e, x.state)
+		found, err := newWatcher(&s, session).probe(ctx, e, x.state, x.state)
 		switch {
 		case found != nil && found.Info.LocalGTIDs && !x.state.Position.IsZero():
 			return errors.New("GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")

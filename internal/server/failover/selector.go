@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.uber.org/zap"
+
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
@@ -61,6 +63,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 	}
 	var best *server.Server
 	s.Problems = nil
+	w := newWatcher(s, Session{Config: cfg, Login: login, Logger: zap.NewNop()}) // the caller logs s.Problems
 	// Without a previous session, any later entry may be the stored position's server.
 	searching := s.current == nil && state.Position.Server != ""
 	for _, e := range s.orderEndpoints(login.List) {
@@ -68,7 +71,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		if isFinal || best != nil && e == s.last {
 			break
 		}
-		found, err := s.probe(ctx, cfg, login, e, state)
+		found, err := w.probe(ctx, e, state, state)
 		if err != nil {
 			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
 			continue
@@ -125,16 +128,6 @@ func noCandidateError(errs []error, startsOver bool) error {
 func dial(ctx context.Context, login source.Config, e source.Endpoint) (*source.Server, error) {
 	login.ConnectTimeout, login.QueryTimeout = login.List.Timeout, login.List.Timeout
 	return source.Dial(ctx, login.At(e))
-}
-
-// probe inspects a server, and returns an error unless it is a candidate.
-func (s *Selector) probe(ctx context.Context, cfg *config.Config, login source.Config, e source.Endpoint, state event.State) (*server.Server, error) {
-	srv, err := dial(ctx, login, e)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = srv.Quit() }()
-	return s.examine(ctx, srv, cfg, login, e, state, state)
 }
 
 // CheckTables verifies that the current server logs the captured tables, and requires that of

@@ -56,7 +56,7 @@ func (w *watcher) checkStandbys(ctx context.Context, previous, state event.State
 	return result, inspected
 }
 
-// probe inspects another server. It returns an error unless the server has the transactions of
+// probe inspects a server. It returns an error unless the server has the transactions of
 // published, and retains those after state.
 func (w *watcher) probe(ctx context.Context, e source.Endpoint, published, state event.State) (*server.Server, error) {
 	srv, err := w.dial(ctx, e)
@@ -64,5 +64,5 @@ func (w *watcher) probe(ctx context.Context, e source.Endpoint, published, state
 		return nil, err
 	}
 	defer func() { _ = srv.Quit() }()
-	return w.selector.examine(ctx, srv, w.Config, w.Login, e, published, state)
+	return w.examine(ctx, srv, e, published, state)
 }

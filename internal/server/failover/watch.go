@@ -75,6 +75,7 @@ func isRejection(err error) bool {
 	return errors.Is(err, source.ErrAccess) || errors.Is(err, source.ErrRefused) || errors.Is(err, source.ErrTLS)
 }
 
+// watcher inspects the servers of a session's list.
 type watcher struct {
 	Session
 
@@ -94,10 +95,10 @@ func newWatcher(s *Selector, session Session) *watcher {
 		Current: s.current, List: w.Login.List, Required: w.Config.Sources.Allows, Logger: w.Logger, Dial: w.dial,
 		Examine: func(ctx context.Context, conn *source.Server, e source.Endpoint) (*server.Server, error) {
 			state := w.State()
-			return s.examine(ctx, conn, w.Config, w.Login, e, state, state)
+			return w.examine(ctx, conn, e, state, state)
 		},
 		Refresh: func(ctx context.Context) (*server.Server, error) {
-			return inspect(ctx, w.conn, w.Config, w.Login, s.current.Endpoint)
+			return w.inspect(ctx, w.conn, s.current.Endpoint)
 		},
 	}
 	return w
