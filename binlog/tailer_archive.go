@@ -77,7 +77,7 @@ func (t *Tailer) beginDetour(err error) bool {
 		return false
 	}
 	// With GTIDs, resetError handles a file that disappears during the dump.
-	if !errors.Is(s.err, ErrPurged) && (t.last.GTIDs != nil || !errors.Is(s.err, errUnreadable)) {
+	if disappeared := t.last.GTIDs == nil && errors.Is(s.err, errUnreadable); !disappeared && !errors.Is(s.err, ErrPurged) {
 		return false
 	}
 	if t.abandoned != nil {

@@ -130,7 +130,8 @@ func (t *Tailer) readAfterSeam(ctx context.Context, start event.Position) (txns 
 	d := t.detour
 	ranges := d.catalog.Ranges()
 	i := slices.IndexFunc(ranges, func(r archive.Range) bool {
-		return r.First.Timeline == d.chain.Timeline && isAhead(r.Last.End, start) && (!isAhead(r.First.Start, start) || r.First.Name.Chain == d.chain.Name.Chain)
+		startsInTime := !isAhead(r.First.Start, start) || r.First.Name.Chain == d.chain.Name.Chain
+		return r.First.Timeline == d.chain.Timeline && startsInTime && isAhead(r.Last.End, start)
 	})
 	if i < 0 {
 		return nil, archive.Origin{}, nil

@@ -68,8 +68,11 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 // initial snapshot contain. The connector's position cannot reveal that, because it is that of the first view.
 func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	p, err := s.translator.omitErrant(s.info, p)
-	if err != nil || len(p.Views) == 0 || len(p.Views) == 1 && p.Views[0].Window == "" {
+	if err != nil || len(p.Views) == 0 {
 		return err
+	}
+	if isAtPosition := len(p.Views) == 1 && p.Views[0].Window == ""; isAtPosition {
+		return nil
 	}
 	srv, info, err := inspectServer(ctx, s.cfg.Source())
 	if err != nil {

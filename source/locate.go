@@ -104,7 +104,8 @@ func isInsideTransaction(flavor event.Flavor, row []sql.NullString) bool {
 		return false
 	}
 	kind := row[2].String
-	return innerEvent.MatchString(kind) || strings.HasPrefix(kind, "Query") && (flavor == event.MariaDB || innerStatement.MatchString(row[5].String))
+	isInnerQuery := strings.HasPrefix(kind, "Query") && (flavor == event.MariaDB || innerStatement.MatchString(row[5].String))
+	return isInnerQuery || innerEvent.MatchString(kind)
 }
 
 // locateSet verifies that streaming can start after a GTID set. It fails if the server has not

@@ -39,7 +39,8 @@ func (c *Catalog) continues(r *run, p point) bool {
 		return false
 	}
 	// A reader that has moved to the new server must not read the old one's extra transactions.
-	return !r.abandoned || r.last.end.covers(p) && (p.history != c.head.history || !p.covers(c.head.last.end))
+	hasMoved := !r.last.end.covers(p) || p.history == c.head.history && p.covers(c.head.last.end)
+	return !r.abandoned || !hasMoved
 }
 
 func (c *Catalog) contains(r *run, p point) bool { return c.continues(r, p) || p.equals(r.last.end) }

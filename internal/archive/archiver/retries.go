@@ -19,7 +19,8 @@ type failureCounts map[time.Duration]int
 // add records the end of an attempt, and returns the state and the delay before the next one.
 func (f failureCounts) add(err error, healthy, uploaded bool) (State, time.Duration) {
 	// A replica with the same server id, or a store that loses segments, ends every healthy chain.
-	if healthy && !errors.Is(err, binlog.ErrServerID) && !errors.Is(err, errUncovered) || errors.Is(err, errReconfigured) {
+	recovered := healthy && !errors.Is(err, binlog.ErrServerID) && !errors.Is(err, errUncovered)
+	if recovered || errors.Is(err, errReconfigured) {
 		clear(f)
 	}
 	state, limit := classify(err, uploaded && !healthy)
