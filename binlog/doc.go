@@ -18,14 +18,15 @@
 //   - reader*.go is the state machine that tracks transactions, positions and the
 //     schema. It dispatches all event types, and an unknown type stops the stream.
 //   - event_*.go decode one event type each.
-//   - Package gtid implements the GTID sets of both flavors. cover.go determines
-//     which transactions precede a position.
+//   - inspect.go reads the facts with which package position decides whether a reader can
+//     continue. cover.go determines which transactions precede a position.
 //   - tablemap.go, rows*.go and internal/column convert row images to event.Value. A plan
 //     is compiled once per table version and run per row by other goroutines.
 //     rows_item.go pools the memory of rows events.
 //   - tailer.go connects, and reconnects between transactions. [Tailer.Poll]
 //     distinguishes a backlog from an idle server.
 //   - survey.go lists the groups of a binlog without decoding rows, to find a position.
+//     errant.go uses it to find harmless errant transactions.
 //   - temporary.go tracks the temporary tables of each database session.
 //   - rows_query.go extracts the text and tags of the statement that produced rows.
 //   - xa_buffer.go and xa_spill.go buffer the rows of unresolved XA branches.

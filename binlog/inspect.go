@@ -6,11 +6,14 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/position/gtid"
 )
 
 // Inspect reads the facts about a server's binlog that determine whether a reader can continue there.
@@ -98,3 +101,55 @@ func inspectServer(ctx context.Context, cfg Config) (s position.Facts, err error
 	s.Oldest.Server = cfg.Server // the reader's positions have that name, which may be ""
 	return s, nil
 }
+
+var (
+	ownedSource = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	ownerThread = regexp.MustCompile(`#\d+`)
+)
+
+// parseOwned parses gtid_owned, which has "#thread_id" after each transaction number and no
+// separator before the next server UUID. It returns an empty set if parsing fails, which can
+// only make [VerifyOffset] stricter.
+func parseOwned(text string) *gtid.MySQLSet {
+	set, err := gtid.ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
+	if err != nil {
+		return &gtid.MySQLSet{}
+	}
+	return set
+}
+
+// listedFile is a row of SHOW BINARY LOGS.
+type listedFile struct {
+	name      string
+	size      uint64
+	encrypted bool
+}
+
+// endsAt reports whether the given offset is the end of the binlog file. The size of an
+// encrypted file includes an encryption header, which event offsets do not count.
+func (f listedFile) endsAt(offset uint64) bool {
+	const encryptionHeader = 512
+	return offset == f.size || f.encrypted && offset+encryptionHeader == f.size
+}
+
+func listBinlogFiles(ctx context.Context, query queryFunc) ([]listedFile, error) {
+	rows, err := query(ctx, "SHOW BINARY LOGS")
+	if err != nil {
+		return nil, err
+	}
+	files := make([]listedFile, len(rows))
+	for i, row := range rows {
+		if len(row) < 2 {
+			return nil, errors.New("cannot parse the result of SHOW BINARY LOGS")
+		}
+		files[i] = listedFile{name: row[0].String, encrypted: len(row) > 2 && row[2].String == "Yes"}
+		if files[i].size, err = strconv.ParseUint(row[1].String, 10, 64); err != nil {
+			return nil, fmt.Errorf("parse the result of SHOW BINARY LOGS: %w", err)
+		}
+	}
+	return files, nil
+}
+
+// isDeleted reports whether f was deleted without PURGE BINARY LOGS. MySQL also lists other files that
+// it cannot open with size 0.
+func (f listedFile) isDeleted() bool { return f.size == 0 }

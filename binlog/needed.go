@@ -99,10 +99,6 @@ func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file
 	return nil, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
 }
 
-// isDeleted reports whether f was deleted without PURGE BINARY LOGS. MySQL also lists other files that
-// it cannot open with size 0.
-func (f listedFile) isDeleted() bool { return f.size == 0 }
-
 // LastWrite estimates the file's modification time. The server uses that time to expire binlog
 // files, but does not expose it through SQL. The estimate may be too early. f.Next must not be
 // empty.

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,22 +116,6 @@ type offsetVerifier struct {
 	uuid  string // server_uuid
 
 	read, executed, purged *gtid.MySQLSet // the GTIDs of the position, and of the server
-}
-
-var (
-	ownedSource = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
-	ownerThread = regexp.MustCompile(`#\d+`)
-)
-
-// parseOwned parses gtid_owned, which has "#thread_id" after each transaction number and no
-// separator before the next server UUID. It returns an empty set if parsing fails, which can
-// only make [VerifyOffset] stricter.
-func parseOwned(text string) *gtid.MySQLSet {
-	set, err := gtid.ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
-	if err != nil {
-		return &gtid.MySQLSet{}
-	}
-	return set
 }
 
 func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
@@ -318,54 +301,4 @@ func listEvents(ctx context.Context, query queryFunc, file string, offset uint64
 		events[i] = listedEvent{kind: row[2].String, info: row[5].String, end: offset}
 	}
 	return events, nil
-}
-
-// listedFile is a row of SHOW BINARY LOGS.
-type listedFile struct {
-	name      string
-	size      uint64
-	encrypted bool
-}
-
-// endsAt reports whether the given offset is the end of the binlog file. The size of an
-// encrypted file includes an encryption header, which event offsets do not count.
-func (f listedFile) endsAt(offset uint64) bool {
-	const encryptionHeader = 512
-	return offset == f.size || f.encrypted && offset+encryptionHeader == f.size
-}
-
-func listBinlogFiles(ctx context.Context, query queryFunc) ([]listedFile, error) {
-	rows, err := query(ctx, "SHOW BINARY LOGS")
-	if err != nil {
-		return nil, err
-	}
-	files := make([]listedFile, len(rows))
-	for i, row := range rows {
-		if len(row) < 2 {
-			return nil, errors.New("cannot parse the result of SHOW BINARY LOGS")
-		}
-		files[i] = listedFile{name: row[0].String, encrypted: len(row) > 2 && row[2].String == "Yes"}
-		if files[i].size, err = strconv.ParseUint(row[1].String, 10, 64); err != nil {
-			return nil, fmt.Errorf("parse the result of SHOW BINARY LOGS: %w", err)
-		}
-	}
-	return files, nil
-}
-
-// wasRead reports whether the start position's GTID set already contains id, so that the caller
-// must skip the transaction. It applies to a MySQL dump that was requested by file and offset.
-// After a failover, such a dump can repeat transactions, because the new server may have logged
-// them in a different order.
-//
-// wasRead returns an error if the repeated GTID originated on the connected server. That
-// server's binlog must have been reset.
-func (r *reader) wasRead(id gtid.ID) (bool, error) {
-	g, ok := id.(*gtid.MySQL)
-	switch {
-	case !ok || r.startGTIDs == nil || !r.startGTIDs.Contains(g):
-		return false, nil
-	case g.Source() == r.cfg.server:
-		return false, binlogResetError(event.Position{File: r.file, Offset: r.pos})
-	}
-	return true, nil
 }

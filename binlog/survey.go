@@ -11,7 +11,6 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
-	"cdcd/internal/position/errant"
 	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
@@ -126,87 +125,6 @@ func SurveyChain(ctx context.Context, cursor *archive.Cursor, end event.Position
 func OldestRetained(ctx context.Context, cfg Config) (event.Position, error) {
 	server, err := inspectServer(ctx, cfg.withDefaults())
 	return server.Oldest.Position, err
-}
-
-// ClassifyErrant adds the harmless transactions among ids to cfg.Errant. ids are GTIDs that originated
-// on the server. It returns the first GTIDs that are purged or not harmless, or "". Even if ids is "", it
-// first removes the server's transactions if it was rebuilt. It does not interrupt other dumps.
-func ClassifyErrant(ctx context.Context, cfg Config, ids string) (blocker string, _ error) {
-	cfg = cfg.withDefaults()
-	wanted, err := gtid.ParseMySQLSet(ids)
-	if err != nil {
-		return "", err
-	}
-	executed, purged, err := queryGTIDSets(ctx, cfg)
-	if err == nil {
-		err = verifyErrant(ctx, cfg, executed, purged)
-	}
-	if err != nil {
-		return "", err
-	}
-	wanted = wanted.Without(cfg.Errant.GTIDs())
-	if lost := wanted.Intersect(purged); !lost.Empty() {
-		return lost.String(), nil
-	}
-	return classifyDump(ctx, cfg, cfg.Errant, executed, wanted.Intersect(executed))
-}
-
-// verifyErrant removes the server's own transactions from cfg.Errant if its binlog was replaced since
-// they were classified.
-func verifyErrant(ctx context.Context, cfg Config, executed, purged *gtid.MySQLSet) error {
-	id, micros := cfg.Errant.Last(cfg.Server)
-	last, err := gtid.ParseMySQLSet(id)
-	if own, _ := cfg.Errant.Divide(cfg.Server); err != nil || !executed.Includes(own) {
-		cfg.Errant.Forget(cfg.Server)
-		return err
-	}
-	if purged.Includes(last) {
-		return nil
-	}
-	logged := cfg.Errant.Empty()
-	if _, err := classifyDump(ctx, cfg, logged, executed, last); err != nil {
-		return err
-	}
-	if _, loggedMicros := logged.Last(cfg.Server); loggedMicros != micros {
-		cfg.Errant.Forget(cfg.Server)
-	}
-	return nil
-}
-
-// classifyDump reads only the wanted transactions. It returns the first that is not harmless, or "".
-func classifyDump(ctx context.Context, cfg Config, into *errant.Registry, executed, wanted *gtid.MySQLSet) (blocker string, _ error) {
-	if wanted.Empty() {
-		return "", nil
-	}
-	cfg.ServerID, cfg.Sources = 0, nil
-	start := event.Position{Flavor: cfg.Flavor, GTIDs: executed.Without(wanted)}
-	stream, err := openDump(ctx, cfg, resumePlan{request: start})
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = stream.Close() }()
-	s := &survey{}
-	if s.reader, err = newReader(s.readerConfig(cfg), stream, start); err != nil {
-		return "", err
-	}
-	return s.classify(ctx, into.ForSource(cfg.Server), func() bool { return into.GTIDs().Includes(wanted) })
-}
-
-// classify reads until done returns true after a group. It ends earlier at a transaction that c does not
-// find harmless, and returns its GTID.
-func (s *survey) classify(ctx context.Context, c errant.Classifier, done func() bool) (blocker string, err error) {
-	r := s.reader
-	r.witness.Errant, s.captured = c, map[schema.ID]bool{}
-	for err == nil && r.witness.Errant.Blocker == "" {
-		s.group.DDL = nil
-		if err = s.step(ctx); err == nil && s.endsGroup() && done() {
-			break
-		}
-	}
-	if r.payload != nil {
-		r.payload.close()
-	}
-	return r.witness.Errant.Blocker, err
 }
 
 // executedBefore returns the GTID set at the start of a file. It includes MySQL's gtid_purged,
