@@ -71,9 +71,12 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 func countFiles(ctx context.Context, query queryFunc, flavor event.Flavor, files []listedFile, match func(start event.Position) (bool, error)) (int, error) {
 	var failed error
 	differs := func(i int) bool {
-		before, err1 := gtidsBefore(ctx, query, flavor, files[i].name)
-		matches, err2 := match(event.Position{Flavor: flavor, GTIDs: before})
-		failed = cmp.Or(failed, err1, err2)
+		before, err := gtidsBefore(ctx, query, flavor, files[i].name)
+		matches := false
+		if err == nil {
+			matches, err = match(event.Position{Flavor: flavor, GTIDs: before})
+		}
+		failed = cmp.Or(failed, err)
 		return !matches
 	}
 	count := len(files)
