@@ -17,7 +17,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/daemon"
-	"cdcd/event"
 )
 
 const checkHelp = `Check whether each connector in the files can run on cdcd. No daemon is needed.
@@ -279,20 +278,16 @@ func splitErrors(err error) (all []error) {
 }
 
 func printResults(w io.Writer, all []checkResult) error {
+	var text strings.Builder
 	for _, c := range all {
-		if _, err := fmt.Fprintln(w, event.Printable(c.summaryLine())); err != nil {
-			return err
-		}
+		printfTo(&text)("%s\n", c.summaryLine())
 		if len(c.PublishedTopics) > 0 && c.Result != resultRefused {
-			if _, err := fmt.Fprintln(w, "  published topics:", strings.Join(c.PublishedTopics, ", ")); err != nil {
-				return err
-			}
+			fmt.Fprintln(&text, "  published topics:", strings.Join(c.PublishedTopics, ", "))
 		}
-		if err := printFindings(w, c.Findings); err != nil {
-			return err
-		}
+		printFindings(&text, c.Findings)
 	}
-	return nil
+	_, err := io.WriteString(w, text.String())
+	return err
 }
 
 // summaryLine returns the connector's line of output. For a refused connector it lists only the

@@ -3,15 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/daemon"
-	"cdcd/event"
 	"cdcd/internal/base/panics"
 )
 
@@ -101,17 +99,12 @@ func (c *checkResult) checkServers(ctx context.Context, s daemon.Settings) (abor
 
 // printFindings prints the results of the --connect checks. Each suggested fix gets its own
 // line, so that it is easy to copy.
-func printFindings(w io.Writer, all []finding) error {
+func printFindings(text *strings.Builder, all []finding) {
+	printf := printfTo(text)
 	for _, f := range all {
-		if _, err := fmt.Fprintf(w, "  %-7s  %s: %s\n", f.Level, f.Part, event.Printable(f.Text)); err != nil {
-			return err
-		}
-		if f.Fix == "" {
-			continue
-		}
-		if _, err := fmt.Fprintf(w, "           fix: %s\n", event.Printable(f.Fix)); err != nil {
-			return err
+		printf("  %-7s  %s: %s\n", f.Level, f.Part, f.Text)
+		if f.Fix != "" {
+			printf("           fix: %s\n", f.Fix)
 		}
 	}
-	return nil
 }

@@ -124,15 +124,10 @@ runs. For connector health and snapshot progress, use "cdcd status".`,
 		Example: "  cdcd cluster status --config /etc/cdcd/cdcd.yaml",
 	}, func(v cluster.View) any { return v }, func(t io.Writer, c *cluster.Client, v cluster.View) {
 		printView(t, v)
-		printCertificate(t, c.CertificateValidUntil())
+		if until := c.CertificateValidUntil(); !until.IsZero() {
+			printfTo(t)("\nThe certificate of this node is valid until %s.\n", until.UTC().Format(time.RFC3339))
+		}
 	})
-}
-
-// printCertificate prints when the local node's certificate expires.
-func printCertificate(t io.Writer, until time.Time) {
-	if !until.IsZero() {
-		printfTo(t)("\nThe certificate of this node is valid until %s.\n", until.UTC().Format(time.RFC3339))
-	}
 }
 
 // viewCommand makes cmd fetch the cluster status and print it. For JSON output, it prints the

@@ -97,13 +97,10 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 // applyConnector creates or updates a connector, and describes the change. config is the
 // value of --config, if the flag was given.
 func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry, stopped bool, config string) (outcome string, notes []string, err error) {
-	text, err := n.do(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil)
 	known := property.Map{}
+	err = n.doJSON(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil, &known)
 	problem, refused := errors.AsType[*connect.Problem](err)
 	missing := refused && problem.Code == http.StatusNotFound
-	if err == nil {
-		err = json.Unmarshal(text, &known)
-	}
 	if err != nil && !missing {
 		return "", nil, err
 	}
@@ -115,7 +112,7 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 		outcome = "created, stopped"
 	}
 	if !missing {
-		names := changedProperties(known, wanted)
+		names := property.Changes(known, wanted)
 		if len(names) == 0 {
 			return "unchanged", nil, nil
 		}
@@ -149,23 +146,6 @@ func withStoredDestination(file, stored property.Map) property.Map {
 	}
 	defaults := map[string]string{"tenant": stored["cdcd.sink.pulsar.tenant"], "namespace": stored["cdcd.sink.pulsar.namespace"]}
 	return daemon.Config{Pulsar: defaults}.PinDestination(file)
-}
-
-// changedProperties returns the names of the properties that differ. A salt that is part of a
-// name, as in column.mask.hash.*.with.salt.*, is masked.
-func changedProperties(a, b property.Map) (names []string) {
-	for name := range a {
-		if value, ok := b[name]; !ok || value != a[name] {
-			names = append(names, property.PublicName(name))
-		}
-	}
-	for name := range b {
-		if _, ok := a[name]; !ok {
-			names = append(names, property.PublicName(name))
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 func connectorsValidateCommand(config *string) *cobra.Command {

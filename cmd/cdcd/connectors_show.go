@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"io"
 	"maps"
 	"net/http"
@@ -23,11 +22,7 @@ func connectorsShowCommand(config *string) *cobra.Command {
 	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
 		var c shownConnector
 		for path, into := range map[string]any{"": &c, "status": &c.Status, "topics": &c.topics} {
-			text, err := n.do(cmd.Context(), http.MethodGet, strings.TrimSuffix(connectorPath(args[0], path), "/"), nil)
-			if err == nil {
-				err = json.Unmarshal(text, into)
-			}
-			if err != nil {
+			if err := n.doJSON(cmd.Context(), http.MethodGet, strings.TrimSuffix(connectorPath(args[0], path), "/"), nil, into); err != nil {
 				return err
 			}
 		}

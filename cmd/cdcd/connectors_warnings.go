@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 
@@ -20,10 +19,7 @@ import (
 func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
 	const maxNamed = 20
 	var added struct{ Tables, Commands []string }
-	text, err := n.do(ctx, http.MethodPost, connectorPath(f.Name, "added-tables"), f.Config)
-	if err == nil {
-		err = json.Unmarshal(text, &added)
-	}
+	err := n.doJSON(ctx, http.MethodPost, connectorPath(f.Name, "added-tables"), f.Config, &added)
 	problem, refused := errors.AsType[*connect.Problem](err)
 	switch {
 	case refused && problem.Code == http.StatusNotFound: // older releases lack this endpoint

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -70,11 +69,7 @@ func (f *contractInputs) fetchConnectors(ctx context.Context) (all []*offline.Co
 		return nil, fmt.Errorf("table definitions require --schema, --mysql or a running cluster: %w", err)
 	}
 	get := func(path string, into any) error {
-		body, err := node.do(ctx, http.MethodGet, path, nil)
-		if err == nil {
-			err = json.Unmarshal(body, into)
-		}
-		if err != nil {
+		if err := node.doJSON(ctx, http.MethodGet, path, nil, into); err != nil {
 			return fmt.Errorf("read the cluster's connectors: %w", err)
 		}
 		return nil

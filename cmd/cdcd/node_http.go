@@ -182,3 +182,12 @@ func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]by
 	}
 	return nil, fmt.Errorf("%s returned %s: %w", req.URL.Redacted(), resp.Status, problem)
 }
+
+// doJSON is like do, but decodes the response body into response.
+func (n nodeClient) doJSON(ctx context.Context, method, path string, body, response any) error {
+	text, err := n.do(ctx, method, path, body)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, response)
+}

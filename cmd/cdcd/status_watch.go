@@ -8,10 +8,10 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/health/humanize"
 	"cdcd/retry"
 )
@@ -46,12 +46,9 @@ func (p polledStatus) staleReason(now time.Time) string {
 // watchStatus redraws the overview until ctx is done, and then returns nil. While the node is
 // unreachable, for example during a restart, it keeps showing the last status.
 func watchStatus(ctx context.Context, terminal screen, node nodeClient, first nodeStatus) error {
-	var poller sync.WaitGroup
-	defer poller.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	updates, initial := make(chan polledStatus), polledStatus{status: first, received: time.Now()}
-	poller.Go(func() { pollStatus(ctx, node, initial, updates) })
+	stop := panics.Go(ctx, func(ctx context.Context) { pollStatus(ctx, node, initial, updates) })
+	defer stop()
 	// Move the terminal's earlier content to its scrollback, so that it is not overwritten.
 	_, height := terminal.Size()
 	if _, err := io.WriteString(terminal, strings.Repeat("\n", height-1)); err != nil {
