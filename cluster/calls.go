@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -64,8 +65,11 @@ type response[Out any] struct {
 	Problem *wireError `json:"problem,omitempty"`
 }
 
+// callHandler serves one kind of call on a node.
+type callHandler[In, Out any] func(*Node, context.Context, In) (Out, error)
+
 // handleCall registers f as the handler of the named call.
-func handleCall[In, Out any](mux *http.ServeMux, n *Node, name string, f func(*Node, context.Context, In) (Out, error)) {
+func handleCall[In, Out any](mux *http.ServeMux, n *Node, name string, f callHandler[In, Out]) {
 	mux.HandleFunc("POST /"+name, func(w http.ResponseWriter, r *http.Request) {
 		var in In
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestSize)).Decode(&in); err != nil {
@@ -98,7 +102,8 @@ func call[In, Out any](ctx context.Context, c *rpcEndpoint, node, name string, i
 	}
 	resp, err := c.client.Do(req)
 	if err != nil {
-		return a.Out, fmt.Errorf("%w: no response from node %s: %w", ErrOutcomeUnknown, node, unwrapURLError(err))
+		cause := cmp.Or(errors.Unwrap(err), err) // omits the URL, with its hex-encoded node id
+		return a.Out, fmt.Errorf("%w: no response from node %s: %w", ErrOutcomeUnknown, node, cause)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -109,12 +114,4 @@ func call[In, Out any](ctx context.Context, c *rpcEndpoint, node, name string, i
 		return a.Out, fmt.Errorf("%w: read the response from node %s: %w", ErrOutcomeUnknown, node, err)
 	}
 	return a.Out, a.Problem.decode()
-}
-
-// unwrapURLError removes the URL, with its hex-encoded node id, from an HTTP client error.
-func unwrapURLError(err error) error {
-	if inner := errors.Unwrap(err); inner != nil {
-		return inner
-	}
-	return err
 }

@@ -107,9 +107,7 @@ func (c *Client) Apply(ctx context.Context, command offsets.Command) error {
 	if err != nil {
 		return err
 	}
-	_, err = callAnyNode(ctx, c, func(ctx context.Context, node string) (nothing, error) {
-		return call[[]byte, nothing](ctx, c.calls, node, "command", frame)
-	})
+	_, err = callCluster[nothing](ctx, c, "command", frame)
 	return explainOldLeader(command, err)
 }
 
@@ -170,10 +168,15 @@ func (c *Client) Finalize(ctx context.Context) error {
 }
 
 func (c *Client) sendMemberRequest(ctx context.Context, o memberRequest) error {
-	_, err := callAnyNode(ctx, c, func(ctx context.Context, node string) (nothing, error) {
-		return call[memberRequest, nothing](ctx, c.calls, node, "order", o)
-	})
+	_, err := callCluster[nothing](ctx, c, "order", o)
 	return err
+}
+
+// callCluster sends a request to the first node that responds.
+func callCluster[Out, In any](ctx context.Context, c *Client, name string, in In) (Out, error) {
+	return callAnyNode(ctx, c, func(ctx context.Context, node string) (Out, error) {
+		return call[In, Out](ctx, c.calls, node, name, in)
+	})
 }
 
 // callAnyNode tries the nodes in turn, starting with the client's own, until one responds or
@@ -230,8 +233,8 @@ type memberRequest struct {
 
 // memberHandlers returns the leader's handler for each memberRequest verb. The handlers must be
 // idempotent.
-func memberHandlers() map[string]func(*Node, context.Context, member) (nothing, error) {
-	return map[string]func(*Node, context.Context, member) (nothing, error){
+func memberHandlers() map[string]callHandler[member, nothing] {
+	return map[string]callHandler[member, nothing]{
 		"join": (*Node).serveJoin, "remove": (*Node).serveRemove, "transfer": (*Node).serveTransfer, "drain": (*Node).serveDrain,
 		"finalize": (*Node).serveFinalize,
 	}
@@ -243,30 +246,17 @@ func (n *Node) serveOrder(ctx context.Context, o memberRequest) (nothing, error)
 	if !known {
 		return nothing{}, fmt.Errorf("unknown cluster operation %.40q", o.Verb)
 	}
-	return forwardToLeader(ctx, n, o.Verb, serve, o.Member)
+	return forwardToLeader(o.Verb, serve)(n, ctx, o.Member)
 }
 
-// serveCommand forwards a client's command to the leader.
-func (n *Node) serveCommand(ctx context.Context, frame []byte) (nothing, error) {
-	return forwardToLeader(ctx, n, "apply", (*Node).serveApply, frame)
-}
-
-// serveStored forwards a client's request for a connector's stored offset to the leader.
-func (n *Node) serveStored(ctx context.Context, connector string) (Stored, error) {
-	return forwardToLeader(ctx, n, "load", (*Node).serveLoad, connector)
-}
-
-// serveHistory forwards a client's request for a connector's schema history to the leader.
-func (n *Node) serveHistory(ctx context.Context, q tablesRequest) (tablesPage, error) {
-	return forwardToLeader(ctx, n, "tables", (*Node).serveTables, q)
-}
-
-// forwardToLeader calls the leader on behalf of a client. It adds a timeout because the
-// client's request carries none.
-func forwardToLeader[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (Out, error) {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
-	defer cancel()
-	return callLeader(ctx, n, name, serve, in)
+// forwardToLeader returns a handler that calls the leader on behalf of a client. It adds a timeout
+// because the client's request carries none.
+func forwardToLeader[In, Out any](name string, serve callHandler[In, Out]) callHandler[In, Out] {
+	return func(n *Node, ctx context.Context, in In) (Out, error) {
+		ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+		defer cancel()
+		return callLeader(ctx, n, name, serve, in)
+	}
 }
 
 // serveLook returns the cluster status to a command-line client. Any node can serve the

@@ -124,9 +124,7 @@ func (c Config) withDefaults() Config {
 	c.Timing = c.Timing.withDefaults()
 	c.Version = cmp.Or(c.Version, offsets.Newest.Release())
 	c.MirrorInterval = cmp.Or(c.MirrorInterval, time.Second)
-	if c.Logger == nil {
-		c.Logger = zap.NewNop()
-	}
+	c.Logger = cmp.Or(c.Logger, zap.NewNop())
 	if c.OnFatal == nil {
 		c.OnFatal = func(err error) { c.Logger.Error("the node has failed and must exit", zap.Error(err)) }
 	}

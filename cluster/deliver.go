@@ -84,6 +84,13 @@ func (n *Node) startedRunner() (Runner, error) {
 	return nil, fmt.Errorf("%w: node %s has just started", ErrNotStreaming, n.cfg.NodeID)
 }
 
+// runnerAs returns an optional interface of the node's [Runner]. It returns false before [Node.Run].
+func runnerAs[T any](n *Node) (T, bool) {
+	r, _ := n.startedRunner()
+	optional, ok := r.(T)
+	return optional, ok
+}
+
 // serveSend forwards a client's message to the connector's node.
 func (n *Node) serveSend(ctx context.Context, d delivery) (nothing, error) {
 	return nothing{}, n.Deliver(ctx, d.Connector, d.Message)
@@ -124,10 +131,8 @@ func (n *Node) Tell(ctx context.Context, message []byte) error {
 }
 
 func (n *Node) serveHear(_ context.Context, message []byte) (nothing, error) {
-	if r := n.runner.Load(); r != nil {
-		if listener, ok := (*r).(Listener); ok {
-			listener.Hear(message)
-		}
+	if listener, ok := runnerAs[Listener](n); ok {
+		listener.Hear(message)
 	}
 	return nothing{}, nil
 }

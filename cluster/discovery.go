@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -61,22 +62,14 @@ func (n *Node) peerIDs() []string { return slices.Sorted(maps.Keys(n.cfg.Peers))
 type gate struct {
 	raft.StreamLayer
 
-	opened chan struct{}
-	once   sync.Once
+	opened atomic.Bool
 }
 
-func newGate(s raft.StreamLayer) *gate { return &gate{StreamLayer: s, opened: make(chan struct{})} }
+func newGate(s raft.StreamLayer) *gate { return &gate{StreamLayer: s} }
 
-func (g *gate) allowTraffic() { g.once.Do(func() { close(g.opened) }) }
+func (g *gate) allowTraffic() { g.opened.Store(true) }
 
-func (g *gate) isOpen() bool {
-	select {
-	case <-g.opened:
-		return true
-	default:
-		return false
-	}
-}
+func (g *gate) isOpen() bool { return g.opened.Load() }
 
 // errClosedGate is returned if raft dials a peer before this node has found or bootstrapped its
 // cluster.

@@ -15,7 +15,7 @@ import (
 
 // callLeader runs a call on the leader, which may be this node. It retries during elections
 // until ctx is done, so the call must be idempotent.
-func callLeader[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
+func callLeader[In, Out any](ctx context.Context, n *Node, name string, serve callHandler[In, Out], in In) (out Out, err error) {
 	err = retryCall(ctx, func() (err error) {
 		out, err = callLeaderOnce(ctx, n, name, serve, in)
 		return err
@@ -38,7 +38,7 @@ func retryCall(ctx context.Context, attempt func() error) error {
 
 // callLeaderOnce is callLeader without retries. A remote call is cancelled if the leader
 // changes.
-func callLeaderOnce[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
+func callLeaderOnce[In, Out any](ctx context.Context, n *Node, name string, serve callHandler[In, Out], in In) (out Out, err error) {
 	if err := n.fatalError(); err != nil {
 		return out, fmt.Errorf("%w: %w: %w", ErrOutcomeUnknown, errNodeFailed, err)
 	}

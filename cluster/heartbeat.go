@@ -160,9 +160,7 @@ type heartbeater struct {
 	// goroutine accesses it.
 	duplicateID gracePeriod
 
-	mu       sync.Mutex // guards the fields below
-	leave    bool
-	cordoned bool
+	leave, cordoned atomic.Bool
 }
 
 // run sends heartbeats until ctx is done. It sends one immediately when the leader changes.
@@ -273,29 +271,19 @@ func (e *gracePeriod) isWithin(limit time.Duration) bool {
 	return time.Since(e.since) < limit
 }
 
-func (h *heartbeater) isLeaving() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.leave || h.cordoned
-}
+func (h *heartbeater) isLeaving() bool { return h.leave.Load() || h.cordoned.Load() }
 
 // StandAside asks the leader to move this node's connectors elsewhere and assign it no new
 // ones, until it is called with on=false. Use it if this node cannot run connectors but others
 // can.
 func (n *Node) StandAside(on bool) {
-	n.heartbeater.mu.Lock()
-	changed := n.heartbeater.cordoned != on
-	n.heartbeater.cordoned = on
-	n.heartbeater.mu.Unlock()
-	if changed {
+	if n.heartbeater.cordoned.Swap(on) != on {
 		n.heartbeater.leaving.notify()
 	}
 }
 
 // announceLeaving makes all future heartbeats ask the leader to move this node's connectors.
 func (h *heartbeater) announceLeaving() {
-	h.mu.Lock()
-	h.leave = true
-	h.mu.Unlock()
+	h.leave.Store(true)
 	h.leaving.notify()
 }

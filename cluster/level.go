@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -95,8 +96,7 @@ func levelError(need offsets.Level) error {
 // support. A new cluster has no earlier release to roll back to, so "cdcd cluster finalize" is
 // not needed.
 func (n *Node) setInitialLevel(ctx context.Context) error {
-	isNew := false
-	n.Read(func(s *offsets.State) { isNew = s.Index() == 0 })
+	isNew := n.fsm.appliedIndex() == 0
 	l := offsets.Level(n.initialLevel.Load())
 	if !isNew || l <= offsets.Level1 {
 		return nil
@@ -114,12 +114,7 @@ type Release struct {
 }
 
 // String returns the version.
-func (r Release) String() string {
-	if r.Version == "" {
-		return offsets.Level1.Release()
-	}
-	return r.Version
-}
+func (r Release) String() string { return cmp.Or(r.Version, offsets.Level1.Release()) }
 
 // liveReleases returns the release of each live node.
 func (l *liveness) liveReleases(now time.Time) map[string]Release {

@@ -5,8 +5,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
-
-	"cdcd/offsets"
 )
 
 // metrics holds a node's Prometheus collectors.
@@ -30,11 +28,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 	}
 	gauge("leader", "1 if this node is the cluster leader, otherwise 0.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) })
 	gauge("term", "Current raft term; it increases with every election.", func() float64 { return float64(n.raft.CurrentTerm()) })
-	gauge("applied_index", "Raft log index of the last command applied on this node.", func() float64 {
-		var index uint64
-		n.Read(func(s *offsets.State) { index = s.Index() })
-		return float64(index)
-	})
+	gauge("applied_index", "Raft log index of the last command applied on this node.", func() float64 { return float64(n.fsm.appliedIndex()) })
 	if n.cfg.TLS != (TLS{}) {
 		m.collectors = append(m.collectors, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: "cdcd", Name: "certificate_valid_until_seconds", Help: "Expiry time of the node certificate or its CA certificate, whichever is earlier, in Unix seconds.",

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/base/panics"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -32,8 +33,7 @@ type offsetMirror struct {
 
 	wake    chan struct{} // signals that a connector offset is waiting to be written
 	sending chan struct{} // a semaphore, held while a command is in flight
-	stop    context.CancelFunc
-	done    chan struct{}
+	close   func()        // makes one attempt to send the pending offsets and stops the goroutine; set by start
 
 	mu       sync.Mutex // guards the fields below
 	pending  map[string]offsets.Entry
@@ -49,7 +49,7 @@ type sessionKey struct {
 func newOffsetMirror(apply func(context.Context, offsets.Command) error, level func() offsets.Level, interval time.Duration, l *zap.Logger, m *metrics) *offsetMirror {
 	return &offsetMirror{
 		apply: apply, level: level, interval: interval, logger: l, metrics: m,
-		wake: make(chan struct{}, 1), sending: make(chan struct{}, 1), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), sending: make(chan struct{}, 1),
 		pending: map[string]offsets.Entry{}, rejected: map[sessionKey]error{},
 	}
 }
@@ -97,20 +97,12 @@ func (m *offsetMirror) rejectionFor(o sessionKey) error {
 
 // start starts the goroutine that writes queued offsets to the raft log until close is called.
 func (m *offsetMirror) start(ctx context.Context) {
-	ctx, m.stop = context.WithCancel(ctx)
-	go func() {
-		defer close(m.done)
+	m.close = panics.Go(ctx, func(ctx context.Context) {
 		m.run(ctx)
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 		defer cancel()
 		m.logFailure(m.sendPending(last))
-	}()
-}
-
-// close makes one attempt to send the pending offsets and stops the goroutine.
-func (m *offsetMirror) close() {
-	m.stop()
-	<-m.done
+	})
 }
 
 func (m *offsetMirror) run(ctx context.Context) {

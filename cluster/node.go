@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,7 +31,7 @@ type Node struct {
 	gate       *gate
 	transport  transport
 	votes      *voteGuard
-	bolt       closer
+	bolt       io.Closer
 	compressor *compressor
 	metrics    *metrics
 	mirrors    *offsetMirror
@@ -65,8 +66,6 @@ type Node struct {
 	closeOnce sync.Once
 	closeErr  error
 }
-
-type closer interface{ Close() error }
 
 // Read calls fn with this node's copy of the cluster state, which may lag behind the leader's.
 // fn must not retain the state or block.

@@ -11,15 +11,8 @@ type statusObserver interface {
 	Forget(connector string)
 }
 
-// findObserver returns nil before [Node.Run], or if the runner is not a statusObserver.
-func (n *Node) findObserver() statusObserver {
-	r, _ := n.startedRunner()
-	o, _ := r.(statusObserver)
-	return o
-}
-
 func (n *Node) selfReport() (r *status.NodeReport) {
-	if o := n.findObserver(); o != nil {
+	if o, ok := runnerAs[statusObserver](n); ok {
 		r = o.NodeReport()
 	}
 	if r != nil { // a cordoned node always has a problem to report
@@ -29,7 +22,7 @@ func (n *Node) selfReport() (r *status.NodeReport) {
 }
 
 func (n *Node) observeDeletions() {
-	if o := n.findObserver(); o != nil {
+	if o, ok := runnerAs[statusObserver](n); ok {
 		n.fsm.mu.Lock()
 		defer n.fsm.mu.Unlock()
 		n.fsm.onDelete = o.Forget

@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"sync"
+	"sync/atomic"
 
 	"cdcd/offsets"
 )
@@ -54,8 +54,7 @@ type offsetStore struct {
 	compressor *compressor
 	connector  string
 
-	mu      sync.Mutex // guards session
-	session offsets.SessionID
+	session atomic.Uint64 // an offsets.SessionID
 }
 
 // Load returns the connector's offset, node and sessions. The result includes all writes
@@ -81,9 +80,7 @@ func (a *offsetStore) openSession(ctx context.Context, above offsets.SessionID, 
 	if err := a.backend.Apply(ctx, c); err != nil {
 		return 0, fmt.Errorf("open session %d of connector %s: %w", c.ID, a.connector, err)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.session = c.ID
+	a.session.Store(uint64(c.ID))
 	return c.ID, nil
 }
 
@@ -107,9 +104,7 @@ func (a *offsetStore) Reset(ctx context.Context, o offsets.Offset) error {
 }
 
 func (a *offsetStore) currentSession() sessionKey {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return sessionKey{a.connector, a.session}
+	return sessionKey{a.connector, offsets.SessionID(a.session.Load())}
 }
 
 // History returns the connector's schema history: all stored table definitions, oldest first.
@@ -209,9 +204,7 @@ func (n *Node) loadStored(ctx context.Context, connector string) (Stored, error)
 }
 
 func (c *Client) loadStored(ctx context.Context, connector string) (Stored, error) {
-	return callAnyNode(ctx, c, func(ctx context.Context, node string) (Stored, error) {
-		return call[string, Stored](ctx, c.calls, node, "stored", connector)
-	})
+	return callCluster[Stored](ctx, c, "stored", connector)
 }
 
 // tablesRequest requests the entries of a connector's schema history that are newer than a
@@ -237,7 +230,5 @@ func (n *Node) loadTables(ctx context.Context, q tablesRequest) (tablesPage, err
 }
 
 func (c *Client) loadTables(ctx context.Context, q tablesRequest) (tablesPage, error) {
-	return callAnyNode(ctx, c, func(ctx context.Context, node string) (tablesPage, error) {
-		return call[tablesRequest, tablesPage](ctx, c.calls, node, "history", q)
-	})
+	return callCluster[tablesPage](ctx, c, "history", q)
 }

@@ -103,19 +103,14 @@ func (n *Node) newHandler() http.Handler {
 	handleCall(mux, n, "confirm", (*Node).serveConfirm)
 	handleCall(mux, n, "index", (*Node).serveIndex)
 	handleCall(mux, n, "load", (*Node).serveLoad)
-	handleCall(mux, n, "stored", (*Node).serveStored)
+	handleCall(mux, n, "stored", forwardToLeader("load", (*Node).serveLoad))
 	handleCall(mux, n, "tables", (*Node).serveTables)
-	handleCall(mux, n, "history", (*Node).serveHistory)
-	handleCall(mux, n, "join", (*Node).serveJoin)
+	handleCall(mux, n, "history", forwardToLeader("tables", (*Node).serveTables))
 	handleCall(mux, n, "back", (*Node).serveBack)
 	handleCall(mux, n, "return", (*Node).serveReturn)
-	handleCall(mux, n, "remove", (*Node).serveRemove)
-	handleCall(mux, n, "transfer", (*Node).serveTransfer)
-	handleCall(mux, n, "drain", (*Node).serveDrain)
-	handleCall(mux, n, "finalize", (*Node).serveFinalize)
 	handleCall(mux, n, "view", (*Node).serveView)
 	handleCall(mux, n, "order", (*Node).serveOrder)
-	handleCall(mux, n, "command", (*Node).serveCommand)
+	handleCall(mux, n, "command", forwardToLeader("apply", (*Node).serveApply))
 	handleCall(mux, n, "look", (*Node).serveLook)
 	handleCall(mux, n, "send", (*Node).serveSend)
 	handleCall(mux, n, "deliver", (*Node).serveDeliver)
@@ -124,6 +119,9 @@ func (n *Node) newHandler() http.Handler {
 	handleCall(mux, n, "hear", (*Node).serveHear)
 	handleCall(mux, n, "probe", (*Node).serveProbe)
 	handleCall(mux, n, "write-probe", (*Node).serveWriteProbe)
+	for verb, serve := range memberHandlers() {
+		handleCall(mux, n, verb, serve)
+	}
 	return mux
 }
 
@@ -210,17 +208,17 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 // the one or two heartbeat timeouts that raft would spend waiting for a leader. A failure is
 // harmless, because raft's normal election still takes place.
 func (n *Node) electSingleVoter() {
-	configuration := n.raft.GetConfiguration()
-	if configuration.Error() != nil {
+	members, err := n.raftMembers()
+	if err != nil {
 		return
 	}
-	voters := slices.DeleteFunc(slices.Clone(configuration.Configuration().Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+	voters := slices.DeleteFunc(slices.Clone(members), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	if len(voters) != 1 || voters[0].ID != raft.ServerID(n.cfg.NodeID) {
 		return
 	}
 	self := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.cfg.NodeID), Addr: []byte(n.transport.LocalAddr())}
 	var answer raft.TimeoutNowResponse
-	err := n.transport.TimeoutNow(voters[0].ID, n.transport.LocalAddr(), &raft.TimeoutNowRequest{RPCHeader: self}, &answer)
+	err = n.transport.TimeoutNow(voters[0].ID, n.transport.LocalAddr(), &raft.TimeoutNowRequest{RPCHeader: self}, &answer)
 	if err != nil {
 		n.logger.Info("cannot start an immediate election on a single node; waiting for the election timeout", zap.Error(err))
 	}

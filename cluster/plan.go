@@ -183,13 +183,7 @@ func (p *planner) candidateHosts() []*host {
 
 // stableHosts returns the nodes that may receive a connector during rebalancing.
 func (p *planner) stableHosts() []*host {
-	var stable []*host
-	for _, h := range p.hosts {
-		if h.stable {
-			stable = append(stable, h)
-		}
-	}
-	return stable
+	return slices.DeleteFunc(slices.Clone(p.hosts), func(h *host) bool { return !h.stable })
 }
 
 // balanceLoad moves at most one connector to the least loaded node. It tries the source nodes

@@ -48,11 +48,7 @@ func (n *Node) serveWriteProbe(ctx context.Context, p writeProbeRequest) (proble
 
 // runProbe calls f with the node's runner, and returns the text of its error.
 func runProbe[R any](n *Node, f func(R) error) (problem string, err error) {
-	var runner any
-	if r := n.runner.Load(); r != nil {
-		runner = *r
-	}
-	prober, ok := runner.(R)
+	prober, ok := runnerAs[R](n)
 	if !ok {
 		return "", fmt.Errorf("node %s has just started", n.cfg.NodeID)
 	}

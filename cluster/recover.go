@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"time"
@@ -32,7 +33,7 @@ type Recovery struct {
 	After       []Member // the new members, all voters
 
 	cfg       Config
-	bolt      closer
+	bolt      io.Closer
 	store     store
 	snapshots raft.SnapshotStore
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -21,12 +22,7 @@ const (
 // as soon as any of its certificates does.
 func chainsExpiry(chains [][]*x509.Certificate) (until time.Time) {
 	for _, chain := range chains {
-		first := chain[0].NotAfter
-		for _, cert := range chain {
-			if cert.NotAfter.Before(first) {
-				first = cert.NotAfter
-			}
-		}
+		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 		if first.After(until) {
 			until = first
 		}
