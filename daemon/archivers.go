@@ -24,9 +24,7 @@ var errArchiveNotShared = errors.New("the cluster has several nodes, which share
 // mayArchive reports whether a connector's configuration may enable the archive. It resolves no
 // reference, so a connector without an archive causes no further calls to a secret store.
 func mayArchive(node *cluster.Node, key property.Key, name string) bool {
-	var sealed []byte
-	node.Read(func(s *offsets.State) { sealed = s.Config(name) })
-	props, err := openConfig(key, name, sealed)
+	props, err := openConfig(key, name, storedConfig(node, name))
 	value := strings.TrimSpace(props["cdcd.archive.enabled"])
 	return err == nil && value != "" && !strings.EqualFold(value, "false")
 }

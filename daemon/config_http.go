@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -59,12 +60,7 @@ func (c httpConfig) validate() error {
 }
 
 // guestRole returns the role of unauthenticated clients.
-func (c httpConfig) guestRole() string {
-	if c.Guests == "" {
-		return access.Read.String()
-	}
-	return c.Guests
-}
+func (c httpConfig) guestRole() string { return cmp.Or(c.Guests, access.Read.String()) }
 
 // accessRules returns the HTTP authorization rules. The configuration must have been validated.
 func (c httpConfig) accessRules(refs property.References) (r access.Rules, err error) {

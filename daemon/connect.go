@@ -90,10 +90,8 @@ func (c connectWorker) Delete(ctx context.Context, name string) error {
 // It returns the default version if debezium.version cannot be resolved that way.
 func (c connectWorker) DebeziumVersion(name string) string {
 	const key = "debezium.version"
-	var stored []byte
-	c.node.Read(func(s *offsets.State) { stored = s.Config(name) })
 	// Ignore the error, because the connector itself reports an unreadable configuration.
-	props, _ := openConfig(c.key, name, stored)
+	props, _ := openConfig(c.key, name, storedConfig(c.node, name))
 	worker := c.settings.Config.ConnectorWorker()
 	release := cmp.Or(strings.TrimSpace(props[key]), worker.Properties[key])
 	if !property.Asks(property.Map{key: release}) {

@@ -36,6 +36,12 @@ func (t *connectorMetrics) forConnector(cfg config.Config) *connector.Metrics {
 	return m
 }
 
+func (t *connectorMetrics) remove(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byName, name)
+}
+
 // readActivity returns a connector's activity on this node. It is empty if it never ran here.
 func (t *connectorMetrics) readActivity(name string) status.Activity {
 	t.mu.Lock()

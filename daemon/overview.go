@@ -97,9 +97,3 @@ func (d *Daemon) listProblems() (problems []error) {
 	}
 	return problems
 }
-
-func (t *connectorMetrics) remove(name string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.byName, name)
-}

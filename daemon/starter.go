@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
+	"cdcd/internal/base/panics"
 )
 
 const (
@@ -33,8 +34,7 @@ type starter struct {
 	revision func(name string) uint64
 
 	changed chan struct{}
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	stop    func() // ends the run goroutine, and waits for it
 
 	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
@@ -57,8 +57,7 @@ func openStarter(ctx context.Context, m *connector.Manager, dir string, revision
 		}
 	}
 	s := &starter{manager: m, file: file, revision: revision, changed: make(chan struct{}, 1), guard: newCrashGuard(maps.Clone(file.saved))}
-	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
-	s.running.Go(func() { s.run(ctx) })
+	s.stop = panics.Go(context.WithoutCancel(ctx), s.run)
 	return s
 }
 
@@ -234,7 +233,6 @@ func (s *starter) crashLoopsWithoutGrant() (runs []connector.Run) {
 // counts.
 func (s *starter) close() {
 	s.stop()
-	s.running.Wait()
 	s.manager.Close()
 	s.mu.Lock()
 	s.guard.assign(nil)

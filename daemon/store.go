@@ -65,13 +65,18 @@ func (r raftStore) PutTables(ctx context.Context, tables []*schema.Table) error 
 		defer r.cache.saveMemory()()
 	}
 	tables = slices.SortedStableFunc(slices.Values(tables), func(a, b *schema.Table) int { return cmp.Compare(a.Version, b.Version) })
+	return wrapUnavailable(putTables(ctx, r.store, tables))
+}
+
+// putTables encodes and stores table versions, one batch at a time.
+func putTables(ctx context.Context, store tableStore, tables []*schema.Table) error {
 	for batch := range slices.Chunk(tables, tableBatch) {
-		out, err := encodeTables(batch)
+		encoded, err := encodeTables(batch)
 		if err != nil {
 			return err
 		}
-		if err := r.store.PutTables(ctx, out); err != nil {
-			return wrapUnavailable(err)
+		if err := store.PutTables(ctx, encoded); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -60,30 +60,13 @@ type tableStore interface {
 // Inspect opens a connector's stored offsets and table definitions for reading. The path
 // argument is the location of cdcd.yaml.
 func Inspect(ctx context.Context, path, name string, log *zap.Logger) (*StoredConnector, error) {
-	sc, err := openStored(ctx, path, name, true, log)
-	if err != nil {
-		return nil, err
-	}
-	if err := sc.loadOffsets(ctx); err != nil {
-		return nil, errors.Join(err, sc.Close())
-	}
-	return sc, nil
+	return openStored(ctx, path, name, true, log)
 }
 
 // Edit is like [Inspect], but opens the connector for writing. It fails if the connector is
 // running.
 func Edit(ctx context.Context, path, name string, log *zap.Logger) (*StoredConnector, error) {
-	sc, err := openStored(ctx, path, name, false, log)
-	if err != nil {
-		return nil, err
-	}
-	if err = sc.waitStopped(ctx); err == nil {
-		err = sc.loadOffsets(ctx)
-	}
-	if err != nil {
-		return nil, errors.Join(err, sc.Close())
-	}
-	return sc, nil
+	return openStored(ctx, path, name, false, log)
 }
 
 // Name returns the connector's name.
@@ -144,6 +127,15 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		return nil, errors.Join(err, sc.Close())
 	}
 	sc.config, sc.settings.Kafka.Logger = sc.settings.connectors[0], log
+	if !readOnly {
+		err = sc.waitStopped(ctx)
+	}
+	if err == nil {
+		err = sc.loadOffsets(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, sc.Close())
+	}
 	return sc, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 
 	"cdcd/connector"
 	"cdcd/connector/property"
@@ -47,14 +46,8 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 	if err := sc.openSession(ctx); err != nil {
 		return err
 	}
-	for batch := range slices.Chunk(plan.Tables, tableBatch) {
-		tables, err := encodeTables(batch)
-		if err != nil {
-			return err
-		}
-		if err := sc.store.PutTables(ctx, tables); err != nil {
-			return err
-		}
+	if err := putTables(ctx, sc.store, plan.Tables); err != nil {
+		return err
 	}
 	return sc.storeState(ctx, plan.State)
 }

@@ -132,9 +132,9 @@ func (s submission) matchesFile(config []byte, f configfile.Connector) bool {
 	return err == nil && property.Equal(props, f.Config)
 }
 
-func (s submission) storedConfig(f configfile.Connector) (config []byte) {
-	s.registry.Read(func(st *offsets.State) { config = st.Config(f.Name) })
-	return config
+func storedConfig(r registry, name string) (sealed []byte) {
+	r.Read(func(s *offsets.State) { sealed = s.Config(name) })
+	return sealed
 }
 
 // logUnchangedFile handles a connector file that this node has already submitted. It logs if
@@ -148,7 +148,7 @@ func (s submission) logUnchangedFile(f configfile.Connector) {
 	if names := property.HasLiteralSecrets(f.Config); s.key.IsZero() && len(names) > 0 {
 		log.Warn("an earlier release stored credentials unencrypted; rotate the credentials, and either use a ${...} reference for them or set cluster.secret", zap.Strings("properties", names))
 	}
-	switch stored := s.storedConfig(f); {
+	switch stored := storedConfig(s.registry, f.Name); {
 	case stored == nil:
 		log.Warn("ignoring the file of a deleted connector; to recreate the connector, change the file or start the node once without the file")
 	case !s.matchesFile(stored, f):
@@ -161,7 +161,7 @@ func (s submission) logUnchangedFile(f configfile.Connector) {
 // returns the file's configuration with its secrets encrypted. The before argument is the
 // configuration that this node last submitted, or nil.
 func (s submission) submitFile(ctx context.Context, f configfile.Connector, before []byte, checks *sync.WaitGroup) ([]byte, error) {
-	stored := s.storedConfig(f)
+	stored := storedConfig(s.registry, f.Name)
 	if stored != nil && s.matchesFile(stored, f) {
 		return stored, nil
 	}

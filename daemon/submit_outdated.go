@@ -39,9 +39,7 @@ func (s submission) canDecrypt(name string, config []byte) bool {
 // nil if the configuration is not from a file, or if older nodes might be unable to read this
 // data.
 func (s submission) fileOrigin(f configfile.Connector, stored []byte) *offsets.File {
-	var level offsets.Level
-	s.registry.Read(func(st *offsets.State) { level = st.Level() })
-	if f.Path == "" || level < offsets.Level2 {
+	if f.Path == "" || levelOf(s.registry) < offsets.Level2 {
 		return nil
 	}
 	from := &offsets.File{Name: strings.ToValidUTF8(filepath.Base(f.Path), "?"), Digest: s.key.Digest(f.Name, f.Config)}

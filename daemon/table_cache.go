@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"maps"
 	"sync"
 	"weak"
 
@@ -86,10 +87,6 @@ func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
 
 // sweepLocked removes the entries whose tables were garbage collected.
 func (d *tableCache) sweepLocked() {
-	for h, t := range d.byHash {
-		if t.Value() == nil {
-			delete(d.byHash, h)
-		}
-	}
+	maps.DeleteFunc(d.byHash, func(_ offsets.Hash, t weak.Pointer[schema.Table]) bool { return t.Value() == nil })
 	d.sizeAfterSweep = len(d.byHash)
 }

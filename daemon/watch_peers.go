@@ -118,7 +118,7 @@ func (s submission) checkPeers(ctx context.Context, f configfile.Connector, stor
 func (s submission) isReplacedByFile(f configfile.Connector) bool {
 	var origin offsets.File
 	s.registry.Read(func(st *offsets.State) { origin = st.File(f.Name) })
-	return s.peers != nil && origin.Name != "" && origin.Digest != s.key.Digest(f.Name, f.Config) && s.canDecrypt(f.Name, s.storedConfig(f))
+	return s.peers != nil && origin.Name != "" && origin.Digest != s.key.Digest(f.Name, f.Config) && s.canDecrypt(f.Name, storedConfig(s.registry, f.Name))
 }
 
 // peerEditTimeout limits how long a starting node waits for other nodes to submit their files.
