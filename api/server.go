@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,19 +88,9 @@ type Config struct {
 	Registerer prometheus.Registerer
 }
 
-func (c Config) logger() *zap.Logger {
-	if c.Logger == nil {
-		return zap.NewNop()
-	}
-	return c.Logger
-}
+func (c Config) logger() *zap.Logger { return cmp.Or(c.Logger, zap.NewNop()) }
 
-func (c Config) auditLogger() *zap.Logger {
-	if c.AuditLogger == nil {
-		return c.logger()
-	}
-	return c.AuditLogger
-}
+func (c Config) auditLogger() *zap.Logger { return cmp.Or(c.AuditLogger, c.logger()) }
 
 // Server serves HTTP until it is closed.
 type Server struct {
@@ -123,11 +114,8 @@ func Open(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("listen for HTTP on %s: %w", cfg.Listen, err)
 	}
 	log := cfg.logger()
-	host, _, err := net.SplitHostPort(l.Addr().String())
-	if err != nil {
-		return nil, errors.Join(err, l.Close())
-	}
-	s := &Server{addr: l.Addr(), done: make(chan struct{}), http: newHTTP(Handler(cfg, net.ParseIP(host).IsLoopback()), log)}
+	local := l.Addr().(*net.TCPAddr).IP.IsLoopback()
+	s := &Server{addr: l.Addr(), done: make(chan struct{}), http: newHTTP(Handler(cfg, local), log)}
 	serve := s.http.Serve
 	if s.http.TLSConfig = keys; keys != nil {
 		serve = func(l net.Listener) error { return s.http.ServeTLS(l, "", "") }

@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/api/access"
+	"cdcd/offsets"
 )
 
 // clusterTimeout limits one call to the cluster or to a connector's database server. It
@@ -68,9 +69,9 @@ func Register(t *Router, cfg Config) {
 	administer(http.MethodPut, "/connectors/{name}/config", "configured", c.putConfig)
 	administer(http.MethodPatch, "/connectors/{name}/config", "configured", c.patchConfig)
 	administer(http.MethodDelete, "/connectors/{name}", "deleted", c.deleteConnector)
-	operate(http.MethodPut, "/connectors/{name}/pause", "paused", c.pause)
-	operate(http.MethodPut, "/connectors/{name}/resume", "running", c.resume)
-	operate(http.MethodPut, "/connectors/{name}/stop", "stopped", c.stop)
+	operate(http.MethodPut, "/connectors/{name}/pause", "paused", c.setTarget(offsets.Paused, http.StatusAccepted))
+	operate(http.MethodPut, "/connectors/{name}/resume", "running", c.setTarget(offsets.Running, http.StatusAccepted))
+	operate(http.MethodPut, "/connectors/{name}/stop", "stopped", c.setTarget(offsets.Stopped, http.StatusNoContent))
 	operate(http.MethodPost, "/connectors/{name}/restart", "restarted", c.restart)
 	operate(http.MethodPost, "/connectors/{name}/tasks/{task}/restart", "restarted", c.restartTask)
 	t.add(http.MethodPatch, "/connectors/{name}/offsets", true, c.changeHandler(access.Administer, searchTimeout, "another position", c.alterOffsets))

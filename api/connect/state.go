@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strconv"
@@ -53,10 +54,7 @@ func (c Connector) hasTask() bool {
 // RUNNING when its task fails. A connector that waits to retry also has a FAILED task. The
 // worker id is the node id.
 func statusOf(name, version string, c Connector) status {
-	worker := c.Node
-	if worker == "" {
-		worker = c.Leader
-	}
+	worker := cmp.Or(c.Node, c.Leader)
 	at := func(state string) workState { return workState{state, worker, version} }
 	s := status{Name: name, Connector: at(running), Tasks: []taskStatus{}, Type: "source"}
 	task := taskStatus{workState: at(unassigned)}
@@ -155,21 +153,12 @@ func (c rest) listTasks(r *http.Request) (reply, error) {
 	return ok(all), nil
 }
 
-func (c rest) pause(r *http.Request) (reply, error) {
-	return c.setTarget(r, offsets.Paused, http.StatusAccepted)
-}
-
-func (c rest) resume(r *http.Request) (reply, error) {
-	return c.setTarget(r, offsets.Running, http.StatusAccepted)
-}
-
-func (c rest) stop(r *http.Request) (reply, error) {
-	return c.setTarget(r, offsets.Stopped, http.StatusNoContent)
-}
-
-func (c rest) setTarget(r *http.Request, t offsets.Target, code int) (reply, error) {
-	name := r.PathValue("name")
-	return reply{code: code}, asNotFound(c.Worker.SetTarget(r.Context(), name, t), unknownOnStateChange, name)
+// setTarget returns an endpoint that sets a connector's target state, and responds with code.
+func (c rest) setTarget(t offsets.Target, code int) endpoint {
+	return func(r *http.Request) (reply, error) {
+		name := r.PathValue("name")
+		return reply{code: code}, asNotFound(c.Worker.SetTarget(r.Context(), name, t), unknownOnStateChange, name)
+	}
 }
 
 // restart restarts the task if includeTasks is set. Otherwise it does nothing, because a cdcd
