@@ -85,11 +85,7 @@ func (a anchors) decodeMapping(pairs []*ast.MappingValueNode) (any, error) {
 		}
 		object[pair.Key.GetToken().Value] = value
 	}
-	for name, value := range merged {
-		if _, own := object[name]; !own {
-			object[name] = value
-		}
-	}
+	merge(object, merged)
 	return object, nil
 }
 
