@@ -1,11 +1,16 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/daemon"
+	"cdcd/sink/format"
 )
 
 // warnWeakSecret prints a warning if cluster.secret in a configuration file is too short or easy
@@ -29,4 +34,36 @@ func warnWeakSecret(w io.Writer, path string, resolve bool) {
 	case key.IsWeak():
 		printfTo(w)("warning: cluster.secret is easy to guess; use a random string, such as the output of: openssl rand -base64 32\n")
 	}
+}
+
+// addPublishedTopics lists the topics of the connector's contracts. It warns if no list limits the
+// change topics, because a user may expect the contracts to do that.
+func (c *checkResult) addPublishedTopics() {
+	for _, one := range config.Contracts(c.config[property.Contracts]) {
+		c.PublishedTopics = append(c.PublishedTopics, one.Topic)
+	}
+	lists := []string{"database.include.list", "database.exclude.list", "table.include.list", "table.exclude.list"}
+	isSet := func(name string) bool { return strings.TrimSpace(c.config[name]) != "" }
+	if len(c.PublishedTopics) > 0 && !slices.ContainsFunc(lists, isSet) {
+		c.Warnings = append(c.Warnings, "cdcd.contracts: no include or exclude list is set, so every table also gets a change topic; to publish only the contracts, set table.exclude.list=.*")
+	}
+}
+
+// versionWarning compares debezium.version with the Debezium version that runs in Kafka
+// Connect. It returns a warning if their record formats differ, and otherwise "".
+func versionWarning(worker config.Worker, props map[string]string, running string) string {
+	const name = "debezium.version"
+	var major, minor int
+	if _, err := fmt.Sscanf(running, "%d.%d", &major, &minor); err != nil {
+		return ""
+	}
+	want, other := format.Debezium36, format.Debezium37
+	if major > 3 || major == 3 && minor >= 7 {
+		want, other = other, want
+	}
+	// A ${...} reference or an invalid value equals neither version, so it causes no warning.
+	if cmp.Or(strings.TrimSpace(props[name]), worker.Properties[name], string(format.Debezium36)) != string(other) {
+		return ""
+	}
+	return fmt.Sprintf("%s: is %s, but the connector runs on Debezium %d.%d; set %s=%s to keep its column types", name, other, major, minor, name, want)
 }
