@@ -29,6 +29,7 @@ import (
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 	"cdcd/snapshot"
+	"cdcd/source"
 )
 
 // keylessStore omits row keys, like raft.
@@ -201,6 +202,15 @@ func TestRaftOnly_ViewRenewal(t *testing.T) {
 	f(snapshot.ErrOld, ErrUnavailable, event.TableProgress{}, false)
 	f(nil, nil, event.TableProgress{}, false)
 	f(nil, ErrUnavailable, event.TableProgress{}, false)
+}
+
+func TestRaftOnly_FailedViewEndsExactProgress(t *testing.T) {
+	s := testSession(parsed(t, "cdcd.revision.headers", "true"), Deps{Store: &keylessStore{flushErr: ErrUnavailable}})
+	s.out.sink, s.memory.start.ExactProgress = discardingSink(func(event.State) {}), true
+	s.at = &startPoint{state: event.State{Snapshot: &event.Progress{}}, snapshot: &snapshotPlan{view: &view{sessions: []*source.Server{nil}}}}
+	if _, err := s.runInitialSnapshot(t.Context()); !errors.Is(err, ErrUnavailable) || s.memory.start.ExactProgress {
+		t.Errorf("got %v, ExactProgress=%t", err, s.memory.start.ExactProgress)
+	}
 }
 
 func TestRaftOnly_SignalWaitsForRaft(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 )
 
 // errDefinitionRead explains the restart after the server was queried for a missing table
-// definition. The next run uses that definition. If the definition was unusable, the next run
+// definition. The next session uses that definition. If the definition was unusable, it
 // skips the table, as configured.
 var errDefinitionRead = errors.New("restarting after a missing table definition was requested from the server")
 

@@ -49,6 +49,14 @@ func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error
 	return nil
 }
 
+// checkRecovered repeats the request of the previous session if its registry was unavailable.
+func (w *registryWatch) checkRecovered(ctx context.Context, cfg format.Config, last error) error {
+	if !hasType[*registry.UnavailableError](last) {
+		return nil
+	}
+	return w.open(ctx, &cfg, last)
+}
+
 // start checks the registries periodically until the returned function is called.
 func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *zap.Logger) (stop func()) {
 	return panics.Go(ctx, func(ctx context.Context) {

@@ -64,7 +64,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
 		advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
-	s.advisor.Config = &s.cfg
+	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory
 	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}
 	s.translator = translator{
 		cfg: &s.cfg, log: r.log, errant: r.selector.Errant, instance: r.memory.instance,

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +20,7 @@ import (
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/retry"
 	"cdcd/sink/format"
+	"cdcd/sink/registry"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
 )
@@ -134,3 +137,17 @@ func testSession(cfg config.Config, deps Deps) *session {
 }
 
 func testRunner(cfg config.Config, deps Deps) *runner { return newRunner(New(cfg, deps)) }
+
+func TestRun_RegistryOutageFencesNoProducer(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	cfg := oneRowConfig(t, "value.converter", confluentAvro, "value.converter.schema.registry.url", server.URL)
+	r := testRunner(cfg, Deps{Store: NewMemory(event.State{}), OpenSink: func(context.Context, config.Config, target.Hooks) (Sink, error) {
+		return nil, errors.New("the sink was opened")
+	}})
+	r.lastErr = &registry.UnavailableError{Err: registry.ErrReload}
+	r.registries.reread = func() (config.Config, error) { return cfg, io.ErrUnexpectedEOF }
+	if again, err := r.runSession(t.Context(), &retry.Backoff{}); !again || !hasType[*registry.UnavailableError](err) {
+		t.Errorf("the session ended with %v", err)
+	}
+}

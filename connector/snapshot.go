@@ -141,9 +141,6 @@ func estimateTables(ctx context.Context, srv *source.Server, tables []schema.ID)
 
 // runInitialSnapshot publishes the existing rows, if the start has opened a view.
 func (s *session) runInitialSnapshot(ctx context.Context) (result outcome, err error) {
-	if err := checkMasks(&s.cfg, s.at.tracker.Tables()); err != nil {
-		return result, err
-	}
 	s.warnOmittedRows(s.at.state.Snapshot)
 	if s.at.snapshot == nil {
 		if s.status.snapshot.Load() == nil {

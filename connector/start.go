@@ -62,7 +62,6 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	if err := s.commit(ctx, at); err != nil {
 		return s, result, err
 	}
-	s.at = at
 
 	// Snapshot, then stream.
 	defer s.startChecks(ctx)()
@@ -72,8 +71,8 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	return s, result, s.contractTables(at.tracker).ExplainRows(s.annotateTopicError(err, at.tracker.Tables()))
 }
 
-// prepare reloads the credentials, opens the object stores and connects to a single server. The
-// choice among several servers depends on the stored state.
+// prepare reloads the credentials, checks the object stores and registries, and connects to a single
+// server. The choice among several servers depends on the stored state.
 func (r *runner) prepare(ctx context.Context, db *database) error {
 	if err := retry.Sleep(ctx, r.disruptions.delayAfter(r.lastErr, time.Now())); err != nil {
 		return err
@@ -82,7 +81,10 @@ func (r *runner) prepare(ctx context.Context, db *database) error {
 		return err
 	}
 	r.archive.BeginSession(ctx, r.cfg.Archive)
-	if err := r.large.BeginSession(ctx, &r.cfg, r.deps.Metrics.large); err != nil || r.servers != nil {
+	if err := r.large.BeginSession(ctx, &r.cfg, r.deps.Metrics.large); err != nil {
+		return err
+	}
+	if err := r.registries.checkRecovered(ctx, r.cfg.Format, r.lastErr); err != nil || r.servers != nil {
 		return err
 	}
 	return r.connect(ctx, &r.cfg, db)
@@ -148,11 +150,13 @@ func (s *session) load(ctx context.Context) (*startPoint, error) {
 	return s.initialize(ctx)
 }
 
-// commit applies the configuration to a start point, and stores the result.
+// commit applies the configuration to a start point, stores the result and sets s.at.
 func (s *session) commit(ctx context.Context, b *startPoint) error {
 	var steps []func(context.Context, *startPoint) error
 	switch s.plan.Action {
-	case plan.Inspect:
+	case plan.Inspect: // stores nothing
+		s.at = b
+		s.deps.Metrics.commits.BeginSession()
 		return nil
 	case plan.Initialize, plan.ReloadTables:
 		// Once the position is stored, the contracts must publish every row of these definitions.
@@ -172,8 +176,10 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 	for _, t := range s.memory.recovered {
 		b.tracker.Give(t)
 	}
+	s.at = b
+	s.deps.Metrics.commits.BeginSession()
 	s.advisor.CheckServer(ctx, s.info, b.tracker)
-	return nil
+	return checkMasks(&s.cfg, b.tracker.Tables())
 }
 
 func (s *session) checkContracts(ctx context.Context, b *startPoint) error {
@@ -249,7 +255,6 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 
 // startChecks starts the background checks of the target, of foreign keys and of labels.
 func (s *session) startChecks(ctx context.Context) (stop func()) {
-	s.deps.Metrics.commits.BeginSession()
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
 		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },

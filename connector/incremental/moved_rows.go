@@ -11,7 +11,7 @@ import (
 	"cdcd/snapshot"
 )
 
-// contractMoves holds the rows that the open transaction has moved without a record for an output, or for any if output is "".
+// contractMoves holds the rows that the open transaction has moved without a record for an output.
 type contractMoves struct {
 	snapshot.MovedRows
 	table schema.ID
