@@ -213,6 +213,6 @@ func (s *session) withIncremental(ctx context.Context, stream Source, info sourc
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.log)),
 		Inbox: s.inbox, Logger: s.log, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
-		SuspendLogOnly: !s.out.hasLevel(offsets.Level4), Reconnecting: reconnecting,
+		CanSuspend: s.out.hasLevel(offsets.Level4), Reconnecting: reconnecting,
 	})
 }

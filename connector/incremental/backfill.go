@@ -111,7 +111,7 @@ func (e *Stream) backfillRenamed() {
 		unfinished := e.signals.Backfilling()
 		for _, old := range b.allowedBackfills(r.From) {
 			e.interruptBackfill(old)
-			e.queue.Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j == jobs.OfBackfill(old) })
+			e.queue.Cancel(jobs.Renamed, func(j jobs.Job) bool { return j == jobs.OfBackfill(old) })
 		}
 		for _, next := range b.allowedBackfills(r.To) {
 			old := event.Backfill{Table: r.From, Contract: next.Contract}

@@ -115,11 +115,11 @@ type options struct {
 	Outputs  *publish.Outputs
 	OnError  func(error) // may be nil
 
-	InInitial      func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
-	SuspendLogOnly bool                 // see [Session.SuspendLogOnly]
-	Published      publishedColumnsFunc // may be nil
-	Reconnecting   *atomic.Bool         // may be nil
-	PatternTime    time.Duration        // 0 for maxPatternTime
+	InInitial    func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
+	CanSuspend   bool
+	Published    publishedColumnsFunc // may be nil
+	Reconnecting *atomic.Bool         // may be nil
+	PatternTime  time.Duration        // 0 for maxPatternTime
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -135,8 +135,8 @@ type Session struct {
 	Logger    *zap.Logger
 	Throttle  *throttle.Limiter // nil for no rate limit
 	OnError   func(error)       // called if a requested snapshot cannot start; may be nil
-	// SuspendLogOnly is set if the cluster cannot store [event.Signals.Suspended].
-	SuspendLogOnly bool
+	// CanSuspend is set if the cluster can store [event.Signals.Suspended].
+	CanSuspend bool
 	// Reconnecting is true while the binlog stream has no connection. It may be nil.
 	Reconnecting *atomic.Bool
 }
@@ -148,7 +148,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m, Backfill: s.Backfill,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
-		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, SuspendLogOnly: s.SuspendLogOnly,
+		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, CanSuspend: s.CanSuspend,
 		Published: newPublishedColumns(ctx, &cfg), Reconnecting: s.Reconnecting,
 		InInitial: func(id schema.ID) bool {
 			return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) && !cfg.Filter.Signals(id)
@@ -173,7 +173,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	}
 	e.updateSignals(func(*event.Signals) {})
 	e.settled = e.signals
-	e.queue = jobs.Queue{Log: log, Allows: cfg.Backfill.Selects, CanSuspend: !cfg.SuspendLogOnly}.In(&e.signals)
+	e.queue = jobs.Queue{Log: log, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
 	in.dropUnstored(e.signals.Taken)
 	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)

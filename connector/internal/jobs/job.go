@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"cmp"
+	"slices"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -86,15 +87,19 @@ func OfChunks(t *event.Incremental) Job {
 }
 
 // OfView returns the jobs of a blocking snapshot, which may be nil.
-func OfView(b *event.Blocking) (all []Job) {
+func OfView(b *event.Blocking) []Job {
 	if b == nil {
 		return nil
 	}
+	return List(&event.Signals{Blocking: []*event.Blocking{b}})
+}
+
+func findInView(b *event.Blocking, match func(Job) bool) bool {
 	progress := map[schema.ID]*event.TableProgress{}
 	for _, t := range cmp.Or(b.Progress, &event.Progress{}).Tables {
 		progress[t.ID] = t
 	}
-	for _, t := range b.Tables {
+	return slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool {
 		j := Job{Table: t.ID, Signal: b.Signal, Contract: b.Contract, Method: View, Condition: t.Select, Sealed: t.Condition != 0}
 		switch p := progress[t.ID]; {
 		case b.Progress == nil:
@@ -103,9 +108,8 @@ func OfView(b *event.Blocking) (all []Job) {
 		case p.Begun():
 			j.Phase = Running
 		}
-		all = append(all, j.withCause(len(b.Tables) == 1))
-	}
-	return all
+		return match(j.withCause(len(b.Tables) == 1))
+	})
 }
 
 func ofSuspended(t event.Suspended) Job {
@@ -132,20 +136,20 @@ func (j Job) withCause(ownRequest bool) Job {
 
 // List returns the jobs in s, which may be nil, in the order in which they run.
 func List(s *event.Signals) (all []Job) {
-	if s == nil {
-		return nil
-	}
-	for _, b := range s.Blocking {
-		all = append(all, OfView(b)...)
-	}
-	for _, t := range s.Tables {
-		all = append(all, OfChunks(t))
-	}
-	for _, b := range s.Backfill {
-		all = append(all, OfBackfill(b))
-	}
-	for _, t := range s.Suspended {
-		all = append(all, ofSuspended(t))
-	}
+	find(s, func(j Job) bool {
+		all = append(all, j)
+		return false
+	})
 	return all
+}
+
+// find calls match for each job until it returns true. It does not copy the queue, which can be long.
+func find(s *event.Signals, match func(Job) bool) bool {
+	if s == nil {
+		return false
+	}
+	return slices.ContainsFunc(s.Blocking, func(b *event.Blocking) bool { return findInView(b, match) }) ||
+		slices.ContainsFunc(s.Tables, func(t *event.Incremental) bool { return match(OfChunks(t)) }) ||
+		slices.ContainsFunc(s.Backfill, func(b event.Backfill) bool { return match(OfBackfill(b)) }) ||
+		slices.ContainsFunc(s.Suspended, func(t event.Suspended) bool { return match(ofSuspended(t)) })
 }

@@ -14,7 +14,8 @@ import (
 const maxSuspended = 64
 
 // Suspend warns that a job cannot finish, because its table is missing. If the table is captured and
-// the job has no condition, the job restarts when another table takes the name.
+// the job has no condition, a suspended copy restarts when another table takes the name. The caller
+// ends the original.
 func (q Queue) Suspend(j Job, captured bool) {
 	restarts := q.CanSuspend && captured && !j.IsConditional()
 	q.Log.Warn("the snapshot of a table is incomplete, because the table was dropped, renamed or excluded, or its definition is unknown",
@@ -41,14 +42,15 @@ func (q Queue) Resume(id schema.ID) {
 // FollowRename extends the unfinished initial or incremental snapshot of a table to its new name.
 // inInitial is true if an initial snapshot would read a table of that name.
 func (q Queue) FollowRename(from, to schema.ID, inInitial bool) {
-	for _, j := range List(*q.state) {
+	find(*q.state, func(j Job) bool {
 		initial := j.Cause == Initial && j.Phase != Done && inInitial
 		requested := j.Cause == Signal && j.Method == Chunks && j.Phase != Suspended
 		if j.Table == from && !j.IsConditional() && (initial || requested) {
 			j.Table = to
 			q.restartRenamed(j)
 		}
-	}
+		return false
+	})
 }
 
 func (q Queue) restartRenamed(j Job) {

@@ -9,7 +9,8 @@ import (
 	"cdcd/event"
 )
 
-// Queue changes the jobs of one connector state. Call [Queue.In] first.
+// Queue changes the jobs of one connector state. Call [Queue.In] first. UpdateView and AdvanceView
+// need none of its fields.
 type Queue struct {
 	Log        *zap.Logger
 	Allows     func(event.Backfill) bool // reports whether the configuration has a backfill
@@ -33,7 +34,7 @@ func (q Queue) update(f func(*event.Signals)) {
 }
 
 // Contains reports whether a job matches.
-func (q Queue) Contains(match func(Job) bool) bool { return slices.ContainsFunc(List(*q.state), match) }
+func (q Queue) Contains(match func(Job) bool) bool { return find(*q.state, match) }
 
 // Add appends jobs that have the same method. Those of a view form one request.
 func (q Queue) Add(jobs ...Job) {
@@ -168,6 +169,7 @@ const (
 	Stopped      Reason = "an incremental snapshot was stopped"
 	Reconfigured Reason = "backfill cancelled by the configuration or by a new initial snapshot"
 	NoSuchTable  Reason = "backfill cancelled, because no table has that name"
+	Renamed      Reason = "backfill cancelled under the old name of a renamed table"
 	Recreated    Reason = "suspended snapshot cancelled, because its table was created again and the stream has all its rows"
 	evicted      Reason = "suspended snapshot cancelled, because too many are suspended; it will not restart after a rename"
 )
@@ -184,7 +186,9 @@ func (q Queue) Cancel(why Reason, match func(Job) bool, details ...zap.Field) []
 
 // remove returns the jobs that it has removed. The caller must add them again or report them.
 func (q Queue) remove(match func(Job) bool) (removed []Job) {
-	before := *q.state
+	if !q.Contains(match) {
+		return nil
+	}
 	takes := func(jobs ...Job) bool {
 		if slices.ContainsFunc(jobs, func(j Job) bool { return !match(j) }) {
 			return false
@@ -198,9 +202,6 @@ func (q Queue) remove(match func(Job) bool) (removed []Job) {
 		s.Backfill = without(s.Backfill, func(b event.Backfill) bool { return takes(OfBackfill(b)) })
 		s.Suspended = without(s.Suspended, func(t event.Suspended) bool { return takes(ofSuspended(t)) })
 	})
-	if len(removed) == 0 {
-		*q.state = before // an unchanged state needs no commit
-	}
 	return removed
 }
 

@@ -149,3 +149,20 @@ func (f *fixture) randomOperation(r *rand.Rand) {
 	}
 	operations[r.IntN(len(operations))]()
 }
+
+// The stream searches the queue for each table that DDL creates or renames.
+func TestQueue_SearchDoesNotCopy(t *testing.T) {
+	f := newFixture()
+	for i := range 100 {
+		f.Add(OfInitial(table(strconv.Itoa(i))))
+		f.Add(Job{Table: table(strconv.Itoa(i)), Method: Chunks})
+	}
+	allocations := testing.AllocsPerRun(1, func() {
+		f.Resume(table("x"))
+		f.FollowRename(table("x"), table("y"), true)
+		f.AddOnce(OfInitial(table("99")))
+	})
+	if allocations > 0 {
+		t.Errorf("got %v allocations", allocations)
+	}
+}
