@@ -97,6 +97,15 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	if !last.Snapshot.IsComplete() && next.Snapshot == nil && !next.Position.IsZero() {
 		warn("the unfinished initial snapshot is cancelled; request a snapshot of " + listUnfinished(last.Snapshot) + ".")
 	}
+	var backfills []string
+	for _, b := range last.Signals.Backfilling() {
+		if b.Contract == "" && next.Position.IsZero() { // other resets keep all backfills
+			backfills = append(backfills, b.String())
+		}
+	}
+	if len(backfills) > 0 {
+		warn("the unfinished backfills are cancelled; unless snapshot.mode takes a snapshot, request one of " + message.List(backfills, maxSummaryNames) + ".")
+	}
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
 	next.Signals = sealer.Seal(next.Signals)
 	kept := next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
@@ -107,16 +116,18 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	return plan
 }
 
+// maxSummaryNames limits the tables that a warning of a reset names.
+const maxSummaryNames = 20
+
 // listUnfinished names the tables that a snapshot has yet to read completely.
 func listUnfinished(p *event.Progress) string {
-	const maxNames = 20
 	var names []string
 	for _, t := range p.Tables {
 		if !t.IsComplete() {
 			names = append(names, t.ID.String())
 		}
 	}
-	return message.List(names, maxNames)
+	return message.List(names, maxSummaryNames)
 }
 
 // cancelsSignals reports whether the state after a reset lacks a requested snapshot. If raft and Kafka

@@ -7,7 +7,10 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/offsets"
+	"cdcd/schema"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
@@ -119,4 +122,17 @@ func TestOffsets_ResetRefused(t *testing.T) {
 	down := standing(emptyTopic, mirrored(8))
 	down.Unread = errors.New("connection refused")
 	f("Kafka is down", down, ToKafka, "cannot read the stored position from Kafka", "connection refused")
+}
+
+func TestSeal_ReportsCancelledBackfill(t *testing.T) {
+	state := at(9)
+	state.Signals = state.Signals.WithBackfill(event.Backfill{Table: schema.ID{Database: "d", Name: "added"}}, event.Backfill{Contract: "kept"})
+	s := Offsets{Delivery: config.Disabled, Raft: Stored{State: state}}
+	for to, cancels := range map[Target]bool{ToNow: true, ToLast: false, "binlog.000002:4": false} {
+		next, err := s.Reset(to, at(1).Position)
+		summary := s.Seal(ResetPlan{State: next}, property.Key{}, offsets.Newest).Summary
+		if err != nil || (len(next.Signals.Backfill) == 1) != cancels || strings.HasSuffix(summary, "of d.added.") != cancels {
+			t.Errorf("--to %s: kept %v with the summary %q, %v", to, next.Signals.Backfill, summary, err)
+		}
+	}
 }
