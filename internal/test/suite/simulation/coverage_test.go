@@ -21,9 +21,9 @@ func TestCoverage(t *testing.T) {
 	}
 	blocks := string(must(os.ReadFile(profile)))
 	for area, files := range map[string]string{
-		"start and takeover": "connector/{run,session,start,takeover,stream,server_list,failover}",
-		"snapshot scheduling": "connector/{snapshot,snapshot_resume,view,handover,blocking,blocking_source,backfill,added_tables," +
-			"incremental/chunk,incremental/backfill,incremental/suspended}",
+		"start and takeover": "connector/{connector,run,session,start,connect,output,takeover,load,stream,server_list,failover,internal/plan/plan}",
+		"snapshot scheduling": "connector/{snapshot,snapshot_resume,view,view_watch,handover,blocking,blocking_source,reconfigure,added_tables,moved_topics,load_added," +
+			"incremental/chunk,incremental/backfill,incremental/renames,internal/jobs/queue,internal/jobs/missing_tables,internal/jobs/view_changes}",
 		"resets": "{connector/offsets,connector/rewind,connector/set_position,internal/reset/reset}",
 	} {
 		pattern := strings.NewReplacer("{", "(?:", ",", "|", "}", ")").Replace(files)
