@@ -2,11 +2,17 @@
 // in parallel, writes them to a sink in order, and advances the position only after the sink
 // has stored all earlier records.
 //
-// The run loop (run.go) starts one session after another. A session (session.go) inspects the
-// server, opens the sink, takes the connector over (takeover.go), restores the tables
-// (start.go), and runs package pipeline on the binlog (stream.go) until something fails. After
-// a transient error the next session resumes from the last committed state. Any other error
-// stops the connector (classify.go, status.go).
+// The runner (run.go) starts one session after another. After a transient error or a planned
+// restart, the next session resumes from the last committed state. Any other error stops the
+// connector (classify.go). Read runPhases in start.go first:
+//
+//	prepare, connect  connect.go, server_list.go
+//	take over         takeover.go, output.go
+//	plan              package plan
+//	load              load.go; failover.go translates the position
+//	commit            start.go, reconfigure.go, moved_topics.go, load_added.go
+//	snapshot          snapshot.go
+//	stream            stream.go
 //
 // With Kafka transactions, records and state are committed atomically. Without them, the result
 // of a crash depends on when it occurs:
@@ -25,6 +31,7 @@
 // the stream or concurrently with it. docs/guides/snapshots.md describes the guarantees.
 //
 //	views          view.go, lock.go     consistent read views and their binlog positions
+//	               view_watch.go        the changes made while a view is opened
 //	               scan.go              reading the binlog between two positions
 //	initial        snapshot.go          the snapshot before streaming
 //	               snapshot_access.go   privileges and user-defined SELECT statements
@@ -37,7 +44,7 @@
 //	               set_position.go      the signal that sets the position
 //	notifications  notifications.go     notifications and their channels
 //
-// Pending signal requests and snapshot progress are part of the state.
+// Pending signal requests and snapshot progress are part of the state; see package jobs.
 //
 // The package never imports cluster: the store it needs is declared here.
 package connector
