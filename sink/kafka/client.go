@@ -29,6 +29,7 @@ type client struct {
 	timeout     time.Duration
 	fetchLimit  uint32       // replaces maxResponse if it is larger
 	topicIDs    bool         // request topic IDs, available since Metadata v10 (Kafka 2.8)
+	capVersions bool         // apply supportedVersion to every request
 	correlation atomic.Int32 // the last correlation ID used
 	brokerIndex atomic.Int32 // selects the broker for requestAny
 	known       atomic.Pointer[[]kmsg.MetadataResponseBroker]
@@ -89,7 +90,7 @@ func (c *client) updateBootstrap() {
 
 func (c *client) close() { c.transport.CloseIdleConnections() }
 
-// do sends req to a broker, using the version set in req.
+// do sends req to a broker, using the version set in req unless capVersions lowers it.
 func (c *client) do(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	resp, _, err := c.send(ctx, broker, req)
 	return resp, err
@@ -97,6 +98,9 @@ func (c *client) do(ctx context.Context, broker int32, req kmsg.Request) (kmsg.R
 
 // send is like do, but also reports whether the broker may have received the request.
 func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, bool, error) {
+	if c.capVersions {
+		req.SetVersion(c.supportedVersion(kmsg.Key(req.Key()), req.GetVersion()))
+	}
 	id := c.correlation.Add(1)
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())

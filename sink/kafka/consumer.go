@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/retry"
@@ -27,6 +29,10 @@ var (
 // Consumer reads data topics. It joins no consumer group and creates no topic. Its methods return
 // [ErrMissingTopic] only for a topic that it has never seen. It is safe for concurrent use.
 type Consumer struct {
+	// TimeoutHint and TruncatedHint are appended to the errors for a timeout and for an offset after
+	// the end of its partition. Set them before the first request.
+	TimeoutHint, TruncatedHint string
+
 	client  *client
 	timeout time.Duration
 
@@ -48,7 +54,7 @@ type TopicInfo struct {
 }
 
 // NewConsumer returns a Consumer, which connects at the first request. The timeout limits each
-// request with its retries, and the wait for an open transaction.
+// request with its retries, and the wait for an open transaction. Zero means one minute.
 func NewConsumer(c Config, timeout time.Duration) (*Consumer, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -58,8 +64,8 @@ func NewConsumer(c Config, timeout time.Duration) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl.fetchLimit, cl.topicIDs = maxScannedBatch, true
-	return &Consumer{client: cl, timeout: timeout, layouts: map[string]topicLayout{}}, nil
+	cl.fetchLimit, cl.topicIDs, cl.capVersions = maxScannedBatch, true, true
+	return &Consumer{client: cl, timeout: cmp.Or(timeout, time.Minute), layouts: map[string]topicLayout{}}, nil
 }
 
 // Close closes the connections.
@@ -158,9 +164,13 @@ func (c *Consumer) loadVersions(ctx context.Context) error {
 	if c.client.versions != nil {
 		return nil
 	}
-	caps, err := c.client.fetchCapabilities(ctx)
-	if err == nil {
-		c.client.versions = caps.versions
+	r, err := c.client.requestAny(ctx, &kmsg.ApiVersionsRequest{Version: 0}) // v3 requires Kafka 2.4
+	if err != nil {
+		return err
+	}
+	resp := r.(*kmsg.ApiVersionsResponse)
+	if err = codeError(resp.ErrorCode); err == nil {
+		c.client.versions = parseCapabilities(resp).versions
 	}
 	return err
 }
@@ -218,7 +228,7 @@ func (c *Consumer) retryRequest(ctx context.Context, request func(context.Contex
 	if ctx.Err() != nil || last == nil {
 		return limited.Err()
 	}
-	return fmt.Errorf("timed out after %s: %w; check Kafka at %s, or increase --timeout", c.timeout, last, brokerList(c.client.brokers))
+	return fmt.Errorf("timed out after %s: %w; check Kafka at %s%s", c.timeout, last, brokerList(c.client.brokers), c.TimeoutHint)
 }
 
 func isRetryableRead(err error) bool {

@@ -36,8 +36,8 @@ type Cursor struct {
 	current  ConsumedRecord
 }
 
-// NewCursor returns a cursor over committed records, at the start of partition 0. It calls fetched
-// with the size of each response, which exceeds fetchBytes only if a single batch does.
+// NewCursor returns a cursor over committed records, at the start of partition 0. It calls fetched,
+// if not nil, with the size of each response, which exceeds fetchBytes only if a single batch does.
 func (c *Consumer) NewCursor(topic string, fetchBytes int32, fetched func(ctx context.Context, size int) error) *Cursor {
 	return &Cursor{
 		consumer: c, reader: partitionReader{client: c.client, topic: topic, maxBytes: fetchBytes},
@@ -90,16 +90,20 @@ func (c *Cursor) Next(ctx context.Context, from, end int64) (_ *ConsumedRecord, 
 
 // advance decodes the next batch or, if none is buffered, fetches more. It decodes buffered batches
 // before from too, because they may contain abort markers.
-func (c *Cursor) advance(ctx context.Context, from int64) error {
+func (c *Cursor) advance(ctx context.Context, from int64) (err error) {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	if h, rest, ok := cutBatch(c.response.RecordBatches); ok {
 		c.discardRecords()
-		err := c.aborted.readBatch(h, c.offset, math.MaxInt64, &c.buffer, func(r record) error {
-			c.records = append(c.records, r)
-			return nil
-		})
+		if h.isLegacy() {
+			c.records, err = h.appendLegacyRecords(c.records, c.offset)
+		} else {
+			err = c.aborted.readBatch(h, c.offset, math.MaxInt64, &c.buffer, func(r record) error {
+				c.records = append(c.records, r)
+				return nil
+			})
+		}
 		if err == nil {
 			c.response.RecordBatches, c.offset = rest, max(c.offset, h.lastOffset()+1)
 		}
@@ -107,7 +111,7 @@ func (c *Cursor) advance(ctx context.Context, from int64) error {
 	}
 	c.MoveTo(c.reader.partition, max(c.offset, from))
 	l := c.consumer.cachedLayout(c.reader.topic)
-	err := c.consumer.retryRequest(ctx, func(ctx context.Context) (err error) {
+	err = c.consumer.retryRequest(ctx, func(ctx context.Context) (err error) {
 		if l.leaders == nil {
 			if l, err = c.consumer.refreshLayout(ctx, c.reader.topic); err != nil {
 				return err
@@ -118,7 +122,7 @@ func (c *Cursor) advance(ctx context.Context, from int64) error {
 		}
 		return err
 	})
-	if err != nil {
+	if err != nil || c.fetched == nil {
 		return err
 	}
 	return c.fetched(ctx, len(c.response.RecordBatches))
@@ -139,17 +143,16 @@ func (c *Cursor) fetch(ctx context.Context, l topicLayout) error {
 			c.offset = start
 			return nil
 		}
+		return fmt.Errorf("%w; the partition was truncated%s", err, c.consumer.TruncatedHint)
 	}
 	if err != nil {
 		return err
 	}
-	for h, rest, ok := cutBatch(part.RecordBatches); ok; h, rest, ok = cutBatch(rest) {
-		if h.lastOffset() >= c.offset {
-			if c.response = *part; c.isolation == committed {
-				c.aborted = part.AbortedTransactions
-			}
-			return nil
+	if endOffset(part.RecordBatches) > c.offset {
+		if c.response = *part; c.isolation == committed {
+			c.aborted = part.AbortedTransactions
 		}
+		return nil
 	}
 	if c.isolation == committed && part.LastStableOffset < part.HighWatermark {
 		return fmt.Errorf("a Kafka transaction is still open at offset %d (see kafka-transactions describe-producers)", part.LastStableOffset)

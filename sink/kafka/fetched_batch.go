@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kgo" //nolint:depguard // decodes only formats that cdcd never writes
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -62,14 +64,39 @@ type fetchedBatch []byte
 
 // cutBatch takes a whole batch off the front of b.
 func cutBatch(b []byte) (h fetchedBatch, rest []byte, ok bool) {
-	if len(b) < headerSize {
+	if len(b) <= offMagic {
 		return nil, b, false
 	}
 	n := int(int32(binary.BigEndian.Uint32(b[offLength:]))) + offLeaderEpoch
-	if n < headerSize || n > len(b) {
+	if n <= offMagic || n > len(b) || n < headerSize && !fetchedBatch(b).isLegacy() {
 		return nil, b, false
 	}
 	return fetchedBatch(b[:n]), b[n:], true
+}
+
+// endOffset returns the offset after the whole batches in b, or 0 if there are none.
+func endOffset(b []byte) (end int64) {
+	for h, rest, ok := cutBatch(b); ok; h, rest, ok = cutBatch(rest) {
+		end = max(end, h.lastOffset()+1)
+	}
+	return end
+}
+
+// isLegacy reports whether h is a message in format v0 or v1, which has no batch header.
+func (h fetchedBatch) isLegacy() bool { return h[offMagic] < 2 }
+
+// appendLegacyRecords appends a legacy message, or those that it wraps, starting at offset from.
+// It uses kgo, because kafka-go computes wrong offsets in v0 wrappers and in compacted ones.
+func (h fetchedBatch) appendLegacyRecords(records []record, from int64) ([]record, error) {
+	p, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from}, &kmsg.FetchResponseTopicPartition{RecordBatches: h}, kgo.DefaultDecompressor(), nil)
+	if p.Err != nil || next <= h.lastOffset() {
+		return records, fmt.Errorf("message at offset %d: %w", h.lastOffset(), cmp.Or(p.Err, io.ErrUnexpectedEOF))
+	}
+	for _, r := range p.Records {
+		timestamp := max(-1, r.Timestamp.UnixMilli()) // v0 has none
+		records = append(records, record{offset: r.Offset, timestamp: timestamp, key: r.Key, value: r.Value, headers: []byte{0}})
+	}
+	return records, nil
 }
 
 func (h fetchedBatch) validate() error {
@@ -84,6 +111,9 @@ func (h fetchedBatch) validate() error {
 
 func (h fetchedBatch) baseOffset() int64 { return int64(binary.BigEndian.Uint64(h)) }
 func (h fetchedBatch) lastOffset() int64 {
+	if h.isLegacy() {
+		return h.baseOffset() // a compressed wrapper has the offset of its last message
+	}
 	return h.baseOffset() + int64(binary.BigEndian.Uint32(h[offLastDelta:]))
 }
 func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }

@@ -13,7 +13,7 @@ import (
 // transactions. It joins no consumer group and creates no topic.
 type Scanner struct {
 	Config Config
-	// Timeout limits each request, including its retries. It must be positive.
+	// Timeout limits each request, including its retries. Zero means one minute.
 	Timeout time.Duration
 	// Record is called for each record, in order within a partition. An error ends the scan.
 	Record func(ScannedRecord) error
@@ -61,23 +61,25 @@ func (s Scanner) Scan(ctx context.Context, topic string) error {
 	for p, end := range info.End {
 		start := info.Start[p]
 		cursor.MoveTo(int32(p), start)
-		cursor.fetched = func(context.Context, int) error {
+		for cursor.offset < end {
+			if err := s.scanResponse(ctx, cursor, end); err != nil {
+				return err
+			}
 			s.Progress(done+min(cursor.offset, end)-start, total)
-			return nil
 		}
-		if err := s.scanPartition(ctx, cursor, start, end); err != nil {
-			return err
-		}
-		if done += end - start; end > start {
-			s.Progress(done, total)
-		}
+		done += end - start
 	}
 	return nil
 }
 
-func (s Scanner) scanPartition(ctx context.Context, cursor *Cursor, start, end int64) error {
+// scanResponse fetches once, and delivers the response's records before end.
+func (s Scanner) scanResponse(ctx context.Context, cursor *Cursor, end int64) error {
+	if err := cursor.advance(ctx, 0); err != nil {
+		return fmt.Errorf("partition %d, offset %d: %w", cursor.reader.partition, cursor.offset, err)
+	}
+	end = min(end, endOffset(cursor.response.RecordBatches))
 	for {
-		r, err := cursor.Next(ctx, start, end)
+		r, err := cursor.Next(ctx, 0, end)
 		if r == nil {
 			return err
 		}

@@ -184,7 +184,7 @@ func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Durat
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
 	if l.topicID != [16]byte{} {
-		req.SetVersion(l.client.supportedVersion(kmsg.Fetch, 13)) // the first version with topic IDs
+		req.SetVersion(13) // the first version with topic IDs
 	}
 	req.ReplicaID, req.IsolationLevel, req.SessionEpoch = -1, isolation, -1
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, cmp.Or(l.maxBytes, readBytes)
@@ -202,7 +202,7 @@ func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Durat
 		return nil, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, kafkago.NetworkException
+		return nil, fmt.Errorf("the broker returned an empty response, as it does if the client exceeds its quota: %w", kafkago.NetworkException)
 	}
 	part := &resp.Topics[0].Partitions[0]
 	return part, annotateMissingACL(codeError(part.ErrorCode), "Read", l.topic)

@@ -40,6 +40,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure the Kafka consumer: %w", err)
 	}
+	consumer.TimeoutHint, consumer.TruncatedHint = ", or increase --timeout", ", so run the command with --restart"
 	c := &Client{config: config, kafka: consumer, limiter: throttle.New(throttle.Limits{Bytes: config.BytesPerSecond})}
 	if config.Store.URL != "" {
 		if c.store, err = objectstore.Open(ctx, config.Store, s3store.Driver{}); err != nil {

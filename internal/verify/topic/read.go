@@ -2,11 +2,8 @@ package topic
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-
-	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/internal/large/largevalue"
 	"cdcd/sink/kafka"
@@ -113,12 +110,9 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 	}
 }
 
-// next is like [kafka.Cursor.Next], but adds the topic and advice to an error.
+// next is like [kafka.Cursor.Next], but adds the topic to an error.
 func (r *reader) next(ctx context.Context, from, end int64) (*kafka.ConsumedRecord, error) {
 	raw, err := r.cursor.Next(ctx, from, end)
-	if errors.Is(err, kafkago.OffsetOutOfRange) {
-		err = fmt.Errorf("%w; the partition was truncated, so run the command with --restart", err)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("read topic %s, %w", r.topic, err)
 	}

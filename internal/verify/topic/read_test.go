@@ -238,3 +238,9 @@ func TestRead_RateLimit(t *testing.T) {
 		t.Errorf("half a second's budget was read in %s", took)
 	}
 }
+
+func TestRead_ErrorsNameFlags(t *testing.T) {
+	f := newFixture(t, kafkatest.Fake(t), 1, Config{Timeout: time.Second})
+	wantError(t, f.Read(t.Context(), "t", nil, Offsets{1}, nil), "increase --timeout")
+	wantError(t, f.Read(t.Context(), "t", Offsets{5}, Offsets{6}, nil), "with --restart")
+}
