@@ -12,7 +12,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/connector/config"
-	"cdcd/internal/base/sinkwrap"
+	"cdcd/internal/sinkwrap"
 	"cdcd/offsets"
 	"cdcd/sink/format"
 	"cdcd/sink/target"

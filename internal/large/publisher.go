@@ -10,9 +10,9 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/base/sinkwrap"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/cloud/s3store"
+	"cdcd/internal/sinkwrap"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"

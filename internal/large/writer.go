@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/base/sinkwrap"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/large/largevalue"
+	"cdcd/internal/sinkwrap"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
