@@ -214,3 +214,33 @@ func TestEffectsOf_KeywordsAsNames(t *testing.T) {
 		}
 	}
 }
+
+func TestApply_EscapesInLabels(t *testing.T) {
+	tr := schema.New()
+	apply(t, tr, `CREATE TABLE a (x ENUM('\é', '\_\\%', "a""b''c", '\n\'')) CHARSET utf8mb4`)
+	got := strings.Join(tr.Table(schema.ID{Database: "d", Name: "a"}).Columns[0].Members, " ")
+	if want := `é \_\% a"b''c ` + "\n'"; got != want {
+		t.Errorf("labels %q, want %q", got, want)
+	}
+}
+
+func TestApply_EscapesInDefaults(t *testing.T) {
+	const noBackslashEscapes = 1 << 20
+	f := func(literal string, mode uint64, want string, stored bool) {
+		t.Helper()
+		tr := schema.New()
+		for _, statement := range []string{"CREATE TABLE a (x CHAR(20) DEFAULT " + literal + " COMMENT 'c')", "ALTER TABLE a ALTER x SET DEFAULT " + literal} {
+			changes, err := tr.Apply(schema.DDL{Database: "d", Statement: statement, SQLMode: mode})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if d := changes[0].Table.Columns[0].Default; d.Unescaped() != want || (d.Value != "") != stored {
+				t.Errorf("%s: got %+v, want the value %q", statement, d, want)
+			}
+		}
+	}
+	f(`'it''s\n' '\_\%'`, 0, "it's\n"+`\_\%`, false)
+	f(`{d '2020-01-02'}`, 0, "2020-01-02", false)
+	f(`"a""b''c"`, 0, `a"b''c`, true)
+	f(`'a\nb'`, noBackslashEscapes, `a\nb`, true)
+}

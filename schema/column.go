@@ -1,6 +1,11 @@
 package schema
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+
+	"cdcd/internal/base/sqlscan"
+)
 
 // Type is a column type. SQL synonyms such as INT and INTEGER share a Type, unless they produce
 // different change events. In DDL from the binlog, Debezium distinguishes BOOL from TINYINT(1)
@@ -76,7 +81,13 @@ type Default struct {
 	Text string `json:"text,omitempty"`
 	// Quoted means that the literal was in quotes.
 	Quoted bool `json:"quoted,omitempty"`
+	// Value is the value of a quoted literal if Text alone would suggest another, because of double
+	// quotes or NO_BACKSLASH_ESCAPES. Releases up to 0.3 ignore it.
+	Value string `json:"value,omitempty"`
 }
+
+// Unescaped returns the value of a quoted literal.
+func (d *Default) Unescaped() string { return cmp.Or(d.Value, sqlscan.Unescape(d.Text, '\'', true)) }
 
 // Column is one column of a table definition.
 type Column struct {

@@ -25,18 +25,24 @@ func (f *applier) defaultOf(c *Column, n *columnNote) Default {
 	if d.Quoted && d.Text == "" && f.ddl.SQLMode&modeEmptyStringIsNull != 0 && f.tracker.flavor != FlavorMySQL {
 		return Default{Kind: DefaultNull}
 	}
-	if !c.Type.isBinary() || d.Kind != DefaultLiteral || !d.Quoted {
+	if d.Kind != DefaultLiteral || !d.Quoted {
 		return d
 	}
 	tokens, text := n.literal, ""
-	// With a character set introducer, as in _latin1 'a', the server keeps the bytes that the
-	// client sent instead of converting them.
-	introduced := tokens[0].kind == tokenWord
 	for _, t := range tokens {
 		if t.kind == tokenString {
 			text += t.stringValue(f.ddl.SQLMode)
 		}
 	}
+	if text != d.Unescaped() {
+		d.Value = text
+	}
+	if !c.Type.isBinary() {
+		return d
+	}
+	// With a character set introducer, as in _latin1 'a', the server keeps the bytes that the
+	// client sent instead of converting them.
+	introduced := tokens[0].kind == tokenWord
 	stored, certain := []byte(text), true
 	if f.ddl.Literals != nil {
 		stored, certain = f.ddl.Literals.Encode(text, introduced)

@@ -9,24 +9,7 @@ import (
 
 // stringValue returns the unescaped value of a string literal.
 func (t token) stringValue(mode uint64) string {
-	if !strings.ContainsRune(t.text, rune(t.quote)) && !strings.Contains(t.text, `\`) {
-		return t.text
-	}
-	var b strings.Builder
-	for i := 0; i < len(t.text); i++ {
-		c := t.text[i]
-		switch {
-		case c == '\\' && i+1 < len(t.text) && mode&modeNoBackslashEscapes == 0:
-			i++
-			if c = sqlscan.Unescape(t.text[i]); c == '%' || c == '_' {
-				b.WriteByte('\\') // the server keeps these escapes for LIKE
-			}
-		case c == t.quote:
-			i++ // skip the second character of a doubled quote
-		}
-		b.WriteByte(c)
-	}
-	return b.String()
+	return sqlscan.Unescape(t.text, t.quote, mode&modeNoBackslashEscapes == 0)
 }
 
 // bytesValue returns the bytes of a hexadecimal or bit literal. It returns false for other tokens.

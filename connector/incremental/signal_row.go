@@ -30,7 +30,7 @@ func signalText(c *schema.Column, v *event.Value) (string, bool) {
 	case v.Kind == event.Enum && v.Num > 0 && v.Num <= uint64(len(c.Members)):
 		return c.Members[v.Num-1], true
 	case v.Kind == event.Default && c.Default.Quoted:
-		return c.Default.Text, true
+		return c.Default.Unescaped(), true
 	case v.Kind == event.Null, v.Kind == event.Default, v.Kind == event.Absent:
 		return "", true
 	}

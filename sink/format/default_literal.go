@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"strings"
 
-	"cdcd/internal/base/sqlscan"
 	"cdcd/schema"
 )
 
@@ -20,7 +19,7 @@ import (
 func storedLiteral(c *schema.Column) (schema.Default, bool) {
 	d := c.Default
 	if d.Quoted {
-		d.Text = unescapeString(d.Text)
+		d.Text = d.Unescaped()
 	}
 	switch c.Type {
 	case schema.TypeDate:
@@ -62,25 +61,4 @@ var (
 func countFractionDigits(text string) int {
 	_, digits, _ := strings.Cut(text, ".")
 	return len(digits)
-}
-
-// unescapeString resolves the escape sequences of an SQL string literal.
-// Source: MySQL sql/sql_lex.cc, get_text.
-func unescapeString(s string) string {
-	if !strings.ContainsAny(s, `'\`) {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		c := s[i]
-		switch {
-		case c == '\'' && strings.HasPrefix(s[i:], `''`):
-			i++
-		case c == '\\' && i+1 < len(s):
-			i++
-			c = sqlscan.Unescape(s[i])
-		}
-		b.WriteByte(c)
-	}
-	return b.String()
 }

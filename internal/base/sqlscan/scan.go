@@ -48,13 +48,29 @@ func Quoted(s string, escapes bool) (n int, ok bool) {
 	return len(s), false
 }
 
-// Unescape returns the byte that c represents after a backslash.
-// Source: MySQL reference manual, String Literals.
-func Unescape(c byte) byte {
-	if i := strings.IndexByte("0bnrtZ", c); i >= 0 {
-		return "\x00\b\n\r\t\x1a"[i]
+// Unescape returns the value of a string literal, given the text between its quotes. escapes is
+// false with sql_mode=NO_BACKSLASH_ESCAPES. Source: MySQL sql/sql_lex.cc, get_text.
+func Unescape(s string, quote byte, escapes bool) string {
+	if strings.IndexByte(s, quote) < 0 && !strings.Contains(s, `\`) {
+		return s
 	}
-	return c
+	var b strings.Builder
+	for i := 0; i < len(s); i++ {
+		c := s[i]
+		switch {
+		case i+1 == len(s):
+		case c == quote && s[i+1] == quote:
+			i++
+		case c == '\\' && escapes && s[i+1] != '%' && s[i+1] != '_': // the server keeps these two for LIKE
+			i++
+			c = s[i]
+			if j := strings.IndexByte("0bnrtZ", c); j >= 0 {
+				c = "\x00\b\n\r\t\x1a"[j]
+			}
+		}
+		b.WriteByte(c)
+	}
+	return b.String()
 }
 
 // Word returns the length of a keyword or an unquoted name, or 0 if there is none.
