@@ -12,10 +12,12 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector"
+	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/internal/archive"
 	"cdcd/internal/archive/archiver"
 	"cdcd/offsets"
+	"cdcd/schema"
 )
 
 var errArchiveNotShared = errors.New("the cluster has several nodes, which share neither the default archive directory nor the generated key; " +
@@ -122,6 +124,7 @@ func (c *archivedConnector) Config(refresh bool) (*archiver.Config, error) {
 			c.parsed = nil
 		default:
 			c.parsed = &archiver.Config{Config: *monitorConfig(cfg), Archive: *cfg.Archive, Origin: cfg.Filter.Origin(), Sources: cfg.Sources, Revision: version.revision, DataDir: c.worker.DataDir}
+			c.parsed.Tables = c.watchTables(cfg.Filter)
 		}
 		c.version = version
 	}
@@ -139,6 +142,38 @@ func (c *archivedConnector) Config(refresh bool) (*archiver.Config, error) {
 		}
 	}
 	return c.parsed, nil
+}
+
+// watchTables returns an [archiver.Config.Tables] function, which reads the history only after a change.
+func (c *archivedConnector) watchTables(filter *config.Filter) func(context.Context) ([]schema.ID, error) {
+	var (
+		mu      sync.Mutex
+		version schema.Version
+		ids     []schema.ID
+	)
+	return func(ctx context.Context) ([]schema.ID, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		current := c.Stored().State.Schema
+		if current == version {
+			return ids, nil
+		}
+		history, err := readHistory(ctx, c.node.Store(c.name, 0))
+		if err != nil || len(history) == 0 {
+			return nil, err
+		}
+		tables, err := latestTables(history)
+		if err != nil {
+			return nil, err
+		}
+		version, ids = current, nil
+		for _, t := range tables {
+			if t.IsTable() && filter.Table(t.ID) && !filter.Signals(t.ID) {
+				ids = append(ids, t.ID)
+			}
+		}
+		return ids, nil
+	}
 }
 
 // Stored returns this node's copy of the connector's state.

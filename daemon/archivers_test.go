@@ -16,8 +16,10 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/test/env/configtest"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
+	"cdcd/schema"
 )
 
 func TestArchivers_Selection(t *testing.T) {
@@ -154,5 +156,26 @@ func TestArchivers_FrontierOfStoppedConnector(t *testing.T) {
 			pos, known := (*running)["shop"].connector.Frontier()
 			return known && pos.Offset == step[1] && d.archiveReportOf("shop") == nil
 		})
+	}
+}
+
+func TestArchivers_TablesFollowHistory(t *testing.T) {
+	t.Parallel()
+	d, _ := startArchivingNode(t, t.TempDir())
+	ctx := t.Context()
+	if err := errors.Join(d.node.Apply(ctx, offsets.SetTarget{Connector: "shop", Target: offsets.Stopped}), Admin{d.node}.awaitUnplaced(ctx, "shop")); err != nil {
+		t.Fatal(err)
+	}
+	c := archivedConnector{storedConnector: storedConnector{node: d.node, name: "shop"}}
+	tables := c.watchTables(configtest.Parsed(t, "table.exclude.list", "d.b").Filter)
+	for i, want := range []string{"[d.a]", "[d.a]", "[d.a d.c]"} {
+		table := &schema.Table{ID: schema.ID{Database: "d", Name: "abc"[i : i+1]}, Version: schema.Version(i + 1), Columns: []schema.Column{{Name: "id", Type: schema.TypeInt}}}
+		sc := StoredConnector{store: connectWorker{node: d.node}.offsetStore("shop"), level: offsets.Newest}
+		if err := sc.DefineTable(ctx, table, event.State{N: 1, Schema: table.Version}); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := tables(ctx); err != nil || fmt.Sprint(got) != want {
+			t.Errorf("version %d: got %v, %v; want %s", table.Version, got, err, want)
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/server/monitor"
 	"cdcd/retry"
+	"cdcd/schema"
 	"cdcd/source"
 )
 
@@ -35,6 +36,8 @@ type Config struct {
 	Sources  Sources
 	Revision uint64
 	DataDir  string // node.data, where the archiver records the stores that it has used; may be ""
+	// Tables returns the captured tables of the schema history. It may be nil.
+	Tables func(context.Context) ([]schema.ID, error)
 }
 
 // Sources applies gtid.source.*. The Sources of connector/config implement it.

@@ -110,6 +110,11 @@ func (c *Config) examine(ctx context.Context, conn *source.Server, e source.Endp
 	if len(s.Info.BinlogDoDB)+len(s.Info.BinlogIgnoreDB) > 0 {
 		tables, err = server.ListTables(ctx, conn, c.Filter.Table)
 	}
+	if err == nil && c.Tables != nil && s.Replication.HasFilters() { // a filter may have kept a table from being created
+		var known []schema.ID
+		known, err = c.Tables(ctx)
+		tables = append(tables, known...)
+	}
 	return s, cmp.Or(err, s.CheckLogging(tables), s.CheckSettings(login))
 }
 

@@ -63,9 +63,12 @@ type Failover struct {
 	Standbys *Standbys // nil until they have been checked
 }
 
+// HasFilters reports whether Excludes can return true.
+func (s *Status) HasFilters() bool { return len(s.rules) > 0 }
+
 // Excludes reports whether the filters of every replication channel exclude a table.
 func (s *Status) Excludes(id schema.ID) bool {
-	return len(s.rules) > 0 && !slices.ContainsFunc(s.rules, func(option func(schema.ID) string) bool { return option(id) == "" })
+	return s.HasFilters() && !slices.ContainsFunc(s.rules, func(option func(schema.ID) string) bool { return option(id) == "" })
 }
 
 // Replication summarizes the server's replication channels and group membership as "running",
