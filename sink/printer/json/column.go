@@ -193,9 +193,7 @@ func setEncoder(r shape.LabelsReading) shape.Encoder {
 func appendVector(dst []byte, v *event.Value) []byte {
 	dst = append(dst, '[')
 	for i := range len(v.Bytes) / 4 {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+		dst = printing.AppendComma(dst, i)
 		dst = appendFloat(dst, shape.FloatAt(v.Bytes, i), 32)
 	}
 	return append(dst, ']')

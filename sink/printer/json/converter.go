@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cdcd/digits"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -175,10 +176,7 @@ func (c *compiler) compileField(n *shape.Node, i int) {
 
 // fieldPrefix returns the comma, name and colon that precede the value of field i.
 func fieldPrefix(i int, field string) []byte {
-	text := appendString(nil, []byte(field))
-	if i > 0 {
-		text = append([]byte{','}, text...)
-	}
+	text := appendString(printing.AppendComma(nil, i), []byte(field))
 	return slices.Clip(append(text, ':'))
 }
 

@@ -3,6 +3,7 @@ package json
 import (
 	"strconv"
 
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -54,9 +55,7 @@ func (c Converter) appendMembers(dst []byte, s *shape.Schema) []byte {
 	case shape.Struct:
 		dst = append(dst, `,"fields":[`...)
 		for i, f := range s.Fields {
-			if i > 0 {
-				dst = append(dst, ',')
-			}
+			dst = printing.AppendComma(dst, i)
 			dst = c.appendSchema(dst, f.Schema, f.Name)
 		}
 		return append(dst, ']')

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/digits"
 	"cdcd/internal/base/java"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -48,9 +49,7 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 	case shape.Struct:
 		dst = append(dst, '{')
 		for i := range items {
-			if i > 0 {
-				dst = append(dst, ',')
-			}
+			dst = printing.AppendComma(dst, i)
 			dst = append(appendString(dst, []byte(s.Fields[i].Name)), ':')
 			dst = c.appendValue(dst, s.Fields[i].Schema, &items[i])
 		}
@@ -58,9 +57,7 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 	case shape.Map: // assumes string keys; JsonConverter writes other maps as arrays of pairs
 		dst = append(dst, '{')
 		for i := 0; i < len(items); i += 2 {
-			if i > 0 {
-				dst = append(dst, ',')
-			}
+			dst = printing.AppendComma(dst, i)
 			dst = append(appendString(dst, items[i].Bytes), ':')
 			dst = c.appendValue(dst, s.Items, &items[i+1])
 		}
@@ -68,9 +65,7 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 	}
 	dst = append(dst, '[')
 	for i := range items {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+		dst = printing.AppendComma(dst, i)
 		dst = c.appendValue(dst, s.Items, &items[i])
 	}
 	return append(dst, ']')

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -67,32 +68,25 @@ func appendInner(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte 
 	case shape.Struct:
 		dst = append(dst, '{')
 		for i := range v.Items {
-			dst = append(appendQuoted(appendComma(dst, i), []byte(s.Fields[i].Name)), ':')
+			dst = append(appendQuoted(printing.AppendComma(dst, i), []byte(s.Fields[i].Name)), ':')
 			dst = appendInner(dst, s.Fields[i].Schema, &v.Items[i], late)
 		}
 		return append(dst, '}')
 	case shape.Map:
 		dst = append(dst, '{')
 		for i := 0; i < len(v.Items); i += 2 {
-			dst = append(appendInner(appendComma(dst, i), s.Keys, &v.Items[i], late), ':')
+			dst = append(appendInner(printing.AppendComma(dst, i), s.Keys, &v.Items[i], late), ':')
 			dst = appendInner(dst, s.Items, &v.Items[i+1], late)
 		}
 		return append(dst, '}')
 	case shape.Array:
 		dst = append(dst, '[')
 		for i := range v.Items {
-			dst = appendInner(appendComma(dst, i), s.Items, &v.Items[i], late)
+			dst = appendInner(printing.AppendComma(dst, i), s.Items, &v.Items[i], late)
 		}
 		return append(dst, ']')
 	}
 	return appendInteger(dst, s, v)
-}
-
-func appendComma(dst []byte, i int) []byte {
-	if i > 0 {
-		return append(dst, ',')
-	}
-	return dst
 }
 
 // appendInteger appends an integer, formatted as a date if the schema is a Date, Time or

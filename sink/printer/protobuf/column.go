@@ -178,13 +178,9 @@ func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 
 // enumEncoder returns an encoder that uses a precomputed field for each ENUM label.
 func (c Converter) enumEncoder(f field, r shape.LabelReading) shape.Encoder {
-	texts := make([][]byte, len(r.Members)+1)
-	for i := range texts {
-		label := shape.Text("")
-		if i > 0 {
-			label = shape.Text(r.Members[i-1])
-		}
-		texts[i] = c.appendField(nil, &f, &label)
+	var texts [][]byte
+	for _, label := range append([]string{""}, r.Members...) {
+		texts = append(texts, c.appendField(nil, &f, new(shape.Text(label))))
 	}
 	other := storedEncoder(f, shape.StoredReading{Kind: shape.String})
 	return func(dst []byte, v *event.Value) []byte {

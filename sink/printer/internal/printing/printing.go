@@ -88,3 +88,11 @@ func EscapeName(name string) string {
 func IsWordByte(ch byte) bool {
 	return 'a' <= ch && ch <= 'z' || 'A' <= ch && ch <= 'Z' || '0' <= ch && ch <= '9' || ch == '_'
 }
+
+// AppendComma appends the comma that precedes item i of a list, unless it is the first.
+func AppendComma(dst []byte, i int) []byte {
+	if i > 0 {
+		return append(dst, ',')
+	}
+	return dst
+}
