@@ -80,9 +80,7 @@ func (t *castTypes) Apply(_ *Context, r *Record) (bool, error) {
 			}
 		}
 	}
-	result := f.buildStruct()
-	result.Schema.Optional = n.Schema.Optional
-	*t.nodePtr(r) = result
+	*t.nodePtr(r) = f.rebuildStruct()
 	return true, nil
 }
 

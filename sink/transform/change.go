@@ -113,9 +113,7 @@ func (t *sourceSchema) Apply(_ *Context, r *Record) (bool, error) {
 	change.add("sourceSchema", &shape.Node{Schema: s, Parts: []*shape.Node{
 		withSchema(source, s.Fields[0].Schema), constantNode(s.Fields[1].Schema, shape.Fields(columns)),
 	}})
-	closed := change.buildStruct()
-	closed.Schema.Optional = r.Value.Schema.Optional
-	r.Value = closed
+	r.Value = change.rebuildStruct()
 	return true, nil
 }
 

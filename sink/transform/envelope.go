@@ -32,10 +32,9 @@ func requireImages(envelope *shape.Node) (before, after *shape.Node, err error) 
 // knownText returns the constant string in the nested field of n that path names. It returns ""
 // if the field is missing or its value depends on the row.
 func knownText(n *shape.Node, path ...string) string {
-	for _, name := range path {
-		if n = n.Field(name); n == nil {
-			return ""
-		}
+	n, err := requireField(n, path...)
+	if err != nil {
+		return ""
 	}
 	v, _ := n.Known()
 	return string(v.Bytes)

@@ -102,8 +102,7 @@ func (o *Options) requiredString(name string) string {
 	if !o.isSet(name) {
 		o.addError(name, "is required")
 	}
-	o.known[name] = ""
-	return o.set[name]
+	return o.readString(name, "")
 }
 
 func (o *Options) readBool(name string, def bool) bool {
@@ -116,11 +115,7 @@ func (o *Options) readBool(name string, def bool) bool {
 }
 
 func (o *Options) readInt(name string, def int) int {
-	o.known[name] = strconv.Itoa(def)
-	if !o.isSet(name) {
-		return def
-	}
-	n, err := strconv.Atoi(strings.TrimSpace(o.set[name]))
+	n, err := strconv.Atoi(strings.TrimSpace(o.readString(name, strconv.Itoa(def))))
 	if err != nil {
 		o.addError(name, "must be an integer")
 	}

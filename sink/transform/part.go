@@ -110,6 +110,13 @@ func (f *fields) buildStruct() *shape.Node {
 	return n
 }
 
+// rebuildStruct is like buildStruct, but an optional struct stays optional.
+func (f *fields) rebuildStruct() *shape.Node {
+	n := f.buildStruct()
+	n.Schema.Optional = f.schema.Optional
+	return n
+}
+
 // copySchemaBasics returns a copy of s that is required and has no default.
 func copySchemaBasics(s *shape.Schema) *shape.Schema {
 	kept := *s

@@ -113,8 +113,8 @@ func (t *logicalRouter) routeKey(c *Context, n *shape.Node, oldTopic, topic stri
 
 // renameStruct returns the struct with another schema name. It stays optional or required.
 func (t *logicalRouter) renameStruct(f *fields, name string) *shape.Node {
-	n := f.buildStruct()
-	n.Schema.Name, n.Schema.Optional = shape.AdjustSchemaName(t.adjust, name), f.schema.Optional
+	n := f.rebuildStruct()
+	n.Schema.Name = shape.AdjustSchemaName(t.adjust, name)
 	return n
 }
 

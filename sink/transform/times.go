@@ -143,9 +143,7 @@ func (t *timestampConverter) Apply(c *Context, r *Record) (keep bool, err error)
 			return false, fmt.Errorf("field %s: %w", t.field, err)
 		}
 	}
-	converted := f.buildStruct()
-	converted.Schema.Optional = n.Schema.Optional
-	*t.nodePtr(r) = converted
+	*t.nodePtr(r) = f.rebuildStruct()
 	return true, nil
 }
 
