@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/base64"
@@ -180,9 +181,8 @@ func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration
 		return "", 0, fmt.Errorf("%w: %d %s; check the client's id, secret and scope", ErrRefused, status, g.Error)
 	case status != http.StatusOK:
 		return "", 0, fmt.Errorf("HTTP status %d", status)
-	case g.AccessToken == "":
-		g.AccessToken = g.IDToken
 	}
+	g.AccessToken = cmp.Or(g.AccessToken, g.IDToken)
 	if g.AccessToken == "" {
 		return "", 0, errors.New("the response has no access_token; check that the URL is the token endpoint")
 	}

@@ -53,10 +53,8 @@ func (c *Client) idOf(m versionMetadata) *int64 {
 func (c *Client) latestArtifact(ctx context.Context, s Schema, artifact string) (int64, error) {
 	get := request{method: http.MethodGet, path: artifact + "/meta", header: http.Header{"Accept": {"application/json"}}}
 	var version versionMetadata
-	if err := c.retryRequest(ctx, s, get, &version); err != nil {
-		return 0, err
-	}
-	id, err := c.requireID(s, c.idOf(version), nil)
+	err := c.retryRequest(ctx, s, get, &version)
+	id, err := c.requireID(s, c.idOf(version), err)
 	if err != nil {
 		return 0, err
 	}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -107,9 +108,7 @@ func (c *Client) existingID(ctx context.Context, s Schema, path string, id int64
 	if err := c.checkRules(s, result.RuleSet); err != nil {
 		return 0, err
 	}
-	if id == 0 {
-		id = result.ID
-	}
+	id = cmp.Or(id, result.ID)
 	return id, c.checkForm(s, result.Schema, id)
 }
 

@@ -30,8 +30,8 @@ func (c *Client) Verify(ctx context.Context) (lost string, err error) {
 		return "", err
 	}
 	// Skip the comparison if Config.Artifact is set: the schema is then a Kafka Connect schema,
-	// which checkForm cannot compare.
-	if c.cfg.Artifact == "" && text != s.Text && c.checkForm(s, text, id) != nil {
+	// which SameForm cannot compare.
+	if c.cfg.Artifact == "" && text != s.Text && !c.cfg.SameForm(s.Text, text) {
 		lost = fmt.Sprintf("%s: id %d of subject %s belongs to another schema", c.cfg.Name, id, s.Subject)
 	}
 	return lost, nil
