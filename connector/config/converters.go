@@ -112,7 +112,7 @@ func (p *parser) jdbcSink(alias string) converter {
 // Source: ZeroDateFallbackConverter.
 func (p *parser) zeroDate(alias string) converter {
 	columns := p.parseSelector(alias + ".selector")
-	targets := splitUpper(p.v.Text(alias + ".target.types"))
+	targets := p.v.List(alias + ".target.types")
 	byType := map[schema.Type]format.Conversion{}
 	for name, t := range zeroTypes {
 		option := alias + ".fallback." + strings.ToLower(name)
@@ -120,7 +120,7 @@ func (p *parser) zeroDate(alias string) converter {
 		if err != nil {
 			p.fail(option, "%v", err)
 		}
-		if targets == nil || slices.Contains(targets, name) {
+		if targets == nil || slices.ContainsFunc(targets, func(target string) bool { return strings.ToUpper(target) == name }) {
 			byType[t] = conversion
 		}
 	}
@@ -139,12 +139,3 @@ func (p *parser) zeroDate(alias string) converter {
 
 // zeroTypes maps type names to the column types that allow zero dates.
 var zeroTypes = map[string]schema.Type{"DATE": schema.TypeDate, "DATETIME": schema.TypeDatetime, "TIMESTAMP": schema.TypeTimestamp}
-
-func splitUpper(list string) (items []string) {
-	for item := range strings.SplitSeq(strings.ToUpper(list), ",") {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, item)
-		}
-	}
-	return items
-}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -35,12 +36,7 @@ func (f *Filter) HasContract(id schema.ID) bool { return f.contracts.hasTable(id
 func (f *Filter) HasChangeTopic(id schema.ID) bool { return f.WithoutContracts().Table(id) }
 
 // WithoutContracts returns the filter that the connector would have without contracts.
-func (f *Filter) WithoutContracts() *Filter {
-	if f.withoutContracts == nil {
-		return f
-	}
-	return f.withoutContracts
-}
+func (f *Filter) WithoutContracts() *Filter { return cmp.Or(f.withoutContracts, f) }
 
 // MissingContractTables returns the names of the contracts' tables that the given list contains
 // under none of their alternative names. Letter case matters, as it does for the encoder.

@@ -28,8 +28,15 @@ func (p *parser) headerPrinter() shape.Printer {
 // the converter's options start with the given prefix.
 func (p *parser) printerOf(name, prefix string) shape.Printer {
 	class := p.v.Text(name)
-	if printer := p.parseRegistryConverter(class, name, prefix); printer != nil {
-		return printer
+	switch class {
+	case confluentAvro:
+		return p.confluentAvro(name, prefix)
+	case apicurioAvro:
+		return p.apicurioAvro(name, prefix, true)
+	case confluentProtobuf:
+		return p.parseProtobuf(name, prefix)
+	case confluentJSON:
+		return p.jsonSchema(name, prefix)
 	}
 	switch class[strings.LastIndexByte(class, '.')+1:] {
 	case "CloudEventsConverter":

@@ -53,22 +53,6 @@ type registryPrinter struct {
 	id32 bool // idPrefix writes the id as a 32-bit integer
 }
 
-// parseRegistryConverter builds the serializer for a converter that needs a schema registry. It
-// returns nil for other classes.
-func (p *parser) parseRegistryConverter(class, name, prefix string) shape.Printer {
-	switch class {
-	case confluentAvro:
-		return p.confluentAvro(name, prefix)
-	case apicurioAvro:
-		return p.apicurioAvro(name, prefix, true)
-	case confluentProtobuf:
-		return p.parseProtobuf(name, prefix)
-	case confluentJSON:
-		return p.jsonSchema(name, prefix)
-	}
-	return nil
-}
-
 // withSchemaType returns a copy of r for a schema type other than Avro. The callback reports
 // whether two schemas encode values identically.
 func (r registryPrinter) withSchemaType(kind string, same func(local, registered string) bool) registryPrinter {

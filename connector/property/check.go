@@ -43,10 +43,8 @@ func (d Definition) checkType(value string) error {
 }
 
 func oneOf(value string, choices ...string) error {
-	for _, c := range choices {
-		if strings.EqualFold(value, c) {
-			return nil
-		}
+	if containsFold(choices, value) {
+		return nil
 	}
 	return fmt.Errorf("want one of %s", strings.Join(choices, ", "))
 }
@@ -126,4 +124,8 @@ func matchesRegexp(re *regexp.Regexp, want string) func(string) error {
 		}
 		return nil
 	}
+}
+
+func containsFold(list []string, value string) bool {
+	return slices.ContainsFunc(list, func(item string) bool { return strings.EqualFold(item, value) })
 }

@@ -197,12 +197,7 @@ func (d Definition) supportsValue(value string) bool {
 	if len(d.Works) == 0 {
 		return strings.EqualFold(value, d.Default)
 	}
-	for _, w := range d.Works {
-		if strings.EqualFold(value, w) {
-			return true
-		}
-	}
-	return false
+	return containsFold(d.Works, value)
 }
 
 // index looks up definitions by property name.

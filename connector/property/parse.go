@@ -289,18 +289,12 @@ func (p *parser) checkUnknownNames() {
 			p.fail(name, "unknown property, which could send records to the wrong destination%s", p.spellingHint(name))
 			continue
 		}
-		if suggestion := p.v.index.suggestName(name); isCaptureList(suggestion) && !p.v.Set(suggestion) {
+		if suggestion := p.v.index.suggestName(name); slices.Contains(captureLists(), suggestion) && !p.v.Set(suggestion) {
 			p.fail(name, "unknown property; did you mean %s? Ignoring it, as Debezium does, would publish the data that it should filter out", suggestion)
 			continue
 		}
 		p.warn(name, "unknown property, which has no effect%s", p.spellingHint(name))
 	}
-}
-
-// isCaptureList reports whether name is an include or exclude list for databases, tables or
-// columns.
-func isCaptureList(name string) bool {
-	return slices.Contains(captureLists(), name)
 }
 
 func captureLists() []string {
