@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -40,14 +41,11 @@ type SignalTopic struct {
 // Apply returns the Kafka settings for the signal consumer. It starts from the producer's
 // settings c, and overrides the brokers and security settings if t specifies them.
 func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
-	if t.Brokers != nil {
-		c.Brokers, c.Seen = t.Brokers, nil
-	}
+	o := KafkaOverride{Brokers: t.Brokers}
 	if t.Secure != nil {
-		own := t.Secure()
-		c.TLS, c.Trusted, c.SASL = own.TLS, own.Trusted, own.SASL
+		o.Secure = new(t.Secure())
 	}
-	return c
+	return o.apply(c)
 }
 
 // withProducerDefaults fills in unset brokers and security settings from the connector's
@@ -139,13 +137,10 @@ func (p *parser) signalChannels() []string {
 func (p *parser) signalTopic() SignalTopic {
 	prefix := p.v.Text("topic.prefix")
 	t := SignalTopic{
-		Name:    strings.TrimSpace(p.v.Text("signal.kafka.topic")),
+		Name:    cmp.Or(strings.TrimSpace(p.v.Text("signal.kafka.topic")), prefix+"-signal"),
 		Key:     prefix,
 		Brokers: p.v.List("signal.kafka.bootstrap.servers"),
 		Wait:    p.v.Duration("signal.kafka.poll.timeout.ms"),
-	}
-	if t.Name == "" {
-		t.Name = prefix + "-signal"
 	}
 	if own := p.kafkaSecurity("signal.consumer."); own != nil {
 		t.Secure = func() kafka.Config { return *own }

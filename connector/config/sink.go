@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -51,13 +52,13 @@ func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	if o.Compression != nil {
 		c.Compression = *o.Compression
 	}
-	setIfNonZero(&c.ClientID, o.ClientID)
-	setIfNonZero(&c.Linger, o.Linger)
-	setIfNonZero(&c.BatchSize, o.BatchSize)
-	setIfNonZero(&c.MaxRequestBytes, o.MaxRequestBytes)
-	setIfNonZero(&c.BufferBytes, o.BufferBytes)
-	setIfNonZero(&c.RequestTimeout, o.RequestTimeout)
-	setIfNonZero(&c.DeliveryTimeout, o.DeliveryTimeout)
+	c.ClientID = cmp.Or(o.ClientID, c.ClientID)
+	c.Linger = cmp.Or(o.Linger, c.Linger)
+	c.BatchSize = cmp.Or(o.BatchSize, c.BatchSize)
+	c.MaxRequestBytes = cmp.Or(o.MaxRequestBytes, c.MaxRequestBytes)
+	c.BufferBytes = cmp.Or(o.BufferBytes, c.BufferBytes)
+	c.RequestTimeout = cmp.Or(o.RequestTimeout, c.RequestTimeout)
+	c.DeliveryTimeout = cmp.Or(o.DeliveryTimeout, c.DeliveryTimeout)
 	return c
 }
 
@@ -77,13 +78,6 @@ func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clus
 			Timeout: c.TransactionTimeout, Split: c.Oversize == SplitOversize, SlowRecords: c.Large.Seen, Classic: c.ClassicProtocol,
 		},
 		AtLeastOnce: c.Delivery == Disabled, Fallback: c.Delivery == Requested, Clusters: known,
-	}
-}
-
-func setIfNonZero[T comparable](field *T, value T) {
-	var zero T
-	if value != zero {
-		*field = value
 	}
 }
 

@@ -74,7 +74,7 @@ func (p *parser) parseTopicCount(name string, limit int64) int64 {
 // no topic can.
 func (p *parser) parseTopicFilter(group string) func(string) (bool, error) {
 	prefix := "topic.creation." + group + "."
-	if name := prefix + "include"; !p.v.Set(name) && !p.v.Wrong(name) {
+	if name := prefix + "include"; !p.isConfigured(name) {
 		p.warn("topic.creation.groups", fmt.Sprintf("group %q matches no topic; set %q", group, name))
 	}
 	include, exclude := p.parseTopicPatterns(prefix+"include"), p.parseTopicPatterns(prefix+"exclude")
