@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"regexp"
@@ -67,10 +68,7 @@ func qualifyName(namespace, name string) string {
 
 // splitName returns the namespace and the name of a struct.
 func (c Converter) splitName(s *shape.Schema) (namespace, name string) {
-	name = s.Name
-	if name == "" {
-		name = defaultName
-	}
+	name = cmp.Or(s.Name, defaultName)
 	if i := strings.LastIndexByte(name, '.'); i >= 0 {
 		namespace, name = name[:i], name[i+1:]
 	}

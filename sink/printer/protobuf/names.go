@@ -12,41 +12,32 @@ import (
 // defaultName, followed by a number, is the message name for an unnamed struct.
 const defaultName = "ConnectDefault"
 
-// namer generates the names in a .proto file.
-type namer struct {
-	scrub   bool // scrub.invalid.names
-	unnamed int  // number of unnamed structs so far
-}
-
 // nameOrDefault returns name, or the next default name if name is empty.
-func (n *namer) nameOrDefault(name string) string {
+func (w *schemaWriter) nameOrDefault(name string) string {
 	if name != "" {
 		return name
 	}
-	n.unnamed++
-	return defaultName + strconv.Itoa(n.unnamed)
+	w.unnamed++
+	return defaultName + strconv.Itoa(w.unnamed)
 }
 
 // splitName splits a full name at the last dot into package and message name.
-func (n *namer) splitName(full string) (pkg, name string) {
+func (c Converter) splitName(full string) (pkg, name string) {
 	parts := strings.Split(full, ".")
 	for i, part := range parts {
-		parts[i] = n.adjustName(part)
+		parts[i] = c.FieldName(part)
 	}
 	last := len(parts) - 1
 	return strings.Join(parts[:last], "."), parts[last]
 }
 
-// adjustName scrubs one component of a name if scrub.invalid.names is set.
-func (n *namer) adjustName(name string) string {
-	if n.scrub {
+// FieldName returns the name that a Kafka Connect field has in the registered schema.
+func (c Converter) FieldName(name string) string {
+	if c.Scrub {
 		return scrubName(name)
 	}
 	return name
 }
-
-// FieldName returns the name that a Kafka Connect field has in the registered schema.
-func (c Converter) FieldName(name string) string { return (&namer{scrub: c.Scrub}).adjustName(name) }
 
 // scrubName converts a name to a valid Protobuf identifier (scrub.invalid.names).
 // Source: ProtobufData.doScrubName.

@@ -30,7 +30,7 @@ func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, []byte, e
 	if s.Kind != shape.Struct {
 		return c.wrapperSchema(topic, s)
 	}
-	w := schemaWriter{Converter: c, namer: namer{scrub: c.Scrub}}
+	w := schemaWriter{Converter: c}
 	var name string
 	w.pkg, name = w.splitName(w.nameOrDefault(s.Name))
 	full := strings.TrimPrefix(w.pkg+"."+name, ".")
@@ -54,10 +54,10 @@ func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, []byte, e
 // schemaWriter writes the text of a schema.
 type schemaWriter struct {
 	Converter
-	namer
 
 	pkg     string
 	imports []string
+	unnamed int // number of unnamed structs so far
 }
 
 // scope is the set of names that a message declares.
@@ -82,7 +82,7 @@ func (w *schemaWriter) formatMessage(name string, s *shape.Schema, indent string
 	var nested []string
 	known, declared := map[string]*shape.Schema{}, scope{}
 	for i, f := range s.Fields {
-		name := w.adjustName(f.Name)
+		name := w.FieldName(f.Name)
 		if err := declared.add(name); err != nil {
 			return nil, err
 		}
