@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/event"
 	"cdcd/internal/base/java"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
@@ -289,13 +288,13 @@ var (
 // parseTemporal parses a date, a time or a timestamp, which Kafka Connect distinguishes by
 // length.
 func parseTemporal(token string) (typedLiteral, error) {
-	const date, clock, dayMillis = "2006-01-02", "15:04:05.000Z", event.MicrosPerDay / 1000
+	const date, clock = "2006-01-02", "15:04:05.000Z"
 	token = strings.ReplaceAll(token, `\:`, ":")
 	length, isDate, isTime := java.StringLength([]byte(token)), lenientDate.MatchString(token), lenientTime.MatchString(token)
 	s, unit := shape.Logical(shape.Int64, shape.TimestampName), int64(1)
 	switch {
 	case length == len(date) && isDate:
-		token, s, unit = token+"T00:00:00.000Z", shape.Logical(shape.Int32, shape.DateName), dayMillis
+		token, s, unit = token+"T00:00:00.000Z", shape.Logical(shape.Int32, shape.DateName), millisPerDay
 	case length == len(clock) && isTime:
 		token, s = "1970-01-01T"+token, shape.Logical(shape.Int32, shape.TimeName)
 	case length != len(date+"T"+clock) || !isDate || !isTime:

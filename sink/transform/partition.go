@@ -149,7 +149,7 @@ func hashCode(v *shape.Value, s *shape.Schema) int32 {
 	case shape.Int32:
 		switch s.Name { // Java hashes these types as a java.util.Date
 		case shape.DateName:
-			return java.LongHash(v.Int64() * 86_400_000)
+			return java.LongHash(v.Int64() * millisPerDay)
 		case shape.TimeName:
 			return java.LongHash(v.Int64())
 		}
