@@ -93,15 +93,8 @@ func isPermanent(err error) bool {
 		errors.Is(err, source.ErrSlowFilter) {
 		return true
 	}
-	serverErr, ok := errors.AsType[*mysql.MyError](err)
-	if !ok || source.IsTransient(err) {
-		return false
-	}
-	switch serverErr.Code {
-	case mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_ACCESS_DENIED_ERROR:
-		return false
-	}
-	return true
+	_, fromServer := errors.AsType[*mysql.MyError](err)
+	return fromServer && !source.IsTransient(err) && !source.HasCode(err, mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_ACCESS_DENIED_ERROR)
 }
 
 // readOnce makes one attempt to read a chunk. A connection that failed is not reused.
@@ -110,14 +103,13 @@ func (r *pooledReader) readOnce(ctx context.Context, j chunkJob) (result chunkRe
 	if err != nil {
 		return result, err
 	}
-	if result, err = r.readWithBounds(ctx, s, j); err != nil && !errors.Is(err, snapshot.ErrChanged) {
-		return result, errors.Join(err, s.Close())
-	}
+	result, err = r.readWithBounds(ctx, s, j)
 	if errors.Is(err, snapshot.ErrChanged) {
 		result = chunkResult{err: err}
-		if err = r.endView(ctx, s, j, &result); err != nil {
-			return result, errors.Join(err, s.Close())
-		}
+		err = r.endView(ctx, s, j, &result)
+	}
+	if err != nil {
+		return result, errors.Join(err, s.Close())
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

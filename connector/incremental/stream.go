@@ -1,6 +1,7 @@
 package incremental
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -165,11 +166,8 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chunkReader, s event.State, log *zap.Logger) *Stream {
 	e := &Stream{
 		Source: stream, cfg: cfg, inbox: in, reader: r, log: log, tasks: make(chan func(), 1),
-		signals: s.Signals, lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
+		signals: cmp.Or(s.Signals, &event.Signals{}), lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
 		throttleWaits: make(chan struct{}, 1), lastChunks: map[schema.ID]throttle.Usage{},
-	}
-	if e.signals == nil {
-		e.signals = &event.Signals{}
 	}
 	e.updateSignals(func(*event.Signals) {})
 	e.settled = e.signals
@@ -187,12 +185,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	stop := panics.Go(ctx, e.receiveRequests, e.watchThrottle)
-	e.ended = func() error {
-		if ctx.Err() == nil {
-			return nil
-		}
-		return context.Cause(ctx)
-	}
+	e.ended = func() error { return context.Cause(ctx) }
 	e.afterClose = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
 	e.stopReceiving = func() { cancel(); stop() }
 	return e
