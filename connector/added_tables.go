@@ -37,9 +37,7 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, id := range slices.AppendSeq(routing.SelectIDs(tracker.Tables(), nil), maps.Keys(tracker.Unread())) {
-		tables = append(tables, id.String())
-	}
+	tables = tableNames(slices.AppendSeq(routing.SelectIDs(tracker.Tables(), nil), maps.Keys(tracker.Unread())))
 	slices.Sort(tables)
 	return tables, snapshotCommands(cfg, info, tracker.Tables()), nil
 }
@@ -75,10 +73,7 @@ func (c TopicChange) MovedTables(ctx context.Context) (tables, commands []string
 		return nil, nil, err
 	}
 	moved, err := routing.SelectMoved(ctx, &c.Config, previous, tracker)
-	for _, t := range moved {
-		tables = append(tables, t.ID.String())
-	}
-	return tables, snapshotCommands(c.Config, info, moved), err
+	return tableNames(routing.SelectIDs(moved, nil)), snapshotCommands(c.Config, info, moved), err
 }
 
 // loadPublished reads the definitions of the matching tables that a snapshot would write to a change topic.

@@ -46,19 +46,16 @@ func isOwnershipLost(err error) bool {
 // classifyError returns the class of err, a label for logs and metrics. It also reports whether
 // restarting the connector may fix the error.
 func classifyError(err error) (class string, retryable bool) {
-	var network net.Error
 	var classified target.Error
-	var rollback *pipeline.RollbackError
-	var unavailable *registry.UnavailableError
 	var temporary temporaryError
 	switch {
 	case errors.As(err, &temporary):
 		return temporary.class, true
-	case errors.As(err, &unavailable):
+	case hasType[*registry.UnavailableError](err):
 		return "registry", true
 	case errors.Is(err, failover.ErrLeaving), errors.Is(err, failover.ErrNoCandidate), errors.Is(err, errTableQuery), errors.Is(err, errShortBinlog):
 		return "source", true
-	case errors.As(err, &rollback):
+	case hasType[*pipeline.RollbackError](err):
 		return "rollback", true
 	case isInvalidSelect(err), errors.Is(err, binlog.ErrArchive), hasType[*binlog.SchemaError](err) && source.IsNoSuchTable(err):
 		return "fatal", false
@@ -82,7 +79,7 @@ func classifyError(err error) (class string, retryable bool) {
 		return "source", true
 	case errors.Is(err, binlog.ErrServerID), errors.Is(err, ErrOtherServer):
 		return "source", true
-	case errors.Is(err, errConcurrentDDL), errors.Is(err, source.ErrTimeout), source.IsTransient(err), source.IsNoSuchTable(err), errors.As(err, &network):
+	case errors.Is(err, errConcurrentDDL), errors.Is(err, source.ErrTimeout), source.IsTransient(err), source.IsNoSuchTable(err), hasType[net.Error](err):
 		return "source", true
 	default:
 		return "fatal", false

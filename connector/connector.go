@@ -3,7 +3,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"errors"
 	"runtime"
 	"time"
 
@@ -110,7 +109,7 @@ func (c *Connector) flushSignal(ctx context.Context) error {
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(source.WithLockWatch(ctx, &c.status.locks), unwindTimeout, newRunner(c).run, c.onPanic)
 	c.deps.Metrics.endSession() // a panic skips the call in runSession
-	if _, ok := errors.AsType[*panics.Error](err); ok {
+	if hasType[*panics.Error](err) {
 		// Set the phase last, because the session may have changed it while stopping.
 		c.status.setPhase(Failed, err)
 	}

@@ -104,12 +104,9 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	}
 	defer func() { _ = srv.Close() }()
 	for _, inspect := range []func(context.Context, source.Querier, *source.ServerInfo) error{source.InspectRDS, source.InspectReplication, source.InspectReplicas} {
-		if err == nil {
-			err = inspect(ctx, srv, &info)
+		if err := inspect(ctx, srv, &info); err != nil {
+			return fatalReport(err), nil
 		}
-	}
-	if err != nil {
-		return fatalReport(err), nil
 	}
 	passed, found := source.Review(info, cfg.Source())
 	r.Found = append(r.Found, found...)

@@ -52,8 +52,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 		err = unavailable.Err
 	}
 	if err != nil {
-		r.Found = append(r.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the schema registry at %s cannot be used: %v", address, err)})
-		return r
+		return fatalReport(fmt.Errorf("the schema registry at %s cannot be used: %w", address, err))
 	}
 	r.Facts = append(r.Facts, "the schema registry is reachable at "+address)
 	put := func(path, body string) string {

@@ -32,7 +32,7 @@ func (s *session) newHeartbeats() *pipeline.Heartbeats {
 // runWhenDue runs heartbeat.action.query at each heartbeat. It runs concurrently with the
 // stream, so a statement that waits for a lock does not delay records.
 func (a *heartbeatAction) runWhenDue(ctx context.Context, due <-chan struct{}) error {
-	defer a.close()
+	defer a.statement.close()
 	for {
 		select {
 		case <-due:
@@ -76,7 +76,7 @@ func (a *heartbeatAction) run(ctx context.Context) error {
 	case err == nil:
 		return nil
 	case !errors.As(err, &serverErr):
-		a.close()
+		a.statement.close()
 		a.log.Error("heartbeat.action.query failed", zap.Error(err))
 	case (serverErr.State == "42000" || serverErr.State == "3D000") && !source.IsTransient(err): // 42000 includes connection limits
 		return fmt.Errorf("%w (error %d, SQL state %s)", ErrAction, serverErr.Code, serverErr.State)
@@ -88,8 +88,6 @@ func (a *heartbeatAction) run(ctx context.Context) error {
 	}
 	return nil
 }
-
-func (a *heartbeatAction) close() { a.statement.close() }
 
 // heartbeatStatement executes heartbeat.action.query on a dedicated connection.
 type heartbeatStatement struct {

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,10 +103,8 @@ func (o *viewOpener) beginUnderLock(ctx context.Context, srv *source.Server, v *
 		v.lock = lock
 		return nil
 	}
-	if _, unlock := lock.Query(ctx, "UNLOCK TABLES"); unlock != nil && err == nil {
-		err = unlock
-	}
-	return errors.Join(err, lock.Close())
+	_, unlockErr := lock.Query(ctx, "UNLOCK TABLES")
+	return errors.Join(cmp.Or(err, unlockErr), lock.Close())
 }
 
 // acquireLock acquires the snapshot lock within the lock timeout. Managed servers do not allow

@@ -110,15 +110,14 @@ func (r *reconfiguration) warnMoved(tables []*schema.Table) {
 	cfg, info := *r.cfg, r.info
 	r.missing.Add(incremental.MovedTopics, ids, nil, func(ids []schema.ID) string {
 		const maxNamed, maxCommand = 5, 300
-		var names []string
 		var remaining []*schema.Table
 		for _, id := range ids {
-			names, remaining = append(names, id.String()), append(remaining, byID[id])
+			remaining = append(remaining, byID[id])
 		}
 		fix := "snapshot them as the log describes"
 		if commands := snapshotCommands(cfg, info, remaining); len(commands) == 1 && len(commands[0]) <= maxCommand {
 			fix = "run " + commands[0]
 		}
-		return fmt.Sprintf("the topics of tables have changed, and the new topics lack the existing rows of %s; %s", message.List(names, maxNamed), fix)
+		return fmt.Sprintf("the topics of tables have changed, and the new topics lack the existing rows of %s; %s", message.List(tableNames(ids), maxNamed), fix)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/webhook"
 	"cdcd/event"
 	"cdcd/internal/base/java"
@@ -127,12 +128,7 @@ func (s *session) notifyResolved(ctx context.Context, b *startPoint, has func(sc
 	if n := s.newNotifier(); n == nil || !n.resolves {
 		return nil
 	}
-	var names []string
-	for _, t := range b.tracker.Tables() {
-		if has(t.ID) {
-			names = append(names, t.ID.String())
-		}
-	}
+	names := tableNames(routing.SelectIDs(b.tracker.Tables(), has))
 	slices.Sort(names)
 	return s.notifyWithData(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
 }
@@ -225,22 +221,16 @@ func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *s
 		return nil
 	}
 	tables = slices.Clone(tables)
-	names := func() (names []string) {
-		for _, id := range tables {
-			names = append(names, id.String())
-		}
-		return names
-	}
 	n := &snapshot.NotificationConfig{Parts: s.cfg.Snapshot.Divides(), Gone: gone}
 	s.cfg.Filter.Sort(tables)
-	n.Ends = strings.Join(names(), ",")
+	n.Ends = strings.Join(tableNames(tables), ",")
 	tables = slices.DeleteFunc(tables, s.cfg.Filter.Signals)
 	s.cfg.Snapshot.Arrange(s.cfg.Filter, tables, s.rowCounts)
 	ordered := java.HashSetOf
 	if n.Parts {
 		ordered = java.ConcurrentOrder
 	}
-	n.Begins = strings.Join(ordered(names()), ",")
+	n.Begins = strings.Join(ordered(tableNames(tables)), ",")
 	return n
 }
 

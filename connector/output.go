@@ -99,7 +99,7 @@ const drainTimeout = 3 * time.Second
 // also keeps old batches from arriving after those of the restarted connector. If the sink has
 // already failed, the flush returns immediately.
 func (o *output) drain(ctx context.Context) {
-	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
+	if hasType[*panics.Error](context.Cause(ctx)) || errors.Is(context.Cause(ctx), ErrRevoked) {
 		o.log.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", o.sink.Close()))
 		return
 	}

@@ -64,8 +64,7 @@ func (s *schemaChanges) buildRecords(d *event.DDL) (out []format.SchemaChange) {
 	case len(parts) == 0 && s.cfg.OnlyTables:
 		return nil
 	case len(parts) == 0:
-		none := ""
-		whole := format.SchemaChange{Meta: &d.Meta, Database: d.Database, SourceDB: d.Database, Tables: &none, DDL: javaTrim(d.Text)}
+		whole := format.SchemaChange{Meta: &d.Meta, Database: d.Database, SourceDB: d.Database, Tables: new(""), DDL: java.Trim(d.Text)}
 		return s.filterCaptured([]format.SchemaChange{whole})
 	case s.cfg.OnlyTables && !slices.ContainsFunc(parts, s.isCaptured):
 		return nil
@@ -83,11 +82,6 @@ func (s *schemaChanges) buildRecords(d *event.DDL) (out []format.SchemaChange) {
 		parts = parts[n:]
 	}
 	return s.filterCaptured(out)
-}
-
-// javaTrim trims characters up to U+0020, like Java's String.trim.
-func javaTrim(text string) string {
-	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
 // filterCaptured removes the records of uncaptured databases if the configuration requires it.
@@ -215,8 +209,7 @@ func setSourceTables(parts []ddlPart) {
 		for i := range order {
 			_, order[i], _ = strings.Cut(order[i], database+".")
 		}
-		joined := strings.Join(order, ",")
-		tables = &joined
+		tables = new(strings.Join(order, ","))
 	}
 	for i := range parts {
 		parts[i].SourceDB, parts[i].Tables = database, tables

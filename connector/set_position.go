@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,10 +29,7 @@ var errPositionSet = errors.New("a signal changed the connector's binlog positio
 // requested position, the connector keeps its current position.
 // Source: SetBinlogPositionSignal.
 func (s *session) setPosition(ctx context.Context, last event.State, m *incremental.MoveError) error {
-	signals := event.Signals{}
-	if last.Signals != nil {
-		signals = *last.Signals
-	}
+	signals := *cmp.Or(last.Signals, &event.Signals{})
 	signals.Moved = append(slices.Clone(signals.Moved[max(0, len(signals.Moved)-maxRememberedMoves+1):]), m.ID)
 	last.Signals = &signals
 	next := last

@@ -92,9 +92,7 @@ func explainSelect(err error) error {
 
 // isSelectError reports whether the server rejected a user-defined SELECT.
 func isSelectError(err error) bool {
-	_, userDefined := errors.AsType[*snapshot.SelectError](err)
-	_, fromServer := errors.AsType[*mysql.MyError](err)
-	return userDefined && fromServer
+	return hasType[*snapshot.SelectError](err) && hasType[*mysql.MyError](err)
 }
 
 // isInvalidSelect reports whether a user-defined SELECT failed in a way that a retry cannot

@@ -107,3 +107,10 @@ func trackerOptions(cfg *config.Config) []schema.Option {
 	}
 	return nil
 }
+
+func tableNames(ids []schema.ID) (names []string) {
+	for _, id := range ids {
+		names = append(names, id.String())
+	}
+	return names
+}
