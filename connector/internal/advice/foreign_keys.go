@@ -126,7 +126,7 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 		return nil
 	}
 	keys, err := ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables))
-	found = append(found, cascadeFindings(info, keys, nil)...)
+	found = cascadeFindings(info, keys, nil)
 	if err != nil {
 		found = append(found, event.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
 	}

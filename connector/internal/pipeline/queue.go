@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -259,19 +260,13 @@ func chunkLength(entries []entry) int {
 		e := &entries[i]
 		bytes += e.bytes
 		if i > 0 && bytes > chunkBytes {
-			if last > 0 {
-				return last
-			}
-			return i
+			return cmp.Or(last, i)
 		}
 		if e.commit != nil {
 			last = i + 1
 		}
 	}
-	if last > 0 {
-		return last
-	}
-	return len(entries)
+	return cmp.Or(last, len(entries))
 }
 
 func (q *queue) allocChunk() (c *chunk) {

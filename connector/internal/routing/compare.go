@@ -20,8 +20,7 @@ func SnapshotsChangeTopic(cfg *config.Config, id schema.ID) bool {
 }
 
 func hasChangeTopic(cfg *config.Config, id schema.ID) bool {
-	filter := cfg.Filter.WithoutContracts()
-	return !id.IsDatabase() && filter.Table(id) && !filter.Signals(id)
+	return PublishesRows(cfg.Filter.WithoutContracts(), id)
 }
 
 // SelectAdded returns the tables among ids that have a change topic in cfg, and that the previous lists
