@@ -212,12 +212,7 @@ func (c *client) fetchMetadata(ctx context.Context, names []string) (*kmsg.Metad
 	if c.topicIDs {
 		req.SetVersion(c.supportedVersion(kmsg.Metadata, 10))
 	}
-	req.Topics = []kmsg.MetadataRequestTopic{} // nil would request all topics
-	for _, name := range names {
-		t := kmsg.NewMetadataRequestTopic()
-		t.Topic = &name
-		req.Topics = append(req.Topics, t)
-	}
+	req.Topics = metadataTopics(names)
 	r, err := c.requestAny(ctx, req)
 	if err != nil {
 		return nil, err
@@ -229,6 +224,14 @@ func (c *client) fetchMetadata(ctx context.Context, names []string) (*kmsg.Metad
 	}
 	c.recordBrokers(resp)
 	return resp, nil
+}
+
+func metadataTopics(names []string) []kmsg.MetadataRequestTopic {
+	topics := []kmsg.MetadataRequestTopic{} // nil would request all topics
+	for _, name := range names {
+		topics = append(topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	return topics
 }
 
 // recordBrokers saves the brokers in resp, for use if the configured ones are down.

@@ -91,16 +91,15 @@ func (c *checker) runChecks(ctx context.Context) error {
 	if err := c.describeBrokers(ctx); err != nil {
 		return err
 	}
-	steps := []func(context.Context) error{c.checkDataTopics}
 	if !c.needs.Plain {
-		steps = []func(context.Context) error{c.checkTransactions, c.checkStateTopic, c.checkDataTopics}
-	}
-	for _, step := range steps {
-		if err := step(ctx); err != nil {
+		if err := c.checkTransactions(ctx); err != nil {
+			return err
+		}
+		if err := c.checkStateTopic(ctx); err != nil {
 			return err
 		}
 	}
-	return nil
+	return c.checkDataTopics(ctx)
 }
 
 // describeBrokers reads the broker count, the supported versions and one broker's

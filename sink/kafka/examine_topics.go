@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/sink/target"
 )
@@ -76,11 +74,7 @@ func (c *checker) describeTopics(ctx context.Context, names []string) ([]kmsg.Me
 	req := kmsg.NewPtrMetadataRequest()
 	req.SetVersion(min(8, c.caps.versions[kmsg.Metadata.Int16()]))
 	req.IncludeTopicAuthorizedOperations = true
-	for _, name := range names {
-		t := kmsg.NewMetadataRequestTopic()
-		t.Topic = &name
-		req.Topics = append(req.Topics, t)
-	}
+	req.Topics = metadataTopics(names)
 	r, err := c.client.requestAny(ctx, req)
 	if err != nil {
 		return nil, err
@@ -159,11 +153,11 @@ func (c *checker) checkPosition(ctx context.Context) *target.StateRecord {
 	switch {
 	case Refused(err): // the missing ACL is reported separately
 	case err != nil:
-		c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the connector's binlog position cannot be read from topic %s: %v", target.StateTopic(c.cfg.Connector), err)})
+		c.addFatal("", "the connector's binlog position cannot be read from topic %s: %v", target.StateTopic(c.cfg.Connector), err)
 	// Another cdcd cluster wrote the position. Finding.Fix stays empty, because the error text
 	// already lists several fixes.
 	case p.Foreign != nil:
-		c.Found = append(c.Found, event.Finding{Fatal: true, Text: strings.TrimPrefix(p.Foreign.Error(), "sink: ")})
+		c.addFatal("", "%s", strings.TrimPrefix(p.Foreign.Error(), "sink: "))
 	case p.Last != nil:
 		c.addFact("the connector's binlog position is stored in topic %s", target.StateTopic(c.cfg.Connector))
 	}

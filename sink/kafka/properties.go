@@ -53,16 +53,11 @@ func ReadProperties(prefix string, props map[string]string, resolve func(string)
 
 func (k *propertyParser) parse() (Config, error) {
 	for _, name := range slices.Sorted(maps.Keys(k.props)) {
-		set, ok := properties[name]
-		switch {
-		case ok:
-		case slices.Contains(ignoredProperties, name):
-			continue
-		default:
+		if set, ok := properties[name]; ok {
+			set(k, k.props[name])
+		} else if !slices.Contains(ignoredProperties, name) {
 			k.addError(name, " is an unknown property")
-			continue
 		}
-		set(k, k.props[name])
 	}
 	k.applySecurityProtocol()
 	return k.config, errors.Join(k.errs...)

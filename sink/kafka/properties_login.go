@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"crypto/tls"
 	"maps"
 	"net/url"
@@ -60,15 +61,13 @@ func (k *propertyParser) parseOAuth() {
 	if !ok {
 		return
 	}
-	o := &login.OAuth{URL: k.props[tokenURL], ID: given["clientId"], Secret: given["clientSecret"], Scope: given["scope"], Extensions: map[string]string{}}
-	override := func(field *string, name string) {
-		if v := k.props[name]; v != "" {
-			*field = v
-		}
+	o := &login.OAuth{
+		URL:        k.props[tokenURL],
+		ID:         cmp.Or(k.props[tokenClient], given["clientId"]),
+		Secret:     cmp.Or(k.props[tokenSecret], given["clientSecret"]),
+		Scope:      cmp.Or(k.props[tokenScope], given["scope"]),
+		Extensions: map[string]string{},
 	}
-	override(&o.ID, tokenClient)
-	override(&o.Secret, tokenSecret)
-	override(&o.Scope, tokenScope)
 	for name, value := range given {
 		if name, ok := strings.CutPrefix(name, extension); ok {
 			o.Extensions[name] = value

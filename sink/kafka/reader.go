@@ -18,7 +18,6 @@ var ErrMissingTopic = errors.New("the topic does not exist")
 // Kafka. Read must not be called concurrently. After an error, the next call looks up the
 // leader again.
 type Reader struct {
-	log       *zap.Logger
 	cfg       Config
 	topic     string
 	client    *client
@@ -35,7 +34,7 @@ func NewReader(c Config, topic string) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{log: c.Logger, cfg: c, topic: topic, client: cl}, nil
+	return &Reader{cfg: c, topic: topic, client: cl}, nil
 }
 
 // Close closes the connections.
@@ -99,7 +98,7 @@ func (r *Reader) resetToEarliest(ctx context.Context, from int64) (int64, error)
 		return from, err
 	}
 	if from > 0 {
-		r.log.Warn("offset is out of range; reading the topic from the earliest offset",
+		r.cfg.Logger.Warn("offset is out of range; reading the topic from the earliest offset",
 			zap.String("topic", r.topic), zap.Int64("offset", from), zap.Int64("first", first))
 	}
 	return first, nil

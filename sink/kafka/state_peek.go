@@ -53,14 +53,6 @@ func peekOnce(ctx context.Context, cl *client, c TxnConfig) (target.Peeked, erro
 	case err != nil:
 		return target.Peeked{}, err
 	}
-	p, err := l.peekState(ctx)
-	if p.Last != nil {
-		p.Foreign = checkOrigin(*p.Last, c, clusterID(resp))
-	}
-	return p, err
-}
-
-func (l *partitionReader) peekState(ctx context.Context) (target.Peeked, error) {
 	start, end, err := l.offsetRange(ctx)
 	p := target.Peeked{Open: errors.Is(err, errOpenTransaction)}
 	if err != nil && !p.Open {
@@ -68,7 +60,7 @@ func (l *partitionReader) peekState(ctx context.Context) (target.Peeked, error) 
 	}
 	r, found, err := l.lastStateIn(ctx, start, end)
 	if found {
-		p.Last = &r
+		p.Last, p.Foreign = &r, checkOrigin(r, c, clusterID(resp))
 	}
 	return p, err
 }

@@ -98,9 +98,7 @@ var optionalStateSettings = []struct{ name, value string }{
 }
 
 func topicConfig(name, value string) kmsg.CreateTopicsRequestTopicConfig {
-	c := kmsg.NewCreateTopicsRequestTopicConfig()
-	c.Name, c.Value = name, &value
-	return c
+	return kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value}
 }
 
 func newStateTopic(name string, d TopicDefaults) kmsg.CreateTopicsRequestTopic {
@@ -169,10 +167,7 @@ func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.Co
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.SetVersion(1)
 	for _, name := range names {
-		resource := kmsg.NewDescribeConfigsRequestResource()
-		resource.ResourceType = kind
-		resource.ResourceName, resource.ConfigNames = name, settings
-		req.Resources = append(req.Resources, resource)
+		req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name, ConfigNames: settings})
 	}
 	send := c.requestAny
 	if broker != anyBroker {
@@ -206,12 +201,11 @@ func configValues(r *kmsg.DescribeConfigsResponseResource) map[string]string {
 func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 	if topic != g.stateTopic {
 		err = &ResolveError{Op: "metadata", Err: err}
-		g.k.fail(err)
-		return err
+	} else {
+		err = fmt.Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position. "+
+			"Stop cdcd gracefully and resume with %s",
+			ErrStateTopic, g.stateTopic, resetAdvice(g.connector, "last"))
 	}
-	err = fmt.Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position. "+
-		"Stop cdcd gracefully and resume with %s",
-		ErrStateTopic, g.stateTopic, resetAdvice(g.connector, "last"))
 	g.k.fail(err)
 	return err
 }

@@ -234,9 +234,7 @@ func (g TopicGroup) newTopic(name string) kmsg.CreateTopicsRequestTopic {
 	t.NumPartitions = cmp.Or(g.Partitions, -1)
 	t.ReplicationFactor = cmp.Or(g.Replication, -1)
 	for key, value := range g.Configs {
-		c := kmsg.NewCreateTopicsRequestTopicConfig()
-		c.Name, c.Value = key, &value
-		t.Configs = append(t.Configs, c)
+		t.Configs = append(t.Configs, topicConfig(key, value))
 	}
 	return t
 }
