@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -202,10 +203,7 @@ func (n *node) get(key string) *node {
 
 // positionOf returns the position of a key's value, or that of n if the key is absent.
 func (n *node) positionOf(key string) position {
-	if value := n.get(key); value != nil {
-		return value.position
-	}
-	return n.position
+	return cmp.Or(n.get(key), n).position
 }
 
 func (n *node) require(key, example string) *node {

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -168,8 +169,8 @@ var validPrefix = regexp.MustCompile(`^[a-zA-Z0-9_.\-]+$`)
 
 // setDefaultsAndValidate fills in the defaults and rejects invalid settings.
 func (c *Config) setDefaultsAndValidate() error {
-	c.TopicDelimiter = orDefault(c.TopicDelimiter, ".")
-	c.Placeholder = orDefault(c.Placeholder, "__debezium_unavailable_value")
+	c.TopicDelimiter = cmp.Or(c.TopicDelimiter, ".")
+	c.Placeholder = cmp.Or(c.Placeholder, "__debezium_unavailable_value")
 	if c.Clock == nil {
 		c.Clock = func() int64 { return time.Now().UnixNano() }
 	}
@@ -202,16 +203,9 @@ func (c *Config) resolveModes() error {
 // resolveMode sets *m to the first choice if it is empty. It returns an error if *m is not one
 // of the choices.
 func resolveMode[T ~string](property string, m *T, choices ...T) error {
-	*m = orDefault(*m, choices[0])
+	*m = cmp.Or(*m, choices[0])
 	if !slices.Contains(choices, *m) {
 		return fmt.Errorf("%s %q: want one of %q", property, *m, choices)
 	}
 	return nil
-}
-
-func orDefault[T ~string](a, b T) T {
-	if a == "" {
-		return b
-	}
-	return a
 }

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,7 +49,7 @@ func (*Encoder) ContractSchemas(c *contract.Contract) (key, value *shape.Schema)
 func contractNamespace(topic string) string {
 	parts := strings.Split(topic, ".")
 	for i, part := range parts {
-		parts[i] = orDefault(shape.AdjustFieldName(string(NamesAvro), part), "_")
+		parts[i] = cmp.Or(shape.AdjustFieldName(string(NamesAvro), part), "_")
 	}
 	return strings.Join(parts, ".")
 }

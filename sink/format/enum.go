@@ -1,6 +1,7 @@
 package format
 
 import (
+	"slices"
 	"strings"
 
 	"cdcd/event"
@@ -48,12 +49,7 @@ func (enc *Encoder) enumSchema(name string, members []string) shape.Schema {
 // ignores case and trailing spaces, as the server does in most collations.
 func memberIndex(members []string, label string) int {
 	label = strings.TrimRight(label, " ")
-	for i, m := range members {
-		if strings.EqualFold(strings.TrimRight(m, " "), label) {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(members, func(m string) bool { return strings.EqualFold(strings.TrimRight(m, " "), label) })
 }
 
 // memberBits converts the labels of a SET default to a bit mask.

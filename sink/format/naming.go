@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"cdcd/schema"
@@ -66,13 +67,8 @@ func (c *Config) rawTopic(id schema.ID) string {
 	if c.Naming.OnlyTable {
 		names = []string{c.TopicPrefix, id.Name}
 	}
-	var parts []string
-	for _, p := range names {
-		if strings.TrimSpace(p) != "" {
-			parts = append(parts, p)
-		}
-	}
-	return strings.Join(parts, c.TopicDelimiter)
+	names = slices.DeleteFunc(names, func(name string) bool { return strings.TrimSpace(name) == "" })
+	return strings.Join(names, c.TopicDelimiter)
 }
 
 // sanitiseTopic replaces UTF-16 code units outside [A-Za-z0-9._-], and truncates the name to
@@ -91,10 +87,8 @@ func (p *plan) addTableKeyField(key *shape.Schema) (*shape.Node, error) {
 	if n.KeyField == "" {
 		return nil, nil
 	}
-	for _, f := range key.Fields {
-		if f.Name == n.KeyField {
-			return nil, fmt.Errorf("key column %s conflicts with topic.key.field.name; set that property to another name", f.Name)
-		}
+	if key.Field(n.KeyField) != nil {
+		return nil, fmt.Errorf("key column %s conflicts with topic.key.field.name; set that property to another name", n.KeyField)
 	}
 	value := p.encoder.cfg.rawTopic(p.table.ID)
 	if n.KeyValue != nil {

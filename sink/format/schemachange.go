@@ -152,7 +152,8 @@ func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int
 		// These are the autoIncremented and generated fields. A column's GENERATED ALWAYS
 		// clause does not set either of them.
 		auto, auto,
-		s.commentValue(c.Comment, c.Commented()), defaultText(c), quoteLabels(c.Members))
+		s.commentValue(c.Comment, c.Commented()), defaultText(c), quoteLabels(c.Members),
+	)
 }
 
 // quoteLabels returns the labels of an ENUM or SET, quoted as in SHOW CREATE TABLE.
@@ -264,12 +265,6 @@ func jdbcType(c *schema.Column) int {
 		return jdbcTimestamp
 	case schema.TypeTimestamp:
 		return jdbcZoned
-	}
-	return jdbcBytes(c.Type)
-}
-
-func jdbcBytes(t schema.Type) int {
-	switch t {
 	case schema.TypeChar, schema.TypeEnum, schema.TypeSet:
 		return jdbcChar
 	case schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:

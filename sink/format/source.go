@@ -1,6 +1,8 @@
 package format
 
 import (
+	"slices"
+
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/shape"
@@ -60,7 +62,7 @@ func (enc *Encoder) tableSource(id schema.ID) *shape.Node {
 }
 
 func (enc *Encoder) newSource(database string, table shape.Value) *shape.Node {
-	block := &shape.Node{Schema: enc.source.Schema, Parts: append([]*shape.Node{}, enc.source.Parts...)}
+	block := &shape.Node{Schema: enc.source.Schema, Parts: slices.Clone(enc.source.Parts)}
 	for i, v := range map[int]shape.Value{databaseField: shape.Text(database), tableField: table} {
 		block.Parts[i] = &shape.Node{Schema: block.Parts[i].Schema, Source: shape.Constant{Value: v}}
 	}

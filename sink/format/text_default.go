@@ -84,12 +84,4 @@ func (enc *Encoder) decodeDefault(c *schema.Column) (schema.Default, bool) {
 	return schema.Default{Kind: schema.DefaultLiteral, Text: text, Quoted: true}, true
 }
 
-func holdsText(t schema.Type) bool {
-	switch t {
-	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText,
-		schema.TypeEnum, schema.TypeSet, schema.TypeJSON:
-		return true
-	default:
-		return false
-	}
-}
+func holdsText(t schema.Type) bool { return isText(t) || t == schema.TypeJSON }
