@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"database/sql"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,9 +19,8 @@ type Key []string
 func (k Key) Plain() string {
 	out := make([]string, len(k))
 	for i, literal := range k {
-		if _, digits, text := strings.Cut(literal, "_utf8mb4 x'"); text {
-			b, _ := hex.DecodeString(strings.TrimSuffix(digits, "'"))
-			out[i] = string(b)
+		if strings.Contains(literal, "_utf8mb4 x'") {
+			out[i] = string(decodeHexLiteral(literal))
 		} else {
 			out[i] = strings.Trim(literal, "'")
 		}

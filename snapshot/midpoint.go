@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/big"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -163,7 +164,7 @@ const midpointChars = 6
 
 func alphabetOf(a, b []rune, maxSize int64) alphabet {
 	s := alphabet{size: asciiRanks}
-	for _, r := range append(append([]rune(nil), a...), b...) {
+	for _, r := range slices.Concat(a, b) {
 		s.upper = s.upper || unicode.IsUpper(r)
 		if s.rankOf(r) >= s.size {
 			s.size = maxSize

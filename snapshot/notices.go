@@ -75,7 +75,7 @@ func (r *Reader) notifyPartCompleted(p *part) {
 	if n.Parts {
 		r.notify(event.ChunkCompleted, p.addChunkIndex(r.completionData(t.Table.Table.ID)))
 	}
-	if unread := func(p *part) bool { return p.view == event.Unread }; slices.ContainsFunc(t.parts, unread) {
+	if !t.isRead() {
 		return
 	}
 	r.notifyTableCompleted(t.Table.Table.ID, t.completedRows)

@@ -126,10 +126,7 @@ func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 //
 // Source: RelationalSnapshotChangeEventSource.setSnapshotMarker.
 func singleRowMarker(first, last event.Snapshot) event.Snapshot {
-	switch {
-	case last == event.LastRow, first == event.AnyRow:
-		return last
-	case first == event.FirstRow, last == event.AnyRow:
+	if last == event.AnyRow || first == event.FirstRow && last != event.LastRow {
 		return first
 	}
 	return last

@@ -70,6 +70,11 @@ type batch struct {
 	consumed chan struct{}
 }
 
+// isRead reports whether all key ranges of t are finished.
+func (t *table) isRead() bool {
+	return !slices.ContainsFunc(t.parts, func(p *part) bool { return p.view == event.Unread })
+}
+
 // progressParts converts the table's key ranges to the form in which snapshot progress is
 // stored. A partly read range is split after its last emitted key into a finished range and an
 // unread range.

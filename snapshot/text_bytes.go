@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 
@@ -59,10 +60,7 @@ func decodePadded(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 
 // trimZeros removes trailing zero bytes, as the binlog does.
 func trimZeros(b []byte) []byte {
-	n := len(b)
-	for n > 0 && b[n-1] == 0 {
-		n--
-	}
+	n := len(bytes.TrimRight(b, "\x00"))
 	return b[:n:n]
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"cdcd/event"
 	"cdcd/internal/base/throttle"
 	"cdcd/schema"
 )
@@ -31,9 +30,7 @@ func (r *Reader) updateThrottleState(b *batch) {
 	if t := b.part.table; b.count > 0 && (!t.keyed || !r.cfg.Transactional) && !slices.Contains(s.restartable, t) {
 		s.restartable = append(s.restartable, t)
 	}
-	s.restartable = slices.DeleteFunc(s.restartable, func(t *table) bool {
-		return !slices.ContainsFunc(t.parts, func(p *part) bool { return p.view == event.Unread })
-	})
+	s.restartable = slices.DeleteFunc(s.restartable, (*table).isRead)
 	s.wouldRestart.Store(slices.ContainsFunc(s.restartable, func(t *table) bool { return t.started }))
 	s.advanced.Store(r.progress != r.cfg.Progress)
 	s.needsRow.Store(r.final != nil && r.final.part.table.started && r.cfg.isAtomic(r.final.part.table.keyed))
@@ -85,6 +82,6 @@ func (c *partScanner) paceKeyless(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	c.grant, err = cfg.Throttle.Acquire(ctx, c.maxRows, used, nil)
+	c.grant, err = cfg.Throttle.Acquire(ctx, cfg.queryRows(), used, nil)
 	return err
 }

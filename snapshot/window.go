@@ -358,10 +358,7 @@ func (t *ChangedKeys) contains(k Key) bool {
 
 // omits reports whether the snapshot must omit the row with the given [Key.mapKey]. t may be nil.
 func (t *ChangedKeys) omits(key string) bool {
-	if t == nil {
-		return false
-	}
-	return t.keys[key].omits()
+	return t != nil && t.keys[key].omits()
 }
 
 func (e changeEffect) omits() bool { return e == written || e == deleted }

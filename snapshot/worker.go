@@ -188,8 +188,7 @@ func (w *worker) viewExpired() bool {
 
 // readPart reads the key range p with a series of queries, unless it was prefetched.
 func (w *worker) readPart(ctx context.Context, p *part) error {
-	maxRows := w.reader.cfg.queryRows()
-	c := &partScanner{worker: w, part: p, after: p.after, maxRows: maxRows, limit: min(firstQueryRows, maxRows)}
+	c := &partScanner{worker: w, part: p, after: p.after, limit: min(firstQueryRows, w.reader.cfg.queryRows())}
 	w.row = make([]event.Value, len(p.table.Table.Table.Columns))
 	if rows := p.prefetched; rows != nil {
 		p.prefetched, c.limit = nil, rows.count+1 // a result below the limit ends the key range
@@ -210,11 +209,8 @@ func (w *worker) readPart(ctx context.Context, p *part) error {
 				return w.session.Stream(largebuf.WithPermit(ctx, &w.permit), p.table.selectRange(c.after, p.to, c.limit), row)
 			})
 		})
-		if err != nil {
+		if err != nil || c.atEnd() {
 			return err
-		}
-		if c.atEnd() {
-			return nil
 		}
 	}
 }
@@ -222,10 +218,9 @@ func (w *worker) readPart(ctx context.Context, p *part) error {
 // partScanner pages through one key range of a table with successive queries.
 type partScanner struct {
 	*worker
-	part    *part
-	after   Key
-	maxRows int // the maximum rows per query
-	limit   int // the LIMIT of the next query; 0 reads all rows
+	part  *part
+	after Key
+	limit int // the LIMIT of the next query; 0 reads all rows
 
 	rows  int // the rows returned by the current query
 	bytes int // the bytes returned by the current query
@@ -243,7 +238,7 @@ func (c *partScanner) atEnd() bool { return !c.part.table.keyed || c.rows < c.li
 // for the sink to commit them, and for the rate limit.
 func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.rows > 0 {
-		c.limit = min(c.maxRows, max(1, queryBytes/(c.bytes/c.rows+1)))
+		c.limit = min(c.reader.cfg.queryRows(), max(1, queryBytes/(c.bytes/c.rows+1)))
 	}
 	if c.grant, err = c.awaitThrottle(ctx, c.limit, c.unsettledUsage()); err != nil {
 		return err
