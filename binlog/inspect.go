@@ -26,15 +26,39 @@ func Inspect(ctx context.Context, query queryFunc, flavor event.Flavor, scope po
 		return readGTIDs(ctx, query, "")
 	}
 	files, err := listBinlogFiles(ctx, query)
+	isFirstDeleted := len(files) > 0 && files[0].isDeleted()
 	if files = slices.DeleteFunc(files, listedFile.isDeleted); len(files) == 0 {
 		return s, cmp.Or(err, fmt.Errorf("%w: it lists no files", ErrDump))
 	}
-	s, err = readGTIDs(ctx, query, files[0].name)
+	switch s, err = readGTIDs(ctx, query, files[0].name); {
+	case err != nil:
+	case flavor == event.MariaDB && !s.Logged.Without(s.End.Before).Empty(): // a domain has several sources
+		s.Oldest.State, err = stateBefore(ctx, query, flavor, files[0].name)
+	case flavor != event.MariaDB && s.HasGTIDs && isFirstDeleted: // gtid_purged omits the deleted files
+		var previous position.Set
+		previous, err = stateBefore(ctx, query, flavor, files[0].name)
+		s.Oldest.Before = s.Oldest.Before.Union(previous)
+		s.Oldest.GTIDs = event.GTIDText(s.Oldest.Before.String())
+	}
 	s.Oldest.Server, s.Oldest.File, s.Oldest.Offset = s.ID, files[0].name, uint64(len(magic))
 	for _, f := range files {
 		s.Files, s.End.File, s.End.Offset = append(s.Files, f.name), f.name, f.size
 	}
 	return s, err
+}
+
+// stateBefore returns the Previous_gtids or the Gtid_list of a file.
+func stateBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (position.Set, error) {
+	events, err := listEvents(ctx, query, file, uint64(len(magic)), 3) // Start_encryption may be the second
+	if err != nil {                                                    // the file may have just been purged
+		return position.Set{}, fmt.Errorf("%w: read the start of binlog file %s: %s", errConnectionLost, file, err.Error())
+	}
+	for _, e := range events {
+		if e.kind == "Previous_gtids" || e.kind == "Gtid_list" {
+			return position.ParseSet(flavor, strings.Trim(e.info, "[]"))
+		}
+	}
+	return position.Set{}, nil
 }
 
 func readMySQLGTIDs(ctx context.Context, query queryFunc, _ string) (position.Facts, error) {

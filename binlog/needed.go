@@ -45,7 +45,7 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	}
 	i := slices.IndexFunc(files, func(f listedFile) bool { return f.name == start.File && f.size >= start.Offset })
 	if start.GTIDs != nil {
-		read, err := countFiles(ctx, query, p.Flavor, files[i+1:], func(file event.Position) (bool, error) { return position.Covers(start, file) })
+		read, err := countFiles(ctx, query, p.Flavor, files[i+1:], func(file event.Position) (bool, error) { return followsStart(ctx, query, start, file) })
 		if err != nil {
 			return NeededFile{}, err
 		}
@@ -67,6 +67,17 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	return needed, nil
 }
 
+// followsStart reports whether p has read all transactions before the start of a file.
+func followsStart(ctx context.Context, query queryFunc, p, file event.Position) (bool, error) {
+	read, err1 := position.Parse(p)
+	start, err2 := position.Parse(file)
+	err := cmp.Or(err1, err2)
+	if err == nil && !read.Covers(start) && read.Unreached(start.Before).Empty() {
+		start.State, err = stateBefore(ctx, query, p.Flavor, file.File)
+	}
+	return read.UnreadBefore(start, read.Before).Empty(), err
+}
+
 // countFiles returns the number of leading files whose start matches. No later file may match.
 func countFiles(ctx context.Context, query queryFunc, flavor event.Flavor, files []listedFile, match func(start event.Position) (bool, error)) (int, error) {
 	var failed error
@@ -74,7 +85,7 @@ func countFiles(ctx context.Context, query queryFunc, flavor event.Flavor, files
 		before, err := gtidsBefore(ctx, query, flavor, files[i].name)
 		matches := false
 		if err == nil {
-			matches, err = match(event.Position{Flavor: flavor, GTIDs: before})
+			matches, err = match(event.Position{Flavor: flavor, File: files[i].name, GTIDs: before})
 		}
 		failed = cmp.Or(failed, err)
 		return !matches

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/position/gtid"
 )
 
 // Need describes a reader that continues by GTIDs. Only From is required.
@@ -18,6 +19,8 @@ type Need struct {
 
 	Harmless Set  // errant transactions, which their own server may purge and others may lack
 	MayLag   bool // From may have been read from another server
+	Verified bool // the server has confirmed the GTIDs at the offset of From
+	NoDump   bool // no dump starts at From, so none can disprove it
 }
 
 // Outcome summarizes a [Verdict].
@@ -41,6 +44,7 @@ type Verdict struct {
 	// Unlogged has the transactions that were read, but that the server's binlog does not list. Missing
 	// omits those that a MariaDB server may have from a backup, which only a dump can disprove.
 	Unlogged, Missing Set
+	Diverged          bool // other MariaDB servers have used the sequence numbers of all missing GTIDs
 
 	// The unread transactions that the server has purged, and that the archive lacks, are divided into
 	// those that the reader needs, those of unpublished sources, and the harmless ones.
@@ -95,14 +99,22 @@ func (v *Verdict) findMissing(n Need, s *Facts, read, seen Set) {
 	v.Unlogged = v.Start.Union(seen.Select(n.Required)).Without(s.Logged).Without(foreignHarmless)
 	// Having applied a transaction is not enough: the binlog must have reached it, or a dump would skip
 	// its successors. An excluded source needs only that, because MariaDB requires its domain.
+	if v.Missing = s.End.Unreached(v.Unlogged); n.Verified {
+		return // a replayed GTID may have lowered its source in s.Logged
+	}
 	required := v.Unlogged.Select(n.Required)
 	excluded := s.End.unread(v.Unlogged.Without(required), bySequence)
-	v.Missing = s.End.Unreached(v.Unlogged).Union(s.Lacks(required.Union(excluded)))
+	v.Missing = v.Missing.Union(s.Lacks(required.Union(excluded)))
+	if n.NoDump {
+		backup := Point{Before: s.Applied.Without(s.Logged).Union(s.Oldest.Before)}
+		v.Missing = v.Missing.Union(backup.unread(required, bySequence))
+	}
+	v.Diverged = !v.Missing.Empty() && s.End.unread(v.Missing, func(last, g gtid.MariaDB) bool { return last.Seq >= g.Seq }).Empty()
 }
 
 // findLost determines whether the server retains what follows a point.
 func (v *Verdict) findLost(n Need, s *Facts, from Point) {
-	purged := from.unread(s.Oldest.Before, bySequence)
+	purged := from.UnreadBefore(s.Oldest, s.Logged)
 	harmful := purged.Without(s.Own(n.Harmless))
 	// A MariaDB GTID of an excluded source may follow transactions of any other.
 	v.Lost = Set{harmful.Select(n.Published).mysql, harmful.maria}

@@ -62,6 +62,7 @@ func TestContinue(t *testing.T) {
 		need                              Need
 		read                              string
 		oldest, logged, applied, archived string
+		state                             string
 		want                              Outcome
 		unlogged, lost                    string
 	}{
@@ -93,6 +94,14 @@ func TestContinue(t *testing.T) {
 		{name: "applied but never logged", read: "0-1-5", applied: "0-1-9", want: Reset, unlogged: "0-1-5"},
 		{name: "purged", read: "0-1-5", oldest: "0-1-9", logged: "0-1-9", want: Purged, lost: "0-1-9"},
 		{name: "purged branch", need: prepared(event.Branch{GTID: "0-1-3", Before: "0-1-2", File: "f"}), read: "0-1-9", oldest: "0-1-5", logged: "0-1-9", want: Purged, lost: "0-1-5"},
+		{name: "same number retained", read: "0-1-9", oldest: "0-2-9", state: "0-2-9", logged: "0-2-9,0-1-9"},
+		{name: "lower number retained", read: "0-1-7", oldest: "0-2-9", state: "0-1-6,0-2-9", logged: "0-2-9,0-1-7"},
+		{name: "lower number purged", read: "0-1-7", oldest: "0-2-9", state: "0-1-7,0-2-9", logged: "0-2-9,0-1-12", want: Purged, lost: "0-2-9"},
+		{name: "lower number in the backup", read: "0-1-7", oldest: "0-2-9", state: "0-2-9", logged: "0-2-9,0-1-12", want: Purged, lost: "0-2-9"},
+		{name: "replayed GTID", need: Need{Verified: true}, read: "0-1-9", logged: "0-1-3,0-2-10", unlogged: "0-1-9"},
+		{name: "undone view", need: Need{NoDump: true}, read: "0-3-9", logged: "0-1-8,0-2-12", want: Reset, unlogged: "0-3-9"},
+		{name: "undone view on a replica", need: Need{NoDump: true}, read: "0-3-9", logged: "0-1-12", applied: "0-1-12", want: Reset, unlogged: "0-3-9"},
+		{name: "view in the backup", need: Need{NoDump: true}, read: "0-3-9", logged: "0-2-12", applied: "0-1-10", unlogged: "0-3-9"},
 		{name: "excluded domain", need: filters, read: "0-1-5,1-9-7", logged: "0-1-5"},
 		{name: "excluded source in a shared domain", need: filters, read: "0-1-5", oldest: "0-9-7", logged: "0-1-6,0-9-7", want: Purged, lost: "0-9-7"},
 	} {
@@ -102,7 +111,9 @@ func TestContinue(t *testing.T) {
 		if c.archived != "" {
 			archived = p.point(c.archived).Position
 		}
-		v, err := Continue(c.need, p.server(c.oldest, c.logged, c.applied), archived)
+		s := p.server(c.oldest, c.logged, c.applied)
+		s.Oldest.State = p.set(c.state)
+		v, err := Continue(c.need, s, archived)
 		if err != nil || v.Outcome != c.want || v.Unlogged.String() != expand(c.unlogged) || v.Lost.String() != expand(c.lost) {
 			t.Errorf("%s, %s: %+v, %v", p.flavor, c.name, v, err)
 		}

@@ -66,6 +66,9 @@ func (s *Facts) Lacks(set Set) Set {
 // Retains reports whether s has purged nothing after pos.
 func (s *Facts) Retains(pos event.Position) (bool, error) {
 	p, err := Parse(pos)
+	if err == nil && p.SharesGTIDs(s.Oldest) {
+		return p.UnreadBefore(s.Oldest, s.Logged).Empty(), nil
+	}
 	return err == nil && p.Covers(s.Oldest), err
 }
 

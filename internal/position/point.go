@@ -14,6 +14,7 @@ type Point struct {
 	event.Position
 
 	Before Set // the position's GTIDs; on MariaDB, one for each domain
+	State  Set // the Gtid_list of the MariaDB file that starts here, if it was read
 }
 
 // Parse parses the GTIDs of a position, if it has any.
@@ -50,6 +51,16 @@ func (p Point) Covers(q Point) bool {
 func (p Point) CoversInBinlog(q Point) bool {
 	byOffset := func(_, _ gtid.MariaDB) bool { return p.CompareOffset(q) >= 0 }
 	return p.unread(q.Before, byOffset).Empty()
+}
+
+// UnreadBefore returns the GTIDs before the start of a file that do not precede p. Whatever its
+// number, a MariaDB GTID follows that start if it is logged, but not in file.State yet.
+func (p Point) UnreadBefore(file Point, logged Set) Set {
+	return p.unread(file.Before, func(last, g gtid.MariaDB) bool {
+		listed := file.State.last(last)
+		mayBeInBackup := listed == 0 && last.Seq < g.Seq // a backup names only the last server
+		return bySequence(last, g) || file.State.hasDomain(g) && !mayBeInBackup && listed < last.Seq && last.Seq <= logged.last(last)
+	})
 }
 
 // Unreached returns the GTIDs of s that cannot precede p, in whichever order servers have written.
