@@ -61,8 +61,9 @@ func TestWatch_IsErrant(t *testing.T) {
 		{"promoted replica", "0-2-9", primary, primary, nil, false},
 		{"demoted primary", "0-2-9", readOnly, stopped, nil, false},
 		{"current server is unusable", "0-2-9", primary, stopped, errUnlogged, false},
+		{"current server refuses logins", "0-2-9", primary, stopped, source.ErrAccess, false},
 	} {
-		w := Watch{Refresh: func(context.Context) (*Server, error) { return &Server{Replication: c.current}, c.err }}
+		w := Watch{LeavesUnusable: true, Refresh: func(context.Context) (*Server, error) { return &Server{Replication: c.current}, c.err }}
 		other := &Server{Facts: position.Facts{ID: "2"}, Replication: c.other}
 		if got := w.isErrant(t.Context(), other, parseSet(t, c.extra)); got != c.want {
 			t.Errorf("%s: got %v", c.name, got)

@@ -32,7 +32,8 @@ type Watch struct {
 	// return both results.
 	Examine func(context.Context, *source.Server, source.Endpoint) (*Server, error)
 	// Refresh inspects the current server again.
-	Refresh func(context.Context) (*Server, error)
+	Refresh        func(context.Context) (*Server, error)
+	LeavesUnusable bool // a server for which Refresh fails is not taken for an idle primary
 
 	stall           stall
 	nextMemberCheck time.Time
@@ -167,7 +168,7 @@ func (w *Watch) isErrant(ctx context.Context, other *Server, extra position.Set)
 	// primaries. The current server then no longer receives writes.
 	current, err := w.Refresh(ctx)
 	if err != nil {
-		return !errors.Is(err, errUnlogged)
+		return !w.LeavesUnusable
 	}
 	demoted := current.Replication.ReadOnly && !current.IsReplica()
 	lags := slices.ContainsFunc(current.Replication.Channels, func(c monitor.Channel) bool { return !c.Running() || c.Lag > 0 })

@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/internal/position"
+	"cdcd/internal/server"
+	"cdcd/internal/server/monitor"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
+	"cdcd/source"
 )
 
 // The replica would log the changes of shop.absent as empty transactions, or not at all.
@@ -24,6 +28,15 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 		}
 		if (err == nil) != usable || strings.Contains(fmt.Sprint(err), "excludes shop.absent") == usable {
 			t.Errorf("with table %s in the history: %v", name, err)
+		}
+	}
+}
+
+func TestPlanChecks_OnlyHealthyMemberIsPolledOften(t *testing.T) {
+	for member, want := range map[*monitor.Member]time.Duration{nil: time.Minute, {Fault: "it has left"}: time.Minute, {}: 10 * time.Second} {
+		interval, checksMember := planChecks(&server.Server{Replication: monitor.Status{Member: member}}, &source.ServerList{StallTimeout: time.Minute})
+		if interval != want || checksMember != (want < time.Minute) {
+			t.Errorf("%+v: got %v, %v", member, interval, checksMember)
 		}
 	}
 }

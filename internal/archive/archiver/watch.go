@@ -143,7 +143,7 @@ func (c *chain) watchServer() func(context.Context) error {
 	var failure error
 	now := c.start.server.Server
 	w := server.Watch{
-		Current: now, List: c.cfg.Source.List, Required: c.cfg.Sources.Allows, Logger: c.log,
+		Current: now, List: c.cfg.Source.List, Required: c.cfg.Sources.Allows, Logger: c.log, LeavesUnusable: true,
 		Dial: func(ctx context.Context, e source.Endpoint) (*source.Server, error) {
 			return source.Dial(ctx, c.cfg.loginAt(e))
 		},
@@ -156,15 +156,17 @@ func (c *chain) watchServer() func(context.Context) error {
 		if w.List == nil || time.Now().Before(next) {
 			return nil
 		}
-		defer func() { next = time.Now().Add(server.CheckInterval(w.List)) }()
+		interval, checksMember := planChecks(w.Current, w.List)
+		defer func() { next = time.Now().Add(interval) }()
 		s, err := dialServer(ctx, c.cfg, now.Endpoint, position.Executed)
 		if failure = err; err == nil {
 			now, _ = s.Server, s.conn.Quit()
 		}
-		// A chain starts on a detached member only if no healthy one has its position.
-		if healthy, _ := w.CheckMember(ctx); healthy != nil && !w.Current.IsDetached() {
-			c.preferred = source.Endpoint{}
-			return errDetached
+		if checksMember {
+			if healthy, _ := w.CheckMember(ctx); healthy != nil {
+				c.preferred = source.Endpoint{}
+				return errDetached
+			}
 		}
 		if ahead, _ := w.CheckStall(ctx, now.Logged); ahead != nil {
 			c.preferred = ahead.Endpoint
@@ -172,4 +174,13 @@ func (c *chain) watchServer() func(context.Context) error {
 		}
 		return nil
 	}
+}
+
+// planChecks omits the membership check for a chain that started on a detached member, because no
+// healthy one had its position.
+func planChecks(s *server.Server, list *source.ServerList) (interval time.Duration, checksMember bool) {
+	if s.Replication.Member == nil || s.IsDetached() {
+		return list.StallTimeout, false
+	}
+	return server.CheckInterval(list), true
 }

@@ -28,7 +28,7 @@ func (e SettingsError) Error() string { return e.Err.Error() }
 func (e SettingsError) Unwrap() error { return e.Err }
 
 // inspect reads the settings, replication state and GTIDs of a server.
-func (w *watcher) inspect(ctx context.Context, conn *source.Server, e source.Endpoint) (*server.Server, error) {
+func (w *watcher) inspect(ctx context.Context, conn *source.Server, e source.Endpoint, scope position.Scope) (*server.Server, error) {
 	found, err := server.Identify(ctx, conn, w.Login, e)
 	if err != nil {
 		return nil, err
@@ -36,13 +36,13 @@ func (w *watcher) inspect(ctx context.Context, conn *source.Server, e source.End
 	if err := found.CheckSettings(w.Login); err != nil {
 		return nil, SettingsError{err}
 	}
-	return found, found.Inspect(ctx, conn, &monitor.Config{Source: w.Login, Filter: w.Config.Filter}, position.Retained)
+	return found, found.Inspect(ctx, conn, &monitor.Config{Source: w.Login, Filter: w.Config.Filter}, scope)
 }
 
 // examine inspects a server. It also returns an error unless the server has the transactions of published,
 // and can resume from state. published is state, or an earlier one to allow for replication lag.
 func (w *watcher) examine(ctx context.Context, conn *source.Server, e source.Endpoint, published, state event.State) (*server.Server, error) {
-	found, err := w.inspect(ctx, conn, e)
+	found, err := w.inspect(ctx, conn, e, position.Retained)
 	if err != nil {
 		return nil, err
 	}

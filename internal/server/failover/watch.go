@@ -98,7 +98,7 @@ func newWatcher(s *Selector, session Session) *watcher {
 			return w.examine(ctx, conn, e, state, state)
 		},
 		Refresh: func(ctx context.Context) (*server.Server, error) {
-			return w.inspect(ctx, w.conn, s.current.Endpoint)
+			return w.inspect(ctx, w.conn, s.current.Endpoint, position.Executed)
 		},
 	}
 	return w
