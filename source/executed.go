@@ -39,6 +39,11 @@ func CheckExecuted(ctx context.Context, s Querier, info ServerInfo, pos event.Po
 	if pos.GTIDs == nil || pos.GTIDs.String() == "" {
 		return nil
 	}
+	if end := info.Position.GTIDs; info.Flavor == event.MariaDB && end != nil {
+		if rest, err := binlog.Subtract(info.Flavor, pos.GTIDs.String(), end.String(), nil); rest == "" {
+			return err
+		}
+	}
 	_, err := CheckNeed(ctx, s, info, position.Need{From: pos, MayLag: lags}, position.Executed)
 	return err
 }

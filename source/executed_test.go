@@ -35,3 +35,10 @@ func TestCheckExecuted_ReloadInProgress(t *testing.T) {
 	f(primary+":1", primary+":2-9", false)
 	f("", own+":1-9", false)
 }
+
+func TestCheckExecuted_UsesMariaDBPosition(t *testing.T) {
+	info := ServerInfo{Flavor: event.MariaDB, Position: event.Position{GTIDs: event.GTIDText("0-1-9")}}
+	if err := CheckExecuted(t.Context(), fixedRow{}, info, info.Position, false); err != nil {
+		t.Error(err)
+	}
+}

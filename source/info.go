@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"cdcd/binlog"
 	"cdcd/event"
 )
 
@@ -72,13 +73,7 @@ type Release struct{ Major, Minor, Patch int }
 
 // AtLeast reports whether r is the given release or a later one.
 func (r Release) AtLeast(major, minor, patch int) bool {
-	if r.Major != major {
-		return r.Major > major
-	}
-	if r.Minor != minor {
-		return r.Minor > minor
-	}
-	return r.Patch >= patch
+	return slices.Compare([]int{r.Major, r.Minor, r.Patch}, []int{major, minor, patch}) >= 0
 }
 
 var releaseNumbers = regexp.MustCompile(`(\d+)\.(\d+)\.(\d+)`)
@@ -88,11 +83,7 @@ func parseRelease(version string) Release {
 	if m == nil {
 		return Release{}
 	}
-	n := func(s string) int {
-		i, _ := strconv.Atoi(s) // the pattern matches only digits
-		return i
-	}
-	return Release{n(m[1]), n(m[2]), n(m[3])}
+	return Release{int(parseNumber(m[1])), int(parseNumber(m[2])), int(parseNumber(m[3]))}
 }
 
 // Querier runs SQL queries for the Inspect functions. *Server implements it.
@@ -228,7 +219,7 @@ func toGTIDText(s sql.NullString) event.GTIDText {
 func InspectGTIDSets(ctx context.Context, s Querier, i *ServerInfo) (err error) {
 	switch {
 	case i.Flavor == event.MariaDB && i.Position.File != "":
-		i.Position.GTIDs, err = QueryGTIDs(ctx, s, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", i.Position.File, i.Position.Offset))
+		i.Position.GTIDs, err = QueryGTIDs(ctx, s, binlog.PlaceQuery(i.Position))
 	case i.GTIDMode != "":
 		i.Purged, err = QueryGTIDs(ctx, s, "SELECT @@GLOBAL.gtid_purged")
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"cdcd/binlog"
@@ -134,9 +133,7 @@ func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Posit
 	size := uint64(0)
 	for _, row := range logs {
 		if len(row) > 1 && row[0].String == pos.File {
-			if size, err = strconv.ParseUint(row[1].String, 10, 64); err != nil {
-				return pos, err
-			}
+			size = uint64(parseNumber(row[1].String))
 		}
 	}
 	const firstEvent = 4
@@ -154,13 +151,9 @@ func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Posit
 		return pos, insideTransactionError(pos)
 	}
 	if info.Flavor == event.MariaDB {
-		set, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", pos.File, pos.Offset))
-		if err != nil {
-			return pos, err
-		}
-		pos.GTIDs = event.GTIDText(strings.TrimSpace(set.String()))
+		pos.GTIDs, err = QueryGTIDs(ctx, s, binlog.PlaceQuery(pos))
 	}
-	return pos, nil
+	return pos, err
 }
 
 // DescribeRetained returns a sentence that describes the binlog files that the server retains.
