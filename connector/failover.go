@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/server/monitor"
 	"cdcd/source"
 )
 
@@ -71,7 +72,7 @@ func (t *translator) translatePosition(ctx context.Context, srv *source.Server, 
 	}
 	t.untranslated = pos
 	if hasOffset && pos.File != "" {
-		err = source.CheckExecuted(ctx, srv, info, pos, t.mayLag(info, pos))
+		_, err = source.CheckNeed(ctx, srv, info, position.Need{From: pos, MayLag: t.mayLag(info, pos), Verified: true}, position.Executed)
 	} else {
 		pos, err = t.adaptGTIDs(ctx, srv, info, pos, !hasOffset || t.cfg.Archive != nil)
 	}
@@ -117,11 +118,31 @@ func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, in
 	return fingerprint, err
 }
 
-// verifyFingerprint checks a position at which no dump starts.
-func (t *translator) verifyFingerprint(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) error {
+// rejectDiverged replaces an ErrLagging if the server has continued without the missing transactions,
+// and does not replicate. A dump would also fail with an ErrPurged.
+func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
+	cfg := &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter}
+	if !v.Diverged || !errors.Is(err, source.ErrLagging) || monitor.CheckReplication(ctx, srv, info, cfg).Replication() == "running" {
+		return err
+	}
+	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", binlog.ErrPurged, v.Missing)
+}
+
+// verifyReached checks that the server has the transactions before a position at which no dump starts.
+func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info source.ServerInfo, need position.Need) (position.Verdict, error) {
+	v, err := source.CheckNeed(ctx, srv, info, need, position.Retained)
+	pos, end := need.From, info.Position
+	switch {
+	case err != nil:
+		return v, err
+	case pos.GTIDs == nil && !binlog.Reached(end.File, end.Offset, pos):
+		return v, fmt.Errorf("%w (position %s, end of the binlog %s)", source.ErrReset, pos, end)
+	case pos.GTIDs != nil && end.GTIDs != nil:
+		pos.GTIDs = v.Start
+	}
 	cfg := t.fingerprintConfig(srv, info)
 	cfg.Capture = t.cfg.Filter.Table
-	return binlog.VerifyFingerprint(ctx, cfg, pos)
+	return v, binlog.VerifyFingerprint(ctx, cfg, pos)
 }
 
 func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
@@ -148,7 +169,7 @@ func (t *translator) adaptGTIDs(ctx context.Context, srv *source.Server, info so
 	}
 	v, err := source.CheckNeed(ctx, srv, info, need, position.Retained)
 	if err != nil || pos.GTIDs == nil || info.Position.GTIDs == nil {
-		return pos, err
+		return pos, t.rejectDiverged(ctx, srv, info, v, err)
 	}
 	if t.cfg.Archive != nil && !v.Lost.Union(v.Excluded).Empty() {
 		return pos, nil

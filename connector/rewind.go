@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/position"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/server"
 	"cdcd/offsets"
@@ -338,16 +339,12 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 
 // checkReached returns nil if the server has the transactions that were read before p.
 func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error {
-	switch end := s.info.Position; {
-	case p.GTIDs != nil && end.GTIDs != nil:
-		if _, err := source.HasOffset(ctx, s.srv, s.info, p); err != nil {
-			return err
-		}
-		if err := source.CheckExecuted(ctx, s.srv, s.info, p, true); err != nil {
-			return err
-		}
-	case p.GTIDs != nil, p.Server != s.info.ServerID, !binlog.Reached(end.File, end.Offset, p):
+	if p.GTIDs == nil && p.Server != s.info.ServerID || p.GTIDs != nil && s.info.Position.GTIDs == nil {
 		return ErrOtherServer
 	}
-	return s.verifyFingerprint(ctx, s.srv, s.info, p)
+	hasOffset, err := source.HasOffset(ctx, s.srv, s.info, p)
+	if err == nil {
+		_, err = s.verifyReached(ctx, s.srv, s.info, position.Need{From: p, MayLag: true, Verified: hasOffset && p.File != ""})
+	}
+	return err
 }

@@ -14,7 +14,6 @@ import (
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/position"
 	"cdcd/schema"
-	"cdcd/source"
 )
 
 // resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
@@ -87,19 +86,9 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	if last.Window != "" {
 		seen.GTIDs = event.GTIDText(last.Window)
 	}
-	need := position.Need{From: seen, Required: s.cfg.Sources.Allows, MayLag: s.translator.mayLag(info, seen)}
-	v, err := source.CheckNeed(ctx, srv, info, need, position.Executed)
-	switch {
-	case seen.GTIDs == nil && !binlog.Reached(info.Position.File, info.Position.Offset, seen):
-		err = fmt.Errorf("%w (position %s, end of the binlog %s)", source.ErrReset, seen, info.Position)
-	case seen.GTIDs != nil && info.Position.GTIDs != nil:
-		seen.GTIDs = v.Start
-	}
-	if err == nil {
-		err = s.translator.verifyFingerprint(ctx, srv, info, seen)
-	}
-	if err != nil {
-		return fmt.Errorf("verify the last view of the initial snapshot: %w", err)
+	need := position.Need{From: seen, Required: s.cfg.Sources.Allows, MayLag: s.translator.mayLag(info, seen), NoDump: true}
+	if v, err := s.translator.verifyReached(ctx, srv, info, need); err != nil {
+		return fmt.Errorf("verify the last view of the initial snapshot: %w", s.translator.rejectDiverged(ctx, srv, info, v, err))
 	}
 	return nil
 }

@@ -2,6 +2,8 @@ package connector
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -111,4 +113,49 @@ func (s *session) readAll(t *testing.T, pos event.Position, info source.ServerIn
 		t.Errorf("read %v, want %v", got, values)
 	}
 	return nil
+}
+
+func TestTranslate_MariaDBWithoutStrictMode(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	db := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--gtid-strict-mode=0"))
+	ctx, cfg := t.Context(), serverConfig(db)
+	srv, s := open(t, cfg), testSession(cfg, Deps{Logger: zap.NewNop()})
+	write := func(id, seq int) source.ServerInfo {
+		t.Helper()
+		db.Exec(t, fmt.Sprintf("BEGIN NOT ATOMIC SET server_id = %d, gtid_seq_no = %d; CREATE DATABASE d%[1]d_%[2]d; END", id, seq))
+		info, err := srv.Inspect(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info
+	}
+	write(11, 100)
+	info := write(12, 150)
+	lost := event.Position{Flavor: event.MariaDB, Server: "another", GTIDs: event.GTIDText("0-11-101")}
+	if err := s.readAll(t, lost, info, nil); !errors.Is(err, binlog.ErrPurged) {
+		t.Errorf("dump after a lossy failover: %v", err)
+	}
+	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, binlog.ErrPurged) {
+		t.Errorf("lossy failover: %v", err)
+	}
+
+	db.Exec(t, "FLUSH BINARY LOGS")
+	read := write(11, 120).Position
+	if file, err := binlog.OldestNeeded(ctx, srv.Query, "another", read); err != nil || file.Name != read.File {
+		t.Errorf("needs %q, want %s: %v", file.Name, read.File, err)
+	}
+	for !strings.Contains(source.DescribeRetained(ctx, srv), "has "+read.File) { // a purge waits for the checkpoint
+		db.Exec(t, "PURGE BINARY LOGS TO '"+read.File+"'", "DO SLEEP(0.05)")
+	}
+	for gtids, want := range map[string]error{"0-11-120": nil, "0-11-100": source.ErrNoPlace} {
+		if _, err := source.Locate(ctx, cfg.Source(), gtids); !errors.Is(err, want) {
+			t.Errorf("locate %s: %v, want %v", gtids, err, want)
+		}
+	}
+
+	write(11, 3)
+	if _, err := s.translator.translatePosition(ctx, srv, write(12, 151), read); err != nil {
+		t.Errorf("replayed GTID: %v", err)
+	}
 }
