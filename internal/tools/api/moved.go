@@ -32,7 +32,7 @@ func followMoves(ctx context.Context, release released.Release, changes []string
 		if m := aliased.FindStringSubmatch(line); len(m) > 0 && m[3] == m[5] {
 			name, mv := m[3], move{"cdcd/" + m[1], m[4]}
 			moves[mv] = append(moves[mv], m[2])
-			bare[mv.from+"."+name], bare[mv.to+"."+name] = name, name
+			bare[mv.from+"."+name], bare[resolveRenames(mv.to)+"."+name] = name, name
 		}
 	}
 	for mv, names := range moves {

@@ -10,13 +10,17 @@ import (
 
 var (
 	linePackage = regexp.MustCompile(`^- \./([\w/]+)\.`)
-	typeName    = regexp.MustCompile(`(?:cdcd/([\w/]+)\.)?([\w./]+)`)
+	// internalPath matches the directories above an internal package.
+	internalPath = regexp.MustCompile(`cdcd/internal/(\w+/)+`)
+	typeName     = regexp.MustCompile(`(?:cdcd/([\w/]+)\.)?([\w./]+)`)
 )
 
 // resolveRenames replaces old type names in a line of apidiff output with the new names,
 // according to the aliases in deprecated.go. This is needed because apidiff wrongly reports
-// uses of a renamed type in other packages as changed.
+// uses of a renamed type in other packages as changed. It also shortens the paths of internal packages,
+// which may move because other modules cannot name them.
 func resolveRenames(line string) string {
+	line = internalPath.ReplaceAllString(line, "cdcd/internal/")
 	pkg := linePackage.FindStringSubmatch(line)
 	if pkg == nil {
 		return line
