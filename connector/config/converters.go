@@ -120,7 +120,7 @@ func (p *parser) zeroDate(alias string) converter {
 		if err != nil {
 			p.fail(option, "%v", err)
 		}
-		if targets == nil || slices.ContainsFunc(targets, func(target string) bool { return strings.ToUpper(target) == name }) {
+		if targets == nil || slices.ContainsFunc(targets, func(target string) bool { return strings.EqualFold(target, name) }) {
 			byType[t] = conversion
 		}
 	}

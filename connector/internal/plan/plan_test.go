@@ -35,7 +35,7 @@ func neverRun(in *Input)              { in.Stored = Stored{} }
 func retried(in *Input)               { in.Memory.Started = true }
 func positionLost(in *Input)          { in.Memory.PositionLost = true }
 func unprovenReset(in *Input)         { in.Stored.State.Schema = 0 }
-func raftLost(in *Input) { in.Stored.Raft, in.Stored.Writer, in.Stored.Tables = event.State{}, 0, 0 }
+func raftLost(in *Input)              { in.Stored.Raft, in.Stored.Writer, in.Stored.Tables = event.State{}, 0, 0 }
 
 func hasEpoch(in *Input) { in.Guarantee, in.Stored.State.MessageEpoch = Deduplicated, "old" }
 

@@ -40,10 +40,7 @@ func (e *MatchError) Error() string {
 	return fmt.Sprintf("cannot match regular expression %q: %s", message.Abbreviate(e.Pattern), e.Reason)
 }
 
-// CompileRegexp compiles a Java regular expression.
-func CompileRegexp(pattern string) (*Regexp, error) { return new(PatternBudget).CompileRegexp(pattern) }
-
-// CompileRegexp is like the function [CompileRegexp], but counts the expression toward the
+// CompileRegexp compiles a Java regular expression, and counts it toward the
 // total size limits that b tracks.
 func (b *PatternBudget) CompileRegexp(pattern string) (*Regexp, error) {
 	if err := b.chargeText(1, len(pattern)); err != nil {

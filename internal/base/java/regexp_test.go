@@ -11,7 +11,7 @@ import (
 
 func mustCompile(t *testing.T, pattern string) *Regexp {
 	t.Helper()
-	re, err := CompileRegexp(pattern)
+	re, err := new(PatternBudget).CompileRegexp(pattern)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestRegexp_Matches(t *testing.T) {
 func TestRegexp_Refused(t *testing.T) {
 	f := func(pattern, want string) {
 		t.Helper()
-		if _, err := CompileRegexp(pattern); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := new(PatternBudget).CompileRegexp(pattern); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.50s: error %v, want %s", pattern, err, want)
 		}
 	}

@@ -68,7 +68,7 @@ func FuzzRewrite(f *testing.F) {
 }
 
 func TestRegexp_AnchoredMatchOfManyLinesIsLinear(t *testing.T) {
-	re, err := CompileRegexp(`(?s)^.*name.*status.*paid.*$`)
+	re, err := new(PatternBudget).CompileRegexp(`(?s)^.*name.*status.*paid.*$`)
 	if err != nil {
 		t.Fatal(err)
 	}

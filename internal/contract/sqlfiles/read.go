@@ -42,12 +42,6 @@ type Options struct {
 	Stdin        io.Reader
 }
 
-// Read returns the statements of all migrations in the files and directories.
-func Read(paths ...string) ([]Statement, error) {
-	_, pending, err := Options{}.Read(paths...)
-	return pending, err
-}
-
 // Read returns the statements of the migrations in the files and directories.
 func (o Options) Read(paths ...string) (applied, pending []Statement, err error) {
 	files, err := listFiles(paths, o.Ignore)

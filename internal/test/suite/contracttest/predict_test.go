@@ -207,7 +207,7 @@ func (r *trial) predict() []outcome {
 	must(err)
 	must(impact.LoadDump(tracker, dump, "shop"))
 	must(os.WriteFile(path, []byte(strings.Join(r.statements, ";\n")), 0o600))
-	statements, err := sqlfiles.Read(path)
+	_, statements, err := sqlfiles.Options{}.Read(path)
 	must(err)
 	findings, err := impact.Check(r.t.Context(), []config.Config{r.cfg}, tracker, statements, impact.Options{Database: "shop"})
 	must(err)

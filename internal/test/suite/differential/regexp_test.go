@@ -82,7 +82,7 @@ func compareRegexp(c *testCase, jvm *javatest.JVM, report func(outcome, string, 
 		report(different, "only Java refuses %q: %v", pattern, javaErr)
 		return
 	}
-	re, _ := java.CompileRegexp(pattern)
+	re, _ := new(java.PatternBudget).CompileRegexp(pattern)
 	for i, want := range strings.Split(want, resultSeparator) {
 		switch got, err := regexpResults(re, rewrite, subjects[i], limit); {
 		case err != nil && strings.Contains(err.Error(), "case-insensitive back-reference"):
