@@ -147,6 +147,10 @@ func (s *session) load(ctx context.Context) (*startPoint, error) {
 		return s.resume(ctx)
 	case plan.Initialize, plan.ReloadTables:
 	}
+	if s.plan.RepeatsSnapshot {
+		s.log.Warn("snapshot.mode replaces the stored position with a new snapshot, so topics keep the rows that were deleted since that position",
+			zap.Stringer("position", s.plan.Stored.Position), zap.String("fix", "run cdcd verify --repair after the snapshot, or set snapshot.mode=initial"))
+	}
 	return s.initialize(ctx)
 }
 

@@ -85,6 +85,7 @@ type Plan struct {
 	MustStore       bool // State must be committed even if the stream is idle
 	RewritesTables  bool // the state topic may lack the schema history
 	AbortsSnapshot  bool // an unfinished initial snapshot is discarded
+	RepeatsSnapshot bool // a usable position is discarded, as with snapshot.mode=always
 	SkipsSnapshot   bool // the SKIPPED notification is due
 	SetByOperator   bool // an operator has set the position, so no snapshot precedes the stream
 
@@ -118,7 +119,7 @@ func Make(in Input) (Plan, error) {
 	case in.Earliest:
 		p.Action = Inspect
 	case discards:
-		p.AbortsSnapshot = !p.Stored.Snapshot.IsComplete()
+		p.AbortsSnapshot, p.RepeatsSnapshot = !p.Stored.Snapshot.IsComplete(), !in.Memory.PositionLost
 		p.planLoad(in, offsets.Rebase(p.Stored, event.Position{}, offsets.Discarded))
 	case !isResumable(p.Stored), in.recovers():
 		p.planLoad(in, offsets.Rebase(p.Stored, p.Stored.Position, offsets.Reloaded))

@@ -78,8 +78,8 @@ func TestMake(t *testing.T) {
 	f("schema set", Plan{Action: Resume, History: 8, RewritesTables: true}, retried, func(in *Input) { in.Stored.State.Schema++ })
 	f("other keys", Plan{Action: Resume, History: 7, MustStore: true, LegacyKeys: true}, retried, func(in *Input) { in.Config.Keys = event.LegacyKeys })
 
-	f("always", Plan{Action: Initialize, History: 7, LastRun: 7}, mode(config.Always))
-	f("always, raft lost", Plan{Action: Initialize, History: 7, LastRun: 7}, mode(config.Always), raftLost)
+	f("always", Plan{Action: Initialize, History: 7, LastRun: 7, RepeatsSnapshot: true}, mode(config.Always))
+	f("always, raft lost", Plan{Action: Initialize, History: 7, LastRun: 7, RepeatsSnapshot: true}, mode(config.Always), raftLost)
 	f("always, retry", Plan{Action: Resume, History: 7}, mode(config.Always), retried)
 	f("always, interrupted", Plan{Action: ResumeSnapshot, History: 7}, mode(config.Always), interrupted)
 	f("position lost", Plan{Action: Initialize, History: 7, LastRun: 7, AbortsSnapshot: true}, mode(config.WhenNeeded), retried, positionLost, interrupted)
