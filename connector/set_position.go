@@ -23,7 +23,7 @@ import (
 const maxRememberedMoves = 32
 
 // errPositionSet explains the restart after a set-binlog-position signal.
-var errPositionSet = errors.New("a signal changed the connector's binlog position")
+var errPositionSet = errors.New("restarting after a set-binlog-position signal")
 
 // setPosition applies a set-binlog-position signal. If the binlog cannot be read from the
 // requested position, the connector keeps its current position.
