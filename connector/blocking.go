@@ -131,7 +131,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 	if request.Progress != nil {
 		types = types[1:]
 	}
-	if err := s.notify(ctx, types...); err != nil {
+	if err := s.notify(ctx, nil, types...); err != nil {
 		return err
 	}
 	s.memory.delayed = false
@@ -287,7 +287,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 	s.at.snapshot.meta = s.at.snapshot.blockingMeta(s.at.state.Position, &request)
 	if request.Progress == nil {
 		request.Tables = slices.DeleteFunc(slices.Clone(request.Tables), func(t event.BlockingTable) bool { return !s.at.snapshot.hasTable(t.ID) })
-		if err := errors.Join(s.notify(ctx, event.Started), s.notifyResolved(ctx, s.at, s.at.snapshot.hasTable), s.publishBlockingSchema(ctx)); err != nil {
+		if err := errors.Join(s.notify(ctx, nil, event.Started), s.notifyResolved(ctx, s.at, s.at.snapshot.hasTable), s.publishBlockingSchema(ctx)); err != nil {
 			return outcome{}, err
 		}
 	}
@@ -353,6 +353,5 @@ func shouldAbortSnapshot(ctx context.Context, err error) bool {
 	if isSelectError(err) { // the signal's SELECT is at fault, not the table
 		return isInvalidSelect(err)
 	}
-	_, retryable := classifyError(err)
-	return !retryable
+	return !isRetryable(err)
 }

@@ -94,20 +94,18 @@ type blockingRows struct {
 	request event.Blocking
 	missing error // aborts the snapshot after the other tables; nil if every table can be read
 	// abort removes the snapshot from a state and returns true, unless the error must end the session.
-	abort     func(*event.State, error) bool
-	remaining []event.Item // the items still to return after an abort
-	ended     bool
+	abort   func(*event.State, error) bool
+	aborted bool // only the final commit remains
+	ended   bool
 }
 
 // Next implements [Source].
 func (s *blockingRows) Next(ctx context.Context) (event.Item, error) {
-	if len(s.remaining) > 0 {
-		item := s.remaining[0]
-		s.remaining = s.remaining[1:]
-		return item, nil
-	}
 	if s.ended {
 		return nil, io.EOF
+	}
+	if s.ended = s.aborted; s.ended {
+		return s.newCommit(), nil
 	}
 	return s.translateItem(s.Source.Next(ctx))
 }
@@ -115,12 +113,12 @@ func (s *blockingRows) Next(ctx context.Context) (event.Item, error) {
 // Poll implements [event.Poller], so that the pipeline batches snapshot rows and combines their
 // commits.
 func (s *blockingRows) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
-	if s.ended {
-		return nil, false, nil // Next returns s.remaining without blocking
+	if s.aborted {
+		return nil, false, nil // Next returns the commit without blocking
 	}
 	item, more, err := event.Poll(ctx, s.Source, deadline)
 	item, err = s.translateItem(item, err)
-	return item, more && !s.ended, err
+	return item, more && !s.aborted, err
 }
 
 // translateItem adapts an item from the snapshot reader for a blocking snapshot. In a Commit,
@@ -131,7 +129,7 @@ func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, er
 		err = s.missing
 	}
 	if err != nil && !errors.Is(err, io.EOF) && s.abort(&s.state, err) {
-		s.ended, s.remaining = true, []event.Item{s.newCommit()}
+		s.aborted = true
 		return event.Notification{Aggregate: event.InitialSnapshot, Type: event.Aborted}, nil
 	}
 	if c, ok := item.(event.Commit); ok {

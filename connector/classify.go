@@ -86,6 +86,11 @@ func classifyError(err error) (class string, retryable bool) {
 	}
 }
 
+func isRetryable(err error) bool {
+	_, retryable := classifyError(err)
+	return retryable
+}
+
 // temporaryError is an error that classifyError alone would not retry.
 type temporaryError struct {
 	error
@@ -105,7 +110,7 @@ type experience struct {
 
 // markTemporary makes the error that ended a session retryable if its cause may pass.
 func (e experience) markTemporary(err error) error {
-	if _, retryable := classifyError(err); retryable {
+	if isRetryable(err) {
 		return err
 	}
 	refused, fromRegistry := errors.AsType[*registry.RefusedError](err)

@@ -79,7 +79,6 @@ func (t *translator) translatePosition(ctx context.Context, srv *source.Server, 
 	if err != nil {
 		return pos, err
 	}
-	t.foreignOffset = ""
 	if !hasOffset {
 		t.foreignOffset = fmt.Sprintf("%s:%d", t.untranslated.File, t.untranslated.Offset)
 		t.log.Info("the server does not have the stored file and offset; resuming by GTID set", zap.Stringer("position", pos))

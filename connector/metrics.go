@@ -176,15 +176,9 @@ func (m *Metrics) recordError(class string, err error) {
 	}
 }
 
-// countSkipped counts a row event whose changes are not published.
-func (m *Metrics) countSkipped(reason string) { m.skipped.WithLabelValues(reason).Inc() }
-
 func (m *Metrics) countDeadLetter(cause string) { m.deadLetters.WithLabelValues(cause).Inc() }
 
 func (m *Metrics) countReplayed(records int) { m.replayed.Add(float64(records)) }
-
-// setSnapshot replaces the snapshot metrics.
-func (m *Metrics) setSnapshot(c *snapshotMetrics) { m.snapshot.Store(c) }
 
 func (m *Metrics) queuedBytes() float64 {
 	if q := m.queueBytes.Load(); q != nil {

@@ -29,7 +29,7 @@ func TestCopyMetrics_AsTheExporterNamesThem(t *testing.T) {
 		cfg := config.Config{MetricTags: map[string]string{"team": "x"}}
 		cfg.Format.Connector, cfg.Format.TopicPrefix = "mysql", "shop"
 		metrics := NewMetrics("shop", cfg.MetricTags)
-		metrics.setSnapshot(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, locked))
+		metrics.snapshot.Store(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, locked))
 		if diff := difference(exporter(t, metrics), want); diff != "" {
 			t.Error(diff)
 		}
@@ -113,7 +113,7 @@ func TestCopyMetrics_ControlCharactersInTableNames(t *testing.T) {
 	cfg := config.Config{MetricTags: map[string]string{"team": "x"}}
 	cfg.Format.Connector, cfg.Format.TopicPrefix = "mysql", "shop"
 	metrics := NewMetrics("shop", cfg.MetricTags)
-	metrics.setSnapshot(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, false))
+	metrics.snapshot.Store(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, false))
 	want := []string{"SnapshotSkipped 1", `RowsScanned{"d.a\x1b\r"} 1`, `RowsScanned{"\"d.a\\x1b\\r\""} 1`, `RowsScanned{"d.é\u202e"} 1`, `RowsScanned{d.é b} 1`}
 	if diff := difference(exporter(t, metrics), want); diff != "" {
 		t.Errorf("%q", diff)

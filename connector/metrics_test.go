@@ -16,7 +16,7 @@ func TestMetrics_Tags(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	for name, tags := range map[string]map[string]string{"a": {"team": "x", "stage": "y"}, "b": nil, "c": {"team": "z"}} {
 		m := NewMetrics(name, tags)
-		m.countSkipped("damaged")
+		m.skipped.WithLabelValues("damaged").Inc()
 		m.recordError("sink", io.EOF)
 		if registry.MustRegister(m); !m.Tagged(maps.Clone(tags)) || m.Tagged(map[string]string{"team": "q"}) {
 			t.Errorf("%s: tagged otherwise", name)

@@ -116,12 +116,6 @@ func withoutKeys(data map[string]string) map[string]string {
 	return left
 }
 
-// notify sends notifications about the initial snapshot directly to the sink, bypassing the
-// pipeline. The caller must then commit the connector state to the sink.
-func (s *session) notify(ctx context.Context, types ...string) error {
-	return s.notifyWithData(ctx, nil, types...)
-}
-
 // notifyResolved sends the notification that lists the tables of a newly started snapshot.
 // Source: RelationalSnapshotChangeEventSource.determineCapturedTables.
 func (s *session) notifyResolved(ctx context.Context, b *startPoint, has func(schema.ID) bool) error {
@@ -130,11 +124,12 @@ func (s *session) notifyResolved(ctx context.Context, b *startPoint, has func(sc
 	}
 	names := tableNames(routing.SelectIDs(b.tracker.Tables(), has))
 	slices.Sort(names)
-	return s.notifyWithData(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
+	return s.notify(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
 }
 
-// notifyWithData is like notify, but attaches data to the notifications.
-func (s *session) notifyWithData(ctx context.Context, data map[string]string, types ...string) error {
+// notify sends notifications about the initial snapshot directly to the sink, bypassing the
+// pipeline. data may be nil. The caller must then commit the connector state to the sink.
+func (s *session) notify(ctx context.Context, data map[string]string, types ...string) error {
 	n := s.newNotifier()
 	if n == nil {
 		return nil
@@ -164,7 +159,7 @@ func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) erro
 	if b.snapshot != nil {
 		ends = nil
 	}
-	if err := s.notify(ctx, begins...); err != nil {
+	if err := s.notify(ctx, nil, begins...); err != nil {
 		return err
 	}
 	if err := s.notifyResolved(ctx, b, func(id schema.ID) bool { return inSnapshot(&s.cfg, id) }); err != nil {
@@ -173,7 +168,7 @@ func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) erro
 	if err := s.publishInitialSchema(ctx, b); err != nil {
 		return fmt.Errorf("publish the initial table definitions: %w", err)
 	}
-	return s.notify(ctx, ends...)
+	return s.notify(ctx, nil, ends...)
 }
 
 // notifySkipped sends the SKIPPED notification when a connector resumes without a snapshot.
@@ -181,7 +176,7 @@ func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
 	if !s.plan.SkipsSnapshot {
 		return nil
 	}
-	if err := s.notify(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
+	if err := s.notify(ctx, nil, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
 	}
 	return s.out.sink.Commit(ctx, b.state)

@@ -23,7 +23,7 @@ func TestWebhook_InOrderAndBesideTheStream(t *testing.T) {
 	defer endpoint.Close()
 	c := testSession(parsed(t, "notification.enabled.channels", "http", "notification.http.url", endpoint.URL,
 		"notification.http.allow.private.networks", "true", "notification.http.timeout.ms", "60000"), Deps{})
-	if err := c.notify(t.Context(), event.Started, event.Completed); err != nil {
+	if err := c.notify(t.Context(), nil, event.Started, event.Completed); err != nil {
 		t.Error(err)
 	}
 	close(release)

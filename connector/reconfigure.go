@@ -210,7 +210,7 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 		ids = append(ids, id)
 		return false
 	})))
-	if _, retryable := classifyError(err); err != nil && (retryable || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
+	if err != nil && (isRetryable(err) || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
 	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables

@@ -128,8 +128,7 @@ func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u
 // isDefinitionUnavailable reports whether err means that the table has no readable definition,
 // as opposed to a transient query failure.
 func isDefinitionUnavailable(err error) bool {
-	_, retryable := classifyError(err)
-	return !retryable || source.IsNoSuchTable(err)
+	return !isRetryable(err) || source.IsNoSuchTable(err)
 }
 
 // checkUnchanged verifies that no DDL changed u.Table between the binlog positions u.Before and

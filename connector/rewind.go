@@ -74,7 +74,7 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 	if plan.Archived && errors.Is(err, binlog.ErrArchive) {
 		return ResetPlan{}, fmt.Errorf("%w: %w", source.ErrNoPlace, err)
 	}
-	if _, retryable := classifyError(err); ctx.Err() != nil || plan.Archived && retryable && !errors.Is(err, ErrNoReset) {
+	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || ctx.Err() != nil {
 		return ResetPlan{}, err
 	}
 	reason := strings.NewReplacer(source.ErrNoPlace.Error()+": ", "", ErrNoReset.Error()+": ", "").Replace(err.Error())
@@ -112,12 +112,9 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		return ResetPlan{}, err
 	}
-	request.Server, request.Binlog, request.Archive, request.Version = probe.srv, probe.srv.BinlogConfig(login, probe.info), cfg.Archive, last.Schema
+	request.Server, request.Binlog, request.Archive, request.Version = probe.srv, probe.fingerprintConfig(probe.srv, probe.info), cfg.Archive, last.Schema
 	request.NewTracker = func() *schema.Tracker { return newTracker(probe.info, trackerOptions(&cfg)...) }
-	request.Binlog.Capture, request.Binlog.Sources = cfg.Filter.Table, cfg.Sources.Published()
-	if cfg.Sources.IsSet() {
-		request.Binlog.Fallback.Required = cfg.Sources.Allows
-	}
+	request.Binlog.Capture = cfg.Filter.Table
 	if len(read) > 0 {
 		request.Read = last.Position
 	}
@@ -300,16 +297,13 @@ func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*serv
 	if err := source.Check(info, login); err != nil {
 		return nil, login, errors.Join(err, srv.Close())
 	}
-	cfg.Host, cfg.Port = login.Host, login.Port
+	cfg.Host, cfg.Port, cfg.Servers = login.Host, login.Port, login.List
 	return &serverProbe{translator{cfg: &cfg}, srv, info}, login, nil
 }
 
 // signalsAfterReset returns the signal state with which no signal runs twice.
 func (s *serverProbe) signalsAfterReset(ctx context.Context, last event.State, level offsets.Level, keepAhead bool) (_ *event.Signals, err error) {
-	signals := &event.Signals{}
-	if kept := offsets.Rebase(last, last.Position, offsets.Moved).Signals; kept != nil {
-		*signals = *kept
-	}
+	signals := new(*cmp.Or(offsets.Rebase(last, last.Position, offsets.Moved).Signals, &event.Signals{}))
 	if level >= offsets.Level3 {
 		if added := publish.UnfinishedBackfills(s.cfg.Format.Contracts, last.Snapshot); len(added) > 0 {
 			signals = signals.WithBackfill(added...)
@@ -328,7 +322,7 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 			continue
 		}
 		err = s.checkReached(ctx, p)
-		if err == nil || keepAhead && errors.Is(err, source.ErrLagging) && s.mayLag(s.info, p) {
+		if keptAhead := keepAhead && errors.Is(err, source.ErrLagging) && s.mayLag(s.info, p); err == nil || keptAhead {
 			valid = append(valid, p)
 		} else if !isPositionLost(err) && !errors.Is(err, source.ErrLagging) {
 			return nil, err
@@ -339,7 +333,8 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 
 // checkReached returns nil if the server has the transactions that were read before p.
 func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error {
-	if p.GTIDs == nil && p.Server != s.info.ServerID || p.GTIDs != nil && s.info.Position.GTIDs == nil {
+	foreignOffset, lostGTIDs := p.GTIDs == nil && p.Server != s.info.ServerID, p.GTIDs != nil && s.info.Position.GTIDs == nil
+	if foreignOffset || lostGTIDs {
 		return ErrOtherServer
 	}
 	hasOffset, err := source.HasOffset(ctx, s.srv, s.info, p)

@@ -155,7 +155,7 @@ func (r *runner) runWatched(ctx context.Context) (_ outcome, err error) {
 
 // markTemporary applies [experience.markTemporary] to the error of s, which may be nil.
 func (r *runner) markTemporary(ctx context.Context, s *session, err error) error {
-	if _, retryable := classifyError(err); retryable || err == nil || ctx.Err() != nil {
+	if isRetryable(err) || err == nil || ctx.Err() != nil {
 		return err
 	}
 	resumed := s != nil && s.at != nil && !s.at.initial

@@ -88,8 +88,7 @@ func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError)
 	err = backoff.Do(ctx, func() (bool, error) {
 		var err error
 		found, err = rewind.Locate(ctx, s.cfg.Source(), s.cfg.Archive, m.Target())
-		_, retryable := classifyError(err)
-		if err == nil || !retryable || ctx.Err() != nil {
+		if err == nil || !isRetryable(err) || ctx.Err() != nil {
 			return false, err
 		}
 		s.log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))

@@ -31,7 +31,7 @@ func (r *binlogReader) shouldSkip(rows *event.Rows, err error) bool {
 	if mode == config.SkipOnFailure {
 		level = zap.InfoLevel
 	}
-	r.deps.Metrics.countSkipped(reason)
+	r.deps.Metrics.skipped.WithLabelValues(reason).Inc()
 	r.log.Log(level, "row event skipped: its changes are not published", zap.String("reason", reason),
 		zap.String("file", rows.Meta.File), zap.Uint64("pos", rows.Meta.Pos), zap.String("gtid", gtid.Of(rows.Meta)),
 		zap.Stringer("table", rows.Table.ID), zap.Error(err))

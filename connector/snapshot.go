@@ -144,7 +144,7 @@ func (s *session) runInitialSnapshot(ctx context.Context) (result outcome, err e
 	s.warnOmittedRows(s.at.state.Snapshot)
 	if s.at.snapshot == nil {
 		if s.status.snapshot.Load() == nil {
-			s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, noSnapshotStatus, false))
+			s.deps.Metrics.snapshot.Store(newSnapshotMetrics(s.cfg, noSnapshotStatus, false))
 		}
 		return result, nil
 	}
@@ -207,7 +207,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 	s.status.snapshot.Store(&snapshotRun{Reader: reader, signal: s.at.snapshot.signal, hazards: hazards})
 	s.memory.start.LastView = plan.View{Replays: s.at.snapshot.replays, Position: currentPosition(s.at.snapshot.low), RowsBefore: cfg.Progress.Rows}
 	hazards.warn(s.log, s.throttle.Limits(), reader.Status())
-	s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, reader.Status, s.at.snapshot.lock != nil))
+	s.deps.Metrics.snapshot.Store(newSnapshotMetrics(s.cfg, reader.Status, s.at.snapshot.lock != nil))
 	source := Source(reader)
 	if s.at.snapshot.wrap != nil {
 		source = s.at.snapshot.wrap(reader)

@@ -361,11 +361,10 @@ func (e *Stream) notify(id, kind string, data map[string]string) {
 
 // completeTable removes a table from the queue and sends its completion notification.
 func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) {
-	e.completeTableWithData(e.queuedTablesData(), t, rows, status)
-}
-
-// completeTableWithData is like completeTable, with more data in the notification.
-func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremental, rows int64, status string) {
+	data := e.queuedTablesData()
+	if e.cfg.Totals && status == "SUCCEEDED" {
+		data[totalRows] = strconv.FormatInt(t.Expected, 10)
+	}
 	data[event.ScannedCollection], data[event.RowsScanned], data[event.ScanStatus] = t.ID.String(), strconv.FormatInt(rows, 10), status
 	e.notify(t.Signal, event.ScanCompleted, data)
 	delete(e.attempts, t.ID)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
 	"time"
 
 	"go.uber.org/zap"
@@ -248,15 +247,10 @@ func (e *Stream) emitChunk(c *pendingChunk, rows []*event.Rows) {
 	for _, r := range rows {
 		e.ready = append(e.ready, r)
 	}
-	if !chunk.Full() || slices.Equal(t.After, t.Max) {
-		data := e.queuedTablesData()
-		if e.cfg.Totals {
-			data[totalRows] = strconv.FormatInt(t.Expected, 10)
-		}
-		e.completeTableWithData(data, c.table, t.Rows, "SUCCEEDED")
-		return
-	}
 	e.queue.AdvanceChunks(c.table, &t)
+	if !chunk.Full() || slices.Equal(t.After, t.Max) {
+		e.completeTable(&t, t.Rows, "SUCCEEDED")
+	}
 }
 
 // sourceMeta returns the source metadata for snapshot rows: the stream's position and the
