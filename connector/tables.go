@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
+	"cdcd/sink/format"
 	"cdcd/source"
 )
 
@@ -113,4 +115,27 @@ func tableNames(ids []schema.ID) (names []string) {
 		names = append(names, id.String())
 	}
 	return names
+}
+
+// checkMasks verifies that the column masks can be applied to each captured table. A bad mask
+// thus fails at startup rather than at the table's first row. The check registers nothing in
+// the schema registry, because a table may never produce a record.
+func checkMasks(c *config.Config, tables []*schema.Table) error {
+	if !c.Format.Masks() {
+		return nil
+	}
+	cfg := c.Format
+	cfg.Contracts = nil // CheckContracts verifies their masks; their plans need the registry
+	e, err := format.NewEncoder(cfg)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, t := range tables {
+		if c.Filter.HasChangeTopic(t.ID) {
+			_, err := e.Plan(t)
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
 }
