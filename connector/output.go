@@ -45,8 +45,9 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	sink, isAtomic := adaptSink(opened)
 	if isAtomic {
 		o.guarantee = plan.Atomic
-	} else if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
-		o.guarantee = plan.Deduplicated
+	}
+	if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
+		o.guarantee |= plan.Deduplicated
 	}
 	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
 		return nil, errors.Join(err, sink.Close())

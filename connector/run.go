@@ -54,7 +54,7 @@ type runner struct {
 	warnLegacy  sync.Once
 }
 
-// memory holds what a session leaves for the next one.
+// memory holds the results of earlier sessions.
 type memory struct {
 	start    plan.Memory
 	instance string // identifies the last MariaDB server used

@@ -66,7 +66,7 @@ func (c *Connector) Status() Status {
 	return s
 }
 
-// statusBoard holds what a connector's sessions report to other goroutines.
+// statusBoard holds the status that a connector's sessions report to other goroutines.
 type statusBoard struct {
 	metrics       *Metrics
 	notifications notificationBuffer

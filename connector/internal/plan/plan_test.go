@@ -32,10 +32,14 @@ func mode(m config.SnapshotMode) edit { return func(in *Input) { in.Config.Snaps
 func level(l offsets.Level) edit      { return func(in *Input) { in.Level = l } }
 func guarantee(g Guarantee) edit      { return func(in *Input) { in.Guarantee = g } }
 func neverRun(in *Input)              { in.Stored = Stored{} }
-func retried(in *Input)               { in.Memory.Started = true }
-func positionLost(in *Input)          { in.Memory.PositionLost = true }
-func unprovenReset(in *Input)         { in.Stored.State.Schema = 0 }
-func raftLost(in *Input)              { in.Stored.Raft, in.Stored.Writer, in.Stored.Tables = event.State{}, 0, 0 }
+
+func retried(in *Input) { in.Memory.Started = true }
+
+func positionLost(in *Input) { in.Memory.PositionLost = true }
+
+func unprovenReset(in *Input) { in.Stored.State.Schema = 0 }
+
+func raftLost(in *Input) { in.Stored.Raft, in.Stored.Writer, in.Stored.Tables = event.State{}, 0, 0 }
 
 func hasEpoch(in *Input) { in.Guarantee, in.Stored.State.MessageEpoch = Deduplicated, "old" }
 

@@ -8,7 +8,7 @@ import (
 	"cdcd/sink/target"
 )
 
-// Stored is what a takeover has found in raft and in the state topic.
+// Stored holds the states that a takeover has found in raft and in the state topic.
 type Stored struct {
 	State  event.State         // the state to continue from; a zero Position means a first start
 	Raft   event.State         // raft's copy
