@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/jobs"
+	"cdcd/connector/internal/load"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
@@ -50,7 +51,7 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) (outcome, error) 
 	}
 	s.at.snapshot, err = s.openBlockingView(ctx, srv, info)
 	switch {
-	case errors.Is(err, errConcurrentDDL): // stream the DDL statement, then retry
+	case errors.Is(err, load.ErrConcurrentDDL): // stream the DDL statement, then retry
 		return outcome{}, nil
 	case err != nil && shouldAbortSnapshot(ctx, err):
 		s.suspendMissingTables()

@@ -11,6 +11,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/load"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/internal/health/status"
@@ -79,7 +80,7 @@ func classifyError(err error) (class string, retryable bool) {
 		return "source", true
 	case errors.Is(err, binlog.ErrServerID), errors.Is(err, ErrOtherServer):
 		return "source", true
-	case errors.Is(err, errConcurrentDDL), errors.Is(err, source.ErrTimeout), source.IsTransient(err), source.IsNoSuchTable(err), hasType[net.Error](err):
+	case errors.Is(err, load.ErrConcurrentDDL), errors.Is(err, source.ErrTimeout), source.IsTransient(err), source.IsNoSuchTable(err), hasType[net.Error](err):
 		return "source", true
 	default:
 		return "fatal", false

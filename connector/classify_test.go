@@ -15,6 +15,7 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/load"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
@@ -86,7 +87,7 @@ func TestClassify(t *testing.T) {
 			ErrOtherServer, binlog.ErrMoved, source.ErrLagging, source.ErrGaleraNode, failover.ErrLeaving, failover.ErrNoCandidate,
 		}},
 		{"the other replica may disconnect", always, "source", []error{binlog.ErrServerID, errServerIDTaken}},
-		{"DDL is running", always, "source", append(serverErrors(1049, 1146), errConcurrentDDL)},
+		{"DDL is running", always, "source", append(serverErrors(1049, 1146), load.ErrConcurrentDDL)},
 		{"credentials may be rotated", always, "login", []error{
 			source.ErrAccess, source.ErrTLS, source.ErrRefused, binlog.ErrLogin, binlog.ErrRefused, errUnresolved,
 		}},

@@ -50,10 +50,6 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 	return b, s.resumeSnapshot(ctx, b, tables)
 }
 
-// errConcurrentDDL means that DDL ran while the table definitions were being read. It is
-// retryable.
-var errConcurrentDDL = load.ErrConcurrentDDL
-
 // maxLoadAttempts limits the attempts to load the table definitions while DDL is running.
 const maxLoadAttempts = 5
 
@@ -71,7 +67,7 @@ func (s *session) initialize(ctx context.Context) (b *startPoint, err error) {
 		return nil, err
 	}
 	for range maxLoadAttempts {
-		if b, err = s.initialStartPoint(ctx, history, requested); !errors.Is(err, errConcurrentDDL) {
+		if b, err = s.initialStartPoint(ctx, history, requested); !errors.Is(err, load.ErrConcurrentDDL) {
 			break
 		}
 		s.log.Info("DDL ran while table definitions were read, reading them again")
@@ -155,8 +151,7 @@ func (s *session) forgetChangedTables(ctx context.Context, b *startPoint, histor
 // loading fewer tables.
 const slowLoadThreshold = 5 * time.Second
 
-// loadTables reads the table definitions from the server. The caller
-// must check for concurrent DDL.
+// loadTables reads the table definitions from the server. The caller must check for concurrent DDL.
 func (s *session) loadTables(ctx context.Context, history []*schema.Table) (*startPoint, error) {
 	before, err := s.srv.Inspect(ctx)
 	if err != nil {

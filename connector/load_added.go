@@ -3,14 +3,12 @@ package connector
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/schema"
@@ -72,15 +70,8 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	if err := schema.Load(ctx, srv, loaded); err != nil {
 		return nil, err
 	}
-	end, err := srv.Inspect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if !b.isSameServer(end) {
-		return nil, fmt.Errorf("connected to server %s, but the connector started on server %s", end.ServerID, b.server)
-	}
 	tables, unknown := loaded.Tables(), []*schema.Table(nil)
-	err = s.reader.scanDDL(ctx, b, end.Position, func(d schema.DDL) bool {
+	_, err = s.reader.scanLaterDDL(ctx, b, srv, func(d schema.DDL) bool {
 		flavor := s.info.Flavor.Dialect()
 		if d.Executed && schema.MayBeSkipped(d, flavor) { // if it created the database, later DDL creates each table
 			return false
@@ -131,21 +122,13 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 			return err
 		}
 	}
-	end, err := srv.Inspect(ctx)
-	if err != nil {
-		return err
-	}
-	if !s.at.isSameServer(end) {
-		return binlog.ErrMoved
-	}
-	err = s.reader.scanDDL(ctx, s.at, end.Position, func(d schema.DDL) bool {
+	s.backfill.LoadAfter, err = s.reader.scanLaterDDL(ctx, s.at, srv, func(d schema.DDL) bool {
 		maps.DeleteFunc(missing, func(id schema.ID, _ bool) bool { return schema.Touches(d, s.info.Flavor.Dialect(), id) })
 		return len(missing) == 0
 	})
 	if err != nil {
 		return err
 	}
-	s.backfill.LoadAfter = end.Position
 	s.queueIn(&s.at.state).Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j.IsPendingBackfill() && missing[j.Table] && absent[j.Table] })
 	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
 }

@@ -112,7 +112,7 @@ func TestFirst_CapturedTableKeepsChanging(t *testing.T) {
 		}
 	}), 1, "", func() { server.Exec(t, "INSERT INTO d.t VALUES (1, 2)") })
 	l.wrote(t, `{"b":1,"a":2}`)
-	if errs := l.logged(retryMessage); len(errs) != 1 || errs[0] != errConcurrentDDL.Error()+": d.t" {
+	if errs := l.logged(retryMessage); len(errs) != 1 || errs[0] != load.ErrConcurrentDDL.Error()+": d.t" {
 		t.Errorf("sessions ended with %q", errs)
 	}
 }

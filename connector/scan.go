@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -117,6 +118,15 @@ func (r *binlogReader) scanDDL(ctx context.Context, b *startPoint, end event.Pos
 	watch := &ddlWatch{match: done}
 	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
 	return r.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
+}
+
+// scanLaterDDL is like scanDDL, up to the current end of the binlog of srv, which it returns.
+func (r *binlogReader) scanLaterDDL(ctx context.Context, b *startPoint, srv *source.Server, done func(schema.DDL) bool) (event.Position, error) {
+	end, err := srv.Inspect(ctx)
+	if err != nil || !b.isSameServer(end) {
+		return event.Position{}, cmp.Or(err, binlog.ErrMoved)
+	}
+	return end.Position, r.scanDDL(ctx, b, end.Position, done)
 }
 
 // reachesEnd reports whether item is a commit or a heartbeat at or after end. An earlier

@@ -58,9 +58,9 @@ type session struct {
 	tableBytes map[schema.ID]int64 // estimated size of each snapshot table
 }
 
-func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *output) *session {
+func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *output, encoder *format.Encoder) *session {
 	s := &session{
-		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out,
+		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out, encoder: encoder,
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
 		advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}

@@ -62,6 +62,8 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	if err := s.commit(ctx, at); err != nil {
 		return s, result, err
 	}
+	s.at = at
+	r.deps.Metrics.commits.BeginSession()
 
 	// Snapshot, then stream.
 	defer s.startChecks(ctx)()
@@ -113,9 +115,7 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 			return nil, err
 		}
 	}
-	s := r.newSession(cfg, p, *db, out)
-	s.encoder = encoder
-	return s, out.resume(ctx, p)
+	return r.newSession(cfg, p, *db, out, encoder), out.resume(ctx, p)
 }
 
 // legacyFormat returns the record format with the key encoding of cdcd 0.2.
@@ -154,13 +154,11 @@ func (s *session) load(ctx context.Context) (*startPoint, error) {
 	return s.initialize(ctx)
 }
 
-// commit applies the configuration to a start point, stores the result and sets s.at.
+// commit applies the configuration to a start point, and stores the result.
 func (s *session) commit(ctx context.Context, b *startPoint) error {
 	var steps []func(context.Context, *startPoint) error
 	switch s.plan.Action {
 	case plan.Inspect: // stores nothing
-		s.at = b
-		s.deps.Metrics.commits.BeginSession()
 		return nil
 	case plan.Initialize, plan.ReloadTables:
 		// Once the position is stored, the contracts must publish every row of these definitions.
@@ -180,8 +178,6 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 	for _, t := range s.memory.recovered {
 		b.tracker.Give(t)
 	}
-	s.at = b
-	s.deps.Metrics.commits.BeginSession()
 	s.advisor.CheckServer(ctx, s.info, b.tracker)
 	return checkMasks(&s.cfg, b.tracker.Tables())
 }

@@ -183,7 +183,7 @@ const (
 )
 
 // openView opens a consistent read view for the tables that the snapshot has yet to read. It
-// returns errConcurrentDDL if the table definitions must be loaded again.
+// returns load.ErrConcurrentDDL if the table definitions must be loaded again.
 func (o *viewOpener) openView(ctx context.Context, srv *source.Server, newRequest func() (*viewRequest, error)) (*snapshotPlan, error) {
 	v, err := o.dialView(ctx)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/load"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/schema"
@@ -104,7 +105,7 @@ func (w *viewWatch) Unknown(group string) {
 
 // Follow applies a DDL statement that precedes the snapshot's read view. It rejects a statement
 // on a captured table in two cases:
-//   - The table definitions were just loaded from the server. The error is errConcurrentDDL.
+//   - The table definitions were just loaded from the server. The error is load.ErrConcurrentDDL.
 //   - The statement may have run after the view was opened. The error is [snapshot.ErrWindow],
 //     which causes a retry with a new view.
 func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
@@ -116,7 +117,7 @@ func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 		w.otherDDL = append(w.otherDDL, d)
 		return nil, nil
 	case w.loaded:
-		return nil, errConcurrentDDL
+		return nil, load.ErrConcurrentDDL
 	case !inView:
 		return nil, fmt.Errorf("%w: DDL ran while the snapshot was starting", snapshot.ErrWindow)
 	}
