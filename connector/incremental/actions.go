@@ -200,13 +200,6 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []jobs.Job)
 	e.log.Info("incremental snapshot requested", zap.String("id", id), zap.Int("tables", len(tables)))
 }
 
-// notifyStarted sends STARTED if incremental snapshots are queued, and none was before.
-func (e *Stream) notifyStarted(queuedBefore int) {
-	if queuedBefore == 0 && len(e.signals.Tables) > 0 {
-		e.notify(e.signals.Tables[0].Signal, event.Started, e.queuedTablesData())
-	}
-}
-
 // reportNotStarted reports why the snapshot of an acknowledged signal cannot start.
 func (e *Stream) reportNotStarted(cause error) {
 	e.reportError(fmt.Errorf("cannot start the requested incremental snapshot: %w", cause))
@@ -341,22 +334,6 @@ func (e *Stream) setPaused(id string, paused bool) {
 		kind = event.Paused
 	}
 	e.notify(id, kind, e.queuedTablesData())
-}
-
-// queuedTablesData returns notification data that lists the queued tables.
-func (e *Stream) queuedTablesData() map[string]string {
-	names := make([]string, len(e.signals.Tables))
-	for i, t := range e.signals.Tables {
-		names[i] = t.ID.String()
-	}
-	return map[string]string{event.DataCollections: strings.Join(names, ",")}
-}
-
-// notify queues an incremental snapshot notification. The notification becomes durable with the
-// stream's next [event.Commit].
-func (e *Stream) notify(id, kind string, data map[string]string) {
-	e.settled = nil
-	e.ready = append(e.ready, event.Notification{ID: id, Aggregate: event.IncrementalSnapshot, Type: kind, Data: data})
 }
 
 // completeTable removes a table from the queue and sends its completion notification.
