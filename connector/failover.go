@@ -13,7 +13,6 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
-	"cdcd/internal/server/monitor"
 	"cdcd/source"
 )
 
@@ -120,8 +119,8 @@ func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, in
 // rejectDiverged replaces an ErrLagging if the server has continued without the missing transactions,
 // and does not replicate. A dump would also fail with an ErrPurged.
 func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
-	cfg := &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter}
-	if !v.Diverged || !errors.Is(err, source.ErrLagging) || monitor.CheckReplication(ctx, srv, info, cfg).Replication() == "running" {
+	info.LogsReplicated = false // otherwise InspectReplication skips its query
+	if diverged := v.Diverged && errors.Is(err, source.ErrLagging); !diverged || source.InspectReplication(ctx, srv, &info) != nil || info.Replicates {
 		return err
 	}
 	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", binlog.ErrPurged, v.Missing)

@@ -139,6 +139,12 @@ func TestTranslate_MariaDBWithoutStrictMode(t *testing.T) {
 	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, binlog.ErrPurged) {
 		t.Errorf("lossy failover: %v", err)
 	}
+	// The receiver cannot log in, but the applier runs, so the transaction may still arrive.
+	db.Exec(t, fmt.Sprintf("CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d, MASTER_USER = 'nobody'", db.Host, db.Port), "START SLAVE")
+	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, source.ErrLagging) {
+		t.Errorf("reconnecting replica: %v", err)
+	}
+	db.Exec(t, "STOP SLAVE", "RESET SLAVE ALL")
 
 	db.Exec(t, "FLUSH BINARY LOGS")
 	read := write(11, 120).Position
