@@ -19,8 +19,8 @@ import (
 // ErrNoGTIDs means that a server or the stored position has no GTIDs.
 var ErrNoGTIDs = errors.New("a list of servers in database.hostname requires GTIDs")
 
-// errUnlogged means that a server's binlog would lack changes of captured tables.
-var errUnlogged = errors.New("the server does not log all captured tables")
+// ErrUnlogged means that a server's binlog would lack changes of captured tables.
+var ErrUnlogged = errors.New("the server does not log all captured tables")
 
 // Server is the result of inspecting a database server.
 type Server struct {
@@ -75,16 +75,16 @@ func (s *Server) CheckLogging(tables []schema.ID) error {
 	case !r.ReplicationChecked:
 		return errors.New(r.Problems[len(r.Problems)-1].String())
 	case !s.Info.LogsReplicated && (s.IsReplica() || s.Info.Galera):
-		return fmt.Errorf("%w: log_replica_updates (log_slave_updates) is OFF", errUnlogged)
+		return fmt.Errorf("%w: log_replica_updates (log_slave_updates) is OFF", ErrUnlogged)
 	case r.FilteredTables > 0:
-		return fmt.Errorf("%w: a replication filter excludes %s", errUnlogged, r.FilteredNames)
+		return fmt.Errorf("%w: a replication filter excludes %s", ErrUnlogged, r.FilteredNames)
 	}
 	for _, id := range tables {
 		if s.Info.Ignores(id.Database) {
-			return fmt.Errorf("%w: binlog-do-db or binlog-ignore-db excludes %s", errUnlogged, id)
+			return fmt.Errorf("%w: binlog-do-db or binlog-ignore-db excludes %s", ErrUnlogged, id)
 		}
 		if r.Excludes(id) {
-			return fmt.Errorf("%w: a replication filter excludes %s", errUnlogged, id)
+			return fmt.Errorf("%w: a replication filter excludes %s", ErrUnlogged, id)
 		}
 	}
 	return nil

@@ -60,7 +60,7 @@ func TestWatch_IsErrant(t *testing.T) {
 		{"stopped replica of an idle primary", "0-2-9", primary, stopped, nil, true},
 		{"promoted replica", "0-2-9", primary, primary, nil, false},
 		{"demoted primary", "0-2-9", readOnly, stopped, nil, false},
-		{"current server is unusable", "0-2-9", primary, stopped, errUnlogged, false},
+		{"current server is unusable", "0-2-9", primary, stopped, ErrUnlogged, false},
 		{"current server refuses logins", "0-2-9", primary, stopped, source.ErrAccess, false},
 	} {
 		w := Watch{LeavesUnusable: true, Refresh: func(context.Context) (*Server, error) { return &Server{Replication: c.current}, c.err }}

@@ -3,6 +3,7 @@ package archiver
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -161,6 +162,8 @@ func (c *chain) watchServer() func(context.Context) error {
 		s, err := dialServer(ctx, c.cfg, now.Endpoint, position.Executed)
 		if failure = err; err == nil {
 			now, _ = s.Server, s.conn.Quit()
+		} else if errors.Is(err, server.ErrUnlogged) {
+			return fmt.Errorf("%w. Its archived binlog may lack changes; if the connector reads that part, run cdcd verify --repair", err)
 		}
 		if checksMember {
 			if healthy, _ := w.CheckMember(ctx); healthy != nil {
