@@ -119,7 +119,7 @@ func entriesOf(changes []schema.Change) (entries history) {
 
 // hashEntry hashes an entry without the details that earlier releases stored differently: the definition
 // of a sequence, the implicit indexes of foreign keys, and a unique index that repeats the primary key, as
-// with MariaDB's SERIAL PRIMARY KEY.
+// with MariaDB's SERIAL PRIMARY KEY. They also stored no Default.Value.
 func hashEntry(t *schema.Table) (schema.Hash, error) {
 	switch {
 	case t == nil:
@@ -127,6 +127,10 @@ func hashEntry(t *schema.Table) (schema.Hash, error) {
 		t = &schema.Table{ID: t.ID, Sequence: true, Dropped: t.Dropped, From: t.From}
 	default:
 		t = new(*t)
+		t.Columns = slices.Clone(t.Columns)
+		for i := range t.Columns {
+			t.Columns[i].Default.Value = ""
+		}
 		t.Indexes = slices.DeleteFunc(slices.Clone(t.Indexes), func(ix schema.Index) bool {
 			return ix.Foreign || ix.Unique && t.PrimaryKey && slices.EqualFunc(ix.Columns, t.Key, func(name string, i int) bool { return t.Column(name) == i })
 		})
