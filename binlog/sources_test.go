@@ -72,3 +72,11 @@ func TestReader_Sources(t *testing.T) {
 	f("branch", other(mysqlHistory(), 1).query("XA START X'67',X'62',1").insert("t", 1).query("XA END X'67',X'62',1").xaPrepare(1).
 		gtid(1).query("XA COMMIT X'67',X'62',1"), left, "commit @9 "+left+":1,U:1")
 }
+
+func TestElsewhere(t *testing.T) {
+	const source = "00000000-0000-0000-0000-00000000000a"
+	got, err := Elsewhere(event.MySQL, event.GTIDText(source+":1-2"), event.GTIDText(source+":1-9"), event.GTIDText(source+":1-5"), func(string) bool { return false })
+	if err != nil || got.String() != source+":1-5" {
+		t.Errorf("got %v, %v", got, err)
+	}
+}

@@ -154,6 +154,9 @@ func TestTranslate_MariaDBWithoutStrictMode(t *testing.T) {
 	for !strings.Contains(source.DescribeRetained(ctx, srv), "has "+read.File) { // a purge waits for the checkpoint
 		db.Exec(t, "PURGE BINARY LOGS TO '"+read.File+"'", "DO SLEEP(0.05)")
 	}
+	if oldest, err := binlog.OldestRetained(ctx, srv.BinlogConfig(cfg.Source(), info)); err != nil || oldest.File != read.File || oldest.GTIDs.String() != "0-12-150" {
+		t.Errorf("the oldest position is %s: %v", oldest, err)
+	}
 	for gtids, want := range map[string]error{"0-11-120": nil, "0-11-100": source.ErrNoPlace} {
 		if _, err := source.Locate(ctx, cfg.Source(), gtids); !errors.Is(err, want) {
 			t.Errorf("locate %s: %v, want %v", gtids, err, want)

@@ -50,11 +50,6 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-type excludedSource string
-
-func (e excludedSource) Allows(source string) bool    { return source != string(e) }
-func (e excludedSource) Published() func(string) bool { return e.Allows }
-
 func TestTranslate(t *testing.T) {
 	const prefix = "00000000-0000-0000-0000-00000000000"
 	expand := strings.NewReplacer("A", prefix+"a", "B", prefix+"b", "X", prefix+"c").Replace
@@ -96,7 +91,7 @@ func TestTranslate(t *testing.T) {
 		if strings.Contains(c.name, "harmless") {
 			harmless = "B:1-2"
 		}
-		included := excludedSource(expand("X")).Allows
+		included := func(source string) bool { return source != expand("X") }
 		need := position.Need{From: l.Position, Required: included, Published: included, Harmless: parse(harmless)}
 		if v, err := position.Continue(need, &facts, event.Position{}); err != nil {
 			t.Fatal(err)
