@@ -80,7 +80,7 @@ func (m *move) explainStalledSource(ctx context.Context) error {
 // canResumeTarget reports whether the target has a final configuration and an offset. Without an
 // offset, it would skip the changes that the source has not published.
 func (m *move) canResumeTarget(ctx context.Context) bool {
-	if m.target.config == nil || m.target.isLoading() {
+	if !m.target.hasFinalConfig() {
 		return false
 	}
 	at, err := m.target.readOffset(ctx, m.prefix)
@@ -258,14 +258,14 @@ func (m *move) reportSource() {
 		m.note(Warning, "the position in the signal topic does not move, so old signals may run again; pass --set signal.kafka.topic=NEW_TOPIC")
 	}
 	changed := slices.DeleteFunc(property.Changes(m.target.config, m.config), func(name string) bool { return name == offsetProperty })
-	if m.target.config != nil && !m.target.isLoading() && len(changed) > 0 {
+	if m.target.hasFinalConfig() && len(changed) > 0 {
 		m.note(Differs, "replaces the stopped connector on %s, which differs in %s", m.target.label, strings.Join(changed, ", "))
 	}
 }
 
 // checkTargetOffset refuses to rewind a stopped target that ran after the source.
 func (m *move) checkTargetOffset(ctx context.Context, at offset) error {
-	if at.isZero() || m.target.config == nil || m.target.isLoading() {
+	if at.isZero() || !m.target.hasFinalConfig() {
 		return nil
 	}
 	other, err := m.readLaterOffset(ctx, at)

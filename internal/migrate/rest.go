@@ -125,9 +125,12 @@ func (s *side) path(resource string) string {
 // isLoading reports whether the connector had a loading configuration when it was observed.
 func (s *side) isLoading() bool { return s.config[sourceStateProperty] != "" }
 
+// hasFinalConfig reports whether the connector existed and was not loading when it was observed.
+func (s *side) hasFinalConfig() bool { return s.config != nil && !s.isLoading() }
+
 // mayPublish reports whether the connector was running or paused with a final configuration.
 func (s *side) mayPublish() bool {
-	return s.config != nil && !s.isLoading() && s.status.Connector.State != stopped
+	return s.hasFinalConfig() && s.status.Connector.State != stopped
 }
 
 // observe reads the configuration and status. It waits while the state is one of transient.

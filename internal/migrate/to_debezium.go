@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/binlog"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/position"
 )
 
 const (
@@ -128,5 +128,5 @@ func (m toDebezium) finishLoading(ctx context.Context, at offset) error {
 // hasPublished accepts an offset inside txn, because Debezium commits a later one only with its
 // next record.
 func (toDebezium) hasPublished(at offset, txn *event.Txn) (bool, error) {
-	return at.ServerID != 0 && binlog.ComparePlaces(at.File, at.Pos, txn.File, txn.Pos) >= 0, nil
+	return at.ServerID != 0 && position.CompareOffsets(at.File, at.Pos, txn.File, txn.Pos) >= 0, nil
 }
