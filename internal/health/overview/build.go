@@ -71,9 +71,7 @@ func describeNode(v cluster.View, m cluster.Member, connectors int) status.Node 
 	case m.Drained:
 		n.Health, n.State = status.Inactive, "drained"
 	}
-	if r := v.NodeReports[m.ID]; r != nil {
-		n.Problems = r.Problems
-	}
+	n.Problems = valueOrZero(v.NodeReports[m.ID]).Problems
 	if len(n.Problems) > 0 && n.Health != status.Failing {
 		n.Health = status.Warning
 	}

@@ -46,9 +46,6 @@ func (h *History) pointAt(slot int64) *point {
 
 // advanceTo makes the history end at a slot, which is earlier if the clock was set back.
 func (h *History) advanceTo(slot int64) {
-	if h.Points == nil {
-		h.Points = slices.Repeat([]point{{missing, missing}}, maxSamples)
-	}
 	var shifted [maxSamples]point
 	for i := range shifted {
 		shifted[i] = point{missing, missing}
@@ -56,7 +53,7 @@ func (h *History) advanceTo(slot int64) {
 			shifted[i] = *p
 		}
 	}
-	copy(h.Points, shifted[:])
+	h.Points = append(h.Points[:0], shifted[:]...)
 	h.End = slot
 }
 
