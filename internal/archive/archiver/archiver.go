@@ -169,7 +169,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	if enabled, err := a.configure(ctx); !enabled || err != nil {
 		return err
 	}
-	servers, dialErr := dialServers(ctx, a.cfg)
+	servers, dialErr := a.dialServers(ctx)
 	defer servers.close()
 	if dialErr != nil && !a.listingDue() {
 		return dialErr

@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/position"
 	"cdcd/retry"
 )
 
@@ -158,13 +159,16 @@ func (c *chain) record(ctx context.Context, w *archive.Writer) error {
 	return fmt.Errorf("archive the binlog of %s: %w", s.Endpoint, err)
 }
 
-// admit permits an upload if there is room and the table filter is still current. It does not
+// admit permits an upload if there is room and the segment has all captured tables. It does not
 // require ownership, so that the previous owner can store its last segment.
 func (c *chain) admit(ctx context.Context, size int64) error {
 	if err := c.awaitRoom(ctx, size); err != nil {
 		return err
 	}
 	if err := c.checkPredecessor(ctx); err != nil {
+		return err
+	}
+	if err := c.checkLogging(ctx); err != nil {
 		return err
 	}
 	if err := c.sync(ctx); err != nil {
@@ -175,6 +179,23 @@ func (c *chain) admit(ctx context.Context, size int64) error {
 		return errReconfigured
 	}
 	return err
+}
+
+// checkLogging fails if a server of a list has begun to omit captured tables, so that the next chain reads
+// the segment's transactions from another. An unreachable server passes, because no other may have them.
+func (c *chain) checkLogging(ctx context.Context) error {
+	if c.cfg.Source.List == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout/2)
+	defer cancel()
+	e := c.start.server.Endpoint
+	if s, err := dialServer(ctx, c.cfg, e, position.Executed); err == nil {
+		servers{s}.close()
+	} else if c.reportUnlogged(e, err) {
+		return err
+	}
+	return nil
 }
 
 // checkPredecessor detects a lost mount or an emptied store before the next listing, so that the

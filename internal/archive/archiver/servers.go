@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"go.uber.org/zap"
+
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/server"
@@ -31,7 +33,8 @@ type candidate struct {
 type servers []*candidate
 
 // dialServers connects to the usable servers of database.hostname. It fails if there is none.
-func dialServers(ctx context.Context, cfg *Config) (servers, error) {
+func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
+	cfg := a.cfg
 	endpoints := []source.Endpoint{{Host: cfg.Source.Host, Port: cfg.Source.Port}}
 	if cfg.Source.List != nil {
 		endpoints = cfg.Source.List.Endpoints
@@ -39,16 +42,26 @@ func dialServers(ctx context.Context, cfg *Config) (servers, error) {
 	var usable servers
 	var errs []error
 	for _, e := range endpoints {
-		if s, err := dialServer(ctx, cfg, e, position.Files); err != nil {
-			errs = append(errs, err)
-		} else {
+		s, err := dialServer(ctx, cfg, e, position.Files)
+		if errs = append(errs, err); err == nil {
 			usable = append(usable, s)
 		}
+		a.reportUnlogged(e, err)
 	}
 	if len(usable) == 0 {
 		return nil, errors.Join(errs...)
 	}
 	return usable, nil
+}
+
+// reportUnlogged logs a warning and returns true if err means that a server omits captured tables.
+func (a *Archiver) reportUnlogged(e source.Endpoint, err error) bool {
+	unlogged := errors.Is(err, server.ErrUnlogged)
+	if unlogged && a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
+		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err),
+			zap.String("fix", "if the connector reads those segments, run cdcd verify --repair"))
+	}
+	return unlogged
 }
 
 // close may be called more than once.

@@ -7,12 +7,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/internal/position"
 	"cdcd/internal/server"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
 )
 
@@ -32,8 +34,36 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 	if _, err := dialServer(t.Context(), cfg, s.Endpoint, position.Files); !strings.Contains(fmt.Sprint(err), "excludes shop.absent") {
 		t.Errorf("a new chain: %v", err)
 	}
-	running := chain{Archiver: &Archiver{cfg: cfg, log: zap.NewNop()}, start: &location{server: s}}
+	running := chain{Archiver: New(f, zap.NewNop()), start: &location{server: s}}
+	running.cfg = cfg
 	if err := running.watchServer()(t.Context()); !errors.Is(err, server.ErrUnlogged) {
 		t.Errorf("a running chain: %v", err)
 	}
+}
+
+func TestArchiver_FilterAddedDuringChain(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	primary := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
+	replica := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--server-id=2", "--log-slave-updates"))
+	replica.Follow(t, primary)
+	f := newFixture(t, primary)
+	replica.CatchUp(t, primary)
+	f.configure(map[string]string{"database.hostname": replica.Addr() + "," + primary.Addr()})
+	f.server, f.cfg.Source.List.StallTimeout = replica, time.Hour
+	first := f.store(f.end())
+	f.start()
+	f.awaitEnd()
+	polls := f.polls.Load()
+	f.await("the only periodic check", func(*Status) bool { return f.polls.Load() > polls+2 })
+
+	replica.Exec(t, "STOP REPLICA", "SET GLOBAL replicate_ignore_table = 'shop.a'", "START REPLICA")
+	f.server = primary
+	f.insert("a", "filtered-row")
+	f.insert("b", "uncaptured-row")
+	f.expectValues(first, "filtered-row")
+
+	f.stop()
+	f.start()
+	f.awaitTracker("a warning after the restart", func(t *tracker) bool { return t.logged["unlogged "+replica.Addr()].text != "" })
 }

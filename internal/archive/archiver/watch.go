@@ -3,7 +3,6 @@ package archiver
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -104,7 +103,7 @@ func (c *chain) checkCoverage(ctx context.Context, all servers, v view) (err err
 	if !covered {
 		c.tracker.update(func(t *tracker) { t.covered = false })
 		if all == nil {
-			if all, err = dialServers(ctx, c.cfg); err != nil {
+			if all, err = c.dialServers(ctx); err != nil {
 				return err
 			}
 			defer all.close()
@@ -162,8 +161,8 @@ func (c *chain) watchServer() func(context.Context) error {
 		s, err := dialServer(ctx, c.cfg, now.Endpoint, position.Executed)
 		if failure = err; err == nil {
 			now, _ = s.Server, s.conn.Quit()
-		} else if errors.Is(err, server.ErrUnlogged) {
-			return fmt.Errorf("%w. Its archived binlog may lack changes; if the connector reads that part, run cdcd verify --repair", err)
+		} else if c.reportUnlogged(now.Endpoint, err) {
+			return err
 		}
 		if checksMember {
 			if healthy, _ := w.CheckMember(ctx); healthy != nil {
