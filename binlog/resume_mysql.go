@@ -56,7 +56,7 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 	}
 	v := &offsetVerifier{query: query, at: p, uuid: server.ID, read: read.Before.MySQL(), executed: server.Logged.MySQL(), purged: server.Oldest.Before.MySQL()}
 	result, err := v.verify(ctx)
-	if _, refused := errors.AsType[*mysql.MyError](err); refused {
+	if e, refused := errors.AsType[*mysql.MyError](err); refused && !isInterruption(e) {
 		result, err = offsetUnknown, nil
 	}
 	switch {

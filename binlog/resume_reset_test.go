@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-mysql-org/go-mysql/mysql"
+
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
@@ -421,5 +423,13 @@ func TestParseOwned(t *testing.T) {
 	got := parseOwned(primaryUUID + ":8#11:9#12" + numeric + ":tag:7#13").String()
 	if want := numeric + ":tag:7," + primaryUUID + ":8-9"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestVerifyOffset_KilledQuery(t *testing.T) {
+	killed := mysql.NewDefaultError(mysql.ER_QUERY_INTERRUPTED)
+	query := func(context.Context, string) ([][]sql.NullString, error) { return nil, killed }
+	if valid, err := VerifyOffset(t.Context(), query, event.Position{Flavor: event.MySQL, File: "binlog.000001", Offset: 4}); valid || !errors.Is(err, killed) {
+		t.Errorf("got %v, %v; want the query's error", valid, err)
 	}
 }

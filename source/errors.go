@@ -132,6 +132,12 @@ func IsTransient(err error) bool {
 		codeForcingClose, codeAborted, codeNetRead, codeNetReadTimeout, codeNetWrite, codeNetWriteTimeout, codeServerGone, codeServerLost, codeProxyNoBackend)
 }
 
+// isRejected reports whether the server rejected a statement, as opposed to interrupting it.
+func isRejected(err error) bool {
+	_, fromServer := errors.AsType[*mysql.MyError](err)
+	return fromServer && !IsTransient(err) && !HasCode(err, codeTimedOutMaria)
+}
+
 // IsOtherProtocol reports whether err means that the peer did not respond as a database server does.
 func IsOtherProtocol(err error) bool { return errors.Is(err, errNotMySQL) }
 

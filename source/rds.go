@@ -2,10 +2,7 @@ package source
 
 import (
 	"context"
-	"errors"
 	"time"
-
-	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
 // On Amazon RDS and Aurora, binlog retention is a service setting rather than a server
@@ -35,10 +32,10 @@ func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 	i.RDS.Is, i.Retention = true, 0
 	rows, err := s.Query(ctx, "CALL "+showRDS)
 	// The account may lack EXECUTE but have SELECT, so try the underlying table.
-	if _, refused := errors.AsType[*mysql.MyError](err); refused {
+	if isRejected(err) {
 		rows, err = s.Query(ctx, "SELECT name, value FROM mysql.rds_configuration")
 	}
-	if _, refused := errors.AsType[*mysql.MyError](err); refused {
+	if isRejected(err) {
 		i.RDS.Silent = true
 		return nil
 	}

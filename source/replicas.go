@@ -2,9 +2,6 @@ package source
 
 import (
 	"context"
-	"errors"
-
-	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/event"
 )
@@ -26,7 +23,7 @@ func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 		query = "SHOW REPLICAS"
 	}
 	rows, err := s.Query(ctx, query)
-	if _, refused := errors.AsType[*mysql.MyError](err); refused {
+	if isRejected(err) {
 		return nil
 	}
 	for _, row := range rows {
@@ -69,7 +66,7 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 		}
 	}
 	rows, err := s.Query(ctx, query)
-	if _, refused := errors.AsType[*mysql.MyError](err); refused {
+	if isRejected(err) {
 		return nil
 	}
 	for _, row := range rows {

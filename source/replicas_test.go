@@ -17,6 +17,25 @@ func (refusing) Query(context.Context, string) ([][]sql.NullString, error) {
 	return nil, mysql.NewDefaultError(mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR, "SUPER")
 }
 
+// interrupting is a server that fails each statement with its code.
+type interrupting uint16
+
+func (code interrupting) Query(context.Context, string) ([][]sql.NullString, error) {
+	return nil, mysql.NewError(uint16(code), "interrupted")
+}
+
+func TestInspect_InterruptionIsNotRejection(t *testing.T) {
+	for i, inspect := range []func(context.Context, Querier, *ServerInfo) error{InspectReplication, InspectReplicas, InspectRDS} {
+		for _, code := range []uint16{codeInterrupted, codeKilledMaria, codeTimedOutMaria} {
+			var info ServerInfo
+			info.RDS.Is = true
+			if err := inspect(t.Context(), interrupting(code), &info); !HasCode(err, code) {
+				t.Errorf("function %d: got %v, want error %d", i, err, code)
+			}
+		}
+	}
+}
+
 func TestAskReplicates(t *testing.T) {
 	f := func(want bool, s Querier, info ServerInfo) {
 		t.Helper()

@@ -49,7 +49,7 @@ func (s SnapshotSession) Query(ctx context.Context, statements string) ([][]sql.
 // RECOVER.
 func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	rows, err := srv.Query(ctx, "XA RECOVER")
-	if _, denied := errors.AsType[*mysql.MyError](err); denied && !IsTransient(err) {
+	if isRejected(err) {
 		return nil
 	}
 	if err != nil || len(rows) == 0 {
