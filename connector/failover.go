@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/server"
 	"cdcd/source"
 )
 
@@ -119,9 +120,11 @@ func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, in
 // rejectDiverged replaces an ErrLagging if the server has continued without the missing transactions,
 // and does not replicate. A dump would also fail with an ErrPurged.
 func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
-	info.LogsReplicated = false // otherwise InspectReplication skips its query
-	if diverged := v.Diverged && errors.Is(err, source.ErrLagging); !diverged || source.InspectReplication(ctx, srv, &info) != nil || info.Replicates {
+	if !v.Diverged || !errors.Is(err, source.ErrLagging) {
 		return err
+	}
+	if replicates, queryErr := server.IsReplicating(ctx, srv, info); replicates || queryErr != nil {
+		return fmt.Errorf("%w. The server has used their sequence numbers for other transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
 	}
 	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", binlog.ErrPurged, v.Missing)
 }
@@ -192,8 +195,9 @@ func (t *translator) omitErrant(info source.ServerInfo, p *event.Progress) (*eve
 		return p, nil
 	}
 	_, foreign := t.errant.Divide(info.ServerID)
-	lacking, err := binlog.Subtract(event.MySQL, foreign.String(), info.Position.GTIDs.String(), nil)
-	if err != nil || lacking == "" {
+	executed, err := position.ParseSet(event.MySQL, info.Position.GTIDs.String())
+	lacking := position.MySQLSet(foreign).Without(executed)
+	if err != nil || lacking.Empty() {
 		return p, err
 	}
 	p = new(*p)
@@ -202,12 +206,12 @@ func (t *translator) omitErrant(info source.ServerInfo, p *event.Progress) (*eve
 		if v.Low.GTIDs == nil {
 			continue
 		}
-		low, err1 := binlog.Subtract(event.MySQL, v.Low.GTIDs.String(), lacking, nil)
-		window, err2 := binlog.Subtract(event.MySQL, v.Window, lacking, nil)
+		low, err1 := position.ParseSet(event.MySQL, v.Low.GTIDs.String())
+		window, err2 := position.ParseSet(event.MySQL, v.Window)
 		if err := errors.Join(err1, err2); err != nil {
 			return nil, err
 		}
-		p.Views[i].Low.GTIDs, p.Views[i].Window = event.GTIDText(low), window
+		p.Views[i].Low.GTIDs, p.Views[i].Window = event.GTIDText(low.Without(lacking).String()), window.Without(lacking).String()
 	}
 	return p, nil
 }

@@ -139,6 +139,11 @@ func TestTranslate_MariaDBWithoutStrictMode(t *testing.T) {
 	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, binlog.ErrPurged) {
 		t.Errorf("lossy failover: %v", err)
 	}
+	db.Exec(t, fmt.Sprintf("CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d", db.Host, db.Port), "START SLAVE SQL_THREAD")
+	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, source.ErrLagging) || !strings.Contains(err.Error(), "STOP ALL SLAVES") {
+		t.Errorf("while the relay log is applied: %v", err)
+	}
+	db.Exec(t, "STOP ALL SLAVES")
 	// The receiver cannot log in, but the applier runs, so the transaction may still arrive.
 	db.Exec(t, fmt.Sprintf("CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d, MASTER_USER = 'nobody'", db.Host, db.Port), "START SLAVE")
 	if _, err := s.translator.translatePosition(ctx, srv, info, lost); !errors.Is(err, source.ErrLagging) {

@@ -131,6 +131,13 @@ func (s *Server) KeepsUp() bool {
 	return s.StopReason() == "" && !slices.ContainsFunc(s.Replication.Channels, func(c monitor.Channel) bool { return c.Delay > 0 })
 }
 
+// IsReplicating reports whether a server may still receive transactions from another server.
+func IsReplicating(ctx context.Context, conn source.Querier, info source.ServerInfo) (bool, error) {
+	info.LogsReplicated, info.Replicates = false, false // InspectReplication skips a server that logs them
+	err := source.InspectReplication(ctx, conn, &info)
+	return info.Replicates, err
+}
+
 // ListTables returns the server's tables that match, in order.
 func ListTables(ctx context.Context, conn source.Querier, match func(schema.ID) bool) (tables []schema.ID, _ error) {
 	rows, err := conn.Query(ctx, "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type <> 'VIEW' ORDER BY 1, 2")

@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
+	"cdcd/internal/server"
 	"cdcd/source"
 )
 
@@ -120,7 +121,7 @@ func (a *Archive) Explain(ctx context.Context, login source.Config, reread func(
 		"to continue without them, only restart it", err)
 }
 
-// isReplicating reports whether the server may still receive transactions from another server.
+// isReplicating calls [server.IsReplicating] on a new connection.
 func isReplicating(ctx context.Context, login source.Config) (bool, error) {
 	srv, err := source.Dial(ctx, login)
 	if err != nil {
@@ -131,7 +132,5 @@ func isReplicating(ctx context.Context, login source.Config) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	info.LogsReplicated = false // otherwise InspectReplication skips its query
-	err = source.InspectReplication(ctx, srv, &info)
-	return info.Replicates, err
+	return server.IsReplicating(ctx, srv, info)
 }
