@@ -96,7 +96,8 @@ func (b *copiedBench) copy(t *testing.T, cases []*golden.Case) {
 			readers[c.IsMariaDB()]++
 		}
 	}
-	d := daemontest.New(t, daemontest.Config{Kafka: b.kafka.Bootstrap(), Connectors: connectors})
+	// With the default timing, a busy machine may restart the connectors, which adds notifications.
+	d := daemontest.New(t, daemontest.Config{Kafka: b.kafka.Bootstrap(), Connectors: connectors, Cluster: map[string]string{"timing": "wan"}})
 	d.Start()
 	d.Until(2*time.Minute, "all read the binlog", func() bool { return b.dumps(t, false) >= readers[false] && b.dumps(t, true) >= readers[true] })
 	for _, c := range cases {
