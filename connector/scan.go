@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -124,7 +125,7 @@ func (r *binlogReader) scanDDL(ctx context.Context, b *startPoint, end event.Pos
 func (r *binlogReader) scanLaterDDL(ctx context.Context, b *startPoint, srv *source.Server, done func(schema.DDL) bool) (event.Position, error) {
 	end, err := srv.Inspect(ctx)
 	if err != nil || !b.isSameServer(end) {
-		return event.Position{}, cmp.Or(err, binlog.ErrMoved)
+		return event.Position{}, cmp.Or(err, fmt.Errorf("%w: server %s instead of %s", binlog.ErrMoved, end.ServerID, b.server))
 	}
 	return end.Position, r.scanDDL(ctx, b, end.Position, done)
 }

@@ -71,28 +71,12 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err := s.memory.checkSplitRollback(s.at.state); err != nil {
 		return outcome{}, err
 	}
-	cfg := s.reader.binlogConfig(s.at)
-	if s.plan.Action != plan.Inspect { // which reads definitions on demand instead of tracking them
-		cfg.Tables = &checkedTracker{&warningTracker{s.at.tracker, s, info}, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
-	}
+	var verified, reconnecting atomic.Bool
+	cfg := s.streamConfig(ctx, info, &verified, &reconnecting)
 	if end != nil {
 		cfg.Heartbeat = scanHeartbeat
 	}
-	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
-	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
-	cfg.Fallback.Lookahead = false
 	defer s.status.update(func(st *Status) { st.FromArchive = false })
-	var verified, reconnecting atomic.Bool
-	cfg.Health = func(err error) {
-		verified.Store(false) // the server may be restored before the next connection
-		reconnecting.Store(err != nil)
-		s.status.setSourceHealth(err)
-	}
-	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
-		verified.Store(false)
-		s.status.update(func(st *Status) { st.FromArchive = chain != nil })
-		s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
-	}
 	tailer, err := binlog.Open(ctx, cfg)
 	if err != nil {
 		return outcome{}, s.translator.explainPurged(ctx, err)
@@ -133,6 +117,29 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}
 	return outcome{}, err
+}
+
+// streamConfig configures the stream's dump. The dump clears verified when its connection changes, and
+// sets reconnecting while it has none.
+func (s *session) streamConfig(ctx context.Context, info source.ServerInfo, verified, reconnecting *atomic.Bool) binlog.Config {
+	cfg := s.reader.binlogConfig(s.at)
+	if s.plan.Action != plan.Inspect { // which reads definitions on demand instead of tracking them
+		cfg.Tables = &checkedTracker{&warningTracker{s.at.tracker, s, info}, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
+	}
+	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
+	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
+	cfg.Fallback.Lookahead = false
+	cfg.Health = func(err error) {
+		verified.Store(false) // the server may be restored before the next connection
+		reconnecting.Store(err != nil)
+		s.status.setSourceHealth(err)
+	}
+	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
+		verified.Store(false)
+		s.status.update(func(st *Status) { st.FromArchive = chain != nil })
+		s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
+	}
+	return cfg
 }
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.

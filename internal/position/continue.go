@@ -26,7 +26,7 @@ type Need struct {
 // Outcome summarizes a [Verdict].
 type Outcome uint8
 
-// The last three outcomes mean that Verdict.Missing is not empty.
+// With Lagging, Reloading and Reset, Verdict.Missing is not empty.
 const (
 	FromServer Outcome = iota // the server has all that the reader needs
 	ViaArchive                // the archive has what the server has purged

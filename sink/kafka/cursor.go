@@ -30,8 +30,8 @@ type Cursor struct {
 	response kmsg.FetchResponseTopicPartition // contains the batches after the current one
 	aborted  abortedTransactions              // empty if the cursor reads uncommitted records
 	buffer   decompressor
-	records  []record // those of the current batch
-	index    int      // of the first unread record
+	records  []record // the current batch
+	index    int      // the first unread element of records
 	offset   int64    // the offset after the current batch
 	current  ConsumedRecord
 }
