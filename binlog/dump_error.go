@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -87,17 +86,12 @@ func classifyDumpError(err error, plan resumePlan) error {
 	case mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR,
 		mysql.ER_MUST_CHANGE_PASSWORD, expiredLogin, accountLocked, accountLockedMaria:
 		return fmt.Errorf("%w: %s", ErrLogin, serverErr.Message)
-	}
-	if isInterruption(serverErr) {
+	case mysql.ER_SERVER_SHUTDOWN, mysql.ER_NORMAL_SHUTDOWN, mysql.ER_QUERY_INTERRUPTED, mysql.ER_CON_COUNT_ERROR,
+		connectionKilled, clientTimeout:
 		return fmt.Errorf("%w: %s", errConnectionLost, serverErr.Message)
+	default:
+		return fmt.Errorf("%w: error %d: %s", ErrRefused, serverErr.Code, serverErr.Message)
 	}
-	return fmt.Errorf("%w: error %d: %s", ErrRefused, serverErr.Code, serverErr.Message)
-}
-
-// isInterruption reports whether the same request may succeed on a new connection.
-func isInterruption(e *mysql.MyError) bool {
-	codes := []uint16{mysql.ER_SERVER_SHUTDOWN, mysql.ER_NORMAL_SHUTDOWN, mysql.ER_QUERY_INTERRUPTED, mysql.ER_CON_COUNT_ERROR, connectionKilled, clientTimeout}
-	return slices.Contains(codes, e.Code)
 }
 
 // Server error codes that go-mysql does not define.

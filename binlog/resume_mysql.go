@@ -12,6 +12,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 )
@@ -56,7 +57,7 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 	}
 	v := &offsetVerifier{query: query, at: p, uuid: server.ID, read: read.Before.MySQL(), executed: server.Logged.MySQL(), purged: server.Oldest.Before.MySQL()}
 	result, err := v.verify(ctx)
-	if e, refused := errors.AsType[*mysql.MyError](err); refused && !isInterruption(e) {
+	if mysqlpacket.IsRejection(err) {
 		result, err = offsetUnknown, nil
 	}
 	switch {
@@ -95,8 +96,7 @@ var ErrReplaced = errors.New("its binlog was reset or replaced")
 // binlogResetError returns the error for a binlog that was reset, so that reading cannot resume
 // at p.
 func binlogResetError(p event.Position) error {
-	return fmt.Errorf("%w: %w, and new transactions cannot be distinguished from those before %s; "+
-		"start over with cdcd offsets reset --connector NAME --to now, then run cdcd verify NAME --repair", ErrPurged, ErrReplaced, p)
+	return fmt.Errorf("%w: %w, and new transactions cannot be distinguished from those before %s; %s", ErrPurged, ErrReplaced, p, startOverAdvice)
 }
 
 // offsetResult is the outcome of verifying a file and offset.

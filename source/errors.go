@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // errNoRSAKey reports that the server has no secure way to receive the password of a
@@ -92,57 +94,18 @@ func explainServerError(e *mysql.MyError) error {
 	return fmt.Errorf("%w: %w", ErrRefused, e)
 }
 
-// Server error codes for overload, deadlock, shutdown, startup and lost connections, and for a missing table or database.
-const (
-	codeTooManyConnections     = 1040
-	codeGaleraNotReady         = 1047
-	codeNoSuchDatabase         = 1049
-	codeServerShutdown         = 1053
-	codeNormalShutdown         = 1077
-	codeForcingClose           = 1080
-	codeCannotCreateThread     = 1135
-	codeNoSuchTable            = 1146
-	codeAborted                = 1152
-	codeNetRead                = 1158
-	codeNetReadTimeout         = 1159
-	codeNetWrite               = 1160
-	codeNetWriteTimeout        = 1161
-	codeTooManyUserConnections = 1203
-	codeDeadlock               = 1213
-	codeUserLimitReached       = 1226
-	codeInterrupted            = 1317
-	codeNoBinlog               = 1381 // the next session checks the server's settings
-	codeKilledMaria            = 1927
-	codeServerGone             = 2006 // a proxy forwards this client error and the next
-	codeServerLost             = 2013
-	codeOffline                = 3032
-	codeNotAvailable           = 3168
-	codeIdleTooLong            = 4031
-	codeProxyNoBackend         = 9001 // ProxySQL
-)
-
 // IsTransient reports whether err is a server error that a later retry may resolve.
 func IsTransient(err error) bool {
-	if errors.Is(err, ErrLagging) || errors.Is(err, ErrGaleraNode) || errors.Is(err, errReloading) {
-		return true
-	}
-	return HasCode(err, codeTooManyConnections, codeServerShutdown, codeNormalShutdown, codeTooManyUserConnections, codeUserLimitReached, codeInterrupted,
-		codeKilledMaria, codeOffline, codeNotAvailable, codeIdleTooLong, codeDeadlock,
-		codeCannotCreateThread, codeGaleraNotReady, codeNoBinlog,
-		codeForcingClose, codeAborted, codeNetRead, codeNetReadTimeout, codeNetWrite, codeNetWriteTimeout, codeServerGone, codeServerLost, codeProxyNoBackend)
-}
-
-// isRejected reports whether the server rejected a statement, as opposed to interrupting it.
-func isRejected(err error) bool {
-	_, fromServer := errors.AsType[*mysql.MyError](err)
-	return fromServer && !IsTransient(err) && !HasCode(err, codeTimedOutMaria)
+	return errors.Is(err, ErrLagging) || errors.Is(err, ErrGaleraNode) || errors.Is(err, errReloading) || mysqlpacket.IsTransient(err)
 }
 
 // IsOtherProtocol reports whether err means that the peer did not respond as a database server does.
 func IsOtherProtocol(err error) bool { return errors.Is(err, errNotMySQL) }
 
 // IsNoSuchTable reports whether err means that a table or its database does not exist.
-func IsNoSuchTable(err error) bool { return HasCode(err, codeNoSuchTable, codeNoSuchDatabase) }
+func IsNoSuchTable(err error) bool {
+	return HasCode(err, mysql.ER_NO_SUCH_TABLE, mysql.ER_BAD_DB_ERROR)
+}
 
 // HasCode reports whether err is a server error with one of the given codes.
 func HasCode(err error, codes ...uint16) bool {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/go-mysql-org/go-mysql/mysql"
+
 	"cdcd/internal/base/redact"
 )
 
@@ -48,7 +50,7 @@ func (c Config) explainLoginError(err error) error {
 			"database.hostname or driver.iamHost is the RDS endpoint, and the region and system clock are correct: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)
-	case HasCode(err, codeUserLimitReached, codeTooManyUserConnections):
+	case HasCode(err, mysql.ER_USER_LIMIT_REACHED, mysql.ER_TOO_MANY_USER_CONNECTIONS):
 		return fmt.Errorf("%w; allow at least three connections for each connector", explainDialError(err))
 	}
 	return explainDialError(err)

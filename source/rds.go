@@ -3,6 +3,8 @@ package source
 import (
 	"context"
 	"time"
+
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // On Amazon RDS and Aurora, binlog retention is a service setting rather than a server
@@ -32,10 +34,10 @@ func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 	i.RDS.Is, i.Retention = true, 0
 	rows, err := s.Query(ctx, "CALL "+showRDS)
 	// The account may lack EXECUTE but have SELECT, so try the underlying table.
-	if isRejected(err) {
+	if mysqlpacket.IsRejection(err) {
 		rows, err = s.Query(ctx, "SELECT name, value FROM mysql.rds_configuration")
 	}
-	if isRejected(err) {
+	if mysqlpacket.IsRejection(err) {
 		i.RDS.Silent = true
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
 )
 
 // Replica is a replica that has registered with the server.
@@ -23,7 +24,7 @@ func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 		query = "SHOW REPLICAS"
 	}
 	rows, err := s.Query(ctx, query)
-	if isRejected(err) {
+	if mysqlpacket.IsRejection(err) {
 		return nil
 	}
 	for _, row := range rows {
@@ -66,7 +67,7 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 		}
 	}
 	rows, err := s.Query(ctx, query)
-	if isRejected(err) {
+	if mysqlpacket.IsRejection(err) {
 		return nil
 	}
 	for _, row := range rows {

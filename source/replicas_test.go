@@ -26,7 +26,7 @@ func (code interrupting) Query(context.Context, string) ([][]sql.NullString, err
 
 func TestInspect_InterruptionIsNotRejection(t *testing.T) {
 	for i, inspect := range []func(context.Context, Querier, *ServerInfo) error{InspectReplication, InspectReplicas, InspectRDS} {
-		for _, code := range []uint16{codeInterrupted, codeKilledMaria, codeTimedOutMaria} {
+		for _, code := range []uint16{1317, 1927, 2013} {
 			var info ServerInfo
 			info.RDS.Is = true
 			if err := inspect(t.Context(), interrupting(code), &info); !HasCode(err, code) {

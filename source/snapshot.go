@@ -10,6 +10,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
@@ -49,7 +50,7 @@ func (s SnapshotSession) Query(ctx context.Context, statements string) ([][]sql.
 // RECOVER.
 func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	rows, err := srv.Query(ctx, "XA RECOVER")
-	if isRejected(err) {
+	if mysqlpacket.IsRejection(err) {
 		return nil
 	}
 	if err != nil || len(rows) == 0 {

@@ -1,3 +1,3 @@
 // Package mysqlpacket reads the messages of MySQL's protocol from a connection. Unlike
-// go-mysql, it does not copy a message that fits its buffer. It also redacts login errors.
+// go-mysql, it does not copy a message that fits its buffer. It also classifies and redacts errors.
 package mysqlpacket
