@@ -30,8 +30,8 @@ type WriterConfig struct {
 	Start    event.Position // the boundary before the first event
 	Skipped  string         // see Header
 
-	Admit  func(ctx context.Context, size int64) error // precedes each upload; an error ends the Writer
-	Stored func(h Header, size int64)                  // follows each upload
+	Admit  func(ctx context.Context, h Header, size int64) error // precedes each upload; an error ends the Writer
+	Stored func(h Header, size int64)                            // follows each upload
 }
 
 // Writer stores one chain. It compresses one block and uploads one segment in the background.
@@ -242,7 +242,7 @@ func (w *Writer) cutSegment() error {
 func (w *Writer) upload(h Header, object []byte) error {
 	size := int64(len(object))
 	if w.cfg.Admit != nil {
-		if err := w.cfg.Admit(w.ctx, size); err != nil {
+		if err := w.cfg.Admit(w.ctx, h, size); err != nil {
 			return err
 		}
 	}

@@ -126,7 +126,7 @@ func TestWriter_CutsCompressibleSegments(t *testing.T) {
 func TestWriter_SlowUploadBlocksAfterOneSegment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, proceed, appended := newSegmentRig(t, 4<<10), make(chan struct{}), make(chan error, 4)
-		w := r.newWriter(WriterConfig{Admit: func(ctx context.Context, _ int64) error {
+		w := r.newWriter(WriterConfig{Admit: func(ctx context.Context, _ Header, _ int64) error {
 			select {
 			case <-proceed:
 			case <-ctx.Done():
@@ -165,7 +165,7 @@ func TestWriter_FailureEndsTheChain(t *testing.T) {
 		"panic":        {func(*segmentRig) error { panic("bug") }, func(err error) bool { return errors.As(err, new(*panics.Error)) }},
 	} {
 		r, uploads := newSegmentRig(t, 4<<10), 0
-		w := r.newWriter(WriterConfig{Admit: func(context.Context, int64) error {
+		w := r.newWriter(WriterConfig{Admit: func(context.Context, Header, int64) error {
 			if uploads++; uploads == 2 {
 				return tc.fail(r)
 			}

@@ -7,14 +7,15 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/binlog"
+	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/panics"
-	"cdcd/internal/position"
 	"cdcd/retry"
 )
 
@@ -31,6 +32,9 @@ type chain struct {
 	skipped  bool            // it starts after a transaction that did not fit
 	view     view            // the last listing whose coverage was checked
 	stopping <-chan struct{} // closed when the dump ends
+
+	checked  event.Position // the end of the binlog at the last successful checkLogging
+	unusable atomic.Pointer[refusal]
 }
 
 // planChain chooses the server, start position and timeline of the next chain.
@@ -126,12 +130,21 @@ func (c *chain) run(ctx context.Context) error {
 			defer panics.Recover(dumpCtx, nil)
 			stop(c.watch(dumpCtx))
 		})
+		checkCtx, endChecks := context.WithCancel(uploadCtx)
 		wg.Go(func() { // watch cannot do this, because it may be waiting for an upload's listing
 			defer abort()
 			<-dumpCtx.Done()
-			_ = retry.Sleep(uploadCtx, flushTimeout)
+			_ = retry.Sleep(uploadCtx, flushTimeout/4)
+			endChecks() // a hung server must not prevent the last upload
+			_ = retry.Sleep(uploadCtx, flushTimeout*3/4)
 		})
-		c.writer.Admit, c.writer.Stored = c.admit, func(h archive.Header, size int64) {
+		c.writer.Admit = func(ctx context.Context, h archive.Header, size int64) error {
+			if err := c.checkLogging(checkCtx, h.End); err != nil {
+				return err
+			}
+			return c.admit(ctx, size)
+		}
+		c.writer.Stored = func(h archive.Header, size int64) {
 			c.last = &h.Name
 			c.tracker.addSegment(h, size)
 		}
@@ -159,16 +172,13 @@ func (c *chain) record(ctx context.Context, w *archive.Writer) error {
 	return fmt.Errorf("archive the binlog of %s: %w", s.Endpoint, err)
 }
 
-// admit permits an upload if there is room and the segment has all captured tables. It does not
+// admit permits an upload if there is room and the table filter is still current. It does not
 // require ownership, so that the previous owner can store its last segment.
 func (c *chain) admit(ctx context.Context, size int64) error {
 	if err := c.awaitRoom(ctx, size); err != nil {
 		return err
 	}
 	if err := c.checkPredecessor(ctx); err != nil {
-		return err
-	}
-	if err := c.checkLogging(ctx); err != nil {
 		return err
 	}
 	if err := c.sync(ctx); err != nil {
@@ -179,23 +189,6 @@ func (c *chain) admit(ctx context.Context, size int64) error {
 		return errReconfigured
 	}
 	return err
-}
-
-// checkLogging fails if a server of a list has begun to omit captured tables, so that the next chain reads
-// the segment's transactions from another. An unreachable server passes, because no other may have them.
-func (c *chain) checkLogging(ctx context.Context) error {
-	if c.cfg.Source.List == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout/2)
-	defer cancel()
-	e := c.start.server.Endpoint
-	if s, err := dialServer(ctx, c.cfg, e, position.Executed); err == nil {
-		servers{s}.close()
-	} else if c.reportUnlogged(e, err) {
-		return err
-	}
-	return nil
 }
 
 // checkPredecessor detects a lost mount or an emptied store before the next listing, so that the

@@ -12,6 +12,8 @@ import (
 	"cdcd/source"
 )
 
+const longestBackoff = 10 * time.Minute
+
 // failureCounts counts consecutive failures by the limit of their backoff. With one count, a single
 // rejected login at the end of a long outage would cause the longest delay.
 type failureCounts map[time.Duration]int
@@ -41,7 +43,7 @@ func classify(err error, unfinished bool) (State, time.Duration) {
 		state, maxDelay = Retrying, 10*time.Second
 	}
 	if unfinished || err == nil || errors.Is(err, source.ErrAccess) || errors.Is(err, binlog.ErrLogin) {
-		maxDelay = 10 * time.Minute
+		maxDelay = longestBackoff
 	}
 	return state, maxDelay
 }

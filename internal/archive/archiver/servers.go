@@ -54,14 +54,12 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 	return usable, nil
 }
 
-// reportUnlogged logs a warning and returns true if err means that a server omits captured tables.
-func (a *Archiver) reportUnlogged(e source.Endpoint, err error) bool {
-	unlogged := errors.Is(err, server.ErrUnlogged)
-	if unlogged && a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
+// reportUnlogged logs a warning if err means that a server omits captured tables.
+func (a *Archiver) reportUnlogged(e source.Endpoint, err error) {
+	if errors.Is(err, server.ErrUnlogged) && a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
 		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err),
 			zap.String("fix", "if the connector reads those segments, run cdcd verify --repair"))
 	}
-	return unlogged
 }
 
 // close may be called more than once.
@@ -128,7 +126,7 @@ func (c *Config) examine(ctx context.Context, conn *source.Server, e source.Endp
 		known, err = c.Tables(ctx)
 		tables = append(tables, known...)
 	}
-	return s, cmp.Or(err, s.CheckLogging(tables), s.CheckSettings(login))
+	return s, cmp.Or(s.CheckLogging(tables), err, s.CheckSettings(login))
 }
 
 // sortByPreference puts first the server that replaces a stalled one, and last those with stopped

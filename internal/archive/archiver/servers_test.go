@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/server"
 	"cdcd/internal/test/env/mysqltest"
@@ -38,6 +39,32 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 	running.cfg = cfg
 	if err := running.watchServer()(t.Context()); !errors.Is(err, server.ErrUnlogged) {
 		t.Errorf("a running chain: %v", err)
+	}
+	history = history[:1]
+	if err := running.checkLogging(t.Context(), s.Info.Position); !errors.Is(err, server.ErrUnlogged) {
+		t.Errorf("the last upload of that chain: %v", err)
+	}
+
+	next := chain{Archiver: running.Archiver, start: running.start}
+	expectUpload := func(end event.Position, wantDenied string) {
+		t.Helper()
+		err := next.checkLogging(t.Context(), end)
+		rows, _ := mysqltest.Query(t.Context(), f.server.DB(t), "SHOW GLOBAL STATUS LIKE 'Aborted_connects'")
+		if err != nil || rows[0][1].String != wantDenied {
+			t.Errorf("got %v and %v, want %s rejected logins", err, rows, wantDenied)
+		}
+	}
+	f.server.Exec(t, "FLUSH STATUS")
+	checked := f.end()
+	expectUpload(checked, "0")
+	f.insert("a", "row")
+	later := f.end()
+	f.server.Exec(t, "ALTER USER cdcd IDENTIFIED BY 'rotated'")
+	expectUpload(checked, "0")
+	expectUpload(later, "1")
+	expectUpload(later, "1")
+	if next.tracker.logged["unchecked"].text == "" {
+		t.Error("no warning about an unchecked upload")
 	}
 }
 

@@ -158,10 +158,10 @@ func (c *chain) watchServer() func(context.Context) error {
 		}
 		interval, checksMember := planChecks(w.Current, w.List)
 		defer func() { next = time.Now().Add(interval) }()
-		s, err := dialServer(ctx, c.cfg, now.Endpoint, position.Executed)
+		s, err := c.inspectServer(ctx)
 		if failure = err; err == nil {
-			now, _ = s.Server, s.conn.Quit()
-		} else if c.reportUnlogged(now.Endpoint, err) {
+			now = s
+		} else if errors.Is(err, server.ErrUnlogged) {
 			return err
 		}
 		if checksMember {
@@ -185,4 +185,56 @@ func planChecks(s *server.Server, list *source.ServerList) (interval time.Durati
 		return list.StallTimeout, false
 	}
 	return server.CheckInterval(list), true
+}
+
+// refusal is the result of an inspection that should not be repeated yet.
+type refusal struct {
+	err error
+	cfg *Config
+	at  time.Time
+}
+
+// inspectServer examines the chain's server with the latest login. A server.ErrUnlogged is final for
+// the chain. A rejected login is rarely repeated, so that it does not lock the account.
+func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
+	cfg, e := c.cfg, c.start.server.Endpoint
+	if current, _ := c.connector.Config(false); current.continues(cfg) {
+		cfg = current
+	}
+	last := c.unusable.Load()
+	if last != nil && (errors.Is(last.err, server.ErrUnlogged) || last.cfg == cfg && time.Since(last.at) < longestBackoff) {
+		return nil, last.err
+	}
+	s, err := dialServer(ctx, cfg, e, position.Executed)
+	switch {
+	case err == nil:
+		servers{s}.close()
+		return s.Server, nil
+	case errors.Is(err, server.ErrUnlogged):
+		c.unusable.Store(&refusal{err: err})
+		c.reportUnlogged(e, err)
+	case errors.Is(err, source.ErrAccess):
+		c.unusable.CompareAndSwap(last, &refusal{err, cfg, time.Now()})
+	}
+	return nil, err
+}
+
+// checkLogging fails if a server of a list may have omitted captured tables before end. The next chain
+// then reads that range from another server. A server that cannot be inspected passes with a warning,
+// because it may be the only one with these transactions.
+func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
+	if c.cfg.Source.List == nil || reached(c.checked, end) {
+		return nil
+	}
+	s, err := c.inspectServer(ctx)
+	if last := c.unusable.Load(); last != nil && errors.Is(last.err, server.ErrUnlogged) { // possibly from watch
+		return last.err
+	}
+	if err == nil {
+		c.checked = s.Info.Position
+		c.checked.GTIDs = nil // MariaDB's sequence numbers may decrease
+	} else if c.tracker.shouldLog("unchecked", c.start.server.ID) {
+		c.log.Warn("archiving without a check of the server's replication filters", zap.Error(err))
+	}
+	return nil
 }
