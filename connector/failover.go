@@ -123,8 +123,11 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	if !v.Diverged || !errors.Is(err, source.ErrLagging) {
 		return err
 	}
-	if replicates, queryErr := server.IsReplicating(ctx, srv, info); replicates || queryErr != nil {
-		return fmt.Errorf("%w. The server has used their sequence numbers for other transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
+	switch replicates, queryErr := server.IsReplicating(ctx, srv, info); {
+	case queryErr != nil, info.Galera:
+		return errors.Join(err, queryErr)
+	case replicates:
+		return fmt.Errorf("%w. The server has reused the sequence numbers of the missing transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
 	}
 	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", binlog.ErrPurged, v.Missing)
 }

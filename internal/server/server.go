@@ -133,7 +133,7 @@ func (s *Server) KeepsUp() bool {
 
 // IsReplicating reports whether a server may still receive transactions from another server.
 func IsReplicating(ctx context.Context, conn source.Querier, info source.ServerInfo) (bool, error) {
-	info.LogsReplicated, info.Replicates = false, false // InspectReplication skips a server that logs them
+	info.LogsReplicated, info.Replicates = false, false // InspectReplication skips a server that logs replicated changes
 	err := source.InspectReplication(ctx, conn, &info)
 	return info.Replicates, err
 }
