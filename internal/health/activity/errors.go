@@ -1,7 +1,6 @@
 package activity
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
@@ -74,9 +73,6 @@ func (r *Recorder) addErrorLocked(message string, count int, now time.Time) {
 	r.errors = prepend(r.errors, status.RecentError{Time: now, Count: max(count, 1), Message: message}, maxErrors)
 }
 
-// localPort matches the port in a net.OpError that differs for each connection.
-var localPort = regexp.MustCompile(`:\d+->`)
-
 func isSameError(a, b string) bool {
-	return a == b || localPort.ReplaceAllString(a, "") == localPort.ReplaceAllString(b, "")
+	return a == b || status.ErrorKey(a) == status.ErrorKey(b)
 }

@@ -190,3 +190,8 @@ func TestBoard_PausedWithArchiveError(t *testing.T) {
 	d, _ := b.Detail(t.Context(), "shop")
 	expect(t, "0 archive: denied", figure(d.RowsPerSecond), d.Errors[0].Message)
 }
+
+func TestIndexError_IgnoresLocalPort(t *testing.T) {
+	all := []status.RecentError{{Message: "read tcp a:1->b:3307"}, {Message: "read tcp a:1->b:3306"}}
+	expect(t, "1", indexError(all, status.RecentError{Message: "read tcp a:2->b:3306"}))
+}

@@ -178,7 +178,7 @@ func mergeErrors(preferred, others []status.RecentError) []status.RecentError {
 // indexError ignores the prefix that a heartbeat adds to a message, and the part that may be shortened.
 func indexError(all []status.RecentError, e status.RecentError) int {
 	key := func(message string) string {
-		message = strings.TrimPrefix(strings.TrimPrefix(message, "source: "), "sink: ")
+		message = strings.TrimPrefix(strings.TrimPrefix(status.ErrorKey(message), "source: "), "sink: ")
 		return message[:min(len(message), maxTextBytes/3)]
 	}
 	return slices.IndexFunc(all, func(other status.RecentError) bool {

@@ -1,6 +1,9 @@
 package status
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // The names of the links, in the order of the data flow.
 const (
@@ -63,3 +66,9 @@ func Shorten(s string, limit int) string {
 	half := (limit - len(gap)) / 2
 	return strings.ToValidUTF8(s[:half]+gap+s[len(s)-half:], "")
 }
+
+// localPort matches the port in a net.OpError that differs for each connection.
+var localPort = regexp.MustCompile(`:\d+->`)
+
+// ErrorKey returns the part of a message that stays the same when the error recurs.
+func ErrorKey(message string) string { return localPort.ReplaceAllString(message, "") }
