@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -217,9 +218,7 @@ func (f *applier) resolveName(n *ast.TableName) ID {
 // qualifyID adds the statement's default database to an unqualified table name, and converts
 // the name to lower case if lower_case_table_names=1.
 func (f *applier) qualifyID(id ID) ID {
-	if id.Database == "" {
-		id.Database = f.ddl.Database
-	}
+	id.Database = cmp.Or(id.Database, f.ddl.Database)
 	return f.tracker.normalizeID(id)
 }
 

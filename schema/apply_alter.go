@@ -284,7 +284,7 @@ func (a *alteration) alterColumn(def *ast.ColumnDef) error {
 	change := columnChange{name: def.Name.Name.O}
 	if len(def.Options) > 0 {
 		var ok bool
-		if change.note, ok = a.f.noteOf(true, def.Options[0].Expr); !ok {
+		if change.note, ok = a.f.src.lookupNote(stringLiteral(def.Options[0].Expr)); !ok {
 			return ErrDDL
 		}
 	}
@@ -389,8 +389,8 @@ func (a *alteration) apply() error {
 		return err
 	}
 	a.f.appendRowEndToKeys(a.after)
-	if name, ok := a.after.findDuplicateColumn(); ok {
-		return fmt.Errorf("duplicate column %s", name)
+	if err := a.after.checkDuplicateColumns(); err != nil {
+		return err
 	}
 	return a.after.finishIndexes()
 }
@@ -513,15 +513,15 @@ func mapKeyPart(slots []columnSlot, name string) (string, bool) {
 	return "", false
 }
 
-// findDuplicateColumn returns a column name that occurs twice, if there is one.
-func (t *Table) findDuplicateColumn() (string, bool) {
+// checkDuplicateColumns returns an error if a column name occurs twice.
+func (t *Table) checkDuplicateColumns() error {
 	seen := map[string]bool{}
 	for _, c := range t.Columns {
 		name := foldName(c.Name)
 		if seen[name] {
-			return c.Name, true
+			return fmt.Errorf("duplicate column %s", c.Name)
 		}
 		seen[name] = true
 	}
-	return "", false
+	return nil
 }

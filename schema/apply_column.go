@@ -46,21 +46,14 @@ func (f *applier) buildColumn(def *ast.ColumnDef, table encoding) (Column, error
 // with a placeholder COMMENT, which findNote looks up.
 func (f *applier) findNote(def *ast.ColumnDef) (*columnNote, error) {
 	for _, o := range def.Options {
-		if n, ok := f.noteOf(o.Tp == ast.ColumnOptionComment, o.Expr); ok {
+		if o.Tp != ast.ColumnOptionComment {
+			continue
+		}
+		if n, ok := f.src.lookupNote(stringLiteral(o.Expr)); ok {
 			return n, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: cannot parse the definition of column %s", ErrDDL, def.Name.Name.O)
-}
-
-// noteOf returns the column attributes that the placeholder e stands for. Placeholders are
-// string literals that replace attributes before parsing. It returns false if e is not a
-// placeholder, or if called with applies=false.
-func (f *applier) noteOf(applies bool, e ast.ExprNode) (*columnNote, bool) {
-	if !applies {
-		return nil, false
-	}
-	return f.src.lookupNote(stringLiteral(e))
 }
 
 // stringLiteral returns the value of a string literal, or "" for any other expression.

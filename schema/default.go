@@ -1,9 +1,6 @@
 package schema
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // read parses the value after DEFAULT and returns the number of tokens consumed.
 func (d *Default) read(tokens []token) int {
@@ -78,7 +75,7 @@ func expressionLen(tokens []token) int {
 	case startsWith(tokens, "CASE"):
 		return caseLen(tokens)
 	case startsWith(tokens, "{"): // an ODBC escape, such as {fn abs(1)}
-		return slices.IndexFunc(tokens, func(t token) bool { return t.is("}") }) + 1
+		return indexAny(tokens, "}") + 1
 	case startsWith(tokens, "@", "@"):
 		n = 2
 	case startsWith(tokens, "@"):

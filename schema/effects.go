@@ -48,7 +48,7 @@ func EffectsOf(d DDL, flavor Flavor) Effects {
 		tokens := head.allTokens()
 		e := ddlEffects(k, tokens, d.Database)
 		e.ThreadSpecific = k == createTable && startsWith(tokens, "CREATE", "OR", "REPLACE") ||
-			slices.ContainsFunc(tokens, func(t token) bool { return t.is("CONNECTION_ID") })
+			containsAny(tokens, "CONNECTION_ID")
 		return e
 	}
 	tokens, complete := head.sparseTokens()
@@ -74,7 +74,7 @@ func ddlEffects(k statementKind, tokens []token, database string) Effects {
 		if e.Fills {
 			e.Tables = []ID{subjectOf(tokens, database)}
 		}
-		if i := slices.IndexFunc(tokens, func(t token) bool { return t.is("LIKE") }); i > 0 && !e.Fills {
+		if i := indexAny(tokens, "LIKE"); i > 0 && !e.Fills {
 			e.Like, _ = nameAt(tokens[i+1:], database)
 		}
 		return e
@@ -101,19 +101,16 @@ func isTemporary(tokens []token) bool {
 
 func temporaryEffects(tokens []token, database string) Effects {
 	e := Effects{Makes: tokens[0].is("CREATE"), Drops: tokens[0].is("DROP")}
-	i := slices.IndexFunc(tokens, func(t token) bool { return t.isAny("TABLE", "TABLES", "SEQUENCE") })
-	for i++; i < len(tokens) && tokens[i].isAny("IF", "NOT", "EXISTS"); i++ {
-	}
-	for i < len(tokens) {
-		id, n := nameAt(tokens[i:], database)
+	i := indexAny(tokens, "TABLE", "TABLES", "SEQUENCE")
+	for rest := skipAny(tokens[i+1:], "IF", "NOT", "EXISTS"); ; rest = rest[1:] {
+		id, n := nameAt(rest, database)
 		if n == 0 {
 			break
 		}
 		e.Tables = append(e.Tables, id)
-		if i += n; e.Makes || i >= len(tokens) || !tokens[i].is(",") {
+		if rest = rest[n:]; e.Makes || !startsWith(rest, ",") {
 			break
 		}
-		i++
 	}
 	e.Calls = e.Makes && mayCallStoredFunction(sourceQuery(tokens))
 	return e
@@ -183,7 +180,7 @@ func KeepsColumns(d DDL, flavor Flavor) bool {
 	if k != alterTable {
 		return true
 	}
-	tokens = tokens[slices.IndexFunc(tokens, func(t token) bool { return t.is("TABLE") })+1:]
+	tokens = tokens[indexAny(tokens, "TABLE")+1:]
 	_, start := nameAt(tokens, d.Database)
 	depth := 0
 	for i, t := range tokens {

@@ -43,9 +43,7 @@ func rowEffects(tokens []token, database string) Effects {
 	if startsWith(tokens, "ANALYZE") {
 		tokens = tokens[max(slices.IndexFunc(tokens, func(t token) bool { return verbs[strings.ToUpper(t.text)] == changesRows }), 0):]
 	}
-	for len(tokens) > 0 && tokens[0].is("(") {
-		tokens = tokens[1:]
-	}
+	tokens = skipAny(tokens, "(")
 	if startsWith(tokens, "WITH") {
 		tokens = afterWith(tokens, cteNames, &e)
 	}
@@ -56,21 +54,17 @@ func rowEffects(tokens []token, database string) Effects {
 		return e
 	}
 	verb, rest := tokens[0], tokens[1:]
-	for len(rest) > 0 && rest[0].isAny("LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE") {
-		rest = rest[1:]
-	}
+	rest = skipAny(rest, "LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE")
 	switch {
 	case verb.isAny("INSERT", "REPLACE"):
-		for startsWith(rest, "INTO") || startsWith(rest, ".") {
-			rest = rest[1:]
-		}
+		rest = skipAny(rest, "INTO", ".")
 		id, n := nameAt(rest, database)
 		e.Tables, rest = []ID{id}, rest[n:]
 		if startsWith(rest, "(") && !startsWith(rest[1:], "SELECT") { // the column list of the INSERT, not a function call
 			rest = rest[1:]
 		}
 	case verb.is("LOAD"):
-		i := slices.IndexFunc(rest, func(t token) bool { return t.is("TABLE") })
+		i := indexAny(rest, "TABLE")
 		id, n := nameAt(rest[i+1:], database)
 		e.Tables, rest = []ID{id}, rest[i+1+n:]
 		if startsWith(rest, "(") {
@@ -112,7 +106,7 @@ func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 // deletedFrom returns the rest of a DELETE statement, starting at its table list. The list
 // normally follows FROM. In "DELETE FROM t USING ...", it follows USING.
 func deletedFrom(tokens []token) []token {
-	i := slices.IndexFunc(tokens, func(t token) bool { return t.is("FROM") })
+	i := indexAny(tokens, "FROM")
 	from := tokens[i+1:]
 	if i > 0 {
 		return from

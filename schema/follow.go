@@ -273,8 +273,8 @@ func (t *Tracker) Presumes(d DDL, id ID) (exists, proven bool) {
 	if k == createTable {
 		return false, startsWith(tokens, "CREATE", "TABLE")
 	}
-	dropsOne := k == dropTable && !slices.ContainsFunc(tokens, func(t token) bool { return t.is(",") })
-	return true, (dropsOne || k == alterTable) && !slices.ContainsFunc(tokens, func(t token) bool { return t.is("EXISTS") })
+	dropsOne := k == dropTable && !containsAny(tokens, ",")
+	return true, (dropsOne || k == alterTable) && !containsAny(tokens, "EXISTS")
 }
 
 // TouchesAny reports whether a statement may change the definition of any table or database.

@@ -21,7 +21,7 @@ const primary = "PRIMARY"
 func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	periods := slices.DeleteFunc(slices.Clone(src.periods), func(p Index) bool { return t.findIndex(p.Name) >= 0 })
 	all := &Table{Indexes: slices.Concat(t.Indexes, periods)}
-	inline := slices.Repeat([]bool{false}, len(all.Indexes))
+	inline := make([]bool, len(all.Indexes))
 	for i, k := range src.keys {
 		if k.ifNotExists && (before != nil && before.findIndex(k.effectiveName()) >= 0 || slices.ContainsFunc(src.keys[:i], k.isDuplicateOf)) {
 			continue
@@ -164,6 +164,13 @@ func (t *Table) setKey() {
 func (t *Table) identifiesRows(ix *Index) bool {
 	return ix.Unique && !ix.Expression && len(ix.Columns) > 0 &&
 		!slices.ContainsFunc(ix.Columns, func(name string) bool { return t.Columns[t.Column(name)].Nullable })
+}
+
+// hasIdentifyingIndex reports whether an index on exactly these columns identifies the rows.
+func (t *Table) hasIdentifyingIndex(columns []int) bool {
+	return slices.ContainsFunc(t.Indexes, func(ix Index) bool {
+		return t.identifiesRows(&ix) && slices.Equal(t.columnsOf(&ix), columns)
+	})
 }
 
 func (t *Table) columnsOf(ix *Index) []int {

@@ -118,13 +118,8 @@ func (o *outline) objectName() string {
 // parseID parses the table name at token i. It also returns the index after the name, or i if
 // there is no name.
 func (o *outline) parseID(i int) (ID, int) {
-	switch n := nameLen(o.tokens[i:]); n {
-	case 1:
-		return ID{Database: o.ddl.Database, Name: o.tokens[i].text}, i + n
-	case 3:
-		return ID{Database: o.tokens[i].text, Name: o.tokens[i+2].text}, i + n
-	}
-	return ID{}, i
+	id, n := nameAt(o.tokens[i:], o.ddl.Database)
+	return id, i + n
 }
 
 // dropParts splits DROP TABLE into one statement per table, each with a qualified name.
@@ -173,14 +168,11 @@ func (o *outline) renameParts() (parts []Part) {
 	}
 	prefix := o.textBefore(i)
 	for i < len(o.tokens) {
-		to := i
-		for to < len(o.tokens) && !o.tokens[to].is("TO") {
-			to++
-		}
-		if to == len(o.tokens) {
+		to := indexAny(o.tokens[i:], "TO")
+		if to < 0 {
 			break
 		}
-		id, next := o.parseID(to + 1)
+		id, next := o.parseID(i + to + 1)
 		parts = append(parts, Part{Kind: PartRename, ID: id, Text: prefix + o.sourceText(i, next)})
 		for i = next; i < len(o.tokens) && o.tokens[i].is(","); i++ {
 		}

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -23,11 +24,7 @@ func (t *Table) SQL() string {
 }
 
 func (t *Table) optionsSQL() string {
-	engine := t.Engine
-	if engine == "" {
-		engine = "InnoDB"
-	}
-	text := " ENGINE=" + engine + " DEFAULT CHARSET=" + t.Charset
+	text := " ENGINE=" + cmp.Or(t.Engine, "InnoDB") + " DEFAULT CHARSET=" + t.Charset
 	if t.Collation != "" {
 		text += " COLLATE=" + t.Collation
 	}

@@ -48,9 +48,7 @@ func (t *Table) Difference(tracked *Table) string {
 // hasAlternativeKey reports whether neither table has a primary key, and the key of tracked is unique in t
 // too. The server sorts unique indexes, so its first one may differ from the first declared one.
 func (t *Table) hasAlternativeKey(tracked *Table) bool {
-	return !t.PrimaryKey && !tracked.PrimaryKey && slices.ContainsFunc(t.Indexes, func(ix Index) bool {
-		return t.identifiesRows(&ix) && slices.Equal(t.columnsOf(&ix), tracked.Key)
-	})
+	return !t.PrimaryKey && !tracked.PrimaryKey && t.hasIdentifyingIndex(tracked.Key)
 }
 
 func describeDifference(what string, server, tracked any) string {

@@ -178,13 +178,8 @@ func (t *Table) checkKey(key []int) error {
 	switch {
 	case t.PrimaryKey && !slices.Equal(key, t.Key):
 		return fmt.Errorf("the primary key is on columns %v in the binlog but %v in the definition", key, t.Key)
-	case t.PrimaryKey || len(key) == 0:
+	case t.PrimaryKey || len(key) == 0 || t.hasIdentifyingIndex(key):
 		return nil
-	}
-	for i := range t.Indexes {
-		if ix := &t.Indexes[i]; t.identifiesRows(ix) && slices.Equal(key, t.columnsOf(ix)) {
-			return nil
-		}
 	}
 	return fmt.Errorf("the definition has no unique index on the binlog's key columns %v", key)
 }

@@ -222,6 +222,22 @@ func indexKeywords(tokens []token, keywords ...string) int {
 	return -1
 }
 
+// indexAny returns the index of the first token that is one of words, or -1. Unlike
+// indexKeywords, it also searches inside parentheses.
+func indexAny(tokens []token, words ...string) int {
+	return slices.IndexFunc(tokens, func(t token) bool { return t.isAny(words...) })
+}
+
+func containsAny(tokens []token, words ...string) bool { return indexAny(tokens, words...) >= 0 }
+
+// skipAny returns tokens without the leading tokens that are among words.
+func skipAny(tokens []token, words ...string) []token {
+	for len(tokens) > 0 && tokens[0].isAny(words...) {
+		tokens = tokens[1:]
+	}
+	return tokens
+}
+
 // nameLen returns the number of tokens in a leading, possibly qualified name.
 func nameLen(tokens []token) int {
 	switch {

@@ -4,9 +4,7 @@ package schema
 // definition in r.keys.
 func (r *rewriter) createIndex(tokens []token) error {
 	tokens = r.withoutReplace(tokens)[1:]
-	for len(tokens) > 0 && tokens[0].isAny("ONLINE", "OFFLINE") {
-		tokens = tokens[1:]
-	}
+	tokens = skipAny(tokens, "ONLINE", "OFFLINE")
 	on := indexKeywords(tokens, "ON")
 	if on < 0 {
 		return errSyntax

@@ -57,7 +57,7 @@ func (r *rewriter) readKey(tokens []token) error {
 			symbol, tokens = tokens[n-1].text, tokens[n:]
 		}
 	}
-	if len(tokens) == 0 || !isKey(tokens) {
+	if !isKey(tokens) {
 		return errSyntax
 	}
 	k.kind = strings.ToUpper(tokens[0].text)
@@ -98,9 +98,7 @@ func (r *rewriter) readKeyParts(k declaredKey, tokens []token) error {
 		return errSyntax
 	}
 	k.Hash = k.Unique && (indexKeywords(tokens, "USING", "HASH") >= 0 || indexKeywords(tokens, "TYPE", "HASH") >= 0)
-	for rest := tokens[at : at+size]; len(rest) > 1; {
-		var part []token
-		part, rest = cutItem(rest[1:])
+	for _, part := range splitItems(tokens[at+1 : at+size-1]) {
 		if err := k.readPart(part); err != nil {
 			return err
 		}

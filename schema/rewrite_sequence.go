@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -17,11 +18,8 @@ func (r *rewriter) createSequence(tokens []token) error {
 	if err := r.rewriteItems(sequenceItems(sequenceType(options))); err != nil {
 		return err
 	}
-	for i, t := range options {
-		if t.isAny("ENGINE", "COMMENT", "DEFAULT", "CHARACTER", "CHAR", "CHARSET", "COLLATE") {
-			r.rewriteOptions(options[i:])
-			break
-		}
+	if i := indexAny(options, "ENGINE", "COMMENT", "DEFAULT", "CHARACTER", "CHAR", "CHARSET", "COLLATE"); i >= 0 {
+		r.rewriteOptions(options[i:])
 	}
 	return nil
 }
@@ -41,9 +39,7 @@ func sequenceType(options []token) string {
 // sequenceItems returns the column list of a sequence with the given value type, or with the
 // default type for "".
 func sequenceItems(valueType string) []token {
-	if valueType == "" {
-		valueType = "BIGINT"
-	}
+	valueType = cmp.Or(valueType, "BIGINT")
 	types := []string{valueType, valueType, valueType, valueType, "BIGINT", "BIGINT UNSIGNED", "TINYINT(1) UNSIGNED", "BIGINT"}
 	items := make([]string, len(types))
 	for i, name := range sequenceColumns {

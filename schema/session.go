@@ -219,7 +219,7 @@ func checkSingleStatement(tokens []token) error {
 	start := 1
 	switch {
 	case tokens[0].isAny("GRANT", "REVOKE"): // privileges have the names of statements
-		start = max(1, slices.IndexFunc(tokens, func(t token) bool { return t.isAny("TO", "FROM") }))
+		start = max(1, indexAny(tokens, "TO", "FROM"))
 	case tokens[0].is("SHOW"):
 		start = 2
 	}

@@ -323,8 +323,8 @@ func (a strictApplier) checkDefinitions() error {
 		if len(t.Columns) == 0 {
 			return errors.New("a table needs at least one column")
 		}
-		if name, ok := t.findDuplicateColumn(); ok {
-			return fmt.Errorf("duplicate column %s", name)
+		if err := t.checkDuplicateColumns(); err != nil {
+			return err
 		}
 		for i, ix := range t.Indexes {
 			if first := t.findIndex(ix.Name); first != i && !ix.Foreign && !t.Indexes[first].Foreign {

@@ -94,10 +94,7 @@ func (p procedure) findWritten(i int) []ID {
 	if i == 0 || !statement[0].isAny("INSERT", "REPLACE", "UPDATE", "DELETE") || p.body[i-1].isAny("FOR", "KEY", "ON", "OR") || startsWith(statement[1:], "(") {
 		return nil
 	}
-	if end := indexKeywords(statement, ";"); end >= 0 {
-		statement = statement[:end]
-	}
-	return rowEffects(statement, p.database).Tables
+	return rowEffects(cutAt(statement, ";"), p.database).Tables
 }
 
 // step is a statement of a stored program: a simple statement, or a choice between branches.
@@ -140,11 +137,8 @@ func (p *programParser) expect(keywords ...string) { p.failed = !p.accept(keywor
 
 // cutBefore consumes and returns the tokens before the first keyword outside parentheses.
 func (p *programParser) cutBefore(keyword string) (tokens []token) {
-	end := indexKeywords(p.rest, keyword)
-	if end < 0 {
-		end = len(p.rest)
-	}
-	tokens, p.rest = p.rest[:end], p.rest[end:]
+	tokens = cutAt(p.rest, keyword)
+	p.rest = p.rest[len(tokens):]
 	return tokens
 }
 

@@ -140,7 +140,7 @@ func (s *Session) forgetAssigned(tokens []token) {
 // assignSelected records the values of SELECT ... INTO.
 func (s *Session) assignSelected(tokens []token, into int) {
 	selected := splitItems(cutAt(tokens[1:], "INTO", "FROM"))
-	aggregates := slices.ContainsFunc(cutAt(tokens, "FROM"), func(t token) bool { return t.is("COUNT") })
+	aggregates := containsAny(cutAt(tokens, "FROM"), "COUNT")
 	oneRow := aggregates || len(cutAt(tokens, "FROM", "WHERE")) == len(tokens)
 	assigned := texts{}
 	for i, item := range splitItems(cutAt(tokens[into+1:], "FROM")) {

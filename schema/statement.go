@@ -1,9 +1,6 @@
 package schema
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // statementKind classifies a statement by its first words.
 type statementKind uint8
@@ -69,7 +66,7 @@ func classify(tokens []token) statementKind {
 		return noTableChange // the statement contains only comments
 	}
 	if k, ok := verbs[strings.ToUpper(tokens[0].text)]; ok && tokens[0].kind == tokenWord {
-		if tokens[0].is("ANALYZE") && !slices.ContainsFunc(tokens[:min(len(tokens), 3)], func(t token) bool { return t.isAny("TABLE", "TABLES") }) {
+		if tokens[0].is("ANALYZE") && !containsAny(tokens[:min(len(tokens), 3)], "TABLE", "TABLES") {
 			return changesRows // MariaDB's ANALYZE UPDATE ... also runs the UPDATE
 		}
 		return k

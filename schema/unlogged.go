@@ -2,6 +2,7 @@ package schema
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -62,12 +63,8 @@ func (t *Tracker) tableExists(id ID) bool { return t.Table(id) != nil || t.unkno
 // tablesIn returns the sorted names of a database's tables and sequences.
 func (t *Tracker) tablesIn(database string) (ids []ID) {
 	database = t.normalizeID(ID{Database: database}).Database
-	for id := range t.tables {
-		ids = append(ids, id)
-	}
-	for id := range t.unknown {
-		ids = append(ids, id)
-	}
+	ids = slices.AppendSeq(ids, maps.Keys(t.tables))
+	ids = slices.AppendSeq(ids, maps.Keys(t.unknown))
 	ids = slices.DeleteFunc(ids, func(id ID) bool { return id.Database != database || id.IsDatabase() })
 	slices.SortFunc(ids, ID.compare)
 	return ids
@@ -123,9 +120,8 @@ func CascadingKeys(createTable string) (keys []string) {
 	if !strings.Contains(createTable, "REFERENCES") {
 		return nil
 	}
-	l := lexer{rest: createTable}
-	tokens := l.allTokens()
-	open := slices.IndexFunc(tokens, func(t token) bool { return t.is("(") })
+	tokens := lex(createTable)
+	open := indexAny(tokens, "(")
 	if open < 0 {
 		return nil
 	}
