@@ -89,7 +89,7 @@ func readMariaDBGTIDs(ctx context.Context, query queryFunc, firstFile string) (p
 		return position.Facts{}, err
 	}
 	if firstFile != "" && !row[0].Valid {
-		return position.Facts{}, fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, firstFile)
+		return position.Facts{}, concurrentPurgeError(firstFile)
 	}
 	oldest, err1 := parseGTIDs(event.MariaDB, row[0].String)
 	end, err2 := parseGTIDs(event.MariaDB, row[1].String)
@@ -115,15 +115,20 @@ func queryRow(ctx context.Context, query queryFunc, expressions ...string) ([]sq
 
 // inspectServer reads all facts on a new connection.
 func inspectServer(ctx context.Context, cfg Config) (s position.Facts, err error) {
-	err = onNewConnection(ctx, cfg, func(query queryFunc) (err error) {
+	err = queryServer(ctx, cfg, func(query queryFunc) (err error) {
 		s, err = Inspect(ctx, query, cfg.Flavor, position.Files)
 		return err
 	})
 	if err != nil {
-		return s, fmt.Errorf("inspect the binlog of %s:%d: %w", cfg.Host, cfg.Port, classifyDumpError(err, resumePlan{}))
+		return s, fmt.Errorf("inspect the binlog of %s:%d: %w", cfg.Host, cfg.Port, err)
 	}
 	s.Oldest.Server = cfg.Server // the reader's positions have that name, which may be ""
 	return s, nil
+}
+
+// concurrentPurgeError returns the retryable error for a file that was purged after it was listed.
+func concurrentPurgeError(file string) error {
+	return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, file)
 }
 
 var (

@@ -77,7 +77,7 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 	f.Verified, f.Errant = len(kept) == 0, errant.Line(end.Fingerprint)
 	switch f.File, err = describeFile(ctx, cfg, end); { // this also fails if the server is unreachable
 	case errors.Is(err, ErrPurged):
-		return "", fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, end.File)
+		return "", concurrentPurgeError(end.File)
 	case err != nil:
 		return "", err
 	}
@@ -108,12 +108,12 @@ func (f fingerprint) compare(ctx context.Context, cfg Config) (offsetResult, err
 		return offsetValid, nil
 	}
 	result := offsetUnknown
-	err = onNewConnection(ctx, cfg, func(q queryFunc) (err error) {
+	err = queryServer(ctx, cfg, func(q queryFunc) (err error) {
 		result, err = compareFileSize(ctx, q, f.name, f.size)
 		return err
 	})
 	if err != nil {
-		return offsetUnknown, classifyDumpError(err, resumePlan{})
+		return offsetUnknown, err
 	}
 	return result, nil
 }
@@ -159,9 +159,9 @@ func verifyFingerprint(ctx context.Context, cfg Config, p event.Position) (strin
 	case p.GTIDs == nil:
 		return "", binlogResetError(p)
 	}
-	err := onNewConnection(ctx, cfg, func(q queryFunc) error { return checkReuse(ctx, q, cfg.Flavor, p, f.name) })
+	err := queryServer(ctx, cfg, func(q queryFunc) error { return checkReuse(ctx, q, cfg.Flavor, p, f.name) })
 	if err != nil {
-		return "", classifyDumpError(err, resumePlan{})
+		return "", err
 	}
 	return searchWitnesses(ctx, cfg, p)
 }

@@ -154,6 +154,14 @@ func onNewConnection(ctx context.Context, cfg Config, f func(queryFunc) error) e
 	return err
 }
 
+// queryServer is like onNewConnection, but classifies the error as that of a dump.
+func queryServer(ctx context.Context, cfg Config, f func(queryFunc) error) error {
+	if err := onNewConnection(ctx, cfg, f); err != nil {
+		return classifyDumpError(err, resumePlan{})
+	}
+	return nil
+}
+
 // fileIdentity identifies a binlog file by name and creation time.
 type fileIdentity struct {
 	name    string

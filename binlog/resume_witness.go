@@ -191,7 +191,7 @@ func (w *witnessSearch) compareAt(ctx context.Context, cfg Config, file string, 
 	_, purged := errors.AsType[*missingFileError](err)
 	switch {
 	case purged:
-		return fmt.Errorf("%w: binlog file %s was purged during the query", errConnectionLost, file)
+		return concurrentPurgeError(file)
 	case errors.Is(err, ErrLogin), errors.Is(err, ErrRefused), errors.Is(err, ErrMoved), ctx.Err() != nil:
 		return cmp.Or(ctx.Err(), err)
 	case Retryable(err) && !errors.Is(err, errEndOfBinlog):
@@ -215,7 +215,7 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 	if h.Facts, err = inspectServer(ctx, cfg); err != nil {
 		return nil, err
 	}
-	return h, h.query(ctx, func(q queryFunc) (err error) {
+	return h, queryServer(ctx, h.cfg, func(q queryFunc) (err error) {
 		if h.files, err = listBinlogFiles(ctx, q); err != nil {
 			return err
 		}
@@ -234,13 +234,6 @@ func inspectHistory(ctx context.Context, cfg Config) (_ *serverHistory, err erro
 	})
 }
 
-func (h *serverHistory) query(ctx context.Context, f func(queryFunc) error) error {
-	if err := onNewConnection(ctx, h.cfg, f); err != nil {
-		return classifyDumpError(err, resumePlan{})
-	}
-	return nil
-}
-
 // findFile returns the last binlog file that begins before a transaction. The file has no name if
 // the transaction was purged.
 func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFile, err error) {
@@ -248,7 +241,7 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 	if purged, err := position.Covers(h.Oldest.Position, target); err != nil || purged {
 		return file, err
 	}
-	err = h.query(ctx, func(q queryFunc) error {
+	err = queryServer(ctx, h.cfg, func(q queryFunc) error {
 		n, err := countFiles(ctx, q, h.cfg.Flavor, h.files, func(start event.Position) (bool, error) {
 			passed, err := position.Covers(start, target)
 			return !passed, err

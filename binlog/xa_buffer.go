@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -92,7 +91,7 @@ func (h *xaBuffer) retainOnly(prepared []event.Branch) {
 	for _, p := range prepared {
 		known[xid(p.XID)] = true
 	}
-	for x := range maps.Clone(h.branches) {
+	for x := range h.branches {
 		if !known[x] {
 			h.dropBranch(x)
 		}
@@ -192,7 +191,7 @@ func (h *xaBuffer) spillBranch(b *branch) error {
 func (h *xaBuffer) truncateCurrent(length int64) {
 	b := h.current
 	if b.extent != nil {
-		h.spill.truncateExtent(b.extent, length)
+		b.extent.length = length // the current branch has the last extent in the spill file
 		return
 	}
 	h.memory -= len(b.memory) - int(length)

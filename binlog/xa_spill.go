@@ -73,9 +73,6 @@ func (s *spillFile) append(e *extent, parts ...[]byte) error {
 	return nil
 }
 
-// truncateExtent shortens the byte range e, which must be the last one in the spill file.
-func (s *spillFile) truncateExtent(e *extent, length int64) { e.length = length }
-
 const spillReadAhead = 256 << 10
 
 func (s *spillFile) openExtent(e *extent) io.Reader {
