@@ -25,6 +25,7 @@ const (
 	pollInterval = 200 * time.Millisecond // between reads of this node's raft state
 	raftTimeout  = 15 * time.Second
 	flushTimeout = 5 * time.Second // for the last upload of a chain
+	checkTimeout = 2 * time.Second // for the inspection before an upload; see fallback.Archive.UploadWait
 )
 
 // Config is the part of a connector's configuration that the archiver needs.

@@ -33,7 +33,7 @@ type chain struct {
 	view     view            // the last listing whose coverage was checked
 	stopping <-chan struct{} // closed when the dump ends
 
-	checked  event.Position // the end of the binlog at the last successful checkLogging
+	checked  atomic.Pointer[event.Position] // the end of the binlog at the last successful inspection
 	unusable atomic.Pointer[refusal]
 }
 
@@ -130,21 +130,12 @@ func (c *chain) run(ctx context.Context) error {
 			defer panics.Recover(dumpCtx, nil)
 			stop(c.watch(dumpCtx))
 		})
-		checkCtx, endChecks := context.WithCancel(uploadCtx)
 		wg.Go(func() { // watch cannot do this, because it may be waiting for an upload's listing
 			defer abort()
 			<-dumpCtx.Done()
-			_ = retry.Sleep(uploadCtx, flushTimeout/4)
-			endChecks() // a hung server must not prevent the last upload
-			_ = retry.Sleep(uploadCtx, flushTimeout*3/4)
+			_ = retry.Sleep(uploadCtx, flushTimeout)
 		})
-		c.writer.Admit = func(ctx context.Context, h archive.Header, size int64) error {
-			if err := c.checkLogging(checkCtx, h.End); err != nil {
-				return err
-			}
-			return c.admit(ctx, size)
-		}
-		c.writer.Stored = func(h archive.Header, size int64) {
+		c.writer.Admit, c.writer.Stored = c.admit, func(h archive.Header, size int64) {
 			c.last = &h.Name
 			c.tracker.addSegment(h, size)
 		}
@@ -172,9 +163,12 @@ func (c *chain) record(ctx context.Context, w *archive.Writer) error {
 	return fmt.Errorf("archive the binlog of %s: %w", s.Endpoint, err)
 }
 
-// admit permits an upload if there is room and the table filter is still current. It does not
+// admit permits an upload if there is room and the filters are still current. It does not
 // require ownership, so that the previous owner can store its last segment.
-func (c *chain) admit(ctx context.Context, size int64) error {
+func (c *chain) admit(ctx context.Context, h archive.Header, size int64) error {
+	if err := c.checkLogging(ctx, h.End); err != nil {
+		return err
+	}
 	if err := c.awaitRoom(ctx, size); err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 func (a *Archiver) reportUnlogged(e source.Endpoint, err error) {
 	if errors.Is(err, server.ErrUnlogged) && a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
 		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err),
-			zap.String("fix", "if the connector reads those segments, run cdcd verify --repair"))
+			zap.String("fix", "if the connector reads those segments, run cdcd verify NAME --repair"))
 	}
 }
 

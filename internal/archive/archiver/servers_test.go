@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/server"
@@ -43,6 +44,11 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 	history = history[:1]
 	if err := running.checkLogging(t.Context(), s.Info.Position); !errors.Is(err, server.ErrUnlogged) {
 		t.Errorf("the last upload of that chain: %v", err)
+	}
+
+	moved := chain{Archiver: running.Archiver, start: &location{server: &candidate{Server: &server.Server{Endpoint: s.Endpoint}}}}
+	if _, err := moved.inspectServer(t.Context()); !errors.Is(err, binlog.ErrMoved) {
+		t.Errorf("another server at the address: %v", err)
 	}
 
 	next := chain{Archiver: running.Archiver, start: running.start}

@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/server"
@@ -195,7 +196,7 @@ type refusal struct {
 }
 
 // inspectServer examines the chain's server with the latest login. A server.ErrUnlogged is final for
-// the chain. A rejected login is rarely repeated, so that it does not lock the account.
+// the chain. A rejected login is repeated only after longestBackoff, so that it does not lock the account.
 func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	cfg, e := c.cfg, c.start.server.Endpoint
 	if current, _ := c.connector.Config(false); current.continues(cfg) {
@@ -209,32 +210,37 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	switch {
 	case err == nil:
 		servers{s}.close()
+		if s.ID != c.start.server.ID {
+			return nil, binlog.ErrMoved
+		}
+		end := s.Info.Position
+		end.GTIDs = nil // MariaDB's sequence numbers may decrease
+		c.checked.Store(&end)
 		return s.Server, nil
 	case errors.Is(err, server.ErrUnlogged):
 		c.unusable.Store(&refusal{err: err})
 		c.reportUnlogged(e, err)
-	case errors.Is(err, source.ErrAccess):
+	case errors.Is(err, source.ErrAccess) && cfg.Source.IAM == nil:
 		c.unusable.CompareAndSwap(last, &refusal{err, cfg, time.Now()})
 	}
 	return nil, err
 }
 
 // checkLogging fails if a server of a list may have omitted captured tables before end. The next chain
-// then reads that range from another server. A server that cannot be inspected passes with a warning,
+// avoids that server while it has the filter. A server that cannot be inspected passes with a warning,
 // because it may be the only one with these transactions.
 func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
-	if c.cfg.Source.List == nil || reached(c.checked, end) {
+	if checked := c.checked.Load(); c.cfg.Source.List == nil || checked != nil && reached(*checked, end) {
 		return nil
 	}
-	s, err := c.inspectServer(ctx)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	_, err := c.inspectServer(ctx)
 	if last := c.unusable.Load(); last != nil && errors.Is(last.err, server.ErrUnlogged) { // possibly from watch
 		return last.err
 	}
-	if err == nil {
-		c.checked = s.Info.Position
-		c.checked.GTIDs = nil // MariaDB's sequence numbers may decrease
-	} else if c.tracker.shouldLog("unchecked", c.start.server.ID) {
-		c.log.Warn("archiving without a check of the server's replication filters", zap.Error(err))
+	if err != nil && c.tracker.shouldLog("unchecked", c.start.server.ID) {
+		c.log.Warn("archiving although the server's inspection failed", zap.Error(err))
 	}
 	return nil
 }
