@@ -33,14 +33,8 @@ var (
 	errNotMySQL = errors.New("cannot parse the server's response; is this the port of MySQL or MariaDB?")
 )
 
-// Server error codes that classify a failed connection.
+// Server error codes of a failed connection that go-mysql does not define.
 const (
-	codeDatabaseDenied  = 1044
-	codeAccessDenied    = 1045
-	codeHostBlocked     = 1129
-	codeHostNotAllowed  = 1130
-	codeOldPassword     = 1251
-	codePasswordExpired = 1820
 	codeExpiredLogin    = 1862
 	codeTimedOutMaria   = 1969
 	codeAccountLocked   = 3118
@@ -82,11 +76,11 @@ func explainDialError(err error) error {
 
 func explainServerError(e *mysql.MyError) error {
 	switch e.Code {
-	case codeAccessDenied, codeDatabaseDenied:
+	case mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR:
 		return fmt.Errorf("%w: check database.user and database.password, and the account's allowed hosts: %w", ErrAccess, e)
-	case codeHostNotAllowed, codeHostBlocked:
+	case mysql.ER_HOST_NOT_PRIVILEGED, mysql.ER_HOST_IS_BLOCKED:
 		return fmt.Errorf("%w: the server does not accept this machine's address: %w", ErrAccess, e)
-	case codePasswordExpired, codeExpiredLogin, codeAccountLocked, codeAccountLockedMy, codeOldPassword:
+	case mysql.ER_MUST_CHANGE_PASSWORD, codeExpiredLogin, codeAccountLocked, codeAccountLockedMy, mysql.ER_NOT_SUPPORTED_AUTH_MODE:
 		return fmt.Errorf("%w: %w", ErrAccess, e)
 	case codeNeedsTLS:
 		return fmt.Errorf("%w: the server requires TLS; set database.ssl.mode to required (MariaDB: trust): %w", ErrTLS, e)

@@ -45,7 +45,7 @@ func (c Config) withToken(ctx context.Context) (Config, error) {
 // explainLoginError is like explainDialError, but replaces the fixes that do not apply to IAM.
 func (c Config) explainLoginError(err error) error {
 	switch {
-	case c.IAM != nil && HasCode(err, codeAccessDenied):
+	case c.IAM != nil && HasCode(err, mysql.ER_ACCESS_DENIED_ERROR):
 		return fmt.Errorf("%w: the server rejected the IAM token; check that the account uses AWSAuthenticationPlugin, the IAM policy allows rds-db:connect, "+
 			"database.hostname or driver.iamHost is the RDS endpoint, and the region and system clock are correct: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):

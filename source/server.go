@@ -131,7 +131,7 @@ func login(ctx context.Context, cfg Config, secure *tls.Config, multiStatements 
 		err = ErrInClear
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case guard.requestedKey && (HasCode(err, codeAccessDenied) || errors.Is(err, errNotMySQL)): // the server returned no RSA key
+	case guard.requestedKey && (HasCode(err, mysql.ER_ACCESS_DENIED_ERROR) || errors.Is(err, errNotMySQL)): // the server returned no RSA key
 		err = errNoRSAKey
 	case secure != nil && guard.sentClientHello() && !isTLSError(err):
 		err = fmt.Errorf("%w: %w", errNoHello, rootCause(err))

@@ -3,7 +3,6 @@ package migrate
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -11,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -129,7 +129,7 @@ func (d *database) loadTables(ctx context.Context) ([]*schema.Table, error) {
 // countPrepared returns the number of prepared XA transactions, if the account may list them.
 func (d *database) countPrepared(ctx context.Context) (n int, allowed bool, err error) {
 	rows, err := d.Query(ctx, "XA RECOVER")
-	if _, denied := errors.AsType[*mysql.MyError](err); denied {
+	if mysqlpacket.IsRejection(err) {
 		return 0, false, nil
 	}
 	return len(rows), true, err

@@ -33,7 +33,7 @@ func IsTransient(err error) bool {
 	}, e.Code)
 }
 
-// IsRejection reports whether the server rejected a statement, and would reject it again.
+// IsRejection reports whether err is a server error that [IsTransient] does not list.
 func IsRejection(err error) bool {
 	_, fromServer := errors.AsType[*mysql.MyError](err)
 	return fromServer && !IsTransient(err)
