@@ -27,21 +27,30 @@ func AppendChar(dst []byte, u uint16) []byte {
 	return utf8.AppendRune(dst, rune(u))
 }
 
+// ByteOffset converts a UTF-16 index to a byte offset in s. It also reports whether the index
+// falls between the halves of a surrogate pair.
+func ByteOffset(s []byte, index int) (offset int, splitsPair bool) {
+	for index > 0 && offset < len(s) {
+		r, size := DecodeRune(s[offset:])
+		units := max(1, utf16.RuneLen(r))
+		if units > index {
+			return offset, true
+		}
+		offset, index = offset+size, index-units
+	}
+	return offset, false
+}
+
 // TruncateString keeps the first n UTF-16 code units of the string in dst[start:].
 func TruncateString(dst []byte, start, n int) []byte {
-	end := start
-	for left := n; left > 0 && end < len(dst); left-- {
-		r, size := DecodeRune(dst[end:])
-		if r > 0xFFFF {
-			if left == 1 { // the cut splits a surrogate pair: keep its first half
-				high, _ := utf16.EncodeRune(r)
-				return AppendChar(dst[:end], uint16(high))
-			}
-			left--
-		}
-		end += size
+	size, splitsPair := ByteOffset(dst[start:], n)
+	end := start + size
+	if !splitsPair {
+		return dst[:end]
 	}
-	return dst[:end]
+	r, _ := DecodeRune(dst[end:])
+	high, _ := utf16.EncodeRune(r)
+	return AppendChar(dst[:end], uint16(high)) // keep the first half of the pair
 }
 
 // StringLength returns String.length: the number of UTF-16 code units.

@@ -23,7 +23,7 @@ type RowScope struct {
 // type-checked when it is parsed. It is immutable.
 type Condition struct {
 	expression Expression
-	fields     map[binding]bool
+	fields     map[string]bool
 	canonical  string
 }
 
@@ -44,7 +44,7 @@ func (p *parser) parseCondition() (_ *Condition, err error) {
 	if p.kind != tokenEnd {
 		p.fail("unexpected or unsupported syntax; write one expression, and combine tests with && or ||")
 	}
-	c := &Condition{expression: Expression{source: p.source, language: Groovy, result: shape.Boolean}, fields: map[binding]bool{}}
+	c := &Condition{expression: Expression{source: p.source, language: Groovy, result: shape.Boolean}, fields: map[string]bool{}}
 	checker := typeChecker{parser: p, frame: newFrame(&c.expression), fields: c.fields}
 	if t := checker.check(root, 0); t.name != typeBoolean && t.name != typeUnknown {
 		p.failAt(0, "the result has the type %s, not boolean; add a comparison", t.name)
@@ -122,14 +122,7 @@ func SQLHint(source string, offset int) string {
 }
 
 // Reads reports whether the condition names the field.
-func (c *Condition) Reads(field string) bool {
-	for b := range c.fields {
-		if b.name == field {
-			return true
-		}
-	}
-	return false
-}
+func (c *Condition) Reads(field string) bool { return c.fields[field] }
 
 // Equal reports whether two conditions differ at most in spaces, comments, quotes and parentheses.
 func (c *Condition) Equal(other *Condition) bool { return c.canonical == other.canonical }

@@ -57,8 +57,8 @@ func inferFromSample(v value) inferredType {
 type typeChecker struct {
 	*parser
 	frame   *frame
-	fields  map[binding]bool // the fields read so far
-	nonNull []binding        // the fields that cannot be null at the current node
+	fields  map[string]bool // the fields read so far
+	nonNull []binding       // the fields that cannot be null at the current node
 }
 
 // check returns the type of n. offset is the position of the enclosing operation.
@@ -102,7 +102,7 @@ func (c *typeChecker) checkField(b *binding) inferredType {
 	if s.Optional && !slices.Contains(c.nonNull, *b) {
 		t.unguarded = b.name
 	}
-	c.fields[*b] = true
+	c.fields[b.name] = true
 	return t
 }
 

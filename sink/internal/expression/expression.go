@@ -108,10 +108,8 @@ func (p *Plan) Evaluate(row *shape.Row) (shape.Value, error) {
 		return shape.Value{}, err
 	case isCondition && v.class == classBoolean:
 		return shape.Flag(v.flag), nil
-	case isCondition && v.isNull():
-		return shape.Value{}, rowerror.Mark(fmt.Errorf("the expression returned %s instead of a Boolean", v.class))
 	case isCondition:
-		return shape.Value{}, fmt.Errorf("the expression returned %s instead of a Boolean", v.class)
+		return shape.Value{}, markIfNull(fmt.Errorf("the expression returned %s instead of a Boolean", v.class), []value{v})
 	case v.class == classString:
 		return shape.Value{Kind: shape.String, Bytes: v.bytes}, nil
 	case v.isNull():

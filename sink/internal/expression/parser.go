@@ -71,7 +71,7 @@ func (p *parser) parseConditional() node {
 	switch {
 	case p.language == Groovy && p.accept("?:"):
 		right := p.parseExpression()
-		return p.applyWidening(start, &fallback{left: n, right: right, keepsLeft: groovyTruth}, wideningConversion(n, right))
+		return p.applyWidening(start, &fallback{left: n, right: right, keepsLeft: groovyTruth}, n, right)
 	case p.language != Groovy && p.is("??"):
 		if left, ok := n.(*fallback); ok && !left.parenthesized {
 			p.fail("use parentheses to combine ?? with && or ||")
@@ -86,7 +86,7 @@ func (p *parser) parseConditional() node {
 	then := p.parseExpression()
 	p.expect(":")
 	otherwise := p.parseExpression()
-	return p.applyWidening(start, &conditional{condition: n, then: then, otherwise: otherwise}, wideningConversion(then, otherwise))
+	return p.applyWidening(start, &conditional{condition: n, then: then, otherwise: otherwise}, then, otherwise)
 }
 
 // The precedence of binary operators, from the lowest to the highest.

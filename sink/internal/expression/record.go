@@ -231,10 +231,9 @@ func typedGetter(kind shape.Kind) function {
 		if args[0].class != classStruct || !args[1].isText() {
 			return value{}, undefinedFor(args...)
 		}
-		if s := structSchema(&args[0]); fieldIndex(s, args[1].bytes) >= 0 {
-			if actual := s.Fields[fieldIndex(s, args[1].bytes)].Schema; actual.Kind != kind {
-				return value{}, fmt.Errorf("the field has the type %s, which does not match the getter method", actual)
-			}
+		s := structSchema(&args[0])
+		if i := fieldIndex(s, args[1].bytes); i >= 0 && s.Fields[i].Schema.Kind != kind {
+			return value{}, fmt.Errorf("the field has the type %s, which does not match the getter method", s.Fields[i].Schema)
 		}
 		return f.readField(&args[0], args[1].bytes, false)
 	}

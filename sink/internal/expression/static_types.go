@@ -33,25 +33,15 @@ func staticTypeOf(n node) staticType {
 	return staticType{}
 }
 
-// wideningConversion returns a function that converts the result of "cond ? a : b" to the wider
-// of the two numeric types. For example, "true ? 1 : 2L" is a Long. It returns nil if no
-// conversion is needed.
+// applyWidening converts the result of n, which chooses a or b, to the wider of their numeric
+// types. For example, "true ? 1 : 2L" is a Long. It returns n if no conversion is needed.
 // Source: WideningCategories.lowestUpperBound.
-func wideningConversion(a, b node) function {
+func (p *parser) applyWidening(start int, n, a, b node) node {
 	x, y := staticTypeOf(a).class, staticTypeOf(b).class
 	if x == y || x == classNull || y == classNull {
-		return nil
-	}
-	return keepingNull(numberValue(max(x, y)))
-}
-
-// applyWidening returns a node that applies the numeric conversion convert to the result of n.
-// It returns n if convert is nil.
-func (p *parser) applyWidening(start int, n node, convert function) node {
-	if convert == nil {
 		return n
 	}
-	return p.newOperation(start, convert, n)
+	return p.newOperation(start, keepingNull(numberValue(max(x, y))), n)
 }
 
 // primitiveOperator is like groovyOperator, for two operands of primitive types such as int or

@@ -99,27 +99,13 @@ func compareStrings(a, b []byte) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// byteOffset converts a UTF-16 index to a byte offset in s. It also reports whether the index
-// falls between the halves of a surrogate pair.
-func byteOffset(s []byte, index int) (offset int, splitsPair bool) {
-	for index > 0 && offset < len(s) {
-		r, size := java.DecodeRune(s[offset:])
-		units := max(1, utf16.RuneLen(r))
-		if units > index {
-			return offset, true
-		}
-		offset, index = offset+size, index-units
-	}
-	return offset, false
-}
-
 // substring implements String.substring.
 func (f *frame) substring(s []byte, from, to int) (value, error) {
 	if from < 0 || from > to || to > java.StringLength(s) {
 		return value{}, errOutOfRange
 	}
-	start, splitsFirst := byteOffset(s, from)
-	end, splitsLast := byteOffset(s, to)
+	start, splitsFirst := java.ByteOffset(s, from)
+	end, splitsLast := java.ByteOffset(s, to)
 	if !splitsFirst && !splitsLast {
 		return stringValue(s[start:end:end]), f.chargeWork(len(s))
 	}
@@ -133,7 +119,7 @@ func (f *frame) substring(s []byte, from, to int) (value, error) {
 // indexOf implements String.indexOf.
 func indexOf(s, part []byte, from int) int {
 	s, part = prepareSearch(s, part)
-	start, splitsPair := byteOffset(s, from)
+	start, splitsPair := java.ByteOffset(s, from)
 	if splitsPair {
 		return indexOf(splitSurrogates(s), splitSurrogates(part), from)
 	}
