@@ -53,7 +53,7 @@ func (d *Decoder) newDecimal(unscaled []byte, scale int) Value {
 	if len(unscaled) > maxDigits {
 		return d.fail("a decimal is too long")
 	}
-	magnitude, negative := cutMinus(d.newValue(Number, java.AppendDecimal(d.buf, unscaled, 0)).Bytes)
+	magnitude, negative := bytes.CutPrefix(d.newValue(Number, java.AppendDecimal(d.buf, unscaled, 0)).Bytes, []byte("-"))
 	return d.newScaled(magnitude, negative, scale)
 }
 
@@ -83,7 +83,7 @@ func (d *Decoder) parseNumber(t *dataType, text []byte) (Value, bool) {
 			return d.newFloat(f), true
 		}
 	}
-	rest, negative := cutMinus(text)
+	rest, negative := bytes.CutPrefix(text, []byte("-"))
 	whole, rest := cutDigits(rest)
 	switch {
 	case len(whole) == 0:
@@ -105,13 +105,6 @@ func (d *Decoder) parseNumber(t *dataType, text []byte) (Value, bool) {
 	}
 	magnitude := d.newValue(Number, append(append(d.buf, whole...), fraction...))
 	return d.newScaled(magnitude.Bytes, negative, scale), true
-}
-
-func cutMinus(text []byte) (rest []byte, found bool) {
-	if len(text) > 0 && text[0] == '-' {
-		return text[1:], true
-	}
-	return text, false
 }
 
 func cutDigits(text []byte) (leading, rest []byte) {

@@ -1,6 +1,7 @@
 package decode
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -132,9 +133,4 @@ func (d *Decoder) findMember(t *dataType, i int, name []byte) member {
 	return member{text, d.itemType(t)}
 }
 
-func (d *Decoder) itemType(t *dataType) *dataType {
-	if t.items == nil {
-		return &d.unknown
-	}
-	return t.items
-}
+func (d *Decoder) itemType(t *dataType) *dataType { return cmp.Or(t.items, &d.unknown) }
