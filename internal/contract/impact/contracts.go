@@ -34,12 +34,8 @@ func (c *connector) startContracts(tables []*version) {
 }
 
 // findViolations returns the verdict of the connector's own check.
-func (c *connector) findViolations(changes []schema.Change) []contract.Violation {
-	return splitViolations(c.describer.Encoder.CheckContracts(changes, c.tracker.Table))
-}
-
-func splitViolations(err error) (violations []contract.Violation) {
-	for _, err := range contract.SplitErrors(err) {
+func (c *connector) findViolations(changes []schema.Change) (violations []contract.Violation) {
+	for _, err := range contract.SplitErrors(c.describer.Encoder.CheckContracts(changes, c.tracker.Table)) {
 		v, ok := errors.AsType[*contract.Violation](err)
 		if !ok {
 			v = &contract.Violation{Code: encodingFails, Message: err.Error()}
