@@ -28,18 +28,18 @@ func readObject(r *http.Request, fields ...string) (map[string]json.RawMessage, 
 		return nil, newProblem(http.StatusRequestEntityTooLarge, "the request body exceeds the limit of %d bytes", tooLarge.Limit)
 	}
 	if err != nil {
-		return nil, newProblem(http.StatusBadRequest, "cannot read the request body: %v", err)
+		return nil, badRequest("cannot read the request body: %v", err)
 	}
 	if len(text) > 0 && r.Header.Get("Content-Type") == "" {
 		return nil, statusProblem(http.StatusUnsupportedMediaType)
 	}
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(textfile.Decode(text), &all); err != nil || all == nil {
-		return nil, newProblem(http.StatusBadRequest, "the request body is not a JSON object%s", syntaxErrorOffset(err))
+		return nil, badRequest("the request body is not a JSON object%s", syntaxErrorOffset(err))
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if len(fields) > 0 && !slices.Contains(fields, name) {
-			return nil, newProblem(http.StatusBadRequest, "unknown field %.40q in the request body; allowed fields: %s", name, strings.Join(fields, ", "))
+			return nil, badRequest("unknown field %.40q in the request body; allowed fields: %s", name, strings.Join(fields, ", "))
 		}
 	}
 	return all, nil
@@ -86,7 +86,7 @@ func readProperties(all map[string]json.RawMessage) (p properties, err error) {
 func parseScalar(name string, value json.RawMessage) (string, error) {
 	text, err := property.Scalar(value)
 	if err != nil {
-		return "", newProblem(http.StatusBadRequest, "%s: %v", property.PublicName(name), err)
+		return "", badRequest("%s: %v", property.PublicName(name), err)
 	}
 	return text, nil
 }
@@ -114,7 +114,7 @@ func readCreateRequest(r *http.Request) (c createRequest, err error) {
 	}
 	var config map[string]json.RawMessage
 	if err := json.Unmarshal(body["config"], &config); err != nil || config == nil {
-		return c, newProblem(http.StatusBadRequest, "config: must be a JSON object with the properties of the connector")
+		return c, badRequest("config: must be a JSON object with the properties of the connector")
 	}
 	if c.config, err = readProperties(config); err != nil || isNull(body["initial_state"]) {
 		return c, err
@@ -126,7 +126,7 @@ func readCreateRequest(r *http.Request) (c createRequest, err error) {
 	targets := map[string]offsets.Target{"RUNNING": offsets.Running, "PAUSED": offsets.Paused, "STOPPED": offsets.Stopped}
 	target, known := targets[strings.ToUpper(state)]
 	if !known {
-		return c, newProblem(http.StatusBadRequest, "initial_state: must be RUNNING, PAUSED or STOPPED")
+		return c, badRequest("initial_state: must be RUNNING, PAUSED or STOPPED")
 	}
 	c.target = target
 	return c, nil

@@ -98,7 +98,7 @@ func (c rest) serveValidation(w http.ResponseWriter, r *http.Request) {
 }
 
 func rejectInternal(*http.Request) (reply, error) {
-	return reply{}, newProblem(http.StatusBadRequest, "Internal request missing required signature")
+	return reply{}, badRequest("Internal request missing required signature")
 }
 
 // reply is an HTTP response. If body is nil, only the status and headers are sent.

@@ -107,7 +107,7 @@ func (c rest) setLogger(r *http.Request) (reply, error) {
 		return reply{}, err
 	}
 	if isNull(body["level"]) {
-		return reply{}, newProblem(http.StatusBadRequest, "Desired 'level' parameter was not specified in request.")
+		return reply{}, badRequest("Desired 'level' parameter was not specified in request.")
 	}
 	level, err := parseScalar("level", body["level"])
 	if err != nil {

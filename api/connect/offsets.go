@@ -69,7 +69,7 @@ func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Targ
 		return reply{}, err
 	}
 	if at.Target != offsets.Stopped {
-		return reply{}, newProblem(http.StatusBadRequest, "Connectors must be in the STOPPED state before their offsets can be modified. "+
+		return reply{}, badRequest("Connectors must be in the STOPPED state before their offsets can be modified. "+
 			"This can be done for the specified connector by issuing a 'PUT' request to the '/connectors/%s/stop' endpoint", name)
 	}
 	position, err := to(property.TopicPrefix(s.Config))
@@ -94,21 +94,18 @@ type moveDescriber interface {
 // parseOffsets parses the "offsets" list of a request, which must contain exactly one offset.
 // Its errors never quote values from the request.
 func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error) {
-	badRequest := func(format string, args ...any) (connector.Target, error) {
-		return "", newProblem(http.StatusBadRequest, format, args...)
-	}
 	var all []struct {
 		Partition map[string]any             `json:"partition"`
 		Offset    map[string]json.RawMessage `json:"offset"`
 	}
 	if err := json.Unmarshal(sent, &all); err != nil && !isNull(sent) {
-		return badRequest("offsets: must be a list of {\"partition\": {…}, \"offset\": {…}}")
+		return "", badRequest("offsets: must be a list of {\"partition\": {…}, \"offset\": {…}}")
 	}
 	switch {
 	case len(all) == 0:
-		return badRequest("Partitions / offsets need to be provided for an alter offsets request")
+		return "", badRequest("Partitions / offsets need to be provided for an alter offsets request")
 	case len(all) > 1 || len(all[0].Partition) != 1 || all[0].Partition["server"] != prefix:
-		return badRequest("offsets: must contain exactly one offset, with the partition {\"server\": %q}", prefix)
+		return "", badRequest("offsets: must contain exactly one offset, with the partition {\"server\": %q}", prefix)
 	case all[0].Offset == nil:
 		return connector.ToNow, nil
 	case !isNull(all[0].Offset["time"]):
@@ -120,14 +117,14 @@ func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error)
 // parseTimeOffset parses an offset with the key "time", which is a cdcd extension.
 func parseTimeOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	if len(offset) > 1 {
-		return "", newProblem(http.StatusBadRequest, "offset: time cannot be combined with other keys")
+		return "", badRequest("offset: time cannot be combined with other keys")
 	}
 	text, err := parseScalar("time", offset["time"])
 	if err != nil {
 		return "", err
 	}
 	if _, err := connector.Target(text).Time(); err != nil {
-		return "", newProblem(http.StatusBadRequest, "offset: time: %v", err)
+		return "", badRequest("offset: time: %v", err)
 	}
 	return connector.Target(text), nil
 }
@@ -147,11 +144,8 @@ func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 		}
 		text[name] = strings.TrimSpace(value)
 	}
-	badRequest := func(reason string) (connector.Target, error) {
-		return "", newProblem(http.StatusBadRequest, "offset: %s", reason)
-	}
 	if text["incremental_snapshot_collections"] != "" {
-		return badRequest("cannot resume Debezium's incremental snapshot; let it finish first, or remove the incremental_snapshot_… fields and send the signal again")
+		return "", badRequest("offset: cannot resume Debezium's incremental snapshot; let it finish first, or remove the incremental_snapshot_… fields and send the signal again")
 	}
 	switch snapshot := strings.ToUpper(text["snapshot"]); {
 	case snapshot != "" && snapshot != "FALSE" && snapshot != "INCREMENTAL":
@@ -159,10 +153,10 @@ func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	case text["gtids"] != "":
 		return connector.Target(text["gtids"]), nil
 	case text["file"] == "":
-		return badRequest("must contain either gtids, or both file and pos, or time")
+		return "", badRequest("offset: must contain either gtids, or both file and pos, or time")
 	}
 	if _, err := strconv.ParseUint(text["pos"], 10, 64); err != nil {
-		return badRequest("pos is not a number")
+		return "", badRequest("offset: pos is not a number")
 	}
 	return connector.Target(text["file"] + ":" + text["pos"]), nil
 }

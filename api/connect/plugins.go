@@ -161,7 +161,7 @@ func (c rest) validateConfig(r *http.Request) (reply, error) {
 	requested, class := r.PathValue("plugin"), p.set["connector.class"]
 	fullName, _ := connectorClass(requested)
 	if own, known := connectorClass(class); class != "" && (fullName == "" || known && own != fullName || !known) && requested != class {
-		return reply{}, newProblem(http.StatusBadRequest, "Included connector type %s does not match request type %s", class, requested)
+		return reply{}, badRequest("Included connector type %s does not match request type %s", class, requested)
 	}
 	if err := checkClass(p.set); err != nil {
 		return reply{}, err

@@ -25,6 +25,10 @@ func newProblem(code int, format string, args ...any) *Problem {
 	return &Problem{code, fmt.Sprintf(format, args...)}
 }
 
+func badRequest(format string, args ...any) *Problem {
+	return newProblem(http.StatusBadRequest, format, args...)
+}
+
 // Answer writes an HTTP response with the given status code and a JSON body.
 func Answer(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")

@@ -93,10 +93,7 @@ func (c rest) debeziumVersion(name string) string {
 func (c rest) getStatus(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
 	s, err := c.loadStatus(r, name)
-	if err != nil {
-		return reply{}, asNotFound(err, noStatus, name)
-	}
-	return ok(s), nil
+	return ok(s), asNotFound(err, noStatus, name)
 }
 
 func (c rest) loadStatus(r *http.Request, name string) (status, error) {

@@ -16,7 +16,7 @@ import (
 // setName sets the name property. It fails if the configuration has a different name.
 func (p properties) setName(name string) error {
 	if own, named := p.set["name"]; named && own != name {
-		return newProblem(http.StatusBadRequest, "Connector name configuration (%s) doesn't match connector name in the URL (%s)", own, name)
+		return badRequest("Connector name configuration (%s) doesn't match connector name in the URL (%s)", own, name)
 	}
 	p.set["name"] = name
 	return nil
@@ -46,10 +46,10 @@ func (c rest) requireValid(ctx context.Context, name string, p properties) error
 func checkClass(config property.Map) error {
 	class, found := config["connector.class"]
 	if !found {
-		return newProblem(http.StatusBadRequest, "Connector config {%s} contains no connector type", strings.Join(publicNames(config), ", "))
+		return badRequest("Connector config {%s} contains no connector type", strings.Join(publicNames(config), ", "))
 	}
 	if _, known := connectorClass(class); !known {
-		return newProblem(http.StatusBadRequest, "Failed to find any class that implements Connector and which name matches %s, available connectors are: %s",
+		return badRequest("Failed to find any class that implements Connector and which name matches %s, available connectors are: %s",
 			class, strings.Join(connectorClasses(), ", "))
 	}
 	return nil
@@ -137,11 +137,10 @@ func checkName(config property.Map) []configError {
 
 // splitConfigErrors splits an error of [config.Parse] by property.
 func splitConfigErrors(err error) (all []configError) {
-	if p, ok := err.(property.Error); ok { //nolint:errorlint // this function walks the error tree itself
-		return []configError{{p.Name, formatPropertyError(p)}}
-	}
 	switch inner := err.(type) { //nolint:errorlint // this function walks the error tree itself
 	case nil:
+	case property.Error:
+		all = []configError{{inner.Name, formatPropertyError(inner)}}
 	case interface{ Unwrap() []error }:
 		for _, one := range inner.Unwrap() {
 			all = append(all, splitConfigErrors(one)...)
