@@ -62,7 +62,7 @@ func listArchive(cmd *cobra.Command, _ archiveFlags, a *archive.Archive, asJSON 
 }
 
 func verifyArchive(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSON bool) error {
-	progress := stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
+	progress := newStepProgress(cmd.ErrOrStderr())
 	c, unreadable, err := a.Verify(cmd.Context(), func(done, total int64) { progress.report("verifying segments", done, total) })
 	progress.erase()
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -144,7 +143,7 @@ func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any
 			if asJSON {
 				return errors.Join(printJSON(cmd.OutOrStdout(), part(v)), staleViewError(v))
 			}
-			t := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 8, 2, ' ', 0)
+			t := newTabWriter(cmd.OutOrStdout())
 			printStaleNotice(t, v)
 			tables(t, c, v)
 			return errors.Join(t.Flush(), staleViewError(v))
@@ -169,6 +168,11 @@ func withCluster(ctx context.Context, path string, f func(context.Context, *clus
 	if err != nil {
 		return err
 	}
+	return callCluster(ctx, cfg, f)
+}
+
+// callCluster connects to the cluster and calls f, both within clusterTimeout.
+func callCluster(ctx context.Context, cfg daemon.Config, f func(context.Context, *cluster.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	c, err := cluster.Dial(ctx, cfg.ClusterConfig())

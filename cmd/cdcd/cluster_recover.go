@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -88,7 +87,7 @@ func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bo
 }
 
 func printRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error {
-	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
+	t := newTabWriter(out)
 	printf := printfTo(t)
 	printf("The raft log of node %s of cluster %s ends with term %d, index %d.\n\n", r.Node, cfg.Cluster.Name, r.Term, r.Index)
 	printf("MEMBER\tADDRESS\tBEFORE\tAFTER\n")

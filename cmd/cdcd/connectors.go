@@ -24,8 +24,8 @@ func connectorsCommand() *cobra.Command {
 	var config string
 	cmd := newCommandGroup("connectors", "Manage connectors", "  cdcd connectors apply shop.json")
 	addConfigFlag(cmd.PersistentFlags(), &config)
-	target := func(t offsets.Target) func(context.Context, daemon.Admin, string) error {
-		return func(ctx context.Context, g daemon.Admin, name string) error { return g.SetTarget(ctx, name, t) }
+	target := func(t offsets.Target) func(daemon.Admin, context.Context, string) error {
+		return func(g daemon.Admin, ctx context.Context, name string) error { return g.SetTarget(ctx, name, t) }
 	}
 	cmd.AddCommand(connectorsListCommand(&config),
 		connectorCommand(&config, &cobra.Command{
@@ -33,7 +33,7 @@ func connectorsCommand() *cobra.Command {
 			Short:   "Delete a connector",
 			Long:    deleteHelp,
 			Example: "  cdcd connectors delete shop",
-		}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Delete(ctx, name) }),
+		}, daemon.Admin.Delete),
 		connectorCommand(&config, &cobra.Command{
 			Use:   "pause NAME",
 			Short: "Pause a connector",
@@ -52,7 +52,7 @@ the position, use "cdcd connectors stop" instead.`,
 			Long: `Restart a connector from its last committed position. For a paused or stopped
 connector, use "cdcd connectors resume".`,
 			Example: "  cdcd connectors restart shop",
-		}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Restart(ctx, name) }),
+		}, daemon.Admin.Restart),
 		connectorCommand(&config, &cobra.Command{
 			Use:   "stop NAME",
 			Short: "Stop a connector",
@@ -65,10 +65,10 @@ but also allows "cdcd connectors offsets --set" to change the position.`,
 	return cmd
 }
 
-func connectorCommand(config *string, cmd *cobra.Command, do func(ctx context.Context, g daemon.Admin, name string) error) *cobra.Command {
+func connectorCommand(config *string, cmd *cobra.Command, do func(g daemon.Admin, ctx context.Context, name string) error) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), connectorNames(config)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return do(ctx, daemon.NewAdmin(c), args[0]) })
+		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return do(daemon.NewAdmin(c), ctx, args[0]) })
 	}
 	return cmd
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cdcd/api/connect"
 	connectorconfig "cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
@@ -99,8 +98,7 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry, stopped bool, config string) (outcome string, notes []string, err error) {
 	known := property.Map{}
 	err = n.doJSON(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil, &known)
-	problem, refused := errors.AsType[*connect.Problem](err)
-	missing := refused && problem.Code == http.StatusNotFound
+	missing := isNotFound(err)
 	if err != nil && !missing {
 		return "", nil, err
 	}

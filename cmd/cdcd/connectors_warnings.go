@@ -2,12 +2,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
 	"github.com/spf13/cobra"
 
-	"cdcd/api/connect"
 	"cdcd/connector/configfile"
 	"cdcd/daemon"
 	"cdcd/internal/base/message"
@@ -20,9 +18,8 @@ func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connect
 	const maxNamed = 20
 	var added struct{ Tables, Commands []string }
 	err := n.doJSON(ctx, http.MethodPost, connectorPath(f.Name, "added-tables"), f.Config, &added)
-	problem, refused := errors.AsType[*connect.Problem](err)
 	switch {
-	case refused && problem.Code == http.StatusNotFound: // older releases lack this endpoint
+	case isNotFound(err): // older releases lack this endpoint
 		return nil
 	case err != nil:
 		return []string{"warning: cannot check whether the file adds tables that need a snapshot: " + err.Error()}

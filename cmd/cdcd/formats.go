@@ -86,19 +86,15 @@ func (f formatFlag) properties() (map[string]string, error) {
 	if class == "" {
 		return nil, fmt.Errorf("--format %q: must be one of %s, or the class of a converter", name, formatNames())
 	}
-	props := map[string]string{"value.converter": class}
+	sides := []string{"value.converter"}
 	if !strings.HasSuffix(class, ".CloudEventsConverter") { // CloudEvents applies only to values
-		props["key.converter"] = class
+		sides = append(sides, "key.converter")
 	}
-	for _, option := range splitOptions(options) {
-		key, value, ok := strings.Cut(option, "=")
-		if !ok {
-			return nil, fmt.Errorf("--format %s: invalid option %q; use name=value", name, option)
-		}
-		for _, side := range []string{"key.converter", "value.converter"} {
-			if props[side] != "" {
-				props[side+"."+key] = value
-			}
+	props := map[string]string{}
+	for _, side := range sides {
+		props[side] = class
+		if err := addOptions(props, side+".", options); err != nil {
+			return nil, fmt.Errorf("--format %s: %w", name, err)
 		}
 	}
 	return props, nil

@@ -88,8 +88,13 @@ func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, err
 	node.noTimeout = true
 	m.Secrets = slices.Concat(connect.listCredentials(), node.listCredentials())
 	m.Connect, m.Cdcd, m.Worker, m.Brokers = connect.do, node.do, settings.Config.ConnectorWorker(), settings.Kafka.Brokers
-	m.State = func(ctx context.Context, name string) (event.State, error) {
-		return fetchConnectorState(ctx, settings.Config, name)
+	m.State = func(ctx context.Context, name string) (state event.State, err error) {
+		err = callCluster(ctx, settings.Config, func(ctx context.Context, c *cluster.Client) error {
+			stored, err := c.Store(name).Load(ctx)
+			state = stored.Offset
+			return err
+		})
+		return state, err
 	}
 	m.Check = func(ctx context.Context, name string, props property.Map) error {
 		ctx, cancel := context.WithTimeout(ctx, f.timeout)
@@ -111,18 +116,6 @@ func (n nodeClient) listCredentials() []string {
 	}
 	password, _ := u.User.Password()
 	return []string{n.token, password, base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))}
-}
-
-func fetchConnectorState(ctx context.Context, cfg daemon.Config, name string) (event.State, error) {
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
-	client, err := cluster.Dial(ctx, cfg.ClusterConfig())
-	if err != nil {
-		return event.State{}, err
-	}
-	defer client.Close()
-	stored, err := client.Store(name).Load(ctx)
-	return stored.Offset, err
 }
 
 // checkForMigration runs cdcd check --connect. It reports the warnings and returns the errors.

@@ -65,9 +65,7 @@ func (f *nodeFlags) newClient() (n nodeClient, err error) {
 		n.url = "http://" + dialAddress(cfg.HTTP.Listen)
 		if cfg.HTTP.TLS.Cert != "" {
 			n.url = "https://" + dialAddress(cfg.HTTP.Listen)
-			if trust == "" {
-				trust = cfg.HTTP.TLS.Cert // pin the node's own certificate
-			}
+			trust = cmp.Or(trust, cfg.HTTP.TLS.Cert) // by default, pin the node's own certificate
 			if name, err = certificateHost(cfg.HTTP.TLS.Cert); err != nil {
 				return n, fmt.Errorf("http.tls: %w", err)
 			}
@@ -181,6 +179,12 @@ func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]by
 		return nil, fmt.Errorf("%s returned %s", req.URL.Redacted(), resp.Status)
 	}
 	return nil, fmt.Errorf("%s returned %s: %w", req.URL.Redacted(), resp.Status, problem)
+}
+
+// isNotFound reports whether a node responded with the error code 404.
+func isNotFound(err error) bool {
+	problem, ok := errors.AsType[*connect.Problem](err)
+	return ok && problem.Code == http.StatusNotFound
 }
 
 // doJSON is like do, but decodes the response body into response.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,8 @@ func printfTo(t io.Writer) func(format string, args ...any) {
 		_, _ = fmt.Fprintf(t, format, args...)
 	}
 }
+
+func newTabWriter(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 8, 2, ' ', 0) }
 
 // printText writes text, escaping control characters other than line breaks.
 func printText(w io.Writer, text string) error {

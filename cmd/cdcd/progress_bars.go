@@ -102,13 +102,11 @@ func (r progressRow) cells(detail int) []string {
 // layOut aligns the rows in the most detailed layout that fits.
 func layOut(rows []progressRow, columns int) []string {
 	columns-- // some terminals wrap when the last column is filled
-	for detail := range leastDetail {
-		if lines, fits := layOutIn(rows, columns, detail); fits {
+	for detail := 0; ; detail++ {
+		if lines, fits := layOutIn(rows, columns, detail); fits || detail == leastDetail {
 			return lines
 		}
 	}
-	lines, _ := layOutIn(rows, columns, leastDetail)
-	return lines
 }
 
 func layOutIn(rows []progressRow, columns, detail int) (lines []string, fits bool) {

@@ -17,6 +17,10 @@ type stepProgress struct {
 	printed time.Time
 }
 
+func newStepProgress(w io.Writer) stepProgress {
+	return stepProgress{w: w, footer: footer{screen: screenOf(w)}}
+}
+
 func (p *stepProgress) report(step string, done, total int64) { p.reportLeft(step, done, total, 0) }
 
 // reportLeft also shows the time left, unless that is zero.

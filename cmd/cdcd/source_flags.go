@@ -106,12 +106,8 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 		name := "t" + strconv.Itoa(i+1)
 		names = append(names, name)
 		props["transforms."+name+".type"] = class
-		for _, option := range splitOptions(options) {
-			key, value, ok := strings.Cut(option, "=")
-			if !ok {
-				return nil, fmt.Errorf("--transform %s: invalid option %q; use name=value", class, option)
-			}
-			props["transforms."+name+"."+key] = value
+		if err := addOptions(props, "transforms."+name+".", options); err != nil {
+			return nil, fmt.Errorf("--transform %s: %w", class, err)
 		}
 	}
 	if len(names) > 0 {
@@ -135,6 +131,18 @@ func (s *sourceFlags) propertiesWith(prefix string, snapshot bool, f formatFlag)
 	converters, err := f.properties()
 	maps.Copy(props, converters)
 	return props, err
+}
+
+// addOptions adds the name=value options in text to props, with prefix before each name.
+func addOptions(props map[string]string, prefix, text string) error {
+	for _, option := range splitOptions(text) {
+		name, value, ok := strings.Cut(option, "=")
+		if !ok {
+			return fmt.Errorf("invalid option %q; use name=value", option)
+		}
+		props[prefix+name] = value
+	}
+	return nil
 }
 
 // optionStart matches the "name=" that starts an option of --transform or --format. Options are

@@ -23,7 +23,7 @@ type nodeStatus status.Response[cluster.View, json.RawMessage]
 // progress of the node's snapshots.
 func (s nodeStatus) renderLines(columns int) []string {
 	var text strings.Builder
-	t := tabwriter.NewWriter(&text, 0, 8, 2, ' ', 0)
+	t := newTabWriter(&text)
 	printStaleNotice(t, s.Cluster)
 	s.printTable(t)
 	s.printSources(t)

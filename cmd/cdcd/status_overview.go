@@ -250,7 +250,7 @@ func (s nodeStatus) detailSections(columns int) [][]string {
 
 func tableLines(printTable func(*tabwriter.Writer)) []string {
 	var text strings.Builder
-	t := tabwriter.NewWriter(&text, 0, 8, 2, ' ', 0)
+	t := newTabWriter(&text)
 	printTable(t)
 	_ = t.Flush() // writing to a strings.Builder cannot fail
 	return strings.FieldsFunc(text.String(), func(r rune) bool { return r == '\n' })

@@ -88,7 +88,7 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	if err := printText(cmd.OutOrStdout(), fmt.Sprintf("store: %s\nKafka: %s\n", store.URL(largevalue.Prefix(cfg.Name)), strings.Join(target.Brokers, ","))); err != nil {
 		return err
 	}
-	progress := stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
+	progress := newStepProgress(cmd.ErrOrStderr())
 	o.Now, o.Progress = time.Now(), progress.report
 	summary, err := storegc.Run(ctx, store, target, o)
 	progress.erase()

@@ -87,7 +87,7 @@ func verifyCommand() *cobra.Command {
 
 func (v *verifier) run(cmd *cobra.Command, args []string) error {
 	v.cmd, v.answers = cmd, newAnswerReader(cmd.InOrStdin())
-	v.progress = stepProgress{w: cmd.ErrOrStderr(), footer: footer{screen: screenOf(cmd.ErrOrStderr())}}
+	v.progress = newStepProgress(cmd.ErrOrStderr())
 	v.document.Connectors = []connectorReport{}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		defer debug.SetMemoryLimit(debug.SetMemoryLimit(verifyMemoryLimit))
