@@ -23,15 +23,16 @@ func (f *file) readConnectJSON(text []byte) error {
 	if !ok {
 		return fmt.Errorf(form, typeError("an object", value))
 	}
-	name, named := lookupField(object, "name").(string)
-	if lookupField(object, "name") != nil && !named {
-		return fmt.Errorf(form, fmt.Errorf("name: %w", typeError("a string", lookupField(object, "name"))))
+	rawName, config := lookupField(object, "name"), lookupField(object, "config")
+	name, isString := rawName.(string)
+	if rawName != nil && !isString {
+		return fmt.Errorf(form, fmt.Errorf("name: %w", typeError("a string", rawName)))
 	}
-	if lookupField(object, "config") == nil || !named || name == "" {
+	if config == nil || name == "" {
 		f.addError(name, errors.New(`needs "name" and "config"; to accept other formats, set connectors: {directory: …, formats: all} in cdcd.yaml`))
 		return nil
 	}
-	f.addConfig(name, lookupField(object, "config"))
+	f.addConfig(name, config)
 	for i := range f.found {
 		f.found[i].Repeated = duplicateKeys(text)
 	}
@@ -48,14 +49,15 @@ func (f *file) addDocument(value any, required bool) {
 		return
 	}
 	object, _ := value.(map[string]any)
-	name, _ := lookupField(object, "name").(string)
+	rawName, config := lookupField(object, "name"), lookupField(object, "config")
+	name, _ := rawName.(string)
 	switch {
 	case object["kind"] != nil && object["apiVersion"] != nil:
 		f.addResource(object)
-	case lookupField(object, "config") != nil && lookupField(object, "name") != nil:
-		f.addConfig(name, lookupField(object, "config"))
+	case config != nil && rawName != nil:
+		f.addConfig(name, config)
 	case isConnector(object):
-		if lookupField(object, "name") == nil {
+		if rawName == nil {
 			name = f.defaultName()
 		}
 		f.addConfig(name, object)
@@ -63,7 +65,7 @@ func (f *file) addDocument(value any, required bool) {
 		for _, name := range slices.Sorted(maps.Keys(object)) {
 			f.addListed(object[name].(map[string]any), required)
 		}
-	case required && lookupField(object, "config") != nil:
+	case required && config != nil:
 		f.addError("", errors.New(`has "config" but no "name"`))
 	case required:
 		f.addError(name, errors.New(`no connector found: want {"name": …, "config": {…}}, or an object of properties that includes "connector.class"`))
