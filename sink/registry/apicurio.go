@@ -29,6 +29,11 @@ func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
 	return c.requireID(s, c.idOf(result), err)
 }
 
+// getApicurio is like get, but accepts only application/json.
+func (c *Client) getApicurio(ctx context.Context, s Schema, path string, result any) error {
+	return c.retryRequest(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {"application/json"}}}, result)
+}
+
 // artifactsPath returns the path of the artifacts in a schema's group.
 func (c *Client) artifactsPath(s Schema) string {
 	return groupPath(cmp.Or(c.cfg.Group, s.Group))
@@ -51,16 +56,14 @@ func (c *Client) idOf(m versionMetadata) *int64 {
 // latestArtifact returns the schema ID of the Apicurio artifact's latest version. It fails
 // unless that schema serializes values exactly as s does.
 func (c *Client) latestArtifact(ctx context.Context, s Schema, artifact string) (int64, error) {
-	get := request{method: http.MethodGet, path: artifact + "/meta", header: http.Header{"Accept": {"application/json"}}}
 	var version versionMetadata
-	err := c.retryRequest(ctx, s, get, &version)
+	err := c.getApicurio(ctx, s, artifact+"/meta", &version)
 	id, err := c.requireID(s, c.idOf(version), err)
 	if err != nil {
 		return 0, err
 	}
 	var schema json.RawMessage
-	get.path = artifact
-	if err := c.retryRequest(ctx, s, get, &schema); err != nil {
+	if err := c.getApicurio(ctx, s, artifact, &schema); err != nil {
 		return 0, err
 	}
 	return id, c.checkForm(s, string(schema), id)

@@ -35,19 +35,16 @@ func (c *Client) resolveSubject(ctx context.Context, s Schema) (Schema, error) {
 		return s, nil
 	}
 	found, err := c.fetchAssociations(ctx, s)
-	refuse := func(format string) error {
-		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf(format, a.Side, a.Topic)}
-	}
 	switch {
 	case err != nil:
 	case len(found) > 1:
-		err = refuse("several subjects are associated with the %s of topic %s; set subject.name.strategy.kafka.cluster.id")
+		err = c.refuse(s, "several subjects are associated with the %s of topic %s; set subject.name.strategy.kafka.cluster.id", a.Side, a.Topic)
 	case len(found) == 1 && found[0].Subject == "":
-		err = refuse("the association for the %s of topic %s has no subject; check the URL")
+		err = c.refuse(s, "the association for the %s of topic %s has no subject; check the URL", a.Side, a.Topic)
 	case len(found) == 1:
 		s.Subject = found[0].Subject
 	case a.Mode == RequireAssociation:
-		err = refuse("no subject is associated with the %s of topic %s; create the association, or set subject.name.strategy.fallback.type=TOPIC")
+		err = c.refuse(s, "no subject is associated with the %s of topic %s; create the association, or set subject.name.strategy.fallback.type=TOPIC", a.Side, a.Topic)
 	}
 	return s, err
 }

@@ -25,7 +25,7 @@ func (c *Client) Check(ctx context.Context, s Schema) error {
 	}
 	err = c.post(ctx, s, s.Text, "/compatibility/subjects/"+url.PathEscape(s.Subject)+"/versions/latest", &result)
 	if err == nil && !result.Compatible {
-		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: "the schema is incompatible with the subject's latest version; publish it to a new topic"}
+		return c.refuse(s, "the schema is incompatible with the subject's latest version; publish it to a new topic")
 	}
 	return ignoreStatus(err, http.StatusNotFound) // a new subject accepts any schema
 }

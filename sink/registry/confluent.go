@@ -86,7 +86,7 @@ func (c *Client) post(ctx context.Context, s Schema, text, path string, result a
 // requireID returns *id, or an error if the request failed or the response had no ID.
 func (c *Client) requireID(s Schema, id *int64, err error) (int64, error) {
 	if err == nil && id == nil {
-		err = &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: "the response has no id; check the URL"}
+		err = c.refuse(s, "the response has no id; check the URL")
 	}
 	if err != nil {
 		return 0, err
@@ -116,5 +116,5 @@ func (c *Client) checkForm(s Schema, registered string, id int64) error {
 	if c.cfg.SameForm(s.Text, registered) {
 		return nil
 	}
-	return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf("the fields or types of schema %d differ from those of the records, and cdcd cannot convert records to another schema", id)}
+	return c.refuse(s, "the fields or types of schema %d differ from those of the records, and cdcd cannot convert records to another schema", id)
 }

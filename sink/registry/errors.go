@@ -61,6 +61,11 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("cannot get a schema id for subject %s from the schema registry of %s: %s", e.Subject, e.Name, reason)
 }
 
+// refuse returns a [RefusedError] for a successful response that cdcd rejects.
+func (c *Client) refuse(s Schema, format string, args ...any) error {
+	return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf(format, args...)}
+}
+
 var statusHints = map[int]string{
 	http.StatusUnauthorized: "check the credentials",
 	http.StatusForbidden:    "grant permission to register schemas, or register them yourself and disable auto-registration",

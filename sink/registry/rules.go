@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -34,8 +33,8 @@ func (c *Client) checkRules(s Schema, rules ruleSet) error {
 		if c.cfg.Find == LookUp && !strings.HasPrefix(r.Type, "ENCRYPT") {
 			continue
 		}
-		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf(
-			"the schema has the data contract rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)}
+		return c.refuse(s,
+			"the schema has the data contract rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)
 	}
 	return nil
 }

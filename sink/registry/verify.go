@@ -48,6 +48,6 @@ func (c *Client) schemaByID(ctx context.Context, s Schema, id int64) (string, er
 		path = fmt.Sprintf("/ids/globalIds/%d", id)
 	}
 	var text json.RawMessage
-	err := c.retryRequest(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {"application/json"}}}, &text)
+	err := c.getApicurio(ctx, s, path, &text)
 	return string(text), err
 }
