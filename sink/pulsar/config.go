@@ -76,6 +76,8 @@ func (c *Config) producerOptions() pulsar.ProducerOptions {
 	return o
 }
 
+func (c *Config) fullNamespace() string { return c.tenant + "/" + c.namespace }
+
 // topicName returns the full Pulsar name of a topic.
 func (c *Config) topicName(name string) (string, error) {
 	var reason string
@@ -87,7 +89,7 @@ func (c *Config) topicName(name string) (string, error) {
 	case strings.Contains(name, partitionInfix):
 		reason = "Pulsar reserves " + partitionInfix + " for partitions"
 	default:
-		return "persistent://" + c.tenant + "/" + c.namespace + "/" + name, nil
+		return "persistent://" + c.fullNamespace() + "/" + name, nil
 	}
 	return "", target.Permanent(fmt.Errorf("invalid Pulsar topic name %q: %s; change topic.prefix, or rename the topic with a transform", name, reason))
 }

@@ -34,7 +34,7 @@ func (c *Config) examine(ctx context.Context, needs target.Needs) target.Report 
 // RetentionWarning returns the warning for cdcd check. Only Pulsar's admin API, which cdcd does not
 // use, shows whether a namespace has a retention policy.
 func (c *Config) RetentionWarning() event.Finding {
-	namespace := c.tenant + "/" + c.namespace
+	namespace := c.fullNamespace()
 	return event.Finding{
 		Text: "cannot check the retention policy of " + namespace + "; without one, Pulsar deletes the messages of a topic that has no subscription, so snapshot rows and changes are lost",
 		Fix:  "run pulsar-admin namespaces get-retention " + namespace + ", and if there is no policy, pulsar-admin namespaces set-retention " + namespace + " --time 7d --size -1",
@@ -66,7 +66,7 @@ func (e *examination) addFatal(err error) {
 // checkNamespace reports whether the namespace may exist. It ignores the broker's other errors,
 // because the role may have permissions only for the connector's topics.
 func (e *examination) checkNamespace(ctx context.Context) bool {
-	namespace := e.config.tenant + "/" + e.config.namespace
+	namespace := e.config.fullNamespace()
 	switch _, err := e.probe.lookUp(ctx, "persistent://"+namespace+"/cdcd", e.config.client.ListenerName, false); {
 	case err == nil:
 	case errorCode(err) == "":
@@ -83,7 +83,7 @@ func (e *examination) checkNamespace(ctx context.Context) bool {
 }
 
 func (e *examination) checkTopics(ctx context.Context, topics []target.Destination) {
-	namespace := e.config.tenant + "/" + e.config.namespace
+	namespace := e.config.fullNamespace()
 	var denied []string
 	for _, d := range topics {
 		topic, err := e.config.topicName(d.Name)
