@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"cdcd/internal/base/panics"
 )
 
 // CheckEdit checks that each contract of next is fully compatible with the contract of old that has
@@ -50,7 +52,7 @@ func (e editChecker) reject(at position, format string, args ...any) {
 }
 
 func (e editChecker) checkContract(old, next *Contract) (err error) {
-	defer recoverError(&err)
+	defer panics.RecoverAbort(&err)
 	switch {
 	case (old.Sources[0].Name == "") != (next.Sources[0].Name == ""):
 		e.reject(next.node.positionOf("tables"), "table and tables have different schemas")

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/base/topicname"
 	"cdcd/schema"
 	"cdcd/textfile"
@@ -36,7 +37,7 @@ type parser struct {
 // Parse parses one or more contracts, which are YAML documents in UTF-8 or UTF-16. The file name
 // is used only in the error, which is an [*Error].
 func Parse(file string, text []byte) (_ []*Contract, err error) {
-	defer recoverError(&err)
+	defer panics.RecoverAbort(&err)
 	start := position{file, 1, 1}
 	source := decodeText(text, start)
 	p := parser{lines: strings.Split(source, "\n")}

@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/base/panics"
 	"cdcd/textfile"
 )
 
@@ -24,20 +25,9 @@ type position struct {
 	line, column int
 }
 
-// fail panics with an *Error, which recoverError returns.
+// fail panics with an *Error, which panics.RecoverAbort returns.
 func (p position) fail(format string, args ...any) {
-	panic(&Error{File: p.file, Line: max(p.line, 1), Column: max(p.column, 1), Message: fmt.Sprintf(format, args...)})
-}
-
-// recoverError stores a panicking *Error in err. It must be deferred directly.
-func recoverError(err *error) {
-	switch r := recover().(type) {
-	case nil:
-	case *Error:
-		*err = r
-	default:
-		panic(r)
-	}
+	panics.Abort(&Error{File: p.file, Line: max(p.line, 1), Column: max(p.column, 1), Message: fmt.Sprintf(format, args...)})
 }
 
 // advance returns the position after text.

@@ -26,8 +26,8 @@ type Error struct {
 
 type abort struct{ error }
 
-// Abort fails the connector or request with err. It is for a function that cannot return an
-// error because its signature is part of a released API. err must not contain row values.
+// Abort fails the connector or request with err. It is for a recursive parser, or for a
+// function whose released signature has no error. err must not contain row values.
 func Abort(err error) { panic(abort{err}) }
 
 // RecoverAbort stores the error of an [Abort] in *err, and lets any other panic continue. It

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/base/panics"
 	"cdcd/sink/shape"
 )
 
@@ -38,7 +39,7 @@ func ParseCondition(source string, scope RowScope, patterns *java.PatternBudget)
 }
 
 func (p *parser) parseCondition() (_ *Condition, err error) {
-	defer recoverSyntaxError(&err)
+	defer panics.RecoverAbort(&err)
 	p.next()
 	root := p.parseExpression()
 	if p.kind != tokenEnd {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"cdcd/internal/base/panics"
 )
 
 // Limits of the source text. docs/reference/limits.md lists them.
@@ -67,20 +69,9 @@ type syntaxError struct {
 
 func (e *syntaxError) Error() string { return e.message }
 
-// recoverSyntaxError stores a panicking *syntaxError in err. It must be deferred directly.
-func recoverSyntaxError(err *error) {
-	switch r := recover().(type) {
-	case nil:
-	case *syntaxError:
-		*err = r
-	default:
-		panic(r)
-	}
-}
-
 func (l *lexer) failAt(position int, format string, args ...any) {
 	reason := fmt.Sprintf(format, args...)
-	panic(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d, %.20q: %s", position+1, l.source[position:], reason), reason, position})
+	panics.Abort(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d, %.20q: %s", position+1, l.source[position:], reason), reason, position})
 }
 
 func (l *lexer) fail(format string, args ...any) { l.failAt(l.start, format, args...) }
@@ -88,7 +79,7 @@ func (l *lexer) fail(format string, args ...any) { l.failAt(l.start, format, arg
 func (l *lexer) checkLimit(count, limit int, unit string) {
 	if count > limit {
 		reason := fmt.Sprintf("the expression exceeds the limit of %d %s", limit, unit)
-		panic(&syntaxError{fmt.Sprintf("at character %d: %s", l.start+1, reason), reason, l.start})
+		panics.Abort(&syntaxError{fmt.Sprintf("at character %d: %s", l.start+1, reason), reason, l.start})
 	}
 }
 

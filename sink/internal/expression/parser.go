@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/base/panics"
 )
 
 // parser builds the syntax tree. It attaches the Groovy or JavaScript implementation to each
@@ -23,7 +24,7 @@ type parser struct {
 }
 
 func (e *Expression) parse(patterns *java.PatternBudget) (err error) {
-	defer recoverSyntaxError(&err)
+	defer panics.RecoverAbort(&err)
 	p := &parser{lexer: lexer{source: e.source, language: e.language}, patterns: patterns, scope: map[string]*variable{}}
 	p.next()
 	if p.kind == tokenEnd {
