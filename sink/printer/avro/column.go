@@ -34,7 +34,7 @@ func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder
 			return appendBytes(dst, unscaled)
 		}
 	case shape.LabelReading:
-		return enumEncoder(r)
+		return printing.EnumEncoder(r, func(dst []byte, v *event.Value) []byte { return appendText(dst, v.Bytes) })
 	case shape.LabelsReading:
 		return computedEncoder(r.Append, true)
 	case shape.VectorReading:
@@ -115,23 +115,6 @@ func computedEncoder(read shape.Appender, text bool) shape.Encoder {
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}
 		return insertLength(dst, start)
-	}
-}
-
-// enumEncoder returns an encoder that uses precomputed bytes for each ENUM label.
-func enumEncoder(r shape.LabelReading) shape.Encoder {
-	texts := [][]byte{{0}}
-	for _, m := range r.Members {
-		texts = append(texts, appendText(nil, []byte(m)))
-	}
-	return func(dst []byte, v *event.Value) []byte {
-		switch {
-		case v.Kind == event.String:
-			return appendText(dst, v.Bytes)
-		case v.Num < uint64(len(texts)):
-			return append(dst, texts[v.Num]...)
-		}
-		return nil
 	}
 }
 

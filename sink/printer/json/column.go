@@ -32,7 +32,7 @@ func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder
 	case shape.DecimalReading:
 		return c.decimalEncoder(r)
 	case shape.LabelReading:
-		return enumEncoder(r)
+		return printing.EnumEncoder(r, func(dst []byte, v *event.Value) []byte { return appendString(dst, v.Bytes) })
 	case shape.LabelsReading:
 		return setEncoder(r)
 	case shape.VectorReading:
@@ -153,23 +153,6 @@ func (c Converter) decimalEncoder(r shape.DecimalReading) shape.Encoder {
 			return nil
 		}
 		return appendBase64(dst, unscaled)
-	}
-}
-
-// enumEncoder returns an encoder that uses precomputed JSON for each ENUM label.
-func enumEncoder(r shape.LabelReading) shape.Encoder {
-	texts := [][]byte{[]byte(`""`)}
-	for _, m := range r.Members {
-		texts = append(texts, appendString(nil, []byte(m)))
-	}
-	return func(dst []byte, v *event.Value) []byte {
-		switch {
-		case v.Kind == event.String:
-			return appendString(dst, v.Bytes)
-		case v.Num < uint64(len(texts)):
-			return append(dst, texts[v.Num]...)
-		}
-		return nil
 	}
 }
 

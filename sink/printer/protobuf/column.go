@@ -40,7 +40,7 @@ func (c Converter) columnEncoder(f field, r shape.Reading) shape.Encoder {
 			return shape.Sized(appendDecimal(dst, unscaled, r.Scale+r.Shift), start)
 		}
 	case shape.LabelReading:
-		return c.enumEncoder(f, r)
+		return printing.EnumEncoder(r, storedEncoder(f, shape.StoredReading{Kind: shape.String}))
 	case shape.LabelsReading:
 		return computedEncoder(f, r.Append, true)
 	case shape.VectorReading:
@@ -173,24 +173,6 @@ func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}
 		return shape.Sized(dst, start)
-	}
-}
-
-// enumEncoder returns an encoder that uses a precomputed field for each ENUM label.
-func (c Converter) enumEncoder(f field, r shape.LabelReading) shape.Encoder {
-	var texts [][]byte
-	for _, label := range append([]string{""}, r.Members...) {
-		texts = append(texts, c.appendField(nil, &f, new(shape.Text(label))))
-	}
-	other := storedEncoder(f, shape.StoredReading{Kind: shape.String})
-	return func(dst []byte, v *event.Value) []byte {
-		switch {
-		case v.Kind == event.String:
-			return other(dst, v)
-		case v.Num < uint64(len(texts)):
-			return append(dst, texts[v.Num]...)
-		}
-		return nil
 	}
 }
 

@@ -96,3 +96,20 @@ func AppendComma(dst []byte, i int) []byte {
 	}
 	return dst
 }
+
+// EnumEncoder returns an encoder that uses precomputed bytes for each ENUM label. text encodes a string.
+func EnumEncoder(r shape.LabelReading, text shape.Encoder) shape.Encoder {
+	var encoded [][]byte
+	for _, label := range append([]string{""}, r.Members...) {
+		encoded = append(encoded, text(nil, &event.Value{Kind: event.String, Bytes: []byte(label)}))
+	}
+	return func(dst []byte, v *event.Value) []byte {
+		switch {
+		case v.Kind == event.String:
+			return text(dst, v)
+		case v.Num < uint64(len(encoded)):
+			return append(dst, encoded[v.Num]...)
+		}
+		return nil
+	}
+}
