@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -55,7 +55,7 @@ protobuf start an in-memory schema registry and print its URL.`,
 }
 
 func (f devFlags) properties() (map[string]string, error) {
-	if strings.TrimSpace(f.format.text) == pretty {
+	if f.format.isPretty() {
 		return nil, errors.New("--format pretty is only for cdcd tail; use a record format such as json")
 	}
 	return f.source.propertiesWith(cmp.Or(f.prefix, f.source.firstDatabase()), f.snapshot, f.format)
@@ -109,15 +109,11 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 // startBroker starts the embedded broker on a loopback address. Its topics have one partition,
 // so consumers see all changes of a table in order.
 func startBroker(address string) (*kfake.Cluster, error) {
-	host, port, err := net.SplitHostPort(address)
-	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
+	if a, err := netip.ParseAddrPort(address); err != nil || !a.Addr().IsLoopback() {
 		return nil, errors.New("--kafka must be a loopback address with a port, such as 127.0.0.1:9092")
 	}
-	n, err := strconv.Atoi(port)
-	if err != nil {
-		return nil, fmt.Errorf("--kafka: %w", err)
-	}
-	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.Ports(n), kfake.DefaultNumPartitions(1))
+	listen := func(network, _ string) (net.Listener, error) { return net.Listen(network, address) } //nolint:noctx // no name is resolved
+	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(listen), kfake.DefaultNumPartitions(1))
 	if err != nil {
 		return nil, fmt.Errorf("start the broker on %s: %w", address, err)
 	}

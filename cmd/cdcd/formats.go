@@ -30,6 +30,8 @@ type formatFlag struct {
 // a Kafka consumer receives.
 const pretty = "pretty"
 
+func (f formatFlag) isPretty() bool { return strings.TrimSpace(f.text) == pretty }
+
 // scalarFormats lists the formats that encode a single value, not a whole row. They require a
 // transform that extracts the value.
 var scalarFormats = []string{"bytearray", "binarydata", "short", "integer", "long", "float", "double", "boolean"}
@@ -74,10 +76,10 @@ func formatNames() string {
 
 // properties returns the key and value converter properties.
 func (f formatFlag) properties() (map[string]string, error) {
-	name, options, _ := strings.Cut(strings.TrimSpace(f.text), " ")
-	if name == pretty && options == "" {
+	if f.isPretty() {
 		return nil, nil
 	}
+	name, options, _ := strings.Cut(strings.TrimSpace(f.text), " ")
 	classes := converterClasses()
 	class := classes[normalizeFormat(name)]
 	if class == "" && slices.Contains(slices.Collect(maps.Values(classes)), name) {
@@ -104,7 +106,7 @@ func (f formatFlag) properties() (map[string]string, error) {
 // needs a schema registry, it adds the registry's URL to props.
 func (f formatFlag) newSinkFactory(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, limit int) (func(target.Hooks) connector.Sink, error) {
 	plain := func(h target.Hooks) *stdout.Stdout {
-		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: limit, OnCommit: h.Committed})
+		return stdout.New(out, stdout.Options{Pretty: f.isPretty(), Max: limit, OnCommit: h.Committed})
 	}
 	if !needsRegistry(props) {
 		return func(h target.Hooks) connector.Sink { return plain(h) }, nil

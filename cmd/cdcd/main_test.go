@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"io"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -72,5 +74,33 @@ func TestArgs_ErrorShowsUsage(t *testing.T) {
 		if err := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); err == nil || exitCode(err) != 1 || !strings.Contains(err.Error(), "usage: "+want) {
 			t.Errorf("cdcd %s: %v", line, err)
 		}
+	}
+}
+
+func TestConfirm_Canceled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	silent, _ := io.Pipe()
+	defer silent.Close()
+	cmd := offsetsResetCommand()
+	cmd.SetContext(ctx)
+	cmd.SetIn(silent)
+	cmd.SetOut(io.Discard)
+	if err := confirm(cmd, false, "shop"); err == nil {
+		t.Error("a canceled prompt confirmed the change")
+	}
+}
+
+func TestStartBroker_UsesHost(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs a second loopback address")
+	}
+	broker, err := startBroker("127.0.0.2:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer broker.Close()
+	if got := broker.ListenAddrs()[0]; !strings.HasPrefix(got, "127.0.0.2:") {
+		t.Errorf("the broker listens on %s", got)
 	}
 }

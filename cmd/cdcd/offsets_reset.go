@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -154,11 +152,10 @@ func confirm(cmd *cobra.Command, yes bool, name string) error {
 	if _, err := fmt.Fprint(cmd.OutOrStdout(), "Type the connector's name to continue: "); err != nil {
 		return err
 	}
-	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
-	switch answer := strings.TrimSpace(line); {
-	case answer == name:
+	switch newAnswerReader(cmd.InOrStdin()).readLine(cmd.Context()) {
+	case name:
 		return nil
-	case answer == "" && errors.Is(err, io.EOF):
+	case "":
 		return errors.New("nothing was changed: no confirmation on standard input; pass --yes")
 	}
 	return errors.New("nothing was changed: the confirmation does not match the connector's name")

@@ -150,16 +150,12 @@ func addOptions(props map[string]string, prefix, text string) error {
 var optionStart = regexp.MustCompile(`(?:^|\s)[\w.]+=`)
 
 func splitOptions(text string) (options []string) {
-	starts := optionStart.FindAllStringIndex(text, -1)
-	if len(starts) == 0 && strings.TrimSpace(text) != "" {
-		return []string{strings.TrimSpace(text)}
-	}
-	for i, at := range starts {
-		end := len(text)
-		if i+1 < len(starts) {
-			end = starts[i+1][0]
+	start := 0
+	for _, next := range append(optionStart.FindAllStringIndex(text, -1), []int{len(text)}) {
+		if option := strings.TrimSpace(text[start:next[0]]); option != "" {
+			options = append(options, option)
 		}
-		options = append(options, strings.TrimSpace(text[at[0]:end]))
+		start = next[0]
 	}
 	return options
 }

@@ -81,7 +81,7 @@ func (f tailFlags) properties() (map[string]string, error) {
 	if f.letters {
 		props["cdcd.dead.letter.topic"] = "cdcd-dead-letters"
 	}
-	if f.format.text == pretty {
+	if f.format.isPretty() {
 		props["decimal.handling.mode"] = "string" // the default, base64, is not human-readable
 	}
 	return props, nil
