@@ -163,8 +163,8 @@ func (c *chain) record(ctx context.Context, w *archive.Writer) error {
 	return fmt.Errorf("archive the binlog of %s: %w", s.Endpoint, err)
 }
 
-// admit permits an upload if there is room and the filters are still current. It does not
-// require ownership, so that the previous owner can store its last segment.
+// admit permits an upload if checkLogging passes, there is room and the table filter is still current.
+// It does not require ownership, so that the previous owner can store its last segment.
 func (c *chain) admit(ctx context.Context, h archive.Header, size int64) error {
 	if err := c.checkLogging(ctx, h.End); err != nil {
 		return err

@@ -46,9 +46,9 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 		t.Errorf("the last upload of that chain: %v", err)
 	}
 
-	moved := chain{Archiver: running.Archiver, start: &location{server: &candidate{Server: &server.Server{Endpoint: s.Endpoint}}}}
+	moved := chain{Archiver: running.Archiver, start: &location{server: &candidate{Server: &server.Server{Endpoint: s.Endpoint, Facts: s.Facts}}}}
 	if _, err := moved.inspectServer(t.Context()); !errors.Is(err, binlog.ErrMoved) {
-		t.Errorf("another server at the address: %v", err)
+		t.Errorf("another server with the same address and ID: %v", err)
 	}
 
 	next := chain{Archiver: running.Archiver, start: running.start}

@@ -196,7 +196,7 @@ type refusal struct {
 }
 
 // inspectServer examines the chain's server with the latest login. A server.ErrUnlogged is final for
-// the chain. A rejected login is repeated only after longestBackoff, so that it does not lock the account.
+// the chain. A rejected password is retried only after longestBackoff, so that it does not lock the account.
 func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	cfg, e := c.cfg, c.start.server.Endpoint
 	if current, _ := c.connector.Config(false); current.continues(cfg) {
@@ -210,7 +210,7 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	switch {
 	case err == nil:
 		servers{s}.close()
-		if s.ID != c.start.server.ID {
+		if own := c.start.server; s.ID != own.ID || s.Info.Instance != own.Info.Instance {
 			return nil, binlog.ErrMoved
 		}
 		end := s.Info.Position
@@ -220,7 +220,7 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	case errors.Is(err, server.ErrUnlogged):
 		c.unusable.Store(&refusal{err: err})
 		c.reportUnlogged(e, err)
-	case errors.Is(err, source.ErrAccess) && cfg.Source.IAM == nil:
+	case errors.Is(err, source.ErrAccess) && cfg.Source.IAM == nil: // the next request for a token may succeed
 		c.unusable.CompareAndSwap(last, &refusal{err, cfg, time.Now()})
 	}
 	return nil, err
