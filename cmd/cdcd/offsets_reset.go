@@ -153,10 +153,10 @@ func confirm(cmd *cobra.Command, yes bool, name string) error {
 		return err
 	}
 	switch newAnswerReader(cmd.InOrStdin()).readLine(cmd.Context()) {
+	case "":
+		return errors.New("nothing was changed: no confirmation on standard input; type the connector's name, or pass --yes")
 	case name:
 		return nil
-	case "":
-		return errors.New("nothing was changed: no confirmation on standard input; pass --yes")
 	}
 	return errors.New("nothing was changed: the confirmation does not match the connector's name")
 }

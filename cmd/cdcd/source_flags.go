@@ -137,7 +137,7 @@ func (s *sourceFlags) propertiesWith(prefix string, snapshot bool, f formatFlag)
 func addOptions(props map[string]string, prefix, text string) error {
 	for _, option := range splitOptions(text) {
 		name, value, ok := strings.Cut(option, "=")
-		if !ok {
+		if !ok || name == "" || strings.ContainsAny(name, " \t") {
 			return fmt.Errorf("invalid option %q; use name=value", option)
 		}
 		props[prefix+name] = value

@@ -26,7 +26,7 @@ type Error struct {
 
 type abort struct{ error }
 
-// Abort fails the connector or request with err. It is for a recursive parser, or for a
+// Abort panics with err, which [RecoverAbort] returns. It is for a recursive parser, or for a
 // function whose released signature has no error. err must not contain row values.
 func Abort(err error) { panic(abort{err}) }
 
