@@ -129,27 +129,16 @@ func appendVector(dst []byte, v *event.Value) []byte {
 
 // structEncoder returns an encoder for a struct whose fields are all read from one row value.
 func (c Converter) structEncoder(s *shape.Schema, r shape.StructReading) shape.Encoder {
-	type member struct {
-		null   []byte
-		encode shape.Encoder
-	}
-	members := make([]member, len(r.Fields))
+	members := make([]printing.Member, len(r.Fields))
 	for i, f := range r.Fields {
 		fieldSchema := s.Fields[i].Schema
-		members[i] = member{null: c.appendNull(nil, fieldSchema), encode: c.unionEncoder(fieldSchema, f)}
+		members[i] = printing.Member{Null: c.appendNull(nil, fieldSchema), Encode: c.unionEncoder(fieldSchema, f)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {
 			return nil
 		}
-		for i := range members {
-			if out := members[i].encode(dst, v); out != nil {
-				dst = out
-			} else {
-				dst = append(dst, members[i].null...)
-			}
-		}
-		return dst
+		return printing.AppendMembers(dst, members, v)
 	}
 }
 

@@ -184,29 +184,16 @@ func appendVector(dst []byte, v *event.Value) []byte {
 
 // structEncoder returns an encoder for a struct whose fields are all read from one row value.
 func (c Converter) structEncoder(s *shape.Schema, r shape.StructReading) shape.Encoder {
-	type member struct {
-		name, null []byte
-		encode     shape.Encoder
-	}
-	members := make([]member, len(r.Fields))
+	members := make([]printing.Member, len(r.Fields))
 	for i, f := range r.Fields {
 		field := s.Fields[i]
-		members[i] = member{name: fieldPrefix(i, field.Name), null: c.appendNull(nil, field.Schema), encode: c.columnEncoder(field.Schema, f)}
+		members[i] = printing.Member{Prefix: fieldPrefix(i, field.Name), Null: c.appendNull(nil, field.Schema), Encode: c.columnEncoder(field.Schema, f)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {
 			return nil
 		}
 		dst = append(dst, '{')
-		for i := range members {
-			m := &members[i]
-			dst = append(dst, m.name...)
-			if out := m.encode(dst, v); out != nil {
-				dst = out
-			} else {
-				dst = append(dst, m.null...)
-			}
-		}
-		return append(dst, '}')
+		return append(printing.AppendMembers(dst, members, v), '}')
 	}
 }

@@ -178,27 +178,16 @@ func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 
 // structEncoder returns an encoder for a struct whose fields are all read from one row value.
 func (c Converter) structEncoder(f field, r shape.StructReading) shape.Encoder {
-	type member struct {
-		null   []byte
-		encode shape.Encoder
-	}
-	members := make([]member, len(r.Fields))
+	members := make([]printing.Member, len(r.Fields))
 	for i, reading := range r.Fields {
 		inner := c.newField(i+1, f.schema.Fields[i].Schema)
-		members[i] = member{null: c.appendField(nil, &inner, &shape.Value{}), encode: c.columnEncoder(inner, reading)}
+		members[i] = printing.Member{Null: c.appendField(nil, &inner, &shape.Value{}), Encode: c.columnEncoder(inner, reading)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {
 			return nil
 		}
 		dst, start := f.beginDelimited(dst)
-		for i := range members {
-			if out := members[i].encode(dst, v); out != nil {
-				dst = out
-			} else {
-				dst = append(dst, members[i].null...)
-			}
-		}
-		return shape.Sized(dst, start)
+		return shape.Sized(printing.AppendMembers(dst, members, v), start)
 	}
 }

@@ -113,3 +113,22 @@ func EnumEncoder(r shape.LabelReading, text shape.Encoder) shape.Encoder {
 		return nil
 	}
 }
+
+// Member is a field of a struct whose fields are all read from one row value.
+type Member struct {
+	Prefix, Null []byte
+	Encode       shape.Encoder
+}
+
+// AppendMembers appends the prefix and value of each member.
+func AppendMembers(dst []byte, members []Member, v *event.Value) []byte {
+	for _, m := range members {
+		dst = append(dst, m.Prefix...)
+		if out := m.Encode(dst, v); out != nil {
+			dst = out
+		} else {
+			dst = append(dst, m.Null...)
+		}
+	}
+	return dst
+}
