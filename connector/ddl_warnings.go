@@ -63,7 +63,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	}
 	w.warnUnloggedChanges(unlogged, d)
 	if !w.s.cfg.Snapshot.NewTables {
-		w.warnRenamed(changes, d.Group)
+		w.warnRenamed(w.Renames(d), d.Group)
 	}
 	w.queueCascadeChecks(changes)
 	return changes, nil
@@ -216,17 +216,17 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 
 // warnRenamed warns if a rename turns an uncaptured table into a captured one. It does not warn
 // if the table replaces another table of that name in the same statement. Online schema change
-// tools swap in their copy that way.
-func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
+// tools swap in their copy that way. The tracker may not know the table.
+func (w *warningTracker) warnRenamed(renames []schema.Rename, position string) {
 	cfg := &w.s.cfg
-	for _, ch := range changes {
-		gainsTopic := ch.Kind == schema.Renamed && !cfg.Filter.HasChangeTopic(ch.Previous) && cfg.Filter.HasChangeTopic(ch.ID)
-		vacatesName := func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }
-		if !gainsTopic || !snapshotsRows(cfg, ch.ID) || cfg.Name == "" || slices.ContainsFunc(changes, vacatesName) {
+	for _, r := range renames {
+		gainsTopic := !cfg.Filter.HasChangeTopic(r.From) && cfg.Filter.HasChangeTopic(r.To)
+		vacatesName := func(o schema.Rename) bool { return o.From == r.To }
+		if !gainsTopic || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
 			continue
 		}
 		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
-			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
-			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
+			zap.Stringer("table", r.To), zap.Stringer("from", r.From), zap.String("position", position),
+			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{cmp.Or(w.Table(r.To), &schema.Table{ID: r.To})}), "")))
 	}
 }
