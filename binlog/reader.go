@@ -72,8 +72,9 @@ type readerConfig struct {
 	lastFile *fileIdentity
 	instance string // Config.Instance, for fingerprints
 	// verifyFile checks that the server has not replaced a file. It is nil unless a dump is read.
-	verifyFile func(context.Context, fileIdentity) error
-	survey     *survey // nil unless the reader belongs to [Survey]
+	verifyFile  func(context.Context, fileIdentity) error
+	verifyStart func(context.Context) error // called once the server has accepted the dump; may be nil
+	survey      *survey                     // nil unless the reader belongs to [Survey]
 }
 
 // reader is the state machine for one stream. It tracks the position, the open transaction and

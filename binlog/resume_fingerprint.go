@@ -134,8 +134,11 @@ func compareFileSize(ctx context.Context, query queryFunc, file string, size uin
 // [Open] does so for its start position.
 func VerifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
 	_, err := verifyFingerprint(ctx, cfg.withDefaults(), p)
-	if errors.Is(err, ErrReplaced) {
+	switch {
+	case errors.Is(err, ErrReplaced):
 		return binlogResetError(p) // without the advice to resume at p
+	case errors.Is(err, errWitnessPending):
+		return nil
 	}
 	return err
 }

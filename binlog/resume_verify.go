@@ -187,10 +187,30 @@ func (r *reader) checkFileIdentity() error {
 // deleted it continues in a file of the new binlog. After a rotation, the next file has the time of
 // the rotate event, so only other switches need a query.
 func (r *reader) checkFileSwitch(ctx context.Context) error {
+	if r.cfg.verifyStart != nil && r.format == nil {
+		return r.cfg.verifyStart(ctx)
+	}
 	if r.cfg.verifyFile == nil || r.format == nil || r.rotatedAt == r.header.Timestamp || r.identity == (fileIdentity{r.file, r.header.Timestamp}) {
 		return nil
 	}
 	return r.cfg.verifyFile(ctx, r.identity)
+}
+
+// verifyPending repeats the search for a witness that the server had not logged, once a dump or a chain
+// continues the position. A restored primary may have assigned that GTID again in the meantime.
+func (t *Tailer) verifyPending(ctx context.Context) error {
+	if !t.witnessPending {
+		return nil
+	}
+	switch _, err := searchWitnesses(ctx, t.cfg, t.last); {
+	case err == nil, errors.Is(err, errWitnessPending):
+		t.witnessPending = err != nil
+		return nil
+	case errors.Is(err, ErrReplaced):
+		return err
+	default:
+		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // the next connection reports a permanent cause
+	}
 }
 
 // verifyFile returns an error if the server has another file of the same name.

@@ -301,11 +301,14 @@ func (c Config) isCompared(w *witness.Txn) bool {
 	return w.GTID != witness.Anonymous && (c.Sources == nil || c.Sources(w.Source())) && c.requires(w.Source())
 }
 
+// errWitnessPending accompanies a usable fingerprint if the server may still log the GTID of a witness.
+var errWitnessPending = errors.New("the server has not logged the last transaction")
+
 // searchWitnesses returns an [ErrPurged] if the server has another transaction under the GTID of a
 // witness of p. Otherwise it returns a fingerprint for p that needs no further search, if it can.
 //
-// It accepts a binlog without such a GTID: the server then rejects the dump, unless its binlog
-// begins right after the transaction, as that of a newly built replica may.
+// It accepts a binlog that begins after such a GTID, as that of a newly built replica may. If the
+// binlog has not reached it, the error is errWitnessPending.
 func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string, error) {
 	f := witness.Parse(p.Fingerprint)
 	if len(f.Txns) == 0 || p.GTIDs == nil {
@@ -331,7 +334,7 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		}
 	}
 	if !f.Verified {
-		return p.Fingerprint, nil
+		return p.Fingerprint, errWitnessPending
 	}
 	if f.File, err = describeFile(ctx, cfg, h.End.Position); errors.Is(err, ErrPurged) {
 		return p.Fingerprint, nil
@@ -340,8 +343,8 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 }
 
 func reusedGTIDError(w witness.Txn, p event.Position) error {
-	return fmt.Errorf("GTID %s now identifies another transaction: %w. If nothing was restored and a replica only filtered or skipped it, "+
-		"resume with cdcd offsets reset --connector NAME --to '%s'", w.GTID, binlogResetError(p), p.GTIDs)
+	return fmt.Errorf("GTID %s %w: %w. If nothing was restored and a replica only filtered or skipped it, "+
+		"resume with cdcd offsets reset --connector NAME --to '%s'", w.GTID, position.ErrReassigned, binlogResetError(p), p.GTIDs)
 }
 
 // readLastWitnesses identifies the last transaction of each source before end. After an error, it

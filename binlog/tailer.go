@@ -142,9 +142,10 @@ type Tailer struct {
 	closed      bool
 	fromFiles   bool // opened by OpenFiles
 
-	lastFile  fileIdentity
-	beatFile  fingerprint // the binlog up to the last heartbeat, while last has no offset
-	checkedAt time.Time   // time of the last check for RESET MASTER
+	lastFile       fileIdentity
+	beatFile       fingerprint // the binlog up to the last heartbeat, while last has no offset
+	checkedAt      time.Time   // time of the last check for RESET MASTER
+	witnessPending bool        // see verifyPending
 }
 
 // Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
@@ -216,7 +217,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	var s *dumpStream
 	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
-	if err == nil {
+	if t.witnessPending = errors.Is(err, errWitnessPending); err == nil || t.witnessPending {
 		t.last.Fingerprint = verified
 		s, err = openDump(ctx, t.cfg, plan)
 	}
@@ -225,7 +226,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	rc := t.readerConfig()
 	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile
-	rc.verifyFile = t.verifyFile
+	rc.verifyFile, rc.verifyStart = t.verifyFile, t.verifyPending
 	r, err := newReader(rc, s, t.last)
 	if err == nil && plan.request.File == "" {
 		err = t.checkIncident(ctx, r)

@@ -332,6 +332,9 @@ func (t *Tailer) openChain(ctx context.Context) error {
 		err = t.limitReplay(r.replay)
 	}
 	if err == nil {
+		err = t.verifyPending(ctx)
+	}
+	if err == nil {
 		err = t.checkSeams(ctx)
 	}
 	if err == nil {

@@ -139,8 +139,9 @@ func (r *runner) runSession(ctx context.Context, backoff *retry.Backoff) (again 
 // runWatched runs the phases of a session, and interprets its error.
 func (r *runner) runWatched(ctx context.Context) (_ outcome, err error) {
 	var watch serverWatch
+	var s *session
 	ctx, watch.cancel = context.WithCancelCause(ctx)
-	defer func() { err = r.stopWatch(ctx, &watch, err) }()
+	defer func() { err = r.stopWatch(ctx, s, &watch, err) }()
 	s, result, err := r.runPhases(ctx, &watch)
 	err = r.markTemporary(ctx, s, err)
 	login := r.cfg.Source()

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/position"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/server/monitor"
 	"cdcd/source"
@@ -27,8 +28,8 @@ type serverWatch struct {
 }
 
 // stopWatch ends the watch of a session that has returned err. It returns a failover.ErrLeaving if
-// another server of the list may succeed.
-func (r *runner) stopWatch(ctx context.Context, watch *serverWatch, err error) error {
+// another server of the list may succeed. s may be nil.
+func (r *runner) stopWatch(ctx context.Context, s *session, watch *serverWatch, err error) error {
 	if watch.cancel(nil); watch.stop == nil {
 		return err
 	}
@@ -36,6 +37,8 @@ func (r *runner) stopWatch(ctx context.Context, watch *serverWatch, err error) e
 	switch cause := context.Cause(ctx); {
 	case errors.Is(cause, failover.ErrLeaving):
 		return cause
+	case errors.Is(err, position.ErrReassigned) && s != nil && !s.translator.storesFingerprints:
+		return err // the next session would have no witness to compare on another server
 	case isUnresumable(err) && !r.selector.AffectsAll(err):
 		return r.selector.Reject(err)
 	}

@@ -1,6 +1,7 @@
 package position
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -100,3 +101,6 @@ func (s *Facts) Common(read Set) Set {
 	}
 	return common
 }
+
+// ErrReassigned means that a server has another transaction under a GTID that was read.
+var ErrReassigned = errors.New("now identifies another transaction")
