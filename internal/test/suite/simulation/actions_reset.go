@@ -58,7 +58,12 @@ func signalPosition(w *world, args arguments) {
 func applyRemedy(w *world) bool {
 	reason := w.cluster.status().Reason()
 	if reason == nil {
-		return false
+		// A backfill cannot finish if an undetected restore has hidden DDL.
+		stuck := w.trace.occurred("effect", "hidden-undo") && w.cluster.observer.hasLogged("the binlog has no DDL that explains this")
+		if stuck {
+			w.operator.reset("now")
+		}
+		return stuck
 	}
 	message := reason.Error()
 	s, ok := explainStop(w.trace, message)

@@ -83,6 +83,7 @@ const automatic = "automatic"
 // ledger holds the excuses and obligations of a run. It is safe for concurrent use.
 type ledger struct {
 	journal *journal
+	trace   *trace
 
 	mu          sync.Mutex
 	excuses     []excuse
@@ -124,6 +125,7 @@ func (l *ledger) forgetUndo() (from stamp) {
 func (l *ledger) hideUndo() {
 	if from := l.forgetUndo(); from != 0 {
 		l.recordUndo(from)
+		l.trace.count("effect", "hidden-undo") // the connector may skip DDL
 		l.except(undetectedRestore, excuse{from: from, through: untilNextStart})
 	}
 }
