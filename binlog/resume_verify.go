@@ -185,7 +185,7 @@ func (r *reader) checkFileIdentity() error {
 
 // checkFileSwitch is called at a format description. A dump that was reading a file when a reset
 // deleted it continues in a file of the new binlog. After a rotation, the next file has the time of
-// the rotate event, so only other switches need a query.
+// the rotate event, so only other switches need a query. The first file calls verifyStart.
 func (r *reader) checkFileSwitch(ctx context.Context) error {
 	if r.cfg.verifyStart != nil && r.format == nil {
 		return r.cfg.verifyStart(ctx)

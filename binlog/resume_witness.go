@@ -328,13 +328,15 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		case found.differs:
 			return "", reusedGTIDError(want, p)
 		case (file != "" || h.deleted != "") && found.offset == 0: // a lagging server may log it later, or the file may return
-			f.Verified = false
+			if f.Verified = false; file != "" {
+				err = errWitnessPending
+			}
 		case file == h.End.File && i == len(f.Txns)-1 && (found.logged.Kind != witness.Empty || want.Kind == witness.Empty):
 			f.Txns[i], f.Offset = found.logged, found.offset
 		}
 	}
 	if !f.Verified {
-		return p.Fingerprint, errWitnessPending
+		return p.Fingerprint, err
 	}
 	if f.File, err = describeFile(ctx, cfg, h.End.Position); errors.Is(err, ErrPurged) {
 		return p.Fingerprint, nil
