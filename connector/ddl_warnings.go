@@ -222,7 +222,9 @@ func (w *warningTracker) warnRenamed(renames []schema.Rename, position string) {
 	for _, r := range renames {
 		gainsTopic := !cfg.Filter.HasChangeTopic(r.From) && cfg.Filter.HasChangeTopic(r.To)
 		vacatesName := func(o schema.Rename) bool { return o.From == r.To }
-		if !gainsTopic || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
+		// A tracked name that leaves no table belonged to a view or a temporary table.
+		isView := w.Tracks(r.From) && w.Table(r.To) == nil && w.Unread()[r.To] == "" && !slices.ContainsFunc(renames, func(o schema.Rename) bool { return o.To == r.From })
+		if !gainsTopic || isView || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
 			continue
 		}
 		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",

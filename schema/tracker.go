@@ -285,9 +285,5 @@ func (id ID) IsSystem() bool { return isSystem(id.Database) }
 
 // isSystem reports whether database is one of the server's system databases.
 func isSystem(database string) bool {
-	switch strings.ToLower(database) {
-	case "mysql", "sys", "information_schema", "performance_schema":
-		return true
-	}
-	return false
+	return slices.Contains([]string{"mysql", "sys", "information_schema", "performance_schema"}, strings.ToLower(database))
 }

@@ -228,9 +228,5 @@ func (f *Filter) Column(id schema.ID, column string) bool {
 
 // IsSystemDatabase reports whether database is a system database. These are never captured.
 func IsSystemDatabase(database string) bool {
-	switch strings.ToLower(database) {
-	case "mysql", "information_schema", "performance_schema", "sys":
-		return true
-	}
-	return false
+	return slices.Contains([]string{"mysql", "information_schema", "performance_schema", "sys"}, strings.ToLower(database))
 }
