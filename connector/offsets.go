@@ -110,8 +110,9 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	next.Signals = sealer.Seal(next.Signals)
 	kept := next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
 	conditional := slices.ContainsFunc(jobs.List(last.Signals), jobs.Job.IsConditional)
-	if conditional && !kept && !cancels {
-		warn("the unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
+	onlyInLostState := level < offsets.Level3 && s.Delivery != config.Disabled && s.kafkaState().N < last.N
+	if (conditional && !kept || onlyInLostState) && !cancels {
+		warn("any unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	return plan
 }

@@ -59,8 +59,11 @@ func applyRemedy(w *world) bool {
 	reason := w.cluster.status().Reason()
 	if reason == nil {
 		// A backfill cannot finish if an undetected restore has hidden DDL.
-		stuck := w.trace.occurred("effect", "hidden-undo") && w.cluster.observer.hasLogged("the binlog has no DDL that explains this")
+		const phrase = "the binlog has no DDL that explains this"
+		stuck := w.trace.times("effect", "hidden-undo") > w.trace.times("stop", phrase) && w.cluster.observer.hasLogged(phrase) &&
+			len(w.cluster.status().State.Signals.Backfilling()) > 0
 		if stuck {
+			w.trace.count("stop", phrase)
 			w.operator.reset("now")
 		}
 		return stuck

@@ -142,5 +142,5 @@ func (c rowCheck) compareSnapshot(o obligation) []finding {
 	if len(c.records) > 0 && (o.signal == automatic || !lastOf(c.records).written.Before(o.requested)) {
 		return nil
 	}
-	return []finding{{defect: unfinished, signal: o.signal, stamp: origin, since: o.requested}}
+	return []finding{{defect: unfinished, signal: o.signal, conditional: o.minID != 0, stamp: origin, since: o.requested}}
 }

@@ -40,6 +40,7 @@ type excuse struct {
 	table, topic string
 	id           int64
 	signal       string
+	conditional  bool
 	// from and through are the first and last operation. through defaults to the current one.
 	from, through stamp
 
@@ -55,13 +56,14 @@ type finding struct {
 	table, topic string
 	id           int64
 	signal       string    // the unfinished snapshot's signal
+	conditional  bool      // that snapshot has a condition
 	stamp        stamp     // the operation whose change is affected
 	last         stamp     // the later operation, if any, that committed or restored that change
 	since        time.Time // only later excuses apply
 }
 
 func (e excuse) covers(f finding) bool {
-	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal)
+	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal) && matches(e.conditional, f.conditional)
 	return inScope && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
 }
 

@@ -99,7 +99,7 @@ func (o *observer) hasStartedOver(e entry) bool {
 
 func (o *observer) grantReport(r report, e entry) {
 	o.trace.count("report", r.phrase)
-	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through}
+	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through, conditional: r.phrase == conditionsWarning}
 	if r.field == "" {
 		granted.signal = cmp.Or(e.field("signal"), e.field("id"))
 		o.ledger.grant(granted)

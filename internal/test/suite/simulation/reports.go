@@ -10,6 +10,7 @@ type report struct {
 
 const (
 	renameWarning      = "consumers keep the rows that were published under the old table name"
+	conditionsWarning  = "any unfinished snapshots with a condition are cancelled"
 	newSnapshotWarning = "takes a new snapshot instead, which publishes no deletes"
 )
 
@@ -48,6 +49,6 @@ func reports() []report {
 
 		{"the unfinished initial snapshot is cancelled", neverRead, "summary", 0},
 		{"the unfinished signal snapshots are cancelled", unfinished, "", 0},
-		{"the unfinished snapshots with a condition are cancelled", unfinished, "", 0},
+		{conditionsWarning, unfinished, "", 0},
 	}
 }

@@ -34,6 +34,7 @@ func stops() []stop {
 		{phrase: "prepared an XA branch has changed", causes: undone},
 		{phrase: "missing GTIDs", causes: undone, fix: startOver},
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter", "hidden-undo"}},
+		{phrase: "definition differs from the connector's", causes: []string{"hidden-undo"}, fix: startOver},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
 		{phrase: "statement-format DML may have changed", causes: []string{"statement-format"}},
