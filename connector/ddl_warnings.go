@@ -216,15 +216,13 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 
 // warnRenamed warns if a rename turns an uncaptured table into a captured one. It does not warn
 // if the table replaces another table of that name in the same statement. Online schema change
-// tools swap in their copy that way. The tracker may not know the table.
+// tools swap in their copy that way. The tracker may not know the table, so a view also causes the warning.
 func (w *warningTracker) warnRenamed(renames []schema.Rename, position string) {
 	cfg := &w.s.cfg
 	for _, r := range renames {
 		gainsTopic := !cfg.Filter.HasChangeTopic(r.From) && cfg.Filter.HasChangeTopic(r.To)
 		vacatesName := func(o schema.Rename) bool { return o.From == r.To }
-		// A tracked name that leaves no table belonged to a view or a temporary table.
-		isView := w.Tracks(r.From) && w.Table(r.To) == nil && w.Unread()[r.To] == "" && !slices.ContainsFunc(renames, func(o schema.Rename) bool { return o.To == r.From })
-		if !gainsTopic || isView || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
+		if !gainsTopic || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
 			continue
 		}
 		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
