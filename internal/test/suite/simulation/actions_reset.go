@@ -59,7 +59,7 @@ func applyRemedy(w *world) bool {
 	reason := w.cluster.status().Reason()
 	if reason == nil {
 		// A backfill cannot finish if an undetected restore has hidden DDL.
-		const phrase = "the binlog has no DDL that explains this"
+		const phrase = "cannot backfill a table"
 		stuck := w.trace.times("effect", "hidden-undo") > w.trace.times("stop", phrase) && w.cluster.observer.hasLogged(phrase) &&
 			len(w.cluster.status().State.Signals.Backfilling()) > 0
 		if stuck {

@@ -196,7 +196,11 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
-		o.ledger.grant(excuse{source: "command skip", defects: lacksChanges, from: max(unread.stamp, setupStamp+1), through: skipped})
+		defects := lacksChanges
+		if o.ledger.trace.occurred("action", "lag") { // a snapshot of the replica may precede a skipped insert
+			defects |= unfinished
+		}
+		o.ledger.grant(excuse{source: "command skip", defects: defects, from: max(unread.stamp, setupStamp+1), through: skipped})
 		o.ledger.hideUndo()
 	}
 }
