@@ -21,7 +21,7 @@ const primary = "PRIMARY"
 func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	periods := slices.DeleteFunc(slices.Clone(src.periods), func(p Index) bool { return t.findIndex(p.Name) >= 0 })
 	all := &Table{Indexes: slices.Concat(t.Indexes, periods)}
-	inline := make([]bool, len(all.Indexes))
+	inline := slices.Repeat([]bool{false}, len(all.Indexes))
 	for i, k := range src.keys {
 		if k.ifNotExists && (before != nil && before.findIndex(k.effectiveName()) >= 0 || slices.ContainsFunc(src.keys[:i], k.isDuplicateOf)) {
 			continue
