@@ -33,6 +33,7 @@ func TestBridge(t *testing.T) {
 		{"LockRelease", testLockRelease},
 		{"Timeouts", testTimeouts},
 		{"PreparedBranch", testPreparedBranch},
+		{"CommitAfterClose", testCommitAfterClose},
 		{"Purge", testPurge},
 		{"PhysicalRestore", testPhysicalRestore},
 		{"Replica", testReplica},
@@ -278,4 +279,17 @@ func testPhysicalRestore(b *bubble) {
 	stream := s.tail(start)
 	b.check(stream.err)
 	b.expect("events", len(stream.micros), 4)
+}
+
+func testCommitAfterClose(b *bubble) {
+	const rows = 50
+	s := b.start()
+	other := s.Session()
+	defer other.Close()
+	for id := 2; id <= rows; id++ {
+		xid := fmt.Sprintf("'x%d'", id)
+		s.exec("XA START "+xid, insert(id), "XA END "+xid, "XA PREPARE "+xid)
+		b.run(other, "XA COMMIT "+xid)
+	}
+	b.expect("rows", b.run(other, "SELECT COUNT(*) FROM d.t"), rows)
 }

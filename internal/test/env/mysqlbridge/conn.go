@@ -127,6 +127,7 @@ func (c *conn) endSession() {
 		c.interrupt()
 		c.inject(packet{mysql.COM_RESET_CONNECTION})
 		c.send(packet{mysql.COM_QUIT}, 0)
+		s.awaitDetached(c.thread)
 	}
 	c.closeBackend()
 }

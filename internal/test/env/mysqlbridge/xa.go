@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
@@ -20,6 +21,18 @@ func (s *Server) listPrepared() (xids []string) {
 		xids = append(xids, formatXID(row[3].String, parseNumber(row[1].String), parseNumber(row[0].String)))
 	}
 	return xids
+}
+
+// awaitDetached waits until InnoDB has taken the prepared branch, if any, from a closing session.
+// MariaDB accepts another session's XA COMMIT before that, but leaves the branch prepared.
+func (s *Server) awaitDetached(thread int) {
+	if !s.isMariaDB() {
+		return
+	}
+	s.await("a prepared branch to detach", func() bool {
+		_, transactions, _ := strings.Cut(s.query("SHOW ENGINE INNODB STATUS").first("Status"), "LIST OF TRANSACTIONS")
+		return !strings.Contains(transactions, fmt.Sprintf(" thread id %d,", thread))
+	})
 }
 
 func (s *Server) rollBackPrepared() {
