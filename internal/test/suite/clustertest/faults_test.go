@@ -61,7 +61,7 @@ func (s *storm) purged() bool {
 	reader := s.purgeUnreadBinlog()
 	if s.rng.IntN(2) == 0 {
 		reader.Kill()
-		reader.Start()
+		s.restart(reader)
 	}
 	return true
 }
@@ -76,7 +76,7 @@ func (s *storm) killed(nodes ...*Node) bool {
 	s.mark()
 	s.over()
 	for _, n := range nodes {
-		n.Start()
+		s.restart(n)
 	}
 	return true
 }
@@ -93,7 +93,7 @@ func (s *storm) twoKilled() bool {
 	s.mark()
 	s.sleep(s.upTo(2 * s.silence))
 	for _, n := range nodes {
-		n.Start()
+		s.restart(n)
 	}
 	return true
 }
@@ -194,7 +194,7 @@ func (s *storm) startFrame() bool {
 	key, d := keys[s.rng.IntN(len(keys))], way(s.rng)
 	n := s.owner()
 	n.Kill()
-	defer n.Start()
+	defer s.restart(n)
 	ctx, cancel := context.WithTimeout(s.t.Context(), 4*s.silence)
 	defer cancel()
 	return s.meddle(s.Hold(ctx, func(k *proxy.Kafka) *proxy.Hold { return k.Hold(key, d) }))
@@ -214,7 +214,7 @@ func (s *storm) lateFrame() bool {
 		defer n.Resume()
 	} else {
 		n.Kill()
-		defer n.Start()
+		defer s.restart(n)
 	}
 	s.mark()
 	s.over()
@@ -227,7 +227,7 @@ func (s *storm) stopped(n *Node) bool {
 	s.mark()
 	n.Stop()
 	s.sleep(s.upTo(time.Second))
-	n.Start()
+	s.restart(n)
 	return true
 }
 
@@ -335,7 +335,7 @@ func (s *storm) diskFull() bool {
 		s.t.Fatal(err)
 	}
 	if !s.small.Running() {
-		s.small.Start()
+		s.restart(s.small)
 	}
 	return true
 }

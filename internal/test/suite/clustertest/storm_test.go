@@ -1,9 +1,11 @@
 package clustertest
 
 import (
+	"bytes"
 	"cmp"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +24,8 @@ type storm struct {
 
 	struck   time.Time // when the fault at hand began
 	upcoming int       // an entry that had not begun then
+
+	crashLoops int // see restart
 }
 
 // newStorm has a cluster with the slower timing, which two cores that are busy
@@ -88,6 +92,31 @@ func (s *storm) one(x trouble) {
 // through it.
 func (s *storm) mark() {
 	s.struck, s.upcoming = time.Now(), s.bank.Upcoming()
+}
+
+// restart starts a node that has exited. Random kills occasionally interrupt three consecutive starts
+// of the connector on one node, which cdcd must treat as a crash loop. restart then resets the count.
+// If that happens often, cdcd does not recognize a successful start, and the test fails.
+func (s *storm) restart(n *Node) {
+	s.t.Helper()
+	const faultsPerLoop = 100
+	found := false
+	for _, name := range []string{"starts.json", "archiver-starts.json"} {
+		path := filepath.Join(n.Dir, "data", name)
+		if notes, _ := os.ReadFile(path); bytes.Contains(notes, []byte(`"attempts":3`)) { // the file may not exist
+			found = true
+			s.t.Logf("%s was killed during three consecutive starts; removing %s", n.ID, name)
+			if err := os.Remove(path); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+	}
+	if found {
+		if s.crashLoops++; s.crashLoops > 1+s.tally.Total()/faultsPerLoop {
+			s.t.Errorf("%d crash loops in %d faults", s.crashLoops, s.tally.Total())
+		}
+	}
+	n.Start()
 }
 
 // upTo is a random while.
