@@ -11,8 +11,10 @@ import (
 // Server error codes that go-mysql does not define.
 const (
 	codeKilledMaria    = 1927
+	codeTimedOutMaria  = 1969
 	codeServerGone     = 2006 // a proxy forwards this client error and the next
 	codeServerLost     = 2013
+	codeTimedOut       = 3024
 	codeOffline        = 3032
 	codeNotAvailable   = 3168
 	codeIdleTooLong    = 4031
@@ -33,10 +35,10 @@ func IsTransient(err error) bool {
 	}, e.Code)
 }
 
-// IsRejection reports whether err is a server error that [IsTransient] does not list.
+// IsRejection reports whether err is a server error that is neither a statement timeout nor listed by [IsTransient].
 func IsRejection(err error) bool {
-	_, fromServer := errors.AsType[*mysql.MyError](err)
-	return fromServer && !IsTransient(err)
+	e, fromServer := errors.AsType[*mysql.MyError](err)
+	return fromServer && !IsTransient(err) && e.Code != codeTimedOut && e.Code != codeTimedOutMaria
 }
 
 // RedactToken replaces the message of a login error that quotes an IAM token, as a proxy might.

@@ -17,3 +17,14 @@ func TestRedactToken(t *testing.T) {
 		}
 	}
 }
+
+func TestIsRejection(t *testing.T) {
+	for code, want := range map[uint16]bool{
+		mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR: true, mysql.ER_SP_DOES_NOT_EXIST: true,
+		mysql.ER_QUERY_INTERRUPTED: false, 1969: false, 3024: false,
+	} {
+		if got := IsRejection(fmt.Errorf("query: %w", mysql.NewError(code, ""))); got != want {
+			t.Errorf("error %d: got %v, want %v", code, got, want)
+		}
+	}
+}
