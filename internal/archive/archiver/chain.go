@@ -34,7 +34,8 @@ type chain struct {
 	stopping <-chan struct{} // closed when the dump ends
 
 	checked  atomic.Pointer[event.Position] // the end of the binlog at the last successful inspection
-	unusable atomic.Pointer[refusal]
+	unlogged atomic.Pointer[error]          // the server.ErrUnlogged of an inspection
+	rejected atomic.Pointer[rejectedLogin]
 }
 
 // planChain chooses the server, start position and timeline of the next chain.

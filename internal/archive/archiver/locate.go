@@ -113,7 +113,7 @@ func (a *Archiver) verifyOffset(ctx context.Context, s *candidate, p point) (val
 		return valid, err
 	}
 	// The binlog was reset. If the server logged its own GTIDs again, they are other transactions.
-	// Unlike the connector, the archiver has no witnesses to compare, so it does not exempt Galera nodes.
+	// Unlike the connector, the archiver does not exempt Galera nodes: a wrong guess only causes a reported gap.
 	read, err := position.Parse(p.Position)
 	if s.HasGTIDs && s.Reuses(read.Before, file.Name) {
 		return false, binlog.ErrPurged

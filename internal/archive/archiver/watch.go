@@ -188,8 +188,8 @@ func planChecks(s *server.Server, list *source.ServerList) (interval time.Durati
 	return server.CheckInterval(list), true
 }
 
-// refusal is the result of an inspection that should not be repeated yet.
-type refusal struct {
+// rejectedLogin is a login that should not be repeated yet.
+type rejectedLogin struct {
 	err error
 	cfg *Config
 	at  time.Time
@@ -202,8 +202,10 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 	if current, _ := c.connector.Config(false); current.continues(cfg) {
 		cfg = current
 	}
-	last := c.unusable.Load()
-	if last != nil && (errors.Is(last.err, server.ErrUnlogged) || last.cfg == cfg && time.Since(last.at) < longestBackoff) {
+	if unlogged := c.unlogged.Load(); unlogged != nil {
+		return nil, *unlogged
+	}
+	if last := c.rejected.Load(); last != nil && last.cfg == cfg && time.Since(last.at) < longestBackoff {
 		return nil, last.err
 	}
 	s, err := dialServer(ctx, cfg, e, position.Executed)
@@ -218,10 +220,10 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 		c.checked.Store(&end)
 		return s.Server, nil
 	case errors.Is(err, server.ErrUnlogged):
-		c.unusable.Store(&refusal{err: err})
+		c.unlogged.Store(new(err))
 		c.reportUnlogged(e, err)
 	case errors.Is(err, source.ErrAccess) && cfg.Source.IAM == nil: // the next request for a token may succeed
-		c.unusable.CompareAndSwap(last, &refusal{err, cfg, time.Now()})
+		c.rejected.Store(&rejectedLogin{err, cfg, time.Now()})
 	}
 	return nil, err
 }
@@ -236,8 +238,8 @@ func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	_, err := c.inspectServer(ctx)
-	if last := c.unusable.Load(); last != nil && errors.Is(last.err, server.ErrUnlogged) { // possibly from watch
-		return last.err
+	if unlogged := c.unlogged.Load(); unlogged != nil { // possibly from watch
+		return *unlogged
 	}
 	if err != nil && c.tracker.shouldLog("unchecked", c.start.server.ID) {
 		c.log.Warn("archiving although the server's inspection failed", zap.Error(err))
