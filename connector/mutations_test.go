@@ -67,7 +67,7 @@ var _ = mutant.Replace(mutant.ResetDropsDefinitions, (*session).forgetChangedTab
 
 var _ = mutant.Replace(mutant.ResetDropsConditions, Offsets.Seal, func(s Offsets, plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
 	plan = s.Seal(plan, key, level)
-	plan.Summary, _, _ = strings.Cut(plan.Summary, "Warning: any unfinished snapshots with a condition")
+	plan.Summary = strings.ReplaceAll(plan.Summary, "any unfinished snapshots with a condition are cancelled", "")
 	return plan
 })
 

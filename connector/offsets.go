@@ -88,8 +88,16 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	warn := func(text string) { plan.Summary = strings.TrimSpace(plan.Summary + " Warning: " + text) }
 	last, next := s.lastState(), &plan.State
 	cancels := s.cancelsSignals(*next)
+	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
+	next.Signals = sealer.Seal(next.Signals)
+	kept := next.N == 0 || next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
+	conditional := slices.ContainsFunc(jobs.List(last.Signals), jobs.Job.IsConditional)
+	storedBeforeLevel3 := level < offsets.Level3 || last.Keys == ""
+	onlyInLostState := storedBeforeLevel3 && s.Delivery != config.Disabled && s.kafkaState().N < last.N
 	if cancels {
 		warn("the unfinished signal snapshots are cancelled; send their signals again.")
+	} else if conditional && !kept || onlyInLostState {
+		warn("any unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	if next.N == 0 { // the connector resumes from Kafka's state
 		return plan
@@ -105,14 +113,6 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	}
 	if len(backfills) > 0 {
 		warn("the unfinished backfills are cancelled; unless snapshot.mode takes a snapshot, request one of " + message.List(backfills, maxSummaryNames) + ".")
-	}
-	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
-	next.Signals = sealer.Seal(next.Signals)
-	kept := next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
-	conditional := slices.ContainsFunc(jobs.List(last.Signals), jobs.Job.IsConditional)
-	onlyInLostState := level < offsets.Level3 && s.Delivery != config.Disabled && s.kafkaState().N < last.N
-	if (conditional && !kept || onlyInLostState) && !cancels {
-		warn("any unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	return plan
 }

@@ -136,3 +136,21 @@ func TestSeal_ReportsCancelledBackfill(t *testing.T) {
 		}
 	}
 }
+
+// Before level 3, only the state topic has the snapshots with a condition.
+func TestSeal_ReportsConditionsOfLostState(t *testing.T) {
+	f := func(to Target, inKafka uint64, level offsets.Level, keys event.KeyVersion, want bool) {
+		t.Helper()
+		s := standing(inTopic(5, inKafka), mirrored(8))
+		s.Raft.State.Keys = keys
+		next, err := s.Reset(to, event.Position{})
+		summary := s.Seal(ResetPlan{State: next}, property.Key{}, level).Summary
+		if err != nil || strings.Contains(summary, "with a condition are cancelled") != want {
+			t.Errorf("got the summary %q, %v", summary, err)
+		}
+	}
+	f(ToKafka, 7, offsets.Level2, "", true)
+	f(ToKafka, 8, offsets.Level2, "", false)
+	f(ToLast, 7, offsets.Level3, "", true) // finalized since the last commit
+	f(ToLast, 7, offsets.Level3, event.DebeziumKeys, false)
+}
