@@ -119,12 +119,14 @@ func stopReplica(w *world, _ arguments) {
 		catchUp(w)
 		w.db.replica().SetApplying(false)
 		w.damage.replicaStop = w.journal.stamp()
+		w.ledger.beginLag()
 	}
 }
 
 func catchUp(w *world) {
 	w.db.catchUp(w.ctx)
 	w.damage.replicaStop = 0
+	w.ledger.endLag()
 }
 
 // switchOver exchanges the roles of the servers without any loss. Prepared transactions survive.
@@ -152,4 +154,5 @@ func reloadReplica(w *world, _ arguments) {
 	w.ledger.hideUndo()
 	w.db.reloadReplica()
 	w.damage.replicaStop = 0
+	w.ledger.endLag()
 }

@@ -3,10 +3,12 @@ package simulation
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"cdcd/connector"
+	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -60,8 +62,10 @@ func applyRemedy(w *world) bool {
 	if reason == nil {
 		// A backfill cannot finish if an undetected restore has hidden DDL.
 		const phrase = "cannot backfill a table"
-		stuck := w.trace.times("effect", "hidden-undo") > w.trace.times("stop", phrase) && w.cluster.observer.hasLogged(phrase) &&
-			len(w.cluster.status().State.Signals.Backfilling()) > 0
+		hasFailed := func(b event.Backfill) bool {
+			return w.cluster.observer.hasLogged(phrase + "; fix the cause and restart the connector table=" + b.Table.String())
+		}
+		stuck := w.trace.occurred("effect", "hidden-undo") && slices.ContainsFunc(w.cluster.status().State.Signals.Backfilling(), hasFailed)
 		if stuck {
 			w.trace.count("stop", phrase)
 			w.operator.reset("now")
@@ -97,13 +101,15 @@ func defineTable(w *world, table, transaction string) {
 	w.operator.setSchema(schema.ID{Database: database, Name: name}, transaction, o.definitions[table])
 }
 
-// followResetAdvice resets to the first target that an error names, or to a time if the error offers
-// that for a mirror. If the command is refused, it starts over, as the runbook advises.
+// followResetAdvice resets to the first target that an error names, unless it offers another for this
+// situation. If the command is refused, it starts over, as the runbook advises.
 func followResetAdvice(w *world, message, to string) {
 	var done bool
 	switch {
 	case to == "TIME", w.operator.onMirror && strings.Contains(message, "--to TIME"):
 		done = rewindTo(w, w.journal.find(func(o operation) bool { return o.stamp > setupStamp }))
+	case strings.Contains(message, connector.ErrOtherDeployment.Error()): // there is no other deployment
+		done = w.operator.reset(connector.ToKafka)
 	case to == "last", to == "kafka", to == "now":
 		done = w.operator.reset(connector.Target(to))
 	case strings.Contains(message, "statement format"):

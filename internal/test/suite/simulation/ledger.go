@@ -91,6 +91,40 @@ type ledger struct {
 	excuses     []excuse
 	obligations []obligation
 	undoneFrom  stamp // the first operation that was undone since the connector last started over, or 0
+	lags        []lag
+}
+
+// lag is a range of operations that the replica did not apply immediately.
+type lag struct{ from, through stamp }
+
+func (l *ledger) beginLag() {
+	from := l.journal.stamp() + 1
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lags = append(l.lags, lag{from, forever})
+}
+
+func (l *ledger) endLag() {
+	now := l.journal.stamp()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range l.lags {
+		l.lags[i].through = min(l.lags[i].through, now)
+	}
+}
+
+// excuseSkip excuses the loss of operations that the operator has skipped. A snapshot of a lagging
+// replica may also lack their rows.
+func (l *ledger) excuseSkip(from, through stamp) {
+	l.grant(excuse{source: "command skip", defects: lacksChanges, from: from, through: through})
+	l.mu.Lock()
+	lags := slices.Clone(l.lags)
+	l.mu.Unlock()
+	for _, lag := range lags {
+		if first, last := max(from, lag.from), min(through, lag.through); first <= last {
+			l.grant(excuse{source: "command skip", defects: unfinished, from: first, through: last})
+		}
+	}
 }
 
 func (l *ledger) grant(e excuse) {

@@ -68,6 +68,7 @@ func (o *observer) onLog(source string, e entry) {
 	}
 	if o.hasStartedOver(e) {
 		o.ledger.forgetUndo()
+		o.trace.expire("effect", "hidden-undo")
 	}
 	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
 		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
@@ -99,7 +100,7 @@ func (o *observer) hasStartedOver(e entry) bool {
 
 func (o *observer) grantReport(r report, e entry) {
 	o.trace.count("report", r.phrase)
-	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through, conditional: r.phrase == conditionsWarning}
+	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through, conditional: r.phrase == conditionsWarning || r.phrase == restartWarning}
 	if r.field == "" {
 		granted.signal = cmp.Or(e.field("signal"), e.field("id"))
 		o.ledger.grant(granted)

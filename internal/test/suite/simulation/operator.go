@@ -196,11 +196,7 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
-		defects := lacksChanges
-		if o.ledger.trace.occurred("action", "lag") { // a snapshot of the replica may precede a skipped insert
-			defects |= unfinished
-		}
-		o.ledger.grant(excuse{source: "command skip", defects: defects, from: max(unread.stamp, setupStamp+1), through: skipped})
+		o.ledger.excuseSkip(max(unread.stamp, setupStamp+1), skipped)
 		o.ledger.hideUndo()
 	}
 }

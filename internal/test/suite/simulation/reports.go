@@ -11,6 +11,7 @@ type report struct {
 const (
 	renameWarning      = "consumers keep the rows that were published under the old table name"
 	conditionsWarning  = "any unfinished snapshots with a condition are cancelled"
+	restartWarning     = "a restart will cancel the queued snapshots that have a condition"
 	newSnapshotWarning = "takes a new snapshot instead, which publishes no deletes"
 )
 
@@ -43,7 +44,7 @@ func reports() []report {
 		{"cannot copy the state to raft before a response", unfinished, "", 0},
 		{"cannot backfill a table", neverRead, "table", 0},
 		{"backfill cancelled by the configuration", neverRead, "tables", 0},
-		{"a restart will cancel the queued snapshots that have a condition", unfinished, "", 0},
+		{restartWarning, unfinished, "", 0},
 		{"deletes may be lost if the connector restarts again", lacksDeletes, "", untilNextStart},
 		{newSnapshotWarning, lacksDeletes | repeat, "", untilNextStart},
 

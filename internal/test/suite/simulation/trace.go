@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -32,12 +33,13 @@ func (v violation) String() string { return v.property + ": " + v.detail }
 type trace struct {
 	began time.Time
 
-	mu     sync.Mutex
-	result result
+	mu      sync.Mutex
+	result  result
+	expired map[string]bool // see expire
 }
 
 func newTrace() *trace {
-	return &trace{began: time.Now(), result: result{counts: map[string]int{}, tables: map[string]string{}, topics: map[string]string{}}}
+	return &trace{began: time.Now(), expired: map[string]bool{}, result: result{counts: map[string]int{}, tables: map[string]string{}, topics: map[string]string{}}}
 }
 
 func (t *trace) printf(format string, args ...any) {
@@ -58,6 +60,14 @@ func (t *trace) count(group, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.result.counts[group+" "+name]++
+	delete(t.expired, group+" "+name)
+}
+
+// expire hides an event from occurred until it is counted again.
+func (t *trace) expire(group, name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.expired[group+" "+name] = true
 }
 
 // times returns the sum of some counts.
@@ -70,7 +80,11 @@ func (t *trace) times(group string, names ...string) (n int) {
 	return n
 }
 
-func (t *trace) occurred(group string, names ...string) bool { return t.times(group, names...) > 0 }
+func (t *trace) occurred(group string, names ...string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(names, func(name string) bool { return t.result.counts[group+" "+name] > 0 && !t.expired[group+" "+name] })
+}
 
 // lacksFingerprints reports whether raft may have a position without a fingerprint.
 func (t *trace) lacksFingerprints() bool {
