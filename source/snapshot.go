@@ -32,7 +32,7 @@ func (s SnapshotSession) StreamAll(ctx context.Context, statements string, row f
 // wrapTableChanged wraps err in [snapshot.ErrChanged] if it means that a table was altered or
 // dropped during the snapshot.
 func wrapTableChanged(err error) error {
-	if IsNoSuchTable(err) || HasCode(err, mysql.ER_TABLE_DEF_CHANGED, mysql.ER_BAD_FIELD_ERROR) {
+	if IsNoSuchTable(err) || HasCode(err, mysql.ER_TABLE_DEF_CHANGED, mysql.ER_BAD_FIELD_ERROR, mysql.ER_KEY_DOES_NOT_EXITS) {
 		return fmt.Errorf("%w: %w", snapshot.ErrChanged, err)
 	}
 	return err
