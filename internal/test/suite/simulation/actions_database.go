@@ -99,6 +99,7 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		w.db.reloadReplica()
 		w.journal.undoAfter(kept)
 		w.damage = databaseDamage{}
+		w.ledger.endLag()
 	})
 }
 
