@@ -112,9 +112,14 @@ func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, in
 	fingerprint, err := binlog.Fingerprint(ctx, t.fingerprintConfig(srv, info), info.Position)
 	if errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		t.warnUndetectedRestore(err)
-		return fingerprint, nil
+	} else if err != nil {
+		return "", err
 	}
-	return fingerprint, err
+	// The dumps use new connections, which would succeed on a server that was restored in the meantime.
+	if _, err := srv.Query(ctx, "SELECT 1"); err != nil {
+		return "", fmt.Errorf("inspect the server: %w", err)
+	}
+	return fingerprint, nil
 }
 
 // rejectDiverged replaces an ErrLagging if the server has continued without the missing transactions,
