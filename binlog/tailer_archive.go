@@ -448,7 +448,7 @@ func (t *Tailer) leaveChain(err error) error {
 		return fmt.Errorf("%w: %w", ErrInterrupted, err)
 	}
 	d.chain = stream.cursor.Segment()
-	if errors.Is(err, io.EOF) {
+	if errors.Is(err, io.EOF) || errors.Is(err, errLeaveChain) {
 		err = fmt.Errorf("the events up to segment %s do not continue position %s", d.chain.Name, t.last)
 	}
 	if r.inTxn {
