@@ -102,6 +102,10 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	if next.N == 0 { // the connector resumes from Kafka's state
 		return plan
 	}
+	if next.Schema == 0 && last.Schema != 0 && !s.lacksKafkaState() {
+		// The next start could otherwise take the lists of an interrupted start for those of the last run.
+		plan.Committed = max(last.Schema, s.kafkaState().Schema)
+	}
 	if !last.Snapshot.IsComplete() && next.Snapshot == nil && !next.Position.IsZero() {
 		warn("the unfinished initial snapshot is cancelled; request a snapshot of " + listUnfinished(last.Snapshot) + ".")
 	}

@@ -154,3 +154,20 @@ func TestSeal_ReportsConditionsOfLostState(t *testing.T) {
 	f(ToLast, 7, offsets.Level3, "", true) // finalized since the last commit
 	f(ToLast, 7, offsets.Level3, event.DebeziumKeys, false)
 }
+
+func TestSeal_DiscardsUncommittedHistory(t *testing.T) {
+	state := at(9)
+	state.Schema = 4
+	f := func(s Offsets, to Target, want schema.Version) {
+		t.Helper()
+		s.Raft = Stored{State: state, Tables: 7}
+		next, err := s.Reset(to, at(1).Position)
+		if got := s.Seal(ResetPlan{State: next}, property.Key{}, offsets.Newest).Committed; err != nil || got != want {
+			t.Errorf("got version %d, %v; want %d", got, err, want)
+		}
+	}
+	f(Offsets{Delivery: config.Disabled}, ToNow, 4)
+	f(Offsets{Delivery: config.Disabled}, "binlog.000002:4", 4)
+	f(Offsets{Delivery: config.Disabled}, ToLast, 0) // the state keeps its version
+	f(Offsets{Unread: errors.New("connection refused")}, ToNow, 0)
+}

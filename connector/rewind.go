@@ -43,6 +43,8 @@ func (t Target) Time() (time.Time, error) {
 type ResetPlan struct {
 	State  event.State
 	Tables []*schema.Table // entries to append to the schema history before State is stored
+	// Committed is the version after which the schema history is deleted first, or 0 to keep it all.
+	Committed schema.Version
 	// Summary names the server that was used and, for a time, the first transaction. It may be "".
 	Summary string
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.

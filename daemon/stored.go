@@ -269,20 +269,5 @@ func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (
 // new connector session that has no Kafka producer. State from such a session overrides the
 // position in the Kafka state topic.
 func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
-	if err := sc.openSession(ctx); err != nil {
-		return err
-	}
-	return sc.storeState(ctx, s)
-}
-
-// storeState writes the connector state to raft; call openSession first.
-func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
-	return sc.store.Reset(ctx, sc.seal(connector.ResetPlan{State: s}).State)
-}
-
-// openSession registers this process in raft as the writer of the connector's state, without a
-// Kafka producer, so that an operator's command can edit the state.
-func (sc *StoredConnector) openSession(ctx context.Context) error {
-	_, err := sc.store.Session(ctx, offsets.NoProducer, offsets.SessionID(sc.offsets.Above()))
-	return err
+	return sc.storePlan(ctx, connector.ResetPlan{State: s})
 }

@@ -8,6 +8,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/property"
 	"cdcd/internal/reset"
+	"cdcd/offsets"
 )
 
 // Plan is like [StoredConnector.PlanReset], but also accepts a time. Pass the result to
@@ -43,11 +44,22 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 	if uint64(now.Session.ID) != sc.offsets.Raft.Session || !bytes.Equal(now.Config, sc.sealed) {
 		return fmt.Errorf("%w: connector %s was started, reconfigured or reset meanwhile; stop it and repeat the reset", connector.ErrNoReset, sc.Name())
 	}
-	if err := sc.openSession(ctx); err != nil {
+	return sc.storePlan(ctx, plan)
+}
+
+// storePlan writes a plan to raft, in a new session without a Kafka producer.
+func (sc *StoredConnector) storePlan(ctx context.Context, plan connector.ResetPlan) error {
+	plan = sc.seal(plan)
+	if _, err := sc.store.Session(ctx, offsets.NoProducer, offsets.SessionID(sc.offsets.Above())); err != nil {
 		return err
+	}
+	if plan.Committed != 0 {
+		if err := sc.store.Forget(ctx, offsets.TableVersion(plan.Committed)); err != nil {
+			return err
+		}
 	}
 	if err := putTables(ctx, sc.store, plan.Tables); err != nil {
 		return err
 	}
-	return sc.storeState(ctx, plan.State)
+	return sc.store.Reset(ctx, plan.State)
 }

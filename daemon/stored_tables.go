@@ -6,7 +6,6 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/event"
-	"cdcd/offsets"
 	"cdcd/schema"
 )
 
@@ -48,18 +47,5 @@ func (sc *StoredConnector) DefineWarning(state event.State) string {
 // discards the unreferenced definition when it starts. Unfinished snapshots restart their current
 // table, because raft stores no row keys.
 func (sc *StoredConnector) DefineTable(ctx context.Context, table *schema.Table, state event.State) error {
-	versions, err := encodeTables([]*schema.Table{table})
-	if err != nil {
-		return err
-	}
-	if err := sc.openSession(ctx); err != nil {
-		return err
-	}
-	if err := sc.store.Forget(ctx, offsets.TableVersion(state.Schema-1)); err != nil {
-		return err
-	}
-	if err := sc.store.PutTables(ctx, versions); err != nil {
-		return err
-	}
-	return sc.storeState(ctx, state)
+	return sc.storePlan(ctx, connector.ResetPlan{State: state, Tables: []*schema.Table{table}, Committed: state.Schema - 1})
 }

@@ -212,7 +212,7 @@ func (o *operator) setSchema(id schema.ID, from, definition string) {
 		if err != nil {
 			return edit{}, err
 		}
-		return edit{plan: connector.ResetPlan{State: state, Tables: []*schema.Table{schema.Given(table, from, state.Schema)}}, truncates: true}, nil
+		return edit{plan: connector.ResetPlan{State: state, Tables: []*schema.Table{schema.Given(table, from, state.Schema)}, Committed: state.Schema - 1}}, nil
 	})
 }
 

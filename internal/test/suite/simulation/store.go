@@ -148,18 +148,17 @@ func (s *store) Tables(ctx context.Context, v schema.Version) (tables []*schema.
 
 // edit is the result of an operator's command.
 type edit struct {
-	plan      connector.ResetPlan
-	truncates bool  // the plan's table replaces the history after the previous version
-	skipped   stamp // see excuseMove
+	plan    connector.ResetPlan
+	skipped stamp // see excuseMove
 }
 
-// edit makes the writes of Apply or DefineTable in package daemon.
+// edit makes the writes of storePlan in package daemon.
 func (s *store) edit(ctx context.Context, e edit, above uint64) error {
 	if _, err := s.Session(ctx, connector.NoProducer, above); err != nil {
 		return err
 	}
-	if e.truncates {
-		if _, err := s.Tables(ctx, e.plan.State.Schema-1); err != nil {
+	if e.plan.Committed != 0 {
+		if _, err := s.Tables(ctx, e.plan.Committed); err != nil {
 			return err
 		}
 	}
