@@ -58,6 +58,7 @@ func (o *observer) hasLogged(text string) bool {
 func (o *observer) onLog(source string, e entry) {
 	o.mu.Lock()
 	o.logged = append(o.logged, e.text)
+	mode := lastOf(o.starts).settings["snapshot"]
 	o.mu.Unlock()
 	o.trace.printf("%s: %s", source, e.text)
 	o.trace.checkNoRowValues("the log", e.text)
@@ -75,6 +76,9 @@ func (o *observer) onLog(source string, e entry) {
 	}
 	if e.message == "starting the initial snapshot" && o.trace.occurred("action", "alter-key") && o.trace.occurred("snapshot", "resumed") {
 		o.ledger.except(reorderedSnapshot, excuse{})
+	}
+	if e.message == "starting the initial snapshot" && mode == "initial_only" { // it publishes the rows that changed while its view opened
+		o.ledger.grant(excuse{source: "option snapshot=initial_only", defects: repeat})
 	}
 	if e.message == "backfilling a renamed table" && o.trace.occurred("snapshot", "resumed") {
 		o.ledger.except(reorderedSnapshot, excuse{topic: contractTopic})
