@@ -44,6 +44,7 @@ func reports() []report {
 		{"cannot copy the state to raft before a response", unfinished, "", 0},
 		{"cannot backfill a table", neverRead, "table", 0},
 		{"backfill cancelled by the configuration", neverRead, "tables", 0},
+		{"backfill cancelled under the old name of a renamed table", unfinished, "tables", 0},
 		{restartWarning, unfinished, "", 0},
 		{"deletes may be lost if the connector restarts again", lacksDeletes, "", untilNextStart},
 		{newSnapshotWarning, lacksDeletes | repeat, "", untilNextStart},
