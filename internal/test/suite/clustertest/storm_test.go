@@ -95,7 +95,7 @@ func (s *storm) mark() {
 }
 
 // restart starts a node that has exited. Random kills occasionally interrupt three consecutive starts
-// of the connector on one node, which cdcd must treat as a crash loop. restart then resets the count.
+// of the connector on one node, which cdcd must treat as a crash loop. The count is then reset.
 // If that happens often, cdcd does not recognize a successful start, and the test fails.
 func (s *storm) restart(n *Node) {
 	s.t.Helper()
