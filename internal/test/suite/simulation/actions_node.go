@@ -44,6 +44,7 @@ func restoreDataDir(w *world, _ arguments) {
 func replaceRaft(w *world, r *raft) {
 	stored := w.cluster.raft.stored()
 	if !stored.Fenced || w.cluster.settings["delivery"] == "at-least-once" || w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
+		w.trace.count("effect", string(lostPosition))
 		w.ledger.except(lostPosition, excuse{through: untilNextStart})
 	}
 	restartOn(w, r)
