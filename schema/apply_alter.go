@@ -380,7 +380,7 @@ func (a *alteration) apply() error {
 	a.keepRowIDFirst(slots)
 	a.after.dropPeriods(a.f.src.droppedPeriods)
 	a.updateIndexes(slots)
-	a.after.Columns = nil
+	a.after.Columns = make([]Column, 0, len(slots))
 	for i := range slots {
 		a.after.Columns = append(a.after.Columns, slots[i].column)
 	}
@@ -405,7 +405,7 @@ type columnSlot struct {
 // changes applied. A column that FIRST or AFTER moves is left in its old position for now,
 // because an earlier AFTER clause may refer to it.
 func (a *alteration) retainedColumns() []columnSlot {
-	var out []columnSlot
+	out := make([]columnSlot, 0, len(a.after.Columns)+len(a.definitions))
 	for i, c := range a.after.Columns {
 		name := foldName(a.before.Columns[i].Name)
 		if to, ok := a.revealed[name]; ok {
