@@ -49,7 +49,7 @@ func rowChecks(w *world, topic, table string) map[int64]rowCheck {
 }
 
 func auditRecords(w *world, topic string, id int64, c rowCheck) {
-	if c.hasWrongValue() && !w.trace.occurred("effect", "forgotten-restore") { // see undetectedRestore
+	if c.hasWrongValue() && !w.trace.occurred("effect", "forgotten-restore") { // see undetected-restore in docs/internals/simulation.md
 		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
 	}
 	var overlap time.Duration
