@@ -45,7 +45,7 @@ func purgeBinlog(w *world, args arguments) {
 	file := rotate(w.ctx, s)
 	catchUp(w)
 	virtual.Sleep(10 * time.Millisecond) // idle dumps move to the new file
-	w.ledger.hideUndo()
+	w.ledger.eraseUndo()
 	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
 }
 
@@ -82,7 +82,7 @@ func undoOperations(w *world, kept stamp, undo func()) {
 			w.db.replica().follow(nil)
 		}
 		virtual.Sleep(time.Second) // cdcd cannot tell apart transactions of the same second
-		w.ledger.hideUndo()
+		w.ledger.eraseUndo()
 		// The connector's own watermarks and a rotation can be undone too.
 		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
 			w.trace.count("effect", "undo")
@@ -152,7 +152,7 @@ func failOver(w *world, _ arguments) {
 
 func reloadReplica(w *world, _ arguments) {
 	w.app.commitAll(true)
-	w.ledger.hideUndo()
+	w.ledger.eraseUndo()
 	w.db.reloadReplica()
 	w.damage.replicaStop = 0
 	w.ledger.endLag()

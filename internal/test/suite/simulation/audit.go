@@ -49,7 +49,7 @@ func rowChecks(w *world, topic, table string) map[int64]rowCheck {
 }
 
 func auditRecords(w *world, topic string, id int64, c rowCheck) {
-	if c.hasWrongValue() && !w.trace.occurred("effect", "forgotten-restore") { // see undetected-restore in docs/internals/simulation.md
+	if c.hasWrongValue() && !w.trace.occurred("effect", "erased-ddl") { // see undetected-restore in docs/internals/simulation.md
 		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
 	}
 	var overlap time.Duration
@@ -74,6 +74,9 @@ func auditTopic(w *world, topic, table string) (verdict string) {
 			verdict = topicExcused
 		}
 		findings = append(findings, c.compareSequence()...)
+		if w.trace.occurred("effect", "erased-ddl") && slices.ContainsFunc(findings, isUnknownChange) {
+			continue
+		}
 		for _, o := range obligations {
 			findings = append(findings, c.compareSnapshot(o)...)
 		}
@@ -91,6 +94,9 @@ func auditTopic(w *world, topic, table string) (verdict string) {
 	}
 	return verdict
 }
+
+// isUnknownChange reports whether a record matches no operation, as one with wrong values does.
+func isUnknownChange(f finding) bool { return f.defect == repeat && f.stamp == 0 }
 
 // excuseLetters excuses the rows that the dead letter topic names.
 func excuseLetters(w *world) {

@@ -166,6 +166,14 @@ func (l *ledger) hideUndo() {
 	}
 }
 
+// eraseUndo is like hideUndo, for the deletion of the binlog files that would reveal the undo.
+func (l *ledger) eraseUndo() {
+	before := l.trace.times("effect", "hidden-undo")
+	if l.hideUndo(); l.trace.times("effect", "hidden-undo") > before && l.trace.occurred("action", "alter") {
+		l.trace.count("effect", "erased-ddl") // the connector may decode rows with an undone definition
+	}
+}
+
 // endCommands limits the excuses with untilNextStart that were granted before a session began.
 func (l *ledger) endCommands(sessionBegan time.Time) {
 	l.mu.Lock()

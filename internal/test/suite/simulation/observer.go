@@ -121,9 +121,6 @@ func (o *observer) grantReport(r report, e entry) {
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
 	previous, outputs := lastOf(o.starts), s.outputs()
-	if o.discards && o.trace.occurred("effect", "hidden-undo") {
-		o.trace.count("effect", "forgotten-restore") // the connector may resume with undone table definitions
-	}
 	o.starts, o.discards = append(o.starts, start{time.Now(), s, outputs}), false
 	o.mu.Unlock()
 	for name, chosen := range s {
