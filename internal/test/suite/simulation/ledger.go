@@ -157,19 +157,22 @@ func (l *ledger) forgetUndo() (from stamp) {
 	return from
 }
 
-// hideUndo is called if the evidence of a restore or a lossy failover is removed.
-func (l *ledger) hideUndo() {
-	if from := l.forgetUndo(); from != 0 {
-		l.recordUndo(from)
-		l.trace.count("effect", "hidden-undo") // the connector may skip DDL
-		l.except(undetectedRestore, excuse{from: from, through: untilNextStart})
+// hideUndo is called if the evidence of a restore or a lossy failover is removed. It reports whether
+// there was one.
+func (l *ledger) hideUndo() bool {
+	from := l.forgetUndo()
+	if from == 0 {
+		return false
 	}
+	l.recordUndo(from)
+	l.trace.count("effect", "hidden-undo") // the connector may skip DDL
+	l.except(undetectedRestore, excuse{from: from, through: untilNextStart})
+	return true
 }
 
 // eraseUndo is like hideUndo, for the deletion of the binlog files that would reveal the undo.
 func (l *ledger) eraseUndo() {
-	before := l.trace.times("effect", "hidden-undo")
-	if l.hideUndo(); l.trace.times("effect", "hidden-undo") > before && l.trace.occurred("action", "alter") {
+	if l.hideUndo() && l.trace.occurred("action", "alter") {
 		l.trace.count("effect", "erased-ddl") // the connector may decode rows with an undone definition
 	}
 }
