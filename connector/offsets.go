@@ -83,7 +83,8 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 }
 
 // Seal prepares a planned reset for raft, by encrypting the conditions of its snapshots. It adds
-// a warning to the summary for each kind of unfinished snapshot that the reset cancels.
+// a warning to the summary for each kind of unfinished snapshot that the reset cancels. If the
+// reset clears the schema version, Seal also sets [ResetPlan.Committed].
 func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
 	warn := func(text string) { plan.Summary = strings.TrimSpace(plan.Summary + " Warning: " + text) }
 	last, next := s.lastState(), &plan.State

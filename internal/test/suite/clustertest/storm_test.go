@@ -94,9 +94,9 @@ func (s *storm) mark() {
 	s.struck, s.upcoming = time.Now(), s.bank.Upcoming()
 }
 
-// restart starts a node that has exited. Random kills occasionally interrupt three consecutive starts
-// of the connector on one node, which cdcd must treat as a crash loop. The count is then reset.
-// If that happens often, cdcd does not recognize a successful start, and the test fails.
+// restart starts a node that has exited. If random kills have interrupted three consecutive starts,
+// it first resets the crash guard. Frequent resets fail the test, because they indicate that cdcd
+// does not recognize a successful start.
 func (s *storm) restart(n *Node) {
 	s.t.Helper()
 	const faultsPerLoop = 100
