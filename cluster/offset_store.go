@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
 
@@ -99,6 +100,16 @@ func (a *offsetStore) Reset(ctx context.Context, o offsets.Offset) error {
 	}
 	if err != nil {
 		return fmt.Errorf("reset the offset of connector %s: %w", a.connector, err)
+	}
+	return nil
+}
+
+// UpdateMarks changes the connector's marks. It needs no session, but [offsets.Level4].
+func (a *offsetStore) UpdateMarks(ctx context.Context, u mark.Update) error {
+	for _, part := range u.Split() {
+		if err := a.backend.Apply(ctx, offsets.UpdateMarks{Connector: a.connector, Update: part}); err != nil {
+			return fmt.Errorf("update the marks of connector %s: %w", a.connector, err)
+		}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
 
@@ -116,4 +117,12 @@ func (s *Store) truncateTables(ctx context.Context, v offsets.TableVersion) erro
 		return nil
 	}
 	return s.Forget(ctx, v)
+}
+
+// LoadMarks returns a copy of the connector's marks that includes all earlier updates.
+func (s *Store) LoadMarks(ctx context.Context) (marks mark.Set, err error) {
+	if err = s.node.Sync(ctx); err == nil {
+		s.node.Read(func(st *offsets.State) { marks = st.Marks(s.connector).Clone() })
+	}
+	return marks, err
 }

@@ -136,7 +136,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 		return err
 	}
 	s.memory.delayed = false
-	return s.out.sink.Commit(ctx, s.at.state)
+	return s.out.commit(ctx, s.at.state)
 }
 
 // openBlockingView opens a consistent read view for the first requested blocking snapshot.

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/mark"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
@@ -51,6 +52,7 @@ type Connector struct {
 	cfg       config.Config
 	deps      Deps
 	status    *statusBoard
+	marks     *mark.Recorder
 	inbox     *incremental.Inbox // signals from channels other than the binlog
 	throttle  *throttle.Limiter  // shared by all snapshots; its limits supersede those in cfg
 	serverIDs *serverIDs         // shared by the connectors of a Manager; otherwise nil
@@ -73,7 +75,8 @@ func New(cfg config.Config, deps Deps) *Connector {
 	c.status.locks.OnWait = func(table, state string) {
 		deps.Logger.Warn("a query is blocked by another session's lock", zap.String("table", table), zap.String("state", state))
 	}
-	c.inbox.Flush = c.flushSignal
+	c.marks = c.newRecorder()
+	c.inbox.Flush, c.inbox.Marks = c.flushSignal, c.marks
 	return c
 }
 

@@ -150,6 +150,9 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 
 func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
 	s.at.putTables(tables)
+	for _, t := range tables {
+		s.marks.SetTable(t.ID, t)
+	}
 	if err := s.checkContracts(ctx, s.at); err != nil {
 		return err
 	}

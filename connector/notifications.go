@@ -179,7 +179,7 @@ func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
 	if err := s.notify(ctx, nil, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
 	}
-	return s.out.sink.Commit(ctx, b.state)
+	return s.out.commit(ctx, b.state)
 }
 
 // initialNotices returns the notification settings for the initial snapshot, or nil if

@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -26,15 +27,18 @@ type output struct {
 	dedup     target.Deduplicator // the sink inside sink, if the guarantee needs message ids
 	guarantee plan.Guarantee
 	store     Store
+	marks     *mark.Recorder
+	backup    mark.Backup // the sink inside sink, if it keeps a copy of the marks
 	sealer    conditions.Sealer
 	log       *zap.Logger
 
-	acknowledged atomic.Pointer[event.State] // see [plan.Memory.Acknowledged]
+	dropped      map[schema.ID]schema.Version // see findDropped; set by restoreTracker
+	acknowledged atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
 }
 
 // openOutput opens the sink. The caller must call closeOutput.
 func (r *runner) openOutput(ctx context.Context) (*output, error) {
-	o := &output{store: r.deps.Store, log: r.log}
+	o := &output{store: r.deps.Store, marks: r.connector.marks, log: r.log}
 	o.sealer = conditions.Sealer{Connector: r.cfg.Name, Key: r.deps.Key, Logger: r.log, Finalized: o.isFinalized}
 	opened, err := r.deps.OpenSink(ctx, r.cfg, target.Hooks{
 		Committed: func(state event.State) { r.onCommit(o, state) }, Health: r.status.setSinkHealth, Skipped: r.deps.Metrics.countReplayed,
@@ -49,6 +53,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
 		o.guarantee |= plan.Deduplicated
 	}
+	o.backup, _ = opened.(mark.Backup)
 	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
 		return nil, errors.Join(err, sink.Close())
 	}
@@ -60,6 +65,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 func (r *runner) closeOutput(ctx context.Context, o *output) {
 	defer r.status.fenced.Store(false)
 	o.drain(ctx)
+	o.marks.EndSession()
 	if state := o.acknowledged.Load(); state != nil {
 		r.memory.start.Acknowledged = *state
 	}
@@ -110,15 +116,23 @@ func (o *output) drain(ctx context.Context) {
 	if err := o.sink.Flush(flushCtx); err != nil {
 		o.log.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
 	}
-	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx)); err != nil {
+	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx), o.marks.Flush(flushCtx)); err != nil {
 		o.log.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
 	}
+}
+
+// commit passes a state to the sink, once the marks of its causes are durable.
+func (o *output) commit(ctx context.Context, state event.State) error {
+	if err := o.marks.Sync(ctx); err != nil {
+		return err
+	}
+	return o.sink.Commit(ctx, state)
 }
 
 // storeState commits the connector's state to the sink. It waits until that state and all
 // earlier records are durable.
 func (o *output) storeState(ctx context.Context, state event.State) error {
-	return errors.Join(o.sink.Commit(ctx, state), o.flush(ctx))
+	return errors.Join(o.commit(ctx, state), o.flush(ctx))
 }
 
 // storeTables saves table definitions in the schema history. Call it before encoding any row
@@ -198,6 +212,7 @@ func (o *output) restoreTracker(ctx context.Context, tracker *schema.Tracker, v 
 	if err := tracker.Restore(tables, v); err != nil {
 		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
 	}
+	o.dropped = findDropped(tables)
 	return tables, nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/base/message"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/large"
 	"cdcd/internal/server/failover"
 	"cdcd/retry"
@@ -92,6 +93,7 @@ func newRunner(c *Connector) *runner {
 func (r *runner) run(ctx context.Context) error {
 	defer r.status.notifications.posts.Close(drainTimeout)
 	defer r.archive.Close()
+	defer panics.Go(ctx, r.connector.marks.Run)()
 	defer r.registries.start(ctx, registryCheckInterval, r.log)()
 	backoff := &retry.Backoff{Min: minBackoff, Max: maxBackoff}
 	err := backoff.Do(ctx, func() (bool, error) { return r.runSession(ctx, backoff) })

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -23,6 +24,7 @@ type binlogReader struct {
 	cfg        *config.Config
 	deps       Deps
 	log        *zap.Logger
+	marks      *mark.Recorder
 	status     *statusBoard
 	memory     *memory
 	archive    *fallback.Archive

@@ -19,6 +19,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/mark"
 	"cdcd/internal/server/failover"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -40,6 +41,7 @@ type session struct {
 	memory    *memory
 	status    *statusBoard
 	inbox     *incremental.Inbox
+	marks     *mark.Recorder
 	throttle  *throttle.Limiter
 	advisor   *advice.Advisor
 	selector  *failover.Selector
@@ -62,15 +64,16 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 	s := &session{
 		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out, encoder: encoder,
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
-		advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
+		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
+	s.status.start.Store(new(p.Stored.Position))
 	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory
 	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}
 	s.translator = translator{
 		cfg: &s.cfg, log: r.log, errant: r.selector.Errant, instance: r.memory.instance,
 		storesFingerprints: out.hasLevel(offsets.Level4) || out.guarantee.StoresState(),
 	}
-	s.reader = binlogReader{cfg: &s.cfg, deps: r.deps, log: r.log, status: r.status, memory: &r.memory, archive: &r.archive, translator: &s.translator}
+	s.reader = binlogReader{cfg: &s.cfg, deps: r.deps, log: r.log, marks: s.marks, status: r.status, memory: &r.memory, archive: &r.archive, translator: &s.translator}
 	return s
 }
 

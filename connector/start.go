@@ -194,6 +194,7 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 	if err != nil {
 		return err
 	}
+	s.trackTables(b)
 	if err := s.reconfigure(b).apply(ctx); err != nil || b.state.Split != nil {
 		return err
 	}
@@ -204,7 +205,7 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 			state.Position.Fingerprint = b.state.Position.Fingerprint
 		}
 	}
-	if s.plan.MustStore || moved || gainedFingerprint || b.reconfigured {
+	if s.plan.MustStore || moved || gainedFingerprint || b.reconfigured || s.marks.IsDue() {
 		return s.out.storeState(ctx, state)
 	}
 	return nil

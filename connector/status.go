@@ -72,8 +72,9 @@ type statusBoard struct {
 	notifications notificationBuffer
 	locks         source.LockWatch
 	stability     progress.Stability
-	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
-	fenced        atomic.Bool                 // the open sink stores the state, and a takeover fences it
+	snapshot      atomic.Pointer[snapshotRun]    // the latest snapshot in this process
+	start         atomic.Pointer[event.Position] // the position at which the latest session began
+	fenced        atomic.Bool                    // the open sink stores the state, and a takeover fences it
 
 	mu      sync.Mutex // guards current
 	current Status
@@ -83,6 +84,17 @@ func (b *statusBoard) get() Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current
+}
+
+// describePosition returns the last durable position, or "" if there is none.
+func (b *statusBoard) describePosition() string {
+	if at := b.get().State.Position; !at.IsZero() {
+		return at.String()
+	}
+	if at := b.start.Load(); at != nil && !at.IsZero() {
+		return at.String()
+	}
+	return ""
 }
 
 func (b *statusBoard) setRunning(state event.State) {

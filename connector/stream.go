@@ -147,7 +147,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
-		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
+		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld, Marks: s.marks,
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}
@@ -175,6 +175,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
 	p.OnRead = s.status.stability.RecordRead
 	p.OnTableChange = func(changes []schema.Change) {
+		s.trackChanges(changes)
 		compat.CheckChanges(changes)
 		if s.status.get().FromArchive {
 			s.added.CheckChanges(s.log, s.cfg.Filter, changes)

@@ -102,6 +102,9 @@ func (o *output) takeOver(ctx context.Context, name string) (_ plan.Stored, sess
 	if err := o.sink.Takeover(ctx, t); err != nil {
 		return plan.Stored{}, 0, err
 	}
+	if err := o.loadMarks(ctx, t.last); err != nil {
+		return plan.Stored{}, 0, err
+	}
 	t.done, t.state.Signals = true, o.sealer.Open(t.state.Signals)
 	stored := plan.Stored{State: t.state, Raft: t.known.State, Writer: t.known.Writer, Tables: t.known.Tables, Last: t.last}
 	if t.state.Snapshot.IsComplete() || o.guarantee.MayRepeat() {

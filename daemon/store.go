@@ -8,6 +8,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -19,7 +20,10 @@ type raftStore struct {
 	cache *tableCache // process-wide; may be nil if no tables are read
 }
 
-var _ connector.Store = raftStore{}
+var (
+	_ connector.Store = raftStore{}
+	_ mark.Store      = raftStore{}
+)
 
 // Cluster returns the name of the cdcd cluster.
 func (r raftStore) Cluster() string { return r.store.Cluster() }
@@ -54,6 +58,17 @@ func convertStored(s cluster.Stored) connector.Stored {
 func (r raftStore) Mirror(s event.State) { r.store.Mirror(s) }
 
 func (r raftStore) Flush(ctx context.Context) error { return r.store.Flush(ctx) }
+
+func (r raftStore) StoresMarks() bool { return r.store.Level() >= offsets.Level4 }
+
+func (r raftStore) LoadMarks(ctx context.Context) (mark.Set, error) {
+	marks, err := r.store.LoadMarks(ctx)
+	return marks, wrapUnavailable(err)
+}
+
+func (r raftStore) UpdateMarks(ctx context.Context, u mark.Update) error {
+	return wrapUnavailable(r.store.UpdateMarks(ctx, u))
+}
 
 // tableBatch is the number of table definitions that are encoded and stored at a time.
 const tableBatch = 256

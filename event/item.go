@@ -156,6 +156,8 @@ type State struct {
 	// DeadLetters counts each table's dead letters since its last published row. States share the
 	// slice, so it must not be modified.
 	DeadLetters []TableCount `json:"dead_letters,omitempty"`
+	// DeadLetterTotal counts all dead letters that the connector has committed.
+	DeadLetterTotal int64 `json:"dead_letter_total,omitempty"`
 	// MessageEpoch is the prefix of the connector's message ids, or "" if its sink needs none. An
 	// offset reset clears it, and the next session stores a new one.
 	MessageEpoch string `json:"message_epoch,omitempty"`

@@ -24,6 +24,8 @@ func (s *State) Apply(index uint64, c Command) error {
 		return s.applyRestart(c)
 	case NoteTopics:
 		return s.recordTopics(c)
+	case UpdateMarks:
+		return s.updateMarks(c)
 	case DeleteConnector:
 		return s.deleteConnector(c)
 	case Session:

@@ -64,6 +64,7 @@ const (
 	kindConfigure
 	kindRestart
 	kindNoteTopics
+	kindUpdateMarks
 )
 
 func (PutConnector) frameKind() kind    { return kindPutConnector }
@@ -82,6 +83,7 @@ func (SetLevel) frameKind() kind        { return kindSetLevel }
 func (Configure) frameKind() kind       { return kindConfigure }
 func (Restart) frameKind() kind         { return kindRestart }
 func (NoteTopics) frameKind() kind      { return kindNoteTopics }
+func (UpdateMarks) frameKind() kind     { return kindUpdateMarks }
 
 // Encode serializes c for the raft log. It returns an [ErrInvalid] if c is invalid.
 func Encode(c Command) ([]byte, error) {
@@ -143,6 +145,8 @@ func decodeBody(k kind, body []byte) (Command, error) {
 		return unmarshal[Restart](body)
 	case kindNoteTopics:
 		return unmarshal[NoteTopics](body)
+	case kindUpdateMarks:
+		return unmarshal[UpdateMarks](body)
 	case kindSnapshot:
 	}
 	return nil, fmt.Errorf("%w: command type %d", ErrUnknownCommand, k)

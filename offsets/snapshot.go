@@ -3,6 +3,8 @@ package offsets
 import (
 	"fmt"
 	"maps"
+
+	"cdcd/internal/mark"
 )
 
 // storedState is the JSON form of a State in a raft snapshot.
@@ -37,8 +39,9 @@ type storedConnector struct {
 	Topics []string `json:"topics,omitempty"`
 	// Rested is true if the connector has not been resumed since it was stopped; see
 	// [State.Rested]. It was added in storage format Level2.
-	Rested bool       `json:"rested,omitempty"`
-	Tables []tableRef `json:"tables,omitempty"`
+	Rested bool        `json:"rested,omitempty"`
+	Tables []tableRef  `json:"tables,omitempty"`
+	Marks  mark.Update `json:"marks,omitzero"` // added in Level4
 }
 
 // Snapshot serializes the whole state. Equal states produce equal bytes.
@@ -48,7 +51,7 @@ func (s *State) Snapshot() ([]byte, error) {
 		img.Connectors[name] = storedConnector{
 			Config: c.config, Revision: c.revision, File: c.file, Given: c.digests, Target: c.target, Placement: c.placement,
 			Session: c.session, Offset: c.offset, Writer: &c.writer, Tables: c.tables,
-			Topics: c.topics, Rested: c.rested,
+			Topics: c.topics, Rested: c.rested, Marks: c.marks.Export(),
 		}
 	}
 	for h, d := range s.definitions {
@@ -83,6 +86,7 @@ func (img storedState) toState() (*State, error) {
 	}
 	for name, c := range img.Connectors {
 		s.connectors[name] = c.toConnector()
+		s.connectors[name].marks.Apply(c.Marks)
 		if err := s.addReferences(name, c.Tables); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 )
 
 // State is the replicated state of the cluster. Concurrent reads are safe while no command is
@@ -32,6 +33,7 @@ type connector struct {
 	writer    Session    // the session that wrote the offset field
 	tables    []tableRef // history of table definitions, sorted and unique
 	topics    []string   // topics written to, sorted; never modified in place
+	marks     mark.Set
 	// rested is true if the connector was stopped, or was created in the paused state, and has
 	// not been resumed since.
 	rested  bool
@@ -99,7 +101,7 @@ func (s *State) Clone() *State {
 	}
 	for name, conn := range c.connectors {
 		clone := *conn
-		clone.tables = slices.Clone(conn.tables)
+		clone.tables, clone.marks = slices.Clone(conn.tables), conn.marks.Clone()
 		c.connectors[name] = &clone
 	}
 	for h, d := range c.definitions {

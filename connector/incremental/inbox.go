@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/internal/mark"
 )
 
 // Request is a signal from a channel other than the binlog.
@@ -39,11 +40,14 @@ func (r Request) dropAfter(ctx context.Context) (claim func() bool) {
 type Inbox struct {
 	// Flush, if set, waits until the state passed to Durable survives a crash.
 	Flush func(context.Context) error
+	// Marks receives the snapshots that end early, and those that repair a topic. It may be nil.
+	Marks *mark.Recorder
 	// Missing holds the warnings that snapshots and log signals end.
 	Missing MissingRows
 
-	requests chan Request // unbuffered, so that a completed send means the stream received it
-	open     atomic.Bool  // a stream is receiving requests
+	requests chan Request  // unbuffered, so that a completed send means the stream received it
+	commits  chan struct{} // holds a request for a commit
+	open     atomic.Bool   // a stream is receiving requests
 
 	handler atomic.Pointer[requestHandler] // nil unless a stream is open
 
@@ -53,11 +57,19 @@ type Inbox struct {
 
 // NewInbox returns an empty inbox.
 func NewInbox() *Inbox {
-	return &Inbox{requests: make(chan Request), pending: map[uint64]Request{}}
+	return &Inbox{requests: make(chan Request), commits: make(chan struct{}, 1), pending: map[uint64]Request{}}
 }
 
 // IsOpen reports whether a stream is currently accepting signals.
 func (b *Inbox) IsOpen() bool { return b.open.Load() }
+
+// RequestCommit makes the stream commit its state soon, even if it is idle.
+func (b *Inbox) RequestCommit() {
+	select {
+	case b.commits <- struct{}{}:
+	default:
+	}
+}
 
 // Put blocks until the stream has received r. It does not wait for the signal's effect to be
 // committed.

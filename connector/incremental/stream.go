@@ -202,6 +202,8 @@ func (e *Stream) receiveRequests(ctx context.Context) {
 					e.handleRequest(s)
 				}
 			})
+		case <-e.inbox.commits:
+			e.postTask(ctx, func() { e.updateSignals(func(*event.Signals) {}) })
 		case <-ctx.Done():
 			return
 		}

@@ -10,18 +10,21 @@ import (
 	"cdcd/sink/target"
 )
 
-// writeState queues the last records of a Kafka transaction: any new table definitions and the
-// connector's position. Both go to the state topic.
+// writeState queues the last records of a Kafka transaction: any new table definitions and marks,
+// and the connector's position. All go to the state topic.
 func (g *txnBatcher) writeState(in *interval) {
 	b := g.stateBatch()
-	for _, t := range g.tables {
-		b.addPlain([]byte(tableKey(t)), compressTable(t))
-		if len(b.buf) > maxStateBatch {
+	add := func(key, value []byte) {
+		if b.addPlain(key, value); len(b.buf) > maxStateBatch {
 			g.pushState(in, b)
 			b = g.stateBatch()
 		}
 	}
+	for _, t := range g.tables {
+		add([]byte(tableKey(t)), compressTable(t))
+	}
 	g.tables = nil
+	g.writeMarks(add)
 	key, value := g.encode(*in.state)
 	b.addPlain(key, value)
 	g.pushState(in, b)
@@ -51,7 +54,7 @@ func (b *batch) addPlain(key, value []byte) {
 func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 	return target.StateRecord{
 		Format: stateFormat, State: s, Session: t.session,
-		Cluster: t.cfg.Cluster, Kafka: t.kafkaID, Mode: ModeExactlyOnce,
+		Cluster: t.cfg.Cluster, Kafka: t.kafkaID, Mode: ModeExactlyOnce, MarkStamp: t.batcher.markStamp,
 	}
 }
 

@@ -29,6 +29,9 @@ type txnBatcher struct {
 	tables []target.TableRecord
 	n      uint64 // sequence number of the last fully assembled Kafka transaction
 
+	markPages map[int][]byte // the pages that the next state record follows
+	markStamp string
+
 	nextStart    time.Time     // earliest start of the next small transaction
 	wakeAt       time.Time     // when the committer next checks whether a transaction is due
 	committed    time.Time     // time of the last commit
@@ -147,7 +150,7 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 		return 0
 	case in.bytes > l.tail && g.more:
 		return max(g.since.Add(g.limits.age).Sub(now), g.nextStart.Sub(now))
-	case in.bytes > l.tail, len(g.tables) > 0:
+	case in.bytes > l.tail, len(g.tables) > 0, g.markPages != nil:
 		return g.nextStart.Sub(now)
 	}
 	return g.committed.Add(g.limits.quiet).Sub(now)

@@ -36,6 +36,7 @@ func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
 	if err != nil {
 		return fmt.Errorf("sink: register this node as the producer for transactional id %s: %w", t.id, err)
 	}
+	t.batcher.markStamp = last.MarkStamp
 	t.startSession(owner, grant)
 	return nil
 }

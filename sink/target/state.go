@@ -15,6 +15,8 @@ type StateRecord struct {
 	Cluster string `json:"cluster"` // name of the cdcd cluster
 	Kafka   string `json:"kafka"`   // id of the Kafka cluster
 	Mode    string `json:"mode"`
+	// MarkStamp identifies the copy of the connector's marks in the state topic, or is "" if there is none.
+	MarkStamp string `json:"mark_stamp,omitempty"`
 }
 
 // TableRecord is one version of a table definition, as stored in the state topic. Data is

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/health/activity"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -40,6 +41,7 @@ type Config struct {
 	Heartbeats    *Heartbeats
 	DeadLetters   *DeadLetters
 	Contracts     *Contracts
+	Marks         *mark.Recorder
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently

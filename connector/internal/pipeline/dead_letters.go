@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -35,14 +36,16 @@ type letterRuns struct {
 	*DeadLetters
 
 	counts []event.TableCount // shared with committed states, so it is copied on write
+	total  int64
+	marks  *mark.Recorder
 	logged time.Time
 }
 
 func newLetterRuns(c *Config) letterRuns {
 	if c.DeadLetters == nil {
-		return letterRuns{}
+		return letterRuns{total: c.State.DeadLetterTotal}
 	}
-	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters}
+	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters, total: c.State.DeadLetterTotal, marks: c.Marks}
 }
 
 // checkChunk counts and reports the dead letters of c. It returns an error if they exceed the
@@ -110,6 +113,10 @@ func (l *letterRuns) endRun(table schema.ID, published *format.Record) {
 func (l *letterRuns) report(c *chunk, letters []int) {
 	for _, i := range letters {
 		l.Count(c.batch.Records[i].Rejection.String())
+		l.total++
+		rows := c.rowsOfRecord(i)
+		output := mark.Output{Table: rows.Table.ID, Contract: parseLetter(c, i).Contract}
+		l.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{output}, Position: txnIDOf(rows), Recurs: true}, "a row became a dead letter")
 	}
 	if len(letters) > 0 && time.Since(l.logged) >= letterLogInterval {
 		l.logged = time.Now()

@@ -67,6 +67,9 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 		return annotateRejected(c, err)
 	}
 	p.countDelivered(c)
+	if err := p.syncMarks(ctx); err != nil {
+		return err
+	}
 	if c.commit == nil {
 		p.copyCounters(&p.base)
 		p.base.Position.Server = cmp.Or(p.Server, p.base.Position.Server)
@@ -77,6 +80,14 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	p.copyCounters(&state)
 	p.numbering, p.committed = newNumbering(state, p.VerifySplits), state
 	return p.commit(ctx, state, c.commit.more)
+}
+
+// syncMarks makes the marks durable before a state can pass their causes.
+func (p *pipeline) syncMarks(ctx context.Context) error {
+	if p.Marks == nil {
+		return nil
+	}
+	return p.Marks.Sync(ctx)
 }
 
 // countDelivered adds the rows of a chunk to the counters of their tables.
@@ -94,7 +105,8 @@ func (p *pipeline) countDelivered(c *chunk) {
 
 // copyCounters sets the fields of s that depend on the delivered records.
 func (p *pipeline) copyCounters(s *event.State) {
-	s.Revision, s.ContractRevision, s.DeadLetters = p.revisions.last, p.revisions.contracts.last, p.letters.counts
+	s.Revision, s.ContractRevision = p.revisions.last, p.revisions.contracts.last
+	s.DeadLetters, s.DeadLetterTotal = p.letters.counts, p.letters.total
 }
 
 // commit commits a connector state to the sink. If more is true, another commit follows

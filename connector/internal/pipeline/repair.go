@@ -92,6 +92,9 @@ func (p *pipeline) writeRepair(ctx context.Context, r *Repair) error {
 }
 
 func (p *pipeline) recommit(ctx context.Context) error {
+	if err := p.syncMarks(ctx); err != nil {
+		return err
+	}
 	if err := p.Sink.Commit(ctx, p.committed); err != nil {
 		return err
 	}

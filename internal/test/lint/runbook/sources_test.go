@@ -190,6 +190,8 @@ func (r *reader) visit(n ast.Node) bool {
 	case *ast.CallExpr:
 		name := called(n)
 		switch {
+		case name == "Warn" && len(n.Args) > 2 && isLogger(n.Args[0]): // mark.Recorder.Warn
+			r.add(logged, n.Args[2])
 		case (name == "Warn" || name == "Error") && len(n.Args) > 0:
 			r.add(logged, n.Args[0])
 		case name == "Log" && len(n.Args) > 1:
@@ -254,4 +256,9 @@ func textOf(e ast.Expr) (text string, ok bool) {
 		}
 	}
 	return "…", false
+}
+
+func isLogger(e ast.Expr) bool {
+	name := strings.ToLower(types.ExprString(e))
+	return strings.HasSuffix(name, "log") || strings.HasSuffix(name, "logger")
 }

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -144,6 +145,25 @@ func (s *store) Tables(ctx context.Context, v schema.Version) (tables []*schema.
 		return err
 	})
 	return tables, err
+}
+
+func (s *store) StoresMarks() bool { return s.Level() >= offsets.Level4 }
+
+func (s *store) LoadMarks(ctx context.Context) (marks mark.Set, err error) {
+	err = s.call(ctx, func() error {
+		marks = read(s.raft, func(state *offsets.State) mark.Set { return state.Marks(connectorName).Clone() })
+		return nil
+	})
+	return marks, err
+}
+
+func (s *store) UpdateMarks(ctx context.Context, u mark.Update) error {
+	return s.call(ctx, func() (err error) {
+		for _, part := range u.Split() {
+			err = errors.Join(err, s.raft.apply(offsets.UpdateMarks{Connector: connectorName, Update: part}))
+		}
+		return err
+	})
 }
 
 // edit is the result of an operator's command.

@@ -1,0 +1,103 @@
+package mark
+
+import (
+	"cmp"
+	"time"
+
+	"cdcd/schema"
+)
+
+// Reason is a class of causes. The values are stored, and label a metric.
+type Reason string
+
+// The reasons for a mark.
+const (
+	Incomplete Reason = "incomplete" // existing rows were not published
+	Values     Reason = "values"     // DDL changed existing values
+	Removed    Reason = "removed"    // DDL removed rows
+	Replaced   Reason = "replaced"   // another table took the name
+	Cascade    Reason = "cascade"    // a foreign key changed rows without row events
+	Skipped    Reason = "skipped"    // changes in the binlog were not published
+	Source     Reason = "source"     // the database lost published transactions
+	Target     Reason = "target"     // Kafka lost committed records
+	Verify     Reason = "verify"     // a verification found a difference
+)
+
+// Reasons returns all reasons.
+func Reasons() []Reason {
+	return []Reason{Incomplete, Values, Removed, Replaced, Cascade, Skipped, Source, Target, Verify}
+}
+
+// Output is a table's change topic, or one of its contracts. The zero value stands for all outputs,
+// until a session knows the tables.
+type Output struct {
+	Table    schema.ID `json:"table,omitzero"`
+	Contract string    `json:"contract,omitempty"` // the contract's topic, or "" for the change topic
+}
+
+// IsAll reports whether o stands for all outputs.
+func (o Output) IsAll() bool { return o == Output{} }
+
+// String returns the table, and the contract if there is one.
+func (o Output) String() string {
+	switch {
+	case o.IsAll():
+		return "all tables"
+	case o.Contract == "":
+		return o.Table.String()
+	}
+	return o.Table.String() + " (contract " + o.Contract + ")"
+}
+
+// Key identifies a mark. The causes of one output and reason share a mark.
+type Key struct {
+	Output Output `json:"output,omitzero"`
+	Reason Reason `json:"reason"`
+}
+
+func (k Key) compare(o Key) int {
+	a, b := k.Output, o.Output
+	return cmp.Or(cmp.Compare(a.Table.Database, b.Table.Database), cmp.Compare(a.Table.Name, b.Table.Name),
+		cmp.Compare(a.Contract, b.Contract), cmp.Compare(k.Reason, o.Reason))
+}
+
+// Serial orders the causes of a connector's marks. It is at least the time in microseconds, so that it
+// also increases after the loss of raft.
+type Serial uint64
+
+func (s Serial) next(now time.Time) Serial { return max(s+1, Serial(max(0, now.UnixMicro()))) }
+
+// Mark states that an output may differ from its table. It describes the newest cause, and contains no
+// row values.
+type Mark struct {
+	Key
+	Cause    string    `json:"cause"`
+	Position string    `json:"position,omitempty"`
+	Time     time.Time `json:"time"`
+	Serial   Serial    `json:"serial"`
+
+	KeyChanged bool `json:"keyChanged,omitempty"` // some cause has changed the record keys
+	// Unverifiable explains why cdcd verify cannot clear the mark, or is "".
+	Unverifiable string `json:"unverifiable,omitempty"`
+	// Dropped is the time since which no table has the name.
+	Dropped time.Time `json:"dropped,omitzero"`
+	// Snapshot identifies a snapshot that began after the newest cause, and clears the mark if it completes.
+	Snapshot string `json:"snapshot,omitempty"`
+	// Schema is set in a mark of all outputs. That mark also covers the tables that were dropped after
+	// this version of the schema history.
+	Schema schema.Version `json:"schema,omitempty"`
+}
+
+// SnapshotRepairs reports whether a snapshot, which publishes no deletes, can clear the mark.
+func (m Mark) SnapshotRepairs() bool {
+	return (m.Reason == Incomplete || m.Reason == Values) && !m.KeyChanged
+}
+
+// merge returns the mark that covers the causes of both m and other. m wins if their serials are equal.
+func (m Mark) merge(other Mark) Mark {
+	if other.Serial > m.Serial {
+		m, other = other, m
+	}
+	m.KeyChanged, m.Schema = m.KeyChanged || other.KeyChanged, min(m.Schema, other.Schema)
+	return m
+}

@@ -1,0 +1,404 @@
+package mark
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc64"
+	"maps"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/schema"
+)
+
+// Scope applies a connector's configuration to marks. It must be safe for concurrent use. A table
+// whose definition is unknown has only an ID.
+type Scope interface {
+	// Outputs returns the outputs of a table that can get a mark for a reason.
+	Outputs(t *schema.Table, reason Reason) []Output
+	// Unverifiable returns [Mark.Unverifiable].
+	Unverifiable(t *schema.Table, o Output) string
+}
+
+// Cause is an event after which outputs may differ from their tables.
+type Cause struct {
+	Reason Reason
+	// The cause affects all outputs of Tables, and Outputs. The zero Output stands for all current ones.
+	Tables   []schema.ID
+	Outputs  []Output
+	Position string // defaults to the connector's last commit
+	// KeyChanged means that the topics keep records with outdated keys.
+	KeyChanged bool
+	// Recurs is set if rows cause it. A repetition is then written within writeInterval, instead of
+	// before the next commit.
+	Recurs bool
+}
+
+// Of returns a cause that affects all outputs of some tables.
+func Of(reason Reason, tables ...schema.ID) Cause { return Cause{Reason: reason, Tables: tables} }
+
+// OfAll returns a cause that affects every output.
+func OfAll(reason Reason) Cause { return Cause{Reason: reason, Outputs: []Output{{}}} }
+
+// At returns c with a binlog position.
+func (c Cause) At(position string) Cause {
+	c.Position = position
+	return c
+}
+
+// Config holds the dependencies of a [Recorder].
+type Config struct {
+	Store    Store // nil keeps the marks in memory
+	Scope    Scope
+	Logger   *zap.Logger
+	Position func() string // returns the connector's position
+	Commit   func()        // makes an idle connector commit soon
+}
+
+// Recorder sets and clears the marks of a running connector. It is safe for concurrent use. The methods
+// for causes, tables and snapshots accept a nil Recorder, which only logs.
+type Recorder struct {
+	*storage
+	cfg Config
+
+	// storage.mu guards these fields.
+	tables   map[schema.ID]*schema.Table // nil between sessions; a dropped table has a nil value
+	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
+}
+
+// NewRecorder returns a recorder without marks.
+func NewRecorder(cfg Config) *Recorder {
+	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}}
+}
+
+// Warn logs a warning, and calls Add with its message.
+func (r *Recorder) Warn(log *zap.Logger, c Cause, message string, fields ...zap.Field) {
+	log.Warn(message, fields...)
+	r.Add(c, message)
+}
+
+// Add marks the outputs of a cause, and logs them. text describes the cause, without row values.
+func (r *Recorder) Add(c Cause, text string) {
+	if r == nil {
+		return
+	}
+	if c.Position == "" {
+		c.Position = r.cfg.Position()
+	}
+	m := Mark{Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(), KeyChanged: c.KeyChanged}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var marked []Output
+	for _, id := range c.Tables {
+		for _, m.Output = range r.cfg.Scope.Outputs(r.lookup(id), c.Reason) {
+			marked = r.mark(marked, m, c.Recurs)
+		}
+	}
+	for _, m.Output = range c.Outputs {
+		if m.Output.IsAll() && r.tables != nil {
+			marked = r.markTables(marked, m, r.listExisting())
+		} else if _, known := r.set.marks[m.Key]; known || r.isInScope(m.Key) {
+			marked = r.mark(marked, m, c.Recurs)
+		}
+	}
+	r.logMarked(m, marked)
+}
+
+// Put adds marks unchanged, such as those of a new position. A mark of all outputs is divided at the
+// next SetTables.
+func (r *Recorder) Put(marks ...Mark) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, m := range marks {
+		r.logMarked(m, r.mark(nil, m, false))
+	}
+}
+
+// mark records a cause. It appends the output to marked, unless the cause is a repetition.
+func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
+	old, known := r.set.marks[m.Key]
+	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" {
+		m.Unverifiable, m.Dropped = old.Unverifiable, old.Dropped
+		r.put(m, false)
+		return marked
+	}
+	if recurs {
+		r.repeated[m.Key] = true
+	}
+	r.put(r.describe(m), true)
+	return append(marked, m.Output)
+}
+
+func (r *Recorder) markTables(marked []Output, m Mark, ids []schema.ID) []Output {
+	m.Serial, m.Schema = 0, 0
+	for _, id := range ids {
+		for _, m.Output = range r.cfg.Scope.Outputs(r.lookup(id), m.Reason) {
+			marked = r.mark(marked, m, false)
+		}
+	}
+	return marked
+}
+
+// maxLogged limits the outputs in a log message.
+const maxLogged = 20
+
+func (r *Recorder) logMarked(m Mark, outputs []Output) {
+	if len(outputs) > 0 {
+		r.cfg.Logger.Info("marked topics that may differ from their tables", zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
+			zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position))
+	}
+}
+
+func (r *Recorder) lookup(id schema.ID) *schema.Table {
+	return cmp.Or(r.tables[id], &schema.Table{ID: id})
+}
+
+func (r *Recorder) listExisting() []schema.ID {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(r.tables)), func(id schema.ID) bool { return r.tables[id] == nil })
+}
+
+func (r *Recorder) isInScope(key Key) bool {
+	return key.Output.IsAll() || slices.Contains(r.cfg.Scope.Outputs(r.lookup(key.Output.Table), key.Reason), key.Output)
+}
+
+// describe sets the fields of m that depend on its table's current definition.
+func (r *Recorder) describe(m Mark) Mark {
+	switch t := r.tables[m.Output.Table]; {
+	case r.tables == nil, m.Output.IsAll():
+	case t == nil:
+		m.Unverifiable, m.Dropped = "the table does not exist", cmp.Or(m.Dropped, time.Now().UTC())
+	default:
+		m.Unverifiable, m.Dropped = Clip(r.cfg.Scope.Unverifiable(t, m.Output)), time.Time{}
+	}
+	return m
+}
+
+// SetTables begins a session with the captured tables at its position. dropped has the schema version
+// that removed each former table. Marks of all outputs are divided among the tables, and those of
+// outputs that the configuration no longer has are removed.
+func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schema.Version) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tables = map[schema.ID]*schema.Table{}
+	for id := range dropped {
+		r.tables[id] = nil
+	}
+	for _, t := range tables {
+		r.tables[t.ID] = t
+	}
+	for _, m := range r.set.List() {
+		if m.Output.IsAll() {
+			r.markTables(nil, m, slices.DeleteFunc(slices.Collect(maps.Keys(r.tables)), func(id schema.ID) bool { return r.tables[id] == nil && dropped[id] <= m.Schema }))
+		}
+		if m.Output.IsAll() || !r.isInScope(m.Key) {
+			r.remove(m.Key)
+		} else {
+			r.refresh(m.Key)
+		}
+	}
+	r.expire()
+}
+
+// EndSession forgets the tables, because the next session may start at another position.
+func (r *Recorder) EndSession() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tables, r.backup = nil, nil
+	clear(r.repeated)
+}
+
+// SetTable records that DDL has changed a captured name. t is nil if no table has the name now.
+func (r *Recorder) SetTable(id schema.ID, t *schema.Table) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.tables == nil {
+		return
+	}
+	r.tables[id] = t
+	for key := range r.set.marks {
+		if key.Output.Table == id {
+			r.refresh(key)
+		}
+	}
+}
+
+func (r *Recorder) refresh(key Key) {
+	if m := r.describe(r.set.marks[key]); m != r.set.marks[key] {
+		r.put(m, true)
+	}
+}
+
+// Tables returns the captured tables, or nil between sessions.
+func (r *Recorder) Tables() []*schema.Table {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Values(r.tables)), func(t *schema.Table) bool { return t == nil })
+}
+
+// IsUnknown reports whether no captured table has ever had a name.
+func (r *Recorder) IsUnknown(id schema.ID) bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, known := r.tables[id]
+	return r.tables != nil && !known
+}
+
+// The limits for the marks of dropped tables.
+const (
+	maxDropped    = 1000
+	maxDroppedAge = 7 * 24 * time.Hour
+)
+
+func (r *Recorder) expire() {
+	var dropped []Mark
+	for _, m := range r.set.marks {
+		if !m.Dropped.IsZero() {
+			dropped = append(dropped, m)
+		}
+	}
+	slices.SortFunc(dropped, func(a, b Mark) int { return b.Dropped.Compare(a.Dropped) })
+	var expired []Key
+	for i, m := range dropped {
+		if i >= maxDropped || time.Since(m.Dropped) > maxDroppedAge {
+			expired = append(expired, m.Key)
+		}
+	}
+	r.clear("expiry", expired)
+}
+
+// clear removes and logs marks.
+func (r *Recorder) clear(by string, keys []Key) {
+	var outputs []Output
+	for _, key := range keys {
+		r.remove(key)
+		outputs = append(outputs, key.Output)
+	}
+	if len(keys) > 0 {
+		r.cfg.Logger.Info("cleared marks", zap.String("by", by), zap.Int("count", len(keys)), zap.Stringers("outputs", outputs[:min(len(keys), maxLogged)]))
+	}
+}
+
+// Snapshot describes an unconditional snapshot.
+type Snapshot struct {
+	Request string // distinguishes it from other snapshots of the same outputs
+	Covers  func(Output) bool
+}
+
+// id has a fixed length, because a request's ID is user input.
+func (s Snapshot) id() string {
+	return fmt.Sprintf("%016x", crc64.Checksum([]byte(s.Request), crc64.MakeTable(crc64.ISO)))
+}
+
+// BeginSnapshot is called before a snapshot reads its first row.
+func (r *Recorder) BeginSnapshot(s Snapshot) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	id := s.id()
+	for key, m := range r.set.marks {
+		if m.SnapshotRepairs() && m.Snapshot != id && s.Covers(key.Output) {
+			m.Snapshot = id
+			r.put(m, true)
+		}
+	}
+}
+
+// EndSnapshot is called when a snapshot has read all rows. Once they are durable, the caller calls the
+// result, which clears the marks that had no cause since BeginSnapshot. It is nil if there are none.
+func (r *Recorder) EndSnapshot(s Snapshot) (onDurable func()) {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	id, repaired := s.id(), map[Key]Serial{}
+	for key, m := range r.set.marks {
+		if m.Snapshot == id && m.SnapshotRepairs() && s.Covers(key.Output) {
+			repaired[key] = m.Serial
+		}
+	}
+	if len(repaired) == 0 {
+		return nil
+	}
+	return func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.clear("snapshot", slices.DeleteFunc(slices.Collect(maps.Keys(repaired)), func(key Key) bool { return r.set.marks[key].Serial != repaired[key] }))
+	}
+}
+
+// Checkpoint returns the [Selector.Through] for a verification that starts now. Every later cause
+// exceeds it, also after a crash.
+func (r *Recorder) Checkpoint(ctx context.Context) (Serial, error) {
+	r.mu.Lock()
+	serial := r.set.serial
+	clear(r.repeated)
+	r.mu.Unlock()
+	return serial, r.Flush(ctx)
+}
+
+// Clear durably removes the selected marks, and returns them. by names the cause in the log.
+func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cleared []Key, _ error) {
+	if err := r.Load(ctx); err != nil { // a previous owner may have added marks
+		return nil, err
+	}
+	r.mu.Lock()
+	for _, d := range r.set.Select(selected) {
+		cleared = append(cleared, d.Key)
+	}
+	r.clear(by, cleared)
+	r.mu.Unlock()
+	return cleared, r.Flush(ctx)
+}
+
+// Flush writes all changes to raft, and requests a commit for the backup.
+func (r *Recorder) Flush(ctx context.Context) error {
+	backedUp, err := r.write(ctx)
+	if backedUp {
+		r.cfg.Commit()
+	}
+	return err
+}
+
+// The delays of [Recorder.Run].
+const (
+	idleDelay      = 100 * time.Millisecond // a busy connector commits sooner
+	writeInterval  = 10 * time.Second
+	expiryInterval = time.Hour
+)
+
+// Run writes the changes that no commit follows, and expires marks, until ctx ends.
+func (r *Recorder) Run(ctx context.Context) {
+	for due := time.Now().Add(expiryInterval); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.wake:
+			delay := writeInterval
+			if r.IsDue() {
+				delay = idleDelay
+			}
+			due = time.Now().Add(min(delay, time.Until(due)))
+		case <-time.After(time.Until(due)):
+			r.mu.Lock()
+			r.expire()
+			r.mu.Unlock()
+			due = time.Now().Add(expiryInterval)
+			// The session reports an unavailable cluster. Before finalize, changes stay unwritten.
+			if r.Flush(ctx) != nil || r.store != nil && r.hasUnwritten() {
+				r.notify(false)
+			}
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package mark
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Set holds the marks of one connector. The zero value is empty.
+type Set struct {
+	marks  map[Key]Mark
+	topics map[string]string
+	serial Serial
+	backup Serial
+}
+
+// Update is a change of a [Set].
+type Update struct {
+	Put    []Mark     `json:"put,omitempty"` // a mark without a serial gets the next one
+	Delete []Deletion `json:"delete,omitempty"`
+	// Topics has the identities of topics that the connector has written to, by name. Only the sink
+	// interprets them. "" deletes an entry.
+	Topics map[string]string `json:"topics,omitempty"`
+	Serial Serial            `json:"serial,omitempty"` // the newest serial that was used
+	Backup Serial            `json:"backup,omitempty"` // the newest version of the [Backup] that the set includes
+}
+
+// Deletion removes a mark, unless it has a cause after Through.
+type Deletion struct {
+	Key
+	Through Serial `json:"through"`
+}
+
+// Selector chooses the marks to clear.
+type Selector struct {
+	Outputs []Output `json:"outputs,omitempty"` // empty for any
+	Reason  Reason   `json:"reason,omitempty"`  // "" for any
+	Through Serial   `json:"through"`           // marks with a later cause are excluded
+}
+
+// Apply changes the set. Updates from different writers may arrive in any order: a cause is only
+// removed by a deletion that knows of it.
+func (s *Set) Apply(u Update) {
+	if s.marks == nil && len(u.Put)+len(u.Topics) > 0 {
+		s.marks, s.topics = map[Key]Mark{}, map[string]string{}
+	}
+	s.serial, s.backup = max(s.serial, u.Serial), max(s.backup, u.Backup)
+	for _, d := range u.Delete {
+		if s.marks[d.Key].Serial <= d.Through {
+			delete(s.marks, d.Key)
+		}
+	}
+	for _, m := range u.Put {
+		s.put(m)
+	}
+	for name, identity := range u.Topics {
+		if s.topics[name] = identity; identity == "" {
+			delete(s.topics, name)
+		}
+	}
+}
+
+func (s *Set) put(m Mark) {
+	if m.Serial == 0 {
+		m.Serial = s.serial.next(m.Time)
+	}
+	if old, ok := s.marks[m.Key]; ok {
+		m = m.merge(old)
+	}
+	s.marks[m.Key], s.serial = m, max(s.serial, m.Serial)
+}
+
+// Export returns the update that turns an empty set into s.
+func (s *Set) Export() Update {
+	u := Update{Put: s.List(), Serial: s.serial, Backup: s.backup}
+	if len(s.topics) > 0 {
+		u.Topics = maps.Clone(s.topics)
+	}
+	return u
+}
+
+// Clone returns a copy that does not change with s.
+func (s *Set) Clone() Set {
+	return Set{maps.Clone(s.marks), maps.Clone(s.topics), s.serial, s.backup}
+}
+
+// Serial returns the serial of the newest cause.
+func (s *Set) Serial() Serial { return s.serial }
+
+// List returns the marks, sorted by output and reason.
+func (s *Set) List() []Mark {
+	return slices.SortedFunc(maps.Values(s.marks), func(a, b Mark) int { return a.compare(b.Key) })
+}
+
+// Select returns the deletions of the matching marks.
+func (s *Set) Select(by Selector) (all []Deletion) {
+	named := map[Output]bool{}
+	for _, o := range by.Outputs {
+		named[o] = true
+	}
+	for key, m := range s.marks {
+		if (len(named) == 0 || named[key.Output]) && (by.Reason == "" || by.Reason == key.Reason) && m.Serial <= by.Through {
+			all = append(all, Deletion{key, m.Serial})
+		}
+	}
+	slices.SortFunc(all, func(a, b Deletion) int { return a.compare(b.Key) })
+	return all
+}
+
+const (
+	// MaxEntries limits the marks, deletions and topics in one raft command.
+	MaxEntries = 128
+	maxText    = 400 // limits each text of a mark, in bytes
+)
+
+// Len returns the number of marks, deletions and topics.
+func (u Update) Len() int { return len(u.Put) + len(u.Delete) + len(u.Topics) }
+
+// Split divides u into updates that fit a raft command. It is safe to stop after any of them: a mark
+// precedes the deletion of a mark that it replaces, and the new identity of its topic.
+func (u Update) Split() (parts []Update) {
+	if u.Len() <= MaxEntries {
+		return []Update{u}
+	}
+	for marks := range slices.Chunk(u.Put, MaxEntries) {
+		parts = append(parts, Update{Put: marks})
+	}
+	for deletions := range slices.Chunk(u.Delete, MaxEntries) {
+		parts = append(parts, Update{Delete: deletions})
+	}
+	for names := range slices.Chunk(slices.Sorted(maps.Keys(u.Topics)), MaxEntries) {
+		topics := map[string]string{}
+		for _, name := range names {
+			topics[name] = u.Topics[name]
+		}
+		parts = append(parts, Update{Topics: topics})
+	}
+	last := &parts[len(parts)-1]
+	last.Serial, last.Backup = u.Serial, u.Backup
+	return parts
+}
+
+// Clip shortens a cause or a position to the length that a mark may store.
+func Clip(text string) string {
+	if len(text) > maxText {
+		text = text[:maxText-len("…")] + "…"
+	}
+	return strings.ToValidUTF8(text, "")
+}
