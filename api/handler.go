@@ -57,6 +57,11 @@ func newRouter(cfg Config, g *access.Guard, refusals *refusalReporter) http.Hand
 		routes.Handle(http.MethodPost, "/connectors/{name}/barrier", g.Require(access.Operate, h.serveBarrier))
 		routes.Handle(http.MethodPost, "/connectors/{name}/repair", g.Require(access.Administer, h.serveRepair))
 	}
+	if connectors, ok := cfg.Connectors.(markStore); ok {
+		h := markHandler{connectors, g, cfg.auditLogger()}
+		get("/connectors/{name}/marks", h.serveList)
+		routes.Handle(http.MethodPost, "/connectors/{name}/marks/clear", g.Require(access.Operate, h.serveClear))
+	}
 	if worker, ok := cfg.Connectors.(connect.Worker); ok {
 		connect.Register(routes, connect.Config{
 			Worker: worker, Access: g, Loggers: cmp.Or(cfg.Loggers, &connect.Loggers{}), Commit: cfg.Version, Logger: cfg.auditLogger(),

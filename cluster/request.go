@@ -56,3 +56,8 @@ func (c *Client) Request(ctx context.Context, connector string, request []byte) 
 	}
 	return call[delivery, []byte](ctx, c.calls, v.Node, "request", delivery{connector, request})
 }
+
+// RequestNode is like [Node.RequestNode]. The node must be in the client's configuration.
+func (c *Client) RequestNode(ctx context.Context, node, connector string, request []byte) ([]byte, error) {
+	return call[delivery, []byte](ctx, c.calls, node, "respond", delivery{connector, request})
+}

@@ -98,6 +98,10 @@ type ConnectorView struct {
 	Run *status.RunReport `json:"run,omitempty"`
 	// Outage is set while a connector that was moved because of an error has not run again.
 	Outage *status.Outage `json:"outage,omitempty"`
+	// Marks summarizes the outputs that may differ from their tables, and DeadLetters counts the committed
+	// dead letters. Both come from raft, and are empty below [offsets.Level4].
+	Marks       *status.MarkSummary `json:"marks,omitempty"`
+	DeadLetters int64               `json:"deadLetters,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
@@ -197,7 +201,7 @@ func buildConnectorView(s *offsets.State, name string, r Report) ConnectorView {
 	p, offset := s.Placement(name), s.Offset(name)
 	c := ConnectorView{
 		Target: s.Target(name).String(), Node: p.Node, Generation: p.Generation, Session: s.Session(name).ID, Revision: s.Revision(name), Rested: s.Rested(name),
-		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(),
+		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(), Marks: status.SummarizeMarks(name, s.Marks(name)), DeadLetters: offset.DeadLetterTotal,
 	}
 	if !offset.Position.IsZero() {
 		c.Position = offset.Position.String()

@@ -25,6 +25,7 @@ type leaderClient interface {
 	Apply(ctx context.Context, c offsets.Command) error
 	Deliver(ctx context.Context, connector string, message []byte) error
 	Request(ctx context.Context, connector string, request []byte) ([]byte, error)
+	RequestNode(ctx context.Context, node, connector string, request []byte) ([]byte, error)
 }
 
 // SetTarget sets a connector's target state. It fails if the connector does not exist. Setting

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -31,30 +30,25 @@ func (w statusWorker) Restart(ctx context.Context, name string) error {
 	return w.connectWorker.Restart(ctx, name)
 }
 
+// ClearMarks clears marks, which the next page then omits.
+func (w statusWorker) ClearMarks(ctx context.Context, name string, r status.ClearRequest) (status.ClearResponse, error) {
+	defer w.Invalidate()
+	return w.connectWorker.ClearMarks(ctx, name, r)
+}
+
 // boardSource implements [overview.Cluster].
 type boardSource struct{ *runner }
 
 func (s boardSource) View(ctx context.Context) cluster.View { return s.node.View(ctx) }
 
 func (s boardSource) Activity(ctx context.Context, node, name string) (a overview.NodeActivity, err error) {
-	err = s.requestNode(ctx, node, name, connectorRequest{Activity: true}, &a)
+	err = requestNode(ctx, s.node, node, name, connectorRequest{Activity: true}, &a)
 	return a, err
 }
 
 func (s boardSource) Histories(ctx context.Context, node string) (all map[string]overview.History, err error) {
-	err = s.requestNode(ctx, node, "", connectorRequest{Histories: true}, &all)
+	err = requestNode(ctx, s.node, node, "", connectorRequest{Histories: true}, &all)
 	return all, err
-}
-
-func (s boardSource) requestNode(ctx context.Context, node, name string, r connectorRequest, response any) error {
-	message, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	if message, err = s.node.RequestNode(ctx, node, name, message); err != nil {
-		return err
-	}
-	return json.Unmarshal(message, response)
 }
 
 func (s boardSource) Definition(name string) (d overview.Definition, revision uint64) {

@@ -10,6 +10,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/health/status"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -102,4 +103,19 @@ func (c *RemoteConnector) Repair(ctx context.Context, r repair.Request) (repair.
 		return repair.Response{}, err
 	}
 	return NewAdmin(c.client).Repair(ctx, c.Config.Name, r)
+}
+
+// Marks calls [Admin.Marks].
+func (c *RemoteConnector) Marks(ctx context.Context) (status.MarkList, error) {
+	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
+	defer cancel()
+	return NewAdmin(c.client).Marks(ctx, c.Config.Name)
+}
+
+// ClearMarks calls [Admin.ClearMarks].
+func (c *RemoteConnector) ClearMarks(ctx context.Context, r status.ClearRequest) (status.ClearResponse, error) {
+	if _, err := c.load(ctx); err != nil {
+		return status.ClearResponse{}, err
+	}
+	return NewAdmin(c.client).ClearMarks(ctx, c.Config.Name, r)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cdcd/cluster"
+	"cdcd/internal/health/status"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 )
@@ -16,6 +17,8 @@ import (
 type connectorRequest struct {
 	Barrier   *repair.BarrierRequest `json:"barrier,omitempty"`
 	Repair    *repair.Request        `json:"repair,omitempty"`
+	Marks     bool                   `json:"marks,omitempty"`
+	Clear     *status.ClearRequest   `json:"clear,omitempty"`
 	Activity  bool                   `json:"activity,omitempty"`
 	Histories bool                   `json:"histories,omitempty"` // request the history of every connector
 	File      bool                   `json:"file,omitempty"`      // request the node's fileState
@@ -53,10 +56,21 @@ func (a Admin) sendRequest(ctx context.Context, name string, r connectorRequest,
 	return json.Unmarshal(message, response)
 }
 
+func requestNode(ctx context.Context, via leaderClient, node, name string, r connectorRequest, response any) error {
+	message, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if message, err = via.RequestNode(ctx, node, name, message); err != nil {
+		return err
+	}
+	return json.Unmarshal(message, response)
+}
+
 var _ cluster.Responder = (*runner)(nil)
 
-// Respond passes a barrier or a repair to a connector on this node, or returns data for the status
-// page or the watcher.
+// Respond passes a barrier or a repair to a connector on this node, lists or clears its marks, or
+// returns data for the status page or the watcher.
 func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []byte, err error) {
 	var request connectorRequest
 	var response any
@@ -71,6 +85,10 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 		response = r.starter.listHeld()
 	case request.Histories:
 		response = r.board.Histories()
+	case request.Marks:
+		response, err = r.listMarks(ctx, name)
+	case request.Clear != nil:
+		response, err = r.clearMarks(ctx, name, *request.Clear)
 	case request.Barrier != nil:
 		response, err = r.manager.Barrier(ctx, name, *request.Barrier)
 	default:

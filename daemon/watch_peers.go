@@ -86,7 +86,7 @@ func (p *filePeers) requestFile(ctx context.Context, m cluster.Member, name stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerFileTimeout)
 	defer cancel()
-	if err := (boardSource{p.runner}).requestNode(ctx, m.ID, name, connectorRequest{File: true}, &state); err != nil {
+	if err := requestNode(ctx, p.runner.node, m.ID, name, connectorRequest{File: true}, &state); err != nil {
 		p.failed = fmt.Errorf("%w: %w", errFilesDiffer, err)
 	}
 	return state, p.failed
@@ -178,7 +178,7 @@ func (r *runner) refreshEdits(ctx context.Context, peers []peerEdits) []peerEdit
 	for i, p := range peers {
 		wg.Go(func() {
 			var connectors []string
-			err := boardSource{r}.requestNode(ctx, p.node, "", connectorRequest{Edits: true}, &connectors)
+			err := requestNode(ctx, r.node, p.node, "", connectorRequest{Edits: true}, &connectors)
 			if err == nil || ctx.Err() == nil {
 				peers[i].starting, peers[i].connectors = errors.Is(err, cluster.ErrNotStreaming), connectors
 			}

@@ -1,6 +1,7 @@
 package mark
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -86,6 +87,9 @@ func (s *Set) Clone() Set {
 
 // Serial returns the serial of the newest cause.
 func (s *Set) Serial() Serial { return s.serial }
+
+// All returns the marks in any order.
+func (s *Set) All() iter.Seq[Mark] { return maps.Values(s.marks) }
 
 // List returns the marks, sorted by output and reason.
 func (s *Set) List() []Mark {

@@ -1,0 +1,131 @@
+package status
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"cdcd/internal/mark"
+)
+
+// Mark is a mark with the command that clears it.
+type Mark struct {
+	mark.Mark
+
+	Fix string `json:"fix"`
+}
+
+// MarkList is the body of GET /connectors/NAME/marks.
+type MarkList struct {
+	Marks   []Mark      `json:"marks"`
+	Through mark.Serial `json:"through"` // the newest cause in Marks
+	// Volatile means that the cluster is not finalized, so a restart of the connector loses its marks.
+	Volatile bool `json:"volatile,omitempty"`
+}
+
+// ListMarks adds the fixes to a connector's marks.
+func ListMarks(connector string, marks []mark.Mark) MarkList {
+	list := MarkList{Marks: make([]Mark, len(marks))}
+	for i, m := range marks {
+		list.Marks[i], list.Through = Mark{m, m.FixCommand(connector)}, max(list.Through, m.Serial)
+	}
+	return list
+}
+
+// MarkSummary describes a connector's marks. Its size does not grow with their number.
+type MarkSummary struct {
+	Count  int         `json:"count"`
+	Groups []MarkGroup `json:"groups"` // sorted by reason
+}
+
+// Group returns the marks of a reason. s may be nil.
+func (s *MarkSummary) Group(reason mark.Reason) MarkGroup {
+	if s != nil {
+		for _, g := range s.Groups {
+			if g.Reason == reason {
+				return g
+			}
+		}
+	}
+	return MarkGroup{}
+}
+
+// MarkGroup summarizes the marks of one reason.
+type MarkGroup struct {
+	Reason  mark.Reason `json:"reason"`
+	Count   int         `json:"count"`
+	Through mark.Serial `json:"through"` // the newest cause
+	Newest  []Mark      `json:"newest"`  // newest first
+}
+
+// maxGroupMarks limits [MarkGroup.Newest].
+const maxGroupMarks = 3
+
+// SummarizeMarks returns nil if there are no marks. Every view of the cluster calls it, so it
+// neither copies nor sorts the set.
+func SummarizeMarks(connector string, set *mark.Set) *MarkSummary {
+	var groups []MarkGroup
+	for m := range set.All() {
+		i := slices.IndexFunc(groups, func(g MarkGroup) bool { return g.Reason == m.Reason })
+		if i < 0 {
+			i, groups = len(groups), append(groups, MarkGroup{Reason: m.Reason})
+		}
+		groups[i].add(m)
+	}
+	if groups == nil {
+		return nil
+	}
+	s := &MarkSummary{Groups: groups}
+	for _, g := range groups {
+		s.Count += g.Count
+		for i, m := range g.Newest {
+			g.Newest[i].Fix = m.FixCommand(connector)
+		}
+	}
+	slices.SortFunc(groups, func(a, b MarkGroup) int { return cmp.Compare(a.Reason, b.Reason) })
+	return s
+}
+
+func (g *MarkGroup) add(m mark.Mark) {
+	g.Count, g.Through = g.Count+1, max(g.Through, m.Serial)
+	i := len(g.Newest)
+	for i > 0 && g.Newest[i-1].Serial < m.Serial {
+		i--
+	}
+	if i < maxGroupMarks {
+		g.Newest = slices.Insert(g.Newest[:min(len(g.Newest), maxGroupMarks-1)], i, Mark{Mark: m})
+	}
+}
+
+// The values of [ClearRequest.By].
+const (
+	ByDismissal    = "dismissal"
+	ByVerification = "verification"
+)
+
+// ClearRequest is the body of POST /connectors/NAME/marks/clear. A dismissal without Through covers all
+// current causes.
+type ClearRequest struct {
+	mark.Selector
+
+	By string `json:"by"`
+}
+
+// Validate returns an error if a field is invalid or missing.
+func (r ClearRequest) Validate() error {
+	switch {
+	case r.By != ByDismissal && r.By != ByVerification:
+		return fmt.Errorf(`"by" must be %q or %q`, ByDismissal, ByVerification)
+	case r.By == ByVerification && len(r.Outputs) == 0:
+		return errors.New(`a verification must list its "outputs"`)
+	case r.Reason != "" && !slices.Contains(mark.Reasons(), r.Reason):
+		return fmt.Errorf("unknown reason %.40q; use one of %v", r.Reason, mark.Reasons())
+	}
+	return nil
+}
+
+// ClearResponse is the response to a [ClearRequest].
+type ClearResponse struct {
+	Cleared []mark.Key `json:"cleared"`
+}

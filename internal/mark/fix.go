@@ -1,0 +1,41 @@
+package mark
+
+import (
+	"encoding/json"
+	"regexp"
+
+	"cdcd/internal/base/message"
+)
+
+// The values of [Mark.Unverifiable] that restrict snapshots, in order of precedence. They are stored.
+const (
+	Outbox  = "the table is an outbox"
+	Keyless = "the table has no key"
+)
+
+// FixCommand returns the shell command that repairs the output or, if none can, dismisses the mark.
+func (m Mark) FixCommand(connector string) string {
+	name, table := message.ShellWord(connector), m.Output.Table.String()
+	switch {
+	case m.Unverifiable == "":
+		return "cdcd verify " + name + " --marked --repair"
+	case m.IsRepairable():
+		signal := map[string]any{"data-collections": []string{regexp.QuoteMeta(table)}}
+		if m.Unverifiable == Keyless {
+			signal["type"] = "blocking"
+		}
+		data, _ := json.Marshal(signal) // cannot fail for strings
+		return "cdcd connectors signal " + name + " --type execute-snapshot --data " + message.ShellQuote(string(data))
+	}
+	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)
+	if m.Output.Contract != "" {
+		command += " --contract " + message.ShellWord(m.Output.Contract)
+	}
+	return command + " --reason " + string(m.Reason)
+}
+
+// IsRepairable reports whether a verification or a snapshot can clear the mark. A snapshot of an outbox
+// would repeat its events.
+func (m Mark) IsRepairable() bool {
+	return m.Unverifiable == "" || m.SnapshotRepairs() && m.Dropped.IsZero() && m.Unverifiable != Outbox
+}
