@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
+	"cdcd/internal/mark"
 	"cdcd/internal/position/gtid"
 	"cdcd/schema"
 )
@@ -66,6 +67,7 @@ type readerConfig struct {
 	tempTables  *tempTables // temporary tables per session; kept across reconnects
 	tagger      *tagger     // extracts sqlcommenter tags; nil disables them
 	logger      *zap.Logger // nil disables logging
+	marks       *mark.Recorder
 
 	// lastFile identifies the binlog file that was read last, so that a binlog reset is
 	// detected after a reconnect. It is nil when reading local files.

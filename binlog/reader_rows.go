@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -28,6 +29,7 @@ type tableBinding struct {
 	err    error // why rows of a captured table cannot be read
 	// mayLackImages is set for a table with only generated columns, which MariaDB 11.8 omits from deletes.
 	mayLackImages bool
+	warned        bool // warnEmptyImages has logged the table
 }
 
 func (r *reader) onTableMap(body []byte) error {
@@ -191,11 +193,15 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	return nil
 }
 
-// warnEmptyImages warns once for each binding if the rows of a delete have no bytes, and cannot be counted.
+// warnEmptyImages reports a delete whose rows have no bytes, and cannot be counted. It logs once for each binding.
 func (r *reader) warnEmptyImages(e rawRows) {
 	var h rowsHeader
-	if r.cfg.logger != nil && h.parse(e.header.Type, e.body, e.postHeader) == nil && len(h.images) == 0 {
-		e.binding.mayLackImages = false
+	if r.cfg.logger == nil || h.parse(e.header.Type, e.body, e.postHeader) != nil || len(h.images) > 0 {
+		return
+	}
+	r.cfg.marks.Add(mark.Cause{Reason: mark.Skipped, Tables: []schema.ID{e.binding.id}, Recurs: true}, "the binlog omits how many rows were deleted")
+	if !e.binding.warned {
+		e.binding.warned = true
 		r.cfg.logger.Warn("the binlog omits how many rows were deleted from a table with only generated columns",
 			zap.Stringer("table", e.binding.id), zap.String("file", r.file), zap.Uint64("offset", e.start))
 	}

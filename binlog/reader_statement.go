@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -122,7 +123,7 @@ func (r *reader) warnShadowed(s dbSession, dropped []schema.ID) {
 	for _, id := range dropped {
 		if r.cfg.logger != nil && !r.tempTables.complete && !r.tempTables.contains(s, id) && r.cfg.tables.Table(id) != nil && !slices.Contains(r.tempTables.reported, id) {
 			r.tempTables.reported = append(r.tempTables.reported, id)
-			r.cfg.logger.Warn("a temporary table has shadowed a base table; cdcd may have applied its DDL to the base table or a copy",
+			r.cfg.marks.Warn(r.cfg.logger, mark.Of(mark.Values, id), "a temporary table has shadowed a base table; cdcd may have applied its DDL to the base table or a copy",
 				zap.Stringer("table", id), zap.String("file", r.file))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 )
 
 // An XA branch is logged as two separate event groups. The first contains XA START, the rows,
@@ -147,7 +148,8 @@ func (r *reader) reportUnknownBranch(x xid) {
 	if r.cfg.logger == nil {
 		return
 	}
-	r.cfg.logger.Warn("XA COMMIT of a branch that was prepared before reading began: if it changed captured tables, these changes are not published",
+	r.cfg.marks.Warn(r.cfg.logger, mark.OfAll(mark.Skipped).At(r.txn.ID()),
+		"XA COMMIT of a branch that was prepared before reading began: if it changed captured tables, these changes are not published",
 		zap.String("xid", string(x)), zap.String("file", r.file), zap.Uint64("pos", r.txn.Pos), zap.String("gtid", r.txn.GTID))
 }
 

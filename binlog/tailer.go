@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -96,6 +97,7 @@ type Config struct {
 	Backoff        time.Duration // wait before reconnecting, default 500 ms
 	QueueBytes     int64         // read-ahead limit; the default and maximum is 256 KiB
 	Logger         *zap.Logger
+	Marks          *mark.Recorder // receives the changes that cannot be published; may be nil
 	// Health is called from Next with the error of each lost connection or failed reconnect,
 	// and with nil after a successful reconnect.
 	Health func(error)
@@ -198,7 +200,7 @@ func (t *Tailer) readerConfig() readerConfig {
 	c := &t.cfg
 	return readerConfig{
 		flavor: c.Flavor, server: c.Server, instance: c.Instance, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, parts: c.Parts,
-		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger,
+		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger, marks: c.Marks,
 	}
 }
 

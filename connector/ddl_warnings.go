@@ -2,15 +2,18 @@ package connector
 
 import (
 	"cmp"
+	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/advice"
-	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
+	"cdcd/connector/internal/unlogged"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -24,21 +27,45 @@ var unloggedReasons = []string{
 	"alter_ignore_table", "engine_blackhole",
 }
 
-// warningTracker wraps the schema tracker and warns of DDL, such as DROP PARTITION, that
+// warningTracker wraps the schema tracker, and reports DDL, such as DROP PARTITION, that
 // changes the rows of captured tables without row events. It embeds the concrete type, because
 // package binlog also uses methods that [binlog.Tables] lacks.
 type warningTracker struct {
 	*schema.Tracker
-	s    *session
-	info source.ServerInfo
+	s        *session
+	info     source.ServerInfo
+	detector *unlogged.Detector
+}
+
+func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo) (*warningTracker, error) {
+	records, err := advice.NewCompatChecker(ctx, s.cfg, nil, s.log)
+	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
+		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Move: s.marks.Move,
+		IsVisible: func(id schema.ID) bool {
+			return s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id)
+		},
+		IsBackfilled: func(o mark.Output) bool {
+			return s.backfill.StartsByRename(event.Backfill{Table: o.Table, Contract: o.Contract})
+		},
+	})}, err
 }
 
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
-	unlogged := w.findUnlogged(d)
+	changes, findings, err := w.detector.Follow(d, w.apply)
+	w.report(findings, d)
+	return changes, err
+}
+
+// Resolve implements [binlog.Tables]. The reader calls it before the first rows of each definition.
+func (w *warningTracker) Resolve(m *schema.TableMap) (*schema.Table, error) {
+	w.detector.NoteRows(m.ID)
+	return w.Tracker.Resolve(m)
+}
+
+func (w *warningTracker) apply(d schema.DDL) ([]schema.Change, error) {
 	if d.Doubt != "" && slices.Contains(w.s.cfg.Format.Skip, event.Truncate) && schema.EffectsOf(d, w.Flavor()).Truncates {
-		w.warnUnloggedChanges(unlogged, d) // the records are the same for a temporary table and a base table
-		return nil, nil
+		return nil, nil // the records are the same for a temporary table and a base table
 	}
 	if w.s.backfill != nil {
 		w.s.backfill.NoteDDL(w.Tracker, d)
@@ -49,34 +76,21 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 		before[id] = w.Table(id)
 	}
 	changes, err := w.Tracker.Follow(d)
-	if err != nil {
-		return changes, err
-	}
 	for _, ch := range changes {
 		if ch.Kind == schema.Created || ch.Kind == schema.Altered || ch.Kind == schema.Renamed {
-			old := before[cmp.Or(ch.Previous, ch.ID)]
-			w.warnChangedValues(d, old, ch.Table)
-			if old != nil && !discardsRows(old) && discardsRows(ch.Table) {
-				unlogged = append(unlogged, schema.UnloggedChange{Table: ch.ID, Operation: "ENGINE BLACKHOLE", Removes: true})
-			}
+			w.warnChangedValues(d, before[cmp.Or(ch.Previous, ch.ID)], ch.Table)
 		}
 	}
-	w.warnUnloggedChanges(unlogged, d)
-	if !w.s.cfg.Snapshot.NewTables {
-		w.warnRenamed(w.Renames(d), d.Group)
-	}
 	w.queueCascadeChecks(changes)
-	return changes, nil
+	return changes, err
 }
-
-func discardsRows(t *schema.Table) bool { return strings.EqualFold(t.Engine, "BLACKHOLE") }
 
 // warnChangedValues warns if SELECT and the topics disagree on a column after a statement. before may be nil.
 func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.Table) {
 	published := func(id schema.ID) bool { return routing.PublishesRows(w.s.cfg.Filter, id) }
 	// An online schema change alters an uncaptured copy in the same database.
 	if columns := after.LabelsDamagedBy(d, w.Flavor(), before); columns != nil && w.Holds(after.ID.Database, published) {
-		warnDamagedLabels(w.s.log, after.ID, columns)
+		warnDamagedLabels(w.s.log, w.s.marks, after.ID, columns)
 	}
 	if w.Flavor() != schema.FlavorMariaDB || before == nil || !published(after.ID) {
 		return
@@ -89,8 +103,8 @@ func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.T
 	}
 }
 
-func warnDamagedLabels(log *zap.Logger, id schema.ID, columns []string) {
-	log.Warn("the published ENUM or SET labels may differ from those that the server stores", zap.Stringer("table", id), zap.Strings("columns", columns))
+func warnDamagedLabels(log *zap.Logger, marks *mark.Recorder, id schema.ID, columns []string) {
+	marks.Warn(log, mark.Of(mark.Values, id), "the published ENUM or SET labels may differ from those that the server stores", zap.Stringer("table", id), zap.Strings("columns", columns))
 }
 
 // Adopt implements [binlog.Tables].
@@ -105,6 +119,8 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 		w.queueLabelChecks(changes, event.Position{}, "")
 		if now := w.Table(id); before != nil && now != nil && before.HasUnknownLabels() && !before.SameLabels(now) {
 			w.s.warnCorrectedLabels(id)
+		} else if before != nil && now != nil {
+			w.report(w.detector.Compare(before, now), schema.DDL{Group: txn.ID()})
 		}
 	}
 	return changes
@@ -128,72 +144,52 @@ func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.
 	}
 }
 
-// findUnlogged returns the tables whose rows a statement is about to change without row events.
-func (w *warningTracker) findUnlogged(d schema.DDL) []schema.UnloggedChange {
-	isView := func(ch schema.UnloggedChange) bool { return w.Table(ch.Table) == nil && w.Unread()[ch.Table] == "" }
-	return append(w.UnloggedChanges(d), slices.DeleteFunc(renamedAway(w.Renames(d)), isView)...)
-}
-
-// anyTable stands for the tables of a dropped database whose names are unknown.
-const anyTable = "*"
-
-// warnDroppedDatabase warns if a statement dropped a database before the definitions were loaded. They
-// lack its tables, so Follow cannot name them.
-func (w *warningTracker) warnDroppedDatabase(d schema.DDL) {
-	if ids, _ := w.Subjects(d); len(ids) == 1 && ids[0].IsDatabase() {
-		before := newTracker(w.info)
-		before.Put(&schema.Table{ID: schema.ID{Database: ids[0].Database, Name: anyTable}})
-		w.warnUnloggedChanges(before.UnloggedChanges(d), d)
+// warnDroppedDatabase reports a statement that dropped a database before the definitions were loaded.
+// They lack its tables, so only the schema history can name them.
+func (s *session) warnDroppedDatabase(d schema.DDL, history []*schema.Table) {
+	w := &warningTracker{Tracker: newTracker(s.info), s: s}
+	ids, _ := w.Subjects(d)
+	if len(ids) != 1 || !ids[0].IsDatabase() || !s.cfg.Filter.CapturedDatabases()(ids[0].Database) {
+		return
+	}
+	exists := map[schema.ID]bool{}
+	for _, t := range history {
+		if exists[t.ID] = true; t.ID.Database != ids[0].Database || !isExisting(t) {
+			delete(exists, t.ID)
+		}
+	}
+	w.Put(&schema.Table{ID: schema.ID{Database: ids[0].Database, Name: "*"}})
+	for _, ch := range w.UnloggedChanges(d) {
+		w.report([]unlogged.Finding{{UnloggedChange: ch, Causes: []mark.Cause{mark.Of(mark.Removed, slices.Collect(maps.Keys(exists))...)}}}, d)
 	}
 }
 
-// renamedAway returns the names whose table has another name after a statement. It omits a name that the
-// copy of an online schema change takes.
-func renamedAway(renames []schema.Rename) (changes []schema.UnloggedChange) {
-	origins := map[schema.ID]schema.ID{} // the first name of each moved table, by its current name
-	var moved []schema.ID
-	for _, r := range renames {
-		origin, again := origins[r.From]
-		if !again {
-			origin, moved = r.From, append(moved, r.From)
+// report marks, counts and logs the findings of a statement. It warns of at most advice.MaxLoggedNames
+// tables with added or removed rows.
+func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
+	log, position, count := w.s.log, zap.String("position", d.Group), 0
+	for _, f := range findings {
+		for _, c := range f.Causes {
+			w.s.marks.Add(c.At(d.Group), f.String())
 		}
-		delete(origins, r.From)
-		origins[r.To] = origin
-	}
-	for _, id := range moved {
-		if origin, replaced := origins[id]; origin != id && !confirm.IsShadowName(origin, id) {
-			changes = append(changes, schema.UnloggedChange{Table: id, Operation: "RENAME TABLE", Removes: true, Adds: replaced})
-		}
-	}
-	return changes
-}
-
-// warnUnloggedChanges warns that a DDL statement changed rows of captured tables without
-// writing row events. A metric counts every such table, but the log names at most
-// advice.MaxLoggedNames tables.
-func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, d schema.DDL) {
-	cfg, log, position := &w.s.cfg, w.s.log, d.Group
-	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
-		if ch.Table.Name == anyTable {
-			return !cfg.Filter.CapturedDatabases()(ch.Table.Database)
-		}
-		hasRecord := ch.Operation == "TRUNCATE TABLE" && d.Doubt == "" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table) &&
-			w.Table(ch.Table) != nil
-		// A contract follows its table to another name, or stops the connector.
-		followed := ch.Operation == "RENAME TABLE" && !ch.Adds && !cfg.Filter.HasChangeTopic(ch.Table)
-		return hasRecord || followed || !routing.PublishesRows(cfg.Filter, ch.Table)
-	})
-	for i, ch := range changes {
-		w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
-		if i < advice.MaxLoggedNames {
-			consequence, fix := explainUnlogged(ch, d.Doubt == "" && !cfg.Filter.HasContract(ch.Table) && w.Table(ch.Table) != nil)
-			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
-				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
+		table, operation := zap.Stringer("table", f.Table), zap.String("operation", f.Operation)
+		switch {
+		case f.From != schema.ID{}:
+			w.warnRenamed(f, position)
+		case !f.Adds && !f.Removes:
+			log.Warn("DDL may have changed existing values without row events", table, operation, zap.Strings("columns", f.Columns), position)
+		default:
+			w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(f.Operation, " ", "_"))).Inc()
+			if count++; count <= advice.MaxLoggedNames {
+				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate)
+				consequence, fix := explainUnlogged(f.UnloggedChange, canTruncate)
+				log.Warn("a statement changed rows without row events", table, operation, position, zap.String("consequence", consequence), zap.String("fix", fix))
+			}
 		}
 	}
-	if more := len(changes) - advice.MaxLoggedNames; more > 0 {
+	if more := count - advice.MaxLoggedNames; more > 0 {
 		log.Warn("a statement also changed rows in other tables without row events; these tables are not logged individually", zap.Int("count", more),
-			zap.String("operation", changes[0].Operation), zap.String("position", position))
+			zap.String("operation", findings[0].Operation), position)
 	}
 }
 
@@ -214,19 +210,13 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 	return stale, "delete the stale rows in the consumers; next time, DELETE the rows first"
 }
 
-// warnRenamed warns if a rename turns an uncaptured table into a captured one. It does not warn
-// if the table replaces another table of that name in the same statement. Online schema change
-// tools swap in their copy that way. The tracker may not know the table, so a view also causes the warning.
-func (w *warningTracker) warnRenamed(renames []schema.Rename, position string) {
+// warnRenamed adds the snapshot command for a table that a rename has given its first change topic.
+func (w *warningTracker) warnRenamed(f unlogged.Finding, position zap.Field) {
 	cfg := &w.s.cfg
-	for _, r := range renames {
-		gainsTopic := !cfg.Filter.HasChangeTopic(r.From) && cfg.Filter.HasChangeTopic(r.To)
-		vacatesName := func(o schema.Rename) bool { return o.From == r.To }
-		if !gainsTopic || !snapshotsRows(cfg, r.To) || cfg.Name == "" || slices.ContainsFunc(renames, vacatesName) {
-			continue
-		}
-		w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
-			zap.Stringer("table", r.To), zap.Stringer("from", r.From), zap.String("position", position),
-			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{cmp.Or(w.Table(r.To), &schema.Table{ID: r.To})}), "")))
+	if cfg.Filter.HasChangeTopic(f.From) || !cfg.Filter.HasChangeTopic(f.Table) || !snapshotsRows(cfg, f.Table) || cfg.Name == "" || cfg.Snapshot.NewTables {
+		return
 	}
+	w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
+		zap.Stringer("table", f.Table), zap.Stringer("from", f.From), position,
+		zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{cmp.Or(w.Table(f.Table), &schema.Table{ID: f.Table})}), "")))
 }

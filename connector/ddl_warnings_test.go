@@ -70,7 +70,7 @@ func TestDDLWarnings(t *testing.T) {
 				"RENAME TABLE $d.t TO $d.old, $d._t_gho TO $d.t", "DROP TABLE $d.old", "RENAME TABLE $d.t TO $d.old, $d.old TO $d.t") // no warning so far
 			exec("alter table `$d`.`p` /* 'literal' */ truncate partition p1", "ALTER TABLE $d.p DROP PARTITION p3",
 				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined",
-				"CREATE TABLE $d.made"+key, "ALTER TABLE $d.made RENAME TO $o.archived")
+				"CREATE TABLE $d.made"+key, "INSERT INTO $d.made VALUES (1)", "ALTER TABLE $d.made RENAME TO $o.archived")
 			want := []string{"TRUNCATE PARTITION p", "DROP PARTITION p", "EXCHANGE PARTITION t", "TRUNCATE TABLE t", "RENAME TABLE made"}
 			if server.Flavor == mysqltest.MariaDB && v != mysqltest.MariaDB105 {
 				exec("ALTER TABLE $d.p CONVERT PARTITION p2 TO TABLE $d.made", "ALTER TABLE $d.p CONVERT TABLE $d.made TO PARTITION p2 VALUES IN (2)")
@@ -88,7 +88,7 @@ func TestDDLWarnings(t *testing.T) {
 			want = append(want, "DISCARD TABLESPACE t", "DROP TABLE t", "DROP DATABASE joined", "DROP DATABASE last", "DROP DATABASE p")
 			var c *Connector
 			l.inbox = func(running *Connector) { c = running }
-			l.run(t, cfg, 2, "", nil)
+			l.run(t, cfg, 3, "", nil)
 
 			var got []string
 			for _, e := range l.logs.FilterMessage("a statement changed rows without row events").All() {
@@ -111,7 +111,7 @@ func TestDDLWarnings(t *testing.T) {
 
 			exec("TRUNCATE $d.last")
 			cfg.Format.Skip = nil
-			l.run(t, cfg, 3, "", nil)
+			l.run(t, cfg, 4, "", nil)
 			if n := l.logs.FilterMessageSnippet("without row events").Len(); n > 0 {
 				t.Error("warned of a TRUNCATE that has a record")
 			}
@@ -295,8 +295,11 @@ func TestWarnDroppedDatabase(t *testing.T) {
 			t.Fatal(err)
 		}
 		core, logs := observer.New(zap.WarnLevel)
-		w := warningTracker{Tracker: schema.New(), s: testSession(config.Config{Filter: filter}, Deps{Logger: zap.New(core)}), info: source.ServerInfo{Flavor: event.MySQL}}
-		w.warnDroppedDatabase(schema.DDL{Database: "shop", Statement: statement})
+		s := testSession(config.Config{Filter: filter}, Deps{Logger: zap.New(core)})
+		s.warnDroppedDatabase(schema.DDL{Database: "shop", Statement: statement}, []*schema.Table{{ID: schema.ID{Database: "shop", Name: "orders"}}})
+		if marks := s.marks.List(); (len(marks) == 1) != (want != "") {
+			t.Errorf("%s: got the marks %v", statement, marks)
+		}
 		var got []string
 		for _, e := range logs.All() {
 			got = append(got, fmt.Sprint(e.ContextMap()["operation"], " ", e.ContextMap()["table"]))

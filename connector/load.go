@@ -138,8 +138,8 @@ func (s *session) newDefinitions(b *startPoint, history []*schema.Table) *load.D
 // their current definitions could mislabel the earlier rows.
 func (s *session) forgetChangedTables(ctx context.Context, b *startPoint, history []*schema.Table) error {
 	s.log.Info("searching the binlog for DDL after the start position", zap.Stringer("position", b.state.Position))
-	warnings, scratch := &warningTracker{Tracker: b.tracker, s: s, info: s.info}, newTracker(s.info, trackerOptions(&s.cfg)...)
-	unknown, err := rewind.ForgetChanged(ctx, s.reader.binlogConfig(b), b.loadedAt, b.tracker, scratch, s.cfg.UnknownTables.Skips(), warnings.warnDroppedDatabase)
+	warn, scratch := func(d schema.DDL) { s.warnDroppedDatabase(d, history) }, newTracker(s.info, trackerOptions(&s.cfg)...)
+	unknown, err := rewind.ForgetChanged(ctx, s.reader.binlogConfig(b), b.loadedAt, b.tracker, scratch, s.cfg.UnknownTables.Skips(), warn)
 	if err != nil || len(unknown) == 0 {
 		return s.translator.explainPurged(ctx, err)
 	}

@@ -11,16 +11,18 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
 func (s *session) newChecker(b *startPoint) *confirm.Checker {
 	return &confirm.Checker{
-		Source: s.cfg.Source(), Binlog: s.reader.binlogConfig(b), Tracker: b.tracker, Encoder: s.encoder, Logger: s.log,
+		Source: s.cfg.Source(), Binlog: s.reader.binlogConfig(b), Tracker: b.tracker, Encoder: s.encoder, Logger: s.log, Marks: s.marks,
 		NewTracker: func() *schema.Tracker { return newTracker(s.info) }, IsSameServer: b.isSameServer, IsPermanent: isDefinitionUnavailable,
 	}
 }
@@ -51,7 +53,7 @@ func (s *session) correctLabels(ctx context.Context, b *startPoint) error {
 }
 
 func (s *session) warnCorrectedLabels(id schema.ID) {
-	s.log.Warn("corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
+	s.marks.Warn(s.log, mark.Of(mark.Values, id), "corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
 		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+s.cfg.Name+" --repair"))
 }
 
@@ -61,6 +63,16 @@ type checkedTracker struct {
 	checker *confirm.Checker
 	ctx     context.Context //nolint:containedctx // the reader applies a statement without a context
 	keys    *publish.KeyWatch
+}
+
+// addChecks makes the stream's dump check its statements and set marks.
+func (s *session) addChecks(ctx context.Context, info source.ServerInfo, cfg *binlog.Config) error {
+	if s.plan.Action == plan.Inspect { // which reads definitions on demand instead of tracking them
+		return nil
+	}
+	tracker, err := s.newWarningTracker(ctx, info)
+	cfg.Tables, cfg.Marks = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}, s.marks
+	return err
 }
 
 // WatchesExcluded reports whether InspectExcluded needs the changes of a table.
@@ -107,7 +119,7 @@ func (s *session) newLabelWatch(tables []*schema.Table) func(context.Context) {
 	checker, release := s.newChecker(new(*s.at)), s.info.Release // the session changes s.at
 	checker.Tracker = checker.NewTracker()
 	return func(ctx context.Context) {
-		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.log, id, columns) })
+		checker.WatchLabels(ctx, &s.labels, release, func(id schema.ID, columns []string) { warnDamagedLabels(s.log, s.marks, id, columns) })
 	}
 }
 

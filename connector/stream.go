@@ -14,7 +14,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/pipeline"
-	"cdcd/connector/internal/plan"
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/archive"
@@ -73,6 +72,9 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	var verified, reconnecting atomic.Bool
 	cfg := s.streamConfig(ctx, info, &verified, &reconnecting)
+	if err := s.addChecks(ctx, info, &cfg); err != nil {
+		return outcome{}, err
+	}
 	if end != nil {
 		cfg.Heartbeat = scanHeartbeat
 	}
@@ -123,9 +125,6 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 // sets reconnecting while it has none.
 func (s *session) streamConfig(ctx context.Context, info source.ServerInfo, verified, reconnecting *atomic.Bool) binlog.Config {
 	cfg := s.reader.binlogConfig(s.at)
-	if s.plan.Action != plan.Inspect { // which reads definitions on demand instead of tracking them
-		cfg.Tables = &checkedTracker{&warningTracker{s.at.tracker, s, info}, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
-	}
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
 	cfg.Fallback.Lookahead = false
@@ -218,7 +217,7 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 // withIncremental wraps the stream to process signals and incremental snapshots.
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, reconnecting *atomic.Bool) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
-		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.log)),
+		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.log, s.marks)),
 		Inbox: s.inbox, Logger: s.log, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
 		CanSuspend: s.out.hasLevel(offsets.Level4), Reconnecting: reconnecting,

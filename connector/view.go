@@ -19,6 +19,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -221,7 +222,7 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		return nil, err
 	}
 	plan := &snapshotPlan{
-		view: v, sameTable: sameTable(v.low, o.log), end: w.end, replaced: w.replaced, missing: map[schema.ID]bool{}, otherDDL: w.otherDDL,
+		view: v, sameTable: sameTable(v.low, o.log, o.reader.marks), end: w.end, replaced: w.replaced, missing: map[schema.ID]bool{}, otherDDL: w.otherDDL,
 		deferred: w.deferred, meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
 	}
 	if plan.progress = u.progress; !u.blocking {
@@ -341,7 +342,7 @@ func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view,
 // sameTable returns a function that reports whether a CREATE TABLE statement matches a known
 // definition in everything that affects reading rows. If not, it returns a [snapshot.DefinitionError].
 // It warns of damaged labels once per table version.
-func sameTable(info source.ServerInfo, log *zap.Logger) func(*schema.Table, string) (bool, error) {
+func sameTable(info source.ServerInfo, log *zap.Logger, marks *mark.Recorder) func(*schema.Table, string) (bool, error) {
 	var mu sync.Mutex
 	tracker, warned := newTracker(info), map[schema.Version]bool{}
 	return func(t *schema.Table, create string) (bool, error) {
@@ -360,7 +361,7 @@ func sameTable(info source.ServerInfo, log *zap.Logger) func(*schema.Table, stri
 		}
 		if columns := found.DamagedLabels(t); columns != nil && !warned[t.Version] {
 			warned[t.Version] = true
-			warnDamagedLabels(log, t.ID, columns)
+			warnDamagedLabels(log, marks, t.ID, columns)
 		}
 		return true, nil
 	}

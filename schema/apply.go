@@ -172,6 +172,7 @@ type applier struct {
 	src     *rewritten
 	tables  map[ID]*Table // the changed tables; a nil value marks a removed table
 	changes []Change
+	origins map[string]ColumnOrigin // nil except in [Tracker.ColumnOrigins]
 
 	droppedUnique   bool // DROP CONSTRAINT has removed a unique key
 	inheritsCharset bool // the statement uses the character set of a database

@@ -380,6 +380,7 @@ func (a *alteration) apply() error {
 	a.keepRowIDFirst(slots)
 	a.after.dropPeriods(a.f.src.droppedPeriods)
 	a.updateIndexes(slots)
+	a.recordOrigins(slots)
 	a.after.Columns = make([]Column, 0, len(slots))
 	for i := range slots {
 		a.after.Columns = append(a.after.Columns, slots[i].column)

@@ -335,6 +335,8 @@ func (a strictApplier) checkDefinitions() error {
 	return nil
 }
 
+var cascadingActions = []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON UPDATE CASCADE", "ON UPDATE SET NULL"}
+
 // checkReferences checks the parent tables of foreign keys, and sets Outcome.Cascades.
 func (a strictApplier) checkReferences(tokens []token) error {
 	for i, t := range tokens {

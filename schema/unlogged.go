@@ -110,36 +110,3 @@ func (r *rewriter) noteUnlogged(tokens []token) {
 		r.unlogged = UnloggedChange{Operation: "IMPORT TABLESPACE", Adds: true}
 	}
 }
-
-var cascadingActions = []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON UPDATE CASCADE", "ON UPDATE SET NULL"}
-
-// CascadingKeys returns the foreign keys in the output of SHOW CREATE TABLE that change the
-// table's rows when a parent row changes. Each has the form "name (ON DELETE CASCADE)".
-// SET DEFAULT is ignored, because InnoDB treats it as RESTRICT.
-func CascadingKeys(createTable string) (keys []string) {
-	if !strings.Contains(createTable, "REFERENCES") {
-		return nil
-	}
-	tokens := lex(createTable)
-	open := indexAny(tokens, "(")
-	if open < 0 {
-		return nil
-	}
-	for rest := tokens[open : open+parenLen(tokens[open:])]; len(rest) > 1; {
-		var key []token
-		key, rest = cutItem(rest[1:])
-		if !startsWith(key, "CONSTRAINT") || indexKeywords(key, "FOREIGN", "KEY") != 2 {
-			continue
-		}
-		var actions []string
-		for _, action := range cascadingActions {
-			if indexKeywords(key, strings.Fields(action)...) >= 0 {
-				actions = append(actions, action)
-			}
-		}
-		if len(actions) > 0 {
-			keys = append(keys, key[1].text+" ("+strings.Join(actions, " ")+")")
-		}
-	}
-	return keys
-}

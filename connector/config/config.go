@@ -77,6 +77,8 @@ type Config struct {
 
 	MaxDeadLetters int64 // cdcd.dead.letter.max.consecutive
 
+	SourceLogsCascades bool // cdcd.source.logs.cascades
+
 	ContractText string // cdcd.contracts; Format.Contracts holds the parsed contracts
 
 	// Keys selects the encoding of record keys: that of cdcd 0.2 or of Debezium. It is empty if
@@ -151,6 +153,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 		Revisions:          v.Bool("cdcd.revision.headers"),
 		TransactionTimeout: v.Duration("producer.override.transaction.timeout.ms"),
 		QueueBytes:         v.Int("max.queue.size.in.bytes"),
+		SourceLogsCascades: v.Bool("cdcd.source.logs.cascades"),
 		MetricTags:         p.metricTags(),
 		UnknownTables:      failureMode(v.Choice("inconsistent.schema.handling.mode")),
 		DamagedRows:        failureMode(v.Choice("event.processing.failure.handling.mode")),

@@ -19,6 +19,7 @@ type Filter struct {
 	signals                    schema.ID      // the signal table, which is always captured; zero if unset
 	contracts                  contractTables // captured regardless of the lists
 	withoutContracts           *Filter        // nil if the connector has no contracts
+	outliving                  *java.Matcher  // cdcd.repair.exclude.list
 	// oldLists is the filter that Debezium 1.x properties such as table.whitelist would produce
 	// if they were not ignored. It is used only for warnings, and is nil if none is set.
 	oldLists *Filter
@@ -57,6 +58,7 @@ func newFilter(v property.Values) *Filter {
 	}
 	f := &Filter{databases: pair("database"), tables: pair("table"), columns: pair("column"), signals: signalTable(v)}
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
+	f.outliving = v.Matcher("cdcd.repair.exclude.list")
 	f.encodeLists(v)
 	oldLists := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
 	for name, list := range oldLists.tableLists() {
@@ -126,6 +128,11 @@ func (f *Filter) Table(id schema.ID) bool {
 // Signals reports whether id is the signal table.
 func (f *Filter) Signals(id schema.ID) bool {
 	return f.signals != schema.ID{} && equalFold(f.signals, id)
+}
+
+// OutlivesRows reports whether cdcd.repair.exclude.list names a table: its topics are meant to keep removed rows.
+func (f *Filter) OutlivesRows(id schema.ID) bool {
+	return f.outliving.Match(id.String())
 }
 
 // HasIncludeList reports whether database.include.list or table.include.list is set.

@@ -100,6 +100,17 @@ func (b *Backfill) NoteDDL(tracker *schema.Tracker, d schema.DDL) {
 	})
 }
 
+// StartsByRename reports whether the statement of NoteDDL starts a backfill. b may be nil.
+func (b *Backfill) StartsByRename(next event.Backfill) bool {
+	return b.Selects(next) && slices.ContainsFunc(b.renames, func(r schema.Rename) bool {
+		return r.To == next.Table && !b.wasPublished(event.Backfill{Table: r.From, Contract: next.Contract})
+	})
+}
+
+func (b *Backfill) wasPublished(old event.Backfill) bool {
+	return b.Selects(old) || old.Contract == "" && b.filter.HasChangeTopic(old.Table)
+}
+
 // backfillRenamed requests the backfill of tables that a committed statement gave a captured
 // name. An unfinished backfill restarts under the table's new name.
 func (e *Stream) backfillRenamed() {
@@ -115,8 +126,7 @@ func (e *Stream) backfillRenamed() {
 		}
 		for _, next := range b.allowedBackfills(r.To) {
 			old := event.Backfill{Table: r.From, Contract: next.Contract}
-			wasPublished := b.Selects(old) || old.Contract == "" && b.filter.HasChangeTopic(r.From)
-			if !wasPublished || slices.Contains(unfinished, old) {
+			if !b.wasPublished(old) || slices.Contains(unfinished, old) {
 				e.log.Info("backfilling a renamed table", zap.Stringer("table", next), zap.Stringer("from", r.From))
 				e.restartBackfill(next)
 			}

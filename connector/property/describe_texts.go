@@ -164,6 +164,8 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"cdcd.contracts":                                            "The YAML contracts that define published topics.",
 		"cdcd.contract.files":                                       "The files or directories with contracts. Valid only in a connector file.",
 		"cdcd.dead.letter.topic":                                    "The topic that reports rows that are skipped because they cannot be published.",
+		"cdcd.repair.exclude.list":                                  "Tables whose topics are meant to keep removed rows, as comma-separated regular expressions for database.table.",
+		"cdcd.source.logs.cascades":                                 "Whether the sources of a replica log the rows that foreign keys change.",
 		"cdcd.dead.letter.max.consecutive":                          "The maximum number of consecutive dead letters from one table.",
 		"errors.max.retries":                                        "Maximum number of retries after a transient error.",
 		"snapshot.mode":                                             "When to take a snapshot of existing rows, and whether to stream changes afterwards.",

@@ -117,6 +117,39 @@ func (r *Recorder) Put(marks ...Mark) {
 	}
 }
 
+// Move transfers the marks of a contract whose table has been renamed.
+func (r *Recorder) Move(from, to Output) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, reason := range Reasons() {
+		if m, ok := r.set.marks[Key{from, reason}]; ok {
+			m.Output, m.Serial, m.Snapshot = to, 0, ""
+			r.put(m, true)
+			r.remove(Key{from, reason})
+		}
+	}
+}
+
+// Repeat is like Add for a recurring cause with only Outputs. It allocates nothing, and keeps the older
+// position, if each mark has a cause since the last checkpoint that is about to be written.
+func (r *Recorder) Repeat(c Cause, text string, position func() string) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	due := slices.ContainsFunc(c.Outputs, func(o Output) bool {
+		m, pending := r.puts[Key{o, c.Reason}]
+		return !pending || !r.repeated[m.Key] || m.Snapshot != ""
+	})
+	r.mu.Unlock()
+	if c.Recurs = true; due {
+		r.Add(c.At(position()), text)
+	}
+}
+
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	old, known := r.set.marks[m.Key]

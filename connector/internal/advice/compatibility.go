@@ -117,6 +117,26 @@ func (f *CompatChecker) compareTables(before, now *schema.Table) {
 		zap.Stringer("table", now.ID), zap.Strings("columns", differingFields(old.key, next.key)), zap.String("fix", layout.KeyChangeFix(old.key, next.key, now)))
 }
 
+// CompareKeys returns the columns of a table's record key, and reports whether the old definition
+// serializes the key differently.
+func (f *CompatChecker) CompareKeys(before, now *schema.Table) (columns []int, changed bool) {
+	old, okOld := f.describeRecords(before)
+	next, okNext := f.describeRecords(now)
+	if !okOld || !okNext {
+		return now.Key, !slices.EqualFunc(before.Key, now.Key, func(i, j int) bool { return before.Columns[i].Name == now.Columns[j].Name })
+	}
+	if next.key != nil && next.keyColumns == nil { // a transform computes the key
+		next.keyColumns = now.Key
+	}
+	return next.keyColumns, !bytes.Equal(old.sample, next.sample)
+}
+
+// PublishesTruncate reports whether TRUNCATE produces a record in a table's change topic.
+func (f *CompatChecker) PublishesTruncate(t *schema.Table) bool {
+	records, err := f.records.Describe(t)
+	return err == nil && records.Truncates
+}
+
 // warnIncompatible logs the schema changes that a registry rejects at its default compatibility
 // level.
 func (f *CompatChecker) warnIncompatible(t *schema.Table, c *registry.Config, old, next registry.Schema) {

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/source"
@@ -22,6 +23,7 @@ type Checker struct {
 	NewTracker func() *schema.Tracker
 	Encoder    *format.Encoder
 	Logger     *zap.Logger
+	Marks      *mark.Recorder
 	// IsSameServer reports whether a connection has reached the session's server.
 	IsSameServer func(source.ServerInfo) bool
 	// IsPermanent reports whether a retry cannot fix an error.

@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -165,6 +166,9 @@ func (c *Checker) resolveAmbiguities(ctx context.Context, srv *source.Server, d 
 			replaceDefinition(t, current)
 			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
 				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason), zap.Bool("needs_repair", a.earlier))
+			if a.earlier {
+				c.Marks.Add(mark.Of(mark.Values, t.ID).At(d.Group), "rows were published with a wrong definition after an ambiguous statement")
+			}
 			return nil, nil
 		case differs && (!hidden || !changed), a.suspected && hidden:
 			c.warnUnconfirmed(t.ID, d, a.reason, nil)
@@ -205,7 +209,7 @@ func replaceDefinition(t, server *schema.Table) {
 }
 
 func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string, err error) {
-	c.Logger.Warn("cannot confirm the result of an ambiguous statement; the table's records may be wrong",
+	c.Marks.Warn(c.Logger, mark.Of(mark.Values, id).At(d.Group), "cannot confirm the result of an ambiguous statement; the table's records may be wrong",
 		zap.Stringer("table", id), zap.String("position", d.Group), zap.String("reason", reason), zap.Error(err))
 }
 

@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -28,7 +29,7 @@ func (c *Checker) SkippedDML(ctx context.Context, id schema.ID, before event.Pos
 		})
 	}
 	if changed && ctx.Err() == nil {
-		c.Logger.Warn("DML is in statement format, and a trigger that no longer exists may have changed captured rows",
+		c.Marks.Warn(c.Logger, mark.OfAll(mark.Skipped).At(before.String()), "DML is in statement format, and a trigger that no longer exists may have changed captured rows",
 			zap.Stringer("table", id), zap.Stringer("position", before), zap.Error(err))
 	}
 	return ctx.Err()

@@ -1,6 +1,9 @@
 package scope
 
 import (
+	"regexp"
+	"sync"
+
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/contract/publish"
@@ -9,23 +12,36 @@ import (
 )
 
 // Scope implements [mark.Scope] for a configuration.
-type Scope struct{ cfg *config.Config }
+type Scope struct {
+	cfg      *config.Config
+	outboxes sync.Map // the results of isOutbox
+}
 
 // New returns the scope of a connector.
 func New(cfg *config.Config) *Scope { return &Scope{cfg: cfg} }
 
 // Outputs implements [mark.Scope].
-func (s *Scope) Outputs(t *schema.Table, _ mark.Reason) (outputs []mark.Output) {
-	if !routing.PublishesRows(s.cfg.Filter, t.ID) {
+func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Output) {
+	if !routing.PublishesRows(s.cfg.Filter, t.ID) || IsHelper(t.ID) {
 		return nil
 	}
-	if s.cfg.Filter.HasChangeTopic(t.ID) {
+	removes := reason == mark.Removed || reason == mark.Cascade
+	if removes && s.cfg.Filter.OutlivesRows(t.ID) {
+		return nil
+	}
+	onlyRows := removes || reason == mark.Values // a published event stays valid if its row changes
+	if s.cfg.Filter.HasChangeTopic(t.ID) && (!onlyRows || !s.isOutbox(t.ID)) {
 		outputs = append(outputs, mark.Output{Table: t.ID})
 	}
 	for _, c := range s.cfg.Format.Contracts {
-		if publish.SourceOf(c, t.ID) != nil {
+		if publish.SourceOf(c, t.ID) != nil && (!onlyRows || !c.Stream) {
 			outputs = append(outputs, mark.Output{Table: t.ID, Contract: c.Topic})
 		}
 	}
 	return outputs
 }
+
+var helperName = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old)$`)
+
+// IsHelper reports whether a table is named like those of gh-ost and pt-online-schema-change.
+func IsHelper(id schema.ID) bool { return helperName.MatchString(id.Name) }

@@ -205,7 +205,7 @@ func (u *upgraded) checkMonitoring() {
 		u.match(page, `/ui/connector\?name=`+u.db)
 	}
 	u.awaitResponse(u.db, "/ui/connector?name="+u.db, u.db+`\.invoice`)
-	u.server.Exec(u.t, "CREATE TABLE "+u.db+".truncated (id INT PRIMARY KEY)", "TRUNCATE "+u.db+".truncated")
+	u.server.Exec(u.t, "CREATE TABLE "+u.db+".truncated (id INT PRIMARY KEY)", "INSERT INTO "+u.db+".truncated VALUES (1)", "TRUNCATE "+u.db+".truncated")
 	for name := range strings.FieldsSeq(`end_to_end_latency_seconds_count table_changes_total last_event_timestamp_seconds
 		connector_state connector_ready node_ready binlog_time_until_purge_seconds unlogged_changes_total
 		archive_segments dead_letters_total large_values_total`) {

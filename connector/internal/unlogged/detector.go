@@ -1,0 +1,279 @@
+package unlogged
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/routing"
+	"cdcd/connector/internal/scope"
+	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
+	"cdcd/schema"
+	"cdcd/sink/contract"
+)
+
+// Finding is the effect of a statement on some outputs of one table.
+type Finding struct {
+	schema.UnloggedChange
+
+	Causes  []mark.Cause // not empty
+	Columns []string     // the columns or fields with new values, if they are known
+	From    schema.ID    // the table's former name, if it was renamed to an unused name
+}
+
+// String describes the cause.
+func (f Finding) String() string {
+	switch {
+	case f.From != schema.ID{}:
+		return "the table was renamed from " + f.From.String() + ", and its existing rows were not published"
+	case f.Operation == renameTable && f.Adds:
+		return "RENAME TABLE gave the name to another table"
+	case f.Operation == renameTable:
+		return "the table was renamed, and the topic keeps its rows"
+	case f.Operation == alterIgnore:
+		return "ALTER IGNORE TABLE or an online schema change may have dropped rows that violate a constraint"
+	case f.Adds || f.Removes:
+		return f.Operation + " changed rows without row events"
+	case f.Columns == nil:
+		return f.Operation + " may have changed record keys or existing values"
+	}
+	return f.Operation + " may have changed the existing values of " + strings.Join(f.Columns, ", ")
+}
+
+// Config holds the dependencies of a [Detector].
+type Config struct {
+	Connector *config.Config
+	Tracker   *schema.Tracker
+	Records   *advice.CompatChecker
+	// IsVisible reports whether the account's privileges cover a table.
+	IsVisible func(schema.ID) bool
+	// IsBackfilled reports whether the current statement starts the backfill of an output.
+	IsBackfilled func(mark.Output) bool
+	// Move is called if a contract follows its table to another name.
+	Move func(from, to mark.Output)
+}
+
+// Detector applies the DDL of one stream. After a restart it knows less, and may report more.
+type Detector struct {
+	cfg    Config
+	scope  *scope.Scope
+	empty  map[schema.ID]bool    // the tables that the stream has created, until their first row
+	copies map[schema.ID]origins // the changes since an online schema change created its copy
+}
+
+// NewDetector returns a Detector for a stream that starts at the tracker's position.
+func NewDetector(cfg Config) *Detector {
+	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]bool{}, copies: map[schema.ID]origins{}}
+}
+
+// NoteRows records that a table may have rows.
+func (d *Detector) NoteRows(id schema.ID) { delete(d.empty, d.cfg.Tracker.Stored(id)) }
+
+// statement holds what is known before a statement is applied, and collects its findings.
+type statement struct {
+	*Detector
+	ddl      schema.DDL
+	before   map[schema.ID]*schema.Table // the existing subjects; nil for an unknown definition
+	origins  origins
+	parsed   bool // origins is valid
+	ignores  bool // it is ALTER IGNORE TABLE
+	findings []Finding
+}
+
+// Follow calls apply, which applies a statement to the tracker, and adds the statement's findings.
+func (d *Detector) Follow(ddl schema.DDL, apply func(schema.DDL) ([]schema.Change, error)) ([]schema.Change, []Finding, error) {
+	t := d.cfg.Tracker
+	s := &statement{Detector: d, ddl: ddl, before: map[schema.ID]*schema.Table{}}
+	subjects, _ := t.Subjects(ddl)
+	unknown, rows := t.Unread(), t.UnloggedChanges(ddl)
+	for _, id := range subjects {
+		if table := t.Table(id); table != nil || unknown[id] != "" {
+			s.before[id] = table
+		}
+	}
+	s.origins, s.parsed = t.ColumnOrigins(ddl)
+	changed, err := apply(ddl)
+	if err != nil {
+		return changed, nil, err
+	}
+	for _, ch := range rows {
+		if ch.Operation == alterIgnore {
+			s.ignores = true
+		} else {
+			s.addRows(ch)
+		}
+	}
+	renames := collapse(t.Renames(ddl))
+	s.checkRenames(renames)
+	if len(renames) == 0 && len(subjects) > 0 && altersTable.MatchString(schema.Describe(ddl, t.Flavor())) {
+		s.checkAltered(subjects[0], len(rows) > 0 && !s.ignores)
+	}
+	s.remember(changed, rows)
+	return changed, s.findings, nil
+}
+
+// Compare returns the findings for a definition that replaces another one without a statement.
+func (d *Detector) Compare(before, after *schema.Table) []Finding {
+	s := &statement{Detector: d}
+	s.addValues("DDL outside the binlog", after.ID, s.newAlteration(before, after), nil)
+	return s.findings
+}
+
+const (
+	alterTable  = "ALTER TABLE"
+	alterIgnore = "ALTER IGNORE TABLE"
+	renameTable = "RENAME TABLE"
+)
+
+var (
+	altersTable = regexp.MustCompile(`^(ALTER TABLE|CREATE INDEX|DROP INDEX) `)
+	// addsConstraint matches the clauses for which ALTER IGNORE TABLE deletes the rows that violate them.
+	addsConstraint = regexp.MustCompile(`(?i)(\b|\d)(UNIQUE|PRIMARY|CHECK|PARTITION|REFERENCES)\b`)
+)
+
+// remember updates the Detector after the statement.
+func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChange) {
+	for _, ch := range changed {
+		switch ch.Kind {
+		case schema.Created:
+			// Only a snapshot sees the rows of an excluded GTID source.
+			if routing.PublishesRows(s.cfg.Connector.Filter, ch.ID) && !s.cfg.Connector.Sources.IsSet() && s.parsed &&
+				!schema.MayBeSkipped(s.ddl, s.cfg.Tracker.Flavor()) {
+				s.empty[ch.ID] = true
+			}
+			if scope.IsHelper(ch.ID) {
+				s.copies[ch.ID] = origins{}
+			}
+		case schema.Altered:
+			earlier := maps.Clone(s.copies[ch.ID])
+			for name, o := range s.origins {
+				if first := earlier.of(o.Name); earlier != nil {
+					s.copies[ch.ID][name] = schema.ColumnOrigin{Name: first.Name, Redefined: first.Redefined || o.Redefined}
+				}
+			}
+		case schema.Dropped, schema.Renamed, schema.Lost:
+			for _, id := range []schema.ID{ch.ID, ch.Previous} {
+				delete(s.empty, id)
+				delete(s.copies, id)
+			}
+		case schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
+		}
+	}
+	for _, ch := range rows {
+		if ch.Adds {
+			s.NoteRows(ch.Table)
+		}
+	}
+}
+
+// findCause returns the cause for the outputs of a table, or nil if skip, which may be nil, leaves none.
+func (s *statement) findCause(reason mark.Reason, id schema.ID, skip func(mark.Output) bool) []mark.Cause {
+	outputs := s.scope.Outputs(&schema.Table{ID: id}, reason)
+	if skip != nil {
+		outputs = slices.DeleteFunc(outputs, skip)
+	}
+	if len(outputs) == 0 || s.empty[id] && (reason == mark.Removed || reason == mark.Values) {
+		return nil
+	}
+	return []mark.Cause{{Reason: reason, Outputs: outputs}}
+}
+
+func (s *statement) add(f Finding) {
+	if len(f.Causes) > 0 {
+		s.findings = append(s.findings, f)
+	}
+}
+
+func (s *statement) addRows(ch schema.UnloggedChange) {
+	f := Finding{UnloggedChange: ch}
+	if ch.Removes {
+		f.Causes = s.findCause(mark.Removed, ch.Table, func(o mark.Output) bool {
+			t := s.before[ch.Table]
+			return o.Contract == "" && ch.Operation == "TRUNCATE TABLE" && s.ddl.Doubt == "" && t != nil && s.cfg.Records.PublishesTruncate(t)
+		})
+	}
+	if ch.Adds {
+		f.Causes = append(f.Causes, s.findCause(mark.Incomplete, ch.Table, nil)...)
+	}
+	s.add(f)
+}
+
+// newAlteration returns nil if a definition is unknown.
+func (s *statement) newAlteration(before, after *schema.Table) *alteration {
+	const strictModes = 1<<21 | 1<<22 // STRICT_TRANS_TABLES and STRICT_ALL_TABLES
+	if before == nil || after == nil {
+		return nil
+	}
+	return &alteration{before, after, s.origins, s.cfg.Tracker.Flavor(), s.ddl.SQLMode&strictModes != 0 && !s.ignores}
+}
+
+// checkAltered handles a table that keeps its name. onlyRows is true for clauses such as DROP PARTITION,
+// which cannot be combined with others.
+func (s *statement) checkAltered(id schema.ID, onlyRows bool) {
+	before, exists := s.before[id]
+	if !exists || onlyRows {
+		return
+	}
+	var a *alteration
+	if s.parsed {
+		a = s.newAlteration(before, s.cfg.Tracker.Table(id))
+	}
+	if a != nil || !schema.KeepsColumns(s.ddl, s.cfg.Tracker.Flavor()) {
+		s.addValues(alterTable, id, a, nil)
+	}
+	s.checkDiscarded(id, a)
+}
+
+// checkDiscarded finds the rows that ALTER TABLE does not copy. a may be nil.
+func (s *statement) checkDiscarded(id schema.ID, a *alteration) {
+	switch {
+	case s.ignores && (a == nil || a.mayHaveDuplicates() || addsConstraint.MatchString(s.ddl.Statement)):
+		s.addRows(schema.UnloggedChange{Table: id, Operation: alterIgnore, Removes: true})
+	case a != nil && !discardsRows(a.before) && discardsRows(a.after):
+		s.addRows(schema.UnloggedChange{Table: id, Operation: "ENGINE BLACKHOLE", Removes: true})
+	}
+}
+
+func discardsRows(t *schema.Table) bool { return strings.EqualFold(t.Engine, "BLACKHOLE") }
+
+// addValues finds the outputs with changed values. If a is nil, any value or key may have changed.
+func (s *statement) addValues(operation string, id schema.ID, a *alteration, skip func(mark.Output) bool) {
+	f := Finding{UnloggedChange: schema.UnloggedChange{Table: id, Operation: operation}}
+	for _, c := range s.findCause(mark.Values, id, skip) {
+		for _, o := range c.Outputs {
+			if columns, keyChanged := s.compareOutput(a, o); keyChanged || columns != nil {
+				f.Causes = append(f.Causes, mark.Cause{Reason: c.Reason, Outputs: []mark.Output{o}, KeyChanged: keyChanged})
+				f.Columns = append(f.Columns, columns...)
+			}
+		}
+	}
+	slices.Sort(f.Columns)
+	f.Columns = slices.Compact(f.Columns)
+	s.add(f)
+}
+
+func (s *statement) compareOutput(a *alteration, o mark.Output) (columns []string, keyChanged bool) {
+	if a == nil {
+		return nil, true
+	}
+	if c, source := s.findContract(o); c != nil {
+		return a.compareFields(c, source)
+	}
+	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
+	columns, keyChanged = a.compareColumns(key, func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
+	return columns, keyChanged || reencoded
+}
+
+// findContract returns nil for a change topic.
+func (d *Detector) findContract(o mark.Output) (*contract.Contract, *contract.Source) {
+	for _, c := range d.cfg.Connector.Format.Contracts {
+		if c.Topic == o.Contract {
+			return c, publish.SourceOf(c, o.Table)
+		}
+	}
+	return nil, nil
+}
