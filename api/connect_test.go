@@ -17,6 +17,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
 
@@ -24,9 +25,10 @@ import (
 type connectors struct {
 	connect.Worker // nil: nothing else is asked
 
-	all  map[string]connect.Connector
-	err  error
-	sent []signal.Message
+	all   map[string]connect.Connector
+	err   error
+	sent  []signal.Message
+	marks mark.Set
 }
 
 func (c *connectors) States(context.Context) (map[string]connect.Connector, error) {

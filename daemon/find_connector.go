@@ -53,7 +53,7 @@ func resolveConnector(cfg Config, found configfile.Connector) (config.Config, ka
 // because a scheduled command could then keep the daemon from starting.
 func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (configfile.Connector, error) {
 	found := configfile.Connector{Name: name}
-	stored, err := fetchStored(ctx, cfg, name)
+	stored, err := fetchStored(ctx, cfg, name, "start the daemon, or use --file")
 	if err != nil {
 		return found, err
 	}
@@ -79,11 +79,12 @@ func FetchPosition(ctx context.Context, path, name string) (event.Position, erro
 	if err != nil {
 		return event.Position{}, err
 	}
-	stored, err := fetchStored(ctx, cfg, name)
+	stored, err := fetchStored(ctx, cfg, name, "start the daemon, or use --file")
 	return stored.Offset.Position, err
 }
 
-func fetchStored(ctx context.Context, cfg Config, name string) (cluster.Stored, error) {
+// fetchStored appends fix to the error for an unavailable cluster.
+func fetchStored(ctx context.Context, cfg Config, name, fix string) (cluster.Stored, error) {
 	sc := &StoredConnector{config: config.Config{Name: name}}
 	if err := sc.dial(ctx, cfg); err != nil {
 		return cluster.Stored{}, err
@@ -91,7 +92,7 @@ func fetchStored(ctx context.Context, cfg Config, name string) (cluster.Stored, 
 	defer sc.Close()
 	stored, err := sc.loadFromRaft(ctx)
 	if err != nil {
-		return stored, fmt.Errorf("load connector %s from the cluster: %w; start the daemon, or use --file", name, err)
+		return stored, fmt.Errorf("load connector %s from the cluster: %w; %s", name, err, fix)
 	}
 	return stored, nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -55,6 +56,14 @@ func (t pulsarTarget) Examine(ctx context.Context, n target.Needs) target.Report
 	r := resolved.Examine(ctx, n)
 	r.Found = append(r.Found, resolved.Config.RetentionWarning())
 	return r
+}
+
+func (t pulsarTarget) scan(ctx context.Context, topic string, visit func(time.Time, []byte) error) error {
+	resolved, err := t.resolve()
+	if err != nil {
+		return err
+	}
+	return resolved.Scan(ctx, topic, visit)
 }
 
 func (t pulsarTarget) resolve() (pulsar.Target, error) {

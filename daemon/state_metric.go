@@ -10,12 +10,14 @@ import (
 	"cdcd/cluster"
 	"cdcd/internal/health/overview"
 	"cdcd/internal/health/status"
+	"cdcd/internal/mark"
+	"cdcd/offsets"
 )
 
-// stateMetric reports the state of every connector of the cluster, wherever it runs.
+// stateMetric reports the state and the marks of every connector of the cluster, wherever it runs.
 type stateMetric struct {
-	view              func() cluster.View
-	desc, fromArchive *prometheus.Desc
+	view                       func() cluster.View
+	desc, fromArchive, repairs *prometheus.Desc
 }
 
 func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
@@ -24,6 +26,7 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 		view:        func() cluster.View { return node.View(ctx) },
 		desc:        prometheus.NewDesc("cdcd_connector_state", "1 for the connector's current state, 0 for the others.", []string{"connector", "state"}, nil),
 		fromArchive: prometheus.NewDesc("cdcd_connector_from_archive", "1 while the connector reads the binlog archive.", []string{"connector"}, nil),
+		repairs:     prometheus.NewDesc("cdcd_repairs_needed", "Outputs that may differ from their tables.", []string{"connector", "reason"}, nil),
 	}
 }
 
@@ -31,6 +34,7 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 func (m stateMetric) Describe(to chan<- *prometheus.Desc) {
 	to <- m.desc
 	to <- m.fromArchive
+	to <- m.repairs
 }
 
 // Collect implements [prometheus.Collector].
@@ -39,6 +43,11 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 	for name, c := range view.Connectors {
 		if c.Source != nil && c.Source.Archive != nil {
 			to <- prometheus.MustNewConstMetric(m.fromArchive, prometheus.GaugeValue, map[bool]float64{true: 1}[c.FromArchive], name)
+		}
+		if view.Level >= offsets.Level4 { // until then, the number is unknown
+			for _, reason := range mark.Reasons() {
+				to <- prometheus.MustNewConstMetric(m.repairs, prometheus.GaugeValue, float64(c.Marks.Group(reason).Count), name, string(reason))
+			}
 		}
 		current := overview.BasicState(c, view.Stale)
 		for _, state := range []string{"running", "starting", "failed", "paused", "stopped", "unassigned", "unknown"} {

@@ -138,6 +138,27 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
         "504": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/marks:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      summary: List the outputs that may differ from their tables
+      responses:
+        "200": {description: The marks, content: {application/json: {schema: {$ref: "#/components/schemas/Marks"}}}}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/marks/clear:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      summary: Dismiss marks, or clear them after a verification
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClearMarks"}}}}
+      responses:
+        "200": {description: The removed marks, content: {application/json: {schema: {type: object, properties: {cleared: {type: array, items: {$ref: "#/components/schemas/MarkKey"}}}}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
   /connectors/{name}/added-tables:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -211,6 +232,38 @@ components:
             properties:
               tuples: {type: array, description: "Alternative values of the columns, as Go's event.Value", items: {type: array, items: {type: object}}}
               record: {type: object, description: The record to overwrite or delete, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
+    Output:
+      type: object
+      description: An empty or omitted output stands for all tables, between an offset reset and the next start
+      properties:
+        table: {type: object, properties: {db: {type: string}, name: {type: string}}}
+        contract: {type: string, description: The contract's topic; omitted for the change topic}
+    Reason: {type: string, enum: [incomplete, values, removed, replaced, cascade, skipped, source, target, verify]}
+    MarkKey: {type: object, properties: {output: {$ref: "#/components/schemas/Output"}, reason: {$ref: "#/components/schemas/Reason"}}}
+    Marks:
+      type: object
+      properties:
+        through: {type: integer, description: The highest serial}
+        volatile: {type: boolean, description: The marks are only in memory until the cluster is finalized}
+        marks:
+          type: array
+          items:
+            allOf: [{$ref: "#/components/schemas/MarkKey"}]
+            properties:
+              cause: {type: string}
+              position: {type: string}
+              time: {type: string, format: date-time}
+              serial: {type: integer, description: Increases with each cause}
+              unverifiable: {type: string, description: Why cdcd verify cannot clear the mark}
+              fix: {type: string, description: The shell command that repairs or dismisses it}
+    ClearMarks:
+      type: object
+      required: [by]
+      properties:
+        by: {type: string, enum: [dismissal, verification]}
+        outputs: {type: array, items: {$ref: "#/components/schemas/Output"}, description: Required for a verification. In a dismissal an empty list selects any output}
+        reason: {$ref: "#/components/schemas/Reason"}
+        through: {type: integer, description: Marks with a higher serial stay. A dismissal without it covers all current causes}
     Repaired:
       type: object
       properties:

@@ -25,8 +25,8 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show connector health, lag and snapshot progress",
-		Long: `Show the health, lag and position of every connector in the cluster, and the
-progress of snapshots on the queried node. Use this command first when you
+		Long: `Show the health, lag, position and marks of every connector in the cluster, and
+the progress of snapshots on the queried node. Use this command first when you
 troubleshoot. For members and leadership, use "cdcd cluster status".
 
 With --watch, it shows the overview of the status page, with failing connectors

@@ -113,6 +113,15 @@ groups:
           summary: Connector {{ $labels.connector }} may miss cascaded changes.
           runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdcascadingforeignkeys'
 
+      # Every node reports the same number. The delay omits a mark that a short snapshot clears.
+      - alert: CdcdRepairNeeded
+        expr: max by (job, connector) (cdcd_repairs_needed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Topics of connector {{ $labels.connector }} may differ from their tables.
+          runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdrepairneeded'
+
   - name: cdcd-database
     rules:
       - alert: CdcdBinlogPurgeNear

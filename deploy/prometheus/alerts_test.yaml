@@ -38,6 +38,7 @@ tests:
       - {series: 'cdcd_row_events_left_out_total{job="eu", instance="n1", connector="shop"}', values: 3x40}
       - {series: 'cdcd_dead_letters_total{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_unlogged_changes_total{job="eu", instance="n1", connector="shop"}', values: 0x40}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="shop", reason="values"}', values: 0x40}
       - {series: 'cdcd_cascading_foreign_keys{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_binlog_time_until_purge_seconds{job="eu", instance="n1", connector="shop"}', values: 50000x40}
       - {series: 'cdcd_binlog_retention_seconds{job="eu", instance="n1", connector="shop"}', values: 86400x40}
@@ -199,6 +200,20 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 2m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: []}
+
+  - name: marks alert once until all are cleared
+    interval: 1m
+    input_series:
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="shop", reason="values"}', values: 2x6 0}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n2", connector="shop", reason="values"}', values: 2x6 0}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n2", connector="shop", reason="skipped"}', values: 1x5 0 0}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CdcdRepairNeeded", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
+      - {expr: *firing, eval_time: 7m, exp_samples: []}
 
   - name: a purge approaches
     interval: 1m

@@ -93,14 +93,28 @@ func (d *entryDecoder) decode(e *entry, visit func(key, id string)) error {
 			return nil
 		}
 	}
-	count := e.metadata.number(fieldBatchSize)
-	if count <= 1 {
+	if e.metadata.number(fieldBatchSize) <= 1 {
 		visit(string(e.metadata.bytes(fieldKey)), findMessageID(e.metadata, fieldProperties))
 		return nil
+	}
+	return d.decodeValues(e, func(m protoMessage, _ []byte) error {
+		visit(string(m.bytes(singleKey)), findMessageID(m, singleProperties))
+		return nil
+	})
+}
+
+// decodeValues calls visit for each message of an entry. The metadata is nil unless it is in a batch.
+func (d *entryDecoder) decodeValues(e *entry, visit func(metadata protoMessage, value []byte) error) error {
+	if e.metadata.number(fieldChunks) > 1 {
+		return fmt.Errorf("entry %s is a chunk of a large message", e.id)
 	}
 	data, err := d.decompress(e)
 	if err != nil {
 		return fmt.Errorf("decompress entry %s: %w", e.id, err)
+	}
+	count := e.metadata.number(fieldBatchSize)
+	if count == 0 {
+		return visit(nil, data)
 	}
 	for range count {
 		m, rest, ok := cutMetadata(data)
@@ -108,7 +122,9 @@ func (d *entryDecoder) decode(e *entry, visit func(key, id string)) error {
 		if !ok || size > uint32(len(rest)) {
 			return fmt.Errorf("the batch in entry %s is truncated", e.id)
 		}
-		visit(string(m.bytes(singleKey)), findMessageID(m, singleProperties))
+		if err := visit(m, rest[:size]); err != nil {
+			return err
+		}
 		data = rest[size:]
 	}
 	return nil

@@ -14,6 +14,7 @@ const (
 	rootPath      = "/ui"
 	connectorPath = "/ui/connector"
 	actionPath    = "/ui/action"
+	dismissPath   = "/ui/dismiss"
 	loginPath     = "/ui/login"
 	runbookPath   = "/ui/runbook"
 )
@@ -62,6 +63,8 @@ func New(cfg Config) http.Handler {
 	h.routes.HandleFunc("GET "+connectorPath, h.require(access.Read, h.serveConnector))
 	h.routes.HandleFunc("GET "+actionPath, h.require(access.Operate, h.serveConfirmation))
 	h.routes.HandleFunc("POST "+actionPath, h.withForm(h.require(access.Operate, h.serveAction)))
+	h.routes.HandleFunc("GET "+dismissPath, h.require(access.Operate, h.serveDismissal))
+	h.routes.HandleFunc("POST "+dismissPath, h.require(access.Operate, h.serveDismissal))
 	h.routes.HandleFunc("GET "+loginPath, h.serveLoginForm)
 	h.routes.HandleFunc("POST "+loginPath, h.withForm(h.serveLogin))
 	h.routes.HandleFunc("POST /ui/logout", h.serveLogout)

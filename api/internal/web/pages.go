@@ -25,7 +25,7 @@ func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	page, res := h.newPage(r), h.readResult(r)
-	outcome := view.Outcome{Action: res.Done, Error: findSnapshotError(res, detail.Errors)}
+	outcome := view.Outcome{Action: res.Done, Dismissed: res.Dismissed, Error: findSnapshotError(res, detail.Errors)}
 	state := pageState{stale: detail.Stale, outcome: outcome, connectors: []status.Summary{detail.Summary}}
 	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Connector(page, detail, outcome) }))
 }

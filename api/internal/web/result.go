@@ -25,6 +25,7 @@ const maxResultBytes = 2000
 type result struct {
 	Done      view.Action `json:"done,omitempty"`
 	Requested time.Time   `json:"requested,omitzero"`
+	Dismissed int         `json:"dismissed,omitempty"` // the number of marks
 	Status    int         `json:"status,omitempty"`
 	Error     string      `json:"error,omitempty"`
 	// Tables and Type are the fields of the snapshot form.

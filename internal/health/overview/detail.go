@@ -52,7 +52,7 @@ func (b *Board) Detail(ctx context.Context, name string) (d status.Detail, found
 	}
 	d = status.Detail{
 		Summary: r.overview.Connectors[i], Activity: c.activity, Time: r.overview.Time, Stale: cmp.Or(r.overview.Stale, c.failure),
-		Position: o.Position, File: c.definition.File, Links: o.listLinks(c.definition),
+		Position: o.Position, File: c.definition.File, Links: o.listLinks(c.definition), Marks: o.Marks, DeadLetters: o.DeadLetters,
 	}
 	signals := b.cluster.Signals(name)
 	d.Contracts, d.Snapshots = o.listContracts(c.definition, signals), o.completeSnapshots(d.Snapshots, signals)

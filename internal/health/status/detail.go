@@ -13,6 +13,9 @@ type Detail struct {
 	File     string   // the name of the connector's file, if known
 	Links    []Link   // in the order of the data flow, without those that are not configured
 	History  []Sample // the last hour, oldest first
+
+	Marks       *MarkSummary // nil if there are none
+	DeadLetters int64
 }
 
 // Link is a system that a connector depends on.

@@ -7,6 +7,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
 )
 
@@ -88,8 +89,9 @@ func actionControl(name string, a Action) g.Node {
 
 // Outcome is the result of an accepted action. The zero value renders nothing.
 type Outcome struct {
-	Action Action
-	Error  string // why the connector did not start the action
+	Action    Action
+	Error     string // why the connector did not start the action
+	Dismissed int    // the number of marks
 }
 
 func (r *Renderer) notice(o Outcome, c status.Summary) g.Node {
@@ -98,6 +100,9 @@ func (r *Renderer) notice(o Outcome, c status.Summary) g.Node {
 			h.Div(h.H2(g.Textf("The %s did not start for one or more tables", o.Action)), message(o.Error)),
 			h.Div(h.H2(g.Text("What to do")), r.remedy(o.Error, c.Node, warningsSection)),
 		)
+	}
+	if o.Dismissed > 0 {
+		return h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("Dismissed %s.", humanize.Plural(o.Dismissed, "mark")))
 	}
 	superseded := (o.Action == Pause) != (c.Target == "paused") || (o.Action == Stop) != (c.Target == "stopped")
 	return g.If(o.Action.label() != "" && !superseded, h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", o.Action)))

@@ -36,11 +36,15 @@ func (r *Renderer) Confirm(p Page, f ActionForm) []byte {
 		errorCallout(f.Error),
 		postForm(ActionURL(f.Name, f.Action),
 			g.If(f.Action == Snapshot, snapshotFields(f)),
-			h.Div(h.Class("line"),
-				h.Button(h.ID("confirm"), h.Class(class), g.Text(submit)),
-				h.A(h.ID("cancel"), h.Class("button"), h.Href(ConnectorURL(f.Name)), g.Text("Cancel")),
-			),
+			confirmButtons(f.Name, class, submit),
 		),
+	)
+}
+
+func confirmButtons(name, class, submit string) g.Node {
+	return h.Div(h.Class("line"),
+		h.Button(h.ID("confirm"), h.Class(class), g.Text(submit)),
+		h.A(h.ID("cancel"), h.Class("button"), h.Href(ConnectorURL(name)), g.Text("Cancel")),
 	)
 }
 

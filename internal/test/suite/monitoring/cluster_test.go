@@ -28,7 +28,7 @@ func TestPrometheus_ScrapesCluster(t *testing.T) {
 	// Some series exist only after a fault.
 	r.skipRowEvent("legacy")
 	r.failConnector("legacy")
-	r.awaitAlerts("CdcdConnectorFailed legacy", "CdcdRowEventsSkipped legacy")
+	r.awaitAlerts("CdcdConnectorFailed legacy", "CdcdRepairNeeded legacy", "CdcdRowEventsSkipped legacy")
 	for _, rule := range r.rules {
 		if slices.Contains(groupAlerts, rule.Alert) {
 			continue

@@ -126,6 +126,7 @@ func (q target) checkData(prom *promtest.Server) error {
 }
 
 // The connector "moved" has left n1, which keeps its last lag. The connector "waiting" has no node.
+// Both nodes report the marks of "shop".
 func TestDashboard_ConnectorsChangeNodes(t *testing.T) {
 	t.Parallel()
 	const test = `
@@ -136,16 +137,20 @@ tests:
       - {series: 'cdcd_connector_ready{job="eu", instance="n2", connector="moved"}', values: 1}
       - {series: 'cdcd_connector_state{job="eu", instance="n1", connector="moved", state="unknown"}', values: 1}
       - {series: 'cdcd_connector_state{job="eu", instance="n2", connector="waiting", state="unassigned"}', values: 1}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="shop", reason="values"}', values: 3}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n2", connector="shop", reason="values"}', values: 3}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n2", connector="shop", reason="target"}', values: 1}
     promql_expr_test:
       - {expr: %q, exp_samples: [{labels: '{connector="moved"}', value: 2}]}
       - {expr: %q, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: %q, exp_samples: [{labels: '{}', value: 4}]}
 `
 	queries, variables := map[string]string{}, strings.NewReplacer("$job", "eu", "$connector", ".*")
 	for _, p := range readDashboard(t).Panels {
 		queries[p.Title] = variables.Replace(p.Targets[0].Expr)
 	}
 	file := filepath.Join(t.TempDir(), "test.yaml")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, test, queries["Read lag"], queries["Not ready"]), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, test, queries["Read lag"], queries["Not ready"], queries["Repairs needed"]), 0o600))
 	if out, err := promtest.Promtool(t, "", "test", "rules", file); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

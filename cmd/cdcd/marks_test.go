@@ -1,0 +1,95 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cdcd/api/connect"
+	"cdcd/internal/mark"
+	"cdcd/internal/test/env/wait"
+	"cdcd/offsets"
+	"cdcd/schema"
+)
+
+// runOnNode returns the output of a command, followed by its error.
+func runOnNode(t *testing.T, node, line string, more ...string) string {
+	t.Helper()
+	var out strings.Builder
+	if err := run(t.Context(), slices.Concat(strings.Fields(line), more, []string{"--node", node}), &out, &out); err != nil {
+		out.WriteString("error: " + err.Error())
+	}
+	return out.String()
+}
+
+func TestMarks_TenThousandWhilePaused(t *testing.T) {
+	t.Parallel()
+	f := newFolder(t)
+	f.connector("shop", "no_data")
+	d := f.daemon()
+	if d == nil {
+		return
+	}
+	defer func() { _ = d.Stop(t.Context()) }()
+	var u mark.Update
+	add := func(table, contract string, reason mark.Reason, unverifiable string) {
+		u.Put = append(u.Put, mark.Mark{
+			Key:   mark.Key{Output: mark.Output{Table: schema.ID{Database: "db", Name: table}, Contract: contract}, Reason: reason},
+			Cause: "DDL on " + table, Position: "binlog.000003:1570", Time: time.Unix(1e9, 0), Unverifiable: unverifiable,
+		})
+	}
+	for i := range 10_000 {
+		add(fmt.Sprint("t", i), "", mark.Values, "")
+	}
+	const odd = "a.b,<i>\n"
+	add(odd, "", mark.Removed, mark.Keyless)
+	add(odd, "v1", mark.Removed, "")
+	store := d.Node().Store("shop", 0)
+	if err := errors.Join(d.Node().Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}), store.UpdateMarks(t.Context(), u)); err != nil {
+		t.Fatal(err)
+	}
+	node := nodeClient{url: "http://" + d.Addr(), client: http.DefaultClient}
+	get := func(path string) string {
+		body, _ := node.do(t.Context(), http.MethodGet, path, nil)
+		return string(body)
+	}
+	wait.Until(t, "the node is ready, but not healthy", func() bool {
+		return get("/readyz") == "ok\n" && strings.Contains(get("/ui"), "topics may differ from their tables")
+	})
+	text, payload, page := runOnNode(t, node.url, "status"), get("/status"), get("/ui/connector?name=shop")
+	says(t, "the status", text, "(10,002 marks)", "db.t9999 (values): DDL on t9999\n    2001-09-09T01:46:40Z, position binlog.000003:1570\n",
+		"cdcd verify shop --marked --repair", "and 9,997 more", "cannot be verified (the table has no key)", `--table 'db.a.b,<i>'$'\012''' --reason removed`)
+	_, card, _ := strings.Cut(page, `id="marks"`)
+	says(t, "the page", strings.ReplaceAll(card, "-hidden", ""), "9,997 more", "DDL on a.b,&lt;i&gt;", "binlog.000003:1570", "cdcd verify shop --marked --repair")
+	says(t, "the metrics", get("/metrics"), `cdcd_repairs_needed{connector="shop",reason="values"} 10000`, `reason="target"} 0`)
+	if strings.Count(text, "\n") > 30 || len(payload) > 8<<10 || len(page) > 16<<10 {
+		t.Errorf("/status has %d bytes, and the page %d:\n%s", len(payload), len(page), text)
+	}
+
+	expect := func(line, want string, more ...string) {
+		t.Helper()
+		says(t, line, runOnNode(t, node.url, "marks "+line, more...), want)
+	}
+	expect("dismiss shop --reason values", "Dismissed 10,000 of 10,002 marks.")
+	expect("dismiss shop --reason values", "error: nothing was dismissed")
+	expect("dismiss shop --reason remove", `error: unknown reason "remove"`)
+	expect("dismiss shop --reason=", "error: pass either --all")
+	expect("dismiss shop --all --table db.t1", "error: pass either --all")
+	expect("dismiss shp --all", "Connector shp not found")
+	expect("dismiss shop --table db.typo --table", `no mark of table "db.typo"`, "db."+odd)
+	expect("dismiss shop --table", "Dismissed 1 of 2 marks.", "db."+odd)
+	expect("list shop", "(contract v1) (removed)")
+	expect("dismiss shop --contract v1", "Dismissed 1 of 1 mark.")
+	expect("list shop --json", `"marks": []`)
+}
+
+func TestMarks_NodeWithoutRoute(t *testing.T) {
+	server := httptest.NewServer(&connect.Router{})
+	defer server.Close()
+	says(t, "the error", runOnNode(t, server.URL, "marks list shop"), "upgrade the node")
+}

@@ -1,0 +1,83 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/offsets"
+	"cdcd/sink/kafka"
+)
+
+// letterFetchBytes limits a fetch from the dead letter topic.
+const letterFetchBytes = 1 << 20
+
+// ReadDeadLetters calls visit for each committed dead letter of a connector of the running cluster. The
+// path argument is the location of cdcd.yaml. A letter is JSON, and is valid only during the call.
+func ReadDeadLetters(ctx context.Context, path, name string, visit func(written time.Time, letter []byte) error) error {
+	node, err := LoadConfig(path)
+	if err != nil {
+		return err
+	}
+	stored, err := fetchStored(ctx, node, name, "start the daemon")
+	if err != nil {
+		return err
+	}
+	if stored.Config == nil {
+		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
+	}
+	found, err := unsealConnector(node, name, stored.Config)
+	if err != nil {
+		return err
+	}
+	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
+	cfg, target, err := resolveConnector(node, found)
+	if err != nil {
+		return err
+	}
+	visitOwn := func(written time.Time, value []byte) error {
+		var letter struct{ Name string }
+		if json.Unmarshal(value, &letter) == nil && letter.Name == cfg.Format.TopicPrefix {
+			return visit(written, value)
+		}
+		return nil
+	}
+	topic := cfg.Format.DeadLetterTopic
+	switch {
+	case topic == "":
+		return fmt.Errorf("connector %s has no cdcd.dead.letter.topic", name)
+	case cfg.SinkType == pulsarType:
+		err = pulsarTarget{node, cfg, zap.NewNop()}.scan(ctx, topic, visitOwn)
+	default:
+		err = scanCommitted(ctx, target.Config, topic, visitOwn)
+	}
+	if err == nil || errors.Is(err, kafka.ErrMissingTopic) && stored.Offset.DeadLetterTotal == 0 { // the first letter creates the topic
+		return nil
+	}
+	return fmt.Errorf("read the dead letter topic %s: %w", topic, err)
+}
+
+// scanCommitted reads each partition up to its current end. It waits for open transactions.
+func scanCommitted(ctx context.Context, cfg kafka.Config, topic string, visit func(time.Time, []byte) error) error {
+	consumer, err := kafka.NewConsumer(cfg, 0)
+	if err != nil {
+		return err
+	}
+	defer consumer.Close()
+	info, err := consumer.Describe(ctx, topic)
+	cursor := consumer.NewCursor(topic, letterFetchBytes, nil)
+	for p := 0; p < len(info.End) && err == nil; p++ {
+		for cursor.MoveTo(int32(p), info.Start[p]); err == nil; {
+			var r *kafka.ConsumedRecord
+			if r, err = cursor.Next(ctx, 0, info.End[p]); r == nil {
+				break
+			}
+			err = visit(time.UnixMilli(r.Timestamp), r.Value)
+		}
+	}
+	return err
+}

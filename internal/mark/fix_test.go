@@ -1,0 +1,33 @@
+package mark
+
+import (
+	"testing"
+	"time"
+
+	"cdcd/schema"
+)
+
+func TestFixCommand(t *testing.T) {
+	const (
+		snapshot = `cdcd connectors signal 'my shop' --type execute-snapshot --data '{"data-collections":["db\\.it'\''s \\$x"]`
+		dismiss  = `cdcd marks dismiss 'my shop' --table 'db.it'\''s $x' `
+	)
+	output := Output{Table: schema.ID{Database: "db", Name: "it's $x"}}
+	values := Key{output, Values}
+	for _, tc := range []struct {
+		m    Mark
+		want string
+	}{
+		{Mark{Key: values}, `cdcd verify 'my shop' --marked --repair`},
+		{Mark{Key: values, Unverifiable: "Pulsar"}, snapshot + `}'`},
+		{Mark{Key: values, Unverifiable: Keyless}, snapshot + `,"type":"blocking"}'`},
+		{Mark{Key: values, Unverifiable: Outbox}, dismiss + "--reason values"},
+		{Mark{Key: values, Unverifiable: "Pulsar", KeyChanged: true}, dismiss + "--reason values"},
+		{Mark{Key: values, Unverifiable: "dropped", Dropped: time.Now()}, dismiss + "--reason values"},
+		{Mark{Key: Key{Output{output.Table, "v1"}, Removed}, Unverifiable: Keyless}, dismiss + "--contract v1 --reason removed"},
+	} {
+		if got := tc.m.FixCommand("my shop"); got != tc.want {
+			t.Errorf("got  %s\nwant %s", got, tc.want)
+		}
+	}
+}
