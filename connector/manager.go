@@ -11,7 +11,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/event"
 	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
@@ -217,7 +216,7 @@ func (m *Manager) Barrier(ctx context.Context, name string, r repair.BarrierRequ
 	if c == nil {
 		return repair.BarrierResponse{}, incremental.ErrNotStreaming
 	}
-	return c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
+	return c.barrier(ctx, r)
 }
 
 // Repair sends a repair request to a connector; see [incremental.Inbox.Repair].

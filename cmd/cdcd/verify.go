@@ -32,12 +32,16 @@ Run the command on any node, as the daemon's user and with its environment. It
 writes to Kafka only with --repair. After an interruption, run it again to resume.
 After an offset reset or a restore, pass --restart to read every row again.
 
+A topic that matches its table loses its marks in cdcd status, and one that
+differs gets a mark.
+
 Exit codes:
   0  the topics match the tables
   1  keys are missing, extra, different or duplicate
   2  the command failed, was refused or was interrupted
   3  the only findings are records written before an ALTER TABLE
-  4  no difference was found, but some keys or tables cannot be compared`
+  4  no difference was found, but some keys or tables cannot be compared,
+     or a mark remains after --marked`
 
 // verifyMemoryLimit is the default for GOMEMLIMIT. It keeps the whole process below 256 MB.
 const verifyMemoryLimit = 170 << 20
@@ -53,7 +57,7 @@ type verifier struct {
 	progress stepProgress
 	answers  *answerReader
 	document verifyDocument
-	declined bool // the user declined the current connector's repair, so its printed report is final
+	declined bool // the user declined the current connector's repair, so its findings are already printed
 }
 
 func verifyCommand() *cobra.Command {
@@ -65,6 +69,7 @@ func verifyCommand() *cobra.Command {
 		Example: `  cdcd verify shop
   cdcd verify shop shop.orders --values
   cdcd verify shop shop.orders --repair
+  cdcd verify shop --marked --repair
   cdcd verify --rows-per-second 20000 --json`,
 		Args: cobra.ArbitraryArgs,
 		RunE: v.run,
@@ -73,6 +78,7 @@ func verifyCommand() *cobra.Command {
 	flags, o := cmd.Flags(), &v.options
 	addConfigFlag(flags, &v.config)
 	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
+	flags.BoolVar(&o.Marked, "marked", false, "compare only the topics that have a mark")
 	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ")
 	flags.IntVar(&o.MaxFindings, "max-findings", 20, "findings to print for each topic and outcome; all are counted and repaired")
 	flags.Int64Var(&o.Limits.Rows, "rows-per-second", 0, "limit the rows read from the database (default: unlimited)")
@@ -140,6 +146,9 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 	if err := v.createWorkDir(cfg.Cluster.Name); err != nil {
 		return fmt.Errorf("create the work directory: %w; choose another with --work-dir", err)
 	}
+	if v.options.Marked && v.view.Level < offsets.Level4 {
+		v.cmd.PrintErrln("Until cdcd cluster finalize, a restart loses a connector's marks, so --marked can omit topics that differ.")
+	}
 	var errs []error
 	for _, name := range names {
 		v.declined = false
@@ -149,7 +158,11 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("connector %s: %w", name, err))
 		}
-		if !v.asJSON && !v.declined && (err == nil || len(report.Results) > 0) {
+		switch {
+		case v.asJSON:
+		case v.declined:
+			errs = append(errs, printText(v.cmd.OutOrStdout(), joinEscaped(appendMarkResults(nil, report))))
+		case err == nil || len(report.Results) > 0:
 			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair)))
 		}
 		if ctx.Err() != nil {
@@ -197,11 +210,11 @@ func (v *verifier) verifyConnector(ctx context.Context, cfg daemon.Config, clien
 	if err != nil {
 		return nil, err
 	}
-	if remote.Config.SinkType != "" {
-		return nil, fmt.Errorf("it writes to %s, and cdcd verify reads only Kafka", remote.Config.SinkType)
-	}
-	if target := v.view.Connectors[name].Target; target != offsets.Running.String() {
-		return nil, fmt.Errorf("it is %s, so its topics may lack recent changes; run cdcd connectors resume %s", target, message.ShellWord(name))
+	if err := v.checkConnector(name, remote.Config.SinkType); err != nil {
+		if v.options.Marked && v.view.Level >= offsets.Level4 && v.view.Connectors[name].Marks == nil {
+			return &verify.Report{Marked: true}, nil
+		}
+		return nil, err
 	}
 	o := v.options
 	o.Topics, err = topic.Open(ctx, topic.Config{Kafka: remote.Kafka, Store: remote.Config.Large.Store, Timeout: o.Timeout, BytesPerSecond: o.Limits.Bytes})
@@ -214,6 +227,17 @@ func (v *verifier) verifyConnector(ctx context.Context, cfg daemon.Config, clien
 		o.Confirm = v.confirmRepair
 	}
 	return verify.Run(ctx, o)
+}
+
+// checkConnector returns an error if none of a connector's topics can be compared.
+func (v *verifier) checkConnector(name, sinkType string) error {
+	if sinkType != "" {
+		return fmt.Errorf("it writes to %s, and cdcd verify reads only Kafka", sinkType)
+	}
+	if target := v.view.Connectors[name].Target; target != offsets.Running.String() {
+		return fmt.Errorf("it is %s, so its topics may lack recent changes; run cdcd connectors resume %s", target, message.ShellWord(name))
+	}
+	return nil
 }
 
 func (v *verifier) showProgress(p verify.Progress) {

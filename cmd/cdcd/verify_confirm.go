@@ -28,6 +28,11 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 	}
 	v.cmd.PrintErrf("\nConnector %s will reread %s, republish the rows that exist and delete the other keys from the topics.\n",
 		event.Printable(report.Connector), humanize.Plural(countRepairable(report), "key"))
+	for _, r := range report.Results {
+		if r.Omitted > 0 {
+			v.cmd.PrintErrf("For topic %s, this includes %s that the configuration may have omitted on purpose.\n", event.Printable(r.Topic), humanize.Plural(int(r.Omitted), "row"))
+		}
+	}
 	if !v.yes {
 		v.cmd.PrintErr("Type the connector's name to continue: ")
 		v.declined = v.answers.readLine(ctx) != report.Connector

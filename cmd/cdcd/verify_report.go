@@ -33,6 +33,7 @@ func (d *verifyDocument) add(name string, partial *verify.Report, err error) *ve
 	c := connectorReport{Report: &verify.Report{Connector: name, Results: []*verify.Result{}}}
 	if partial != nil {
 		c.Results = append(c.Results, partial.Results...)
+		c.Marks, c.MarksError, c.Marked = partial.Marks, partial.MarksError, partial.Marked
 	}
 	if err != nil {
 		c.Error = err.Error()
@@ -56,6 +57,8 @@ func (d *verifyDocument) conclude(failure error) error {
 		d.ExitCode, d.Error = verify.ExitFailed, failure.Error()
 	case d.ExitCode == verify.ExitDifferent:
 		failure = errors.New("the topics differ from the tables")
+	case d.ExitCode == verify.ExitUnknown && slices.ContainsFunc(reports, (*verify.Report).LeavesMarks):
+		failure = errors.New("no difference was found, but some marks remain")
 	case d.ExitCode == verify.ExitUnknown:
 		failure = errors.New("no difference was found, but some keys or tables cannot be compared")
 	case d.ExitCode == verify.ExitOutdated:
@@ -80,15 +83,42 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 			lines = append(lines, "    cannot repair every key: "+r.RepairRefused)
 		}
 	}
-	if len(report.Results) == 0 {
+	switch {
+	case len(report.Results) > 0:
+	case !report.Marked:
 		lines = append(lines, "  no captured tables")
+	case !report.LeavesMarks():
+		lines = append(lines, "  no marked topics")
 	}
+	lines = appendMarkResults(lines, report)
 	if slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Resumed }) {
 		lines = append(lines, "  a resumed result can omit differences that arose after its time; run the command again for a current one")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
 		lines = append(lines, "  --repair can fix "+humanize.Plural(n, "key"))
 	}
+	return joinEscaped(lines)
+}
+
+func appendMarkResults(lines []string, report *verify.Report) []string {
+	for _, m := range report.Marks {
+		name := fmt.Sprintf("mark %q of %s", m.Reason, m.Table)
+		if m.Contract != "" {
+			name += " (contract " + m.Contract + ")"
+		}
+		if m.Cleared {
+			lines = append(lines, "  cleared "+name)
+		} else {
+			lines = append(lines, "  "+name+" remains: "+m.Kept)
+		}
+	}
+	if report.MarksError != "" {
+		lines = append(lines, "  cannot update the marks: "+report.MarksError)
+	}
+	return lines
+}
+
+func joinEscaped(lines []string) string {
 	var b strings.Builder
 	for _, line := range lines {
 		b.WriteString(escapeUnprintable(line) + "\n")

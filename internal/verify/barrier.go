@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/internal/verify/repair"
+	"cdcd/offsets"
 	"cdcd/retry"
 )
 
@@ -14,7 +15,7 @@ var errServerChanged = errors.New("the connector changed its database server")
 
 // barrier waits for the connector, and checks that it still streams from the server of v.db.
 func (v *verifier) barrier(ctx context.Context) error {
-	if err := v.awaitConnector(ctx); err != nil {
+	if err := v.awaitConnector(ctx, repair.BarrierRequest{}); err != nil {
 		return err
 	}
 	if v.status.Server != v.address {
@@ -24,9 +25,9 @@ func (v *verifier) barrier(ctx context.Context) error {
 }
 
 // awaitConnector waits until the connector has committed its server's current binlog.
-func (v *verifier) awaitConnector(ctx context.Context) error {
+func (v *verifier) awaitConnector(ctx context.Context, request repair.BarrierRequest) error {
 	v.meter.startStep(Waiting, 0, 0)
-	request := repair.BarrierRequest{Wait: true}
+	request.Wait = true
 	return v.retryRequest(ctx, func(ctx context.Context) error {
 		status, err := v.Daemon.Barrier(ctx, request)
 		switch {
@@ -55,7 +56,7 @@ func (v *verifier) retryRequest(ctx context.Context, request func(context.Contex
 		if limited.Err() == nil {
 			cause = err
 		}
-		return err != nil && !errors.Is(err, repair.ErrRejected), err
+		return err != nil && !errors.Is(err, repair.ErrRejected) && !errors.Is(err, offsets.ErrLevel), err
 	})
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
 		return fmt.Errorf("timed out after %s waiting for the connector: %w; check cdcd status, or increase --timeout", v.Timeout, cause)

@@ -32,6 +32,8 @@ type circumstances struct {
 	missingCause, extraCause     string
 	expired                      bool // retention may have deleted the last record of a key
 	snapshotting                 bool
+	retainsKeys                  bool // see compare.Output
+	repairsOmitted               bool // a repair publishes rows despite missingUnknown
 }
 
 // verdict is the outcome of an observation.
@@ -39,39 +41,47 @@ type verdict struct {
 	outcome    Outcome
 	reason     string
 	repairable bool
+	weight     weight
 }
 
 func (c circumstances) classify(o *observation) verdict {
 	switch {
 	case !o.confirmed():
-		return verdict{Unknown, "the key changed during every recheck; run the command again", false}
+		return verdict{Unknown, "the key changed during every recheck; run the command again", false, inconclusive}
 	case o.row == nil && c.extraUnknown != "":
-		return verdict{Unknown, c.extraUnknown, false}
+		return verdict{Unknown, c.extraUnknown, false, c.weighExtra(filteredKey)}
 	case o.row == nil:
-		return verdict{Extra, c.extraCause, true}
+		return verdict{Extra, c.extraCause, true, c.weighExtra(difference)}
 	case len(o.live) > 1:
 		if slices.ContainsFunc(o.live, func(r *record) bool { return r.Partition != o.live[0].Partition }) {
-			return verdict{Duplicate, "the key is live on several partitions", false}
+			return verdict{Duplicate, "the key is live on several partitions", false, difference}
 		}
-		return verdict{Duplicate, "the key is live in several encodings", false}
+		return verdict{Duplicate, "the key is live in several encodings", false, difference}
 	case c.snapshotting:
-		return verdict{Unknown, "a snapshot of the table is pending or running", false}
+		return verdict{Unknown, "a snapshot of the table is pending or running", false, inconclusive}
 	case o.truncated:
-		return verdict{Missing, "a truncate follows the key's last record", true}
+		return verdict{Missing, "a truncate follows the key's last record", true, difference}
 	case len(o.live) == 1 && o.result.Outcome == compare.Outdated:
-		return verdict{Outdated, o.result.Reason, true}
+		return verdict{Outdated, o.result.Reason, true, inconclusive}
 	case len(o.live) == 1 && o.result.Outcome == compare.Unknown:
-		return verdict{Unknown, o.result.Reason, true}
+		return verdict{Unknown, o.result.Reason, true, inconclusive}
 	case len(o.live) == 1:
-		return verdict{Different, o.result.Reason, true}
+		return verdict{Different, o.result.Reason, true, difference}
 	case len(o.before.last) > 0:
-		return verdict{Missing, "the key's last record is a delete", true}
+		return verdict{Missing, "the key's last record is a delete", true, difference}
 	case c.missingUnknown != "":
-		return verdict{Unknown, c.missingUnknown, false}
+		return verdict{Unknown, c.missingUnknown, c.repairsOmitted, omittedRow}
 	case c.expired:
-		return verdict{Unknown, "retention may have deleted the key's record", true}
+		return verdict{Unknown, "retention may have deleted the key's record", true, expiredRow}
 	}
-	return verdict{Missing, c.missingCause, true}
+	return verdict{Missing, c.missingCause, true, difference}
+}
+
+func (c circumstances) weighExtra(unlessRetained weight) weight {
+	if c.retainsKeys {
+		return retainedKey
+	}
+	return unlessRetained
 }
 
 // mayHaveExpired reports whether retention may have deleted records. Compaction also advances the

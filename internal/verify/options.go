@@ -6,6 +6,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/health/status"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
 	"cdcd/schema"
@@ -22,6 +23,9 @@ type Options struct {
 	Topics   *topic.Client
 	// Tables contains names in the form database.table. If it is empty, all tables are compared.
 	Tables []string
+	// Marked selects only the outputs that have a mark. If a mark's cause can lose rows, a repair then
+	// also publishes the rows that the configuration may have omitted.
+	Marked bool
 
 	// WorkDir receives a subdirectory for the connector, which a complete run removes.
 	WorkDir string
@@ -46,6 +50,9 @@ type Daemon interface {
 	Tables(ctx context.Context) (current, history []*schema.Table, err error)
 	Barrier(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error)
 	Repair(ctx context.Context, r repair.Request) (repair.Response, error)
+	// Marks returns [cdcd/offsets.ErrLevel] if the connector runs on release 0.3.
+	Marks(ctx context.Context) (status.MarkList, error)
+	ClearMarks(ctx context.Context, r status.ClearRequest) (status.ClearResponse, error)
 }
 
 // Step is a stage in the verification of an output.

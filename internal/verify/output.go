@@ -39,7 +39,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)
@@ -49,6 +49,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		c.maxValues = v.MaxFindings
 	}
 	r.scanned = &c.scanned
+	r.scanned.Table.Serial, r.scanned.Topic.Serial = v.checkpoint.serial, v.checkpoint.serial // a resumed scan restores its own
 	candidates, err := c.findCandidates(ctx)
 	if err != nil {
 		return err
@@ -57,6 +58,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	r.result = Result{
 		Table: result.Table, Topic: output.Topic, Named: result.Named,
 		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
+		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial)},
 	}
 	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
 		return err
@@ -78,6 +80,7 @@ func (r *outputRun) addDamagedLabels(ctx context.Context) error {
 			reason := "the server stores other labels for column " + name + " than the connector publishes; redefine them in a character set that contains them"
 			r.result.Findings = append(r.result.Findings, Finding{Outcome: Unknown, Reason: reason})
 			r.result.Counts.Unknown++
+			r.result.evidence.counts[inconclusive]++
 		}
 	}
 	return err
@@ -90,6 +93,8 @@ func (r *outputRun) addKeyless() {
 	r.result.Findings = append(r.result.Findings, table.Rejections[:listed]...)
 	r.result.Unlisted += table.Keyless - listed
 	r.result.Counts.Unknown += table.Keyless + topic.Keyless
+	r.result.evidence.counts[inconclusive] += table.Keyless
+	r.result.evidence.counts[unreadableKey] += topic.Keyless
 	if topic.Keyless > 0 {
 		reason := fmt.Sprintf("records whose key is null or cannot be decoded: %d", topic.Keyless)
 		r.result.Findings = append(r.result.Findings, Finding{Outcome: Unknown, Reason: reason, Records: []Location{topic.LastKeyless}})
@@ -103,6 +108,7 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		}
 	}
 	v := r.facts.classify(o)
+	r.result.evidence.counts[v.weight]++
 	count := r.result.Counts.counter(v.outcome)
 	if *count++; *count <= int64(r.MaxFindings) {
 		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
@@ -120,6 +126,9 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	if r.output.RepairRefusal != "" || key == nil {
 		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
 		return nil
+	}
+	if v.weight == omittedRow {
+		r.result.Omitted++
 	}
 	if r.result.Repairable++; r.repairs == nil {
 		return nil
@@ -153,9 +162,14 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	}
 	r.facts = &circumstances{
 		missingUnknown: r.output.MissingUnknown, extraUnknown: r.output.ExtraUnknown, expired: mayHaveExpired(r.topic.info),
+		retainsKeys:    r.output.RetainsKeys,
+		repairsOmitted: r.Marked && slices.ContainsFunc(r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}], mayLackRows),
 		snapshotting: slices.ContainsFunc(r.status.Snapshots, func(s repair.Snapshot) bool {
 			return s.Table == r.output.Table.ID && (s.Contract == "" || s.Contract == r.output.Name)
 		}),
+	}
+	if r.Marked && r.output.RetainsKeys {
+		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "the table is in cdcd.repair.exclude.list, so --marked deletes no keys")
 	}
 	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {
 		causes = append(causes, "TRUNCATE TABLE")

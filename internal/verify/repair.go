@@ -17,9 +17,9 @@ const requestOverhead = 64 << 10
 
 // repairAll rechecks each task's candidates twice: to repair the findings, which were not stored,
 // and to report those that remain.
-func (v *verifier) repairAll(ctx context.Context) error {
-	for i, t := range v.tasks {
-		v.meter.startOutput(t.result, i+1, len(v.tasks))
+func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
+	for i, t := range tasks {
+		v.meter.startOutput(t.result, i+1, len(tasks))
 		before := *t.result
 		queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
 		if err := v.runTask(ctx, t, queue); err != nil {

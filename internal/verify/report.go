@@ -1,6 +1,11 @@
 package verify
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"cdcd/internal/mark"
+)
 
 // Outcome is the result of comparing one key.
 type Outcome string
@@ -28,6 +33,26 @@ const (
 type Report struct {
 	Connector string    `json:"connector"`
 	Results   []*Result `json:"results"`
+	// Marks lists the cleared and the remaining marks of the selected tables.
+	Marks []MarkResult `json:"marks,omitempty"`
+	// MarksError is the reason why the marks could not be updated.
+	MarksError string `json:"marks_error,omitempty"`
+	// Marked is Options.Marked.
+	Marked bool `json:"-"`
+}
+
+// MarkResult is the state of a mark after a run.
+type MarkResult struct {
+	Table    string      `json:"table"`
+	Contract string      `json:"contract,omitempty"`
+	Reason   mark.Reason `json:"reason"`
+	Cleared  bool        `json:"cleared,omitempty"`
+	Kept     string      `json:"kept,omitempty"` // the reason why it was not cleared
+}
+
+// LeavesMarks reports whether a run with Options.Marked has failed to clear a mark.
+func (r *Report) LeavesMarks() bool {
+	return r.Marked && (r.MarksError != "" || slices.ContainsFunc(r.Marks, func(m MarkResult) bool { return !m.Cleared }))
 }
 
 // Result is the result for one output: a table's change topic or one of its contracts.
@@ -57,6 +82,10 @@ type Result struct {
 	Repaired   int64 `json:"repaired"`
 	// RepairRefused is the reason why the findings cannot be repaired.
 	RepairRefused string `json:"repair_refused,omitempty"`
+	// Omitted counts the repairable rows that the configuration may have omitted on purpose.
+	Omitted int64 `json:"-"`
+
+	evidence evidence
 }
 
 // Counts contains the number of keys with each outcome.
@@ -117,8 +146,9 @@ type Location struct {
 
 // ExitCode returns the exit code for the reports of one command.
 func ExitCode(reports ...*Report) int {
-	var compared, different, unknown, outdated bool
+	var compared, different, unknown, outdated, marked bool
 	for _, report := range reports {
+		compared, marked = compared || report.Marked, marked || report.LeavesMarks()
 		for _, r := range report.Results {
 			if r.Skipped != "" && r.Named {
 				return ExitFailed
@@ -139,6 +169,8 @@ func ExitCode(reports ...*Report) int {
 		return ExitUnknown
 	case outdated:
 		return ExitOutdated
+	case marked:
+		return ExitUnknown
 	}
 	return ExitEqual
 }

@@ -22,6 +22,8 @@ const (
 	// maxAttempts limits the attempts for a table whose definition or server keeps changing.
 	maxAttempts = 5
 	retryDelay  = 100 * time.Millisecond
+	// timeoutAfterFailure limits the update of the marks if the connector may be unavailable.
+	timeoutAfterFailure = 2 * time.Second
 )
 
 // verifier verifies the outputs of one connector, one after another.
@@ -35,6 +37,8 @@ type verifier struct {
 	outputs map[outputID]*compare.Output
 	tasks   []task
 	report  Report
+
+	checkpoint checkpoint // precedes outputs, and every scan that uses them
 }
 
 // outputID identifies an output across changes of its table's definition.
@@ -50,11 +54,11 @@ type task struct {
 }
 
 // Run compares a connector's tables with their topics, and repairs them if Options.Confirm agrees.
-// After an error, the report contains the finished outputs, and the next run resumes.
+// It then sets and clears their marks. After an error, the report contains the finished outputs, and the next run resumes.
 func Run(ctx context.Context, options Options) (*Report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the outputs' registry clients
-	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}}}
+	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}, Marked: options.Marked}}
 	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
 	// This request is not retried, so a paused or failed connector is reported immediately.
 	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); err != nil {
@@ -69,8 +73,13 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	v.dir = dir.Name()
 	if err := v.run(ctx); err != nil {
 		_ = os.Remove(v.dir) // succeeds if there is no checkpoint
+		if ctx.Err() == nil && len(v.report.Results) > 0 {
+			v.Timeout = min(v.Timeout, timeoutAfterFailure)
+			v.updateMarks(ctx)
+		}
 		return &v.report, err
 	}
+	v.updateMarks(ctx)
 	return &v.report, os.RemoveAll(v.dir)
 }
 
@@ -78,14 +87,14 @@ func (v *verifier) run(ctx context.Context) error {
 	if err := v.meter.reportDuring(ctx, v.Progress, v.verifyAll); err != nil {
 		return err
 	}
-	v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return t.result.Repairable == 0 })
-	if v.Confirm == nil || len(v.tasks) == 0 {
+	repairable := slices.DeleteFunc(slices.Clone(v.tasks), func(t task) bool { return t.result.Repairable == 0 })
+	if v.Confirm == nil || len(repairable) == 0 {
 		return nil
 	}
 	if confirmed, err := v.Confirm(ctx, &v.report); err != nil || !confirmed {
 		return err
 	}
-	return v.meter.reportDuring(ctx, v.Progress, v.repairAll)
+	return v.meter.reportDuring(ctx, v.Progress, func(ctx context.Context) error { return v.repairAll(ctx, repairable) })
 }
 
 func (v *verifier) verifyAll(ctx context.Context) error {
@@ -93,6 +102,9 @@ func (v *verifier) verifyAll(ctx context.Context) error {
 		return err
 	}
 	v.tasks = selectTasks(v.outputs, v.Tables)
+	if v.Marked {
+		v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return v.outputs[t.outputID] != nil && v.checkpoint.marks[t.outputID] == nil })
+	}
 	for i, t := range v.tasks {
 		v.meter.startOutput(t.result, i+1, len(v.tasks))
 		if err := v.runTask(ctx, t, nil); err != nil {
@@ -156,10 +168,10 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 	}
 }
 
-// connect waits for the connector, and adopts its current server and table definitions.
+// connect waits for the connector, and adopts its current server, marks and table definitions.
 func (v *verifier) connect(ctx context.Context) error {
 	v.disconnect()
-	if err := v.awaitConnector(ctx); err != nil {
+	if err := v.takeCheckpoint(ctx); err != nil {
 		return err
 	}
 	var current, history []*schema.Table

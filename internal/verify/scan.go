@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"
@@ -29,6 +30,7 @@ const (
 
 // tableState is the checkpointed state of the table's scan.
 type tableState struct {
+	Serial        mark.Serial // of the connector's marks before the first read
 	Started       time.Time
 	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
 	Done          bool
@@ -40,6 +42,7 @@ type tableState struct {
 
 // topicState is the checkpointed state of the topic's scan.
 type topicState struct {
+	Serial           mark.Serial // as in tableState; either side can resume alone
 	Position         topic.Offsets
 	Records, Keyless int64
 	LastKeyless      Location
@@ -177,7 +180,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	}
 	var count, keyless int64
 	rejections := state.Rejections
-	mark := uint32(len(state.Marks) - 1)
+	latest := uint32(len(state.Marks) - 1)
 	next, err := c.table.readRange(ctx, after, func(r *row) error {
 		count++
 		if r.rejection != nil {
@@ -186,7 +189,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 			}
 			return nil
 		}
-		r.mark = mark
+		r.mark = latest
 		if r.hasAlias() {
 			state.Aliases = true
 		}

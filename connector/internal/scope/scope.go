@@ -15,6 +15,7 @@ import (
 type Scope struct {
 	cfg      *config.Config
 	outboxes sync.Map // the results of isOutbox
+	refusals sync.Map // a cachedRefusal for each table
 }
 
 // New returns the scope of a connector.

@@ -1,14 +1,136 @@
 package scope
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cdcd/connector/layout"
+	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
+	"cdcd/sink/contract"
+	"cdcd/sink/format"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
 )
 
-// Unverifiable implements [mark.Scope].
-func (s *Scope) Unverifiable(t *schema.Table, _ mark.Output) string {
+// Unverifiable implements [mark.Scope]. cdcd verify refuses every output that it reports. That command
+// also traces each field through the transforms and compares the tables of a shared topic, which is too
+// slow here, so it can refuse more.
+func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
 	if len(t.Columns) == 0 {
 		return "the table's definition is unknown"
 	}
+	f, key := &s.cfg.Format, t.Key
+	if f.KeyColumns != nil {
+		if custom := f.KeyColumns(t); len(custom) > 0 {
+			key = custom
+		}
+	}
+	switch {
+	case o.Contract != "":
+		if slices.ContainsFunc(f.Contracts, func(c *contract.Contract) bool { return c.Topic == o.Contract && c.Stream }) {
+			reason = repair.EventStream
+		}
+	case len(f.Transforms) > 0:
+		reason = cmp.Or(s.checkTransformsOnce(t), checkOperations(f.Skip))
+	default:
+		reason = cmp.Or(checkKey(t, key), checkOperations(f.Skip))
+	}
+	if reason == mark.Outbox {
+		return reason
+	}
+	if reason = cmp.Or(s.checkConnector(), reason); reason != "" && len(key) == 0 {
+		return mark.Keyless
+	}
+	return reason
+}
+
+func (s *Scope) checkConnector() string {
+	switch {
+	case s.cfg.SinkType != "":
+		return "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
+	case !s.cfg.Snapshot.Streams():
+		return fmt.Sprintf(repair.NoChanges, s.cfg.Snapshot.Mode)
+	}
 	return ""
+}
+
+func checkOperations(skipped []event.Op) string {
+	for _, op := range []event.Op{event.Create, event.Update} {
+		if slices.Contains(skipped, op) {
+			return fmt.Sprintf(repair.SkipsOperation, op)
+		}
+	}
+	return ""
+}
+
+func checkKey(t *schema.Table, columns []int) string {
+	if repair.IdentifiesRow(t, func(i int) bool { return slices.Contains(columns, i) }) {
+		return ""
+	}
+	return repair.AmbiguousKey
+}
+
+type cachedRefusal struct {
+	version schema.Version
+	reason  string
+}
+
+// checkTransformsOnce caches checkTransforms, because each session needs it for every mark.
+func (s *Scope) checkTransformsOnce(t *schema.Table) string {
+	entry, _ := s.refusals.Load(t.ID)
+	cached, ok := entry.(cachedRefusal)
+	if !ok || cached.version != t.Version {
+		cached = cachedRefusal{t.Version, checkTransforms(s.cfg.Format, t)}
+		s.refusals.Store(t.ID, cached)
+	}
+	return cached.reason
+}
+
+// checkTransforms follows an insert through the transforms and, if they may treat those differently, the
+// other records that contain a row.
+func checkTransforms(f format.Config, t *schema.Table) string {
+	f.KeyPrinter, f.ValuePrinter, f.Contracts = nil, nil, nil // they may need a schema registry
+	var templates []format.Template
+	encoder, err := format.NewEncoder(f)
+	if err == nil {
+		templates, err = encoder.Templates(t)
+	}
+	if err != nil {
+		return "" // the connector or cdcd verify reports the error
+	}
+	sample := layout.SampleRow(t, templates[0].Record)
+	if !f.Transforms.DropsRows() {
+		templates = templates[:1]
+	}
+	for _, template := range templates {
+		if template.Op == event.Delete || template.Op == event.Truncate {
+			continue
+		}
+		switch e := f.Transforms.Explore(template.Record, sample, func([]shape.Value) error { return nil }); {
+		case e.Outbox:
+			return mark.Outbox
+		case len(e.Errors) > 0 || e.Incomplete:
+			return "the transforms cannot be analyzed"
+		case e.Routes || slices.ContainsFunc(e.Branches, func(b transform.Branch) bool { return b.RowTopic || b.Topic != e.Branches[0].Topic }):
+			return repair.RoutedByValue
+		case len(e.Branches) == 0:
+			return fmt.Sprintf(repair.DropsOperation, template.Op)
+		case !isComputed(e.Branches[0].Key) && checkKey(t, layout.Columns(e.Branches[0].Key)) != "":
+			return repair.AmbiguousKey
+		}
+	}
+	return ""
+}
+
+// isComputed reports whether a transform hides the inputs of a part of n, which may be nil.
+func isComputed(n *shape.Node) bool {
+	if n == nil {
+		return false
+	}
+	_, computed := n.Source.(shape.Computed)
+	return computed || slices.ContainsFunc(n.Parts, isComputed)
 }

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
 	"cdcd/schema"
 	"cdcd/sink/contract"
@@ -32,6 +33,8 @@ type Output struct {
 	// MissingUnknown and ExtraUnknown are the reasons, if any, why a row without a record and a
 	// record without a row do not prove a fault.
 	MissingUnknown, ExtraUnknown string
+	// RetainsKeys is true if the topic is meant to keep the keys of rows that no longer exist.
+	RetainsKeys bool
 
 	Key []rows.KeyField // the fields of the record key that come from columns
 
@@ -102,7 +105,7 @@ func (o *Output) analyze() {
 		err = errSignal
 	case err != nil:
 	case !o.cfg.Snapshot.Streams():
-		err = fmt.Errorf("the connector publishes no changes with snapshot.mode=%s", o.cfg.Snapshot.Mode)
+		err = fmt.Errorf(repair.NoChanges, o.cfg.Snapshot.Mode)
 	case o.keys.LosesData(s.key.schema):
 		err = errors.New("several rows can have the same record key, because key.converter omits a part of its value")
 	}
@@ -117,10 +120,10 @@ func (o *Output) analyze() {
 		}
 		o.Key = append(o.Key, k)
 	}
-	o.MissingUnknown = o.explainMissing()
+	o.MissingUnknown, o.RetainsKeys = o.explainMissing(), o.cfg.Filter.OutlivesRows(o.Table.ID)
 	switch {
 	case !s.tombstones && !s.deleteRecords:
-		o.ExtraUnknown = "the connector does not publish deletes for this key"
+		o.RetainsKeys, o.ExtraUnknown = true, "the connector does not publish deletes for this key"
 	case s.filtered:
 		o.ExtraUnknown = "a filter may have dropped the last change of this key"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/layout"
 	"cdcd/event"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
@@ -16,10 +17,10 @@ import (
 var (
 	errOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
 	errSignal = errors.New("the table is the connector's signal table")
-	errStream = errors.New("the contract is an event stream, in which a key does not identify a row")
+	errStream = errors.New(repair.EventStream)
 )
 
-var errRoutedByValue = errors.New("a transform chooses the topic for each record, so a row's records can be in several topics")
+var errRoutedByValue = errors.New(repair.RoutedByValue)
 
 // structure describes the records that an output has for one table version.
 type structure struct {
@@ -140,7 +141,7 @@ func (s *structure) findTopic(upserts []change) error {
 		case routedByValue || k.Routes || len(s.topics) > 1:
 			return errRoutedByValue
 		case len(k.Branches) == 0:
-			return fmt.Errorf("a transform drops the records with op=%c", k.op)
+			return fmt.Errorf(repair.DropsOperation, k.op)
 		}
 	}
 	return nil
@@ -148,29 +149,22 @@ func (s *structure) findTopic(upserts []change) error {
 
 // checkKey returns an error unless the record key identifies one row.
 func (s *structure) checkKey() error {
-	t := s.table
 	if len(s.key.fields) == 0 {
 		return errors.New("the records have no key; add a primary key to the table")
 	}
-	isMissing := func(i int) bool {
-		if i >= 0 && t.Columns[i].Implicit { // the same in all current rows
-			return false
-		}
-		return i < 0 || t.Columns[i].Nullable || !slices.ContainsFunc(s.key.fields, func(f *field) bool { return f.column == i && f.distinct })
+	preserves := func(i int) bool {
+		return slices.ContainsFunc(s.key.fields, func(f *field) bool { return f.column == i && f.distinct })
 	}
-	isCovered := func(ix schema.Index) bool {
-		return ix.Unique && !ix.Expression && !slices.ContainsFunc(ix.Columns, func(name string) bool { return isMissing(t.Column(name)) })
+	if !repair.IdentifiesRow(s.table, preserves) {
+		return errors.New(repair.AmbiguousKey)
 	}
-	if len(t.Key) > 0 && !slices.ContainsFunc(t.Key, isMissing) || slices.ContainsFunc(t.Indexes, isCovered) {
-		return nil
-	}
-	return errors.New("several rows can have the same record key, because it does not preserve the primary key or a unique index of NOT NULL columns")
+	return nil
 }
 
 // checkUpsert returns an error unless k publishes a row in the same way as an insert does.
 func (s *structure) checkUpsert(t *tracer, k, insert change) error {
 	if k.skipped {
-		return fmt.Errorf("skipped.operations contains %c, so the topic lacks changes", k.op)
+		return fmt.Errorf(repair.SkipsOperation, k.op)
 	}
 	if k.Drops || insert.Drops {
 		in := t.trace(k.Conditions...)

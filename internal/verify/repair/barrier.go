@@ -2,6 +2,7 @@ package repair
 
 import (
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -13,6 +14,16 @@ type BarrierRequest struct {
 	// Position is a file and offset. If it is zero or belongs to another server, the current end of
 	// the binlog replaces it.
 	Position event.Position `json:"position,omitzero"`
+	// Checkpoint requests BarrierResponse.Checkpoint.
+	Checkpoint bool `json:"checkpoint,omitempty"`
+	// Differences sets the mark [mark.Verify] on some outputs, before the wait.
+	Differences []Difference `json:"differences,omitempty"`
+}
+
+// Difference counts the keys of an output that a verification has confirmed to differ.
+type Difference struct {
+	Output mark.Output `json:"output"`
+	Keys   int64       `json:"keys"`
 }
 
 // BarrierResponse describes a connector after the wait.
@@ -23,6 +34,8 @@ type BarrierResponse struct {
 	Streaming bool           `json:"streaming"`
 	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
 	Snapshots []Snapshot     `json:"snapshots,omitempty"`
+	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
+	Checkpoint mark.Serial `json:"checkpoint,omitempty"`
 }
 
 // Snapshot is a table whose snapshot is pending or running.

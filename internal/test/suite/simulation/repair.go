@@ -6,6 +6,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
+	"cdcd/internal/health/status"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
@@ -66,6 +67,15 @@ func (c verifiedConnector) Tables(context.Context) (current, history []*schema.T
 
 func (c verifiedConnector) Barrier(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error) {
 	return c.owner().manager.Barrier(ctx, connectorName, r)
+}
+
+func (c verifiedConnector) Marks(context.Context) (status.MarkList, error) {
+	return status.ListMarks(connectorName, c.owner().manager.Marks(connectorName).List()), nil
+}
+
+func (c verifiedConnector) ClearMarks(ctx context.Context, r status.ClearRequest) (status.ClearResponse, error) {
+	cleared, err := c.owner().manager.Marks(connectorName).Clear(ctx, r.Selector, r.By)
+	return status.ClearResponse{Cleared: cleared}, err
 }
 
 func (c verifiedConnector) Repair(ctx context.Context, r repair.Request) (repair.Response, error) {

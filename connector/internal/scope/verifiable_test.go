@@ -1,0 +1,101 @@
+package scope
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"cdcd/connector/config"
+	"cdcd/internal/mark"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/repair"
+	"cdcd/schema"
+)
+
+const unwrapRecords = "transforms=x;transforms.x.type=ExtractNewRecordState;"
+
+// parseOutput returns a connector with properties that are separated by semicolons, and the table d.t.
+func parseOutput(t testing.TB, properties, columns string) (*config.Config, *schema.Table) {
+	t.Helper()
+	props := map[string]string{
+		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "database.hostname": "127.0.0.1", "database.user": "u", "database.server.id": "1", "topic.prefix": "p",
+		"key.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter": "org.apache.kafka.connect.json.JsonConverter",
+	}
+	for property := range strings.SplitSeq(properties, ";") {
+		if name, value, ok := strings.Cut(property, "="); ok {
+			props[name] = value
+		}
+	}
+	cfg, _, err := config.Parse("c", props)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tracker := schema.New()
+	tracker.SetDatabase("d", "utf8mb4", "")
+	if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE t (" + cmp.Or(columns, "id INT PRIMARY KEY, a CHAR(9) NOT NULL UNIQUE, b INT UNIQUE") + ")"}); err != nil {
+		t.Fatal(err)
+	}
+	return &cfg, tracker.Tables()[0]
+}
+
+func TestUnverifiable_AgreesWithVerify(t *testing.T) {
+	const (
+		step   = "transforms=x;transforms.x.type="
+		filter = step + "io.debezium.transforms.Filter;transforms.x.language=jsr223.groovy;transforms.x.condition="
+		entity = "cdcd.contracts={topic: public, table: d.t, key: [id], fields: [{name: id, type: int64}]"
+		pulsar = "cdcd.sink.type=pulsar;cdcd.sink.pulsar.client.serviceUrl=pulsar://127.0.0.1:1;"
+		outbox = "id INT, aggregatetype TEXT, aggregateid TEXT, payload TEXT"
+	)
+	for name, c := range map[string]struct{ properties, columns, want string }{
+		"plain":                 {},
+		"no_data":               {properties: "snapshot.mode=no_data"},
+		"unwrapped":             {properties: unwrapRecords},
+		"unique key":            {properties: "message.key.columns=d.t:a"},
+		"converted key":         {properties: step + "Cast$Key;transforms.x.spec=id:string"},
+		"filter by key":         {properties: filter + "key.id > 5"},
+		"skipped deletes":       {properties: "skipped.operations=d"},
+		"entity":                {properties: "skipped.operations=u;" + entity + "}"},
+		"keyless":               {"", "id INT", mark.Keyless},
+		"keyless and unwrapped": {unwrapRecords, "id INT", mark.Keyless},
+		"outbox":                {step + "EventRouter", outbox, mark.Outbox},
+		"nullable key":          {"message.key.columns=d.t:b", "", repair.AmbiguousKey},
+		"stream":                {entity + ", kind: stream}", "", repair.EventStream},
+		"routed":                {unwrapRecords + "transforms.x.route.by.field=a", "", repair.RoutedByValue},
+		"skipped updates":       {"skipped.operations=u", "", "contains u"},
+		"filtered updates":      {filter + "value.op != 'u'", "", "op=u"},
+		"initial_only":          {"snapshot.mode=initial_only", "", "initial_only"},
+		"Pulsar":                {pulsar, "", "only Kafka"},
+		"keyless on Pulsar":     {pulsar, "id INT", mark.Keyless},
+		"outbox on Pulsar":      {pulsar + step + "EventRouter", outbox, mark.Outbox},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg, table := parseOutput(t, c.properties, c.columns)
+			output := mark.Output{Table: table.ID}
+			if len(cfg.Format.Contracts) > 0 {
+				output.Contract = "public"
+			}
+			got := New(cfg).Unverifiable(table, output)
+			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+			outputs, err := compare.Outputs(t.Context(), cfg, []*schema.Table{table}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if refusal := outputs[len(outputs)-1].Refusal; cfg.SinkType == "" && (refusal == "") != (got == "") {
+				t.Errorf("got %q, but cdcd verify reports %q", got, refusal)
+			}
+		})
+	}
+}
+
+func BenchmarkUnverifiable(b *testing.B) {
+	for name, properties := range map[string]string{"plain": "", "transforms": unwrapRecords} {
+		cfg, table := parseOutput(b, properties, "")
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				New(cfg).Unverifiable(table, mark.Output{Table: table.ID})
+			}
+		})
+	}
+}

@@ -1,0 +1,72 @@
+package verify
+
+import (
+	"slices"
+
+	"cdcd/internal/mark"
+)
+
+// weight is the meaning of a finding for the marks of its output.
+type weight int
+
+const (
+	inconclusive  weight = iota // keeps every mark
+	difference                  // also sets the mark "verify"
+	expiredRow                  // a row without a record, which retention may explain
+	omittedRow                  // likewise, for the configuration
+	filteredKey                 // a key without a row, whose delete a transform may have dropped or obscured
+	unreadableKey               // a record whose key is null or cannot be decoded
+	retainedKey                 // a key that is meant to outlive its row; it keeps no mark
+	weights
+)
+
+// evidence is what the comparison of an output shows about its marks.
+type evidence struct {
+	through mark.Serial // the checkpoint that precedes the scan
+	counts  [weights]int64
+}
+
+// mayLackRows reports whether the cause of m can leave a row without any record.
+func mayLackRows(m mark.Mark) bool {
+	return m.KeyChanged || !slices.Contains([]mark.Reason{mark.Values, mark.Removed, mark.Cascade, mark.Verify}, m.Reason)
+}
+
+// mayKeepKeys reports whether the cause of m can leave a key without a row.
+func mayKeepKeys(m mark.Mark) bool {
+	return !m.SnapshotRepairs() && m.Reason != mark.Verify
+}
+
+const causeAfterScan = "its newest cause occurred after the verification began; run the command again"
+
+// explainKept returns the reason why r does not clear m, or "".
+func (r *Result) explainKept(m mark.Mark) string {
+	switch {
+	case r.Skipped != "" && m.SnapshotRepairs():
+		return "the topic was not compared; take a snapshot, or dismiss the mark"
+	case r.Skipped != "":
+		return "the topic was not compared; check its consumers, and dismiss the mark"
+	}
+	const manual = "fix them by other means, or dismiss the mark"
+	remedy := manual
+	if r.Repairable > 0 && r.RepairRefused == "" {
+		remedy = "run the command with --repair"
+	}
+	switch n := r.evidence.counts; {
+	case n[difference] > 0:
+		return "some keys differ; " + remedy
+	case n[inconclusive] > 0 && remedy == manual:
+		return "some keys are outdated or unknown; see their findings"
+	case n[inconclusive] > 0:
+		return "some keys are outdated or unknown; " + remedy
+	case n[expiredRow]+n[omittedRow] > 0 && mayLackRows(m):
+		if r.RepairRefused == "" {
+			remedy = "publish them with --marked --repair, or dismiss the mark"
+		}
+		return "the rows without a record may include lost ones; " + remedy
+	case n[filteredKey] > 0 && mayKeepKeys(m), n[unreadableKey] > 0 && m.KeyChanged:
+		return "the unknown keys may include stale ones; " + manual
+	case m.Serial > r.evidence.through:
+		return causeAfterScan
+	}
+	return ""
+}

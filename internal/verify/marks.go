@@ -1,0 +1,149 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"cdcd/event"
+	"cdcd/internal/health/status"
+	"cdcd/internal/mark"
+	"cdcd/internal/verify/repair"
+	"cdcd/offsets"
+)
+
+// maxDifferences keeps a request below [repair.MaxBytes].
+const maxDifferences = 1000
+
+// checkpoint describes the connector's marks before a scan.
+type checkpoint struct {
+	serial mark.Serial              // every later cause exceeds it
+	marks  map[outputID][]mark.Mark // nil if the connector runs on release 0.3
+}
+
+func outputOf(m mark.Mark) outputID {
+	return outputID{m.Output.Table, cmp.Or(m.Output.Contract, event.ChangeTopicOnly)}
+}
+
+func (id outputID) markOutput() mark.Output {
+	if id.name == event.ChangeTopicOnly {
+		return mark.Output{Table: id.table}
+	}
+	return mark.Output{Table: id.table, Contract: id.name}
+}
+
+// takeCheckpoint waits for the connector, and then loads its marks.
+func (v *verifier) takeCheckpoint(ctx context.Context) error {
+	v.checkpoint = checkpoint{}
+	if err := v.awaitConnector(ctx, repair.BarrierRequest{Checkpoint: true}); err != nil {
+		return err
+	}
+	list, err := v.listMarks(ctx)
+	if errors.Is(err, offsets.ErrLevel) && !v.Marked {
+		return nil
+	}
+	// Serial 0 clears nothing. It applies if the connector has just moved from release 0.3.
+	v.checkpoint = checkpoint{v.status.Checkpoint, map[outputID][]mark.Mark{}}
+	for _, m := range list.Marks {
+		id := outputOf(m.Mark)
+		v.checkpoint.marks[id] = append(v.checkpoint.marks[id], m.Mark)
+	}
+	return err
+}
+
+func (v *verifier) listMarks(ctx context.Context) (list status.MarkList, err error) {
+	err = v.retryRequest(ctx, func(ctx context.Context) (err error) {
+		list, err = v.Daemon.Marks(ctx)
+		return err
+	})
+	return list, err
+}
+
+// conclude returns the marks that the finished tasks set and clear.
+func (c checkpoint) conclude(finished []task) (differences []repair.Difference, clean []mark.Selector) {
+	for _, t := range finished {
+		e := t.result.evidence
+		if n := e.counts[difference]; n > 0 {
+			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
+		}
+		for _, m := range c.marks[t.outputID] {
+			if t.result.explainKept(m) != "" {
+				continue
+			}
+			i := slices.IndexFunc(clean, func(s mark.Selector) bool { return s.Reason == m.Reason && s.Through == e.through })
+			if i < 0 {
+				i, clean = len(clean), append(clean, mark.Selector{Reason: m.Reason, Through: e.through})
+			}
+			clean[i].Outputs = append(clean[i].Outputs, m.Output)
+		}
+	}
+	return differences, clean
+}
+
+// updateMarks sets and clears the marks of the finished tasks, and adds them to the report. An error
+// does not invalidate the comparison, so it is only reported.
+func (v *verifier) updateMarks(ctx context.Context) {
+	if v.checkpoint.marks == nil {
+		return
+	}
+	differences, clean := v.checkpoint.conclude(v.tasks[:len(v.report.Results)])
+	var remaining status.MarkList
+	err := v.sendMarks(ctx, differences, clean)
+	if err == nil {
+		remaining, err = v.listMarks(ctx)
+	}
+	if err != nil {
+		v.report.MarksError = err.Error()
+	}
+	v.reportRemaining(remaining.Marks)
+}
+
+func (v *verifier) sendMarks(ctx context.Context, differences []repair.Difference, clean []mark.Selector) error {
+	for batch := range slices.Chunk(differences, maxDifferences) {
+		err := v.retryRequest(ctx, func(ctx context.Context) error {
+			_, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{Differences: batch})
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, selector := range clean {
+		err := v.retryRequest(ctx, func(ctx context.Context) error {
+			response, err := v.Daemon.ClearMarks(ctx, status.ClearRequest{Selector: selector, By: status.ByVerification})
+			for _, key := range response.Cleared {
+				v.reportMark(key, "")
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *verifier) reportMark(key mark.Key, kept string) {
+	table := mark.Output{Table: key.Output.Table}.String()
+	v.report.Marks = append(v.report.Marks, MarkResult{Table: table, Contract: key.Output.Contract, Reason: key.Reason, Cleared: kept == "", Kept: kept})
+}
+
+// reportRemaining explains the marks of the selected tables, except those that a failed run did not reach.
+func (v *verifier) reportRemaining(remaining []status.Mark) {
+	results := map[outputID]*Result{}
+	for i, result := range v.report.Results {
+		results[v.tasks[i].outputID] = result
+	}
+	for _, m := range remaining {
+		switch result := results[outputOf(m.Mark)]; {
+		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
+		case m.Unverifiable != "":
+			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+m.Fix)
+		case result != nil:
+			v.reportMark(m.Key, cmp.Or(result.explainKept(m.Mark), causeAfterScan))
+		case len(v.report.Results) == len(v.tasks):
+			v.reportMark(m.Key, causeAfterScan)
+		}
+	}
+}
