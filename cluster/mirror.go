@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -38,6 +39,7 @@ type offsetMirror struct {
 	mu       sync.Mutex // guards the fields below
 	pending  map[string]offsets.Entry
 	rejected map[sessionKey]error
+	ends     map[sessionKey]mark.PullEnds
 }
 
 // sessionKey identifies a session: the period from one takeover of a connector to the next.
@@ -50,7 +52,7 @@ func newOffsetMirror(apply func(context.Context, offsets.Command) error, level f
 	return &offsetMirror{
 		apply: apply, level: level, interval: interval, logger: l, metrics: m,
 		wake: make(chan struct{}, 1), sending: make(chan struct{}, 1),
-		pending: map[string]offsets.Entry{}, rejected: map[sessionKey]error{},
+		pending: map[string]offsets.Entry{}, rejected: map[sessionKey]error{}, ends: map[sessionKey]mark.PullEnds{},
 	}
 }
 
@@ -140,8 +142,12 @@ func (m *offsetMirror) sendPending(ctx context.Context) error {
 		return nil
 	}
 	m.metrics.mirrors.Inc()
+	onStored := m.addEnds(c)
 	err := m.apply(ctx, c)
 	if err == nil {
+		for _, notify := range onStored {
+			notify()
+		}
 		return nil
 	}
 	m.metrics.mirrorFailures.Inc()
@@ -156,6 +162,38 @@ func (m *offsetMirror) sendPending(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// setEnds sets or, if pull is nil, removes the source of a session's end offsets.
+func (m *offsetMirror) setEnds(o sessionKey, pull mark.PullEnds) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ends[o] = pull; pull == nil {
+		delete(m.ends, o)
+	}
+}
+
+// addEnds adds the pending end offsets to the entries of c. Unless the results are called, the next
+// command gets them again.
+func (m *offsetMirror) addEnds(c offsets.Mirror) (onStored []func()) {
+	if m.level() < offsets.Level4 {
+		return nil
+	}
+	remaining := mark.MaxEndsBytes
+	for i, e := range c.Entries {
+		m.mu.Lock()
+		pull := m.ends[sessionKey{e.Connector, e.Session}]
+		m.mu.Unlock()
+		if c.Entries[i].Ends = nil; pull == nil {
+			continue
+		}
+		ends, notify := pull(remaining / (len(c.Entries) - i))
+		c.Entries[i].Ends, onStored = ends, append(onStored, notify)
+		for topic, text := range ends {
+			remaining -= len(topic) + len(text)
+		}
+	}
+	return onStored
 }
 
 // takePending empties the queue of offsets and returns them as one raft command, sorted by

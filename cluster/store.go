@@ -126,3 +126,7 @@ func (s *Store) LoadMarks(ctx context.Context) (marks mark.Set, err error) {
 	}
 	return marks, err
 }
+
+// MirrorEnds adds the end offsets of topics to each offset that the current session mirrors. The session
+// must finally pass nil.
+func (s *Store) MirrorEnds(pull mark.PullEnds) { s.node.mirrors.setEnds(s.currentSession(), pull) }

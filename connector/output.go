@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/mark"
+	"cdcd/internal/sinkwrap"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -28,12 +29,15 @@ type output struct {
 	guarantee plan.Guarantee
 	store     Store
 	marks     *mark.Recorder
-	backup    mark.Backup // the sink inside sink, if it keeps a copy of the marks
+	backup    mark.Backup    // the sink inside sink, if it keeps a copy of the marks
+	watchable mark.Watchable // the sink inside sink, if it can detect lost records
+	watch     mark.Watch     // nil if watchable is
 	sealer    conditions.Sealer
 	log       *zap.Logger
 
-	dropped      map[schema.ID]schema.Version // see findDropped; set by restoreTracker
-	acknowledged atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
+	dropped          map[schema.ID]schema.Version // see findDropped; set by restoreTracker
+	writing, tracked atomic.Bool                  // the takeover has ended; the recorder has the tables
+	acknowledged     atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
 }
 
 // openOutput opens the sink. The caller must call closeOutput.
@@ -53,7 +57,9 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
 		o.guarantee |= plan.Deduplicated
 	}
-	o.backup, _ = opened.(mark.Backup)
+	o.backup, _ = sinkwrap.Unwrap(opened).(mark.Backup)
+	o.watchable, _ = sinkwrap.Unwrap(opened).(mark.Watchable)
+	o.openWatch(ctx, &r.cfg)
 	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
 		return nil, errors.Join(err, sink.Close())
 	}
@@ -65,6 +71,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 func (r *runner) closeOutput(ctx context.Context, o *output) {
 	defer r.status.fenced.Store(false)
 	o.drain(ctx)
+	o.mirrorEnds(nil)
 	o.marks.EndSession()
 	if state := o.acknowledged.Load(); state != nil {
 		r.memory.start.Acknowledged = *state
@@ -116,7 +123,7 @@ func (o *output) drain(ctx context.Context) {
 	if err := o.sink.Flush(flushCtx); err != nil {
 		o.log.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
 	}
-	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx), o.marks.Flush(flushCtx)); err != nil {
+	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx), o.marks.Flush(flushCtx), o.flushEnds(flushCtx)); err != nil {
 		o.log.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
 	}
 }

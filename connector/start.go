@@ -256,6 +256,7 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 
 // startChecks starts the background checks of the target, of foreign keys and of labels.
 func (s *session) startChecks(ctx context.Context) (stop func()) {
+	s.startWatch()
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
 		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },

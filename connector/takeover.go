@@ -99,10 +99,7 @@ func (t *takeover) reloadState(ctx context.Context) error {
 // the new session.
 func (o *output) takeOver(ctx context.Context, name string) (_ plan.Stored, session uint64, _ error) {
 	t := &takeover{name: name, store: o.store}
-	if err := o.sink.Takeover(ctx, t); err != nil {
-		return plan.Stored{}, 0, err
-	}
-	if err := o.loadMarks(ctx, t.last); err != nil {
+	if err := o.takeOverSink(ctx, t); err != nil {
 		return plan.Stored{}, 0, err
 	}
 	t.done, t.state.Signals = true, o.sealer.Open(t.state.Signals)

@@ -22,6 +22,7 @@ type raftStore struct {
 
 var (
 	_ connector.Store = raftStore{}
+	_ mark.EndsMirror = raftStore{}
 	_ mark.Store      = raftStore{}
 )
 
@@ -58,6 +59,8 @@ func convertStored(s cluster.Stored) connector.Stored {
 func (r raftStore) Mirror(s event.State) { r.store.Mirror(s) }
 
 func (r raftStore) Flush(ctx context.Context) error { return r.store.Flush(ctx) }
+
+func (r raftStore) MirrorEnds(pull mark.PullEnds) { r.store.MirrorEnds(pull) }
 
 func (r raftStore) StoresMarks() bool { return r.store.Level() >= offsets.Level4 }
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+
+	"cdcd/internal/mark"
 )
 
 // Apply applies the command at the given raft log index. An error means that the command was
@@ -144,6 +146,7 @@ func (s *State) mirrorOne(e Entry) error {
 		return fmt.Errorf("%w: request is for commit %d of connector %s, stored offset is from commit %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
 	}
 	conn.offset, conn.writer = normalizeOffset(e.Offset), conn.session
+	conn.marks.Apply(mark.Update{Ends: e.Ends})
 	return nil
 }
 

@@ -111,7 +111,7 @@ func TestMirror_NeverRewinds(t *testing.T) {
 
 func TestMirror_RefusalIsOfOneConnector(t *testing.T) {
 	s := play(t, session("a", 1, 1), session("b", 1, 1), session("b", 2, 1))
-	err := s.Apply(9, Mirror{Entries: []Entry{{"a", 1, at(1)}, {"b", 1, at(2)}, {"d", 1, at(3)}}})
+	err := s.Apply(9, Mirror{Entries: []Entry{{"a", 1, at(1), nil}, {"b", 1, at(2), nil}, {"d", 1, at(3), nil}}})
 	var refused *PartialError
 	if !errors.As(err, &refused) || len(refused.Refused) != 2 {
 		t.Fatalf("error is %v", err)
@@ -133,7 +133,7 @@ func TestMirror_KeepsTextNotTheSourcesSet(t *testing.T) {
 	o := at(1)
 	gtids := &set{"uuid:1-3"}
 	o.Position.GTIDs = gtids
-	s := play(t, session("c", 1, 1), Mirror{Entries: []Entry{{"c", 1, o}}})
+	s := play(t, session("c", 1, 1), Mirror{Entries: []Entry{{"c", 1, o, nil}}})
 	gtids.text = "changed"
 	if got := s.Offset("c").Position.GTIDs; got != event.GTIDText("uuid:1-3") {
 		t.Fatalf("kept %#v", got)

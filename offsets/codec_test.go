@@ -138,7 +138,7 @@ func TestEncode_RefusesWhatIsTooLargeOrNameless(t *testing.T) {
 // could not be repeated.
 func TestEncode_RefusesOneConnectorTwice(t *testing.T) {
 	for _, c := range []Command{
-		Mirror{[]Entry{{"c", 1, at(1)}, {"d", 1, at(1)}, {"c", 1, at(2)}}},
+		Mirror{[]Entry{{"c", 1, at(1), nil}, {"d", 1, at(1), nil}, {"c", 1, at(2), nil}}},
 		Place{[]Move{{"c", 1, "n1", false}, {"d", 1, "n1", false}, {"c", 2, "n2", false}}},
 	} {
 		if _, err := Encode(c); !errors.Is(err, ErrInvalid) {

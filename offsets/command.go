@@ -179,6 +179,8 @@ type Entry struct {
 	Connector string    `json:"connector"`
 	Session   SessionID `json:"session"`
 	Offset    Offset    `json:"offset"`
+	// Ends has the changed end offsets of the connector's topics. It requires [Level4].
+	Ends map[string]string `json:"ends,omitempty"`
 }
 
 // Reset replaces the stored offset, even with an older one. The zero Offset clears the

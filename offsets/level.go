@@ -18,7 +18,7 @@ const (
 	// Level3 (release 0.3) adds fields of Offset, the schema history's lists entry, and connector
 	// properties that older releases ignore.
 	Level3 Level = 3
-	// Level4 (release 0.4) adds the command UpdateMarks, and fields of Offset.
+	// Level4 (release 0.4) adds the command UpdateMarks, Entry.Ends, and fields of Offset.
 	Level4 Level = 4
 	Newest       = Level4
 )
@@ -52,6 +52,9 @@ func Needs(c Command) Level {
 		level := Level1
 		for _, e := range c.Entries {
 			level = max(level, offsetLevel(e.Offset))
+			if len(e.Ends) > 0 {
+				level = max(level, Level4)
+			}
 		}
 		return level
 	case Reset:

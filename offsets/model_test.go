@@ -291,7 +291,7 @@ func ownersCommand(s *State) *rapid.Generator[Command] {
 	})
 	entry := rapid.Custom(func(t *rapid.T) Entry {
 		c := name.Draw(t, "connector")
-		return Entry{c, id(t, c), at(near(s.Offset(c).N).Draw(t, "n"))}
+		return Entry{c, id(t, c), at(near(s.Offset(c).N).Draw(t, "n")), nil}
 	})
 	return rapid.Custom(func(t *rapid.T) Command {
 		c := name.Draw(t, "connector")

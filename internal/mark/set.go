@@ -11,6 +11,7 @@ import (
 type Set struct {
 	marks  map[Key]Mark
 	topics map[string]string
+	ends   map[string]string
 	serial Serial
 	backup Serial
 }
@@ -22,6 +23,9 @@ type Update struct {
 	// Topics has the identities of topics that the connector has written to, by name. Only the sink
 	// interprets them. "" deletes an entry.
 	Topics map[string]string `json:"topics,omitempty"`
+	// Ends has the end offsets of those topics. Only the sink interprets them. They are not in the
+	// [Backup], and are not combined with other changes.
+	Ends   map[string]string `json:"ends,omitempty"`
 	Serial Serial            `json:"serial,omitempty"` // the newest serial that was used
 	Backup Serial            `json:"backup,omitempty"` // the newest version of the [Backup] that the set includes
 }
@@ -43,7 +47,7 @@ type Selector struct {
 // removed by a deletion that knows of it.
 func (s *Set) Apply(u Update) {
 	if s.marks == nil && len(u.Put)+len(u.Topics) > 0 {
-		s.marks, s.topics = map[Key]Mark{}, map[string]string{}
+		s.marks, s.topics, s.ends = map[Key]Mark{}, map[string]string{}, map[string]string{}
 	}
 	s.serial, s.backup = max(s.serial, u.Serial), max(s.backup, u.Backup)
 	for _, d := range u.Delete {
@@ -57,6 +61,12 @@ func (s *Set) Apply(u Update) {
 	for name, identity := range u.Topics {
 		if s.topics[name] = identity; identity == "" {
 			delete(s.topics, name)
+			delete(s.ends, name)
+		}
+	}
+	for name, ends := range u.Ends {
+		if s.topics[name] != "" {
+			s.ends[name] = ends
 		}
 	}
 }
@@ -77,12 +87,15 @@ func (s *Set) Export() Update {
 	if len(s.topics) > 0 {
 		u.Topics = maps.Clone(s.topics)
 	}
+	if len(s.ends) > 0 {
+		u.Ends = maps.Clone(s.ends)
+	}
 	return u
 }
 
 // Clone returns a copy that does not change with s.
 func (s *Set) Clone() Set {
-	return Set{maps.Clone(s.marks), maps.Clone(s.topics), s.serial, s.backup}
+	return Set{maps.Clone(s.marks), maps.Clone(s.topics), maps.Clone(s.ends), s.serial, s.backup}
 }
 
 // Serial returns the serial of the newest cause.

@@ -36,6 +36,14 @@ func Extend(w Wrapper) target.Sink {
 	return w
 }
 
+// Unwrap returns the innermost sink, for the optional interfaces that no wrapper changes.
+func Unwrap(s target.Writer) target.Writer {
+	if w, ok := s.(Wrapper); ok {
+		return Unwrap(w.unwrap())
+	}
+	return s
+}
+
 // Base forwards each call to a sink, and uses a default if the sink lacks the method.
 type Base struct{ target.Sink }
 

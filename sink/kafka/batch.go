@@ -75,6 +75,7 @@ type batch struct {
 	sequence int32
 	stamped  bool // the timestamps, producer ID, sequence number and CRC are in buf
 
+	minOffset    int64 // the partition's acknowledged end before the first attempt
 	attempts     int
 	maybeWritten bool // the broker may have stored an earlier attempt
 	renewed      bool // the batch has already been retried with a new producer ID

@@ -36,6 +36,11 @@ type client struct {
 	lastReset   atomic.Int64 // time of the last resetConnections, in Unix nanoseconds
 	answered    atomic.Bool  // at least one request has succeeded
 
+	// probeTopicIDs means that the next Metadata request must first set hasTopicIDs. It replaces topicIDs
+	// if the brokers' versions are unknown.
+	probeTopicIDs, hasTopicIDs atomic.Bool
+	lastBroker                 atomic.Int32 // the ID of the broker that requestNext used last
+
 	versions map[int16]int16 // highest supported version by API key; set at most once
 }
 
@@ -205,15 +210,49 @@ func (c *client) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respons
 	return resp, err
 }
 
+// requestNext is like requestAny, but uses another broker for each call.
+func (c *client) requestNext(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if c.known.Load() == nil {
+		if _, err := c.fetchMetadata(ctx, nil); err != nil {
+			return nil, err
+		}
+	}
+	var ids []int32
+	for _, b := range *c.known.Load() {
+		ids = append(ids, b.NodeID)
+	}
+	slices.Sort(ids)
+	i, _ := slices.BinarySearch(ids, c.lastBroker.Load()+1)
+	broker := ids[i%len(ids)]
+	c.lastBroker.Store(broker)
+	resp, sent, err := c.send(ctx, broker, req)
+	if err != nil && !sent {
+		_, _ = c.fetchMetadata(ctx, nil) // the brokers may have been replaced
+	}
+	return resp, err
+}
+
 // fetchMetadata requests the named topics' metadata. The response has one entry per name.
 func (c *client) fetchMetadata(ctx context.Context, names []string) (*kmsg.MetadataResponse, error) {
+	return c.fetchMetadataWith(ctx, c.requestAny, names)
+}
+
+func (c *client) fetchMetadataWith(ctx context.Context, send func(context.Context, kmsg.Request) (kmsg.Response, error), names []string) (*kmsg.MetadataResponse, error) {
+	if c.probeTopicIDs.Load() {
+		r, err := c.requestAny(ctx, &kmsg.ApiVersionsRequest{Version: 0})
+		if err != nil {
+			return nil, err
+		}
+		c.hasTopicIDs.Store(parseCapabilities(r.(*kmsg.ApiVersionsResponse)).versions[kmsg.Metadata.Int16()] >= 10)
+		c.probeTopicIDs.Store(false)
+	}
 	req := kmsg.NewPtrMetadataRequest()
 	req.SetVersion(7)
-	if c.topicIDs {
+	if c.topicIDs || c.hasTopicIDs.Load() {
 		req.SetVersion(c.supportedVersion(kmsg.Metadata, 10))
 	}
 	req.Topics = metadataTopics(names)
-	r, err := c.requestAny(ctx, req)
+	r, err := send(ctx, req)
 	if err != nil {
 		return nil, err
 	}

@@ -207,6 +207,12 @@ func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 			k.checkDeliveries(t)
 			continue
 		}
+		if t.origin = originOf(resp, m); t.watched != nil && t.origin != t.watched.identity.topicOrigin {
+			k.watch.trackTopic(t)
+		}
+		if k.batcher == nil {
+			t.id = [16]byte{} // without transactions, the sink continues in a recreated topic
+		}
 		before := len(t.partitions)
 		if err := t.applyMetadata(m); errors.Is(err, errTopicDeleted) {
 			return k.failDeletedTopic(t.name, err)

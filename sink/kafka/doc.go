@@ -62,6 +62,8 @@
 //	topic deleted during a transaction  *ResolveError before the commit; the next owner rewrites the transaction
 //	state topic deleted or foreign      stop with an error; never recreate the topic silently
 //
+// Both sinks can watch their topics for lost records and missing commit markers; see [Kafka.NewWatch].
+//
 // [Reader] consumes the signal topic. [Consumer] reads data topics through a [Cursor], and [Scanner]
 // uses both to read a whole topic, including its uncommitted records.
 package kafka

@@ -26,6 +26,7 @@ type Kafka struct {
 
 	wire    wireFormat
 	batcher *txnBatcher // nil if transactions are disabled
+	watch   *watch      // nil unless NewWatch was called
 
 	ctx         context.Context //nolint:containedctx // ends the sink's goroutines, with the reason as its cause
 	stop        context.CancelCauseFunc

@@ -98,6 +98,9 @@ func (p *partition) startWrite(l *lane, owner producer) {
 		}
 		b.owner, b.sequence, b.stamped = owner, p.sequence, false
 		p.sequence = nextSequence(p.sequence, b.records)
+		if watched := p.watched(); watched != nil {
+			b.minOffset = watched.acknowledgedEnd()
+		}
 	}
 	p.lane = l
 	p.inFlight++

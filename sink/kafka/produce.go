@@ -28,8 +28,9 @@ type produceRequest struct {
 // partitionWrite is one attempt to write a batch.
 type partitionWrite struct {
 	*partition
-	batch *batch
-	err   error
+	batch      *batch
+	err        error
+	baseOffset int64 // valid if err is nil
 }
 
 func (w partitionWrite) compareTo(topic string, index int32) int {
@@ -52,6 +53,7 @@ func (r *produceRequest) readOutcomes() {
 			})
 			if found {
 				r.writes[i].err = annotateMissingACL(partitionError(&p), "Write", t.Topic)
+				r.writes[i].baseOffset = p.BaseOffset
 			}
 		}
 	}

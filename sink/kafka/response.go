@@ -35,6 +35,7 @@ func (l *lane) handleResponse(r *produceRequest) {
 			w.err = kafkago.OutOfOrderSequenceNumber
 		}
 		if !w.failed && (w.err == nil || k.classifyOutcome(w.err) == Done) {
+			k.watch.recordWrite(w, now)
 			k.acknowledgeOldest(w.partition, &done, now)
 		} else {
 			k.recordFailedWrite(r, w)

@@ -34,6 +34,8 @@ type topic struct {
 	partitions        []*partition
 	missing           missingTimer // how long brokers have reported the topic or a partition missing
 	span              writeSpan
+	origin            topicOrigin
+	watched           *watchedTopic // nil if the topic is not watched
 }
 
 // topicFor returns the cached metadata of the topic that ref names. It releases k.mu while it
@@ -62,6 +64,7 @@ func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error)
 func (k *Kafka) cacheTopic(t *topic) *topic {
 	if k.topics[t.name] == nil {
 		k.topics[t.name] = t
+		k.watch.trackTopic(t)
 	}
 	return k.topics[t.name]
 }
@@ -105,7 +108,7 @@ func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error
 	case err != nil:
 		return nil, annotateMissingACL(err, "Describe", name)
 	}
-	t := &topic{name: name}
+	t := &topic{name: name, origin: originOf(resp, m)}
 	if err := k.fetchLimits(ctx, t); err != nil {
 		return nil, err
 	}

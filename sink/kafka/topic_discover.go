@@ -75,7 +75,7 @@ func (k *Kafka) bulkLookup(ctx context.Context, names []string) (found []*topic)
 func splitByReadiness(resp *kmsg.MetadataResponse) (existing []*topic, missing []string) {
 	for i := range resp.Topics {
 		m := &resp.Topics[i]
-		t, err := &topic{name: *m.Topic}, codeError(m.ErrorCode)
+		t, err := &topic{name: *m.Topic, origin: originOf(resp, m)}, codeError(m.ErrorCode)
 		if err == nil {
 			err = t.applyMetadata(m)
 		}

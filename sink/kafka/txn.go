@@ -270,7 +270,9 @@ func (t *Transactional) shutdown(ctx context.Context, cause error) error {
 		resolved := context.Cause(t.k.ctx) == nil || !needsTakeover(context.Cause(t.k.ctx))
 		t.k.stop(cause)
 		t.k.wg.Wait()
-		if t.open && resolved && !needsTakeover(t.shutdownErr) {
+		if err := t.k.watch.prepareAbort(ctx); err != nil {
+			t.shutdownErr = err
+		} else if t.open && resolved && !needsTakeover(t.shutdownErr) {
 			t.shutdownErr = t.abortTransaction(ctx)
 		}
 		t.k.client.close()

@@ -54,6 +54,21 @@ func (c *coordinatorCache) send(ctx context.Context, req kmsg.Request) (kmsg.Res
 	return c.client.send(ctx, c.broker, req)
 }
 
+// describe returns the state of the current or last transaction.
+func (c *coordinatorCache) describe(ctx context.Context) (state kmsg.DescribeTransactionsResponseTransactionState, _ error) {
+	req := kmsg.NewPtrDescribeTransactionsRequest()
+	req.TransactionalIDs = []string{c.id}
+	r, _, err := c.send(ctx, req)
+	if err != nil {
+		return state, err
+	}
+	states := r.(*kmsg.DescribeTransactionsResponse).TransactionStates
+	if len(states) != 1 {
+		return state, kafkago.NetworkException
+	}
+	return states[0], codeError(states[0].ErrorCode)
+}
+
 func (c *coordinatorCache) findCoordinator(ctx context.Context) error {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.SetVersion(3)

@@ -4,9 +4,6 @@ import (
 	"context"
 	"time"
 
-	kafkago "github.com/segmentio/kafka-go"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"cdcd/retry"
 )
 
@@ -96,16 +93,6 @@ func (t *Transactional) handlePollError(ctx context.Context, err error) {
 // markersWritten asks the coordinator whether the markers of our last transaction are
 // written.
 func (t *Transactional) markersWritten(ctx context.Context) (bool, error) {
-	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{t.id}
-	r, _, err := t.coordinator.send(ctx, req)
-	if err != nil {
-		return false, err
-	}
-	resp := r.(*kmsg.DescribeTransactionsResponse)
-	if len(resp.TransactionStates) != 1 {
-		return false, kafkago.NetworkException
-	}
-	one := &resp.TransactionStates[0]
-	return one.State != "PrepareCommit", codeError(one.ErrorCode)
+	state, err := t.coordinator.describe(ctx)
+	return state.State != "PrepareCommit", err
 }

@@ -18,10 +18,7 @@ func (t *Transactional) run() {
 			return
 		}
 		if err := t.writeTransaction(in); err != nil {
-			if needsTakeover(err) {
-				t.shutdownErr = err
-			}
-			t.k.fail(err)
+			t.failCommitter(err)
 			return
 		}
 		if t.markerWait.committed = time.Now(); t.cfg.Interval == 0 {
@@ -30,9 +27,20 @@ func (t *Transactional) run() {
 	}
 }
 
+func (t *Transactional) failCommitter(err error) {
+	if needsTakeover(err) {
+		t.shutdownErr = err
+	}
+	t.k.fail(err)
+}
+
 // awaitTransaction waits until a transaction is due. It returns nil if the sink stops.
 func (t *Transactional) awaitTransaction() *interval {
 	for t.k.ctx.Err() == nil {
+		if err := t.writeMissingMarkers(); err != nil {
+			t.failCommitter(err)
+			return nil
+		}
 		switch in, wait := t.pollTransaction(time.Now()); {
 		case in != nil:
 			return in
@@ -161,6 +169,7 @@ func (t *Transactional) commit(in *interval) error {
 		return err
 	}
 	t.open = false
+	t.k.watch.recordCommit(in)
 	t.k.cfg.OnCommit(*in.state)
 	k := t.k
 	k.mu.Lock()

@@ -34,6 +34,7 @@ type store struct {
 	onStored func(event.State)
 	pending  *event.State
 	rejected error
+	pullEnds mark.PullEnds
 }
 
 // call runs f at the leader. A fault during the response leaves the outcome unknown.
@@ -95,6 +96,12 @@ func (s *store) Mirror(state event.State) {
 	s.pending = &state
 }
 
+func (s *store) MirrorEnds(pull mark.PullEnds) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.pullEnds = pull
+}
+
 func (s *store) Flush(ctx context.Context) error {
 	for {
 		err := s.call(ctx, s.sendPendingLocked)
@@ -109,11 +116,16 @@ func (s *store) sendPendingLocked() error {
 	if s.pending == nil {
 		return s.rejected
 	}
+	ends, onStored := map[string]string(nil), func() {}
+	if s.pullEnds != nil && s.StoresMarks() {
+		ends, onStored = s.pullEnds(mark.MaxEndsBytes)
+	}
 	projected, err := offsets.Project(*s.pending, s.Level())
 	if err == nil {
-		err = s.raft.apply(offsets.Mirror{Entries: []offsets.Entry{{Connector: connectorName, Session: s.session, Offset: projected}}})
+		err = s.raft.apply(offsets.Mirror{Entries: []offsets.Entry{{Connector: connectorName, Session: s.session, Offset: projected, Ends: ends}}})
 	}
 	if err == nil {
+		onStored()
 		s.onStored(*s.pending)
 	}
 	s.pending, s.rejected = nil, cmp.Or(err, s.rejected)

@@ -1,0 +1,158 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/routing"
+	"cdcd/connector/internal/scope"
+	"cdcd/internal/mark"
+	"cdcd/schema"
+)
+
+// maxLoggedTopics limits the topics in a log message.
+const maxLoggedTopics = 20
+
+// openWatch makes the sink report the topics that lose committed records, if it can.
+func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
+	if o.watchable == nil {
+		return
+	}
+	ctx = context.WithoutCancel(ctx) // closing the sink can reveal damage
+	newTopics := sync.OnceValues(func() (*routing.Topics, error) { return routing.NewTopics(ctx, cfg) })
+	o.watch = o.watchable.NewWatch(mark.WatchConfig{
+		Recorder: o.marks,
+		Ignores:  func(topic string) bool { return routing.IsAuxiliary(cfg, topic) },
+		Damaged: func(cause string, names []string) {
+			c := mark.OfAll(mark.Target)
+			topics, err := newTopics()
+			if tables, known := o.listTables(ctx); known && err == nil {
+				c.Outputs = topics.FindOutputs(scope.New(cfg), tables, names)
+			}
+			if len(c.Outputs) > 0 {
+				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
+					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
+				o.marks.Add(c, cause)
+			}
+		},
+	})
+}
+
+// listTables returns the session's tables or, during the takeover, the newest stored ones. Later, a
+// request to the store would block the sink.
+func (o *output) listTables(ctx context.Context) (_ []*schema.Table, known bool) {
+	if tables := o.marks.Tables(); tables != nil || o.writing.Load() {
+		return tables, o.tracked.Load() || tables != nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	defer cancel()
+	history, err := o.store.Tables(ctx, math.MaxInt64) // deletes no version
+	newest := map[schema.ID]*schema.Table{}
+	for _, t := range history {
+		if newest[t.ID] = t; !isExisting(t) {
+			delete(newest, t.ID)
+		}
+	}
+	return slices.Collect(maps.Values(newest)), err == nil && len(history) > 0
+}
+
+// takeOverSink fences the previous writer, and loads the marks. It first marks any committed records that
+// the takeover would abort.
+func (o *output) takeOverSink(ctx context.Context, t *takeover) error {
+	if o.watch != nil {
+		if err := o.marks.Load(ctx); err != nil {
+			return err
+		}
+		o.watch.Check(ctx)
+		if err := o.marks.Sync(ctx); err != nil {
+			return err
+		}
+	}
+	if err := o.sink.Takeover(ctx, t); err != nil {
+		if o.watch != nil && (errors.Is(err, ErrStateLost) || errors.Is(err, ErrStateBehind)) {
+			o.watch.Confirm(ctx) // the operator should see the marks before choosing a position
+		}
+		return err
+	}
+	if err := o.loadMarks(ctx, t.last); err != nil || o.watch == nil {
+		return err
+	}
+	o.watch.Resume()
+	o.writing.Store(true)
+	o.mirrorEnds(o.watch.PendingEnds)
+	return nil
+}
+
+func (o *output) mirrorEnds(pull mark.PullEnds) {
+	if store, ok := o.store.(mark.EndsMirror); ok {
+		store.MirrorEnds(pull)
+	}
+}
+
+// startWatch starts the background checks of the topics.
+func (s *session) startWatch() {
+	if s.out.watch == nil {
+		return
+	}
+	s.out.tracked.Store(true)
+	var outputs []mark.Output
+	selected := scope.New(&s.cfg)
+	for _, t := range s.marks.Tables() {
+		outputs = append(outputs, selected.Outputs(t, mark.Target)...)
+	}
+	s.out.watch.Start(slices.Collect(maps.Keys(s.groupByTopic(outputs))))
+}
+
+// flushEnds stores the remaining end offsets after the sink is closed.
+func (o *output) flushEnds(ctx context.Context) error {
+	if o.watch == nil {
+		return nil
+	}
+	return o.marks.FlushEnds(ctx, o.watch.PendingEnds)
+}
+
+// groupByTopic groups outputs by their topic before transforms.
+func (s *session) groupByTopic(outputs []mark.Output) map[string][]mark.Output {
+	groups := map[string][]mark.Output{}
+	for _, o := range outputs {
+		if o.Contract != "" {
+			groups[o.Contract] = append(groups[o.Contract], o)
+		} else if topic, err := s.encoder.Topic(&schema.Table{ID: o.Table}); err == nil {
+			groups[topic] = append(groups[topic], o)
+		}
+	}
+	return groups
+}
+
+// filterUsed returns the outputs whose own topic has records: that of a contract, or a change topic that
+// no transform reroutes. It returns nothing unless the sink is Kafka.
+func (s *session) filterUsed(ctx context.Context, outputs []mark.Output, tracker *schema.Tracker) (used []mark.Output, _ error) {
+	if s.out.watchable == nil || len(outputs) == 0 {
+		return nil, nil
+	}
+	groups := s.groupByTopic(outputs)
+	names, err := s.out.watchable.FilterUsed(ctx, slices.Collect(maps.Keys(groups)))
+	if err != nil || len(names) == 0 {
+		return nil, err
+	}
+	topics, err := routing.NewTopics(ctx, &s.cfg)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		for _, o := range groups[name] {
+			if o.Contract != "" || topics.KeepsTopic(cmp.Or(tracker.Table(o.Table), &schema.Table{ID: o.Table})) {
+				used = append(used, o)
+			}
+		}
+	}
+	return used, nil
+}

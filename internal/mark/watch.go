@@ -1,0 +1,74 @@
+package mark
+
+import (
+	"context"
+	"maps"
+)
+
+// Watchable is a sink that can detect the loss of committed records.
+type Watchable interface {
+	// NewWatch is called at most once, before the takeover.
+	NewWatch(cfg WatchConfig) Watch
+	// FilterUsed returns the topics that have records. It omits those that it may not describe.
+	FilterUsed(ctx context.Context, topics []string) ([]string, error)
+}
+
+// WatchConfig holds the dependencies of a [Watch]. The functions must not call the sink.
+type WatchConfig struct {
+	Recorder *Recorder // stores the identities and end offsets of topics
+	Ignores  func(topic string) bool
+	// Damaged marks the outputs of topics. Calls are not concurrent. After [Watch.Resume], they block the sink.
+	Damaged func(cause string, topics []string)
+}
+
+// Watch compares a sink's topics with what the connector has committed to them. A failed check is
+// repeated later, and is not an error.
+type Watch interface {
+	// Check briefly inspects the recorder's topics before a takeover.
+	Check(ctx context.Context)
+	// Confirm waits for a second observation of the damage that Check suspects. It replaces Start after
+	// a failed takeover.
+	Confirm(ctx context.Context)
+	// Resume reloads the recorder's topics after a takeover, before the first record.
+	Resume()
+	// Start checks in the background until the sink is closed. It also adopts those of the given
+	// topics that have records.
+	Start(topics []string)
+	// PendingEnds is a [PullEnds].
+	PendingEnds(maxBytes int) (ends map[string]string, onStored func())
+}
+
+// PullEnds returns entries for [Update.Ends] that raft lacks. Only the last one may exceed maxBytes.
+// The caller calls onStored once they are durable.
+type PullEnds func(maxBytes int) (ends map[string]string, onStored func())
+
+// MaxEndsBytes is the size of the end offsets to pull for one raft command.
+const MaxEndsBytes = 256 << 10
+
+// EndsMirror is a [Store] that can write end offsets in the same command as a position.
+type EndsMirror interface {
+	// MirrorEnds sets the source of end offsets for the following positions. It may be nil.
+	MirrorEnds(pull PullEnds)
+}
+
+// Ends returns the end offsets that raft had at the last Load.
+func (s *storage) Ends() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.set.ends)
+}
+
+// FlushEnds stores the end offsets that no position has taken to raft.
+func (s *storage) FlushEnds(ctx context.Context, pull PullEnds) error {
+	for s.isDurable() {
+		ends, onStored := pull(MaxEndsBytes)
+		if len(ends) == 0 {
+			break
+		}
+		if err := s.store.UpdateMarks(ctx, Update{Ends: ends}); err != nil {
+			return err
+		}
+		onStored()
+	}
+	return nil
+}

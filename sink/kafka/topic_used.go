@@ -1,0 +1,67 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+
+	"cdcd/retry"
+	"cdcd/sink/target"
+)
+
+// FilterUsed returns the topics that have records. It omits those that it may not describe.
+func (t *Transactional) FilterUsed(ctx context.Context, topics []string) ([]string, error) {
+	return t.k.FilterUsed(ctx, topics)
+}
+
+// FilterUsed returns the topics that have records. It omits those that it may not describe.
+func (k *Kafka) FilterUsed(ctx context.Context, topics []string) ([]string, error) {
+	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
+	deadline := time.Now().Add(k.cfg.RequestTimeout)
+	for n := 1; ; n++ {
+		used, err := k.client.filterUsed(ctx, topics)
+		if err == nil {
+			return used, nil
+		}
+		if time.Now().After(deadline) || retry.Sleep(ctx, retryDelay(n)) != nil {
+			return nil, target.Retryable("sink", fmt.Errorf("sink: check whether the topics have records: %w", err))
+		}
+	}
+}
+
+func (c *client) filterUsed(ctx context.Context, topics []string) (used []string, _ error) {
+	resp, err := c.fetchMetadata(ctx, topics)
+	if err != nil {
+		return nil, err
+	}
+	var probes []*probe
+	for _, m := range resp.Topics {
+		if err := codeError(m.ErrorCode); errors.Is(err, kafkago.LeaderNotAvailable) {
+			return nil, fmt.Errorf("topic %s: %w", *m.Topic, err)
+		}
+		for _, p := range m.Partitions {
+			probes = append(probes, &probe{topicPartition: topicPartition{*m.Topic, p.Partition}, leader: max(p.Leader, anyBroker)})
+		}
+	}
+	ends := map[*probe]int64{}
+	for _, timestamp := range []int64{latest, earliest} {
+		c.probeOffsets(ctx, probes, timestamp, uncommitted)
+		for _, r := range probes {
+			switch {
+			case Unauthorized(r.err):
+			case r.err != nil:
+				return nil, fmt.Errorf("partition %s-%d: %w", r.topic, r.index, r.err)
+			case timestamp == latest:
+				ends[r] = r.offset
+			case r.offset < ends[r]:
+				used = append(used, r.topic)
+			}
+		}
+		probes = slices.DeleteFunc(probes, func(r *probe) bool { return ends[r] == 0 })
+	}
+	return slices.Compact(used), nil
+}

@@ -1,0 +1,249 @@
+package kafka
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"cdcd/internal/mark"
+)
+
+// The causes of marks. They omit the topic, whose name may come from a row.
+const (
+	causeDeleted   = "the topic was deleted"
+	causeRecreated = "the topic was deleted and created again"
+	causeCluster   = "the records were written to another Kafka cluster"
+	causeTruncated = "a partition has lost committed records"
+	causeAborted   = "committed records lacked their commit marker, and may have been aborted"
+	causeHanging   = "committed records lack their commit marker, and cannot be completed safely"
+)
+
+// watch implements [mark.Watch]. docs/internals/exactly-once.md describes its rules. Kafka.mu guards
+// its fields, topics and partitions.
+type watch struct {
+	k   *Kafka
+	txn *Transactional // nil without transactions
+	cfg mark.WatchConfig
+
+	topics   map[string]*watchedTopic
+	unstored map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
+	active   bool                        // records were written, or a check has failed, since the last round
+	reports  int                         // counts the marked topics
+	resumed  bool
+	// toComplete holds the hanging partitions for the committer's next empty transaction.
+	toComplete []*watchedPartition
+}
+
+type watchedTopic struct {
+	name       string
+	identity   topicIdentity
+	stored     bool   // the recorder has the identity; otherwise the topic has nothing to lose
+	formerID   string // the ID before the topic was deleted, which a lagging broker may still report
+	partitions []*watchedPartition
+	changed    time.Time // the last change of an extent
+	changes    uint64    // counts those changes
+
+	missing     bool // at the last check
+	deniedSince time.Time
+}
+
+type watchedPartition struct {
+	topic         *watchedTopic
+	index         int32
+	leader, epoch int32
+	evidence
+}
+
+// evidence describes the records that a partition must have.
+type evidence struct {
+	committed extent
+	open      extent // the acknowledged records of the open transaction
+	checked   extent // the value of committed at the last metadata request
+	unread    extent // awaits readRecords
+	inherited bool   // unread is from an earlier session, and raft must keep it for now
+	suspect   int64  // an end offset that the partition lacked at the last check, or 0
+	hanging   bool   // the committed records lack their marker
+	completed int64  // the end offset at the last attempt to write that marker
+}
+
+func (e *evidence) acknowledgedEnd() int64 { return max(e.committed.End, e.open.End) }
+
+// NewWatch implements [mark.Watchable].
+func (k *Kafka) NewWatch(cfg mark.WatchConfig) mark.Watch { return k.attachWatch(cfg, nil) }
+
+// NewWatch implements [mark.Watchable].
+func (t *Transactional) NewWatch(cfg mark.WatchConfig) mark.Watch { return t.k.attachWatch(cfg, t) }
+
+func (k *Kafka) attachWatch(cfg mark.WatchConfig, txn *Transactional) *watch {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.client.probeTopicIDs.Store(txn == nil)
+	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
+	return k.watch
+}
+
+func (w *watch) withLock(f func()) {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	f()
+}
+
+func (w *watch) ensureTopic(name string) *watchedTopic {
+	if w.topics[name] == nil {
+		w.topics[name] = &watchedTopic{name: name}
+	}
+	return w.topics[name]
+}
+
+func (t *watchedTopic) ensurePartition(index int32) *watchedPartition {
+	for i := int32(len(t.partitions)); i <= index; i++ {
+		t.partitions = append(t.partitions, &watchedPartition{topic: t, index: i, leader: anyBroker, epoch: -1})
+	}
+	return t.partitions[index]
+}
+
+// selectPartitions returns the matching partitions, sorted by topic.
+func (w *watch) selectPartitions(match func(*watchedPartition) bool) (selected []*watchedPartition) {
+	for _, t := range w.topics {
+		for _, p := range t.partitions {
+			if match(p) {
+				selected = append(selected, p)
+			}
+		}
+	}
+	slices.SortStableFunc(selected, func(a, b *watchedPartition) int { return cmp.Compare(a.topic.name, b.topic.name) })
+	return selected
+}
+
+// damage maps topics to the causes of their marks.
+type damage map[*watchedTopic]string
+
+// report marks the topics, and then discards their evidence, so that each loss is reported once.
+func (w *watch) report(found damage) {
+	w.reports += len(found)
+	names := map[string][]string{}
+	for t, cause := range found {
+		names[cause] = append(names[cause], t.name)
+	}
+	for _, cause := range slices.Sorted(maps.Keys(names)) {
+		slices.Sort(names[cause])
+		if w.resumed {
+			w.cfg.Damaged(cause, names[cause])
+		} else { // it may wait for raft, and no other goroutine uses w yet
+			w.k.withoutLock(func() { w.cfg.Damaged(cause, names[cause]) })
+		}
+	}
+	for t, cause := range found {
+		for _, p := range t.partitions {
+			p.evidence = evidence{}
+		}
+		delete(w.unstored, t)
+		if t.stored = false; cause == causeDeleted || cause == causeCluster {
+			w.forget(t)
+		} else {
+			w.storeIdentity(t)
+		}
+	}
+}
+
+// forget deletes a topic from raft.
+func (w *watch) forget(t *watchedTopic) {
+	t.stored, t.formerID, t.identity.Cluster, t.identity.ID = false, t.identity.ID, "", ""
+	w.cfg.Recorder.SetTopic(t.name, "")
+}
+
+// compareIdentity adopts the identity that a broker reports. It returns a cause if that has changed,
+// and sets stale if the broker describes a topic that is known to be deleted.
+func (t *watchedTopic) compareIdentity(now topicOrigin) (cause string, stale bool) {
+	old := t.identity.topicOrigin
+	switch {
+	case differs(old.Cluster, now.Cluster):
+		cause = causeCluster
+	case now.ID != "" && now.ID == t.formerID && differs(old.ID, now.ID):
+		return "", true
+	case differs(old.ID, now.ID):
+		cause, t.formerID = causeRecreated, old.ID
+	}
+	t.identity.topicOrigin = topicOrigin{Cluster: cmp.Or(now.Cluster, old.Cluster), ID: cmp.Or(now.ID, old.ID)}
+	if !t.stored {
+		return "", false
+	}
+	return cause, false
+}
+
+// differs reports whether two IDs are known and unequal.
+func differs(a, b string) bool { return a != "" && b != "" && a != b }
+
+// trackTopic is called when the sink has looked up a topic that it writes to. w may be nil.
+func (w *watch) trackTopic(t *topic) {
+	if w == nil || w.cfg.Ignores(t.name) || w.txn != nil && t.name == w.txn.stateTopic {
+		return
+	}
+	t.watched = w.ensureTopic(t.name)
+	if cause, _ := t.watched.compareIdentity(t.origin); cause != "" {
+		w.report(damage{t.watched: cause})
+		t.watched.identity.topicOrigin = t.origin
+	}
+	t.watched.missing = false
+	w.storeIdentity(t.watched)
+}
+
+// watched returns nil if the partition's topic is not watched.
+func (p *partition) watched() *watchedPartition {
+	if p.topic.watched == nil {
+		return nil
+	}
+	return p.topic.watched.ensurePartition(p.index)
+}
+
+// recordWrite checks and stores the offsets of an acknowledged batch. w may be nil.
+func (w *watch) recordWrite(write partitionWrite, now time.Time) {
+	p, b, base := write.watched(), write.batch, write.baseOffset
+	if p == nil || write.err != nil || base < 0 {
+		return
+	}
+	if base < min(b.minOffset, p.acknowledgedEnd()) {
+		p.topic.identity.topicOrigin = topicOrigin{} // if the topic is new, its ID must not cause a second mark
+		w.report(damage{p.topic: causeTruncated})
+		w.k.requestRefresh()
+	} else if !p.topic.stored {
+		w.storeIdentity(p.topic)
+		w.k.requestRefresh()
+	}
+	w.active, p.suspect, p.topic.missing = true, 0, false
+	written := extent{End: base + int64(b.records), Producer: b.owner.id, Bytes: len(b.buf)}
+	if written.End <= p.acknowledgedEnd() { // the broker has recognized a duplicate
+		return
+	}
+	// A marker takes an offset, so a transaction cannot begin where the previous one ends.
+	if p.open.End == 0 && p.committed.Span > 0 && base == p.committed.End && w.beginCompletion(p) {
+		p.open = p.committed
+	}
+	if w.txn == nil {
+		w.setCommitted(p, written, now)
+		return
+	}
+	if p.open.End > 0 {
+		base = p.open.first()
+	}
+	written.Span = written.End - base
+	p.open = written
+}
+
+// recordCommit is called when a transaction is committed. w may be nil.
+func (w *watch) recordCommit(in *interval) {
+	if w == nil {
+		return
+	}
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	now := time.Now()
+	for _, written := range in.parts {
+		if p := written.watched(); p != nil && p.open.End > 0 {
+			w.setCommitted(p, p.open, now)
+			p.open = extent{}
+			w.endCompletion(p)
+		}
+	}
+}

@@ -1,0 +1,203 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+)
+
+// A transaction hangs in a partition if it is committed, but its marker was lost. The partition's next
+// marker for that producer ID decides its records, whatever the epoch (ProducerAppendInfo in Kafka). A
+// commit therefore completes it, and an abort loses it.
+
+// selectHanging returns the partitions that are still blocked at the last committed transaction, although
+// the coordinator owes them no commit marker. The offset of each result is the high watermark.
+func (w *watch) selectHanging(ctx context.Context, blocked []*probe) []*probe {
+	if len(blocked) == 0 {
+		return nil
+	}
+	state, err := w.describeTransaction(ctx)
+	if err != nil {
+		return nil
+	}
+	included := map[topicPartition]bool{}
+	for _, t := range state.Topics {
+		for _, index := range t.Partitions {
+			included[topicPartition{t.Topic, index}] = true
+		}
+	}
+	blocked = slices.DeleteFunc(blocked, func(r *probe) bool {
+		r.joined = included[r.topicPartition]
+		return r.joined && state.State == "PrepareCommit"
+	})
+	blocked = w.selectBlocked(ctx, blocked)
+	w.k.client.probeOffsets(ctx, blocked, latest, uncommitted)
+	return slices.DeleteFunc(blocked, func(r *probe) bool { return r.err != nil || r.offset < r.committed.End })
+}
+
+// selectBlocked returns the partitions whose last stable offset is the start of the last commit.
+func (w *watch) selectBlocked(ctx context.Context, probes []*probe) []*probe {
+	w.k.client.probeOffsets(ctx, probes, latest, committed)
+	return slices.DeleteFunc(probes, func(r *probe) bool { return r.err != nil || r.offset != r.committed.first() })
+}
+
+// describeTransaction returns the zero state if the connector has no transactional ID.
+func (w *watch) describeTransaction(ctx context.Context) (state kmsg.DescribeTransactionsResponseTransactionState, err error) {
+	if w.txn == nil {
+		return state, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	coordinator := coordinatorCache{client: w.k.client, id: w.txn.id, broker: anyBroker} // the committer owns the sink's
+	if state, err = coordinator.describe(ctx); errors.Is(err, kafkago.TransactionalIDNotFound) {
+		return state, nil
+	}
+	return state, err
+}
+
+// reportEndangered marks the hanging records that an abort of the open transaction would discard.
+func (w *watch) reportEndangered(ctx context.Context, blocked []*probe) {
+	w.applyProbes(w.selectHanging(ctx, blocked), func(_ *watchedPartition, r *probe) string {
+		if r.joined {
+			return causeAborted
+		}
+		return ""
+	})
+}
+
+// completeHanging makes the committer write the missing markers.
+func (w *watch) completeHanging(ctx context.Context, blocked []*probe) {
+	var hanging []*watchedPartition
+	w.applyProbes(w.selectHanging(ctx, blocked), func(p *watchedPartition, r *probe) string {
+		switch {
+		case p.committed != r.committed: // a later commit has completed it
+		case w.isWriting(p): // the next commit does
+			w.beginCompletion(p)
+		case r.offset > p.committed.End, p.completed == p.committed.End:
+			// The later records may be aborted ones, or the previous attempt has failed.
+			return causeHanging
+		case w.beginCompletion(p):
+			hanging = append(hanging, p)
+		}
+		return ""
+	})
+	// If this process crashes in the empty transaction, its successor must know what it aborts.
+	if len(hanging) > 0 && w.cfg.Recorder.Flush(ctx) == nil {
+		w.withLock(func() { w.toComplete = hanging })
+		wakeUp(w.k.wakeCommit)
+	}
+}
+
+// beginCompletion records that p hangs. If no commit of this sink can complete it, it marks the topic
+// and returns false.
+func (w *watch) beginCompletion(p *watchedPartition) bool {
+	if w.txn == nil || p.committed.Producer != w.k.owner.id {
+		w.report(damage{p.topic: causeHanging})
+		return false
+	}
+	if !p.hanging {
+		w.k.log.Warn("a committed transaction lacks its marker in a partition, and blocks consumers; completing it",
+			zap.String("topic", p.topic.name), zap.Int32("partition", p.index), zap.Int64("offset", p.committed.first()))
+		p.hanging, p.topic.identity.Hanging = true, true
+		w.storeIdentity(p.topic)
+	}
+	return true
+}
+
+// endCompletion is called after a commit that includes p.
+func (w *watch) endCompletion(p *watchedPartition) {
+	if p.hanging {
+		p.hanging, p.suspect = false, 0
+		p.topic.identity.Hanging = slices.ContainsFunc(p.topic.partitions, func(p *watchedPartition) bool { return p.hanging })
+		w.storeIdentity(p.topic)
+	}
+}
+
+// writeMissingMarkers commits a transaction that includes the hanging partitions, and has no records. The
+// committer calls it between transactions.
+func (t *Transactional) writeMissingMarkers() error {
+	k, w := t.k, t.k.watch
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if w == nil || w.toComplete == nil {
+		return nil
+	}
+	hanging := slices.DeleteFunc(w.toComplete, func(p *watchedPartition) bool { return !p.hanging })
+	if w.toComplete = nil; len(hanging) == 0 {
+		return nil
+	}
+	parts := make([]*partition, len(hanging))
+	for i, p := range hanging {
+		if parts[i] = (&partition{topic: &topic{name: p.topic.name}, index: p.index}); i > 0 && p.topic == hanging[i-1].topic {
+			parts[i].topic = parts[i-1].topic
+		}
+	}
+	var owner producer
+	var err error
+	if k.withoutLock(func() { owner, err = t.commitEmpty(parts) }); err != nil {
+		return err
+	}
+	k.owner = owner
+	for _, p := range hanging {
+		p.completed = p.committed.End
+		w.endCompletion(p)
+	}
+	return nil
+}
+
+func (t *Transactional) commitEmpty(parts []*partition) (producer, error) {
+	t.open = true
+	// The coordinator accepts the classic request with either transaction.version.
+	if err := (protocolV1{}).addPartitions(t.k.ctx, t, parts); err != nil {
+		return noProducer, err
+	}
+	ctx, cancel := t.commitContext()
+	defer cancel()
+	owner, err := t.protocol.endTransaction(ctx, t, t.k.owner, true)
+	t.open = err != nil
+	return owner, err
+}
+
+// reportUncompleted marks the topics whose completion was interrupted.
+func (w *watch) reportUncompleted() {
+	found := damage{}
+	for _, t := range w.topics {
+		if t.stored && t.identity.Hanging {
+			found[t] = causeAborted
+		}
+	}
+	w.report(found)
+}
+
+// prepareAbort marks the committed records that the open transaction would take with it. It returns an
+// error if such a mark is not durable. The sink's goroutines must have ended. w may be nil.
+func (w *watch) prepareAbort(ctx context.Context) error {
+	if w == nil || !w.resumed {
+		return nil
+	}
+	var unproven []*probe // no acknowledgement has shown that the previous marker exists
+	reports := w.reports
+	w.withLock(func() {
+		if w.reportUncompleted(); w.k.batcher.active == nil {
+			return
+		}
+		for _, written := range w.k.batcher.active.parts {
+			if p := written.watched(); p != nil && p.open.End == 0 && p.committed.Span > 0 {
+				if written.leader != anyBroker {
+					p.leader = written.leader
+				}
+				unproven = append(unproven, p.newProbe())
+			}
+		}
+	})
+	checkCtx, cancel := context.WithTimeout(ctx, closeTimeout/3)
+	defer cancel()
+	if w.reportEndangered(checkCtx, w.selectBlocked(checkCtx, unproven)); w.reports == reports {
+		return nil
+	}
+	return w.cfg.Recorder.Sync(ctx)
+}

@@ -1,0 +1,273 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/retry"
+)
+
+const (
+	// A round sends at most one request to each broker. These are the pauses before a round.
+	activeRoundDelay = 10 * time.Second
+	idleRoundDelay   = 15 * time.Second
+
+	roundTimeout = 5 * time.Second
+	// checkTimeout limits how long an unresponsive broker can delay a takeover.
+	checkTimeout = time.Second
+	// maxDenied is how long a topic is remembered without the ACL that would reveal its deletion.
+	maxDenied = 24 * time.Hour
+)
+
+// Check implements [mark.Watch].
+func (w *watch) Check(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	w.withLock(w.load)
+	if w.checkTopics(ctx) {
+		w.reportEndangered(ctx, w.checkStableOffsets(ctx))
+	}
+}
+
+// Confirm implements [mark.Watch].
+func (w *watch) Confirm(ctx context.Context) {
+	if topics, partitions := w.hasSuspects(); (topics || partitions) && retry.Sleep(ctx, deletionGracePeriod) == nil && w.checkTopics(ctx) {
+		w.confirmTruncated(ctx)
+	}
+}
+
+// Start implements [mark.Watch].
+func (w *watch) Start(topics []string) {
+	w.k.spawn(func() {
+		ctx := w.k.ctx
+		w.readRecords(ctx)
+		w.Confirm(ctx)
+		w.withLock(func() {
+			for _, name := range topics {
+				w.ensureTopic(name)
+			}
+		})
+		for w.awaitRound(ctx) {
+			if w.checkTopics(ctx) && w.awaitRound(ctx) {
+				w.checkPartitions(ctx)
+			}
+		}
+	})
+}
+
+func (w *watch) checkPartitions(ctx context.Context) {
+	if w.confirmTruncated(ctx) {
+		return
+	}
+	w.completeHanging(ctx, w.checkStableOffsets(ctx))
+	if len(w.newProbes((*watchedPartition).isReadable)) > 0 && w.awaitRound(ctx) {
+		w.readRecords(ctx)
+	}
+}
+
+// awaitRound stores the extents that no commit has followed, and pauses. It returns false if ctx ends.
+func (w *watch) awaitRound(ctx context.Context) bool {
+	flushCtx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	overdue := time.Now().Add(-activeRoundDelay / 2)
+	// The next round retries, and the session reports an unavailable raft cluster.
+	_ = w.cfg.Recorder.FlushEnds(flushCtx, func(maxBytes int) (map[string]string, func()) { return w.pullEnds(maxBytes, overdue) })
+	delay := idleRoundDelay
+	topics, partitions := w.hasSuspects()
+	w.withLock(func() {
+		if w.active || topics || partitions {
+			delay, w.active = activeRoundDelay, false
+		}
+	})
+	return retry.Sleep(ctx, delay) == nil
+}
+
+// hasSuspects reports whether topics or offsets were missing at their last check.
+func (w *watch) hasSuspects() (topics, partitions bool) {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	for _, t := range w.topics {
+		topics = topics || t.missing && t.stored
+		partitions = partitions || slices.ContainsFunc(t.partitions, (*watchedPartition).isSuspect)
+	}
+	return topics, partitions
+}
+
+func (p *watchedPartition) isSuspect() bool { return p.suspect > 0 }
+
+// checkTopics compares the topics' identities, and updates their leaders. It reports whether a broker
+// has responded. It uses the brokers in turn, so that one lagging broker cannot confirm a suspicion.
+func (w *watch) checkTopics(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	before := map[string]topicIdentity{}
+	w.withLock(func() {
+		for name, t := range w.topics {
+			before[name] = t.identity
+		}
+	})
+	if len(before) == 0 {
+		return false
+	}
+	resp, err := w.k.client.fetchMetadataWith(ctx, w.k.client.requestNext, slices.Sorted(maps.Keys(before)))
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	if err != nil {
+		w.active = true
+		return false
+	}
+	found := damage{}
+	for i := range resp.Topics {
+		m := &resp.Topics[i]
+		t := w.topics[*m.Topic]
+		if t == nil || t.identity != before[t.name] { // the sink has newer metadata
+			continue
+		}
+		if cause := w.applyTopic(t, originOf(resp, m), m); cause != "" {
+			found[t] = cause
+		} else if t.stored && t.identity != before[t.name] {
+			w.storeIdentity(t)
+		}
+	}
+	w.report(found)
+	return true
+}
+
+// applyTopic returns the cause of a mark, or "".
+func (w *watch) applyTopic(t *watchedTopic, origin topicOrigin, m *kmsg.MetadataResponseTopic) string {
+	for _, p := range t.partitions {
+		p.leader, p.checked = anyBroker, p.committed
+	}
+	cause, stale := t.compareIdentity(origin)
+	wasMissing, err := t.missing, codeError(m.ErrorCode)
+	t.missing = false
+	switch {
+	case cause != "", stale:
+		return cause
+	case err != nil && !t.stored:
+		w.dropUnused(t)
+	case errors.Is(err, kafkago.UnknownTopicOrPartition):
+		t.missing, cause = true, causeDeleted
+	case errors.Is(err, kafkago.TopicAuthorizationFailed):
+		if t.deniedSince.IsZero() {
+			t.deniedSince = time.Now()
+		} else if time.Since(t.deniedSince) > maxDenied && w.dropUnused(t) {
+			w.forget(t)
+		}
+	case err == nil && len(m.Partitions) > 0:
+		t.deniedSince = time.Time{}
+		t.applyLeaders(m)
+		// A restored topic lacks the partitions that were added later.
+		t.missing = slices.ContainsFunc(t.partitions[len(m.Partitions):], func(p *watchedPartition) bool { return p.committed.End > 0 })
+		cause = causeTruncated
+	}
+	if t.missing && wasMissing {
+		return cause
+	}
+	return ""
+}
+
+// dropUnused stops checking a topic, unless the sink writes to it.
+func (w *watch) dropUnused(t *watchedTopic) (dropped bool) {
+	if dropped = w.k.topics[t.name] == nil; dropped {
+		delete(w.topics, t.name)
+	}
+	return dropped
+}
+
+func (t *watchedTopic) applyLeaders(m *kmsg.MetadataResponseTopic) {
+	t.ensurePartition(int32(len(m.Partitions) - 1))
+	for _, now := range m.Partitions {
+		if now.Partition < 0 || int(now.Partition) >= len(t.partitions) {
+			continue
+		}
+		p := t.partitions[now.Partition]
+		if p.epoch >= 0 && p.epoch != now.LeaderEpoch && p.unread.Bytes == 0 {
+			p.unread = p.committed // the new leader may have other records at these offsets
+		}
+		p.leader, p.epoch = max(now.Leader, anyBroker), now.LeaderEpoch
+	}
+}
+
+// checkStableOffsets suspects the partitions whose last stable offset precedes committed records. It
+// returns those at which the connector's last transaction may hang.
+func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
+	probes := w.newProbes(func(*watchedPartition) bool { return true })
+	w.k.client.probeOffsets(ctx, probes, latest, committed)
+	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		switch e := p.checked; {
+		case r.offset < e.End:
+			if p.suspect = e.End; e.Span > 0 && r.offset == e.first() && e == r.committed {
+				blocked = append(blocked, r)
+			}
+		case r.offset > 0 && p.acknowledgedEnd() == 0 && !w.isWriting(p):
+			// The records precede the upgrade to this release, a mark, or the loss of raft.
+			w.storeIdentity(p.topic)
+			w.setCommitted(p, extent{End: r.offset}, time.Now())
+		}
+		return ""
+	})
+	return blocked
+}
+
+// confirmTruncated marks the suspects whose high watermark is too low as well. A new leader reports no
+// offset until its high watermark has caught up (KIP-207). The result is false if it sent no request.
+func (w *watch) confirmTruncated(ctx context.Context) bool {
+	ends := map[*watchedPartition]int64{}
+	probes := w.newProbes(func(p *watchedPartition) bool {
+		ends[p], p.suspect = p.suspect, 0
+		return ends[p] > 0
+	})
+	w.k.client.probeOffsets(ctx, probes, latest, uncommitted)
+	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		if r.offset < ends[p] {
+			return causeTruncated
+		}
+		return ""
+	})
+	return len(probes) > 0
+}
+
+// isWriting reports whether the sink has records for p that are not committed yet.
+func (w *watch) isWriting(p *watchedPartition) bool {
+	t := w.k.topics[p.topic.name]
+	return p.open.End > 0 || t != nil && int(p.index) < len(t.partitions) && t.partitions[p.index].hasPending()
+}
+
+// newProbes returns probes of the matching partitions that have a leader.
+func (w *watch) newProbes(match func(*watchedPartition) bool) (probes []*probe) {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	for _, p := range w.selectPartitions(match) {
+		if p.leader == anyBroker {
+			w.active = w.active || p.committed.End > 0
+			continue
+		}
+		probes = append(probes, p.newProbe())
+	}
+	return probes
+}
+
+// applyProbes calls judge for each successful probe, unless the topic has been marked since, and reports
+// the causes that it returns.
+func (w *watch) applyProbes(probes []*probe, judge func(*watchedPartition, *probe) (cause string)) {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	probes = slices.DeleteFunc(slices.Clone(probes), func(r *probe) bool {
+		w.active = w.active || r.err != nil
+		return r.err != nil || r.generation != r.partition.topic.identity.Generation
+	})
+	found := damage{}
+	for _, r := range probes {
+		if cause := judge(r.partition, r); cause != "" {
+			found[r.partition.topic] = cause
+		}
+	}
+	w.report(found)
+}

@@ -1,0 +1,123 @@
+package kafka
+
+import (
+	"context"
+	"sync"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/base/panics"
+)
+
+type topicPartition struct {
+	topic string
+	index int32
+}
+
+// probe is a partition's part of a request. It copies the fields that are needed without Kafka.mu.
+type probe struct {
+	topicPartition
+	partition         *watchedPartition
+	leader            int32
+	generation        int64
+	committed, unread extent
+
+	err     error
+	offset  int64                             // the result of ListOffsets
+	fetched *kmsg.FetchResponseTopicPartition // the result of Fetch
+	joined  bool                              // an open or aborting transaction includes the partition
+}
+
+func (p *watchedPartition) newProbe() *probe {
+	return &probe{
+		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
+		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread,
+	}
+}
+
+// leaderProbes holds the probes for one broker.
+type leaderProbes struct {
+	leader  int32
+	byTopic map[string][]*probe
+	byName  map[topicPartition]*probe
+}
+
+// forEachLeader calls send concurrently for each leader. A probe fails unless send clears its error.
+func forEachLeader(ctx context.Context, probes []*probe, send func(context.Context, *leaderProbes)) {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	groups := map[int32]*leaderProbes{}
+	for _, r := range probes {
+		if r.err = kafkago.LeaderNotAvailable; r.leader == anyBroker {
+			continue
+		}
+		g := groups[r.leader]
+		if g == nil {
+			g = &leaderProbes{r.leader, map[string][]*probe{}, map[topicPartition]*probe{}}
+			groups[r.leader] = g
+		}
+		g.byTopic[r.topic], g.byName[r.topicPartition] = append(g.byTopic[r.topic], r), r
+	}
+	var wg sync.WaitGroup
+	for _, g := range groups {
+		wg.Go(func() {
+			defer panics.Recover(ctx, new(error))
+			send(ctx, g)
+		})
+	}
+	wg.Wait()
+}
+
+// probeOffsets sets the offset of each probe, with one request per leader.
+func (c *client) probeOffsets(ctx context.Context, probes []*probe, timestamp int64, isolation int8) {
+	forEachLeader(ctx, probes, func(ctx context.Context, g *leaderProbes) {
+		req := &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, IsolationLevel: isolation}
+		for name, probes := range g.byTopic {
+			t := kmsg.ListOffsetsRequestTopic{Topic: name}
+			for _, r := range probes {
+				t.Partitions = append(t.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: r.index, Timestamp: timestamp, CurrentLeaderEpoch: -1})
+			}
+			req.Topics = append(req.Topics, t)
+		}
+		resp, err := c.do(ctx, g.leader, req)
+		if err != nil {
+			return
+		}
+		for _, t := range resp.(*kmsg.ListOffsetsResponse).Topics {
+			for _, p := range t.Partitions {
+				if r := g.byName[topicPartition{t.Topic, p.Partition}]; r != nil && (p.Offset >= 0 || p.ErrorCode != 0) {
+					r.offset, r.err = p.Offset, codeError(p.ErrorCode)
+				}
+			}
+		}
+	})
+}
+
+// probeRecords fetches the last batch of each probe's unread extent, with one request per leader.
+func (c *client) probeRecords(ctx context.Context, probes []*probe) {
+	forEachLeader(ctx, probes, func(ctx context.Context, g *leaderProbes) {
+		req := kmsg.NewPtrFetchRequest()
+		req.Version, req.IsolationLevel, req.SessionEpoch, req.MaxBytes = 10, committed, -1, 2*maxUnreadBytes
+		for name, probes := range g.byTopic {
+			t := kmsg.FetchRequestTopic{Topic: name}
+			for _, r := range probes {
+				p := kmsg.NewFetchRequestTopicPartition()
+				p.Partition, p.FetchOffset, p.PartitionMaxBytes = r.index, r.unread.End-1, int32(r.unread.fetchBytes())
+				t.Partitions = append(t.Partitions, p)
+			}
+			req.Topics = append(req.Topics, t)
+		}
+		resp, err := c.do(ctx, g.leader, req)
+		if err != nil {
+			return
+		}
+		for _, t := range resp.(*kmsg.FetchResponse).Topics {
+			for _, p := range t.Partitions {
+				if r := g.byName[topicPartition{t.Topic, p.Partition}]; r != nil {
+					r.fetched, r.err = &p, nil
+				}
+			}
+		}
+	})
+}

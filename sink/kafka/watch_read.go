@@ -1,0 +1,78 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// maxUnreadBytes limits what readRecords fetches. It skips the topics with the oldest changes.
+const maxUnreadBytes = 4 << 20
+
+// fetchBytes allows for a batch that the broker has recompressed or replaced.
+func (e extent) fetchBytes() int { return e.Bytes + 4<<10 }
+
+func (p *watchedPartition) isReadable() bool { return p.unread.Bytes > 0 && !p.isSuspect() }
+
+// readRecords finds the losses that offsets do not reveal: committed records that were aborted, or whose
+// offsets have other records now. It finds nothing without the Read ACL.
+func (w *watch) readRecords(ctx context.Context) {
+	probes := w.newProbes((*watchedPartition).isReadable)
+	w.withLock(func() {
+		slices.SortStableFunc(probes, func(a, b *probe) int { return b.partition.topic.changed.Compare(a.partition.topic.changed) })
+	})
+	n := 0
+	for size := 0; n < len(probes) && size < maxUnreadBytes; n++ {
+		size += probes[n].unread.fetchBytes()
+	}
+	if w.k.client.probeRecords(ctx, probes[:n]); ctx.Err() != nil {
+		return
+	}
+	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		cause, again := inspectFetched(r.unread, r.fetched)
+		if !again {
+			w.releaseInherited(p)
+			p.unread = extent{}
+		}
+		return cause
+	})
+	w.withLock(func() {
+		for _, p := range w.selectPartitions(func(p *watchedPartition) bool { return p.inherited }) {
+			w.releaseInherited(p)
+		}
+	})
+}
+
+// releaseInherited lets this session's extent replace the stored one.
+func (w *watch) releaseInherited(p *watchedPartition) {
+	if p.inherited && p.committed != p.unread {
+		w.queueEnds(p.topic, time.Now())
+	}
+	p.inherited = false
+}
+
+// inspectFetched returns the cause of a mark, or whether to fetch again. f may be nil.
+func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition) (cause string, again bool) {
+	if f == nil {
+		return "", false
+	}
+	if err := codeError(f.ErrorCode); err != nil {
+		return "", !errors.Is(err, kafkago.OffsetOutOfRange) && Classify(Write, err) != Fatal
+	}
+	for _, aborted := range f.AbortedTransactions {
+		if aborted.ProducerID == e.Producer && e.first() <= aborted.FirstOffset && aborted.FirstOffset < e.End {
+			return causeAborted, false
+		}
+	}
+	// Compaction may remove the batch, but does not change its offsets or its producer.
+	h, _, ok := cutBatch(f.RecordBatches)
+	if ok && !h.isLegacy() && h.baseOffset() < e.End && e.End <= h.lastOffset()+1 &&
+		(h.attributes()&attrControl != 0 || h.producerID() >= 0 && h.producerID() != e.Producer) {
+		return causeTruncated, false
+	}
+	return "", !ok && f.LastStableOffset < e.End
+}

@@ -1,0 +1,153 @@
+package kafka
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// topicOrigin distinguishes topics of the same name. An unknown field is "".
+type topicOrigin struct {
+	Cluster string `json:"cluster,omitempty"`
+	ID      string `json:"id,omitempty"`
+}
+
+func originOf(resp *kmsg.MetadataResponse, m *kmsg.MetadataResponseTopic) topicOrigin {
+	origin := topicOrigin{Cluster: clusterID(resp)}
+	if m.TopicID != [16]byte{} {
+		origin.ID = base64.RawURLEncoding.EncodeToString(m.TopicID[:])
+	}
+	return origin
+}
+
+// topicIdentity is a value of mark.Update.Topics.
+type topicIdentity struct {
+	topicOrigin
+	// Generation changes with each mark, which invalidates the stored extents in the same write.
+	Generation int64 `json:"gen"`
+	// Hanging means that the producer's next abort may discard committed records.
+	Hanging bool `json:"hanging,omitempty"`
+}
+
+// topicEnds is a value of mark.Update.Ends.
+type topicEnds struct {
+	Generation int64    `json:"gen"`
+	Changed    int64    `json:"time"` // in Unix seconds
+	Partitions []extent `json:"ends"`
+}
+
+// extent locates the connector's last records in a partition. The zero value means none.
+type extent struct {
+	End  int64 `json:"e,omitempty"` // the offset after the last record
+	Span int64 `json:"s,omitempty"` // the distance from the transaction's first offset; 0 without one
+	// Producer and Bytes describe the last batch. Bytes is 0 if only End is known.
+	Producer int64 `json:"p,omitempty"`
+	Bytes    int   `json:"b,omitempty"`
+}
+
+func (e extent) first() int64 { return e.End - e.Span }
+
+// load replaces the evidence with that in the recorder. It ignores an invalid entry, which the topic's
+// next record replaces.
+func (w *watch) load() {
+	allEnds := w.cfg.Recorder.Ends()
+	previous := w.topics
+	w.topics = map[string]*watchedTopic{}
+	clear(w.unstored)
+	for name, identity := range w.cfg.Recorder.Topics() {
+		t := &watchedTopic{name: name, stored: true}
+		if json.Unmarshal([]byte(identity), &t.identity) != nil {
+			continue
+		}
+		if old := previous[name]; old != nil && old.identity == t.identity {
+			t = old // keeps the results of Check
+		}
+		w.topics[name] = t
+		var ends topicEnds
+		if json.Unmarshal([]byte(allEnds[name]), &ends) != nil || ends.Generation != t.identity.Generation {
+			continue
+		}
+		t.changed = time.Unix(ends.Changed, 0)
+		for i, e := range ends.Partitions {
+			p := t.ensurePartition(int32(i))
+			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
+		}
+	}
+}
+
+// Resume implements [mark.Watch].
+func (w *watch) Resume() {
+	w.withLock(func() {
+		w.load()
+		w.reportUncompleted()
+		w.resumed = true
+	})
+}
+
+func (w *watch) storeIdentity(t *watchedTopic) {
+	if !t.stored {
+		t.stored, t.identity.Hanging = true, false
+		t.identity.Generation = max(t.identity.Generation+1, time.Now().UnixMicro())
+	}
+	text, _ := json.Marshal(t.identity) // these types cannot fail
+	w.cfg.Recorder.SetTopic(t.name, string(text))
+}
+
+func (w *watch) setCommitted(p *watchedPartition, e extent, now time.Time) {
+	p.committed, p.topic.changed = e, now
+	w.queueEnds(p.topic, now)
+}
+
+func (w *watch) queueEnds(t *watchedTopic, now time.Time) {
+	if t.changes++; w.unstored[t].IsZero() {
+		w.unstored[t] = now
+	}
+}
+
+// PendingEnds implements [mark.Watch].
+func (w *watch) PendingEnds(maxBytes int) (ends map[string]string, onStored func()) {
+	return w.pullEnds(maxBytes, time.Now())
+}
+
+// pullEnds returns the extents that have been waiting since a time or longer, oldest first.
+func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string, onStored func()) {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	// New extents would hide the cause of an unwritten mark, and raft ignores those of an unknown topic.
+	if w.cfg.Recorder.IsDue() {
+		return nil, func() {}
+	}
+	ends = map[string]string{}
+	pulled, now := map[*watchedTopic]uint64{}, time.Now()
+	for _, t := range slices.SortedFunc(maps.Keys(w.unstored), func(a, b *watchedTopic) int { return w.unstored[a].Compare(w.unstored[b]) }) {
+		if maxBytes <= 0 || w.unstored[t].After(since) {
+			break
+		}
+		ends[t.name], pulled[t] = t.encodeEnds(), t.changes
+		maxBytes -= len(t.name) + len(ends[t.name])
+	}
+	return ends, func() {
+		w.k.mu.Lock()
+		defer w.k.mu.Unlock()
+		for t, changes := range pulled {
+			if w.unstored[t] = now; t.changes == changes {
+				delete(w.unstored, t)
+			}
+		}
+	}
+}
+
+func (t *watchedTopic) encodeEnds() string {
+	ends := topicEnds{Generation: t.identity.Generation, Changed: t.changed.Unix(), Partitions: make([]extent, len(t.partitions))}
+	for i, p := range t.partitions {
+		if ends.Partitions[i] = p.committed; p.inherited {
+			ends.Partitions[i] = p.unread
+		}
+	}
+	text, _ := json.Marshal(ends) // these types cannot fail
+	return string(text)
+}
