@@ -210,8 +210,7 @@ func (r *Recorder) describe(m Mark) Mark {
 }
 
 // SetTables begins a session with the captured tables at its position. dropped has the schema version
-// that removed each former table. Marks of all outputs are divided among the tables, and those of
-// outputs that the configuration no longer has are removed.
+// that removed each former table. Marks of all outputs are divided among the tables.
 func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schema.Version) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -225,14 +224,20 @@ func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schem
 	for _, m := range r.set.List() {
 		if m.Output.IsAll() {
 			r.markTables(nil, m, slices.DeleteFunc(slices.Collect(maps.Keys(r.tables)), func(id schema.ID) bool { return r.tables[id] == nil && dropped[id] <= m.Schema }))
-		}
-		if m.Output.IsAll() || !r.isInScope(m.Key) {
 			r.remove(m.Key)
 		} else {
 			r.refresh(m.Key)
 		}
 	}
 	r.expire()
+}
+
+// Prune removes the marks of the outputs that the configuration no longer has. That configuration must be
+// committed, so that a later start notices their return.
+func (r *Recorder) Prune() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.clear("configuration", slices.DeleteFunc(slices.Collect(maps.Keys(r.set.marks)), r.isInScope))
 }
 
 // EndSession forgets the tables, because the next session may start at another position.

@@ -191,10 +191,11 @@ func (s *storage) restore(lost Set) {
 	}
 }
 
-func (s *storage) isDurable() bool { return s.store != nil && s.store.StoresMarks() }
+// IsDurable reports whether marks outlast the process.
+func (s *storage) IsDurable() bool { return s.store != nil && s.store.StoresMarks() }
 
 // IsDue reports whether a change must be written before the next commit.
-func (s *storage) IsDue() bool { return s.written.Load() < s.required.Load() && s.isDurable() }
+func (s *storage) IsDue() bool { return s.written.Load() < s.required.Load() && s.IsDurable() }
 
 // Sync makes the new causes durable in raft, and adds them to the backup's next commit. It must
 // precede each commit, and costs nothing without a new cause.
@@ -208,7 +209,7 @@ func (s *storage) Sync(ctx context.Context) error {
 
 // write stores all changes. It reports whether the backup needs a commit.
 func (s *storage) write(ctx context.Context) (backedUp bool, _ error) {
-	if !s.isDurable() {
+	if !s.IsDurable() {
 		return false, nil
 	}
 	release, err := s.acquire(ctx)

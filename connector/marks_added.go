@@ -1,0 +1,82 @@
+package connector
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+const returnedCause = "an earlier configuration wrote to the topic, which lacks the changes since then"
+
+func changeTopics(ids []schema.ID) (outputs []mark.Output) {
+	for _, id := range ids {
+		outputs = append(outputs, mark.Output{Table: id})
+	}
+	return outputs
+}
+
+// markReturned marks the added or moved tables whose topics have old records. A snapshot cannot repair
+// those, because it publishes no deletes.
+func (r *reconfiguration) markReturned(ctx context.Context, ids []schema.ID) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	history, err := r.out.loadHistory(ctx, r.at.state.Schema)
+	if err != nil {
+		return err
+	}
+	returned := r.recorder.SelectPublished(ctx, history, r.at.tracker, ids)
+	used, err := r.filterUsed(ctx, changeTopics(ids), r.at.tracker)
+	r.out.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: append(changeTopics(returned), used...)}, returnedCause)
+	return err
+}
+
+// markReturnedContracts is like markReturned for the contracts that the last run lacked, or read from
+// another table.
+func (r *reconfiguration) markReturnedContracts(ctx context.Context, history publish.History) error {
+	var added, returned []mark.Output
+	for _, c := range r.cfg.Format.Contracts {
+		var outputs []mark.Output
+		for _, t := range r.at.tracker.Tables() {
+			if publish.SourceOf(c, t.ID) != nil {
+				outputs = append(outputs, mark.Output{Table: t.ID, Contract: c.Topic})
+			}
+		}
+		if published, continues := history.Published(c); !published {
+			added = append(added, outputs...)
+		} else if !continues {
+			returned = append(returned, outputs...)
+		}
+	}
+	used, err := r.filterUsed(ctx, added, r.at.tracker)
+	r.out.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: append(returned, used...)}, returnedCause)
+	return err
+}
+
+// markUnpublished marks the change topics that lack the existing rows of their tables.
+func (r *reconfiguration) markUnpublished(ctx context.Context, ids []schema.ID, cause string) {
+	r.out.marks.Add(mark.Cause{Reason: mark.Incomplete, Outputs: changeTopics(omitEmpty(ctx, r.cfg.Source(), ids))}, cause)
+}
+
+// emptyCheckTimeout limits how long omitEmpty delays a start.
+const emptyCheckTimeout = 3 * time.Second
+
+// omitEmpty returns the tables that may have rows. A table is often captured before its first row.
+func omitEmpty(ctx context.Context, login source.Config, ids []schema.ID) []schema.ID {
+	ctx, cancel := context.WithTimeout(ctx, emptyCheckTimeout)
+	defer cancel()
+	srv, err := source.Dial(ctx, login)
+	if err != nil {
+		return ids
+	}
+	defer func() { _ = srv.Close() }()
+	return slices.DeleteFunc(slices.Clone(ids), func(id schema.ID) bool {
+		rows, err := srv.Query(ctx, "SELECT 1 FROM "+schema.QuoteName(id.Database)+"."+schema.QuoteName(id.Name)+" LIMIT 1")
+		return err == nil && len(rows) == 0
+	})
+}

@@ -1,0 +1,119 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/connector/internal/plan"
+	"cdcd/connector/internal/routing"
+	"cdcd/event"
+	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
+	"cdcd/internal/position"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// Marks returns the marks to store before a planned reset.
+func (s Offsets) Marks(plan ResetPlan) (marks []mark.Mark) {
+	last, next := s.lastState(), plan.State
+	if hasRun := s.Raft.Tables > 0 || s.Kafka.Last != nil; !hasRun {
+		return nil
+	}
+	add := func(o mark.Output, reason mark.Reason, cause string) {
+		marks = append(marks, newMark(o, reason, cause, last))
+	}
+	if next.N == 0 { // the topics have every change before the position in Kafka
+		next = s.kafkaState()
+	} else if rewinds, _ := position.Covers(last.Position, next.Position); next.Position.IsZero() || !rewinds {
+		add(mark.Output{}, mark.Skipped, "the position was moved past changes that were not published")
+	}
+	if plan.lacksPosition {
+		add(mark.Output{}, mark.Source, lostTransactions)
+	}
+	if next.Position.IsZero() { // the mark of all outputs also covers their snapshots
+		return marks
+	}
+	for _, j := range s.cancelledJobs(plan.State) {
+		if !j.IsConditional() {
+			add(mark.Output(j.Output()), mark.Incomplete, "an offset reset cancelled the table's snapshot")
+		}
+	}
+	if last.Snapshot != nil && next.Snapshot == nil {
+		for _, t := range last.Snapshot.Tables {
+			if !t.IsComplete() {
+				add(mark.Output{Table: t.ID}, mark.Incomplete, "an offset reset cancelled the initial snapshot")
+			}
+		}
+	}
+	return marks
+}
+
+const lostTransactions = "the server lacks transactions that were published, as after a restore or a failover"
+
+// newMark returns a mark whose cause follows a state.
+func newMark(o mark.Output, reason mark.Reason, cause string, after event.State) mark.Mark {
+	m := mark.Mark{Key: mark.Key{Output: o, Reason: reason}, Cause: cause, Time: time.Now().UTC()}
+	if !after.Position.IsZero() {
+		m.Position = mark.Clip(after.Position.String())
+	}
+	if o.IsAll() {
+		m.Schema = after.Schema
+	}
+	return m
+}
+
+// markFailure marks all outputs if the error of a session shows that published changes were undone. The
+// next session may find no evidence of that.
+func (r *runner) markFailure(err error) {
+	after := r.status.lastState()
+	switch {
+	case isRetryable(err):
+	case errors.Is(err, source.ErrReset), errors.Is(err, binlog.ErrReplaced), errors.Is(err, errDiverged):
+		r.connector.marks.Put(newMark(mark.Output{}, mark.Source, lostTransactions, after))
+	case errors.Is(err, ErrUndecided), errors.Is(err, ErrUndoneSplit):
+		r.connector.marks.Put(newMark(mark.Output{}, mark.Source, "the server rolled back a transaction whose rows were published", after))
+	}
+}
+
+// flushMarks stores the marks of a connector that has failed, even if that must wait for an election.
+func (r *runner) flushMarks(ctx context.Context) {
+	backoff := retry.Backoff{Min: minBackoff, Max: maxBackoff}
+	_ = backoff.Do(ctx, func() (bool, error) { // the marks are logged, and the status has the connector's error
+		err := r.connector.marks.Flush(ctx)
+		return errors.Is(err, ErrUnavailable), err
+	})
+}
+
+// markNewPosition marks the topics whose records precede a start at the end of the binlog.
+func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
+	stored := s.plan.Stored
+	switch {
+	case s.plan.Action != plan.Initialize:
+	case !stored.Position.IsZero():
+		s.marks.Put(newMark(mark.Output{}, mark.Skipped, "snapshot.mode replaced the position with a new snapshot, which publishes no deletes", stored))
+	case s.plan.History == 0: // otherwise the reset has marked them
+		used, err := s.filterUsed(ctx, s.listOutputs(routing.SelectIDs(b.tracker.Tables(), nil)), b.tracker)
+		s.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}.At(b.state.Position.String()), "the topic had records before the connector's first start, so it may lack later deletes")
+		return err
+	}
+	return nil
+}
+
+// listOutputs returns the change topics and contracts of tables.
+func (s *session) listOutputs(ids []schema.ID) (outputs []mark.Output) {
+	for _, id := range ids {
+		if s.cfg.Filter.HasChangeTopic(id) {
+			outputs = append(outputs, mark.Output{Table: id})
+		}
+		for _, c := range s.cfg.Format.Contracts {
+			if publish.SourceOf(c, id) != nil {
+				outputs = append(outputs, mark.Output{Table: id, Contract: c.Topic})
+			}
+		}
+	}
+	return outputs
+}

@@ -1,0 +1,287 @@
+package mark
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/internal/test/env/virtual"
+	"cdcd/schema"
+)
+
+// testRaft implements Store.
+type testRaft struct {
+	mu       sync.Mutex
+	set      Set
+	level3   bool
+	writes   int
+	onUpdate func() error
+}
+
+func (r *testRaft) StoresMarks() bool { return !r.level3 }
+
+func (r *testRaft) LoadMarks(context.Context) (Set, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.set.Clone(), nil
+}
+
+func (r *testRaft) UpdateMarks(_ context.Context, u Update) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if f := r.onUpdate; f != nil {
+		if r.onUpdate = nil; f() != nil {
+			return errNoLeader
+		}
+	}
+	r.writes++
+	for _, part := range u.Split() {
+		var decoded Update
+		data, err := json.Marshal(part)
+		if err := errors.Join(err, json.Unmarshal(data, &decoded)); err != nil || part.Len() > MaxEntries {
+			return errors.Join(err, errors.New("invalid update"))
+		}
+		r.set.Apply(decoded)
+	}
+	return nil
+}
+
+var errNoLeader = errors.New("no leader")
+
+// testTopic implements Backup.
+type testTopic struct {
+	stamp         string
+	pages         map[int][]byte
+	writes, reads int
+}
+
+func (b *testTopic) PutMarks(stamp string, pages map[int][]byte) {
+	b.stamp, b.writes = stamp, b.writes+len(pages)
+	maps.Copy(b.pages, pages)
+}
+
+func (b *testTopic) ReadMarks(context.Context) (map[int][]byte, error) {
+	b.reads++
+	return b.pages, nil
+}
+
+type rig struct {
+	*Recorder
+
+	t        *testing.T
+	raft     *testRaft
+	topic    *testTopic
+	excluded string
+}
+
+func (g *rig) Outputs(t *schema.Table, _ Reason) []Output {
+	if t.ID.Name == g.excluded {
+		return nil
+	}
+	return []Output{{Table: t.ID}}
+}
+
+func (*rig) Unverifiable(*schema.Table, Output) string { return "" }
+
+func tableID(name string) schema.ID { return schema.ID{Database: "d", Name: name} }
+
+func newRig(t *testing.T) *rig {
+	t.Helper()
+	g := &rig{t: t, raft: &testRaft{}, topic: &testTopic{pages: map[int][]byte{}}}
+	g.crash()
+	return g
+}
+
+// crash starts a new recorder with the tables a and b.
+func (g *rig) crash() {
+	g.Recorder = NewRecorder(Config{Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {}})
+	g.check(g.Load(g.t.Context()))
+	g.check(g.Attach(g.t.Context(), g.topic, g.topic.stamp))
+	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6})
+	g.check(g.Sync(g.t.Context()))
+}
+
+func (g *rig) check(err error) {
+	g.t.Helper()
+	if err != nil {
+		g.t.Fatal(err)
+	}
+}
+
+func (g *rig) commit(c Cause) {
+	g.Add(c, "cause")
+	g.check(g.Sync(g.t.Context()))
+}
+
+func (g *rig) stored() []Mark {
+	set, _ := g.raft.LoadMarks(g.t.Context())
+	return set.List()
+}
+
+func (g *rig) expect(want string) {
+	g.t.Helper()
+	g.check(g.Sync(g.t.Context()))
+	var got []string
+	for _, m := range g.stored() {
+		got = append(got, fmt.Sprint(m.Output.Table.Name, " ", m.Reason))
+	}
+	if strings.Join(got, ", ") != want {
+		g.t.Fatalf("raft has the marks %q, want %q", got, want)
+	}
+}
+
+func TestRecorder_SurvivesLossOfEitherCopy(t *testing.T) {
+	g := newRig(t)
+	g.SetTopic("topic", "id")
+	g.commit(Of(Values, tableID("a")))
+	old := g.raft.set.Clone()
+	g.commit(Of(Removed, tableID("b")))
+	written := g.topic.writes
+	if g.crash(); g.topic.reads > 0 || g.topic.writes > written {
+		t.Errorf("a plain restart read the backup %d times, and wrote %d pages", g.topic.reads, g.topic.writes-written)
+	}
+	for _, lose := range []func(){
+		func() { g.raft.set = old },
+		func() { g.topic = &testTopic{pages: map[int][]byte{}} },
+		func() { g.raft.set = Set{} },
+	} {
+		lose()
+		g.crash()
+		if g.expect("a values, b removed"); g.Topics()["topic"] != "id" {
+			t.Fatal("the topic's identity was lost")
+		}
+	}
+}
+
+func TestRecorder_DismissalWhilePausedReachesBackup(t *testing.T) {
+	g := newRig(t)
+	g.commit(OfAll(Skipped))
+	g.raft.set.Apply(Update{Delete: g.raft.set.Select(Selector{Outputs: []Output{{Table: tableID("a")}}, Through: math.MaxUint64})})
+	g.crash()
+	g.expect("b skipped")
+	g.raft.set = Set{}
+	g.crash()
+	g.expect("b skipped")
+}
+
+func TestRecorder_RepeatedCauseDuringVerificationSurvivesCrash(t *testing.T) {
+	g, cascade := newRig(t), Cause{Reason: Cascade, Tables: []schema.ID{tableID("a")}, Recurs: true}
+	for range 100 {
+		g.commit(cascade)
+	}
+	if g.raft.writes != 1 {
+		t.Errorf("got %d writes, want 1", g.raft.writes)
+	}
+	g.commit(Of(Values, tableID("a")))
+	serial, err := g.Checkpoint(t.Context())
+	g.check(err)
+	g.commit(cascade)
+	g.crash()
+	_, err = g.Clear(t.Context(), Selector{Through: serial}, "verification")
+	g.check(err)
+	g.expect("a cascade")
+}
+
+func TestRecorder_KeepsChangesDuringAndAfterFailedWrite(t *testing.T) {
+	g := newRig(t)
+	g.raft.onUpdate = func() error { return errNoLeader }
+	if g.Add(Of(Values, tableID("a")), "first"); !errors.Is(g.Sync(t.Context()), errNoLeader) {
+		t.Fatal("Sync hid the error, so the position would pass the cause")
+	}
+	g.check(g.Load(t.Context()))
+	g.raft.onUpdate = func() error {
+		g.Add(Of(Values, tableID("a")), "second")
+		return nil
+	}
+	g.expect("a values")
+	if g.expect("a values"); g.stored()[0].Cause != "second" {
+		t.Errorf("got %+v, want the second cause", g.stored())
+	}
+}
+
+func TestRecorder_SnapshotClearsOnlyEarlierCauses(t *testing.T) {
+	g, snapshot := newRig(t), Snapshot{Request: "s", Covers: func(Output) bool { return true }}
+	g.commit(Cause{Reason: Values, Tables: []schema.ID{tableID("b")}, KeyChanged: true})
+	g.commit(OfAll(Values))
+	g.commit(OfAll(Incomplete))
+	g.commit(Of(Removed, tableID("a")))
+	g.BeginSnapshot(snapshot)
+	g.commit(Of(Incomplete, tableID("a")))
+	if g.crash(); g.EndSnapshot(Snapshot{Request: "other", Covers: snapshot.Covers}) != nil {
+		t.Error("a snapshot that began before the causes clears marks")
+	}
+	onDurable := g.EndSnapshot(snapshot)
+	g.commit(Of(Incomplete, tableID("b")))
+	onDurable()
+	g.expect("a incomplete, a removed, b incomplete, b values")
+}
+
+func TestRecorder_DividesMarkOfAllOutputs(t *testing.T) {
+	g := newRig(t)
+	g.raft.set.Apply(Update{Put: []Mark{{Key: Key{Reason: Skipped}, Schema: 5}, {Key: Key{Reason: Skipped}, Schema: 9}}})
+	g.crash()
+	g.expect("a skipped, b skipped, late skipped")
+	g.excluded = "b"
+	g.Prune()
+	g.expect("a skipped, late skipped")
+}
+
+func TestRecorder_StoresMarksAfterFinalize(t *testing.T) {
+	g := newRig(t)
+	g.raft.level3 = true
+	g.commit(Of(Values, tableID("a")))
+	if g.expect(""); g.topic.writes > 0 {
+		t.Error("the backup was written before finalize")
+	}
+	g.raft.level3 = false
+	g.expect("a values")
+}
+
+func TestRecorder_ManyMarksAddNothingToCommit(t *testing.T) {
+	g := newRig(t)
+	g.SetTopic("topic", "id")
+	g.expect("")
+	stamp, tables := g.topic.stamp, make([]*schema.Table, 10_000)
+	for i := range tables {
+		tables[i] = &schema.Table{ID: tableID(fmt.Sprint("t", i))}
+	}
+	g.SetTables(tables, nil)
+	g.commit(OfAll(Skipped))
+	writes, pages := g.raft.writes, g.topic.writes
+	g.check(g.Sync(t.Context()))
+	if len(g.stored()) != len(tables) || g.raft.writes > writes || g.topic.writes > pages || len(g.topic.stamp) != len(stamp) {
+		t.Errorf("with %d marks, a commit had %d raft writes, %d pages and the stamp %s", len(g.stored()), g.raft.writes-writes, g.topic.writes-pages, g.topic.stamp)
+	}
+	if g.commit(Of(Values, tables[0].ID)); g.topic.writes != pages+1 {
+		t.Errorf("one more mark wrote %d pages, want 1", g.topic.writes-pages)
+	}
+}
+
+func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newRig(t)
+		go g.Run(t.Context())
+		g.Add(OfAll(Removed), "cause")
+		for i := range maxDropped + 5 {
+			g.Add(Of(Removed, tableID(fmt.Sprint("t", i))), "cause")
+		}
+		if virtual.Sleep(time.Second); len(g.stored()) != maxDropped+2 {
+			t.Errorf("got %d marks, want %d", len(g.stored()), maxDropped+2)
+		}
+		g.SetTable(tableID("a"), nil)
+		g.SetTable(tableID("b"), nil)
+		g.SetTable(tableID("b"), &schema.Table{ID: tableID("b")})
+		virtual.Sleep(maxDroppedAge + 2*expiryInterval)
+		g.expect("b removed")
+	})
+}

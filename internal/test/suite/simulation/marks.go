@@ -1,0 +1,127 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector"
+	"cdcd/internal/mark"
+	"cdcd/offsets"
+	"cdcd/schema"
+)
+
+// markedMessage is logged for each new mark. Before finalize, it is the only evidence.
+const markedMessage = "marked topics that may differ from their tables"
+
+// markRule describes the marks of one reason.
+type markRule struct {
+	defects defect // what the topic may have
+	// A mark is legitimate only after one of these actions or effects, on its table or on none.
+	causes []string
+}
+
+func markRules() map[mark.Reason]markRule {
+	renames := []string{"drop", "rename", "rename-back", "replace", "slow-swap"}
+	return map[mark.Reason]markRule{
+		mark.Incomplete: {lacksRows | unfinished, append([]string{
+			"added", "moved", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap",
+		}, renames...)},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "moved"}},
+		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
+		mark.Replaced: {lacksChanges | unfinished, []string{"replace"}},
+		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
+		mark.Source:   {anyDefect, []string{"restore", "failover"}},
+		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka"}},
+		mark.Verify:   {0, []string{"verify"}},
+	}
+}
+
+// topicOf returns the topic of an output, or "" for all.
+func topicOf(s settings, o mark.Output) string {
+	if o.IsAll() {
+		return ""
+	}
+	return cmp.Or(o.Contract, s.changeTopic(o.Table.String()))
+}
+
+// excuseOf returns the excuse that a mark gives for the operations until now.
+func excuseOf(s settings, key mark.Key) excuse {
+	e := excuse{source: "mark " + string(key.Reason), defects: markRules()[key.Reason].defects, topic: topicOf(s, key.Output)}
+	if key.Output.IsAll() {
+		e.through = untilNextStart
+	}
+	return e
+}
+
+// onMark checks that a new mark has a cause, and grants its excuse.
+func (o *observer) onMark(s settings, key mark.Key, cause string) {
+	o.trace.count("mark", string(key.Reason))
+	if !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
+		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
+	}
+	o.ledger.grant(excuseOf(s, key))
+}
+
+// parseMarks returns the marks that a markedMessage names.
+func parseMarks(e entry) (keys []mark.Key) {
+	outputs, _ := e.fields["outputs"].([]any)
+	for _, output := range outputs {
+		key := mark.Key{Reason: mark.Reason(e.field("reason"))}
+		table, _, isContract := strings.Cut(fmt.Sprint(output), " (")
+		if database, name, ok := strings.Cut(table, "."); ok {
+			key.Output.Table = schema.ID{Database: database, Name: name}
+		}
+		if isContract {
+			key.Output.Contract = contractTopic
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+func (r *raft) marks() []mark.Mark {
+	return read(r, func(s *offsets.State) []mark.Mark { return s.Marks(connectorName).List() })
+}
+
+// markedDefects returns the defects that the marks in raft admit for a topic.
+func markedDefects(w *world, topic string) (defects defect) {
+	for _, m := range w.cluster.raft.marks() {
+		if topicOf(w.cluster.settings, m.Output) == topic {
+			defects |= markRules()[m.Reason].defects
+		}
+	}
+	return defects
+}
+
+// dismissMarks accepts the defects that the marks of a running connector admit.
+func dismissMarks(w *world, _ arguments) {
+	recorder := w.cluster.owner().manager.Marks(connectorName)
+	if recorder == nil || w.cluster.status().Phase != connector.Running {
+		return
+	}
+	ctx, cancel := context.WithTimeout(w.ctx, commandTimeout)
+	defer cancel()
+	cleared, err := recorder.Clear(ctx, mark.Selector{Through: math.MaxUint64}, "dismissal")
+	w.operator.print("dismissed marks", zap.Error(err))
+	for _, key := range cleared {
+		e := excuseOf(w.cluster.settings, key)
+		e.source, e.accepted = "command dismiss", true
+		w.ledger.grant(e)
+	}
+}
+
+// expectMarks compares the marks in raft, as in "shop.items removed, shop.orders values" or "none".
+func expectMarks(w *world, args arguments) {
+	var names []string
+	for _, m := range w.cluster.raft.marks() {
+		names = append(names, fmt.Sprint(m.Output, " ", m.Reason))
+	}
+	if got := cmp.Or(strings.Join(names, ", "), "none"); got != args[0] {
+		w.trace.violate("expectation", "the marks are %s, want %s", got, args[0])
+	}
+}
