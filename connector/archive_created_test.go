@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"slices"
 	"testing"
 
 	"go.uber.org/zap"
@@ -42,9 +41,9 @@ func (g *archiveRig) testCreatedTableInOlderChain() {
 }
 
 func TestAddedTables_ReportsUnreadTable(t *testing.T) {
-	filter, chain := parsed(t, "table.include.list", `d\..*`).Filter, parsed(t, "table.include.list", `d\.a`).Filter.Origin()
-	var got []schema.ID
-	added := fallback.AddedTables{Report: func(ids []schema.ID, _ func([]schema.ID) string) { got = append(got, ids...) }}
+	cfg := parsed(t, "table.include.list", `d\..*`)
+	filter, chain := cfg.Filter, parsed(t, "table.include.list", `d\.a`).Filter.Origin()
+	added := fallback.AddedTables{Marks: New(cfg, Deps{}).marks}
 	tracker := schema.New()
 	added.Switch(zap.NewNop(), filter, tracker, &chain, event.Position{})
 	id := schema.ID{Database: "d", Name: "n"}
@@ -52,7 +51,7 @@ func TestAddedTables_ReportsUnreadTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	added.Switch(zap.NewNop(), filter, tracker, nil, event.Position{})
-	if !slices.Equal(got, []schema.ID{id}) {
+	if got := added.Marks.List(); len(got) != 1 || got[0].Output.Table != id {
 		t.Errorf("reported %v, want d.n", got)
 	}
 }

@@ -299,7 +299,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 	}
 	s.at.snapshot.signal, s.at.snapshot.notices = &request.Signal, s.newNotices(ids, nil)
 	var missing error
-	absent := s.at.snapshot.missing
+	repair := s.beginRepair(jobs.OfView(&request))
 	if i := slices.IndexFunc(ids, func(id schema.ID) bool { return s.at.snapshot.missing[id] && request.Needs(id) }); i >= 0 {
 		missing = &snapshot.TableError{ID: ids[i], Err: errTableMissing}
 	}
@@ -320,11 +320,11 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 	}
 	s.memory.delayed = false
 	status := s.status.snapshot.Load().Status()
-	if status.Complete {
-		s.recordBlockingSnapshot(&request, absent)
-	}
 	log.Info("the blocking snapshot has ended", zap.Bool("complete", status.Complete), zap.Int64("rows", status.Rows), zap.Duration("took", status.Took()))
-	return outcome{}, nil
+	if !status.Complete {
+		return outcome{}, nil
+	}
+	return outcome{}, s.endRepair(ctx, repair)
 }
 
 // hasTable reports whether the snapshot includes a table.

@@ -134,8 +134,11 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	case replicates:
 		return fmt.Errorf("%w. The server has reused the sequence numbers of the missing transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
 	}
-	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", binlog.ErrPurged, v.Missing)
+	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", errDiverged, v.Missing)
 }
+
+// errDiverged is the [binlog.ErrPurged] of a failover that has lost transactions.
+var errDiverged = fmt.Errorf("%w", binlog.ErrPurged)
 
 // verifyReached checks that the server has the transactions before a position at which no dump starts.
 func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info source.ServerInfo, need position.Need) (position.Verdict, error) {

@@ -145,6 +145,8 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 		return false, err
 	}
 	s.backfill.Fail(id, err)
+	waiting := slices.DeleteFunc(jobs.List(s.at.state.Signals), func(j jobs.Job) bool { return j.Table != id || !j.IsPendingBackfill() })
+	s.queueIn(&s.at.state).Mark("the table's definition cannot be read for its backfill", waiting...)
 	return false, nil
 }
 

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
+	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -28,6 +30,22 @@ func (m *Manager) Marks(name string) *mark.Recorder {
 	return nil
 }
 
+// describeUnstored returns [Status.Incomplete].
+func (c *Connector) describeUnstored() string {
+	if c.marks.IsDurable() {
+		return ""
+	}
+	var names []string
+	for _, m := range c.marks.List() {
+		names = append(names, m.Output.String())
+	}
+	if names == nil {
+		return ""
+	}
+	const maxNamed = 5
+	return "the topics of " + message.List(slices.Compact(names), maxNamed) + " may differ from their tables; see the log, and run cdcd cluster finalize to store such marks"
+}
+
 // loadMarks reads the marks after a takeover. last is the newest state record, or nil.
 func (o *output) loadMarks(ctx context.Context, last *target.StateRecord) error {
 	if err := o.marks.Load(ctx); err != nil {
@@ -44,6 +62,9 @@ func (s *session) trackTables(b *startPoint) {
 	}
 	maps.DeleteFunc(s.out.dropped, func(id schema.ID, _ schema.Version) bool { return !routing.PublishesRows(s.cfg.Filter, id) })
 	s.marks.SetTables(slices.DeleteFunc(tables, func(t *schema.Table) bool { return !routing.PublishesRows(s.cfg.Filter, t.ID) }), s.out.dropped)
+	if b.state.Split == nil { // otherwise the configuration is not committed yet
+		s.marks.Prune()
+	}
 }
 
 // trackChanges passes the captured tables that a statement has changed to the recorder.
@@ -79,3 +100,38 @@ func findDropped(history []*schema.Table) map[schema.ID]schema.Version {
 
 // isExisting reports whether a history entry is that of a table, whose definition may be unknown.
 func isExisting(t *schema.Table) bool { return t.IsTable() && (!t.Dropped || t.Unread != "") }
+
+// listInitialJobs returns a job for each table whose change topic an initial snapshot publishes.
+func (s *session) listInitialJobs() (all []jobs.Job) {
+	for _, t := range s.marks.Tables() {
+		if s.cfg.Snapshot.Table(t.ID) {
+			all = append(all, jobs.OfInitial(t.ID))
+		}
+	}
+	return all
+}
+
+// beginRepair lets the open view clear the marks of the tables that it reads from their first rows. It
+// returns the argument of endRepair.
+func (s *session) beginRepair(all []jobs.Job) mark.Snapshot {
+	view, unread := s.at.snapshot, map[schema.ID]bool{}
+	for _, t := range view.progress.Tables {
+		unread[t.ID] = !t.Begun() && !t.IsComplete()
+	}
+	whole := s.queueIn(&s.at.state).Snapshot(slices.DeleteFunc(all, func(j jobs.Job) bool { return view.missing[j.Table] })...)
+	s.marks.BeginSnapshot(mark.Snapshot{Request: whole.Request, Covers: func(o mark.Output) bool { return unread[o.Table] && whole.Covers(o) }})
+	return whole
+}
+
+// endRepair clears the marks that a complete initial or blocking snapshot has repaired.
+func (s *session) endRepair(ctx context.Context, repair mark.Snapshot) error {
+	clearMarks := s.marks.EndSnapshot(repair)
+	if clearMarks == nil {
+		return nil
+	}
+	err := s.out.flush(ctx)
+	if err == nil {
+		clearMarks()
+	}
+	return err
+}

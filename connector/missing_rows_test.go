@@ -2,6 +2,7 @@ package connector
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"strings"
 	"sync"
@@ -11,7 +12,6 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/offsets"
@@ -86,20 +86,20 @@ func (w *warningRig) await(what string, done func() bool) {
 	}
 }
 
-// expectWarning compares the tables in the two warnings. "" stands for no warning.
-func (w *warningRig) expectWarning(moved, omitted string) {
+func (w *warningRig) expectMarks(want string) {
 	w.t.Helper()
-	text := w.connector.Status().Incomplete
-	for prefix, want := range map[string]string{"lack the existing rows of ": moved, "lacked any changes of ": omitted} {
-		_, got, _ := strings.Cut(text, prefix)
-		if got, _, _ = strings.Cut(got, ";"); strings.ReplaceAll(got, " and ", ", ") != want {
-			w.t.Fatalf("the warning is %q, want %q after %q", text, want, prefix)
-		}
+	var got []string
+	for _, m := range w.connector.marks.List() {
+		got = append(got, fmt.Sprint(m.Output, " ", m.Reason))
+	}
+	if strings.Join(got, ", ") != want {
+		w.t.Fatalf("got the marks %q, want %s", got, want)
 	}
 }
 
 func (g *archiveRig) testMissingRows() {
 	w := &warningRig{archiveRig: g}
+	g.query("INSERT INTO d.t (id) VALUES (1); INSERT INTO d.u (id) VALUES (1)")
 	w.restart()
 	w.stop()
 	g.record()
@@ -108,43 +108,18 @@ func (g *archiveRig) testMissingRows() {
 	g.moveToArchive()
 	w.restart("topic.prefix", "second")
 	w.await("the archive", func() bool { return strings.Contains(w.connector.Status().Incomplete, "d.n") })
-	w.expectWarning("d.t, d.u", "d.n")
+	w.expectMarks("d.n skipped, d.t incomplete, d.u incomplete")
 
 	w.send("execute-snapshot", `{"data-collections":["d.t"],"additional-condition":"id > 5"}`)
 	w.send("execute-snapshot", `{"data-collections":["d.t"],"type":"blocking","additional-condition":"SELECT * FROM d.t WHERE id > 5"}`)
-	w.expectWarning("d.t, d.u", "d.n")
+	w.expectMarks("d.n skipped, d.t incomplete, d.u incomplete")
 	w.send("execute-snapshot", `{"data-collections":["d.t","d.n"],"type":"blocking"}`)
-	w.expectWarning("d.u", "")
+	w.expectMarks("d.n skipped, d.u incomplete")
+	w.send("execute-snapshot", `{"data-collections":["d.u"]}`)
+	w.expectMarks("d.n skipped")
 
-	before := w.connector.Status().State.Schema
-	fromTopic := incremental.Request{Signal: w.parse("execute-snapshot", `{"data-collections":["d.u"]}`), Next: 1}
-	g.check(w.connector.inbox.Put(g.t.Context(), fromTopic))
-	w.await("the history entry", func() bool { return w.connector.Status().State.Schema > before })
-	w.expectWarning("", "")
-	w.restart("topic.prefix", "second")
-	w.expectWarning("", "")
-
-	for range 2 {
-		w.restart("topic.prefix", "third")
-		w.expectWarning("d.n, d.t, d.u", "")
-	}
-	w.send("log", `{"message":"dismiss missing rows"}`)
-	w.expectWarning("", "")
-	w.restart("topic.prefix", "third")
-	w.expectWarning("", "")
-}
-
-func TestMissingRows_IgnoresEarlierSnapshot(t *testing.T) {
-	var m incremental.MissingRows
-	id := schema.ID{Database: "d", Name: "t"}
-	queued := &event.Signals{Tables: []*event.Incremental{{ID: id, Signal: "earlier"}}}
-	m.Add(incremental.OmittedFromArchive, []schema.ID{id}, queued, func([]schema.ID) string { return "warning" })
-	if m.RecordSnapshot(id, "earlier"); m.Warning() == "" {
-		t.Error("a snapshot that began before the loss ended the warning")
-	}
-	if m.RecordSnapshot(id, "later"); m.Warning() != "" {
-		t.Error("a later snapshot did not end the warning")
-	}
+	w.restart()
+	w.expectMarks("d.n incomplete, d.n skipped, d.t incomplete, d.t skipped, d.u incomplete, d.u skipped")
 }
 
 func TestRestartSnapshots(t *testing.T) {

@@ -88,7 +88,7 @@ func (s Offsets) Reset(to Target, position event.Position) (event.State, error) 
 func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) ResetPlan {
 	warn := func(text string) { plan.Summary = strings.TrimSpace(plan.Summary + " Warning: " + text) }
 	last, next := s.lastState(), &plan.State
-	cancels := s.cancelsSignals(*next)
+	cancels := len(s.cancelledJobs(*next)) > 0
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
 	next.Signals = sealer.Seal(next.Signals)
 	kept := next.N == 0 || next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
@@ -136,9 +136,9 @@ func listUnfinished(p *event.Progress) string {
 	return message.List(names, maxSummaryNames)
 }
 
-// cancelsSignals reports whether the state after a reset lacks a requested snapshot. If raft and Kafka
+// cancelledJobs returns the requested snapshots that the state after a reset lacks. If raft and Kafka
 // conflict, only the later of their states may have the request.
-func (s Offsets) cancelsSignals(next event.State) bool {
+func (s Offsets) cancelledJobs(next event.State) []jobs.Job {
 	last, err := s.Next()
 	if err != nil {
 		if last = s.Raft.State; s.kafkaState().N > last.N {
@@ -152,9 +152,9 @@ func (s Offsets) cancelsSignals(next event.State) bool {
 	for _, j := range jobs.List(next.Signals) {
 		kept[jobs.Job{Signal: j.Signal, Table: j.Table}] = true
 	}
-	return slices.ContainsFunc(jobs.List(last.Signals), func(j jobs.Job) bool {
+	return slices.DeleteFunc(jobs.List(last.Signals), func(j jobs.Job) bool {
 		startsOver := j.Cause == jobs.Initial && next.Position.IsZero()
-		return !kept[jobs.Job{Signal: j.Signal, Table: j.Table}] && !j.IsPendingBackfill() && !startsOver
+		return kept[jobs.Job{Signal: j.Signal, Table: j.Table}] || j.IsPendingBackfill() || startsOver
 	})
 }
 

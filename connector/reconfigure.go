@@ -10,12 +10,12 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -50,7 +50,7 @@ type reconfiguration struct {
 	cfg          *config.Config
 	log          *zap.Logger
 	out          *output
-	missing      *incremental.MissingRows
+	filterUsed   func(context.Context, []mark.Output, *schema.Tracker) ([]mark.Output, error)
 	recorder     routing.Recorder
 	recordsLists bool // the schema history may contain lists
 	at           *startPoint
@@ -61,7 +61,7 @@ func (s *session) reconfigure(at *startPoint) *reconfiguration {
 	_, inMemory := s.deps.Store.(*Memory)
 	_, clustered := s.deps.Store.(Clustered)
 	return &reconfiguration{
-		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, missing: &s.inbox.Missing, at: at, queue: s.queueIn(&at.state),
+		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, filterUsed: s.filterUsed, at: at, queue: s.queueIn(&at.state),
 		recorder:     routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.out.guarantee.StoresState(), MaxBytes: maxRecordedBytes},
 		recordsLists: s.cfg.Snapshot.NewTables || clustered && s.out.isFinalized(),
 	}
@@ -140,6 +140,9 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.markReturnedContracts(ctx, history); err != nil {
+		return err
+	}
 	entries, err := r.at.setContracts(edited)
 	if err != nil {
 		return err
@@ -170,7 +173,7 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 	recorder, stored := r.recorder, r.at.tracker.Lists()
 	previous := recorder.Decode(stored)
 	next := recorder.NewRecord(previous)
-	if err := r.applyRouting(ctx, previous, &next); err != nil {
+	if err := r.applyRouting(ctx, previous); err != nil {
 		return err
 	}
 	current, err := recorder.Encode(&next)
@@ -195,7 +198,7 @@ func tableFields[T fmt.Stringer](ids []T) []zap.Field {
 }
 
 // handleAddedTables requests the backfill of the captured tables that the previous lists excluded. Without
-// cdcd.snapshot.new.tables it warns of them, because the check at the edit may have used an outdated state.
+// cdcd.snapshot.new.tables it marks them, because the check at the edit may have used an outdated state.
 func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) error {
 	previous, err := config.ParseLists(lists)
 	if err != nil {
@@ -213,12 +216,23 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	if err != nil && (isRetryable(err) || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
+	existing, omitted := routing.SelectAdded(r.cfg, previous.Table, ids)
+	if err := r.markReturned(ctx, slices.Concat(existing, omitted)); err != nil {
+		return err
+	}
 	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
-		if added, _ := routing.SelectAdded(r.cfg, previous.Table, ids); len(added) > 0 || err != nil {
-			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
+		if len(existing) > 0 || err != nil {
+			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(existing), zap.Error(err))...)
+			r.markUnpublished(ctx, existing, "the table was added without a snapshot")
 		}
 		return nil
 	}
+	r.backfillAdded(previous, ids)
+	return nil
+}
+
+// backfillAdded requests the backfill of the tables among ids that the previous lists excluded.
+func (r *reconfiguration) backfillAdded(previous *config.Filter, ids []schema.ID) {
 	// An unmatched entry may name a hidden table. The text of a reference must not be stored or logged.
 	if _, secret := r.cfg.Filter.Lists(); !secret {
 		for _, id := range r.cfg.Filter.WithoutContracts().Missing(ids) {
@@ -237,5 +251,4 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 		r.log.Info("backfilling added tables", tableFields(added)...)
 		r.queue.AddBackfills(added...)
 	}
-	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
 	"cdcd/internal/reset/rewind"
@@ -173,6 +174,7 @@ func (r *binlogReader) warnNotSnapshotted(u *binlog.SchemaError) {
 	if r.cfg.Snapshot.EverCopies() && r.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
 		r.log.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
 			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(r.cfg.Name, collectionPattern(u.Table))))
+		r.marks.Add(mark.Of(mark.Incomplete, u.Table).At(u.Group), "the table was unknown during the initial snapshot")
 	}
 }
 
@@ -196,6 +198,8 @@ func (r *binlogReader) shouldSkip(rows *event.Rows, err error) bool {
 	if mode == config.SkipOnFailure {
 		level = zap.InfoLevel
 	}
+	at := fmt.Sprintf("%s:%d", rows.Meta.File, rows.Meta.Pos)
+	r.marks.Add(mark.Cause{Reason: mark.Skipped, Tables: []schema.ID{rows.Table.ID}, Position: at, Recurs: true}, "a row event that cannot be read was skipped")
 	r.deps.Metrics.skipped.WithLabelValues(reason).Inc()
 	r.log.Log(level, "row event skipped: its changes are not published", zap.String("reason", reason),
 		zap.String("file", rows.Meta.File), zap.Uint64("pos", rows.Meta.Pos), zap.String("gtid", gtid.Of(rows.Meta)),

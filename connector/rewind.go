@@ -50,6 +50,7 @@ type ResetPlan struct {
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
 	Archived bool
 
+	lacksPosition  bool  // the server lacks transactions before the replaced position
 	fingerprintErr error // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }
 
@@ -142,7 +143,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		summary += " Warning: a restored primary may go undetected until the connector has read one of its transactions (" + err.Error() + ")."
 	}
-	return ResetPlan{State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary), fingerprintErr: err}, nil
+	return ResetPlan{State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary), fingerprintErr: err, lacksPosition: len(read) == 0 && !last.Position.IsZero()}, nil
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.
@@ -255,6 +256,11 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 	if last.Schema == 0 { // an operator set this position, and the connector has not read up to it
 		last.Position = event.Position{}
 	}
+	read, err := probe.validPositions(ctx, false, last.Position)
+	if err != nil {
+		return plan, err
+	}
+	plan.lacksPosition = len(read) == 0 && !last.Position.IsZero()
 	// Outside a list, another MariaDB server may be unrelated and reuse the sequence numbers.
 	plan.State.Signals, err = probe.signalsAfterReset(ctx, last, level, cfg.Servers != nil || cfg.Flavor == event.MySQL)
 	return plan, err

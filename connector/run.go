@@ -101,6 +101,7 @@ func (r *runner) run(ctx context.Context) error {
 		r.status.setPhase(Stopped, nil)
 		return nil // a requested stop is not an error
 	}
+	r.flushMarks(ctx)
 	return err
 }
 
@@ -178,6 +179,7 @@ func (r *runner) handleFailure(err error) (retryable bool) {
 	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
 		r.memory.rolledBack[undone.Group] = true
 	}
+	r.markFailure(err)
 	class, retryable := classifyError(err)
 	if r.cfg.Snapshot.StartsOver() && isPositionLost(err) && !r.memory.start.PositionLost {
 		r.memory.start.PositionLost, retryable = true, true

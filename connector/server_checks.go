@@ -71,7 +71,7 @@ func (s *session) addChecks(ctx context.Context, info source.ServerInfo, cfg *bi
 		return nil
 	}
 	tracker, err := s.newWarningTracker(ctx, info)
-	cfg.Tables, cfg.Marks = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}, s.marks
+	cfg.Tables, cfg.Marks = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log, s.marks)}, s.marks
 	return err
 }
 

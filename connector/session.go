@@ -66,9 +66,9 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
 		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
-	s.status.start.Store(new(p.Stored.Position))
+	s.status.start.Store(new(p.Stored))
 	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory
-	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Report: s.inbox.ReportOmitted}
+	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Marks: s.marks}
 	s.translator = translator{
 		cfg: &s.cfg, log: r.log, errant: r.selector.Errant, instance: r.memory.instance,
 		storesFingerprints: out.hasLevel(offsets.Level4) || out.guarantee.StoresState(),
@@ -79,7 +79,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 
 // queueIn returns the snapshot jobs of a state.
 func (s *session) queueIn(state *event.State) jobs.Queue {
-	return jobs.Queue{Log: s.log, Allows: s.backfill.Selects, CanSuspend: s.out.hasLevel(offsets.Level4)}.In(&state.Signals)
+	return jobs.Queue{Log: s.log, Marks: s.marks, Allows: s.backfill.Selects, CanSuspend: s.out.hasLevel(offsets.Level4)}.In(&state.Signals)
 }
 
 // outcome is the result of a phase that has not failed. The zero value continues the session. Any

@@ -62,11 +62,13 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	}
 	stored := Offsets{Connector: s.cfg.Name, Delivery: config.Disabled, Raft: Stored{State: last, Tables: last.Schema}}
 	plan := ResetPlan{State: offsets.Rebase(last, to.Position, offsets.Moved), Archived: len(to.Origins) > 0}
+	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
 	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
 	if ctx.Err() != nil {
 		return last, ctx.Err()
 	}
+	s.marks.Put(stored.Marks(ResetPlan{State: next, lacksPosition: plan.lacksPosition})...)
 	if plan.State.Schema == 0 {
 		s.log.Warn("cannot prove the table definitions at the signal's position", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil

@@ -154,10 +154,14 @@ func (s *session) runInitialSnapshot(ctx context.Context) (result outcome, err e
 	s.log.Info("starting the initial snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
 	s.at.snapshot.notices = s.initialNotices()
 	s.memory.start.ExactProgress = false
+	repair := s.beginRepair(s.listInitialJobs())
 	if result, err = s.publishSnapshotRows(ctx); err != nil {
 		return result, s.memory.retries.limit(addSnapshotFix(err, s.info), s.at.state.Snapshot.Rows)
 	}
 	if err := s.flushSnapshot(ctx, result); err != nil || result.restarts() {
+		return result, err
+	}
+	if err := s.endRepair(ctx, repair); err != nil {
 		return result, err
 	}
 	s.log.Info("initial snapshot completed", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.status.snapshot.Load().Status().Took()))

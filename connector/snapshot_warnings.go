@@ -8,8 +8,10 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -29,7 +31,7 @@ func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error 
 		if err := s.checkLastView(limited, &b); err == nil || ctx.Err() != nil || limited.Err() == nil {
 			return err
 		}
-		s.warnUnchecked(limited.Err())
+		s.warnUnchecked(limited.Err(), b.snapshot.hasTable)
 		return nil
 	}
 }
@@ -71,17 +73,17 @@ func (s *session) checkSwaps(ctx context.Context, b *startPoint, info source.Ser
 	if err == nil || !shouldAbortSnapshot(ctx, err) {
 		return err
 	}
-	s.warnUnchecked(err)
+	s.warnUnchecked(err, wasRead)
 	return nil
 }
 
-func (s *session) warnUnchecked(err error) {
-	s.log.Warn("cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
+func (s *session) warnUnchecked(err error, wasRead func(schema.ID) bool) {
+	s.marks.Warn(s.log, mark.Of(mark.Incomplete, routing.SelectIDs(s.marks.Tables(), wasRead)...), "cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
 		zap.String("fix", "if a table was renamed during the snapshot, run cdcd verify --repair"))
 }
 
 func (s *session) warnSwapped(id schema.ID) {
-	s.log.Warn("a table was replaced before a snapshot ended, so its topic may lack rows",
+	s.marks.Warn(s.log, mark.Of(mark.Incomplete, id), "a table was replaced before a snapshot ended, so its topic may lack rows",
 		zap.Stringer("table", id), zap.String("fix", "run cdcd verify --repair, or snapshot the table"))
 }
 
@@ -102,7 +104,7 @@ func (s *session) warnOmittedRows(p *event.Progress) {
 			continue
 		}
 		for _, id := range v.Omitted {
-			s.log.Warn("an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
+			s.marks.Warn(s.log, mark.Of(mark.Incomplete, id), "an option that drops changes was edited during the initial snapshot, so the topic of a table may lack rows",
 				zap.Stringer("table", id), zap.String("fix", "snapshot the table again"))
 		}
 	}

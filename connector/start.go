@@ -162,7 +162,7 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 		return nil
 	case plan.Initialize, plan.ReloadTables:
 		// Once the position is stored, the contracts must publish every row of these definitions.
-		steps = append(steps, s.checkContracts, s.storeInitialState, s.correctLabels, s.storeStartChanges)
+		steps = append(steps, s.checkContracts, s.markNewPosition, s.storeInitialState, s.correctLabels, s.storeStartChanges)
 	case plan.ResumeSnapshot:
 		steps = append(steps, s.correctLabels, s.checkContracts, s.storeStartChanges)
 	case plan.Resume:
@@ -173,6 +173,7 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 			return err
 		}
 	}
+	s.trackTables(b)
 	s.memory.start.Started, s.memory.start.PositionLost = true, false
 	s.memory.instance, s.translator.instance = b.instance, b.instance
 	for _, t := range s.memory.recovered {
@@ -194,7 +195,6 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 	if err != nil {
 		return err
 	}
-	s.trackTables(b)
 	if err := s.reconfigure(b).apply(ctx); err != nil || b.state.Split != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ type Status struct {
 	// captured tables. The connector keeps running, and moving it to another node would not
 	// help.
 	Unlogged error
-	// Incomplete is a warning that topics lack rows until an operator has snapshotted their tables.
+	// Incomplete is a warning that topics may differ from their tables, if the cluster cannot store marks.
 	Incomplete string
 	// LockWait is a warning that queries, such as those of a snapshot, wait for a table lock.
 	LockWait string
@@ -58,7 +58,7 @@ type Status struct {
 // Status returns the connector's current status.
 func (c *Connector) Status() Status {
 	s := c.status.get()
-	s.Incomplete, s.LockWait = c.inbox.Missing.Warning(), c.status.locks.Describe()
+	s.Incomplete, s.LockWait = c.describeUnstored(), c.status.locks.Describe()
 	s.Notifications = c.status.notifications.list()
 	if r := c.status.snapshot.Load(); r != nil {
 		s.Copy = new(r.Status())
@@ -72,9 +72,9 @@ type statusBoard struct {
 	notifications notificationBuffer
 	locks         source.LockWatch
 	stability     progress.Stability
-	snapshot      atomic.Pointer[snapshotRun]    // the latest snapshot in this process
-	start         atomic.Pointer[event.Position] // the position at which the latest session began
-	fenced        atomic.Bool                    // the open sink stores the state, and a takeover fences it
+	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
+	start         atomic.Pointer[event.State] // the state at which the latest session began
+	fenced        atomic.Bool                 // the open sink stores the state, and a takeover fences it
 
 	mu      sync.Mutex // guards current
 	current Status
@@ -86,12 +86,18 @@ func (b *statusBoard) get() Status {
 	return b.current
 }
 
+// lastState returns the newest durable state that this process knows.
+func (b *statusBoard) lastState() event.State {
+	state := b.get().State
+	if start := b.start.Load(); start != nil && start.N > state.N {
+		return *start
+	}
+	return state
+}
+
 // describePosition returns the last durable position, or "" if there is none.
 func (b *statusBoard) describePosition() string {
-	if at := b.get().State.Position; !at.IsZero() {
-		return at.String()
-	}
-	if at := b.start.Load(); at != nil && !at.IsZero() {
+	if at := b.lastState().Position; !at.IsZero() {
 		return at.String()
 	}
 	return ""

@@ -39,9 +39,6 @@ func (s *session) stream(ctx context.Context, streaming *atomic.Bool) (result ou
 		if err := s.loadBackfillTables(ctx); err != nil {
 			return result, err
 		}
-		if err := s.reconfigure(s.at).storeResolvedRouting(ctx); err != nil {
-			return result, err
-		}
 		streaming.Store(true)
 		s.log.Info("streaming", zap.Stringer("position", s.at.state.Position))
 		result, err = s.streamChanges(ctx, s.info, nil)
@@ -203,7 +200,7 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 	if err != nil {
 		return stream, err
 	}
-	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.log)
+	h.outputs, h.keys = s.newOutputs(), publish.NewKeyWatch(&s.cfg, s.encoder, s.log, s.marks)
 	h.initial = h.outputs.Initial(s.at.state.Signals)
 	h.verify = func(ctx context.Context) error {
 		if verified.Swap(true) {

@@ -69,7 +69,7 @@ type viewOpener struct {
 }
 
 func (s *session) newViewOpener() *viewOpener {
-	return &viewOpener{&s.cfg, s.log, s.rowCounts, s.tableBytes, &s.reader, s.out.hasLevel(offsets.Level4), publish.NewKeyWatch(&s.cfg, s.encoder, s.log)}
+	return &viewOpener{&s.cfg, s.log, s.rowCounts, s.tableBytes, &s.reader, s.out.hasLevel(offsets.Level4), publish.NewKeyWatch(&s.cfg, s.encoder, s.log, s.marks)}
 }
 
 // dialView opens one server connection for each snapshot thread.

@@ -18,6 +18,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
 
@@ -46,6 +47,7 @@ type offsetStore interface {
 	Load(ctx context.Context) (cluster.Stored, error)
 	Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error)
 	Reset(ctx context.Context, o offsets.Offset) error
+	UpdateMarks(ctx context.Context, u mark.Update) error
 	tableStore
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/property"
+	"cdcd/internal/mark"
 	"cdcd/internal/reset"
 	"cdcd/offsets"
 )
@@ -60,6 +61,11 @@ func (sc *StoredConnector) storePlan(ctx context.Context, plan connector.ResetPl
 	}
 	if err := putTables(ctx, sc.store, plan.Tables); err != nil {
 		return err
+	}
+	if marks := sc.offsets.Marks(plan); len(marks) > 0 && sc.level >= offsets.Level4 {
+		if err := sc.store.UpdateMarks(ctx, mark.Update{Put: marks}); err != nil {
+			return err
+		}
 	}
 	return sc.store.Reset(ctx, plan.State)
 }

@@ -147,9 +147,6 @@ func (e *Stream) applySignal(s signal.Signal) error {
 		// placeholders could expand to a huge string.
 		message := strings.ReplaceAll(jobs.TruncateForLog(a.Message), "{}", e.lastCommit.Position.String())
 		e.log.Info(jobs.TruncateForLog(message), zap.String("signal", jobs.TruncateForLog(s.ID)))
-		if a.Message == dismissMessage && e.inbox.Missing.Dismiss() {
-			e.movedResolved = true
-		}
 	case signal.SetPosition:
 		if s.ID != "" && !slices.Contains(e.signals.Moved, s.ID) {
 			e.moved = &MoveError{ID: s.ID, to: a}
@@ -346,9 +343,10 @@ func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) 
 	e.notify(t.Signal, event.ScanCompleted, data)
 	delete(e.attempts, t.ID)
 	e.cfg.Backfill.reexamine()
-	j, succeeded := jobs.OfChunks(t), e.queue.EndChunks(t, status, rows)
-	if succeeded && j.Cause == jobs.Signal && !j.IsConditional() && e.inbox.Missing.RecordSnapshot(t.ID, t.Signal) {
-		e.movedResolved = true
+	if e.queue.EndChunks(t, status, rows) {
+		if clearMarks := e.inbox.Marks.EndSnapshot(e.queue.Snapshot(jobs.OfChunks(t))); clearMarks != nil {
+			e.repaired = append(e.repaired, clearMarks)
+		}
 	}
 	if len(e.signals.Tables) == 0 {
 		e.notify(t.Signal, event.Completed, nil)

@@ -103,6 +103,9 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	if err != nil {
 		e.log.Warn("a table has no usable key for an incremental snapshot; set surrogate-key in the signal, or request a blocking snapshot", zap.Error(err))
 		e.reportNotStarted(err)
+		if j := jobs.OfChunks(t); t.Rows > 0 && !e.queue.Retries(j) {
+			e.queue.Mark("the table lost its key during an incremental snapshot", j)
+		}
 		e.completeTable(t, 0, "NO_PRIMARY_KEY")
 		return false
 	}
@@ -111,7 +114,9 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 		return true // the table waits until the stream reaches a definition that fits its contracts
 	}
 	inc = inc.WithFlavor(e.filePos.Flavor).WithOutputs(outputs)
-	e.orders[t.ID] = version
+	if e.orders[t.ID] = version; t.After == nil {
+		e.inbox.Marks.BeginSnapshot(e.queue.Snapshot(jobs.OfChunks(t)))
+	}
 	c := &pendingChunk{table: t, version: version, increment: inc, watermark: e.cfg.Marks.newID()}
 	ctx, c.cancel = context.WithCancel(ctx)
 	e.chunks = append(e.chunks, c)
@@ -218,6 +223,7 @@ func (e *Stream) finishChunk(c *pendingChunk) {
 // failTable logs err and removes a table from the queue.
 func (e *Stream) failTable(t *event.Incremental, err error) {
 	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", jobs.OfChunks(t)), zap.Error(err))
+	e.queue.Mark("an incremental snapshot failed", jobs.OfChunks(t))
 	if e.queue.Retries(jobs.OfChunks(t)) {
 		e.cfg.Backfill.Fail(t.ID, err)
 	}

@@ -42,8 +42,6 @@ type Inbox struct {
 	Flush func(context.Context) error
 	// Marks receives the snapshots that end early, and those that repair a topic. It may be nil.
 	Marks *mark.Recorder
-	// Missing holds the warnings that snapshots and log signals end.
-	Missing MissingRows
 
 	requests chan Request  // unbuffered, so that a completed send means the stream received it
 	commits  chan struct{} // holds a request for a commit

@@ -7,8 +7,8 @@ import (
 	"cdcd/connector/signal"
 )
 
-// ErrBlocking stops the stream for a blocking snapshot, for a backfill's table definitions, or to
-// store the end of the [MovedTopics] warning. It wraps io.EOF, so the items already read are still delivered.
+// ErrBlocking stops the stream for a blocking snapshot, or for a backfill's table definitions.
+// It wraps io.EOF, so the items already read are still delivered.
 var ErrBlocking = fmt.Errorf("binlog streaming stopped for a blocking snapshot: %w", io.EOF)
 
 // MoveError stops the stream for a signal that sets the binlog position. It wraps io.EOF, so

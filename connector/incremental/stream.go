@@ -15,6 +15,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/jobs"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
@@ -70,7 +71,7 @@ type Stream struct {
 	txnBegin        event.Begin     // the Begin of the open transaction
 	changes         []schema.Change // the table changes in the open transaction
 	moved           *MoveError      // a pending set-binlog-position signal, or nil
-	movedResolved   bool            // the stream must stop, so that the connector stores the end of the [MovedTopics] warning
+	repaired        []func()        // clear the marks of finished snapshots, after the next Commit
 	// orders holds the definition with which each table's last chunk was read, to detect DDL
 	// that changes the key order.
 	orders map[schema.ID]*schema.Table
@@ -171,7 +172,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	}
 	e.updateSignals(func(*event.Signals) {})
 	e.settled = e.signals
-	e.queue = jobs.Queue{Log: log, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
+	e.queue = jobs.Queue{Log: log, Marks: in.Marks, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
 	in.dropUnstored(e.signals.Taken)
 	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)
@@ -350,7 +351,7 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 		switch {
 		case e.moved != nil:
 			return e.moved
-		case len(e.signals.Blocking) > e.initialBlocking, e.needsDefinitions(), e.movedResolved:
+		case len(e.signals.Blocking) > e.initialBlocking, e.needsDefinitions():
 			return ErrBlocking
 		case len(e.barriers) > 0 && len(e.ready) == 0:
 			e.emitBarriers()
@@ -359,6 +360,10 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	}
 	e.lastCommit.Signals, e.emitted, e.settled = e.signals, e.signals, e.signals
 	e.ready = append(e.ready, e.lastCommit)
+	for _, clearMarks := range e.repaired {
+		e.ready = append(e.ready, &pipeline.Barrier{OnCommit: clearMarks, Done: make(chan struct{})})
+	}
+	e.repaired = nil
 	return nil
 }
 

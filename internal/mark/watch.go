@@ -60,7 +60,7 @@ func (s *storage) Ends() map[string]string {
 
 // FlushEnds stores the end offsets that no position has taken to raft.
 func (s *storage) FlushEnds(ctx context.Context, pull PullEnds) error {
-	for s.isDurable() {
+	for s.IsDurable() {
 		ends, onStored := pull(MaxEndsBytes)
 		if len(ends) == 0 {
 			break

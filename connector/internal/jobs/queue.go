@@ -7,12 +7,14 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 )
 
 // Queue changes the jobs of one connector state. Call [Queue.In] first. UpdateView and AdvanceView
 // need none of its fields.
 type Queue struct {
 	Log        *zap.Logger
+	Marks      *mark.Recorder            // may be nil
 	Allows     func(event.Backfill) bool // reports whether the configuration has a backfill
 	CanSuspend bool                      // the cluster can store [event.Signals.Suspended]
 
@@ -151,6 +153,7 @@ func (q Queue) AdvanceView(request event.Blocking, p *event.Progress) {
 func (q Queue) AbortView(cause error) (_ event.Backfill, waits bool) {
 	request := (*q.state).NextBlocking()
 	q.Log.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(cause))
+	q.Mark("a blocking snapshot was aborted", OfView(request)...)
 	q.removeView()
 	b, isBackfill := request.Backfills()
 	if waits = isBackfill && q.Allows(b); waits {
@@ -180,6 +183,9 @@ func (q Queue) Cancel(why Reason, match func(Job) bool, details ...zap.Field) []
 	cancelled := q.remove(match)
 	for part := range slices.Chunk(cancelled, perLine) {
 		q.Log.With(details...).Info(string(why), zap.Int("count", len(cancelled)), zap.Stringers("tables", part))
+	}
+	if why == Stopped || why == Reconfigured { // otherwise the table is gone, or Suspend has marked it
+		q.Mark(string(why), cancelled...)
 	}
 	return cancelled
 }

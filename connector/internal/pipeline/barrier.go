@@ -11,8 +11,9 @@ import (
 type Barrier struct {
 	event.Item // always nil; it makes Barrier an item
 
-	Repair *Repair       // written after the earlier items; may be nil
-	Done   chan struct{} // closed after the commit
+	Repair   *Repair       // written after the earlier items; may be nil
+	OnCommit func()        // called after the commit; may be nil
+	Done     chan struct{} // closed after the commit
 }
 
 func (p *pipeline) acceptBarrier(ctx context.Context, b *Barrier) error {
@@ -28,6 +29,9 @@ func (p *pipeline) acceptBarrier(ctx context.Context, b *Barrier) error {
 			return err
 		}
 		p.repairing = false
+	}
+	if b.OnCommit != nil {
+		b.OnCommit()
 	}
 	close(b.Done)
 	return nil

@@ -38,28 +38,30 @@ func SelectAdded(cfg *config.Config, wasCaptured func(schema.ID) bool, ids []sch
 	return added, skipped
 }
 
-// maxReplaced limits Record.Replaced.
-const maxReplaced = 4
-
-// CompareRecords is like [SelectMoved], for every routing in previous. Without cdcd.snapshot.new.tables,
-// it adds to next.Replaced each routing from which tables have moved.
-func (c Recorder) CompareRecords(ctx context.Context, previous Record, next *Record, tracker *schema.Tracker) (moved []*schema.Table, _ error) {
-	replaced := slices.Clone(previous.Replaced)
-	if previous.Routing != next.Routing {
-		replaced = append(replaced, previous.Routing)
-	}
-	for _, stored := range replaced {
-		tables, err := SelectMoved(ctx, c.Config, c.Decrypt(stored), tracker)
+// SelectPublished returns the tables among ids that a configuration in the schema history wrote to
+// their current topics.
+func (c Recorder) SelectPublished(ctx context.Context, history []*schema.Table, tracker *schema.Tracker, ids []schema.ID) []schema.ID {
+	published, movedFrom := map[schema.ID]bool{}, map[string][]*schema.Table{}
+	for _, entry := range history {
+		if entry.Lists == "" {
+			continue
+		}
+		record := c.Decode(entry.Lists)
+		lists, err := config.ParseLists(record.Lists)
 		if err != nil {
-			return nil, err
+			continue
 		}
-		if moved = append(moved, tables...); len(tables) > 0 && !c.Config.Snapshot.NewTables {
-			next.Replaced = append(next.Replaced, stored)
+		moved, ok := movedFrom[record.Routing]
+		if !ok {
+			moved, _ = SelectMoved(ctx, c.Config, c.Decrypt(record.Routing), tracker) // an unknown routing may be the same
+			movedFrom[record.Routing] = moved
+		}
+		for _, id := range ids {
+			_, differs := slices.BinarySearchFunc(moved, &schema.Table{ID: id}, compareNames)
+			published[id] = published[id] || !differs && lists.Table(id)
 		}
 	}
-	next.Replaced = next.Replaced[max(0, len(next.Replaced)-maxReplaced):]
-	slices.SortFunc(moved, compareNames)
-	return slices.CompactFunc(moved, func(a, b *schema.Table) bool { return a.ID == b.ID }), nil
+	return slices.DeleteFunc(slices.Clone(ids), func(id schema.ID) bool { return !published[id] })
 }
 
 // SelectMoved returns the tables that cfg writes to a topic to which the previous routing did not,

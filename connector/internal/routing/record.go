@@ -19,8 +19,6 @@ type Record struct {
 	Lists string
 	// Routing is the result of [config.Config.Routing], which may be encrypted, or "" if it is unknown.
 	Routing string
-	// Replaced holds earlier values of Routing, while their replacement waits for an operator's snapshot.
-	Replaced []string
 }
 
 // String returns the record before its encryption.
@@ -28,11 +26,7 @@ func (r Record) String() string {
 	if r.Routing == "" {
 		return r.Lists
 	}
-	text := r.Lists + "&routing=" + url.QueryEscape(r.Routing)
-	if len(r.Replaced) == 0 {
-		return text
-	}
-	return text + "&" + url.Values{"replaced": r.Replaced}.Encode()
+	return r.Lists + "&routing=" + url.QueryEscape(r.Routing)
 }
 
 // Recorder encodes and decodes the records of one connector.
@@ -49,7 +43,7 @@ func (c Recorder) Decode(stored string) Record {
 	text := c.Decrypt(stored)
 	lists, _, _ := strings.Cut(text, "&routing=")
 	values, _ := url.ParseQuery(text[len(lists):]) // Record.String wrote it
-	return Record{Lists: lists, Routing: values.Get("routing"), Replaced: values["replaced"]}
+	return Record{Lists: lists, Routing: values.Get("routing")}
 }
 
 // Decrypt returns "" if the key has changed.

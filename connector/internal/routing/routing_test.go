@@ -83,7 +83,6 @@ func TestSelectMoved(t *testing.T) {
 // Release 0.3 passes the whole entry to ParseLists.
 func TestRecord_RemainsReadableAsLists(t *testing.T) {
 	r := routing.Recorder{Config: parseConfig(t, "table.include.list", `d\.a`)}.NewRecord(routing.Record{})
-	r.Replaced = []string{"table.include.list=d.b"}
 	lists, err := config.ParseLists(r.String())
 	if err != nil || r.Routing == "" || !lists.Table(schema.ID{Database: "d", Name: "a"}) || lists.Table(schema.ID{Database: "d", Name: "b"}) {
 		t.Errorf("%s selects other tables: %v", r.String(), err)

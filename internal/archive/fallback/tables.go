@@ -1,7 +1,6 @@
 package fallback
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -19,8 +19,7 @@ import (
 type AddedTables struct {
 	// Backfill requests the backfill of a table, and reports whether that covers all its outputs.
 	Backfill func(schema.ID) bool
-	// Report receives the tables that get no backfill, and a function that returns their warning.
-	Report func(ids []schema.ID, describe func([]schema.ID) string)
+	Marks    *mark.Recorder
 
 	captured func(schema.ID) bool // the open chain's filter; nil if it is the connector's
 	since    event.Position       // the position at which the chain was opened
@@ -89,20 +88,8 @@ func (a *AddedTables) handleOmitted(log *zap.Logger, filter *config.Filter, ids 
 		}
 		a.omitted[id] = true
 	}
-	warnOmitted(log, backfilled, at, "wait for their backfill; "+repairAdvice)
-	warnOmitted(log, skipped, at, "snapshot them; "+repairAdvice)
-	if len(skipped) > 0 && a.Report != nil {
-		a.Report(skipped, describeOmitted)
-	}
-}
-
-func describeOmitted(ids []schema.ID) string {
-	const maxNamed = 5
-	names := strings.Join(sortNames(ids)[:min(len(ids), maxNamed)], ", ")
-	if len(ids) > maxNamed {
-		names += fmt.Sprintf(" and %d more", len(ids)-maxNamed)
-	}
-	return fmt.Sprintf("a part of the binlog archive lacked any changes of %s; snapshot these tables, and %s", names, repairAdvice)
+	a.warnOmitted(log, backfilled, at, "wait for their backfill; "+repairAdvice)
+	a.warnOmitted(log, skipped, at, "snapshot them; "+repairAdvice)
 }
 
 // listCaptured includes the tables whose definitions are unknown.
@@ -114,9 +101,9 @@ func listCaptured(filter *config.Filter, tracker *schema.Tracker) []schema.ID {
 	return slices.DeleteFunc(ids, func(id schema.ID) bool { return !filter.Table(id) })
 }
 
-func warnOmitted(log *zap.Logger, tables []schema.ID, at event.Position, fix string) {
+func (a *AddedTables) warnOmitted(log *zap.Logger, tables []schema.ID, at event.Position, fix string) {
 	if len(tables) > 0 {
-		log.Warn("the binlog archive has no rows of tables that the lists excluded at the time; any changes of them after this position are not published",
+		a.Marks.Warn(log, mark.Of(mark.Skipped, tables...).At(at.String()), "the binlog archive has no rows of tables that the lists excluded at the time; any changes of them after this position are not published",
 			append(logFields(tables, at), zap.String("fix", fix))...)
 	}
 }

@@ -113,6 +113,15 @@ func (h History) AddedBackfills(next []*contract.Contract, pending []event.Backf
 	return slices.DeleteFunc(added, func(b event.Backfill) bool { return slices.Contains(pending, b) })
 }
 
+// Published reports whether any run has written the topic of c, and whether c continues the last run. A
+// contract that is no stream must read the same table for that.
+func (h History) Published(c *contract.Contract) (published, continues bool) {
+	if old := findContract(h[0].Contracts, c.Topic); old != nil {
+		return true, c.Stream || slices.ContainsFunc(old.Sources[0].Tables, c.Sources[0].Matches)
+	}
+	return slices.ContainsFunc(h, func(r Revision) bool { return findContract(r.Contracts, c.Topic) != nil }), false
+}
+
 // isNewSource reports whether the last run lacked a source, did not backfill it, read it from another
 // table, or was still backfilling a table that it no longer names.
 func (h History) isNewSource(topic string, s *contract.Source, pending []event.Backfill) bool {

@@ -7,30 +7,32 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
 
-// KeyWatch warns once for each table about key changes for which a snapshot cannot compensate. Such a
+// KeyWatch marks a table, and warns once, after key changes for which a snapshot cannot compensate. Such a
 // row can leave the unread range, or free its record key for another row.
 type KeyWatch struct {
 	cfg     *config.Config
 	outputs *Outputs
 	log     *zap.Logger
+	marks   *mark.Recorder
 	warned  map[schema.ID]bool
 	written map[schema.ID]bool // the stream has published a change between two views
 }
 
 // NewKeyWatch returns a KeyWatch for one binlog dump.
-func NewKeyWatch(cfg *config.Config, encoder *format.Encoder, log *zap.Logger) *KeyWatch {
-	return &KeyWatch{cfg: cfg, outputs: NewOutputs(cfg, encoder), log: log, warned: map[schema.ID]bool{}, written: map[schema.ID]bool{}}
+func NewKeyWatch(cfg *config.Config, encoder *format.Encoder, log *zap.Logger, marks *mark.Recorder) *KeyWatch {
+	return &KeyWatch{cfg: cfg, outputs: NewOutputs(cfg, encoder), log: log, marks: marks, warned: map[schema.ID]bool{}, written: map[schema.ID]bool{}}
 }
 
 // Watches reports whether the changes of an excluded GTID source can harm the snapshot of a table.
 // With the table's key as the record key, a key change is a delete and an insert, and the
 // configuration drops both.
 func (w *KeyWatch) Watches(t *schema.Table) bool {
-	return !w.warned[t.ID] && (!w.cfg.Snapshot.Streams() || len(w.customKeyColumns(t)) > 0)
+	return !w.cfg.Snapshot.Streams() || len(w.customKeyColumns(t)) > 0
 }
 
 // customKeyColumns returns the columns of the record keys that may lack a part of the table's key.
@@ -73,12 +75,13 @@ func (w *KeyWatch) CheckStreamed(r *event.Rows) {
 	}
 	if w.written[t.ID] && (r.Op == event.Delete || updatesAny(r, key)) {
 		w.warned[t.ID] = true
-		w.log.Warn("a custom record key was freed between two views of a snapshot, so the topic of a table may lack rows",
+		w.marks.Warn(w.log, mark.Of(mark.Incomplete, t.ID), "a custom record key was freed between two views of a snapshot, so the topic of a table may lack rows",
 			zap.Stringer("table", t.ID), zap.String("fix", "if consumers identify rows by the record key, snapshot the table again"))
 	}
 }
 
 func (w *KeyWatch) warn(id schema.ID, fix string) {
+	w.marks.Add(mark.Cause{Reason: mark.Incomplete, Tables: []schema.ID{id}, Recurs: true}, "a key changed without a record during a snapshot")
 	if !w.warned[id] {
 		w.warned[id] = true
 		w.log.Warn("a key changed without a record during a snapshot, so the topic of a table may lack rows", zap.Stringer("table", id), zap.String("fix", fix))

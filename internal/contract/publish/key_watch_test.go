@@ -33,7 +33,7 @@ func newTestWatch(t *testing.T, options string) (*KeyWatch, *schema.Table, *obse
 		t.Fatal(err)
 	}
 	core, logs := observer.New(zap.WarnLevel)
-	return NewKeyWatch(cfg, encoder, zap.New(core)), tracker.Table(schema.ID{Database: "d", Name: "t"}), logs
+	return NewKeyWatch(cfg, encoder, zap.New(core), nil), tracker.Table(schema.ID{Database: "d", Name: "t"}), logs
 }
 
 func TestCustomKey_ContainsTableKey(t *testing.T) {
