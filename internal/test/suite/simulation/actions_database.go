@@ -86,6 +86,7 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		// The connector's own watermarks and a rotation can be undone too.
 		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
 			w.trace.count("effect", "undo")
+			w.ledger.touch("undo", "")
 			w.ledger.recordUndo(kept + 1)
 		}
 		if mayForgetPublished(w, kept) {

@@ -10,12 +10,14 @@ func ddlActions() []action {
 	return []action{
 		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
 		{name: "alter-key", weight: 2, args: table, run: inApplication(func(w *world, args arguments) { alterTable(w, arguments{args[0], "key"}) })},
+		{name: "alter-values", weight: 2, args: table, then: []string{"snapshot", "wait"}, run: inApplication(alterValues)},
+		{name: "replace", weight: 1, args: table, run: inApplication(replaceTable)},
 		{name: "hidden-alter", weight: 3, args: table, run: inApplication(alterWithoutLog)},
 		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
 		{name: "drop", weight: 1, args: table, then: []string{"create"}, run: inApplication(func(w *world, args arguments) { dropTable(w, args[0]) })},
 		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], createTable(args[0])) })},
-		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], retiredName(args[0])) })},
-		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, retiredName(args[0]), args[0]) })},
+		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], movedName(args[0])) })},
+		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, movedName(args[0]), args[0]) })},
 		{name: "swap", weight: 3, args: []argument{anyTable(), oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
 	}
 }
@@ -81,6 +83,9 @@ func swapTable(w *world, args arguments) {
 	dropTable(w, retired)
 	ensureTable(w, shadow, "CREATE TABLE "+shadow+" LIKE "+table)
 	w.app.change(written, shadow, func(stamp) []string { return []string{"INSERT INTO " + shadow + " SELECT * FROM " + table} })
+	if args[1] != "atomic" {
+		w.ledger.touch("slow-swap", table)
+	}
 	switch args[1] {
 	case "atomic":
 		w.app.operate(unlogged, []string{table, shadow, retired}, func(stamp) {
@@ -92,5 +97,27 @@ func swapTable(w *world, args arguments) {
 		dropTable(w, table)
 	}
 	renameTable(w, shadow, table)
+	dropTable(w, retired)
+}
+
+// alterValues gives every row another note.
+func alterValues(w *world, args arguments) {
+	w.app.change(unlogged, args[0], func(now stamp) []string {
+		return []string{fmt.Sprintf("ALTER TABLE %s DROP COLUMN note, ADD COLUMN note VARCHAR(4000) NOT NULL DEFAULT 'default %d'", args[0], now)}
+	})
+}
+
+// replaceTable gives the name of a table to one with other rows.
+func replaceTable(w *world, args arguments) {
+	table, other, retired := args[0], movedName(args[0]), retiredName(args[0])
+	if !w.app.exists(table) || w.app.exists(other) {
+		return
+	}
+	w.app.finish(table, "COMMIT")
+	ensureTable(w, other, "CREATE TABLE "+other+" LIKE "+table)
+	w.app.change(written, other, func(now stamp) []string { return []string{insertRows(other, now, idAt(1), idAt(keyRange-1))} })
+	w.app.operate(unlogged, []string{table, other, retired}, func(stamp) {
+		w.app.exec(fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, retired, other))
+	})
 	dropTable(w, retired)
 }

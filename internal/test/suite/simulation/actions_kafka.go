@@ -1,11 +1,6 @@
 package simulation
 
-import (
-	"maps"
-	"slices"
-
-	"cdcd/sink/target"
-)
+import "cdcd/sink/target"
 
 func kafkaFaults() []action {
 	copyKind := []argument{oneOf("backup", "mirror", "mirror-without-state")}
@@ -18,14 +13,12 @@ func kafkaFaults() []action {
 }
 
 func loseTopic(w *world, args arguments) {
-	if topic := w.cluster.settings.changeTopic(args[0]); w.broker.cluster.DeleteTopic(topic) == nil {
-		w.ledger.except(lostRecords, excuse{topic: topic})
-	}
+	_ = w.broker.cluster.DeleteTopic(w.cluster.settings.changeTopic(args[0])) // it may not exist
 }
 
 func loseStateTopic(w *world, _ arguments) {
 	if w.broker.cluster.DeleteTopic(target.StateTopic(connectorName)) == nil && w.cluster.raft.stored().State.Position.IsZero() {
-		w.ledger.except(lostPosition, excuse{through: untilNextStart})
+		losePosition(w)
 	}
 }
 
@@ -45,24 +38,9 @@ func switchKafka(w *world, args arguments) {
 	if state, ok := current[stateTopic]; ok && args[0] == "mirror" {
 		kept[stateTopic] = state
 	}
-	excuseLostRecords(w, kept, current)
-	w.ledger.except(lostRequests, excuse{})
+	w.ledger.grant(excuse{source: "fault switch-kafka", defects: unfinished}) // the copy may lack the state with a signal
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, &w.network.Network, id, kept), nil
 	w.operator.onMirror = true
 	w.cluster.startNode(w.ctx)
-}
-
-// excuseLostRecords excuses the losses that cdcd cannot notice, and the snapshot rows, which no rewind repeats.
-func excuseLostRecords(w *world, kept, current map[string]topicCopy) {
-	if w.trace.occurred("option", "delivery=at-least-once") || !w.cluster.raft.stored().Fenced {
-		w.ledger.except(lostRecords, excuse{through: untilNextStart})
-	}
-	for topic := range allOutputs() {
-		records := current[topic].records
-		lost := decodeRecords(records[min(len(kept[topic].records), len(records)):])
-		if slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(lost))...), func(r record) bool { return r.op == "r" }) {
-			w.ledger.except(lostRecords, excuse{topic: topic})
-		}
-	}
 }

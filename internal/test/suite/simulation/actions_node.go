@@ -23,9 +23,9 @@ func nodeFaults() []action {
 			w.network.disturb(args[0], simnet.Link{Delay: args.duration(1)}, 10*time.Second)
 		}},
 		{name: "lose-quorum", weight: 2, args: []argument{durationUpTo(10 * time.Second)}, run: func(w *world, args arguments) { w.cluster.raft.loseQuorum(args.duration(0)) }},
-		{name: "lose-data-dir", weight: 2, run: unadvised(func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) })},
+		{name: "lose-data-dir", weight: 2, run: func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) }},
 		{name: "backup-data-dir", weight: 1, then: []string{"restore-data-dir"}, run: func(w *world, _ arguments) { w.raftCopy = w.cluster.raft.clone() }},
-		{name: "restore-data-dir", run: unadvised(restoreDataDir)},
+		{name: "restore-data-dir", run: restoreDataDir},
 	}
 }
 
@@ -44,8 +44,18 @@ func restoreDataDir(w *world, _ arguments) {
 func replaceRaft(w *world, r *raft) {
 	stored := w.cluster.raft.stored()
 	if !stored.Fenced || w.cluster.settings["delivery"] == "at-least-once" || w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
-		w.trace.count("effect", string(lostPosition))
-		w.ledger.except(lostPosition, excuse{through: untilNextStart})
+		losePosition(w)
 	}
 	restartOn(w, r)
+}
+
+const lostPosition = "lost-position"
+
+// losePosition is called if the only copy of the connector's state is lost or replaced. The connector
+// then starts over or rewinds, and forgets its signals.
+func losePosition(w *world) {
+	w.trace.count("effect", lostPosition)
+	w.ledger.touch(lostPosition, "")
+	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished, through: untilNextStart})
+	w.ledger.hideUndo()
 }

@@ -18,7 +18,7 @@ func operatorActions() []action {
 	}
 	edit := func(w *world, args arguments) { w.operator.edit(args[0]) }
 	resume, maybeRevert := []string{"resume"}, []string{"revert", "wait"}
-	anyDDL := []string{"alter", "alter-key", "hidden-alter", "truncate", "drop", "rename", "swap"}
+	anyDDL := []string{"alter", "alter-values", "replace", "alter-key", "hidden-alter", "truncate", "drop", "rename", "swap"}
 	snapshot := []argument{anyTable(), oneOf("incremental", "blocking"), oneOf("all", "all", "conditional")}
 	return []action{
 		{name: "wait", run: func(*world, arguments) {}},
@@ -41,6 +41,7 @@ func operatorActions() []action {
 		{name: "signal-row", weight: 3, args: snapshot, needs: settings.hasSignalTable, run: insertSignal},
 		{name: "pause-snapshot", weight: 1, then: []string{"resume-snapshot"}, run: send("pause-snapshot")},
 		{name: "resume-snapshot", run: send("resume-snapshot")},
+		{name: "dismiss", weight: 2, run: dismissMarks},
 		{name: "stop-snapshot", weight: 1, run: send("stop-snapshot")},
 	}
 }

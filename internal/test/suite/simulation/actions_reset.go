@@ -15,23 +15,13 @@ import (
 func resetActions() []action {
 	operationsAgo := []argument{numberBelow(6)}
 	return []action{
-		{name: "reset", weight: 4, args: []argument{oneOf("last", "last", "kafka", "now")}, run: unadvised(func(w *world, args arguments) { w.operator.reset(connector.Target(args[0])) })},
-		{name: "rewind", weight: 2, args: operationsAgo, run: unadvised(func(w *world, args arguments) { rewindTo(w, w.journal.recent(args.number(0))) })},
-		{name: "seek", weight: 2, args: operationsAgo, run: unadvised(seekPosition)},
+		{name: "reset", weight: 4, args: []argument{oneOf("last", "last", "kafka", "now")}, run: func(w *world, args arguments) { w.operator.reset(connector.Target(args[0])) }},
+		{name: "rewind", weight: 2, args: operationsAgo, run: func(w *world, args arguments) { rewindTo(w, w.journal.recent(args.number(0))) }},
+		{name: "seek", weight: 2, args: operationsAgo, run: seekPosition},
 		{name: "set-position", weight: 1, args: operationsAgo, run: signalPosition},
 		// The next reset or schema set is killed this long after its first write.
 		{name: "kill-command", weight: 3, args: []argument{oneOf("1ms", "2ms", "3ms")}, then: []string{"remedy"}, run: func(w *world, args arguments) { w.operator.killAfter = args.duration(0) }},
 		{name: "remedy", weight: 6, run: func(w *world, _ arguments) { applyRemedy(w) }},
-	}
-}
-
-// unadvised marks an action that overrides the advice of an error about a Kafka mirror.
-func unadvised(run func(*world, arguments)) func(*world, arguments) {
-	return func(w *world, args arguments) {
-		if w.operator.onMirror {
-			w.ledger.except(lostRecords, excuse{})
-		}
-		run(w, args)
 	}
 }
 
@@ -51,6 +41,7 @@ func signalPosition(w *world, args arguments) {
 	if file, offset, _ := strings.Cut(o.position, ":"); !w.db.gtids {
 		data = fmt.Sprintf(`{"binlog_filename": %q, "binlog_position": %s}`, file, offset)
 	}
+	w.ledger.touch("moved", "")
 	w.operator.excuseMove(w.cluster.raft.stored().State.Position, o.stamp)
 	w.operator.signal("set-binlog-position", data, nil)
 }

@@ -21,7 +21,7 @@ func audit(w *world) {
 	w.cluster.observer.excuseDelivery(w.cluster.settings)
 	current := w.cluster.settings.outputs()
 	for topic, table := range allOutputs() {
-		if current[topic] != "" {
+		if current[topic] != "" && !isHelper(table) {
 			w.trace.result.topics[topic] = auditTopic(w, topic, table)
 			continue
 		}
@@ -49,7 +49,7 @@ func rowChecks(w *world, topic, table string) map[int64]rowCheck {
 }
 
 func auditRecords(w *world, topic string, id int64, c rowCheck) {
-	if c.hasWrongValue() && !w.trace.occurred("effect", "erased-ddl") { // see undetected-restore in docs/internals/simulation.md
+	if c.hasWrongValue() && !w.trace.occurred("effect", "erased-ddl") { // see "Limits" in docs/internals/simulation.md
 		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
 	}
 	var overlap time.Duration
@@ -63,15 +63,15 @@ func auditRecords(w *world, topic string, id int64, c rowCheck) {
 	}
 }
 
-func auditTopic(w *world, topic, table string) (verdict string) {
+func auditTopic(w *world, topic, table string) string {
 	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
-	verdict = topicEqual
+	verdict, marked := topicEqual, markedDefects(w, topic)
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
 		auditRecords(w, topic, id, c)
 		findings := c.compareLast()
 		if findings != nil {
-			verdict = topicExcused
+			verdict, findings[0].unmarked = topicExcused, findings[0].defect&marked == 0
 		}
 		findings = append(findings, c.compareSequence()...)
 		if w.trace.occurred("effect", "erased-ddl") && slices.ContainsFunc(findings, isUnknownChange) {
@@ -85,7 +85,7 @@ func auditTopic(w *world, topic, table string) (verdict string) {
 			if source := w.ledger.findExcuse(f); source != "" {
 				w.trace.count("excuse", source)
 			} else {
-				w.trace.violate(f.defect.String(), "topic %s, key %d, operation %d: %s", topic, id-firstID, f.stamp, c)
+				w.trace.violate(f.defect.String(), "topic %s, key %d, operation %d, unmarked=%t: %s", topic, id-firstID, f.stamp, f.unmarked, c)
 			}
 		}
 	}

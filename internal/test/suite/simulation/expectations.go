@@ -23,6 +23,7 @@ func expectations() []action {
 		{name: "expect-partial", args: []argument{anyTable()}, run: expectPartial},
 		{name: "expect-read-once", args: []argument{anyTable()}, run: expectReadOnce},
 		{name: "expect-records", takesText: true, run: expectRecords},
+		{name: "expect-marks", takesText: true, run: expectMarks},
 		{name: "await-status", takesText: true, run: awaitStatus},
 		{name: "expect-status", takesText: true, run: expectStatus},
 		{name: "expect-log", takesText: true, run: func(w *world, args arguments) { expectLogged(w, args[0], true) }},

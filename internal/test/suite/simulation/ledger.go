@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"cdcd/internal/mark"
 )
 
 // defect is a set of ways in which a topic can be wrong.
@@ -31,11 +34,14 @@ func (d defect) String() string {
 	}[d&-d]
 }
 
-// excuse permits defects, because cdcd has reported them or an exception applies. It covers only the
+// excuse permits defects, because cdcd has reported them or the operator has chosen them. It covers only the
 // operations up to its creation, so the topic must still receive all later changes.
 type excuse struct {
 	source  string
 	defects defect
+	// accepted is set if a topic may differ from its table without a mark in raft. That applies to
+	// everything before finalize.
+	accepted bool
 	// These fields limit the excuse if they are set.
 	table, topic string
 	id           int64
@@ -59,12 +65,13 @@ type finding struct {
 	conditional  bool      // that snapshot has a condition
 	stamp        stamp     // the operation whose change is affected
 	last         stamp     // the later operation, if any, that committed or restored that change
+	unmarked     bool      // the topic differs from its table, and no mark in raft admits that
 	since        time.Time // only later excuses apply
 }
 
 func (e excuse) covers(f finding) bool {
 	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal) && matches(e.conditional, f.conditional)
-	return inScope && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
+	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
 }
 
 // matches reports whether a limit is unset or equals v.
@@ -87,7 +94,10 @@ type ledger struct {
 	journal *journal
 	trace   *trace
 
+	finalized atomic.Bool
+
 	mu          sync.Mutex
+	touches     []touch
 	excuses     []excuse
 	obligations []obligation
 	undoneFrom  stamp // the first operation that was undone since the connector last started over, or 0
@@ -128,6 +138,7 @@ func (l *ledger) excuseSkip(from, through stamp) {
 }
 
 func (l *ledger) grant(e excuse) {
+	e.accepted = e.accepted || !l.finalized.Load()
 	if e.granted = time.Now(); e.through == 0 {
 		e.through = l.journal.stamp()
 	}
@@ -136,10 +147,21 @@ func (l *ledger) grant(e excuse) {
 	l.excuses = append(l.excuses, e)
 }
 
-// except applies an exception within the limits of scope.
-func (l *ledger) except(name exception, scope excuse) {
-	scope.source, scope.defects = "exception "+string(name), exceptions()[name]
-	l.grant(scope)
+// touch is an action or effect that may justify a mark. table is "" if it concerns all tables.
+type touch struct{ cause, table string }
+
+func (l *ledger) touch(cause, table string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.touches = append(l.touches, touch{cause, table})
+}
+
+func (l *ledger) wasTouched(o mark.Output, causes []string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.touches, func(t touch) bool {
+		return slices.Contains(causes, t.cause) && (matches(t.table, o.Table.String()) || movedName(t.table) == o.Table.String())
+	})
 }
 
 // recordUndo notes that the operations from a given one were undone.
@@ -166,7 +188,7 @@ func (l *ledger) hideUndo() bool {
 	}
 	l.recordUndo(from)
 	l.trace.count("effect", "hidden-undo") // the connector may skip DDL
-	l.except(undetectedRestore, excuse{from: from, through: untilNextStart})
+	l.grant(excuse{source: "undetectable restore", accepted: true, defects: lacksChanges | repeat, from: from, through: untilNextStart})
 	return true
 }
 

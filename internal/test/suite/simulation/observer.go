@@ -58,7 +58,7 @@ func (o *observer) hasLogged(text string) bool {
 func (o *observer) onLog(source string, e entry) {
 	o.mu.Lock()
 	o.logged = append(o.logged, e.text)
-	mode := lastOf(o.starts).settings["snapshot"]
+	s := lastOf(o.starts).settings
 	o.mu.Unlock()
 	o.trace.printf("%s: %s", source, e.text)
 	o.trace.checkNoRowValues("the log", e.text)
@@ -72,19 +72,22 @@ func (o *observer) onLog(source string, e entry) {
 		o.trace.expire("effect", "hidden-undo")
 	}
 	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
+		o.ledger.touch("started-over", "")
 		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
 	}
 	if e.message == "starting the initial snapshot" && o.trace.occurred("action", "alter-key") && o.trace.occurred("snapshot", "resumed") {
-		o.ledger.except(reorderedSnapshot, excuse{})
+		o.excuseReplay("")
 	}
-	if e.message == "starting the initial snapshot" && mode == "initial_only" { // it publishes the rows that changed while its view opened
+	if e.message == "starting the initial snapshot" && s["snapshot"] == "initial_only" { // it publishes the rows that changed while its view opened
 		o.ledger.grant(excuse{source: "option snapshot=initial_only", defects: repeat})
 	}
 	if e.message == "backfilling a renamed table" && o.trace.occurred("snapshot", "resumed") {
-		o.ledger.except(reorderedSnapshot, excuse{topic: contractTopic})
+		o.excuseReplay(contractTopic)
 	}
-	if strings.Contains(e.text, renameWarning) {
-		o.ledger.except(renamedFromCaptured, excuse{table: nextName(e.field("table"))})
+	if e.message == markedMessage {
+		for _, key := range parseMarks(e) {
+			o.onMark(s, key, e.field("cause"))
+		}
 	}
 	for _, r := range reports() {
 		if strings.Contains(e.text, r.phrase) {
@@ -131,16 +134,24 @@ func (o *observer) onStart(s settings) {
 		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
 	}
 	if s["snapshot"] == "always" {
-		o.ledger.grant(excuse{source: "option snapshot=always", defects: lacksDeletes | repeat, through: untilNextStart})
+		o.ledger.touch("started-over", "")
+		o.ledger.grant(excuse{source: "option snapshot=always", defects: repeat, through: untilNextStart})
 	}
 	for topic := range outputs {
 		if previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
-			o.ledger.except(uncapturedDeletes, excuse{topic: topic})
+			if o.trace.occurred("option", "level=1", "level=2") {
+				o.ledger.grant(excuse{source: "edit below level 3", accepted: true, defects: lacksDeletes | unfinished, topic: topic})
+			}
 			if o.trace.occurred("snapshot", "resumed") {
-				o.ledger.except(reorderedSnapshot, excuse{topic: topic})
+				o.excuseReplay(topic)
 			}
 		}
 	}
+}
+
+// excuseReplay excuses the changes that the stream repeats if a resumed initial snapshot restarts a table.
+func (o *observer) excuseReplay(topic string) {
+	o.ledger.grant(excuse{source: "restarted snapshot", defects: repeat, topic: topic})
 }
 
 // excuseDelivery excuses the repeats of a connector that has run with some settings until now.
@@ -161,7 +172,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 		o.trace.count("snapshot", "resumed")
 	}
 	if stored.Position.IsZero() && s["snapshot"] == "no_data" {
-		o.ledger.grant(excuse{source: "option snapshot=no_data", defects: lacksChanges | unfinished, through: untilNextStart})
+		o.ledger.grant(excuse{source: "option snapshot=no_data", accepted: true, defects: missing | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
 		o.position.Store(&state.Position)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -70,13 +71,31 @@ func (o *operator) apply(next settings) {
 		o.print(addedTablesWarning, zap.Strings("tables", tables))
 	}
 	if raft := o.cluster.raft; raft.level() < offsets.Level3 && raft.stored().State.Position.IsZero() {
-		o.ledger.except(uncheckedEdit, excuse{through: untilNextStart})
+		o.ledger.grant(excuse{source: "edit below level 3", defects: lacksRows, through: untilNextStart})
 	}
-	if o.onMirror && next["delivery"] == "at-least-once" { // the connector no longer reads the state topic
-		o.ledger.except(lostRecords, excuse{})
-	}
+	o.touchEdited(o.cluster.settings, next)
 	o.previous, o.cluster.settings = o.cluster.settings, next
 	o.cluster.reconcile(o.ctx)
+}
+
+// touchEdited records the effects of an edit that may justify a mark.
+func (o *operator) touchEdited(before, after settings) {
+	previous := before.outputs()
+	for topic, table := range after.outputs() {
+		if previous[topic] != "" {
+			continue
+		}
+		o.ledger.touch("added", table)
+		if o.cluster.observer.wasOutput(topic, time.Time{}, time.Now()) {
+			o.ledger.touch("returned", table)
+		}
+		if before.isOn("archive") || o.ledger.trace.occurred("option", "archive=on") {
+			o.ledger.touch("archive-lacks", table)
+		}
+	}
+	if before["drops"] != after["drops"] || before["sources"] != after["sources"] {
+		o.ledger.touch("snapshot-edited", "")
+	}
 }
 
 // findAddedTables returns the tables whose existing rows an edit leaves unpublished.
@@ -130,6 +149,7 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	e, err := makePlan(planner)
 	if err == nil {
 		e.plan = planner.Offsets.Seal(e.plan, c.key, planner.Level)
+		e.marks = planner.Offsets.Marks(e.plan)
 		err = o.openStore().edit(o.ctx, e, planner.Offsets.Above())
 	}
 	if c.raft.stored().Writer <= planner.Offsets.Raft.Session {
@@ -137,6 +157,13 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 		return false
 	}
 	o.print(command, zap.String("summary", e.plan.Summary))
+	if !strings.HasPrefix(command, "schema set") {
+		o.ledger.touch("moved", "")
+	}
+	for _, m := range e.marks {
+		o.print("marked " + m.Output.String() + " " + string(m.Reason))
+		c.observer.onMark(c.settings, m.Key, m.Cause)
+	}
 	before, err := planner.Offsets.Next()
 	if err != nil {
 		before = planner.Offsets.Raft.State
@@ -173,14 +200,10 @@ func (o *operator) reset(to connector.Target) bool { return o.resetAfter(to, 0) 
 // resetAfter is like reset for any target. It excuses the consequences that the command prints.
 // skipped is the last operation before the target.
 func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
-	done := o.editState("reset to "+string(to), func(p reset.Planner) (edit, error) {
+	return o.editState("reset to "+string(to), func(p reset.Planner) (edit, error) {
 		plan, err := p.Plan(o.ctx, to)
 		return edit{plan: plan, skipped: skipped}, err
 	})
-	if done && to == connector.ToNow {
-		o.ledger.grant(excuse{source: "command reset to now", defects: lacksDeletes, through: untilNextStart})
-	}
-	return done
 }
 
 // excuseMove excuses the effects of a move from a position to after an operation. That is 0 if the
@@ -193,7 +216,7 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
-		o.ledger.grant(excuse{source: "command start at a position", defects: anyDefect})
+		o.ledger.grant(excuse{source: "command start at a position", accepted: true, defects: anyDefect})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
 		o.ledger.excuseSkip(max(unread.stamp, setupStamp+1), skipped)
@@ -219,5 +242,6 @@ func (o *operator) setSchema(id schema.ID, from, definition string) {
 // finalize runs cdcd cluster finalize.
 func (o *operator) finalize() {
 	check(o.cluster.raft.apply(offsets.SetLevel{Level: offsets.Newest}))
+	o.ledger.finalized.Store(true)
 	o.cluster.settings = must(o.cluster.settings.with(fmt.Sprintf("level=%d", offsets.Newest)))
 }

@@ -13,19 +13,20 @@ import (
 	"cdcd/schema"
 )
 
-// repairTopics runs the last step of each remedy, cdcd verify --repair, on the topics that differ. Each
-// must then equal its table, unless the command reports that it does not.
+// repairTopics runs the last step of each remedy, cdcd verify --repair, on the topics that differ or are
+// marked. Each must then equal its table and have no mark, unless the command reports that it does not.
 func repairTopics(w *world) {
 	s := w.cluster.settings
 	var tables []string
 	for topic, table := range s.outputs() {
-		if w.trace.result.topics[topic] == topicExcused && w.app.exists(table) {
+		if (w.trace.result.topics[topic] == topicExcused || markedDefects(w, topic) != 0) && w.app.exists(table) {
 			tables = append(tables, table)
 		}
 	}
 	if !s.isOn("repair") || tables == nil {
 		return
 	}
+	w.ledger.touch("verify", "")
 	for _, result := range runVerify(w.operator, tables).Results {
 		w.trace.printf("verify: %+v", *result)
 		if result.Skipped != "" || result.Counts.Total() > 0 {
@@ -33,6 +34,9 @@ func repairTopics(w *world) {
 			continue
 		}
 		w.trace.count("repair", "complete")
+		if markedDefects(w, result.Topic) != 0 {
+			w.trace.violate("mark after a repair", "topic %s: %+v", result.Topic, w.cluster.raft.marks())
+		}
 		for id, c := range rowChecks(w, result.Topic, result.Table) {
 			if c.compareLast() != nil {
 				w.trace.violate("wrong after a repair", "topic %s, key %d: %s", result.Topic, id-firstID, c)

@@ -41,7 +41,7 @@ func stops() []stop {
 		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "hidden-undo", "statement-format", "seek", "set-position", "snapshot=recovery", "tracking-edited"}},
 		{phrase: "the state topic holds no position", causes: []string{"lose-state-topic", "switch-kafka"}},
 		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
-		{phrase: "is older than the one in raft", causes: []string{"switch-kafka", string(lostPosition)}},
+		{phrase: "is older than the one in raft", causes: []string{"switch-kafka", lostPosition}},
 		{phrase: "the state topic belongs to another cluster", causes: []string{"switch-kafka"}},
 		{phrase: "an unknown session has written", causes: []string{"restore-data-dir", "lose-data-dir"}},
 		{phrase: "the offsets were reset to the position in Kafka", causes: []string{"delivery=at-least-once"}},

@@ -41,7 +41,7 @@ func baseTables() []string { return []string{contractTable, "shop.items", keyles
 // allTables includes the names that renames and swaps use.
 func allTables() (names []string) {
 	for _, table := range baseTables() {
-		names = append(names, table, shadowName(table), retiredName(table))
+		names = append(names, table, movedName(table), shadowName(table), retiredName(table))
 	}
 	return names
 }
@@ -50,15 +50,11 @@ func allTables() (names []string) {
 func shadowName(table string) string  { return strings.Replace(table, ".", "._", 1) + "_new" }
 func retiredName(table string) string { return strings.Replace(table, ".", "._", 1) + "_old" }
 
-// nextName returns the name to which the application renames a table.
-func nextName(name string) string {
-	for _, table := range baseTables() {
-		if name == shadowName(table) || name == retiredName(table) {
-			return table
-		}
-	}
-	return retiredName(name)
-}
+// isHelper reports whether a table has one of those names. Its topic gets no mark.
+func isHelper(table string) bool { return strings.Contains(table, "._") }
+
+// movedName returns the name to which the application renames a table.
+func movedName(table string) string { return table + "_moved" }
 
 func createTable(table string) string {
 	key := ", PRIMARY KEY (id)"

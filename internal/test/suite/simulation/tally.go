@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// tally counts the runs in which each option, action, stop, report and excuse occurred.
+// tally counts the runs in which each option, action, stop, report, mark and excuse occurred.
 type tally map[string]int
 
 // newTally lists everything that can occur, so that a dead branch shows as 0.
@@ -30,8 +30,8 @@ func newTally() tally {
 	for _, r := range reports() {
 		t["report "+r.phrase] = 0
 	}
-	for name := range exceptions() {
-		t["excuse exception "+string(name)] = 0
+	for reason := range markRules() {
+		t["mark "+string(reason)] = 0
 	}
 	return t
 }

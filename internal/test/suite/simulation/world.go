@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"cdcd/internal/test/env/virtual"
+	"cdcd/offsets"
 )
 
 // maxRunTime is the virtual time after which a run is considered to hang.
@@ -67,6 +69,7 @@ func run(t *testing.T, s scenario, start backend) (r result) {
 func openWorld(ctx context.Context, s settings, start backend, t *trace, dir string) *world {
 	w := &world{ctx: ctx, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
 	w.ledger = &ledger{journal: w.journal, trace: w.trace}
+	w.ledger.finalized.Store(s.level() == offsets.Newest)
 	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
 	w.app = startApplication(ctx, w.db, w.journal, t)
 	w.app.submit(w.app.setUp)
@@ -86,11 +89,21 @@ func (w *world) play(steps []step) {
 		if a, _ := findAction(s.action); a.appliesTo(w.cluster.settings) {
 			w.trace.printf("STEP %s", s)
 			w.trace.count("action", a.name)
+			w.ledger.touch(a.name, subjectOf(s))
 			a.run(w, s.args)
 		} else {
 			w.trace.printf("SKIPPED %s: it does not apply to the options", s)
 		}
 	}
+}
+
+// subjectOf returns the only table that a step can affect, or "". cdcd does not know the tables of an XA
+// branch that precedes its start.
+func subjectOf(s step) string {
+	if len(s.args) == 0 || !slices.Contains(baseTables(), s.args[0]) || s.action == "prepare" {
+		return ""
+	}
+	return s.args[0]
 }
 
 func (w *world) close() {
