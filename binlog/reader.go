@@ -68,6 +68,7 @@ type readerConfig struct {
 	tagger      *tagger     // extracts sqlcommenter tags; nil disables them
 	logger      *zap.Logger // nil disables logging
 	marks       *mark.Recorder
+	cascades    Cascades // may be nil
 
 	// lastFile identifies the binlog file that was read last, so that a binlog reset is
 	// detected after a reconnect. It is nil when reading local files.

@@ -29,7 +29,8 @@ type tableBinding struct {
 	err    error // why rows of a captured table cannot be read
 	// mayLackImages is set for a table with only generated columns, which MariaDB 11.8 omits from deletes.
 	mayLackImages bool
-	warned        bool // warnEmptyImages has logged the table
+	warned        bool            // warnEmptyImages has logged the table
+	updates       *updateComparer // nil unless updates of the table cascade
 }
 
 func (r *reader) onTableMap(body []byte) error {
@@ -162,7 +163,10 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	} else {
 		r.witness.AddEvent(witness.Uncaptured, h.Timestamp, body)
 	}
-	switch held.binding = b; {
+	if held.binding = b; r.cfg.cascades != nil {
+		r.checkCascades(&held, flags)
+	}
+	switch {
 	case b.err != nil:
 		return r.skipOrFail(r.txn, held, b.err)
 	case b.table == nil:

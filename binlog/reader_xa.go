@@ -61,6 +61,9 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		r.resolveBranch(b, true)
 		return nil
 	}
+	if b.cascades != nil {
+		r.xa.cascades[x] = b.cascades
+	}
 	e := event.Branch{XID: string(x)}
 	captured := b.len() > 0
 	if s := r.cfg.survey; s != nil {
@@ -134,6 +137,10 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	}
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)
+	for i := 0; commit && i < len(r.xa.cascades[x]); i++ {
+		r.markCascade(r.xa.cascades[x][i])
+	}
+	delete(r.xa.cascades, x)
 	r.resolveBranch(b, commit)
 	return nil
 }

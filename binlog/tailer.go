@@ -98,6 +98,7 @@ type Config struct {
 	QueueBytes     int64         // read-ahead limit; the default and maximum is 256 KiB
 	Logger         *zap.Logger
 	Marks          *mark.Recorder // receives the changes that cannot be published; may be nil
+	Cascades       Cascades       // may be nil
 	// Health is called from Next with the error of each lost connection or failed reconnect,
 	// and with nil after a successful reconnect.
 	Health func(error)
@@ -200,7 +201,8 @@ func (t *Tailer) readerConfig() readerConfig {
 	c := &t.cfg
 	return readerConfig{
 		flavor: c.Flavor, server: c.Server, instance: c.Instance, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, parts: c.Parts,
-		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger, marks: c.Marks,
+		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger,
+		marks: c.Marks, cascades: c.Cascades,
 	}
 }
 

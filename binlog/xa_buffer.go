@@ -16,7 +16,8 @@ import (
 // xaBuffer stores the rows of XA branches until they commit or roll back. It belongs to one
 // Tailer and survives reconnects.
 type xaBuffer struct {
-	limit    int // memory limit in bytes for all branches; the excess spills to disk
+	cascades map[xid][]*Cascade // those of the prepared branches, which may have no captured rows
+	limit    int                // memory limit in bytes for all branches; the excess spills to disk
 	memory   int
 	spill    spillFile
 	current  *branch // the branch being read, or nil
@@ -26,7 +27,7 @@ type xaBuffer struct {
 const defaultHoldBytes = 16 << 20
 
 func newXABuffer(limit int, dir string) *xaBuffer {
-	return &xaBuffer{limit: cmp.Or(limit, defaultHoldBytes), spill: spillFile{dir: dir}, branches: map[xid]*branch{}}
+	return &xaBuffer{cascades: map[xid][]*Cascade{}, limit: cmp.Or(limit, defaultHoldBytes), spill: spillFile{dir: dir}, branches: map[xid]*branch{}}
 }
 
 // branch stores the serialized rows events of one XA branch. If an event would exceed the
@@ -37,6 +38,7 @@ type branch struct {
 	memory   []byte
 	extent   *extent       // location in the spill file; nil while in memory
 	marks    savepointList // number of bytes stored at each savepoint
+	cascades []*Cascade    // marked again at the commit
 }
 
 func (b *branch) len() int64 {

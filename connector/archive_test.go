@@ -36,6 +36,7 @@ func TestArchive(t *testing.T) {
 		{"store fails in a transaction", "o", (*archiveRig).testStoreFailsInTransaction},
 		{"rotated key", "g", (*archiveRig).testRotatedKey},
 		{"split transaction", "gom", (*archiveRig).testSplitTransaction},
+		{"cascade", "gm", (*archiveRig).testCascade},
 		{"gap", "go", (*archiveRig).testGap},
 		{"added table", "gom", (*archiveRig).testAddedTable},
 		{"restored list", "gom", (*archiveRig).testRestoredList},
@@ -82,6 +83,22 @@ func (g *archiveRig) insertLarge() {
 		statements = append(statements, fmt.Sprintf("INSERT INTO d.t VALUES (%d, RANDOM_BYTES(64))", 1000+id))
 	}
 	g.query(strings.Join(append(statements, "COMMIT"), ";"))
+}
+
+// The archive lacks the rows of an uncaptured parent.
+func (g *archiveRig) testCascade() {
+	g.query("CREATE TABLE d.parent (id INT PRIMARY KEY); INSERT INTO d.parent VALUES (1), (2), (3); " +
+		"ALTER TABLE d.t ADD FOREIGN KEY (id) REFERENCES d.parent (id) ON DELETE CASCADE")
+	g.insert(1)
+	g.expect(1)
+	g.query("DELETE FROM d.parent WHERE id = 3")
+	g.record()
+	g.purge()
+	g.insert(2)
+	g.until(g.t, g.cfg, func() bool { return strings.Contains(g.out.String(), `"after":{"id":2`) })
+	if marked := strings.Contains(fmt.Sprint(g.logs.All()), "whose rows the binlog archive lacks"); marked != (g.server.Flavor == mysqltest.MariaDB) {
+		g.t.Errorf("marked is %v: %v", marked, g.logs.All())
+	}
 }
 
 func (g *archiveRig) testSameRecords() {

@@ -75,13 +75,13 @@ func (w *warningTracker) apply(d schema.DDL) ([]schema.Change, error) {
 	for _, id := range ids {
 		before[id] = w.Table(id)
 	}
+	w.s.cascades.RenameColumns(d)
 	changes, err := w.Tracker.Follow(d)
 	for _, ch := range changes {
 		if ch.Kind == schema.Created || ch.Kind == schema.Altered || ch.Kind == schema.Renamed {
 			w.warnChangedValues(d, before[cmp.Or(ch.Previous, ch.ID)], ch.Table)
 		}
 	}
-	w.queueCascadeChecks(changes)
 	return changes, err
 }
 
@@ -115,7 +115,6 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 	before := w.Table(id)
 	changes := w.Tracker.Adopt(txn, id)
 	if len(changes) > 0 {
-		w.queueCascadeChecks(changes)
 		w.queueLabelChecks(changes, event.Position{}, "")
 		if now := w.Table(id); before != nil && now != nil && before.HasUnknownLabels() && !before.SameLabels(now) {
 			w.s.warnCorrectedLabels(id)
@@ -124,16 +123,6 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 		}
 	}
 	return changes
-}
-
-func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
-	for _, ch := range changes {
-		for _, id := range []schema.ID{ch.ID, ch.Previous} {
-			if ch.Kind != schema.Truncated && routing.PublishesRows(w.s.cfg.Filter, id) {
-				w.s.advisor.QueueCascadeCheck(id)
-			}
-		}
-	}
 }
 
 func (w *warningTracker) queueLabelChecks(changes []schema.Change, before event.Position, group string) {

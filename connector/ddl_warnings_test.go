@@ -162,7 +162,6 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 			if !wait.Within(wait.Timeout, func() bool { return metricSum(t, gauge) == n }) {
 				t.Errorf("timed out waiting for a gauge of %v", n)
 			}
-			gauge.Set(-1) // the next check overwrites this after it has logged its warnings
 		}
 		wait.Within(wait.Timeout, func() bool {
 			s := c.Status()
@@ -204,7 +203,6 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 	if err := source.InspectVariables(t.Context(), srv, &info); err != nil {
 		t.Fatal(err)
 	}
-	info.LogsCascades = false
 	found, err := advice.ReadCascadingKeys(t.Context(), srv, info, ids)
 	if err != nil || len(found) != len(ids) || len(found[ids[0]]) != 1 {
 		t.Errorf("checked %d of %d tables, found %q: %v", len(found), len(ids), found[ids[0]], err)

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/cascade"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
@@ -65,6 +66,23 @@ type checkedTracker struct {
 	keys    *publish.KeyWatch
 }
 
+// loadCascades reads the foreign keys that lead to captured tables.
+func (s *session) loadCascades(ctx context.Context) (err error) {
+	if s.plan.Action == plan.Inspect || !s.cfg.Snapshot.Streams() {
+		return nil
+	}
+	s.cascades, err = cascade.Load(ctx, cascade.Config{
+		Connector: &s.cfg, Server: s.info, Tracker: s.at.tracker, Untracked: newTracker(s.info), Marks: s.marks, IsPermanent: isDefinitionUnavailable,
+		Report: func(keys advice.CascadingKeys, err error) {
+			s.deps.Metrics.cascadingKeys.Set(float64(s.advisor.WarnCascades(s.info, keys, err)))
+		},
+	}, s.srv)
+	if err != nil {
+		return fmt.Errorf("read the foreign keys: %w", err)
+	}
+	return nil
+}
+
 // addChecks makes the stream's dump check its statements and set marks.
 func (s *session) addChecks(ctx context.Context, info source.ServerInfo, cfg *binlog.Config) error {
 	if s.plan.Action == plan.Inspect { // which reads definitions on demand instead of tracking them
@@ -72,6 +90,7 @@ func (s *session) addChecks(ctx context.Context, info source.ServerInfo, cfg *bi
 	}
 	tracker, err := s.newWarningTracker(ctx, info)
 	cfg.Tables, cfg.Marks = &checkedTracker{tracker, s.newChecker(s.at), ctx, publish.NewKeyWatch(&s.cfg, s.encoder, s.log, s.marks)}, s.marks
+	cfg.Cascades = s.cascades
 	return err
 }
 
@@ -96,13 +115,16 @@ func (t *checkedTracker) CheckSkippedDML(id schema.ID, before event.Position) er
 // errTableQuery ends a session after a temporary failure. The next session applies the DDL again.
 var errTableQuery = errors.New("cannot query the definition of a changed table")
 
-// CheckChanges calls [confirm.Checker.ChangedLabels] and [confirm.Checker.ChangedTables]. An error restarts
+// CheckChanges checks the labels, definitions and foreign keys after a statement. An error restarts
 // the session. It does not wrap its cause, for which the reader would reconnect and apply the statement twice.
 func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, changes []schema.Change) error {
 	if err := t.checker.ChangedLabels(t.ctx, d, before, changes); err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
 	}
 	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
+		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
+	}
+	if err := t.s.cascades.Follow(t.ctx, d, before, changes); err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
 	}
 	t.queueLabelChecks(changes, before, d.Group)
@@ -133,7 +155,7 @@ func (r *binlogReader) inspectStatementTable(ctx context.Context, id schema.ID) 
 	}
 	defer func() { _ = srv.Quit() }()
 	lookup, err := queryStatementTable(ctx, srv, info, id)
-	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise WatchCascades warns
+	if err == nil && lookup.There && lookup.Doubt == "" && info.LogsCascades { // otherwise the children get a mark
 		lookup.Cascade, err = advice.FindCascade(ctx, srv, id, r.cfg.Filter.Table)
 	}
 	return lookup, err

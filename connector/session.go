@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/cascade"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
@@ -53,6 +54,7 @@ type session struct {
 	translator translator
 	reader     binlogReader
 	labels     confirm.LabelQueue
+	cascades   *cascade.Watch
 	added      fallback.AddedTables
 
 	at         *startPoint         // where reading continues; nil until the start is committed

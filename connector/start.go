@@ -66,6 +66,9 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	r.deps.Metrics.commits.BeginSession()
 
 	// Snapshot, then stream.
+	if err := s.loadCascades(ctx); err != nil {
+		return s, result, err
+	}
 	defer s.startChecks(ctx)()
 	if result, err = s.runInitialSnapshot(ctx); err == nil && !result.restarts() {
 		result, err = s.stream(ctx, &watch.streaming)
@@ -254,13 +257,12 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 	return nil
 }
 
-// startChecks starts the background checks of the target, of foreign keys and of labels.
+// startChecks starts the background checks of the target and of labels.
 func (s *session) startChecks(ctx context.Context) (stop func()) {
 	s.startWatch()
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
 		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },
-		func(ctx context.Context) { s.advisor.WatchCascades(ctx, s.info, tables, s.deps.Metrics.cascadingKeys) },
 		s.newLabelWatch(tables))
 }
 

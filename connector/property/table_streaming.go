@@ -73,7 +73,7 @@ func errorRows() []Definition {
 		supported("cdcd.dead.letter.topic", Text, "").since(3).note("cdcd only: skips rows that a transform, a converter or the size limit rejects, and [reports them](../guides/dead-letters.md) in this topic"),
 		supported("cdcd.dead.letter.max.consecutive", Int, "100").since(3).checked(atLeast(1)).note("cdcd only: more consecutive dead letters from one table stop the connector"),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).note("cdcd only: tables whose topics are meant to keep removed rows; they get no `removed` or `cascade` [mark](../guides/marks.md)"),
-		supported("cdcd.source.logs.cascades", Bool, "false").since(4).note("cdcd only: `true` declares that all sources of a replica [log cascades](../guides/runbook.md#cascading-foreign-keys); the replica must do so too"),
+		supported("cdcd.source.logs.cascades", Bool, "false").since(4).note("cdcd only: `true` declares that all sources of a replica [log cascades](../guides/runbook.md#cascading-foreign-keys), which silences the warning and avoids marks while the archive is read"),
 		warned("errors.max.retries", Int, "-1", "transient errors are retried indefinitely"),
 		ignored("retriable.restart.connector.wait.ms", Millis, "10000", "cdcd uses its own backoff"),
 		ignored("errors.retry.timeout", Millis, "0", "cdcd does not retry record conversion errors, which are permanent"),

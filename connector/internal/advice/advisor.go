@@ -27,12 +27,12 @@ type Advisor struct {
 	advised       map[event.Finding]bool
 	gaps          []LoggingGap // server settings that keep changes out of the binlog
 	targetAdvised bool
-	cascades      cascadeWatch
+	cascades      CascadingKeys // the foreign keys already logged
 }
 
 // New returns an Advisor that passes the settings that keep changes out of the binlog to report.
 func New(log *zap.Logger, report func(unlogged error)) *Advisor {
-	return &Advisor{log: log, report: report, advised: map[event.Finding]bool{}, cascades: cascadeWatch{wake: make(chan struct{}, 1), pending: map[schema.ID]bool{}}}
+	return &Advisor{log: log, report: report, advised: map[event.Finding]bool{}}
 }
 
 // CheckServer logs warnings about the server and its tables. It also reports in

@@ -86,7 +86,7 @@ func TestFilter_Unasked(t *testing.T) {
 func TestCascadeFindings_Bounded(t *testing.T) {
 	found := CascadingKeys{}
 	for i := range MaxLoggedNames + 7 {
-		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []string{"k"}
+		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []schema.ForeignKey{{Name: "k"}}
 	}
 	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != MaxLoggedNames+1 || !strings.Contains(got[MaxLoggedNames].Text, "7 more cascading foreign keys in captured tables") {
 		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])

@@ -4,120 +4,44 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
-	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
-// cascadeCheckDelay postpones the check for cascading foreign keys, so that a starting
-// connector opens its main connections first and a series of DDL statements causes only one
-// check.
-const cascadeCheckDelay = time.Second
+// CascadingKeys maps a table to its cascading foreign keys.
+type CascadingKeys map[schema.ID][]schema.ForeignKey
 
-// CascadingKeys maps a table to descriptions of its cascading foreign keys.
-type CascadingKeys map[schema.ID][]string
-
-// cascadeWatch warns about the cascading foreign keys of captured tables. The schema history
-// does not contain foreign keys, so it queries the server at the start of each session and
-// after DDL. It uses its own goroutine and connection, because the queries take seconds for
-// thousands of tables.
-type cascadeWatch struct {
-	// known holds the foreign keys already logged. Only the WatchCascades goroutine modifies
-	// it.
-	known CascadingKeys
-
-	wake chan struct{} // wakes the checker; has a buffer of one
-
-	mu      sync.Mutex         // guards pending
-	pending map[schema.ID]bool // tables to check
-}
-
-// WatchCascades checks the captured tables, and any tables queued later, for cascading foreign keys
-// until ctx ends. It sets the gauge to their number.
-func (a *Advisor) WatchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table, gauge prometheus.Gauge) {
-	if !a.Config.Snapshot.Streams() {
-		gauge.Set(0)
-		return
-	}
-	w := &a.cascades
-	a.QueueCascadeCheck(slices.AppendSeq(routing.CapturedIDs(a.Config.Filter, tables), maps.Keys(w.known))...) // a known table may have been dropped
-	for {
-		select {
-		case <-ctx.Done():
-		case <-w.wake:
-		}
-		if retry.Sleep(ctx, cascadeCheckDelay) != nil {
-			return
-		}
-		if err := a.checkCascades(ctx, info, w.takeQueued(), gauge); err != nil && ctx.Err() == nil {
-			a.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
-		}
-	}
-}
-
-// QueueCascadeCheck schedules a check of the given tables for cascading foreign keys. It does not block.
-func (a *Advisor) QueueCascadeCheck(ids ...schema.ID) {
-	w := &a.cascades
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, id := range ids {
-		w.pending[id] = true
-		select {
-		case w.wake <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// takeQueued removes and returns the queued tables.
-func (w *cascadeWatch) takeQueued() []schema.ID {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	ids := slices.Collect(maps.Keys(w.pending))
-	clear(w.pending)
-	return ids
-}
-
-// checkCascades reads the cascading foreign keys of the given tables, logs the new ones and
-// updates the cdcd_cascading_foreign_keys gauge.
-func (a *Advisor) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID, gauge prometheus.Gauge) error {
-	if len(ids) == 0 {
-		return nil
-	}
-	srv, err := source.Dial(ctx, a.Config.Source())
+// WarnCascades logs the keys that the previous call lacked, and the error of an incomplete check. It
+// returns the number of keys.
+func (a *Advisor) WarnCascades(info source.ServerInfo, found CascadingKeys, err error) (total int) {
 	if err != nil {
-		return err
+		a.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
 	}
-	defer func() { _ = srv.Quit() }()
-	found, err := ReadCascadingKeys(ctx, srv, info, ids)
-	for _, f := range cascadeFindings(info, found, a.cascades.known) {
+	for _, f := range cascadeFindings(info, found, a.cascades) {
 		a.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	for id, keys := range a.cascades.known {
-		if _, checked := found[id]; !checked {
-			found[id] = keys
-		}
-	}
-	maps.DeleteFunc(found, func(_ schema.ID, keys []string) bool { return len(keys) == 0 })
-	a.cascades.known = found
-	total := 0
+	a.cascades = found
 	for _, keys := range found {
 		total += len(keys)
 	}
-	gauge.Set(float64(total))
-	return err
+	return total
+}
+
+// LogsCascades reports whether the server logs all cascaded changes. A replica logs only those that its source has logged.
+func LogsCascades(ctx context.Context, q schema.Querier, cfg *config.Config, info source.ServerInfo) (bool, error) {
+	if !info.LogsCascades || cfg.SourceLogsCascades {
+		return info.LogsCascades, nil
+	}
+	channels, err := q.Ask(ctx, "SHOW REPLICA STATUS")
+	return err == nil && len(channels) == 0, err
 }
 
 // ExamineCascades returns the findings about cascading foreign keys for cdcd check.
@@ -125,7 +49,11 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 	if !cfg.Snapshot.Streams() {
 		return nil
 	}
-	keys, err := ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables))
+	var keys CascadingKeys
+	logged, err := LogsCascades(ctx, srv, &cfg, info)
+	if err == nil && !logged {
+		keys, err = ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables))
+	}
 	found = cascadeFindings(info, keys, nil)
 	if err != nil {
 		found = append(found, event.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
@@ -140,7 +68,7 @@ func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findin
 	var added []string
 	for id, keys := range found {
 		for _, key := range keys {
-			if !slices.Contains(known[id], key) {
+			if !slices.ContainsFunc(known[id], func(k schema.ForeignKey) bool { return k.String() == key.String() }) {
 				added = append(added, fmt.Sprintf("table %s has the foreign key %s", id, key))
 			}
 		}
@@ -159,16 +87,8 @@ func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findin
 	return findings
 }
 
-// selectCandidates returns the tables that may have foreign keys whose cascaded changes are
-// missing from the binlog.
+// selectCandidates returns the tables that may have cascading foreign keys.
 func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) ([]schema.ID, error) {
-	// This server logs cascaded changes, so tables need checking only if it is a replica: its
-	// source may not log them.
-	if info.LogsCascades {
-		if channels, err := q.Ask(ctx, "SHOW REPLICA STATUS"); err != nil || len(channels) == 0 {
-			return nil, err
-		}
-	}
 	// If there are many tables, ask information_schema which ones have cascading foreign keys.
 	// This needs MySQL 8.0 or later. Older releases open every table for the query. MariaDB
 	// returns no rows to an account that has only the SELECT privilege.
@@ -189,9 +109,7 @@ const fromCascadingKeys = " FROM information_schema.REFERENTIAL_CONSTRAINTS WHER
 const cascadeBatchSize = 128
 
 // ReadCascadingKeys returns the cascading foreign keys of the given tables. Every table that
-// was checked has a map entry, even if an error is returned. A nil entry means that there is
-// nothing to warn about, for example because the server logs all cascaded changes or the table
-// was dropped.
+// was checked has a map entry, even if an error is returned. The entry of a dropped table is nil.
 func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (CascadingKeys, error) {
 	found := CascadingKeys{}
 	candidates, err := selectCandidates(ctx, q, info, ids)
@@ -237,7 +155,9 @@ func (k CascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...s
 		return fmt.Errorf("the server returned %d table definitions, expected %d", len(rows), len(ids))
 	}
 	for i, id := range ids {
-		k[id] = schema.CascadingKeys(rows[i][1].String)
+		if k[id] = nil; strings.Contains(rows[i][1].String, "REFERENCES") {
+			k[id], _ = schema.ForeignKeys(schema.DDL{Database: id.Database, Statement: rows[i][1].String}, schema.FlavorUnknown)
+		}
 	}
 	return nil
 }

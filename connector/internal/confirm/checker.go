@@ -92,7 +92,7 @@ func (c *Checker) surveyLater(ctx context.Context, srv *source.Server, since eve
 // logsNames reports whether all captured rows after a position have column names. It does not read
 // the same part of the binlog twice.
 func (c *Checker) logsNames(ctx context.Context, srv *source.Server, since event.Position) (bool, error) {
-	if precedes(since, c.namedUntil) {
+	if Precedes(since, c.namedUntil) {
 		since = c.namedUntil
 	}
 	c.Logger.Info("checking that the unread rows have column names", zap.Stringer("position", since))

@@ -40,10 +40,10 @@ func (s statement) size() int { return 512 + 2*len(s.Statement) }
 
 // dropThrough removes the statements up to and including the transaction group that begins at a position.
 func (u *unreadDDL) dropThrough(at event.Position, group string) {
-	if !precedes(at, u.until) {
+	if !Precedes(at, u.until) {
 		*u = unreadDDL{until: at}
 	}
-	for len(u.statements) > 0 && (u.statements[0].Group == group || !precedes(at, u.statements[0].before)) {
+	for len(u.statements) > 0 && (u.statements[0].Group == group || !Precedes(at, u.statements[0].before)) {
 		u.bytes -= u.statements[0].size()
 		u.statements = u.statements[1:]
 	}
@@ -97,8 +97,8 @@ func (c *Checker) isKind(d schema.DDL, kinds ...string) bool {
 	return slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(description, kind) })
 }
 
-// precedes reports whether a is known to lie before b.
-func precedes(a, b event.Position) bool {
+// Precedes reports whether a is known to lie before b.
+func Precedes(a, b event.Position) bool {
 	if a.File != "" && b.File != "" {
 		return a.Server == b.Server && binlog.ComparePlaces(a.File, a.Offset, b.File, b.Offset) < 0
 	}

@@ -43,6 +43,9 @@ func (a *alteration) differs(i, j int) bool {
 		return true
 	}
 	result := convertColumn(&a.before.Columns[j], c, a.flavor)
+	if a.origins.of(c.Name).Redefined {
+		result = max(result, reencodeText(&a.before.Columns[j], c))
+	}
 	return result == changes || result == narrows && !a.strict
 }
 

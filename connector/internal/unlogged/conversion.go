@@ -3,6 +3,7 @@ package unlogged
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"cdcd/schema"
 )
@@ -131,10 +132,20 @@ func convertText(from, to *schema.Column) conversion {
 		return changes
 	}
 	needed := capacity(from)
-	if from.Type <= schema.TypeVarchar && to.Type > schema.TypeVarchar {
+	if from.Type > schema.TypeVarchar { // strict mode also cuts the trailing spaces of a TEXT
+		return changes.onlyIf(capacity(to) < needed)
+	}
+	if to.Type > schema.TypeVarchar {
 		needed = min(4*needed, math.MaxUint16) // in bytes
 	}
 	return narrows.onlyIf(capacity(to) < needed)
+}
+
+// reencodeText handles a TEXT that MODIFY gives another character set, in which it may need more bytes.
+// CONVERT TO CHARACTER SET enlarges the type instead.
+func reencodeText(from, to *schema.Column) conversion {
+	sameBytes := from.Charset == to.Charset || strings.HasPrefix(to.Charset, "utf8") && (from.Charset == "ascii" || strings.HasPrefix(from.Charset, "utf8"))
+	return narrows.onlyIf(!sameBytes && from.Type == to.Type && to.Type >= schema.TypeTinyText && to.Type < schema.TypeLongText)
 }
 
 func convertCharset(from, to *schema.Column) conversion {

@@ -135,14 +135,19 @@ var (
 	addsConstraint = regexp.MustCompile(`(?i)(\b|\d)(UNIQUE|PRIMARY|CHECK|PARTITION|REFERENCES)\b`)
 )
 
+// CreatesTable reports whether a statement has certainly created a table. [schema.Created] also stands
+// for a definition that an operator supplies.
+func CreatesTable(d schema.DDL, flavor schema.Flavor) bool {
+	return strings.HasPrefix(schema.Describe(d, flavor), "CREATE TABLE ") && !schema.MayBeSkipped(d, flavor)
+}
+
 // remember updates the Detector after the statement.
 func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChange) {
 	for _, ch := range changed {
 		switch ch.Kind {
 		case schema.Created:
 			// Only a snapshot sees the rows of an excluded GTID source.
-			if routing.PublishesRows(s.cfg.Connector.Filter, ch.ID) && !s.cfg.Connector.Sources.IsSet() && s.parsed &&
-				!schema.MayBeSkipped(s.ddl, s.cfg.Tracker.Flavor()) {
+			if routing.PublishesRows(s.cfg.Connector.Filter, ch.ID) && !s.cfg.Connector.Sources.IsSet() && CreatesTable(s.ddl, s.cfg.Tracker.Flavor()) {
 				s.empty[ch.ID] = true
 			}
 			if scope.IsHelper(ch.ID) {

@@ -246,6 +246,7 @@ func TestContract_OtherTopicsUnchanged(t *testing.T) {
 		"ALTER TABLE $d.order_lines ADD x INT", "ALTER TABLE $d.orders ADD x INT", "TRUNCATE $d.order_lines", "TRUNCATE $d.orders",
 		"INSERT INTO $d.orders VALUES (4, 4, 4)")
 	f.await("$d.events.v1", 13) // includes the update that the change topic skips
+	f.Logs("a statement changed rows without row events")
 	// Only the processing time, the time of the initial schema records, and the run's ID may differ.
 	varying := regexp.MustCompile(`("op":"."|\}),"ts_ms":\d+(,"ts_us":\d+,"ts_ns":\d+)?|"ts_ms":\d+,"snapshot":"(true|first|last)".*?"ts_ns":\d+|runId [\w-]+`)
 	changes := f.name + ".$d.orders"

@@ -1,0 +1,120 @@
+package unlogged
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/advice"
+	"cdcd/internal/mark"
+	"cdcd/internal/test/env/configtest"
+	"cdcd/schema"
+)
+
+const strictMode = 1 << 21
+
+// detect applies setup to a tracker, and describes the causes that the other statements have.
+func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements string, properties ...string) string {
+	t.Helper()
+	cfg, _, err := config.Parse("shop", configtest.Shop(properties...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	records, err := advice.NewCompatChecker(t.Context(), cfg, nil, zap.NewNop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	tracker := schema.New(schema.WithFlavor(flavor))
+	for s := range strings.SplitSeq(setup, "; ") {
+		if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: s}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var got []string
+	d := NewDetector(Config{
+		Connector: &cfg, Tracker: tracker, Records: records, IsVisible: func(id schema.ID) bool { return id.Name != "invisible" },
+		IsBackfilled: func(o mark.Output) bool { return o.Table.Name == "backfilled" }, Move: func(_, to mark.Output) { got = append(got, to.Contract+":moved") },
+	})
+	for s := range strings.SplitSeq(statements, "; ") {
+		if table, ok := strings.CutPrefix(s, "INSERT INTO "); ok {
+			d.NoteRows(schema.ID{Database: "d", Name: table})
+			continue
+		}
+		_, findings, err := d.Follow(schema.DDL{Database: "d", Statement: s, SQLMode: mode}, tracker.Follow)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range findings {
+			for _, c := range f.Causes {
+				for _, o := range c.Outputs {
+					got = append(got, cmp.Or(o.Contract, o.Table.Name)+":"+string(c.Reason)+map[bool]string{true: "+key"}[c.KeyChanged])
+				}
+			}
+		}
+	}
+	return strings.Join(got, " ")
+}
+
+func TestDetector_Outputs(t *testing.T) {
+	f := func(statements, want string, properties ...string) {
+		t.Helper()
+		const setup = "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, s VARCHAR(9) UNIQUE); CREATE TABLE u LIKE t; " +
+			"CREATE TABLE g (id DECIMAL(5,1) PRIMARY KEY, a INT, b INT AS (a + 1)); CREATE TABLE _g_gho LIKE g"
+		if got := detect(t, schema.FlavorMariaDB, strictMode, setup, statements, properties...); got != want {
+			t.Errorf("%s: got %q, want %q", statements, got, want)
+		}
+	}
+	f("TRUNCATE t; DROP TABLE u, _g_gho", "t:removed u:removed")
+	f("TRUNCATE t", "", "skipped.operations", "none")
+	f("TRUNCATE t", "t:removed", "skipped.operations", "none", "transforms", "u", "transforms.u.type", "io.debezium.transforms.ExtractNewRecordState")
+	f("TRUNCATE t; ALTER TABLE t ADD n INT DEFAULT 1", "t:values", "cdcd.repair.exclude.list", "d.t")
+	f("TRUNCATE t; ALTER TABLE t ADD n INT DEFAULT 1", "", "transforms", "o", "transforms.o.type", "io.debezium.transforms.outbox.EventRouter")
+	f("ALTER TABLE t EXCHANGE PARTITION p WITH TABLE u", "t:removed t:incomplete u:removed u:incomplete")
+	f("ALTER IGNORE TABLE t ADD n INT; ALTER TABLE t ADD UNIQUE (a); CREATE INDEX i ON t (b)", "")
+	f("ALTER IGNORE TABLE t ADD UNIQUE (a)", "t:removed")
+	f("ALTER IGNORE TABLE t MODIFY s VARCHAR(2)", "t:values t:removed")
+
+	f("ALTER TABLE t MODIFY a TINYINT NOT NULL, MODIFY s VARCHAR(2) CHARSET ascii", "")
+	f("ALTER TABLE t MODIFY a TEXT", "", "column.exclude.list", "d.t.a")
+	f("ALTER TABLE g MODIFY a BIT", "g:values", "column.exclude.list", "d.g.a")
+	f("ALTER TABLE t DROP a, ADD a INT", "t:values+key", "message.key.columns", "d.t:a")
+	f("ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id, a)", "t:values+key")
+	f("ALTER TABLE g MODIFY id DECIMAL(9,2)", "g:values+key")
+	f("ALTER TABLE t ADD n UNKNOWN_TYPE; ALTER TABLE t ADD INDEX (a); ALTER TABLE t MODIFY a BIT", "t:values+key t:values+key")
+	f("CREATE TABLE n LIKE t; ALTER TABLE n ADD x INT NOT NULL; TRUNCATE n; RENAME TABLE n TO m", "")
+	f("CREATE TABLE n LIKE t; INSERT INTO n; ALTER TABLE n ADD x INT NOT NULL", "n:values")
+
+	f("RENAME TABLE t TO n", "t:removed n:incomplete")
+	f("RENAME TABLE t TO backfilled", "t:removed")
+	f("RENAME TABLE t TO n, n TO t, a_view TO m", "")
+	f("RENAME TABLE invisible TO n", "n:incomplete", "table.include.list", "d.n")
+	f("RENAME TABLE t TO n, u TO t, n TO u", "u:replaced t:replaced")
+	f("RENAME TABLE g TO _g_del; RENAME TABLE _g_gho TO g", "g:removed g:incomplete")
+	f("RENAME TABLE g TO _g_del, _g_gho TO g", "g:values") // the expression may have changed
+	swap := func(clauses string) string {
+		return "CREATE TABLE _t_gho LIKE t; INSERT INTO _t_gho; ALTER TABLE _t_gho " + clauses + "; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del"
+	}
+	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
+	f(swap("MODIFY a TINYINT"), "t:values")
+	f(swap("DROP a, ADD a INT"), "t:values")
+	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")
+
+	contracts := []string{"table.include.list", "d.u", "skipped.operations", "none", "cdcd.contracts", `
+topic: c
+table: [d.t, d.n]
+key: [id]
+fields:
+  - {name: id, type: int32}
+  - {name: a, type: int32, optional: true, from: [a, renamed]}
+`}
+	f("TRUNCATE t", "c:removed", contracts...)
+	f("ALTER TABLE t MODIFY b TEXT, ADD x INT NOT NULL, RENAME COLUMN a TO renamed", "", contracts...)
+	f(swap("RENAME COLUMN a TO renamed"), "", contracts...)
+	f("ALTER TABLE t DROP a, RENAME COLUMN b TO renamed", "c:values", contracts...)
+	f("ALTER TABLE t MODIFY id INT AUTO_INCREMENT", "c:values+key", contracts...)
+	f("RENAME TABLE t TO n", "c:moved", contracts...)
+	f("ALTER TABLE t DROP a, ADD a INT, RENAME n", "c:moved c:values", contracts...)
+}
