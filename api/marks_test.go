@@ -69,6 +69,7 @@ func TestMarks_RolesBodiesAndAudit(t *testing.T) {
 func TestPage_DismissesOnlyShownCauses(t *testing.T) {
 	const page = "/ui/connector?name=shop"
 	n := newPageNode("key", pageRules())
+	n.detail.DeadLetters = 7
 	n.markTables(mark.Target, "other")
 	n.markTables(mark.Values, "a", "b", "c", "<d>")
 	b, reader := newBrowser(t, n).login(operatorToken), newBrowser(t, n).login(readerToken)
@@ -87,6 +88,7 @@ func TestPage_DismissesOnlyShownCauses(t *testing.T) {
 			t.Errorf("%s lacks %q:\n%s", path, want, got)
 		}
 	}
+	expect(page, "<b>7 changes</b>")
 	expect(d, "db.&lt;d&gt;")
 	expect(b.submit(d, ""), "Dismissed 1 mark.")
 	expect(b.submit(all, ""), "Dismissed 2 marks.")

@@ -9,12 +9,14 @@ import (
 	"cdcd/connector/property"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/test/env/tier"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
 
 func TestMarks_BeforeAndAfterFinalize(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	props := shopWith(property.Map{"database.port": silentPort(t)})
 	d, s, _ := startNode(t, singleYAML(t, levelOneDirectory(t)), map[string]property.Map{"marked": props})

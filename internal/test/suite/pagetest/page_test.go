@@ -30,7 +30,9 @@ func TestPage(t *testing.T) {
 	})
 	// The order keeps markup and a dead node out of the main screenshots.
 	t.Run("Views", s.testStatusViews)
-	t.Run("Marks", s.testMarks)
+	if isExhaustive() {
+		t.Run("Marks", s.testMarks)
+	}
 	t.Run("Markup", s.testMarkup)
 	t.Run("LeaderKilled", s.testLeaderKilled)
 }

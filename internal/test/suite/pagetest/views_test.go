@@ -16,7 +16,7 @@ import (
 
 const desktopWidth, phoneWidth = 1280, 390
 
-// isExhaustive reports whether to audit each theme at each width, and every row of the runbook.
+// isExhaustive reports whether to audit each theme at each width, marks, and every row of the runbook.
 func isExhaustive() bool {
 	return os.Getenv("CDCD_TEST_ALL") != "" || os.Getenv("CDCD_SCREENSHOTS") != ""
 }
