@@ -216,14 +216,15 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	if err != nil && (isRetryable(err) || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
-	existing, omitted := routing.SelectAdded(r.cfg, previous.Table, ids)
-	if err := r.markReturned(ctx, slices.Concat(existing, omitted)); err != nil {
+	// The topic of a dropped table lacks its deletes too.
+	named, omitted := routing.SelectAdded(r.cfg, previous.Table, slices.AppendSeq(slices.Clone(ids), maps.Keys(r.out.dropped)))
+	if err := r.markReturned(ctx, slices.Concat(named, omitted)); err != nil {
 		return err
 	}
 	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
-		if len(existing) > 0 || err != nil {
-			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(existing), zap.Error(err))...)
-			r.markUnpublished(ctx, existing, "the table was added without a snapshot")
+		if added, _ := routing.SelectAdded(r.cfg, previous.Table, ids); len(added) > 0 || err != nil {
+			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
+			r.markUnpublished(ctx, added, "the table was added without a snapshot")
 		}
 		return nil
 	}

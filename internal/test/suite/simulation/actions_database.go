@@ -69,7 +69,7 @@ func restorePrimary(w *world, _ arguments) {
 		w.app.commitAll(true)
 		w.damage.restore()
 		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed")
-		if w.trace.lacksFingerprints() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
+		if w.trace.beganBeforeFinalize() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
 			w.ledger.hideUndo()
 		}
 	}

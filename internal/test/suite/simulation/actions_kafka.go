@@ -13,7 +13,16 @@ func kafkaFaults() []action {
 }
 
 func loseTopic(w *world, args arguments) {
-	_ = w.broker.cluster.DeleteTopic(w.cluster.settings.changeTopic(args[0])) // it may not exist
+	if topic := w.cluster.settings.changeTopic(args[0]); w.broker.cluster.DeleteTopic(topic) == nil {
+		excuseUnwatched(w, topic)
+	}
+}
+
+// excuseUnwatched excuses the loss of records that precede finalize, because raft lacks their offsets.
+func excuseUnwatched(w *world, topic string) {
+	if w.trace.beganBeforeFinalize() {
+		w.ledger.grant(excuse{source: "Kafka fault below level 4", accepted: true, defects: anyDefect, topic: topic, through: untilNextStart})
+	}
 }
 
 func loseStateTopic(w *world, _ arguments) {
@@ -39,6 +48,7 @@ func switchKafka(w *world, args arguments) {
 		kept[stateTopic] = state
 	}
 	w.ledger.grant(excuse{source: "fault switch-kafka", defects: unfinished}) // the copy may lack the state with a signal
+	excuseUnwatched(w, "")
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, &w.network.Network, id, kept), nil
 	w.operator.onMirror = true

@@ -7,6 +7,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"cdcd/internal/mark"
+	"cdcd/internal/test/env/virtual"
 )
 
 // The verdicts on a topic.
@@ -17,6 +20,9 @@ const (
 
 // audit checks all topics, once the connector has caught up.
 func audit(w *world) {
+	if w.trace.occurred("action", markRules()[mark.Target].causes...) {
+		virtual.Sleep(time.Minute) // the sink checks its topics periodically
+	}
 	excuseLetters(w)
 	w.cluster.observer.excuseDelivery(w.cluster.settings)
 	current := w.cluster.settings.outputs()

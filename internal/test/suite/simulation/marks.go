@@ -29,12 +29,12 @@ func markRules() map[mark.Reason]markRule {
 	renames := []string{"drop", "rename", "rename-back", "replace", "slow-swap"}
 	return map[mark.Reason]markRule{
 		mark.Incomplete: {lacksRows | unfinished, append([]string{
-			"added", "moved", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap",
+			"added", "moved", "reloaded", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap", "statement-format",
 		}, renames...)},
-		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "moved"}},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "reloaded"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
-		mark.Replaced: {lacksChanges | unfinished, []string{"replace"}},
-		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
+		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
+		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
 		mark.Source:   {anyDefect, []string{"restore", "failover"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka"}},
 		mark.Verify:   {0, []string{"verify"}},
@@ -61,7 +61,7 @@ func excuseOf(s settings, key mark.Key) excuse {
 // onMark checks that a new mark has a cause, and grants its excuse.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
-	if !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
+	if key.Output.Table.String() != signalTable && !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	o.ledger.grant(excuseOf(s, key))

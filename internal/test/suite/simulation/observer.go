@@ -84,6 +84,9 @@ func (o *observer) onLog(source string, e entry) {
 	if e.message == "backfilling a renamed table" && o.trace.occurred("snapshot", "resumed") {
 		o.excuseReplay(contractTopic)
 	}
+	if e.message == "searching the binlog for DDL after the start position" { // the tables of that DDL are unknown
+		o.ledger.touch("reloaded", "")
+	}
 	if e.message == markedMessage {
 		for _, key := range parseMarks(e) {
 			o.onMark(s, key, e.field("cause"))

@@ -212,7 +212,7 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
 	switch {
 	case skipped == 0:
-		if o.cluster.observer.trace.lacksFingerprints() {
+		if o.cluster.observer.trace.beganBeforeFinalize() {
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
