@@ -62,6 +62,9 @@ func (c rowCheck) removedState(published row, i int) int {
 // compareLast compares the last record with the current row.
 func (c rowCheck) compareLast() []finding {
 	have, i := lastOf(c.records).after, len(c.history)-1
+	if !have.exists() {
+		c.history = withoutNotes(c.history) // new values do not explain a missing row
+	}
 	for c.history[i].row != have && c.isDropped(c.history[c.restoredState(i)]) {
 		i = c.restoredState(i) - 1
 	}
@@ -83,6 +86,14 @@ func (c rowCheck) compareLast() []finding {
 		f.defect |= extra // a dropped key change may have hidden the row from a snapshot
 	}
 	return []finding{f}
+}
+
+func withoutNotes(history []change) []change {
+	history = slices.Clone(history)
+	for i := range history {
+		history[i].row.Note = ""
+	}
+	return history
 }
 
 // compareSequence finds the repeats, gaps and reorderings.

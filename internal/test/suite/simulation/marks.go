@@ -30,8 +30,9 @@ func markRules() map[mark.Reason]markRule {
 	return map[mark.Reason]markRule{
 		mark.Incomplete: {lacksRows | unfinished, append([]string{
 			"added", "moved", "reloaded", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap", "statement-format",
+"purge", "expire", "reload-replica", // a snapshot needs the binlog since its view opened
 		}, renames...)},
-		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "reloaded"}},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
 		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
@@ -61,7 +62,8 @@ func excuseOf(s settings, key mark.Key) excuse {
 // onMark checks that a new mark has a cause, and grants its excuse.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
-	if key.Output.Table.String() != signalTable && !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
+	isChecked := key.Output.IsAll() || slices.Contains(allTables(), key.Output.Table.String())
+	if isChecked && !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	o.ledger.grant(excuseOf(s, key))

@@ -135,6 +135,7 @@ func (o *observer) onStart(s settings) {
 	o.excuseDelivery(previous.settings)
 	if previous.settings.isOn("captured-ddl") && !maps.Equal(s, previous.settings) {
 		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
+		o.ledger.touch("tracking-edited", "")
 	}
 	if s["snapshot"] == "always" {
 		o.ledger.touch("started-over", "")
