@@ -204,3 +204,23 @@ func TestMirror_CloseOfTheNodeWritesTheLast(t *testing.T) {
 		t.Fatalf("stored is %v", got)
 	}
 }
+
+func TestMirror_Ends(t *testing.T) {
+	for level, want := range map[offsets.Level]int{offsets.Level3: 0, offsets.Level4: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			r, stored := &raftlike{fail: []error{ErrOutcomeUnknown}}, 0
+			m := mirroring(t, r)
+			m.level = func() offsets.Level { return level }
+			for _, name := range []string{"a", "b"} {
+				m.setEnds(sessionKey{name, 1}, func(int) (map[string]string, func()) { return map[string]string{"orders": "7"}, func() { stored++ } })
+			}
+			m.put(entry("a", 1, 1))
+			m.put(entry("b", 2, 1)) // a later session
+			virtual.Sleep(5 * time.Second)
+			m.close()
+			if e := r.sent[0].Entries; len(e[0].Ends) != want || e[1].Ends != nil || stored != want {
+				t.Errorf("level %d: sent %+v, reported as stored %d times", level, e, stored)
+			}
+		})
+	}
+}

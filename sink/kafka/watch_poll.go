@@ -30,8 +30,11 @@ func (w *watch) Check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	w.withLock(w.load)
-	if w.checkTopics(ctx) {
-		w.reportEndangered(ctx, w.checkStableOffsets(ctx))
+	for range 2 { // the first broker may be down
+		if w.checkTopics(ctx) {
+			w.reportEndangered(ctx, w.checkStableOffsets(ctx))
+			return
+		}
 	}
 }
 

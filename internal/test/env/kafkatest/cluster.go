@@ -70,6 +70,14 @@ func (c *Cluster) Fake() *kfake.Cluster { return c.fake }
 // PID is the process id of broker i when it runs on this machine, otherwise 0.
 func (c *Cluster) PID(i int) int { return c.brokers[i].pid() }
 
+// DataDir returns the log directory of broker i, or "" unless the broker is a local process.
+func (c *Cluster) DataDir(i int) string {
+	if p, ok := c.brokers[i].(*process); ok {
+		return p.dataDir()
+	}
+	return ""
+}
+
 // Kill simulates a crash of broker i with SIGKILL.
 func (c *Cluster) Kill(i int) error { return c.brokers[i].shutDown(context.Background(), stopAbruptly) }
 

@@ -1,0 +1,155 @@
+package kafka
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/wait"
+)
+
+// cutBatches removes the last n batches of a topic's partition from a stopped broker.
+func cutBatches(t *testing.T, dataDir, topic string, n int) {
+	t.Helper()
+	dir := filepath.Join(dataDir, topic+"-0")
+	segment := filepath.Join(dir, "00000000000000000000.log")
+	data, err := os.ReadFile(segment)
+	check(t, err)
+	var starts []int
+	for h, rest, ok := cutBatch(data); ok; h, rest, ok = cutBatch(rest) {
+		starts = append(starts, len(data)-len(rest)-len(h))
+	}
+	check(t, os.Truncate(segment, int64(starts[len(starts)-n])))
+	for _, pattern := range []string{"*index", "*.snapshot"} { // the broker rebuilds them
+		files, _ := filepath.Glob(filepath.Join(dir, pattern))
+		for _, file := range files {
+			check(t, os.Remove(file))
+		}
+	}
+}
+
+func TestWatch_Broker(t *testing.T) {
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		t.Skip("takes minutes; runs only with CDCD_TEST_ALL=1 (make test-all)")
+	}
+	for name, config := range map[string]kafkatest.Config{"tv=1": {TransactionVersion: 1}, "tv=2": {TransactionVersion: 2}, "oldest": {Release: kafkatest.Oldest}} {
+		t.Run(name, func(t *testing.T) {
+			config.Properties = map[string]string{"transaction.abort.timed.out.transaction.cleanup.interval.ms": "500"}
+			cluster := kafkatest.Start(t, config)
+			if cluster.DataDir(0) == "" {
+				t.Skip("needs the broker's files; set CDCD_TEST_DOCKER=0")
+			}
+			t.Run("cut", func(t *testing.T) { checkCutLogs(t, cluster) })
+			if config.TransactionVersion == 2 {
+				t.Run("restored", func(t *testing.T) { checkRestored(t, cluster) })
+			}
+		})
+	}
+}
+
+func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
+	t.Helper()
+	cuts := map[string]int{}
+	prepare := func(name string, atLeastOnce bool, batches int) *watchedConnector {
+		c := newWatched(t, cluster.Brokers(), name, atLeastOnce)
+		c.takeOver(t)
+		c.write(t, 2)
+		if batches > 0 {
+			cuts[name] = batches
+		}
+		return c
+	}
+	intact, tail, refilled := prepare("intact", false, 0), prepare("tail", false, 2), prepare("refilled", true, 1)
+	idle, paused, busy := prepare("idle", false, 1), prepare("paused", false, 1), prepare("busy", false, 1)
+	closed, fenced, expired := prepare("closed", false, 1), prepare("fenced", false, 1), prepare("expired", false, 1)
+	cluster.Settle(t)
+	check(t, cluster.Stop(t.Context(), 0))
+	for name, n := range cuts {
+		cutBatches(t, cluster.DataDir(0), name, n)
+	}
+	check(t, cluster.Resume(t.Context(), 0))
+	for _, c := range []*watchedConnector{intact, tail, idle} {
+		c.watch.Start(nil)
+	}
+	closed.target.BufferBytes, expired.target.Timeout = 4096, 5*time.Second
+	for _, c := range []*watchedConnector{refilled, paused, busy, closed, fenced, expired} {
+		c.stop(t)
+		c.takeOver(t)
+		c.expect(t)
+	}
+	paused.watch.Start(nil)
+	busy.write(t, 1)
+	refilled.write(t, 3)
+
+	check(t, closed.sink.Append(t.Context(), batchOf(closed.topic, "large", string(make([]byte, 3000)))))
+	awaitStreamed(t, closed.watch.txn)
+	closed.stop(t)
+
+	fenced.join(t)
+	fenced.crash()
+	fenced.takeOver(t)
+
+	expired.join(t)
+	expired.crash()
+	awaitStable := func(c *watchedConnector) {
+		reader := partitionReader{client: intact.watch.k.client, topic: c.topic.Name, leader: 1}
+		if !wait.Within(90*time.Second, func() bool { _, _, err := reader.offsetRange(t.Context()); return err == nil }) {
+			t.Fatalf("topic %s still has an open transaction", c.topic.Name)
+		}
+	}
+	awaitStable(expired)
+	expired.start(t)
+
+	for c, records := range map[*watchedConnector]int{idle: 9, paused: 9, busy: 12, intact: 9} {
+		awaitStable(c)
+		c.write(t, 1)
+		if got := len(committedRecords(t, cluster.Brokers(), c.topic.Name, records)); got != records {
+			t.Errorf("topic %s has %d records, want %d", c.topic.Name, got, records)
+		}
+		defer func() {
+			c.stop(t)
+			c.takeOver(t)
+			c.watch.readRecords(t.Context())
+			c.expect(t)
+		}()
+	}
+	for c, cause := range map[*watchedConnector]string{tail: causeTruncated, refilled: causeTruncated, closed: causeAborted, fenced: causeAborted, expired: causeAborted} {
+		wait.Within(90*time.Second, func() bool { return c.reported() != nil })
+		c.expect(t, cause)
+		if cause == causeAborted && len(committedRecords(t, cluster.Brokers(), c.topic.Name, 3)) != 3 {
+			t.Errorf("topic %s has lost no records", c.topic.Name)
+		}
+	}
+}
+
+func checkRestored(t *testing.T, cluster *kafkatest.Cluster) {
+	t.Helper()
+	unchanged := newWatched(t, cluster.Brokers(), "unchanged", false)
+	changed := []*watchedConnector{newWatched(t, cluster.Brokers(), "atomic", false), newWatched(t, cluster.Brokers(), "plain", true)}
+	writeAndStop := func(all ...*watchedConnector) {
+		for _, c := range all {
+			c.start(t)
+			c.write(t, 2)
+			c.stop(t)
+		}
+		cluster.Settle(t)
+		check(t, cluster.Stop(t.Context(), 0))
+	}
+	dir := cluster.DataDir(0)
+	writeAndStop(unchanged, changed[0], changed[1])
+	check(t, os.CopyFS(dir+".copy", os.DirFS(dir)))
+	check(t, cluster.Resume(t.Context(), 0))
+	writeAndStop(changed...)
+	check(t, errors.Join(os.RemoveAll(dir), os.Rename(dir+".copy", dir), cluster.Resume(t.Context(), 0)))
+	unchanged.start(t)
+	for _, c := range changed {
+		c.start(t)
+		wait.Within(90*time.Second, func() bool { return c.reported() != nil })
+		c.write(t, 3)
+		c.expect(t, causeTruncated)
+	}
+	unchanged.expect(t)
+}
