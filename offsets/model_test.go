@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
+
+	"cdcd/internal/mark"
 )
 
 // model is the state as one would explain it: everything that was accepted, in
@@ -398,5 +400,5 @@ func restored(t *rapid.T, s *State) *State {
 
 // difference tells two states apart by all that is in memory.
 func difference(a, b *State) string {
-	return cmp.Diff(a, b, cmp.AllowUnexported(State{}, connector{}, definition{}), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(connector{}, "deleted"))
+	return cmp.Diff(a, b, cmp.AllowUnexported(mark.Set{}, State{}, connector{}, definition{}), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(connector{}, "deleted"))
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
@@ -99,6 +100,22 @@ func (c *client) close() { c.transport.CloseIdleConnections() }
 func (c *client) do(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	resp, _, err := c.send(ctx, broker, req)
 	return resp, err
+}
+
+// query is like do, for a request that has no effect and that its caller does not retry soon.
+func (c *client) query(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
+	return retryClosed(func() (kmsg.Response, error) { return c.do(ctx, broker, req) })
+}
+
+// retryClosed repeats a request while it finds pooled connections that a broker restart has closed.
+func retryClosed[T any](request func() (T, error)) (result T, err error) {
+	const maxAttempts = 6
+	for range maxAttempts {
+		if result, err = request(); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
+			break
+		}
+	}
+	return result, err
 }
 
 // send is like do, but also reports whether the broker may have received the request.
@@ -225,8 +242,8 @@ func (c *client) requestNext(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	i, _ := slices.BinarySearch(ids, c.lastBroker.Load()+1)
 	broker := ids[i%len(ids)]
 	c.lastBroker.Store(broker)
-	resp, sent, err := c.send(ctx, broker, req)
-	if err != nil && !sent {
+	resp, err := c.query(ctx, broker, req)
+	if err != nil && ctx.Err() == nil {
 		_, _ = c.fetchMetadata(ctx, nil) // the brokers may have been replaced
 	}
 	return resp, err

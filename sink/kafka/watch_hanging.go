@@ -53,7 +53,8 @@ func (w *watch) describeTransaction(ctx context.Context) (state kmsg.DescribeTra
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	coordinator := coordinatorCache{client: w.k.client, id: w.txn.id, broker: anyBroker} // the committer owns the sink's
-	if state, err = coordinator.describe(ctx); errors.Is(err, kafkago.TransactionalIDNotFound) {
+	state, err = retryClosed(func() (kmsg.DescribeTransactionsResponseTransactionState, error) { return coordinator.describe(ctx) })
+	if errors.Is(err, kafkago.TransactionalIDNotFound) {
 		return state, nil
 	}
 	return state, err

@@ -80,7 +80,7 @@ func (c *client) probeOffsets(ctx context.Context, probes []*probe, timestamp in
 			}
 			req.Topics = append(req.Topics, t)
 		}
-		resp, err := c.do(ctx, g.leader, req)
+		resp, err := c.query(ctx, g.leader, req)
 		if err != nil {
 			return
 		}
@@ -108,7 +108,7 @@ func (c *client) probeRecords(ctx context.Context, probes []*probe) {
 			}
 			req.Topics = append(req.Topics, t)
 		}
-		resp, err := c.do(ctx, g.leader, req)
+		resp, err := c.query(ctx, g.leader, req)
 		if err != nil {
 			return
 		}

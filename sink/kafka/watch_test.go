@@ -3,6 +3,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -229,6 +230,16 @@ func TestWatch_Hanging(t *testing.T) {
 			c.expectOnce(t, causes...)
 		})
 	}
+	runWatched(t, "closed connections", false, func(t *testing.T, fake *kfake.Cluster, _ *watchedConnector) {
+		t.Helper()
+		ended := hideMarker(fake, 7)
+		for _, key := range []kmsg.Key{kmsg.FindCoordinator, kmsg.DescribeTransactions} {
+			fake.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) { return nil, io.EOF, true })
+		}
+		if virtual.Sleep(40 * time.Second); !ended.Load() {
+			t.Error("the transaction still hangs")
+		}
+	})
 	runWatched(t, "before a takeover", false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
 		t.Helper()
 		hideMarker(fake, 7)
