@@ -91,7 +91,7 @@ func (g *archiveRig) testCascade() {
 		"ALTER TABLE d.t ADD FOREIGN KEY (id) REFERENCES d.parent (id) ON DELETE CASCADE")
 	g.insert(1)
 	g.expect(1)
-	g.query("DELETE FROM d.parent WHERE id = 3")
+	g.query("DELETE FROM d.parent WHERE id = 3; FLUSH BINARY LOGS")
 	g.record()
 	g.purge()
 	g.insert(2)
