@@ -77,7 +77,9 @@ func convertType(from, to *schema.Column, flavor schema.Flavor) conversion {
 		return max(convertCharset(from, to), convertText(from, to))
 	case schema.TypeBlob:
 		pads := to.Type == schema.TypeBinary && (from.Type != to.Type || capacity(from) != capacity(to))
-		return max(changes.onlyIf(pads), narrows.onlyIf(capacity(to) < capacity(from)))
+		shrinks := capacity(to) < capacity(from)
+		// MySQL 5.x cuts a BLOB even in strict mode.
+		return max(changes.onlyIf(pads || shrinks && from.Type >= schema.TypeTinyBlob), narrows.onlyIf(shrinks))
 	case schema.TypeEnum, schema.TypeSet:
 		return convertLabels(from, to)
 	}
