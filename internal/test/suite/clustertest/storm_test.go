@@ -204,6 +204,8 @@ func TestChaos(t *testing.T) {
 	s.caughtUp()
 	stopInvoices()
 	stop()
+	s.delivered(2 * time.Minute)
+	s.checkNoFalseMarks()
 	report := s.judge()
 	report.Check(t)
 	if !s.short {

@@ -48,8 +48,12 @@ func testUpgrade(t *testing.T, release released.Release) {
 		r.exchange(n, binary)
 		r.moveTo(n)
 		r.awaitOverview()
+		if round == 0 {
+			r.truncateNewTable("mixed")
+		}
 		r.failover() // to the other release
 		if round == 0 && r.features != nil {
+			r.verifyTable("mixed")
 			r.purgeUnreadBinlog() // both releases have written segments
 			r.Ready()
 		}
@@ -64,8 +68,12 @@ func testUpgrade(t *testing.T, release released.Release) {
 	r.runCommand("cluster", "finalize")
 	r.goesBackTo(offsets.Newest.Release())
 	r.setNewProperty(n, http.StatusOK)
+	r.truncateNewTable("finalized")
 	r.failover()
 	r.awaitKeyVersion(keysAfter)
+	n.AwaitMarks(r.db, append(r.letterMarks(), "finalized removed")...)
+	r.verifyTable("finalized", "--marked")
+	n.AwaitMarks(r.db, r.letterMarks()...)
 	if daemontest.Everything() {
 		r.refuses(n, old)
 	}
@@ -113,6 +121,10 @@ func (r *rig) awaitOverview() {
 			return false
 		}
 		v := s.Cluster
+		if c := v.Connectors[r.db]; c.Marks != nil && c.Marks.Count == len(r.letterMarks()) {
+			c.Marks = nil // the dead letters cause a warning
+			v.Connectors[r.db] = c
+		}
 		c := overview.Build(v, time.Now()).Connectors[0]
 		for _, m := range v.Members {
 			if m.Level < offsets.Level3 && (m.ID == v.Node || m.ID == v.Leader || m.ID == c.Node) {

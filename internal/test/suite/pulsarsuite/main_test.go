@@ -26,6 +26,7 @@ func TestPulsar(t *testing.T) {
 		"Features": func(t *testing.T) { t.Helper(); s.testFeatures(t, mysqltest.MySQL97) },
 	}
 	if daemontest.Everything() {
+		tests["Marks"] = s.testMarks
 		tests["MariaDB"] = func(t *testing.T) { t.Helper(); s.testFeatures(t, mysqltest.MariaDB1011) }
 	}
 	var running sync.WaitGroup // the subtests mostly wait, so -parallel should not limit them

@@ -50,13 +50,7 @@ func TestCommand(t *testing.T) {
 
 // interruptPrompt sends SIGINT while the command waits for the rest of an answer.
 func interruptPrompt(f *fixture, name string) {
-	c := f.command(name, "--repair", "--json")
-	input, err := c.StdinPipe()
-	check(f.t, err)
-	_, err = fmt.Fprint(input, name)
-	check(f.t, err)
-	check(f.t, c.Start())
-	f.Until(time.Minute, "the command prompts", func() bool { return strings.Contains(c.stderr.String(), "to continue") })
+	c, _ := f.startRepair(name, "--json")
 	check(f.t, c.Process.Signal(os.Interrupt))
 	c.wait().wantCode(2).wantOutput(`"error": "interrupted`)
 }

@@ -1,0 +1,47 @@
+package clustertest
+
+import "strings"
+
+// letterMarks returns the marks that the dead letters of the invoice load set.
+func (r *rig) letterMarks() []string {
+	if r.features == nil {
+		return nil
+	}
+	return []string{"invoice skipped", r.contractTopic("invoice") + " skipped"}
+}
+
+// checkNoFalseMarks requires that only dead letters have ever set a mark.
+func (r *rig) checkNoFalseMarks() {
+	r.t.Helper()
+	r.Leader().AwaitMarks(r.db, r.letterMarks()...)
+	for _, n := range r.Nodes {
+		for line := range strings.Lines(n.Log.String()) {
+			if strings.Contains(line, "cleared marks") {
+				r.t.Errorf("%s had another mark: %s", n.ID, line)
+			}
+		}
+	}
+}
+
+// truncateNewTable sets the mark "removed" on a table that the checker ignores, and waits until a node has
+// logged it. The owner must run this release.
+func (r *rig) truncateNewTable(name string) {
+	r.t.Helper()
+	table := r.db + "." + name
+	r.server.Exec(r.t, "CREATE TABLE "+table+" (id INT PRIMARY KEY)", "TRUNCATE "+table)
+	r.Until(featureTimeout, "the mark of "+table+" is logged", func() bool {
+		for line := range strings.Lines(r.owner().Log.String()) {
+			if strings.Contains(line, "marked topics") && strings.Contains(line, table) {
+				return true
+			}
+		}
+		return false
+	})
+	r.awaitNextTransaction()
+}
+
+// verifyTable runs the first node's cdcd verify, which must find no difference.
+func (r *rig) verifyTable(name string, flags ...string) {
+	r.t.Helper()
+	r.runCommand(append([]string{"verify", r.db, r.db + "." + name, "--work-dir", r.t.TempDir()}, flags...)...)
+}

@@ -1,0 +1,34 @@
+package pulsarsuite
+
+import (
+	"strings"
+	"testing"
+
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/lint/docs"
+)
+
+// testMarks clears marks with the commands that they name, because cdcd verify cannot read Pulsar.
+func (s *suite) testMarks(t *testing.T) {
+	t.Helper()
+	c := s.startNode(t, mysqltest.Start(t, mysqltest.MariaDB1011)).newDatabase(t, "marks")
+	c.exec("CREATE TABLE t (id INT PRIMARY KEY, price DECIMAL(5,2))", "CREATE TABLE truncated LIKE t")
+	c.start(map[string]string{"decimal.handling.mode": "string"})
+	c.exec("INSERT INTO t VALUES (1, 1.26)", "INSERT INTO truncated SELECT * FROM t", "ALTER TABLE t MODIFY price DECIMAL(5,1)", "TRUNCATE truncated")
+	c.AwaitMarks(c.name, "t values", "truncated removed")
+	c.Kill()
+	c.Start()
+	c.await("caught up", func() bool {
+		_, body := c.Post("/connectors/marks/barrier", `{"wait":true}`)
+		return strings.Contains(body, `"reached":true`)
+	})
+	for _, m := range c.AwaitMarks(c.name, "t values", "truncated removed").Marks {
+		commands, err := docs.Commands(m.Fix)
+		must(t, err)
+		if out, err := c.Command(commands[0].Args[1:]...); err != nil {
+			t.Fatalf("%s: %v: %s", m.Fix, err, out)
+		}
+	}
+	c.awaitMessage(c.tableTopic(), `"price":"1.3"`, `"op":"r"`)
+	c.AwaitMarks(c.name)
+}
