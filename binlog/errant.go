@@ -10,6 +10,7 @@ import (
 
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/gtid"
@@ -157,7 +158,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		id, err := gtid.ParseMySQLSet(w.GTID)
 		gone := err == nil && removed.Includes(id)
 		if gone && read.HasSource(w.Source()) { // the source's other transactions lose their witness
-			cfg.Logger.Warn("the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
+			cfg.Marks.Warn(cfg.Logger, mark.OfAll(mark.Source), "the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
 				zap.String("gtid", w.GTID))
 		}
 		return gone

@@ -42,7 +42,8 @@ func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo)
 	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
 		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Move: s.marks.Move,
 		IsVisible: func(id schema.ID) bool {
-			return s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id)
+			tracksAll := trackerOptions(&s.cfg) == nil // otherwise a newly captured database may lack tables
+			return tracksAll && (s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id))
 		},
 		IsBackfilled: func(o mark.Output) bool {
 			return s.backfill.StartsByRename(event.Backfill{Table: o.Table, Contract: o.Contract})

@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/server"
@@ -20,6 +21,7 @@ import (
 // translator relates stored positions to the connected server, which may not be the one that they
 // were read from.
 type translator struct {
+	marks    *mark.Recorder // may be nil
 	cfg      *config.Config
 	log      *zap.Logger
 	errant   *errant.Registry // may be nil
@@ -134,11 +136,11 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	case replicates:
 		return fmt.Errorf("%w. The server has reused the sequence numbers of the missing transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
 	}
-	return fmt.Errorf("%w: it has continued without %s, which was read from the previous server", errDiverged, v.Missing)
+	return fmt.Errorf("%w: %w %s, which was read from the previous server", binlog.ErrPurged, errDiverged, v.Missing)
 }
 
-// errDiverged is the [binlog.ErrPurged] of a failover that has lost transactions.
-var errDiverged = fmt.Errorf("%w", binlog.ErrPurged)
+// errDiverged accompanies the [binlog.ErrPurged] of a failover that has lost transactions.
+var errDiverged = errors.New("it has continued without")
 
 // verifyReached checks that the server has the transactions before a position at which no dump starts.
 func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info source.ServerInfo, need position.Need) (position.Verdict, error) {
@@ -195,7 +197,7 @@ func (t *translator) adaptGTIDs(ctx context.Context, srv *source.Server, info so
 		return pos, nil
 	}
 	cfg := srv.BinlogConfig(t.cfg.Source(), info)
-	cfg.Errant, cfg.Logger = t.errant, t.log
+	cfg.Errant, cfg.Logger, cfg.Marks = t.errant, t.log, t.marks
 	return binlog.AdaptErrant(ctx, cfg, pos)
 }
 

@@ -207,7 +207,7 @@ func TestRaftOnly_ViewRenewal(t *testing.T) {
 func TestRaftOnly_FailedViewEndsExactProgress(t *testing.T) {
 	s := testSession(parsed(t, "cdcd.revision.headers", "true"), Deps{Store: &keylessStore{flushErr: ErrUnavailable}})
 	s.out.sink, s.memory.start.ExactProgress = discardingSink(func(event.State) {}), true
-	s.at = &startPoint{state: event.State{Snapshot: &event.Progress{}}, snapshot: &snapshotPlan{view: &view{sessions: []*source.Server{nil}}}}
+	s.at = &startPoint{state: event.State{Snapshot: &event.Progress{}}, snapshot: &snapshotPlan{view: &view{sessions: []*source.Server{nil}}, progress: &event.Progress{}}}
 	if _, err := s.runInitialSnapshot(t.Context()); !errors.Is(err, ErrUnavailable) || s.memory.start.ExactProgress {
 		t.Errorf("got %v, ExactProgress=%t", err, s.memory.start.ExactProgress)
 	}

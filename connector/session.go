@@ -72,7 +72,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory
 	s.added = fallback.AddedTables{Backfill: s.inbox.RequestBackfill, Marks: s.marks}
 	s.translator = translator{
-		cfg: &s.cfg, log: r.log, errant: r.selector.Errant, instance: r.memory.instance,
+		cfg: &s.cfg, log: r.log, marks: s.marks, errant: r.selector.Errant, instance: r.memory.instance,
 		storesFingerprints: out.hasLevel(offsets.Level4) || out.guarantee.StoresState(),
 	}
 	s.reader = binlogReader{cfg: &s.cfg, deps: r.deps, log: r.log, marks: s.marks, status: r.status, memory: &r.memory, archive: &r.archive, translator: &s.translator}

@@ -31,7 +31,10 @@ func TestSkipPolicy(t *testing.T) {
 		r := testSession(config.Config{Filter: &config.Filter{}, UnknownTables: unknown, DamagedRows: damaged}, Deps{Logger: zap.New(core), Metrics: metrics}).reader
 		r.memory.unrecoverable = refused
 		got := r.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
-		entries := logs.TakeAll()
+		entries := logs.FilterMessageSnippet("skipped").All()
+		if logs.TakeAll(); got != (len(r.marks.List()) == 1) {
+			t.Errorf("%v: skipped=%t, but the marks are %v", cause, got, r.marks.List())
+		}
 		if got != (level != "") || len(entries) > 1 || got != (len(entries) == 1) {
 			t.Errorf("%s, %s, %v: left out %v, %d entries", unknown, damaged, cause, got, len(entries))
 			return

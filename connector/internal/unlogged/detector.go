@@ -49,7 +49,7 @@ type Config struct {
 	Connector *config.Config
 	Tracker   *schema.Tracker
 	Records   *advice.CompatChecker
-	// IsVisible reports whether the account's privileges cover a table.
+	// IsVisible reports whether the tracker would know a table of that name.
 	IsVisible func(schema.ID) bool
 	// IsBackfilled reports whether the current statement starts the backfill of an output.
 	IsBackfilled func(mark.Output) bool

@@ -24,6 +24,9 @@ func audit(w *world) {
 		virtual.Sleep(time.Minute) // the sink checks its topics periodically
 	}
 	excuseLetters(w)
+	if w.trace.occurred("option", "drops=updates") { // the stream does not publish them either
+		w.ledger.excuseLags("option drops=updates", setupStamp, w.journal.stamp())
+	}
 	w.cluster.observer.excuseDelivery(w.cluster.settings)
 	current := w.cluster.settings.outputs()
 	for topic, table := range allOutputs() {

@@ -127,12 +127,17 @@ func (l *ledger) endLag() {
 // replica may also lack their rows.
 func (l *ledger) excuseSkip(from, through stamp) {
 	l.grant(excuse{source: "command skip", defects: lacksChanges, from: from, through: through})
+	l.excuseLags("command skip", from, through)
+}
+
+// excuseLags excuses the snapshots that lack the rows of operations that a replica had yet to apply.
+func (l *ledger) excuseLags(source string, from, through stamp) {
 	l.mu.Lock()
 	lags := slices.Clone(l.lags)
 	l.mu.Unlock()
 	for _, lag := range lags {
 		if first, last := max(from, lag.from), min(through, lag.through); first <= last {
-			l.grant(excuse{source: "command skip", defects: unfinished, from: first, through: last})
+			l.grant(excuse{source: source, defects: unfinished, from: first, through: last})
 		}
 	}
 }

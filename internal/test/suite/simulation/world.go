@@ -98,9 +98,9 @@ func (w *world) play(steps []step) {
 }
 
 // subjectOf returns the only table that a step can affect, or "". cdcd does not know the tables of an XA
-// branch that precedes its start.
+// branch that precedes its start, or those that a statement's triggers have changed.
 func subjectOf(s step) string {
-	if len(s.args) == 0 || !slices.Contains(baseTables(), s.args[0]) || s.action == "prepare" {
+	if len(s.args) == 0 || !slices.Contains(baseTables(), s.args[0]) || s.action == "prepare" || s.action == "statement-format" {
 		return ""
 	}
 	return s.args[0]
