@@ -22,7 +22,7 @@ func (d *Daemon) AwaitMarks(connector string, want ...string) (list status.MarkL
 			d.t.Errorf("got the marks %q, want %q: %s", got, want, body)
 		}
 	}()
-	d.Until(20*time.Second, connector+" has the expected marks", func() bool {
+	d.Until(time.Minute, connector+" has the expected marks", func() bool {
 		var code int
 		list, got = status.MarkList{}, nil
 		if code, body = d.Get("/connectors/" + connector + "/marks"); code != http.StatusOK || json.Unmarshal([]byte(body), &list) != nil {

@@ -221,3 +221,19 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	r.mustRun("cdcd connectors pause " + name)
 	f.command("--marked").wait().wantCode(0).wantOutput("no marked topics")
 }
+
+func TestMarks_RepairOfDeletedTopicIsNoNewCause(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	f := newFixture(t, setup{})
+	name := f.addConnector("a", map[string]string{"snapshot.mode": "no_data"})
+	f.start()
+	f.createTables("deleted")
+	f.awaitCommit(name)
+	f.kafka.DeleteTopics(t, f.topic(name, "deleted"))
+	f.AwaitMarks(name, "deleted target")
+	f.verify(name, "--repair", "--yes").wantCode(4).wantOutput("may include lost ones")
+	f.verify(name, "--marked", "--repair", "--yes").want(0)
+	f.AwaitMarks(name)
+	f.verify(name).want(0)
+}
