@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/base/message"
@@ -32,18 +31,10 @@ func (m *Manager) Marks(name string) *mark.Recorder {
 
 // describeUnstored returns [Status.Incomplete].
 func (c *Connector) describeUnstored() string {
-	if c.marks.IsDurable() {
+	if c.marks.IsDurable() || c.marks.Len() == 0 {
 		return ""
 	}
-	var names []string
-	for _, m := range c.marks.List() {
-		names = append(names, m.Output.String())
-	}
-	if names == nil {
-		return ""
-	}
-	const maxNamed = 5
-	return "the topics of " + message.List(slices.Compact(names), maxNamed) + " may differ from their tables; see the log, and run cdcd cluster finalize to store such marks"
+	return "topics may differ from their tables, which a restart forgets until the cluster is finalized; run cdcd marks list " + message.ShellWord(c.cfg.Name)
 }
 
 // loadMarks reads the marks after a takeover. last is the newest state record, or nil.
@@ -100,38 +91,3 @@ func findDropped(history []*schema.Table) map[schema.ID]schema.Version {
 
 // isExisting reports whether a history entry is that of a table, whose definition may be unknown.
 func isExisting(t *schema.Table) bool { return t.IsTable() && (!t.Dropped || t.Unread != "") }
-
-// listInitialJobs returns a job for each table whose change topic an initial snapshot publishes.
-func (s *session) listInitialJobs() (all []jobs.Job) {
-	for _, t := range s.marks.Tables() {
-		if s.cfg.Snapshot.Table(t.ID) {
-			all = append(all, jobs.OfInitial(t.ID))
-		}
-	}
-	return all
-}
-
-// beginRepair lets the open view clear the marks of the tables that it reads from their first rows. It
-// returns the argument of endRepair.
-func (s *session) beginRepair(all []jobs.Job) mark.Snapshot {
-	view, unread := s.at.snapshot, map[schema.ID]bool{}
-	for _, t := range view.progress.Tables {
-		unread[t.ID] = !t.Begun() && !t.IsComplete()
-	}
-	whole := s.queueIn(&s.at.state).Snapshot(slices.DeleteFunc(all, func(j jobs.Job) bool { return view.missing[j.Table] })...)
-	s.marks.BeginSnapshot(mark.Snapshot{Request: whole.Request, Covers: func(o mark.Output) bool { return unread[o.Table] && whole.Covers(o) }})
-	return whole
-}
-
-// endRepair clears the marks that a complete initial or blocking snapshot has repaired.
-func (s *session) endRepair(ctx context.Context, repair mark.Snapshot) error {
-	clearMarks := s.marks.EndSnapshot(repair)
-	if clearMarks == nil {
-		return nil
-	}
-	err := s.out.flush(ctx)
-	if err == nil {
-		clearMarks()
-	}
-	return err
-}

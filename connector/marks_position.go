@@ -1,11 +1,13 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
@@ -23,6 +25,7 @@ func (s Offsets) Marks(plan ResetPlan) (marks []mark.Mark) {
 	if hasRun := s.Raft.Tables > 0 || s.Kafka.Last != nil; !hasRun {
 		return nil
 	}
+	last.Schema = cmp.Or(last.Schema, s.Raft.Tables) // an earlier reset may have cleared it
 	add := func(o mark.Output, reason mark.Reason, cause string) {
 		marks = append(marks, newMark(o, reason, cause, last))
 	}
@@ -50,6 +53,25 @@ func (s Offsets) Marks(plan ResetPlan) (marks []mark.Mark) {
 		}
 	}
 	return marks
+}
+
+// restoreCheckTimeout limits how long an unavailable server delays a reset to "now".
+const restoreCheckTimeout = 3 * time.Second
+
+// startOver plans a reset to "now". If the server responds, the plan records whether it was restored.
+func (s Offsets) startOver(ctx context.Context, cfg config.Config) (plan ResetPlan, err error) {
+	last := s.lastState()
+	if plan.State, err = s.Reset(ToNow, event.Position{}); last.Schema == 0 {
+		return plan, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreCheckTimeout)
+	defer cancel()
+	if probe, _, dialErr := dialProbe(ctx, cfg, last.Position); dialErr == nil {
+		defer probe.srv.Close()
+		read, queryErr := probe.validPositions(ctx, false, last.Position)
+		plan.lacksPosition = queryErr == nil && len(read) == 0
+	}
+	return plan, err
 }
 
 const lostTransactions = "the server lacks transactions that were published, as after a restore or a failover"

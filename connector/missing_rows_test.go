@@ -107,7 +107,7 @@ func (g *archiveRig) testMissingRows() {
 	g.configure("table.include.list", `d\.[tu]`)
 	g.moveToArchive()
 	w.restart("topic.prefix", "second")
-	w.await("the archive", func() bool { return strings.Contains(w.connector.Status().Incomplete, "d.n") })
+	w.await("the archive", func() bool { return w.connector.marks.Len() == 3 && w.connector.Status().Incomplete != "" })
 	w.expectMarks("d.n skipped, d.t incomplete, d.u incomplete")
 
 	w.send("execute-snapshot", `{"data-collections":["d.t"],"additional-condition":"id > 5"}`)

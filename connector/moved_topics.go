@@ -15,16 +15,18 @@ import (
 // applyRouting backfills the tables whose topics have changed. Without cdcd.snapshot.new.tables, it marks them.
 func (r *reconfiguration) applyRouting(ctx context.Context, previous routing.Record) error {
 	moved, err := routing.SelectMoved(ctx, r.cfg, r.recorder.Decrypt(previous.Routing), r.at.tracker)
-	if err != nil || len(moved) == 0 {
+	if err != nil {
 		return err
 	}
 	ids := routing.SelectIDs(moved, nil)
-	if r.cfg.Snapshot.NewTables {
+	switch moved = slices.DeleteFunc(moved, func(t *schema.Table) bool { return !r.cfg.Snapshot.Table(t.ID) }); {
+	case len(moved) == 0:
+	case r.cfg.Snapshot.NewTables:
 		r.backfillMoved(moved)
-	} else {
+	default:
 		r.restartSnapshots(moved)
 		r.warnMoved(moved)
-		r.markUnpublished(ctx, ids, "the table's topic has changed, and the new topic lacks the existing rows")
+		r.markUnpublished(ctx, routing.SelectIDs(moved, nil), "the table's topic has changed, and the new topic lacks the existing rows")
 	}
 	return r.markReturned(ctx, ids)
 }

@@ -173,6 +173,10 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 	recorder, stored := r.recorder, r.at.tracker.Lists()
 	previous := recorder.Decode(stored)
 	next := recorder.NewRecord(previous)
+	if recorder.HasUnknownChange(previous) {
+		const cause = "the table lists or topic names have changed, and cannot be compared with the previous ones without cluster.secret"
+		r.out.marks.Put(newMark(mark.Output{}, mark.Skipped, cause, r.at.state))
+	}
 	if err := r.applyRouting(ctx, previous); err != nil {
 		return err
 	}

@@ -217,9 +217,12 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.St
 	return last, nil
 }
 
-// Move plans a reset to a GTID set or to file:offset. Unless [Offsets.Prove] adds the table
+// Move plans a reset to [ToNow], a GTID set or file:offset. Unless [Offsets.Prove] adds the table
 // definitions, the connector loads the server's current ones when it starts there.
 func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (ResetPlan, error) {
+	if to == ToNow {
+		return s.startOver(ctx, cfg)
+	}
 	position, err := binlog.ParsePosition(cfg.Flavor, string(to))
 	if err != nil {
 		return ResetPlan{}, err

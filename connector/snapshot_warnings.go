@@ -17,6 +17,7 @@ import (
 )
 
 // maxUncommittedCheck limits checkLastView while a Kafka transaction is open, as after a keyless table.
+// A longer check is repeated after the commit.
 const maxUncommittedCheck = 5 * time.Second
 
 // newFinishFunc returns the [snapshot.Config.Finish] function for the view of b.
@@ -31,7 +32,8 @@ func (s *session) newFinishFunc(b startPoint) func(context.Context, bool) error 
 		if err := s.checkLastView(limited, &b); err == nil || ctx.Err() != nil || limited.Err() == nil {
 			return err
 		}
-		s.warnUnchecked(limited.Err(), b.snapshot.hasTable)
+		s.marks.DoubtSnapshot(b.snapshot.repair.Snapshot, "cdcd has not checked whether the table was replaced during its snapshot")
+		b.snapshot.repair.unchecked = &b
 		return nil
 	}
 }
@@ -73,13 +75,9 @@ func (s *session) checkSwaps(ctx context.Context, b *startPoint, info source.Ser
 	if err == nil || !shouldAbortSnapshot(ctx, err) {
 		return err
 	}
-	s.warnUnchecked(err, wasRead)
-	return nil
-}
-
-func (s *session) warnUnchecked(err error, wasRead func(schema.ID) bool) {
 	s.marks.Warn(s.log, mark.Of(mark.Incomplete, routing.SelectIDs(s.marks.Tables(), wasRead)...), "cannot check whether a table was replaced before a snapshot ended", zap.Error(err),
 		zap.String("fix", "if a table was renamed during the snapshot, run cdcd verify --repair"))
+	return nil
 }
 
 func (s *session) warnSwapped(id schema.ID) {

@@ -129,6 +129,8 @@ type snapshotPlan struct {
 	ordered []schema.ID                  // tables whose user-defined SELECT has ORDER BY
 
 	otherDDL []schema.DDL // see viewWatch
+
+	repair viewRepair
 }
 
 // tablesPerQuery is the maximum number of tables that are inspected in one round trip.

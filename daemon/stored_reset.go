@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strings"
 
 	"cdcd/connector"
 	"cdcd/connector/property"
@@ -19,7 +20,13 @@ func (sc *StoredConnector) Plan(ctx context.Context, to connector.Target) (conne
 	if err != nil {
 		return plan, err
 	}
-	return sc.seal(plan), nil
+	plan = sc.seal(plan)
+	for _, m := range sc.offsets.Marks(plan) { // the summary already names cancelled snapshots
+		if m.Output.IsAll() && sc.level < offsets.Level4 {
+			plan.Summary = strings.TrimSpace(plan.Summary + " Warning: topics may differ from their tables, because " + m.Cause + ".")
+		}
+	}
+	return plan, nil
 }
 
 // seal encrypts the signal conditions of a plan. Without a key, the summary reports their loss.

@@ -3,14 +3,17 @@ package mark
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 
 	"cdcd/internal/base/message"
 )
 
 // The values of [Mark.Unverifiable] that restrict snapshots, in order of precedence. They are stored.
 const (
-	Outbox  = "the table is an outbox"
-	Keyless = "the table has no key"
+	Outbox     = "the table is an outbox"
+	NoStream   = "snapshot.mode does not stream changes"
+	Overridden = "the table has a select override"
+	Keyless    = "the table has no key"
 )
 
 // FixCommand returns the shell command that repairs the output or, if none can, dismisses the mark.
@@ -35,7 +38,7 @@ func (m Mark) FixCommand(connector string) string {
 }
 
 // IsRepairable reports whether a verification or a snapshot can clear the mark. A snapshot of an outbox
-// would repeat its events.
+// would repeat its events, and that of a signal ignores an override.
 func (m Mark) IsRepairable() bool {
-	return m.Unverifiable == "" || m.SnapshotRepairs() && m.Dropped.IsZero() && m.Unverifiable != Outbox
+	return m.Unverifiable == "" || m.SnapshotRepairs() && m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable)
 }

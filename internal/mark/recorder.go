@@ -3,8 +3,6 @@ package mark
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"hash/crc64"
 	"maps"
 	"slices"
 	"time"
@@ -21,32 +19,6 @@ type Scope interface {
 	Outputs(t *schema.Table, reason Reason) []Output
 	// Unverifiable returns [Mark.Unverifiable].
 	Unverifiable(t *schema.Table, o Output) string
-}
-
-// Cause is an event after which outputs may differ from their tables.
-type Cause struct {
-	Reason Reason
-	// The cause affects all outputs of Tables, and Outputs. The zero Output stands for all current ones.
-	Tables   []schema.ID
-	Outputs  []Output
-	Position string // defaults to the connector's last commit
-	// KeyChanged means that the topics keep records with outdated keys.
-	KeyChanged bool
-	// Recurs is set if rows cause it. A repetition is then written within writeInterval, instead of
-	// before the next commit.
-	Recurs bool
-}
-
-// Of returns a cause that affects all outputs of some tables.
-func Of(reason Reason, tables ...schema.ID) Cause { return Cause{Reason: reason, Tables: tables} }
-
-// OfAll returns a cause that affects every output.
-func OfAll(reason Reason) Cause { return Cause{Reason: reason, Outputs: []Output{{}}} }
-
-// At returns c with a binlog position.
-func (c Cause) At(position string) Cause {
-	c.Position = position
-	return c
 }
 
 // Config holds the dependencies of a [Recorder].
@@ -199,8 +171,8 @@ func (r *Recorder) isInScope(key Key) bool {
 
 // describe sets the fields of m that depend on its table's current definition.
 func (r *Recorder) describe(m Mark) Mark {
-	switch t := r.tables[m.Output.Table]; {
-	case r.tables == nil, m.Output.IsAll():
+	switch t, known := r.tables[m.Output.Table]; {
+	case !known: // the schema history may lack an added table
 	case t == nil:
 		m.Unverifiable, m.Dropped = "the table does not exist", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
@@ -259,11 +231,26 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) {
 		return
 	}
 	r.tables[id] = t
-	for key := range r.set.marks {
-		if key.Output.Table == id {
-			r.refresh(key)
+	for _, m := range r.marksOf(id) {
+		r.refresh(m.Key)
+	}
+}
+
+// marksOf returns the marks of some tables, without visiting the others.
+func (r *Recorder) marksOf(ids ...schema.ID) (marks []Mark) {
+	if len(r.set.marks) == 0 {
+		return nil
+	}
+	for _, id := range ids {
+		for _, o := range r.cfg.Scope.Outputs(r.lookup(id), Skipped) { // this reason applies to every output
+			for _, reason := range Reasons() {
+				if m, ok := r.set.marks[Key{o, reason}]; ok {
+					marks = append(marks, m)
+				}
+			}
 		}
 	}
+	return marks
 }
 
 func (r *Recorder) refresh(key Key) {
@@ -322,57 +309,6 @@ func (r *Recorder) clear(by string, keys []Key) {
 	}
 	if len(keys) > 0 {
 		r.cfg.Logger.Info("cleared marks", zap.String("by", by), zap.Int("count", len(keys)), zap.Stringers("outputs", outputs[:min(len(keys), maxLogged)]))
-	}
-}
-
-// Snapshot describes an unconditional snapshot.
-type Snapshot struct {
-	Request string // distinguishes it from other snapshots of the same outputs
-	Covers  func(Output) bool
-}
-
-// id has a fixed length, because a request's ID is user input.
-func (s Snapshot) id() string {
-	return fmt.Sprintf("%016x", crc64.Checksum([]byte(s.Request), crc64.MakeTable(crc64.ISO)))
-}
-
-// BeginSnapshot is called before a snapshot reads its first row.
-func (r *Recorder) BeginSnapshot(s Snapshot) {
-	if r == nil {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	id := s.id()
-	for key, m := range r.set.marks {
-		if m.SnapshotRepairs() && m.Snapshot != id && s.Covers(key.Output) {
-			m.Snapshot = id
-			r.put(m, true)
-		}
-	}
-}
-
-// EndSnapshot is called when a snapshot has read all rows. Once they are durable, the caller calls the
-// result, which clears the marks that had no cause since BeginSnapshot. It is nil if there are none.
-func (r *Recorder) EndSnapshot(s Snapshot) (onDurable func()) {
-	if r == nil {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	id, repaired := s.id(), map[Key]Serial{}
-	for key, m := range r.set.marks {
-		if m.Snapshot == id && m.SnapshotRepairs() && s.Covers(key.Output) {
-			repaired[key] = m.Serial
-		}
-	}
-	if len(repaired) == 0 {
-		return nil
-	}
-	return func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.clear("snapshot", slices.DeleteFunc(slices.Collect(maps.Keys(repaired)), func(key Key) bool { return r.set.marks[key].Serial != repaired[key] }))
 	}
 }
 

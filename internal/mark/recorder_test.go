@@ -210,20 +210,29 @@ func TestRecorder_KeepsChangesDuringAndAfterFailedWrite(t *testing.T) {
 }
 
 func TestRecorder_SnapshotClearsOnlyEarlierCauses(t *testing.T) {
-	g, snapshot := newRig(t), Snapshot{Request: "s", Covers: func(Output) bool { return true }}
+	g, snapshot := newRig(t), Snapshot{Request: "s", Tables: []schema.ID{tableID("a"), tableID("b")}, Covers: func(Output) bool { return true }}
 	g.commit(Cause{Reason: Values, Tables: []schema.ID{tableID("b")}, KeyChanged: true})
 	g.commit(OfAll(Values))
 	g.commit(OfAll(Incomplete))
 	g.commit(Of(Removed, tableID("a")))
 	g.BeginSnapshot(snapshot)
 	g.commit(Of(Incomplete, tableID("a")))
-	if g.crash(); g.EndSnapshot(Snapshot{Request: "other", Covers: snapshot.Covers}) != nil {
+	if g.crash(); g.EndSnapshot(Snapshot{Request: "other", Tables: snapshot.Tables, Covers: snapshot.Covers}) != nil {
 		t.Error("a snapshot that began before the causes clears marks")
 	}
 	onDurable := g.EndSnapshot(snapshot)
 	g.commit(Of(Incomplete, tableID("b")))
 	onDurable()
 	g.expect("a incomplete, a removed, b incomplete, b values")
+}
+
+func TestRecorder_DoubtEndsWithSnapshot(t *testing.T) {
+	g, snapshot := newRig(t), Snapshot{Tables: []schema.ID{tableID("a"), tableID("b")}, Covers: func(Output) bool { return true }}
+	g.commit(Of(Incomplete, tableID("a")))
+	g.DoubtSnapshot(snapshot, "doubt")
+	g.expect("a incomplete, b incomplete")
+	g.EndSnapshot(snapshot)()
+	g.expect("a incomplete")
 }
 
 func TestRecorder_DividesMarkOfAllOutputs(t *testing.T) {
@@ -274,6 +283,7 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 		g.Add(OfAll(Removed), "cause")
 		for i := range maxDropped + 5 {
 			g.Add(Of(Removed, tableID(fmt.Sprint("t", i))), "cause")
+			g.SetTable(tableID(fmt.Sprint("t", i)), nil)
 		}
 		if virtual.Sleep(time.Second); len(g.stored()) != maxDropped+2 {
 			t.Errorf("got %d marks, want %d", len(g.stored()), maxDropped+2)
@@ -281,7 +291,8 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 		g.SetTable(tableID("a"), nil)
 		g.SetTable(tableID("b"), nil)
 		g.SetTable(tableID("b"), &schema.Table{ID: tableID("b")})
+		g.Add(Of(Incomplete, tableID("untracked")), "cause")
 		virtual.Sleep(maxDroppedAge + 2*expiryInterval)
-		g.expect("b removed")
+		g.expect("b removed, untracked incomplete")
 	})
 }

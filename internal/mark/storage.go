@@ -102,6 +102,13 @@ func (s *storage) List() []Mark {
 	return s.set.List()
 }
 
+// Len returns the number of marks.
+func (s *storage) Len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.set.marks)
+}
+
 // unwritten returns the changes that raft may lack. The caller holds s.mu.
 func (s *storage) unwritten() Update {
 	u := Update{Topics: maps.Clone(s.topics), Serial: s.set.serial, Backup: s.set.backup}

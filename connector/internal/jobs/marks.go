@@ -29,15 +29,15 @@ func (q Queue) Snapshot(jobs ...Job) (s mark.Snapshot) {
 	byTable := map[schema.ID]Job{}
 	for _, j := range jobs {
 		if s.Request = fmt.Sprint(j.Method, j.Signal); !j.IsConditional() {
-			byTable[j.Table] = j
+			byTable[j.Table], s.Tables = j, append(s.Tables, j.Table)
 		}
 	}
 	s.Covers = func(o mark.Output) bool {
-		j, ok := byTable[o.Table]
+		j := byTable[o.Table]
 		if j.Cause == Backfill {
 			return o.Contract == j.Contract
 		}
-		return ok && (o.Contract == "" || q.Allows(event.Backfill(o)))
+		return j.Cause == Signal || o.Contract == "" || q.Allows(event.Backfill(o))
 	}
 	return s
 }

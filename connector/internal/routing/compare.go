@@ -41,25 +41,29 @@ func SelectAdded(cfg *config.Config, wasCaptured func(schema.ID) bool, ids []sch
 // SelectPublished returns the tables among ids that a configuration in the schema history wrote to
 // their current topics.
 func (c Recorder) SelectPublished(ctx context.Context, history []*schema.Table, tracker *schema.Tracker, ids []schema.ID) []schema.ID {
-	published, movedFrom := map[schema.ID]bool{}, map[string][]*schema.Table{}
-	for _, entry := range history {
+	created, published := map[schema.ID]int{}, map[schema.ID]bool{}
+	for i, entry := range slices.Backward(history) {
+		created[entry.ID] = i
+	}
+	var moved []*schema.Table
+	routing, replaced := "", len(history)
+	for i, entry := range slices.Backward(history) {
 		if entry.Lists == "" {
 			continue
 		}
+		// Release 0.3 recorded no routing, so the next known one applies.
 		record := c.Decode(entry.Lists)
+		if record.Routing != "" && record.Routing != routing {
+			routing = record.Routing
+			moved, _ = SelectMoved(ctx, c.Config, c.Decrypt(routing), tracker) // after an error, no table has moved
+		}
 		lists, err := config.ParseLists(record.Lists)
-		if err != nil {
-			continue
-		}
-		moved, ok := movedFrom[record.Routing]
-		if !ok {
-			moved, _ = SelectMoved(ctx, c.Config, c.Decrypt(record.Routing), tracker) // an unknown routing may be the same
-			movedFrom[record.Routing] = moved
-		}
 		for _, id := range ids {
+			first, tracked := created[id]
 			_, differs := slices.BinarySearchFunc(moved, &schema.Table{ID: id}, compareNames)
-			published[id] = published[id] || !differs && lists.Table(id)
+			published[id] = published[id] || err == nil && tracked && first < replaced && !differs && lists.Table(id)
 		}
+		replaced = i
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id schema.ID) bool { return !published[id] })
 }
@@ -83,7 +87,7 @@ func SelectMoved(ctx context.Context, cfg *config.Config, previous string, track
 		tables = append(tables, &schema.Table{ID: id})
 	}
 	for _, t := range tables {
-		if SnapshotsChangeTopic(cfg, t.ID) && hasMoved(t, before, after, sameRouters) {
+		if hasChangeTopic(cfg, t.ID) && hasMoved(t, before, after, sameRouters) {
 			moved = append(moved, t)
 		}
 	}

@@ -1,6 +1,8 @@
 package routing
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/url"
@@ -19,11 +21,16 @@ type Record struct {
 	Lists string
 	// Routing is the result of [config.Config.Routing], which may be encrypted, or "" if it is unknown.
 	Routing string
+	// ListsDigest and RoutingDigest replace a part that cannot be stored, and reveal only that it changes.
+	ListsDigest, RoutingDigest string
 }
 
 // String returns the record before its encryption.
 func (r Record) String() string {
-	if r.Routing == "" {
+	switch {
+	case r.RoutingDigest != "":
+		return r.Lists + "&routing=&routing.digest=" + r.RoutingDigest + "&lists.digest=" + r.ListsDigest
+	case r.Routing == "":
 		return r.Lists
 	}
 	return r.Lists + "&routing=" + url.QueryEscape(r.Routing)
@@ -43,7 +50,7 @@ func (c Recorder) Decode(stored string) Record {
 	text := c.Decrypt(stored)
 	lists, _, _ := strings.Cut(text, "&routing=")
 	values, _ := url.ParseQuery(text[len(lists):]) // Record.String wrote it
-	return Record{Lists: lists, Routing: values.Get("routing")}
+	return Record{Lists: lists, Routing: values.Get("routing"), ListsDigest: values.Get("lists.digest"), RoutingDigest: values.Get("routing.digest")}
 }
 
 // Decrypt returns "" if the key has changed.
@@ -62,6 +69,8 @@ func (c Recorder) NewRecord(previous Record) Record {
 		r.Routing = previous.Routing
 	} else if sealed, err := c.encrypt(routing, secret); err == nil {
 		r.Routing = sealed
+	} else {
+		r.RoutingDigest = c.digestRouting()
 	}
 	return r
 }
@@ -79,16 +88,36 @@ func (c Recorder) Encode(r *Record) (string, error) {
 	_, secret := c.Config.Filter.Lists()
 	text, err := c.encrypt(r.String(), secret)
 	if err == nil && len(text) > c.MaxBytes {
-		*r = Record{Lists: r.Lists}
+		*r = Record{Lists: r.Lists, RoutingDigest: c.digestRouting()}
 		text, err = c.encrypt(r.String(), secret)
 	}
 	switch {
 	case err == nil && len(text) <= c.MaxBytes:
 		return text, nil
 	case !c.Config.Snapshot.NewTables:
-		return UnknownLists, nil
+		*r = Record{Lists: UnknownLists, ListsDigest: digest(r.Lists), RoutingDigest: c.digestRouting()}
+		return r.String(), nil
 	case err != nil:
 		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
 	}
 	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", c.MaxBytes)
+}
+
+// HasUnknownChange reports whether the configuration differs from a record in a part that has only a digest.
+func (c Recorder) HasUnknownChange(previous Record) bool {
+	lists, _ := c.Config.Filter.Lists()
+	return previous.ListsDigest != "" && previous.ListsDigest != digest(lists) || previous.RoutingDigest != "" && previous.RoutingDigest != c.digestRouting()
+}
+
+// digestRouting ignores the transforms that cannot change a topic.
+func (c Recorder) digestRouting() string {
+	routing, _ := c.Config.Routing()
+	values, _ := url.ParseQuery(routing) // config.Config.Routing wrote it
+	return digest(fmt.Sprint(selectUnder(values, "topic.").Encode(), listRouters(routing)))
+}
+
+// digest has only 16 bits, so that it cannot confirm a guess of a secret.
+func digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:2])
 }

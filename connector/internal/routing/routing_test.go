@@ -88,3 +88,46 @@ func TestRecord_RemainsReadableAsLists(t *testing.T) {
 		t.Errorf("%s selects other tables: %v", r.String(), err)
 	}
 }
+
+func TestRecorder_NoticesChangeWithoutKey(t *testing.T) {
+	unwrap := []string{"transforms", "u", "transforms.u.type", "io.debezium.transforms.ExtractNewRecordState"}
+	recorder := func(more ...string) routing.Recorder {
+		return routing.Recorder{Config: parseConfig(t, slices.Concat(unwrap, more)...), Durable: true, MaxBytes: 1000}
+	}
+	stored, err := recorder().Encode(new(recorder().NewRecord(routing.Record{})))
+	if err != nil || strings.Contains(stored, "Extract") {
+		t.Fatalf("stored %s, %v", stored, err)
+	}
+	for name, want := range map[string]bool{"topic.prefix": true, "transforms.u.add.fields": false} {
+		if r := recorder(name, "op"); r.HasUnknownChange(r.Decode(stored)) != want {
+			t.Errorf("%s: want a change: %t", name, want)
+		}
+	}
+}
+
+func TestSelectPublished(t *testing.T) {
+	recorder := func(prefix, list string) routing.Recorder {
+		return routing.Recorder{Config: parseConfig(t, "topic.prefix", prefix, "table.include.list", list)}
+	}
+	entry := func(prefix, list string) *schema.Table {
+		return &schema.Table{Lists: recorder(prefix, list).NewRecord(routing.Record{}).String()}
+	}
+	tracker, id := schema.New(), schema.ID{Database: "d", Name: "a"}
+	if _, err := tracker.Apply(schema.DDL{Statement: "CREATE TABLE d.a (id INT PRIMARY KEY)"}); err != nil {
+		t.Fatal(err)
+	}
+	table, release03 := tracker.Table(id), &schema.Table{Lists: recorder("old", "d.a").NewRecord(routing.Record{}).Lists}
+	for name, c := range map[string]struct {
+		history []*schema.Table
+		want    int
+	}{
+		"added again":           {[]*schema.Table{table, entry("new", "d.a"), entry("new", "d.b")}, 1},
+		"moved back":            {[]*schema.Table{table, entry("new", "d.a"), entry("old", "d.a")}, 1},
+		"created when excluded": {[]*schema.Table{entry("new", "d.a"), entry("new", "d.b"), table}, 0},
+		"moved after upgrade":   {[]*schema.Table{table, release03, entry("old", "d.a")}, 0},
+	} {
+		if got := recorder("new", "d.a").SelectPublished(t.Context(), c.history, tracker, []schema.ID{id}); len(got) != c.want {
+			t.Errorf("%s: got %v, want %d tables", name, got, c.want)
+		}
+	}
+}

@@ -16,7 +16,7 @@ import (
 	"cdcd/sink/transform"
 )
 
-// Unverifiable implements [mark.Scope]. cdcd verify refuses every output that it reports. That command
+// Unverifiable implements [mark.Scope]. cdcd verify --repair refuses every output that it reports. That command
 // also traces each field through the transforms and compares the tables of a shared topic, which is too
 // slow here, so it can refuse more.
 func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
@@ -42,20 +42,25 @@ func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
 	if reason == mark.Outbox {
 		return reason
 	}
-	if reason = cmp.Or(s.checkConnector(), reason); reason != "" && len(key) == 0 {
+	return s.checkRepair(t, reason, len(key) == 0)
+}
+
+// checkRepair adds the refusals that do not depend on the records to reason.
+func (s *Scope) checkRepair(t *schema.Table, reason string, keyless bool) string {
+	switch {
+	case !s.cfg.Snapshot.Streams():
+		return mark.NoStream
+	case s.cfg.Snapshot.Select(t.ID) != "":
+		return mark.Overridden
+	case s.cfg.SinkType != "":
+		reason = "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
+	case t.Engine != "":
+		reason = cmp.Or(reason, "a repair requires an InnoDB table")
+	}
+	if reason != "" && keyless {
 		return mark.Keyless
 	}
 	return reason
-}
-
-func (s *Scope) checkConnector() string {
-	switch {
-	case s.cfg.SinkType != "":
-		return "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
-	case !s.cfg.Snapshot.Streams():
-		return fmt.Sprintf(repair.NoChanges, s.cfg.Snapshot.Mode)
-	}
-	return ""
 }
 
 func checkOperations(skipped []event.Op) string {

@@ -63,7 +63,7 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 		"routed":                {unwrapRecords + "transforms.x.route.by.field=a", "", repair.RoutedByValue},
 		"skipped updates":       {"skipped.operations=u", "", "contains u"},
 		"filtered updates":      {filter + "value.op != 'u'", "", "op=u"},
-		"initial_only":          {"snapshot.mode=initial_only", "", "initial_only"},
+		"initial_only":          {"snapshot.mode=initial_only", "", mark.NoStream},
 		"Pulsar":                {pulsar, "", "only Kafka"},
 		"keyless on Pulsar":     {pulsar, "id INT", mark.Keyless},
 		"outbox on Pulsar":      {pulsar + step + "EventRouter", outbox, mark.Outbox},

@@ -10,7 +10,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/verify/decode"
-	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
 	"cdcd/schema"
 	"cdcd/sink/contract"
@@ -105,7 +104,7 @@ func (o *Output) analyze() {
 		err = errSignal
 	case err != nil:
 	case !o.cfg.Snapshot.Streams():
-		err = fmt.Errorf(repair.NoChanges, o.cfg.Snapshot.Mode)
+		err = fmt.Errorf("the connector publishes no changes with snapshot.mode=%s", o.cfg.Snapshot.Mode)
 	case o.keys.LosesData(s.key.schema):
 		err = errors.New("several rows can have the same record key, because key.converter omits a part of its value")
 	}

@@ -11,7 +11,6 @@ const (
 	EventStream    = "the contract is an event stream, in which a key does not identify a row"
 	RoutedByValue  = "a transform chooses the topic for each record, so a row's records can be in several topics"
 	AmbiguousKey   = "several rows can have the same record key, because it does not preserve the primary key or a unique index of NOT NULL columns"
-	NoChanges      = "the connector publishes no changes with snapshot.mode=%s"
 	SkipsOperation = "skipped.operations contains %c, so the topic lacks changes"
 	DropsOperation = "a transform drops the records with op=%c"
 )

@@ -75,6 +75,9 @@ func auditRecords(w *world, topic string, id int64, c rowCheck) {
 func auditTopic(w *world, topic, table string) string {
 	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
 	verdict, marked := topicEqual, markedDefects(w, topic)
+	if w.trace.occurred("effect", lostPosition) && w.ledger.wasTouched(table, markRules()[mark.Removed].causes) {
+		marked |= extra // a new connector knows nothing of the tables that no longer exist
+	}
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
 		auditRecords(w, topic, id, c)

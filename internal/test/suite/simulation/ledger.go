@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"cdcd/internal/mark"
 )
 
 // defect is a set of ways in which a topic can be wrong.
@@ -161,11 +159,11 @@ func (l *ledger) touch(cause, table string) {
 	l.touches = append(l.touches, touch{cause, table})
 }
 
-func (l *ledger) wasTouched(o mark.Output, causes []string) bool {
+func (l *ledger) wasTouched(table string, causes []string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.touches, func(t touch) bool {
-		return slices.Contains(causes, t.cause) && (matches(t.table, o.Table.String()) || movedName(t.table) == o.Table.String())
+		return slices.Contains(causes, t.cause) && (matches(t.table, table) || movedName(t.table) == table)
 	})
 }
 

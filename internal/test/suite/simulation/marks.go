@@ -37,7 +37,7 @@ func markRules() map[mark.Reason]markRule {
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
 		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
-		mark.Source:   {anyDefect, []string{"restore", "failover"}},
+		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka"}},
 		mark.Verify:   {0, []string{"verify"}},
 	}
@@ -63,8 +63,9 @@ func excuseOf(s settings, key mark.Key) excuse {
 // onMark checks that a new mark has a cause, and grants its excuse.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
-	isChecked := key.Output.IsAll() || slices.Contains(allTables(), key.Output.Table.String())
-	if isChecked && !o.ledger.wasTouched(key.Output, markRules()[key.Reason].causes) {
+	table := key.Output.Table.String()
+	isChecked := key.Output.IsAll() || slices.Contains(allTables(), table)
+	if isChecked && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	o.ledger.grant(excuseOf(s, key))
