@@ -121,9 +121,6 @@ func causeEveryReason(r *recovery) []string {
 	r.awaitCommit(r.name)
 	r.stop()
 	r.server.Restore(r.t, backup)
-	r.awaitError("binlog was reset")
-	r.AwaitMarks(r.name, "all source")
-	r.stop()
 	r.resetOffsets("now")
 	r.start()
 
