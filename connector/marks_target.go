@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
@@ -71,8 +72,7 @@ func (o *output) takeOverSink(ctx context.Context, t *takeover) error {
 		if err := o.marks.Load(ctx); err != nil {
 			return err
 		}
-		o.watch.Check(ctx)
-		if err := o.marks.Sync(ctx); err != nil {
+		if err := o.watch.Check(ctx); err != nil {
 			return err
 		}
 	}
@@ -95,6 +95,42 @@ func (o *output) mirrorEnds(pull mark.PullEnds) {
 	if store, ok := o.store.(mark.EndsMirror); ok {
 		store.MirrorEnds(pull)
 	}
+}
+
+// clearEmptied removes the marks that deleting the topics and the offsets has set. A topic that is empty
+// before an initial snapshot equals its table afterwards.
+func (s *session) clearEmptied(ctx context.Context) error {
+	if s.out.watch == nil || s.plan.Action != plan.Initialize || s.at.snapshot == nil {
+		return nil
+	}
+	s.out.watch.Confirm(ctx) // otherwise the snapshot's first record would set the mark
+	marks := slices.DeleteFunc(s.marks.List(), func(m mark.Mark) bool { return m.Reason != mark.Target && m.Reason != mark.Skipped })
+	if len(marks) == 0 {
+		return nil
+	}
+	topics, err := routing.NewTopics(ctx, &s.cfg)
+	if err != nil {
+		return err
+	}
+	covers := s.queueIn(&s.at.state).Snapshot(s.listInitialJobs()...).Covers
+	fixed, selected := map[mark.Output][]string{}, mark.Selector{}
+	for _, m := range marks {
+		if t := s.at.tracker.Table(m.Output.Table); t != nil && covers(m.Output) {
+			fixed[m.Output], selected.Through = topics.ListFixed(t, m.Output), max(selected.Through, m.Serial)
+		}
+	}
+	empty, err := s.out.watch.FilterEmpty(ctx, slices.Concat(slices.Collect(maps.Values(fixed))...))
+	for o, names := range fixed {
+		if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !empty[name] }) {
+			selected.Outputs = append(selected.Outputs, o)
+		}
+	}
+	for _, selected.Reason = range []mark.Reason{mark.Target, mark.Skipped} {
+		if err == nil && len(selected.Outputs) > 0 {
+			_, err = s.marks.Clear(ctx, selected, "initial snapshot into an empty topic")
+		}
+	}
+	return err
 }
 
 // startWatch starts the background checks of the topics.

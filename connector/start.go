@@ -66,6 +66,9 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	r.deps.Metrics.commits.BeginSession()
 
 	// Snapshot, then stream.
+	if err := s.clearEmptied(ctx); err != nil {
+		return s, result, err
+	}
 	if err := s.loadCascades(ctx); err != nil {
 		return s, result, err
 	}

@@ -24,16 +24,17 @@ type WatchConfig struct {
 // Watch compares a sink's topics with what the connector has committed to them. A failed check is
 // repeated later, and is not an error.
 type Watch interface {
-	// Check briefly inspects the recorder's topics before a takeover.
-	Check(ctx context.Context)
-	// Confirm waits for a second observation of the damage that Check suspects. It replaces Start after
-	// a failed takeover.
+	// Check briefly inspects the recorder's topics before a takeover. It fails if it cannot store the results.
+	Check(ctx context.Context) error
+	// Confirm waits for a second observation of the damage that Check suspects. It must not follow Start.
 	Confirm(ctx context.Context)
 	// Resume reloads the recorder's topics after a takeover, before the first record.
 	Resume()
 	// Start checks in the background until the sink is closed. It also adopts those of the given
 	// topics that have records.
 	Start(topics []string)
+	// FilterEmpty returns the topics that do not exist, or have no records.
+	FilterEmpty(ctx context.Context, topics []string) (map[string]bool, error)
 	// PendingEnds is a [PullEnds].
 	PendingEnds(maxBytes int) (ends map[string]string, onStored func())
 }

@@ -20,10 +20,31 @@ func (t *Transactional) FilterUsed(ctx context.Context, topics []string) ([]stri
 
 // FilterUsed returns the topics that have records. It omits those that it may not describe.
 func (k *Kafka) FilterUsed(ctx context.Context, topics []string) ([]string, error) {
+	return k.filterUsed(ctx, topics, false)
+}
+
+// FilterEmpty implements [mark.Watch].
+func (w *watch) FilterEmpty(ctx context.Context, topics []string) (map[string]bool, error) {
+	used, err := w.k.filterUsed(ctx, topics, true)
+	if err != nil {
+		return nil, err
+	}
+	empty := map[string]bool{}
+	for _, name := range topics {
+		empty[name] = true
+	}
+	for _, name := range used {
+		delete(empty, name)
+	}
+	return empty, nil
+}
+
+// filterUsed returns the topics that have records and, if orDenied is set, those that it may not describe.
+func (k *Kafka) filterUsed(ctx context.Context, topics []string, orDenied bool) ([]string, error) {
 	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
 	deadline := time.Now().Add(k.cfg.RequestTimeout)
 	for n := 1; ; n++ {
-		used, err := k.client.filterUsed(ctx, topics)
+		used, err := k.client.filterUsed(ctx, topics, orDenied)
 		if err == nil {
 			return used, nil
 		}
@@ -33,7 +54,7 @@ func (k *Kafka) FilterUsed(ctx context.Context, topics []string) ([]string, erro
 	}
 }
 
-func (c *client) filterUsed(ctx context.Context, topics []string) (used []string, _ error) {
+func (c *client) filterUsed(ctx context.Context, topics []string, orDenied bool) (used []string, _ error) {
 	resp, err := c.fetchMetadata(ctx, topics)
 	if err != nil {
 		return nil, err
@@ -42,6 +63,8 @@ func (c *client) filterUsed(ctx context.Context, topics []string) (used []string
 	for _, m := range resp.Topics {
 		if err := codeError(m.ErrorCode); errors.Is(err, kafkago.LeaderNotAvailable) {
 			return nil, fmt.Errorf("topic %s: %w", *m.Topic, err)
+		} else if orDenied && Unauthorized(err) {
+			used = append(used, *m.Topic)
 		}
 		for _, p := range m.Partitions {
 			probes = append(probes, &probe{topicPartition: topicPartition{*m.Topic, p.Partition}, leader: max(p.Leader, anyBroker)})
@@ -52,7 +75,7 @@ func (c *client) filterUsed(ctx context.Context, topics []string) (used []string
 		c.probeOffsets(ctx, probes, timestamp, uncommitted)
 		for _, r := range probes {
 			switch {
-			case Unauthorized(r.err):
+			case Unauthorized(r.err) && !orDenied:
 			case r.err != nil:
 				return nil, fmt.Errorf("partition %s-%d: %w", r.topic, r.index, r.err)
 			case timestamp == latest:

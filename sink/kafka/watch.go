@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"cdcd/internal/mark"
@@ -17,6 +18,7 @@ const (
 	causeTruncated = "a partition has lost committed records"
 	causeAborted   = "committed records lacked their commit marker, and may have been aborted"
 	causeHanging   = "committed records lack their commit marker, and cannot be completed safely"
+	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
 )
 
 // watch implements [mark.Watch]. docs/internals/exactly-once.md describes its rules. Kafka.mu guards
@@ -31,6 +33,8 @@ type watch struct {
 	active   bool                        // records were written, or a check has failed, since the last round
 	reports  int                         // counts the marked topics
 	resumed  bool
+	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
+	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
 	toComplete []*watchedPartition
 }
@@ -39,6 +43,7 @@ type watchedTopic struct {
 	name       string
 	identity   topicIdentity
 	stored     bool   // the recorder has the identity; otherwise the topic has nothing to lose
+	loaded     bool   // the topic is from an earlier session, and this one has not marked it
 	formerID   string // the ID before the topic was deleted, which a lagging broker may still report
 	partitions []*watchedPartition
 	changed    time.Time // the last change of an extent
@@ -65,6 +70,12 @@ type evidence struct {
 	suspect   int64  // an end offset that the partition lacked at the last check, or 0
 	hanging   bool   // the committed records lack their marker
 	completed int64  // the end offset at the last attempt to write that marker
+
+	stable       int64 // the highest last stable offset that a check has found
+	written      bool  // this session has written records
+	singleMarker bool  // the first of them follows unread after one offset
+	baseline     int64 // the high watermark at baselineTime, before any of them
+	baselineTime time.Time
 }
 
 func (e *evidence) acknowledgedEnd() int64 { return max(e.committed.End, e.open.End) }
@@ -103,7 +114,7 @@ func (t *watchedTopic) ensurePartition(index int32) *watchedPartition {
 	return t.partitions[index]
 }
 
-// selectPartitions returns the matching partitions, sorted by topic.
+// selectPartitions returns the matching partitions, grouped by topic.
 func (w *watch) selectPartitions(match func(*watchedPartition) bool) (selected []*watchedPartition) {
 	for _, t := range w.topics {
 		for _, p := range t.partitions {
@@ -112,7 +123,6 @@ func (w *watch) selectPartitions(match func(*watchedPartition) bool) (selected [
 			}
 		}
 	}
-	slices.SortStableFunc(selected, func(a, b *watchedPartition) int { return cmp.Compare(a.topic.name, b.topic.name) })
 	return selected
 }
 
@@ -121,6 +131,8 @@ type damage map[*watchedTopic]string
 
 // report marks the topics, and then discards their evidence, so that each loss is reported once.
 func (w *watch) report(found damage) {
+	w.reporting.Store(len(found) > 0)
+	defer w.reporting.Store(false)
 	w.reports += len(found)
 	names := map[string][]string{}
 	for t, cause := range found {
@@ -139,7 +151,7 @@ func (w *watch) report(found damage) {
 			p.evidence = evidence{}
 		}
 		delete(w.unstored, t)
-		if t.stored = false; cause == causeDeleted || cause == causeCluster {
+		if t.stored, t.loaded = false, false; cause == causeDeleted || cause == causeCluster {
 			w.forget(t)
 		} else {
 			w.storeIdentity(t)
@@ -212,6 +224,9 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 		w.k.requestRefresh()
 	}
 	w.active, p.suspect, p.topic.missing = true, 0, false
+	if !p.written {
+		p.written, p.singleMarker = true, base == p.unread.End+1
+	}
 	written := extent{End: base + int64(b.records), Producer: b.owner.id, Bytes: len(b.buf)}
 	if written.End <= p.acknowledgedEnd() { // the broker has recognized a duplicate
 		return

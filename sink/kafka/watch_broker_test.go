@@ -65,6 +65,7 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 	intact, tail, refilled := prepare("intact", false, 0), prepare("tail", false, 2), prepare("refilled", true, 1)
 	idle, paused, busy := prepare("idle", false, 1), prepare("paused", false, 1), prepare("busy", false, 1)
 	closed, fenced, expired := prepare("closed", false, 1), prepare("fenced", false, 1), prepare("expired", false, 1)
+	unrecorded := prepare("unrecorded", false, 1)
 	cluster.Settle(t)
 	check(t, cluster.Stop(t.Context(), 0))
 	for name, n := range cuts {
@@ -80,6 +81,9 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 		c.takeOver(t)
 		c.expect(t)
 	}
+	unrecorded.forgetCommit(t)
+	unrecorded.target.Timeout = 5 * time.Second
+	unrecorded.start(t)
 	paused.watch.Start(nil)
 	busy.write(t, 1)
 	refilled.write(t, 3)
@@ -103,6 +107,17 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 	awaitStable(expired)
 	expired.start(t)
 
+	// countMarkers relies on these offsets. Both topics have records up to offset 6.
+	intact.join(t)
+	intact.crash()
+	intact.start(t)
+	for c, want := range map[*watchedConnector]int64{intact: 9, expired: 8} {
+		r := &probe{topicPartition: topicPartition{c.topic.Name, 0}, leader: 1}
+		if c.watch.k.client.probeOffsets(t.Context(), []*probe{r}, latest, committed); r.offset != want {
+			t.Errorf("topic %s ends at %d after an abort, want %d: %v", c.topic.Name, r.offset, want, r.err)
+		}
+	}
+
 	for c, records := range map[*watchedConnector]int{idle: 9, paused: 9, busy: 12, intact: 9} {
 		awaitStable(c)
 		c.write(t, 1)
@@ -116,7 +131,9 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 			c.expect(t)
 		}()
 	}
-	for c, cause := range map[*watchedConnector]string{tail: causeTruncated, refilled: causeTruncated, closed: causeAborted, fenced: causeAborted, expired: causeAborted} {
+	for c, cause := range map[*watchedConnector]string{
+		unrecorded: causeStuck, tail: causeTruncated, refilled: causeTruncated, closed: causeAborted, fenced: causeAborted, expired: causeAborted,
+	} {
 		wait.Within(90*time.Second, func() bool { return c.reported() != nil })
 		c.expect(t, cause)
 		if cause == causeAborted && len(committedRecords(t, cluster.Brokers(), c.topic.Name, 3)) != 3 {

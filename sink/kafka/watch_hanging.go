@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,12 +25,7 @@ func (w *watch) selectHanging(ctx context.Context, blocked []*probe) []*probe {
 	if err != nil {
 		return nil
 	}
-	included := map[topicPartition]bool{}
-	for _, t := range state.Topics {
-		for _, index := range t.Partitions {
-			included[topicPartition{t.Topic, index}] = true
-		}
-	}
+	included := listIncluded(&state)
 	blocked = slices.DeleteFunc(blocked, func(r *probe) bool {
 		r.joined = included[r.topicPartition]
 		return r.joined && state.State == "PrepareCommit"
@@ -39,10 +35,20 @@ func (w *watch) selectHanging(ctx context.Context, blocked []*probe) []*probe {
 	return slices.DeleteFunc(blocked, func(r *probe) bool { return r.err != nil || r.offset < r.committed.End })
 }
 
+func listIncluded(state *kmsg.DescribeTransactionsResponseTransactionState) map[topicPartition]bool {
+	included := map[topicPartition]bool{}
+	for _, t := range state.Topics {
+		for _, index := range t.Partitions {
+			included[topicPartition{t.Topic, index}] = true
+		}
+	}
+	return included
+}
+
 // selectBlocked returns the partitions whose last stable offset is the start of the last commit.
 func (w *watch) selectBlocked(ctx context.Context, probes []*probe) []*probe {
 	w.k.client.probeOffsets(ctx, probes, latest, committed)
-	return slices.DeleteFunc(probes, func(r *probe) bool { return r.err != nil || r.offset != r.committed.first() })
+	return slices.DeleteFunc(probes, func(r *probe) bool { return r.err != nil || r.committed.Span == 0 || r.offset != r.committed.first() })
 }
 
 // describeTransaction returns the zero state if the connector has no transactional ID.
@@ -99,6 +105,10 @@ func (w *watch) beginCompletion(p *watchedPartition) bool {
 	if w.txn == nil || p.committed.Producer != w.k.owner.id {
 		w.report(damage{p.topic: causeHanging})
 		return false
+	}
+	if p.committed.Joined { // the abort has left no marker either
+		p.committed.Joined, p.unread.Joined = false, false
+		w.queueEnds(p.topic, time.Now())
 	}
 	if !p.hanging {
 		w.k.log.Warn("a committed transaction lacks its marker in a partition, and blocks consumers; completing it",
@@ -180,14 +190,14 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	if w == nil || !w.resumed {
 		return nil
 	}
-	var unproven []*probe // no acknowledgement has shown that the previous marker exists
+	var unproven []*probe // a gap before the new records proves no marker, because it may be another producer's record
 	reports := w.reports
 	w.withLock(func() {
 		if w.reportUncompleted(); w.k.batcher.active == nil {
 			return
 		}
 		for _, written := range w.k.batcher.active.parts {
-			if p := written.watched(); p != nil && p.open.End == 0 && p.committed.Span > 0 {
+			if p := written.watched(); p != nil && (p.committed.Span > 0 || p.stable < p.baseline) {
 				if written.leader != anyBroker {
 					p.leader = written.leader
 				}
@@ -197,7 +207,15 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	})
 	checkCtx, cancel := context.WithTimeout(ctx, closeTimeout/3)
 	defer cancel()
-	if w.reportEndangered(checkCtx, w.selectBlocked(checkCtx, unproven)); w.reports == reports {
+	blocked := w.selectBlocked(checkCtx, slices.Clone(unproven))
+	w.applyProbes(unproven, func(p *watchedPartition, r *probe) string {
+		if p.stable = max(p.stable, r.offset); p.isStuck(activeRoundDelay) {
+			return causeStuck
+		}
+		return ""
+	})
+	w.reportEndangered(checkCtx, blocked)
+	if w.withLock(w.recordWaiting); w.reports == reports {
 		return nil
 	}
 	return w.cfg.Recorder.Sync(ctx)

@@ -77,8 +77,7 @@ func (c *watchedConnector) open(t *testing.T) {
 		},
 	}).(*watch)
 	check(t, c.recorder.Load(t.Context()))
-	c.watch.Check(t.Context())
-	check(t, c.recorder.Sync(t.Context()))
+	check(t, c.watch.Check(t.Context()))
 }
 
 // takeOver begins a session without background checks.

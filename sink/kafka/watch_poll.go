@@ -5,11 +5,13 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/base/panics"
 	"cdcd/retry"
 )
 
@@ -26,16 +28,33 @@ const (
 )
 
 // Check implements [mark.Watch].
-func (w *watch) Check(ctx context.Context) {
+func (w *watch) Check(ctx context.Context) error {
+	if w.withLock(w.load); len(w.topics) > 0 {
+		w.checkLoaded(ctx)
+	}
+	if err := w.cfg.Recorder.Sync(ctx); err != nil {
+		return err
+	}
+	return w.cfg.Recorder.FlushEnds(ctx, w.PendingEnds)
+}
+
+func (w *watch) checkLoaded(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	w.withLock(w.load)
+	var state kmsg.DescribeTransactionsResponseTransactionState
+	var wg sync.WaitGroup
+	wg.Go(func() { // an unresponsive leader may use up the timeout
+		defer panics.Recover(ctx, new(error))
+		state, _ = w.describeTransaction(ctx)
+	})
 	for range 2 { // the first broker may be down
 		if w.checkTopics(ctx) {
 			w.reportEndangered(ctx, w.checkStableOffsets(ctx))
-			return
+			break
 		}
 	}
+	wg.Wait()
+	w.withLock(func() { w.recordAborting(&state) })
 }
 
 // Confirm implements [mark.Watch].
@@ -49,6 +68,7 @@ func (w *watch) Confirm(ctx context.Context) {
 func (w *watch) Start(topics []string) {
 	w.k.spawn(func() {
 		ctx := w.k.ctx
+		w.readBaselines(ctx)
 		w.readRecords(ctx)
 		w.Confirm(ctx)
 		w.withLock(func() {
@@ -69,6 +89,9 @@ func (w *watch) checkPartitions(ctx context.Context) {
 		return
 	}
 	w.completeHanging(ctx, w.checkStableOffsets(ctx))
+	if len(w.newProbes(w.needsBaseline)) > 0 && w.awaitRound(ctx) {
+		w.readBaselines(ctx)
+	}
 	if len(w.newProbes((*watchedPartition).isReadable)) > 0 && w.awaitRound(ctx) {
 		w.readRecords(ctx)
 	}
@@ -78,6 +101,7 @@ func (w *watch) checkPartitions(ctx context.Context) {
 func (w *watch) awaitRound(ctx context.Context) bool {
 	flushCtx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
+	w.withLock(w.recordWaiting)
 	overdue := time.Now().Add(-activeRoundDelay / 2)
 	// The next round retries, and the session reports an unavailable raft cluster.
 	_ = w.cfg.Recorder.FlushEnds(flushCtx, func(maxBytes int) (map[string]string, func()) { return w.pullEnds(maxBytes, overdue) })
@@ -192,7 +216,8 @@ func (t *watchedTopic) applyLeaders(m *kmsg.MetadataResponseTopic) {
 		}
 		p := t.partitions[now.Partition]
 		if p.epoch >= 0 && p.epoch != now.LeaderEpoch && p.unread.Bytes == 0 {
-			p.unread = p.committed // the new leader may have other records at these offsets
+			p.unread = p.committed  // the new leader may have other records at these offsets
+			p.unread.Joined = false // that transaction may still be open
 		}
 		p.leader, p.epoch = max(now.Leader, anyBroker), now.LeaderEpoch
 	}
@@ -204,9 +229,12 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 	probes := w.newProbes(func(*watchedPartition) bool { return true })
 	w.k.client.probeOffsets(ctx, probes, latest, committed)
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		p.stable = max(p.stable, r.offset)
 		switch e := p.checked; {
+		case w.txn != nil && p.isStuck(w.txn.cfg.Timeout+expiryMargin):
+			return causeStuck
 		case r.offset < e.End:
-			if p.suspect = e.End; e.Span > 0 && r.offset == e.first() && e == r.committed {
+			if p.suspect = e.End; e.Span > 0 && r.offset == e.first() && e.End == r.committed.End {
 				blocked = append(blocked, r)
 			}
 		case r.offset > 0 && p.acknowledgedEnd() == 0 && !w.isWriting(p):

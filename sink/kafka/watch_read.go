@@ -19,21 +19,36 @@ func (e extent) fetchBytes() int { return e.Bytes + 4<<10 }
 func (p *watchedPartition) isReadable() bool { return p.unread.Bytes > 0 && !p.isSuspect() }
 
 // readRecords finds the losses that offsets do not reveal: committed records that were aborted, or whose
-// offsets have other records now. It finds nothing without the Read ACL.
+// offsets have other records now. Without the Read ACL, it can only count markers.
 func (w *watch) readRecords(ctx context.Context) {
 	probes := w.newProbes((*watchedPartition).isReadable)
 	w.withLock(func() {
-		slices.SortStableFunc(probes, func(a, b *probe) int { return b.partition.topic.changed.Compare(a.partition.topic.changed) })
+		slices.SortStableFunc(probes, func(a, b *probe) int {
+			switch {
+			case a.unread.Joined == b.unread.Joined:
+				return b.partition.topic.changed.Compare(a.partition.topic.changed)
+			case a.unread.Joined:
+				return -1
+			}
+			return 1
+		})
 	})
 	n := 0
-	for size := 0; n < len(probes) && size < maxUnreadBytes; n++ {
+	for size := 0; n < len(probes) && (size < maxUnreadBytes || probes[n].unread.Joined); n++ {
 		size += probes[n].unread.fetchBytes()
 	}
 	if w.k.client.probeRecords(ctx, probes[:n]); ctx.Err() != nil {
 		return
 	}
+	denied := func(r *probe) bool {
+		return r.unread.Joined && r.fetched != nil && Unauthorized(codeError(r.fetched.ErrorCode))
+	}
+	w.k.client.probeOffsets(ctx, slices.DeleteFunc(slices.Clone(probes), func(r *probe) bool { return !denied(r) }), latest, committed)
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
 		cause, again := inspectFetched(r.unread, r.fetched)
+		if denied(r) {
+			cause, again = p.countMarkers(r.offset)
+		}
 		if !again {
 			w.releaseInherited(p)
 			p.unread = extent{}

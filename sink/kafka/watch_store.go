@@ -47,6 +47,8 @@ type extent struct {
 	// Producer and Bytes describe the last batch. Bytes is 0 if only End is known.
 	Producer int64 `json:"p,omitempty"`
 	Bytes    int   `json:"b,omitempty"`
+	// Joined means that a later transaction included the partition before the commit marker was seen.
+	Joined bool `json:"j,omitempty"`
 }
 
 func (e extent) first() int64 { return e.End - e.Span }
@@ -59,7 +61,7 @@ func (w *watch) load() {
 	w.topics = map[string]*watchedTopic{}
 	clear(w.unstored)
 	for name, identity := range w.cfg.Recorder.Topics() {
-		t := &watchedTopic{name: name, stored: true}
+		t := &watchedTopic{name: name, stored: true, loaded: true}
 		if json.Unmarshal([]byte(identity), &t.identity) != nil {
 			continue
 		}
@@ -103,7 +105,7 @@ func (w *watch) setCommitted(p *watchedPartition, e extent, now time.Time) {
 }
 
 func (w *watch) queueEnds(t *watchedTopic, now time.Time) {
-	if t.changes++; w.unstored[t].IsZero() {
+	if t.changes++; w.unstored[t].IsZero() || now.Before(w.unstored[t]) {
 		w.unstored[t] = now
 	}
 }
@@ -115,6 +117,9 @@ func (w *watch) PendingEnds(maxBytes int) (ends map[string]string, onStored func
 
 // pullEnds returns the extents that have been waiting since a time or longer, oldest first.
 func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string, onStored func()) {
+	if w.reporting.Load() {
+		return nil, func() {}
+	}
 	w.k.mu.Lock()
 	defer w.k.mu.Unlock()
 	// New extents would hide the cause of an unwritten mark, and raft ignores those of an unknown topic.
@@ -131,6 +136,9 @@ func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string,
 		maxBytes -= len(t.name) + len(ends[t.name])
 	}
 	return ends, func() {
+		if len(pulled) == 0 || w.reporting.Load() { // the next pull repeats them
+			return
+		}
 		w.k.mu.Lock()
 		defer w.k.mu.Unlock()
 		for t, changes := range pulled {
@@ -144,7 +152,7 @@ func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string,
 func (t *watchedTopic) encodeEnds() string {
 	ends := topicEnds{Generation: t.identity.Generation, Changed: t.changed.Unix(), Partitions: make([]extent, len(t.partitions))}
 	for i, p := range t.partitions {
-		if ends.Partitions[i] = p.committed; p.inherited {
+		if ends.Partitions[i] = p.committed; p.inherited && p.unread.End != p.committed.End {
 			ends.Partitions[i] = p.unread
 		}
 	}

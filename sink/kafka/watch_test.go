@@ -59,7 +59,7 @@ func (c *watchedConnector) expectOnce(t *testing.T, causes ...string) {
 // falsify changes what the connector believes it has committed, because kfake cannot lose records.
 func (c *watchedConnector) falsify(change func(*extent)) {
 	c.watch.withLock(func() {
-		p := c.watch.topics["orders"].partitions[0]
+		p := c.watch.topics[c.topic.Name].partitions[0]
 		change(&p.committed)
 		c.watch.queueEnds(p.topic, time.Now())
 	})
@@ -338,6 +338,10 @@ func TestFilterUsed(t *testing.T) {
 		used, err := c.watch.k.FilterUsed(t.Context(), []string{"orders", "absent", "empty", "expired", "denied", "orders"})
 		if err != nil || !slices.Equal(used, []string{"orders"}) {
 			t.Errorf("got %v, %v", used, err)
+		}
+		empty, err := c.watch.FilterEmpty(t.Context(), []string{"orders", "absent", "expired", "denied"})
+		if err != nil || len(empty) != 2 || !empty["absent"] || !empty["expired"] {
+			t.Errorf("got the empty topics %v, %v", empty, err)
 		}
 	})
 }

@@ -45,6 +45,17 @@ func (x *Topics) KeepsTopic(t *schema.Table) bool {
 	return !r.open && len(r.topics) == 1 && x.describer.Encoder.Feeds(t, r.topics[0])
 }
 
+// ListFixed returns all topics of an output of t, or nil if they depend on its rows.
+func (x *Topics) ListFixed(t *schema.Table, o mark.Output) []string {
+	if o.Contract != "" {
+		return []string{o.Contract}
+	}
+	if r := x.findRoute(t); !r.open {
+		return r.topics
+	}
+	return nil
+}
+
 // FindOutputs returns the outputs of tables that may have records in one of the topics.
 func (x *Topics) FindOutputs(scope mark.Scope, tables []*schema.Table, topics []string) (found []mark.Output) {
 	claimed := map[string]bool{}
@@ -78,10 +89,6 @@ func (x *Topics) FindOutputs(scope mark.Scope, tables []*schema.Table, topics []
 }
 
 func (x *Topics) findRoute(t *schema.Table) route {
-	if len(x.cfg.Format.Transforms) == 0 {
-		topic, _ := x.describer.Encoder.Topic(t) // a table without a valid topic has no records
-		return route{topics: []string{topic}}
-	}
 	if x.routes[t.ID].table != t {
 		x.routes[t.ID] = x.explore(t)
 	}
@@ -89,6 +96,10 @@ func (x *Topics) findRoute(t *schema.Table) route {
 }
 
 func (x *Topics) explore(t *schema.Table) route {
+	if len(x.cfg.Format.Transforms) == 0 {
+		topic, _ := x.describer.Encoder.Topic(t) // a table without a valid topic has no records
+		return route{table: t, topics: []string{topic}}
+	}
 	records, err := x.describer.Describe(t)
 	if err != nil {
 		return route{table: t, open: true}

@@ -1,0 +1,76 @@
+package kafka
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// These checks find the transactions of earlier sessions that hang or were aborted. They need no Read ACL.
+
+// recordJoined notes that the coordinator has added p to a transaction after the last commit.
+func (w *watch) recordJoined(p *watchedPartition) {
+	if e := &p.committed; e.Span > 0 && p.stable < e.End && !e.Joined {
+		e.Joined = true
+		w.queueEnds(p.topic, time.Unix(0, 0)) // overdue, because no commit may follow
+	}
+}
+
+// recordWaiting calls recordJoined for the open transaction's partitions that have acknowledged nothing.
+func (w *watch) recordWaiting() {
+	if w.txn == nil || w.txn.protocol != (protocolV1{}) || w.k.batcher.active == nil { // with KIP-890, the leader adds them
+		return
+	}
+	in := w.k.batcher.active
+	for _, written := range in.parts[:in.joined] {
+		if p, b := written.watched(), written.batchAt(0); p != nil && p.open.End == 0 && b != nil && b.interval == in {
+			w.recordJoined(p)
+		}
+	}
+}
+
+// recordAborting calls recordJoined for the partitions of a transaction that the takeover aborts.
+func (w *watch) recordAborting(state *kmsg.DescribeTransactionsResponseTransactionState) {
+	if state.State != "Ongoing" && state.State != "PrepareAbort" {
+		return
+	}
+	included := listIncluded(state)
+	for _, p := range w.selectPartitions(func(p *watchedPartition) bool { return included[topicPartition{p.topic.name, p.index}] }) {
+		w.recordJoined(p)
+	}
+}
+
+// countMarkers replaces inspectFetched if the fetch was denied. If a commit and an abort have left only one
+// marker, it may be that of the abort.
+func (p *watchedPartition) countMarkers(stable int64) (cause string, again bool) {
+	if p.unread.Joined && (p.singleMarker || stable == p.unread.End+1) {
+		return causeAborted, false
+	}
+	return "", p.unread.Joined && stable < p.unread.End
+}
+
+func (w *watch) needsBaseline(p *watchedPartition) bool {
+	return w.txn != nil && p.topic.loaded && !p.written && p.baselineTime.IsZero() && !w.isWriting(p)
+}
+
+// readBaselines stores the high watermarks that earlier sessions have left. Raft lacks the extent of a commit
+// that a crash followed, or whose response was lost.
+func (w *watch) readBaselines(ctx context.Context) {
+	probes := w.newProbes(w.needsBaseline)
+	w.k.client.probeOffsets(ctx, probes, latest, uncommitted)
+	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		if w.needsBaseline(p) {
+			p.baseline, p.baselineTime = r.offset, time.Now()
+		}
+		return ""
+	})
+}
+
+// expiryMargin allows for the coordinator's search for expired transactions, which runs every 10 s.
+const expiryMargin = 20 * time.Second
+
+// isStuck reports whether a transaction of unknown outcome has blocked p since its baseline, for at least d.
+func (p *watchedPartition) isStuck(d time.Duration) bool {
+	return p.committed.End <= p.stable && p.stable < p.baseline && time.Since(p.baselineTime) >= d
+}
