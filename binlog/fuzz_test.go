@@ -66,6 +66,7 @@ func FuzzReader(f *testing.F) {
 		}
 		r, err := newReader(readerConfig{
 			flavor: flavor, tables: anyTables{testTables(t)}, queries: true, tagger: newTagger([]string{"id"}, nil), capture: func(schema.ID) bool { return true },
+			cascades: observedParents{testTables(t)},
 		}, &fakeStream{raws: cutEvents(b), err: io.EOF}, event.Position{})
 		if err != nil {
 			t.Fatal(err)

@@ -16,8 +16,8 @@ const (
 
 // Cascades describes the foreign keys that lead to captured tables, at the reader's position.
 type Cascades interface {
-	// Parent returns nil if no such key refers to a table.
-	Parent(schema.ID) *Parent
+	// Parent returns nil if no such key can refer to a table that a transaction deletes from or updates.
+	Parent(schema.ID, *event.Txn) *Parent
 	// Unarchived returns the possible effect of the rows that the archive omits.
 	Unarchived() *Cascade
 }
@@ -27,6 +27,9 @@ type Parent struct {
 	Table   *schema.Table // nil if the definition is unknown
 	Delete  Cascade
 	Updates []Cascade
+	// Observe, if set, receives each change. For an update, changed has an entry for each column of
+	// Table, or is nil if any column may have changed.
+	Observe func(deleted bool, changed []bool)
 }
 
 // Cascade holds the outputs that a change of a parent marks.
@@ -50,80 +53,114 @@ func (r *reader) markCascade(c *Cascade) {
 // checkCascades marks the outputs to which a rows event may have cascaded.
 func (r *reader) checkCascades(e *rawRows, flags uint16) {
 	op := rowsEvents[e.header.Type].op
-	if op == event.Create || r.undone || flags&noForeignKeyChecks != 0 || flags&loggedCascades != 0 && r.cfg.flavor == event.MySQL {
+	if op == event.Create || r.undone || r.txn == nil || flags&noForeignKeyChecks != 0 || flags&loggedCascades != 0 && r.cfg.flavor == event.MySQL {
 		return
 	}
-	switch p := r.cfg.cascades.Parent(e.binding.id); {
+	switch p := r.cfg.cascades.Parent(e.binding.id, r.txn); {
 	case p == nil:
 	case op == event.Delete:
-		r.markCascade(&p.Delete)
-	case len(p.Updates) > 0:
-		u := r.bindUpdates(e.binding, p.Table)
-		decoded := u.compare(e)
-		for i := range p.Updates {
-			if c := &p.Updates[i]; !decoded || c.Columns == nil || slices.ContainsFunc(c.Columns, func(column int) bool { return u.changed[column] }) {
-				r.markCascade(c)
-			}
+		r.markDelete(p)
+	case p.Observe != nil || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return c.Columns != nil }):
+		r.markUpdate(p, r.bindUpdates(e.binding, p).compare(e))
+	default:
+		r.markUpdate(p, nil)
+	}
+}
+
+func (r *reader) markDelete(p *Parent) {
+	if r.markCascade(&p.Delete); p.Observe != nil {
+		p.Observe(true, nil)
+	}
+}
+
+func (r *reader) markUpdate(p *Parent, changed []bool) {
+	for i := range p.Updates {
+		if c := &p.Updates[i]; changed == nil || c.Columns == nil || slices.ContainsFunc(c.Columns, func(column int) bool { return changed[column] }) {
+			r.markCascade(c)
 		}
+	}
+	if p.Observe != nil {
+		p.Observe(false, changed)
 	}
 }
 
 // checkStatementCascades is like checkCascades for DML in statement format.
-func (r *reader) checkStatementCascades(s dbSession, text string, tables []schema.ID) {
+func (r *reader) checkStatementCascades(s dbSession, d schema.DDL, tables []schema.ID) {
 	if r.cfg.cascades == nil || r.excludedSource {
 		return
 	}
 	for _, id := range tables {
-		if p := r.cfg.cascades.Parent(id); p != nil && !r.tempTables.contains(s, id) && mayCascade.MatchString(text) {
-			r.markCascade(&p.Delete)
-			for i := range p.Updates {
-				r.markCascade(&p.Updates[i])
-			}
+		p := r.cfg.cascades.Parent(id, r.txn)
+		if p == nil || r.tempTables.contains(s, id) || !mayCascade.MatchString(d.Statement) {
+			continue
+		}
+		deletes, updates := schema.CascadingOperations(d, r.cfg.flavor.Dialect())
+		if deletes {
+			r.markDelete(p)
+		}
+		if updates {
+			r.markUpdate(p, nil)
 		}
 	}
 }
 
 // updateComparer finds the columns that the updates of one table map change.
 type updateComparer struct {
-	table         *schema.Table
+	parent        *Parent
+	columns       []int     // the columns to compare
 	plan          *rowsPlan // nil if the rows cannot be decoded
 	rows          rowsReader
 	before, after []event.Value
 	changed       []bool
 }
 
-// bindUpdates returns the comparer of a binding, whose table may be uncaptured. t may be nil.
-func (r *reader) bindUpdates(b *tableBinding, t *schema.Table) *updateComparer {
-	if b.updates != nil && b.updates.table == t {
-		return b.updates
+// bindUpdates returns the comparer of a binding, whose table may be uncaptured.
+func (r *reader) bindUpdates(b *tableBinding, p *Parent) *updateComparer {
+	if b.updates == nil || b.updates.parent != p {
+		b.updates = &updateComparer{parent: p}
+		if m, err := parseTableMap(r.cfg.flavor, b.raw, r.format.postHeaderLen(typeTableMap)); err == nil && p.Table != nil {
+			b.updates.compile(m)
+		}
 	}
-	u := &updateComparer{table: t}
-	if m, err := parseTableMap(r.cfg.flavor, b.raw, r.format.postHeaderLen(typeTableMap)); err == nil && t != nil {
-		n := len(t.Columns)
-		u.plan, _ = compileRows(m, t) // compare handles a nil plan
-		u.before, u.after, u.changed = make([]event.Value, n), make([]event.Value, n), make([]bool, n)
-	}
-	b.updates = u
-	return u
+	return b.updates
 }
 
-// compare sets u.changed. It returns false if it cannot decode the event.
-func (u *updateComparer) compare(e *rawRows) bool {
+func (u *updateComparer) compile(m *schema.TableMap) {
+	p := u.parent
+	if u.plan, _ = compileRows(m, p.Table); u.plan == nil {
+		return
+	}
+	n := len(p.Table.Columns)
+	u.before, u.after, u.changed = make([]event.Value, n), make([]event.Value, n), make([]bool, n)
+	for i := range n {
+		if w := m.Columns[i].Type; w == schema.WireJSON || w == schema.WireBlob || w == schema.WireVarchar {
+			u.plan.columns[i].KeepBinary() // only the length is decoded
+		}
+		if p.Observe != nil || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return slices.Contains(c.Columns, i) }) {
+			u.columns = append(u.columns, i)
+		}
+	}
+}
+
+// compare returns which of u.columns an event changes, or nil if it cannot decode the event.
+func (u *updateComparer) compare(e *rawRows) []bool {
 	defer func() { // release the event
 		u.rows = rowsReader{}
 		clear(u.before)
 		clear(u.after)
 	}()
 	if u.plan == nil || u.rows.header.parse(e.header.Type, e.body, e.postHeader) != nil || u.plan.initReader(&u.rows) != nil {
-		return false
+		return nil
 	}
 	u.rows.UseExactValues()
 	clear(u.changed)
 	for {
-		if ok, err := u.rows.Next(u.before, u.after); !ok {
-			return err == nil
+		if ok, err := u.rows.Next(u.before, u.after); err != nil {
+			return nil
+		} else if !ok {
+			return u.changed
 		}
-		for i := range u.changed {
+		for _, i := range u.columns {
 			u.changed[i] = u.changed[i] || !u.before[i].Same(&u.after[i])
 		}
 	}

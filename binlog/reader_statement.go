@@ -59,7 +59,7 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 		if r.txn == nil {
 			return nil
 		}
-		r.checkStatementCascades(s, q.text, e.Tables)
+		r.checkStatementCascades(s, d, e.Tables)
 		return r.endStatement()
 	}
 	onBaseTable := q.vars.atomic && !e.Truncates && e.Like == (schema.ID{})

@@ -1,11 +1,13 @@
 package connector
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -16,6 +18,36 @@ import (
 	"cdcd/internal/test/env/tier"
 	"cdcd/internal/test/env/wait"
 )
+
+// markStore keeps marks between runs.
+type markStore struct {
+	*Memory
+
+	lock sync.Mutex
+	set  mark.Set
+}
+
+func (*markStore) StoresMarks() bool { return true }
+
+func (s *markStore) LoadMarks(context.Context) (mark.Set, error) {
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	return s.set.Clone(), nil
+}
+
+func (s *markStore) UpdateMarks(_ context.Context, u mark.Update) error {
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	s.set.Apply(u)
+	return nil
+}
+
+func (l *live) wantMark(t *testing.T, table string, reason mark.Reason, want bool) {
+	t.Helper()
+	if all := l.marks.List(); slices.ContainsFunc(all, func(m mark.Mark) bool { return m.Output.Table.Name == table && m.Reason == reason }) != want {
+		t.Errorf("got the marks %v; want %s on %s: %v", all, reason, table, want)
+	}
+}
 
 // markStream checks the marks that statements set in a running connector.
 type markStream struct {
@@ -32,6 +64,7 @@ type markStream struct {
 func newMarkStream(t *testing.T, server *mysqltest.Server, setup string) *markStream {
 	t.Helper()
 	m := &markStream{t: t, server: server, db: server.Database(t), live: newLive()}
+	m.live.durable = &markStore{Memory: m.live.store}
 	m.exec("CREATE TABLE step (step INT); " + setup)
 	return m
 }
@@ -80,12 +113,20 @@ func (m *markStream) run(cfg config.Config, steps func()) {
 	})
 }
 
-// check runs statements, and compares the marks that have a new cause.
-func (m *markStream) check(statements, want string) {
+// pass runs statements, and waits until the connector has committed them.
+func (m *markStream) pass(statements string) {
 	m.t.Helper()
 	m.exec(statements + "; INSERT INTO step VALUES (1)")
 	if m.steps++; !wait.Within(wait.Timeout, func() bool { return m.read.Load() >= m.steps }) {
 		m.t.Fatalf("%s: the stream has stalled", statements)
+	}
+}
+
+// check runs statements, and compares the marks that have a new cause.
+func (m *markStream) check(statements, want string) {
+	m.t.Helper()
+	if m.pass(statements); !wait.Within(wait.Timeout, func() bool { return m.marks.Note("cascade-backlog") == "" }) {
+		m.t.Fatalf("%s: the foreign keys were not read", statements)
 	}
 	var got []string
 	for _, k := range slices.DeleteFunc(m.marks.List(), func(k mark.Mark) bool { return k.Serial <= m.seen }) {
@@ -146,7 +187,86 @@ func TestMarks_Cascades(t *testing.T) {
 			})
 			m.exec("DELETE FROM renamed; ALTER TABLE c1 DROP FOREIGN KEY c1_ibfk_1")
 			m.run(cfg, func() { check("DO 'the key was dropped during the pause'", "c1:cascade c2:cascade") })
+			m.exec("CREATE TABLE _c3_gho LIKE c3; DELETE FROM " + root + " WHERE id = 2; RENAME TABLE c3 TO _c3_del, _c3_gho TO c3; DROP TABLE _c3_del")
+			m.run(cfg, func() { check("DO 'a swap removed the key during the pause'", "c3:cascade") })
+			m.exec("ALTER TABLE c3 ADD CONSTRAINT harmless FOREIGN KEY (p) REFERENCES c2 (id); ALTER TABLE c3 DROP FOREIGN KEY harmless; " +
+				"ALTER TABLE c3 ADD FOREIGN KEY (p) REFERENCES " + root + " (id) ON DELETE CASCADE; ALTER TABLE c3 DROP FOREIGN KEY c3_ibfk_1")
+			m.run(cfg, func() {
+				check("INSERT INTO renamed VALUES (7, NULL); DELETE FROM renamed", "")
+				check("DELETE FROM $root", "")
+			})
 		})
+	}
+}
+
+const cascadeTables = "CREATE TABLE root (id INT PRIMARY KEY, v INT); INSERT INTO root (id) VALUES (1), (2), (3); " +
+	"CREATE TABLE middle (id INT PRIMARY KEY REFERENCES root (id) ON DELETE CASCADE); " +
+	"CREATE TABLE c1 (id INT PRIMARY KEY REFERENCES middle (id) ON DELETE CASCADE); " +
+	"CREATE TABLE c2 (id INT PRIMARY KEY REFERENCES root (id) ON UPDATE CASCADE)"
+
+// The stream continues while the keys cannot be read, and its changes are checked later.
+func TestMarks_LateForeignKeys(t *testing.T) {
+	tier.Slow(t)
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	m := newMarkStream(t, server, cascadeTables)
+	cfg := readOnlyConfig(t, server, m.db, m.db+`\.(c\d|step)`)
+	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER reader_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
+	m.exec("CREATE TABLE a (id INT PRIMARY KEY REFERENCES root (id) ON DELETE CASCADE); CREATE TABLE b (id INT PRIMARY KEY REFERENCES root (id) ON UPDATE CASCADE)")
+	limit(99) // the server counts only the connections of an account with a limit
+	m.run(cfg, func() {
+		m.check("UPDATE root SET v = 1", "")
+		limit(1)
+		m.pass("CREATE TABLE c3 (id INT PRIMARY KEY REFERENCES a (id) ON DELETE CASCADE) CHARSET utf8mb4; CREATE TABLE c4 (id INT PRIMARY KEY REFERENCES b (id) ON UPDATE CASCADE) CHARSET utf8mb4; " +
+			"UPDATE root SET v = 2; DELETE FROM root WHERE id = 1")
+		m.live.wantMark(t, "c3", mark.Cascade, false)
+		limit(99)
+		m.check("DO 'the keys have arrived'", "c1:cascade c3:cascade")
+		limit(1)
+		m.pass("CREATE TABLE c5 (id INT PRIMARY KEY REFERENCES a (id) ON DELETE CASCADE) CHARSET utf8mb4; UPDATE root SET v = 3")
+	})
+	limit(99)
+	m.run(cfg, func() { m.check("DO 'the backlog is lost'", "c1:cascade c2:cascade c3:cascade c4:cascade c5:cascade") })
+}
+
+func TestMarks_LockedTable(t *testing.T) {
+	tier.Slow(t)
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	m := newMarkStream(t, server, cascadeTables+"; CREATE TABLE c0 (id INT); CREATE TABLE c9 (id INT)")
+	cfg := liveConfig(t, server, m.db+`\.(c\d|step)`)
+	m.run(cfg, func() { m.check("UPDATE root SET v = 1", "") })
+	txn, err := server.DB(t).BeginTx(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rename sync.WaitGroup
+	defer rename.Wait()
+	defer txn.Rollback()
+	if _, err := txn.Exec("INSERT INTO " + m.db + ".c9 VALUES (1)"); err != nil {
+		t.Fatal(err)
+	}
+	rename.Go(func() { m.exec("RENAME TABLE c0 TO x, x TO c0, c9 TO x, x TO c9") }) // it locks c0, and waits for c9
+	wait.Within(wait.Timeout, func() bool {
+		_, err := txn.Exec("SET STATEMENT lock_wait_timeout = 0 FOR SHOW CREATE TABLE " + m.db + ".c0")
+		return err != nil
+	})
+	m.run(cfg, func() {
+		m.pass("UPDATE root SET v = 2; DELETE FROM root WHERE id = 1")
+		if m.marks.Note("cascade-backlog") == "" {
+			t.Error("the locked table was read")
+		}
+		_ = txn.Rollback()
+		m.check("DO 'unlocked'", "c1:cascade")
+	})
+}
+
+func TestMarks_UnreadableParent(t *testing.T) {
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	m := newMarkStream(t, server, cascadeTables)
+	cfg := readOnlyConfig(t, server, m.db, m.db+`\.(c1|step)`)
+	m.exec(strings.ReplaceAll("REVOKE SELECT ON *.* FROM $u; GRANT SELECT ON c1 TO $u; GRANT SELECT ON step TO $u", "$u", "reader_"+m.db))
+	m.run(cfg, func() { m.check("DELETE FROM root", "c1:cascade") })
+	if got := fmt.Sprint(m.marks.List()); !strings.Contains(got, "middle, so GRANT SELECT") {
+		t.Errorf("the marks do not name the privilege: %s", got)
 	}
 }
 

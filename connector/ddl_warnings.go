@@ -24,7 +24,7 @@ import (
 var unloggedReasons = []string{
 	"drop_partition", "truncate_partition", "exchange_partition", "convert_partition", "convert_table",
 	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database", "rename_table",
-	"alter_ignore_table", "engine_blackhole",
+	"alter_ignore_table", "engine_blackhole", "reorganize_partition",
 }
 
 // warningTracker wraps the schema tracker, and reports DDL, such as DROP PARTITION, that
@@ -40,7 +40,7 @@ type warningTracker struct {
 func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo) (*warningTracker, error) {
 	records, err := advice.NewCompatChecker(ctx, s.cfg, nil, s.log)
 	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
-		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Move: s.marks.Move,
+		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks,
 		IsVisible: func(id schema.ID) bool {
 			tracksAll := trackerOptions(&s.cfg) == nil // otherwise a newly captured database may lack tables
 			return tracksAll && (s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id))
@@ -53,9 +53,36 @@ func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo)
 
 // Follow implements [binlog.Tables].
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
+	rows := w.UnloggedChanges(d)
 	changes, findings, err := w.detector.Follow(d, w.apply)
-	w.report(findings, d)
+	if w.report(findings, d); err == nil {
+		w.countUnmarked(rows, changes, findings)
+	}
 	return changes, err
+}
+
+// countUnmarked counts the changes of captured tables that need no mark, such as a truncated outbox.
+func (w *warningTracker) countUnmarked(rows []schema.UnloggedChange, changes []schema.Change, findings []unlogged.Finding) {
+	cfg, counted := &w.s.cfg, map[schema.UnloggedChange]bool{}
+	for _, f := range findings {
+		counted[f.UnloggedChange] = true
+	}
+	for _, ch := range changes {
+		reuses := func(o schema.Change) bool { return o.Kind == schema.Renamed && o.ID == ch.Previous }
+		if ch.Kind == schema.Renamed && cfg.Filter.HasChangeTopic(ch.Previous) && !slices.ContainsFunc(changes, reuses) {
+			rows = append(rows, schema.UnloggedChange{Table: ch.Previous, Operation: "RENAME TABLE", Removes: true})
+		}
+	}
+	for _, ch := range rows {
+		hasRecord := ch.Operation == "TRUNCATE TABLE" && !slices.Contains(cfg.Format.Skip, event.Truncate) && !cfg.Filter.HasContract(ch.Table)
+		if !counted[ch] && !hasRecord && ch.Operation != "ALTER IGNORE TABLE" && routing.PublishesRows(cfg.Filter, ch.Table) {
+			w.count(ch.Operation)
+		}
+	}
+}
+
+func (w *warningTracker) count(operation string) {
+	w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(operation, " ", "_"))).Inc()
 }
 
 // Resolve implements [binlog.Tables]. The reader calls it before the first rows of each definition.
@@ -169,7 +196,7 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 		case !f.Adds && !f.Removes:
 			log.Warn("DDL may have changed existing values without row events", table, operation, zap.Strings("columns", f.Columns), position)
 		default:
-			w.s.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(f.Operation, " ", "_"))).Inc()
+			w.count(f.Operation)
 			if count++; count <= advice.MaxLoggedNames {
 				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate)
 				consequence, fix := explainUnlogged(f.UnloggedChange, canTruncate)

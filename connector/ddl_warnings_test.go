@@ -70,7 +70,7 @@ func TestDDLWarnings(t *testing.T) {
 				"RENAME TABLE $d.t TO $d.old, $d._t_gho TO $d.t", "DROP TABLE $d.old", "RENAME TABLE $d.t TO $d.old, $d.old TO $d.t") // no warning so far
 			exec("alter table `$d`.`p` /* 'literal' */ truncate partition p1", "ALTER TABLE $d.p DROP PARTITION p3",
 				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined",
-				"CREATE TABLE $d.made"+key, "INSERT INTO $d.made VALUES (1)", "ALTER TABLE $d.made RENAME TO $o.archived")
+				"CREATE TABLE $d.made"+key, "TRUNCATE $d.made", "INSERT INTO $d.made VALUES (1)", "ALTER TABLE $d.made RENAME TO $o.archived")
 			want := []string{"TRUNCATE PARTITION p", "DROP PARTITION p", "EXCHANGE PARTITION t", "TRUNCATE TABLE t", "RENAME TABLE made"}
 			if server.Flavor == mysqltest.MariaDB && v != mysqltest.MariaDB105 {
 				exec("ALTER TABLE $d.p CONVERT PARTITION p2 TO TABLE $d.made", "ALTER TABLE $d.p CONVERT TABLE $d.made TO PARTITION p2 VALUES IN (2)")
@@ -101,8 +101,8 @@ func TestDDLWarnings(t *testing.T) {
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("warnings (-want +got):\n%s", d)
 			}
-			if n := metricSum(t, c.deps.Metrics.unloggedChanges); int(n) != len(want) {
-				t.Errorf("counted %v changes, want %d", n, len(want))
+			if n := metricSum(t, c.deps.Metrics.unloggedChanges); int(n) != len(want)+1 { // the truncation of an empty table is only counted
+				t.Errorf("counted %v changes, want %d", n, len(want)+1)
 			}
 			renamed := l.logs.FilterMessageSnippet("renamed to a captured name").All()
 			if len(renamed) != 1 || !strings.Contains(renamed[0].ContextMap()["command"].(string), `["`+db+`.joined"]`) {
@@ -203,7 +203,7 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 	if err := source.InspectVariables(t.Context(), srv, &info); err != nil {
 		t.Fatal(err)
 	}
-	found, err := advice.ReadCascadingKeys(t.Context(), srv, info, ids)
+	found, err := advice.ReadCascadingKeys(t.Context(), srv, info, ids, func(_ schema.ID, err error) { t.Error(err) })
 	if err != nil || len(found) != len(ids) || len(found[ids[0]]) != 1 {
 		t.Errorf("checked %d of %d tables, found %q: %v", len(found), len(ids), found[ids[0]], err)
 	}

@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
@@ -105,6 +106,7 @@ func TestLabels_StoredByOlderRelease(t *testing.T) {
 		server.Exec(t, "INSERT INTO "+db+".t VALUES ('👎', '🙂')")
 		l.run(t, cfg, 2, "", nil)
 		wantLabelRows(t, l, "? a", "👎 🙂")
+		l.wantMark(t, "t", mark.Values, true)
 		if l.logs.FilterMessageSnippet("corrected the ENUM or SET labels").Len() != 1 {
 			t.Errorf("log %v", l.logs.All())
 		}
@@ -244,6 +246,9 @@ func TestLabels_WarnsOfChangedValues(t *testing.T) {
 		t.Helper()
 		if l.logs.FilterMessageSnippet("labels may differ").Len() != labels || l.logs.FilterMessageSnippet("in a new JSON column").Len() != documents {
 			t.Errorf("want %d warnings of labels and %d of JSON: %v", labels, documents, l.logs.All())
+		}
+		if labels > 0 {
+			l.wantMark(t, "t", mark.Values, true)
 		}
 	}
 	l.run(t, cfg, 0, "", nil)

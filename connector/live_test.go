@@ -21,6 +21,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/sink/stdout"
 	"cdcd/sink/target"
@@ -40,6 +41,8 @@ type live struct {
 	failure *error                        // receives the error of a run; if it is nil, an error fails the test
 	onLog   func(message string)          // may be nil
 	wrap    func(Sink) Sink               // may be nil
+	durable *markStore                    // replaces store if it is set
+	marks   *mark.Recorder                // of the last run
 }
 
 func newLive() *live { return &live{store: NewMemory(event.State{})} }
@@ -107,7 +110,11 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 			}
 		}
 	}
-	c := New(cfg, Deps{Store: l.store, Metrics: l.metrics, Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
+	var store Store = l.store
+	if l.durable != nil {
+		store = l.durable
+	}
+	c := New(cfg, Deps{Store: store, Metrics: l.metrics, Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		l.out.Truncate(l.committed()) // as a transaction of Kafka that is aborted
 		out := stdout.New(&l.out, stdout.Options{OnCommit: committed(h)})
 		if l.wrap != nil {
@@ -115,7 +122,7 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 		}
 		return out, nil
 	}})
-	if l.inbox != nil {
+	if l.marks = c.marks; l.inbox != nil {
 		var calling sync.WaitGroup
 		defer calling.Wait()
 		calling.Go(func() { l.inbox(c) })

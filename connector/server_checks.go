@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
+	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -66,21 +67,21 @@ type checkedTracker struct {
 	keys    *publish.KeyWatch
 }
 
-// loadCascades reads the foreign keys that lead to captured tables.
-func (s *session) loadCascades(ctx context.Context) (err error) {
+// watchCascades reads the foreign keys that lead to captured tables, in the background.
+func (s *session) watchCascades(ctx context.Context) (stop func()) {
 	if s.plan.Action == plan.Inspect || !s.cfg.Snapshot.Streams() {
-		return nil
+		return func() {}
 	}
-	s.cascades, err = cascade.Load(ctx, cascade.Config{
-		Connector: &s.cfg, Server: s.info, Tracker: s.at.tracker, Untracked: newTracker(s.info), Marks: s.marks, IsPermanent: isDefinitionUnavailable,
+	info := s.info
+	logged, _ := advice.LogsCascades(ctx, s.srv, &s.cfg, info) // false is the safe result
+	s.cascades = cascade.NewWatch(cascade.Config{
+		Connector: &s.cfg, Server: info, Tracker: s.at.tracker, Untracked: newTracker(info), Marks: s.marks, IsPermanent: isDefinitionUnavailable,
 		Report: func(keys advice.CascadingKeys, err error) {
-			s.deps.Metrics.cascadingKeys.Set(float64(s.advisor.WarnCascades(s.info, keys, err)))
+			s.deps.Metrics.cascadingKeys.Set(float64(s.advisor.WarnCascades(info, keys, err)))
 		},
-	}, s.srv)
-	if err != nil {
-		return fmt.Errorf("read the foreign keys: %w", err)
-	}
-	return nil
+		Logged: logged,
+	})
+	return panics.Go(ctx, s.cascades.Run)
 }
 
 // addChecks makes the stream's dump check its statements and set marks.
@@ -124,9 +125,7 @@ func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, chang
 	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
 	}
-	if err := t.s.cascades.Follow(t.ctx, d, before, changes); err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
-	}
+	t.s.cascades.Follow(d, changes)
 	t.queueLabelChecks(changes, before, d.Group)
 	return nil
 }

@@ -69,9 +69,7 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	if err := s.clearEmptied(ctx); err != nil {
 		return s, result, err
 	}
-	if err := s.loadCascades(ctx); err != nil {
-		return s, result, err
-	}
+	defer s.watchCascades(ctx)()
 	defer s.startChecks(ctx)()
 	if result, err = s.runInitialSnapshot(ctx); err == nil && !result.restarts() {
 		result, err = s.stream(ctx, &watch.streaming)

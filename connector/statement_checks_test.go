@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cdcd/binlog"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
@@ -37,6 +38,7 @@ func TestStatementDML_DroppedTrigger(t *testing.T) {
 		if l.logs.FilterMessageSnippet("a trigger that no longer exists").Len() != c.warnings {
 			t.Errorf("%s: got %v, want %d warnings", c.script, l.logs.All(), c.warnings)
 		}
+		l.wantMark(t, "t", mark.Skipped, c.warnings > 0)
 	}
 	var err error
 	l.failure = &err

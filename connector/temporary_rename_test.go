@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
@@ -165,6 +166,7 @@ func TestAmbiguousDDL(t *testing.T) {
 	// Later DDL delays the correction. The end of the temporary table reveals the risk.
 	inOldSession("CREATE OR REPLACE TABLE b LIKE s", "DROP TEMPORARY TABLE s")
 	f(`{"id":4,"stock":5,"x":6}`, 1, 0, "ALTER TABLE b ADD x INT", "INSERT INTO b VALUES (4, 5, 6)")
+	l.wantMark(t, "s", mark.Values, true)
 	if l.logs.FilterMessageSnippet("has shadowed a base table").Len() != 1 {
 		t.Errorf("got %v, want a warning of the temporary table", l.logs.All())
 	}
@@ -177,6 +179,8 @@ func TestAmbiguousDDL(t *testing.T) {
 	inOldSession("CREATE TABLE c (s VARCHAR(9))")
 	inOldSession("CREATE TABLE hidden (s VARCHAR(9))", "ALTER TABLE hidden CONVERT TO CHARSET cp1251")
 	f(`{"s":"é"}`, 1, 1, "INSERT INTO c VALUES ('é')")
+	l.wantMark(t, "hidden", mark.Values, true)
+	l.wantMark(t, "c", mark.Values, false)
 	inOldSession("CREATE TABLE d (s VARCHAR(9), ok BOOL)") // the connector has restarted since ALTER DATABASE
 	f(`{"s":"è","ok":true}`, 1, 0, "INSERT INTO d VALUES ('è', 1)")
 	inOldSession("CREATE TABLE g (s TEXT)")
@@ -187,6 +191,7 @@ func TestAmbiguousDDL(t *testing.T) {
 	if got := l.logs.FilterMessageSnippet("replaced the result").All(); len(got) != 1 || got[0].ContextMap()["needs_repair"] != true {
 		t.Errorf("got %v, want a request to repair the earlier row", got)
 	}
+	l.wantMark(t, "h", mark.Values, true)
 	// Unlogged DDL does not apply to the rows before it.
 	f(`{"s":"é"}`, 0, 1, "ALTER TABLE h MODIFY s TEXT NOT NULL", "INSERT INTO h VALUES ('é')",
 		"SET sql_log_bin=0", "ALTER TABLE h CONVERT TO CHARSET utf8mb4", "SET sql_log_bin=1")

@@ -46,12 +46,12 @@ func ForeignKeys(d DDL, flavor Flavor) (added []ForeignKey, dropped []string) {
 	}
 	rest := tokens[subjectIndex(tokens):]
 	for items := splitItems(afterWait(rest[nameLen(rest):])); len(items) > 0; items = items[1:] {
-		item := afterExists(afterKeywords(items[0], "ADD", "MODIFY", "COLUMN"))
+		item := afterExists(skipAny(items[0], "ADD", "MODIFY", "COLUMN"))
 		switch size := parenLen(item); {
 		case size > 0:
 			items = append(items, splitItems(item[1:size-1])...)
 		case startsWith(item, "DROP", "FOREIGN", "KEY"), startsWith(item, "DROP", "CONSTRAINT"):
-			name := afterExists(afterKeywords(item[2:], "KEY"))
+			name := afterExists(skipAny(item[2:], "KEY"))
 			if n := columnLen(name); n > 0 {
 				dropped = append(dropped, name[n-1].text)
 			}
@@ -62,14 +62,6 @@ func ForeignKeys(d DDL, flavor Flavor) (added []ForeignKey, dropped []string) {
 		}
 	}
 	return added, dropped
-}
-
-// afterKeywords skips any of the given keywords.
-func afterKeywords(tokens []token, keywords ...string) []token {
-	for len(tokens) > 0 && tokens[0].isAny(keywords...) {
-		tokens = tokens[1:]
-	}
-	return tokens
 }
 
 // readForeignKey parses a constraint or a column definition of a table in the given database.
@@ -112,4 +104,16 @@ func readAction(tokens []token, operation string) string {
 		return "SET NULL"
 	}
 	return ""
+}
+
+// CascadingOperations reports whether a DML statement may delete or update existing rows.
+func CascadingOperations(d DDL, flavor Flavor) (deletes, updates bool) {
+	head, _ := leadingTokens(d, flavor)
+	tokens := head.allTokens()
+	for i, t := range tokens {
+		replaces := t.is("REPLACE") && !startsWith(tokens[i+1:], "(")
+		deletes = deletes || replaces || t.is("DELETE")
+		updates = updates || replaces || t.is("UPDATE") && (i == 0 || !tokens[i-1].is("FOR"))
+	}
+	return deletes, updates
 }

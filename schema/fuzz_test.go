@@ -41,6 +41,13 @@ func FuzzFollow(f *testing.F) {
 		apply(t, tr, "CREATE TABLE t (id int PRIMARY KEY, x varchar(9), y int NOT NULL UNIQUE)")
 		d := schema.DDL{Database: "d", Statement: statement, SQLMode: mode}
 		schema.EffectsOf(d, schema.FlavorUnknown)
+		for _, flavor := range []schema.Flavor{schema.FlavorMySQL, schema.FlavorMariaDB} {
+			schema.ForeignKeys(d, flavor)
+			schema.RestrictsRows(d, flavor)
+			schema.CascadingOperations(d, flavor)
+		}
+		tr.ColumnOrigins(d)
+		tr.UnloggedChanges(d)
 		changes, err := tr.Follow(d)
 		if err != nil && strings.Contains(err.Error(), "cdcd:") {
 			t.Errorf("a mark is in the error %v", err)

@@ -100,6 +100,8 @@ func (r *rewriter) noteUnlogged(tokens []token) {
 	case startsWith(tokens, "EXCHANGE", "PARTITION") && len(tokens) > 5:
 		r.unlogged = UnloggedChange{Operation: "EXCHANGE PARTITION", Removes: true, Adds: true}
 		r.exchanged = tableID(tokens[5:], "") // EXCHANGE PARTITION p WITH TABLE t
+	case startsWith(tokens, "REORGANIZE", "PARTITION") && containsAny(tokens, "IN"): // it deletes the rows that the new lists omit
+		r.unlogged = UnloggedChange{Operation: "REORGANIZE PARTITION", Removes: true}
 	case startsWith(tokens, "CONVERT", "PARTITION"):
 		r.unlogged = UnloggedChange{Operation: "CONVERT PARTITION", Removes: true}
 	case startsWith(tokens, "CONVERT", "TABLE"):
@@ -109,4 +111,29 @@ func (r *rewriter) noteUnlogged(tokens []token) {
 	case tokens[0].is("IMPORT") && tokens[1].isAny("TABLESPACE", "PARTITION"):
 		r.unlogged = UnloggedChange{Operation: "IMPORT TABLESPACE", Adds: true}
 	}
+}
+
+// RestrictsRows reports whether DDL adds a restriction that a [Table] does not describe: a check,
+// partitions that omit some values, or a unique key on a prefix or an expression.
+func RestrictsRows(d DDL, flavor Flavor) bool {
+	_, tokens := scanStatement(d, flavor)
+	if containsAny(tokens, "PARTITION") && containsAny(tokens, "VALUES") && !containsAny(tokens, "MAXVALUE") && indexKeywords(tokens, "ADD", "PARTITION") < 0 {
+		return true
+	}
+	return slices.ContainsFunc(splitItems(tokens), func(item []token) bool {
+		for i, t := range item {
+			rest := item[i+1:]
+			if t.is("CHECK") && parenLen(rest) > 0 || i > 0 && t.is("ENFORCED") && !item[i-1].is("NOT") {
+				return true
+			}
+			if !t.isAny("UNIQUE", "PRIMARY") {
+				continue
+			}
+			parts := rest[max(0, indexAny(rest, "(")):]
+			if n := parenLen(parts); n > 0 && containsAny(parts[1:n], "(") {
+				return true
+			}
+		}
+		return false
+	})
 }

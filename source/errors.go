@@ -101,6 +101,12 @@ func IsNoSuchTable(err error) bool {
 	return HasCode(err, mysql.ER_NO_SUCH_TABLE, mysql.ER_BAD_DB_ERROR)
 }
 
+// IsServerError reports whether the server returned err, as opposed to a failed connection.
+func IsServerError(err error) bool {
+	_, ok := errors.AsType[*mysql.MyError](err)
+	return ok
+}
+
 // HasCode reports whether err is a server error with one of the given codes.
 func HasCode(err error, codes ...uint16) bool {
 	e, ok := errors.AsType[*mysql.MyError](err)

@@ -114,6 +114,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 		return true // the table waits until the stream reaches a definition that fits its contracts
 	}
 	inc = inc.WithFlavor(e.filePos.Flavor).WithOutputs(outputs)
+	e.inbox.Marks.CountRead(t.ID)
 	if e.orders[t.ID] = version; t.After == nil {
 		e.inbox.Marks.BeginSnapshot(e.queue.Snapshot(jobs.OfChunks(t)))
 	}

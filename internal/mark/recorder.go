@@ -39,11 +39,12 @@ type Recorder struct {
 	// storage.mu guards these fields.
 	tables   map[schema.ID]*schema.Table // nil between sessions; a dropped table has a nil value
 	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
+	reads    map[schema.ID]int           // the zero ID counts the checkpoints
 }
 
 // NewRecorder returns a recorder without marks.
 func NewRecorder(cfg Config) *Recorder {
-	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}}
+	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}, reads: map[schema.ID]int{}}
 }
 
 // Warn logs a warning, and calls Add with its message.
@@ -317,6 +318,7 @@ func (r *Recorder) clear(by string, keys []Key) {
 func (r *Recorder) Checkpoint(ctx context.Context) (Serial, error) {
 	r.mu.Lock()
 	serial := r.set.serial
+	r.reads[schema.ID{}]++
 	clear(r.repeated)
 	r.mu.Unlock()
 	return serial, r.Flush(ctx)

@@ -296,3 +296,20 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 		g.expect("b removed, untracked incomplete")
 	})
 }
+
+func TestRecorder_Move(t *testing.T) {
+	g := newRig(t)
+	g.commit(Of(Values, tableID("a")))
+	g.Move(Output{Table: tableID("a")}, Output{Table: tableID("b")})
+	g.expect("b values")
+}
+
+func TestRecorder_NotesSurviveLossOfRaft(t *testing.T) {
+	g := newRig(t)
+	g.SetNote("name", "value")
+	g.expect("")
+	g.raft.set = Set{}
+	if g.crash(); g.Note("name") != "value" || len(g.Topics()) > 0 {
+		t.Errorf("got the notes %v and the topics %v", g.Notes(""), g.Topics())
+	}
+}

@@ -21,7 +21,7 @@ type Update struct {
 	Put    []Mark     `json:"put,omitempty"` // a mark without a serial gets the next one
 	Delete []Deletion `json:"delete,omitempty"`
 	// Topics has the identities of topics that the connector has written to, by name. Only the sink
-	// interprets them. "" deletes an entry.
+	// interprets them. "" deletes an entry. It also holds the notes of [Recorder.SetNote].
 	Topics map[string]string `json:"topics,omitempty"`
 	// Ends has the end offsets of those topics. Only the sink interprets them. They are not in the
 	// [Backup], and are not combined with other changes.

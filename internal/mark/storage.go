@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -77,7 +78,9 @@ func (s *storage) notify(urgent bool) {
 func (s *storage) Topics() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return maps.Clone(s.set.topics)
+	topics := maps.Clone(s.set.topics)
+	maps.DeleteFunc(topics, func(name, _ string) bool { return strings.HasPrefix(name, notePrefix) })
+	return topics
 }
 
 // SetTopic stores the identity of a topic before the next commit. "" deletes it.

@@ -52,7 +52,9 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 	var keys CascadingKeys
 	logged, err := LogsCascades(ctx, srv, &cfg, info)
 	if err == nil && !logged {
-		keys, err = ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables))
+		var refused error
+		keys, err = ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables), func(_ schema.ID, err error) { refused = cmp.Or(refused, err) })
+		err = cmp.Or(err, refused)
 	}
 	found = cascadeFindings(info, keys, nil)
 	if err != nil {
@@ -64,7 +66,7 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 // cascadeFindings returns a warning for each newly found cascading foreign key, skipping the
 // known ones. After MaxLoggedNames warnings, a final warning reports how many were omitted.
 func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findings []event.Finding) {
-	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
+	const fix = "delete and update the child rows in the application and change the key to RESTRICT, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
 	for id, keys := range found {
 		for _, key := range keys {
@@ -110,7 +112,8 @@ const cascadeBatchSize = 128
 
 // ReadCascadingKeys returns the cascading foreign keys of the given tables. Every table that
 // was checked has a map entry, even if an error is returned. The entry of a dropped table is nil.
-func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (CascadingKeys, error) {
+// If the server returns an error for one table, it calls refused and continues.
+func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID, refused func(schema.ID, error)) (CascadingKeys, error) {
 	found := CascadingKeys{}
 	candidates, err := selectCandidates(ctx, q, info, ids)
 	if err != nil {
@@ -122,7 +125,6 @@ func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 	for _, id := range candidates { // readBatch adds these back once it has read them
 		delete(found, id)
 	}
-	var denied error
 	for batch := range slices.Chunk(candidates, cascadeBatchSize) {
 		if found.readBatch(ctx, q, batch...) == nil {
 			continue
@@ -131,14 +133,14 @@ func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 			switch err := found.readBatch(ctx, q, id); {
 			case source.IsNoSuchTable(err):
 				found[id] = nil
-			case source.IsDenied(err):
-				denied = cmp.Or(denied, err)
+			case source.IsServerError(err):
+				refused(id, fmt.Errorf("table %s: %w", id, err))
 			case err != nil:
 				return found, fmt.Errorf("table %s: %w", id, err)
 			}
 		}
 	}
-	return found, denied
+	return found, nil
 }
 
 // readBatch reads the cascading foreign keys of the given tables into k, in one round trip.

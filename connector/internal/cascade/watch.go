@@ -1,10 +1,11 @@
 package cascade
 
 import (
-	"context"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
@@ -24,147 +25,106 @@ type Config struct {
 	Tracker   *schema.Tracker
 	Untracked *schema.Tracker // empty; it receives the parents that Tracker lacks
 	Marks     *mark.Recorder
+	Logged    bool // the server and its sources log cascades
 	// IsPermanent reports whether a retry cannot fix an error.
 	IsPermanent func(error) bool
-	// Report receives the keys of captured tables whose cascades may not be logged, and a permanent
+	// Report receives the keys of captured tables whose cascades may not be logged, and an
 	// error that may have hidden others.
 	Report func(advice.CascadingKeys, error)
 }
 
 // Watch knows the foreign keys that lead to the captured tables of one session. It implements
-// [binlog.Cascades], and is not safe for concurrent use.
+// [binlog.Cascades]. Only Run, which does not use Config.Tracker, may be concurrent with the other methods.
 type Watch struct {
-	cfg      Config
-	scope    *scope.Scope
-	logged   bool           // the server and its sources log cascades
-	loadedAt event.Position // the keys include the DDL before it; zero if logged is set
+	cfg   Config
+	scope *scope.Scope
+	wake  chan struct{} // signals work for Run
 
-	keys     advice.CascadingKeys
-	complete map[schema.ID]bool // the tables whose keys need not be read
-	failure  error              // has yet to be reported
+	mu          sync.Mutex           // guards the fields below
+	keys        advice.CascadingKeys // the slices are immutable
+	graph       graph
+	needed      map[schema.ID]bool          // the captured tables and their ancestors
+	created     map[schema.ID]bool          // the tables whose keys the stream has shown
+	unreadable  map[schema.ID]bool          // the tables whose keys the server refuses to show
+	definitions map[schema.ID]*schema.Table // of uncaptured ancestors
+	earlier     map[string]string           // the previous session's notes of the unread tables
+	reads
+	backlog
 
-	graph      graph
-	parents    map[schema.ID]*binlog.Parent
-	unarchived binlog.Cascade
+	parents    map[schema.ID]*binlog.Parent // caches the results of Parent
+	unarchived *binlog.Cascade              // caches the result of Unarchived
 }
 
-// Load reads the foreign keys. It returns only errors that a retry may fix.
-func Load(ctx context.Context, cfg Config, srv *source.Server) (w *Watch, err error) {
-	w = &Watch{cfg: cfg, scope: scope.New(cfg.Connector), keys: advice.CascadingKeys{}, complete: map[schema.ID]bool{}}
-	if w.logged, err = advice.LogsCascades(ctx, srv, cfg.Connector, cfg.Server); w.tolerate(err) != nil {
-		return nil, err
+// NewWatch returns a Watch for a stream that starts at the tracker's position.
+func NewWatch(cfg Config) *Watch {
+	w := &Watch{
+		cfg: cfg, scope: scope.New(cfg.Connector), wake: make(chan struct{}, 1), keys: advice.CascadingKeys{}, graph: graph{},
+		needed: map[schema.ID]bool{}, created: map[schema.ID]bool{}, unreadable: map[schema.ID]bool{}, definitions: map[schema.ID]*schema.Table{},
+		earlier: cfg.Marks.Notes(keysNote), parents: map[schema.ID]*binlog.Parent{},
+		reads:   reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
+		backlog: backlog{changes: map[schema.ID]*changes{}, lost: cfg.Marks.Note(backlogNote) != ""},
 	}
-	ids := slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread()))
-	if err := w.read(ctx, srv, w.findIncomplete(ids)); err != nil {
-		return nil, err
-	}
-	if !w.logged {
-		info, err := srv.Inspect(ctx)
-		if w.loadedAt = info.Position; w.tolerate(err) != nil {
-			return nil, err
+	w.dormant = cfg.Logged && !w.lost
+	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
+		if w.isCaptured(id) {
+			w.need(id)
 		}
 	}
-	w.compile()
-	return w, nil
-}
-
-// tolerate returns err only if a retry may help.
-func (w *Watch) tolerate(err error) error {
-	switch {
-	case err == nil, source.IsNoSuchTable(err):
-	case w.cfg.IsPermanent(err):
-		w.failure = err
-	default:
-		return err
-	}
-	return nil
+	return w
 }
 
 func (w *Watch) isCaptured(id schema.ID) bool {
 	return routing.PublishesRows(w.cfg.Connector.Filter, id)
 }
 
-// findIncomplete returns the tables to read: the captured ones among ids, and the ancestors of any captured table.
-func (w *Watch) findIncomplete(ids []schema.ID) (incomplete []schema.ID) {
-	queue := slices.DeleteFunc(slices.AppendSeq(slices.Clone(ids), maps.Keys(w.keys)), func(id schema.ID) bool { return !w.isCaptured(id) })
-	for seen := map[schema.ID]bool{}; len(queue) > 0; queue = queue[1:] {
-		id := queue[0]
-		if seen[id] {
-			continue
-		}
-		if seen[id] = true; !w.complete[id] {
-			incomplete = append(incomplete, id)
-		}
-		for _, k := range w.keys[id] {
-			queue = append(queue, k.Parent)
-		}
+// need requests the unknown keys of a table and its ancestors.
+func (w *Watch) need(id schema.ID) {
+	if w.needed[id] {
+		return
 	}
-	return incomplete
+	if w.needed[id] = true; !w.created[id] {
+		w.request(id)
+	}
+	w.setKeys(id, w.keys[id])
 }
 
-// read adds the server's keys of some tables and their ancestors. It removes none, because the stream may lag.
-func (w *Watch) read(ctx context.Context, srv *source.Server, ids []schema.ID) error {
-	for ; len(ids) > 0; ids = w.findIncomplete(nil) {
-		found, err := advice.ReadCascadingKeys(ctx, srv, w.cfg.Server, ids)
-		if w.tolerate(err) != nil {
-			return err
-		}
-		for _, id := range ids {
-			for _, k := range found[id] {
-				w.addKey(id, k)
-			}
-			if w.complete[id] = true; w.cfg.Tracker.Table(id) != nil || w.isCaptured(id) {
-				continue
-			}
-			if err := schema.LoadTable(ctx, srv, w.cfg.Untracked, id); w.tolerate(err) != nil {
-				return err
-			}
+// setKeys replaces the keys of a table.
+func (w *Watch) setKeys(child schema.ID, keys []schema.ForeignKey) {
+	if len(keys)+len(w.keys[child]) == 0 {
+		return
+	}
+	for _, k := range w.keys[child] {
+		if w.graph[k.Parent] = slices.DeleteFunc(w.graph[k.Parent], func(e *edge) bool { return e.child == child }); len(w.graph[k.Parent]) == 0 {
+			delete(w.graph, k.Parent)
 		}
 	}
-	return ctx.Err()
+	if w.keys[child] = keys; len(keys) == 0 {
+		delete(w.keys, child)
+	}
+	for _, k := range keys {
+		if w.graph[k.Parent] = append(w.graph[k.Parent], &edge{k, child}); w.needed[child] {
+			w.need(k.Parent)
+		}
+	}
+	w.storeKeys(child)
+	w.invalidate()
+	w.notify()
 }
 
-// addKey replaces a key that differs only in a name that the server generates.
-func (w *Watch) addKey(child schema.ID, k schema.ForeignKey) {
-	k.Parent = w.cfg.Tracker.Stored(k.Parent)
-	w.removeKeys(child, func(old schema.ForeignKey) bool {
+func (w *Watch) invalidate() {
+	clear(w.parents)
+	w.unarchived = nil
+}
+
+// addKey replaces a key that differs only in a name that the server generates. It returns true for any other key.
+func (w *Watch) addKey(child schema.ID, k schema.ForeignKey) (isNew bool) {
+	others := slices.DeleteFunc(slices.Clone(w.keys[child]), func(old schema.ForeignKey) bool {
 		return (old.Name == "" || strings.EqualFold(old.Name, k.Name)) && old.Parent == k.Parent &&
 			old.OnDelete == k.OnDelete && old.OnUpdate == k.OnUpdate && slices.EqualFunc(old.Columns, k.Columns, strings.EqualFold)
 	})
-	w.keys[child] = append(w.keys[child], k)
-}
-
-func (w *Watch) removeKeys(child schema.ID, match func(schema.ForeignKey) bool) {
-	if w.keys[child] = slices.DeleteFunc(w.keys[child], match); len(w.keys[child]) == 0 {
-		delete(w.keys, child)
-	}
-}
-
-// compile derives the graph from the keys, and reports them.
-func (w *Watch) compile() {
-	w.graph, w.parents = graph{}, map[schema.ID]*binlog.Parent{}
-	captured := advice.CascadingKeys{}
-	for child, keys := range w.keys {
-		for _, k := range keys {
-			w.graph[k.Parent] = append(w.graph[k.Parent], &edge{k, child})
-		}
-		if w.isCaptured(child) {
-			captured[child] = slices.Clone(keys)
-		}
-	}
-	if w.logged {
-		w.cfg.Report(nil, nil)
-		return
-	}
-	var hidden []schema.ID
-	for parent := range w.graph {
-		if !w.cfg.Connector.Filter.Table(parent) {
-			hidden = append(hidden, w.graph.findReachable(parent)...)
-		}
-	}
-	w.unarchived = w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
-	w.cfg.Report(captured, w.failure)
-	w.failure = nil
+	isNew = len(others) == len(w.keys[child])
+	w.setKeys(child, append(others, k))
+	return isNew
 }
 
 func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
@@ -178,34 +138,85 @@ func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
 }
 
 // Unarchived implements [binlog.Cascades].
-func (w *Watch) Unarchived() *binlog.Cascade { return &w.unarchived }
+func (w *Watch) Unarchived() *binlog.Cascade {
+	w.lockAfterRead()
+	defer w.mu.Unlock()
+	if len(w.pending) > 0 && !w.cfg.Logged && !w.archived {
+		w.archived = true
+		w.storeBacklog()
+	}
+	if w.unarchived == nil {
+		w.unarchived = new(w.findUnarchived())
+	}
+	return w.unarchived
+}
+
+func (w *Watch) findUnarchived() binlog.Cascade {
+	var hidden []schema.ID
+	for parent := range w.graph {
+		if !w.cfg.Logged && !w.cfg.Connector.Filter.Table(parent) {
+			hidden = append(hidden, w.graph.findReachable(parent)...)
+		}
+	}
+	return w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
+}
 
 // Parent implements [binlog.Cascades].
-func (w *Watch) Parent(id schema.ID) *binlog.Parent {
-	keys := w.graph[id]
-	if keys == nil {
+func (w *Watch) Parent(id schema.ID, txn *event.Txn) *binlog.Parent {
+	w.activate()
+	w.lockAfterRead()
+	defer w.mu.Unlock()
+	w.removeSurplus(txn)
+	if w.graph[id] == nil && len(w.pending)+len(w.unreadable) == 0 {
 		return nil
 	}
-	t := w.cfg.Tracker.Table(id)
-	if t == nil {
-		t = w.cfg.Untracked.Table(id)
+	t := cmp.Or(w.cfg.Tracker.Table(id), w.definitions[id])
+	if p := w.parents[id]; p == nil || p.Table != t {
+		w.parents[id] = w.newParent(id, t)
 	}
-	if p := w.parents[id]; p != nil && p.Table == t {
-		return p
-	}
-	const unlogged = " may have cascaded through a foreign key without row events"
-	p := &binlog.Parent{Table: t, Delete: w.newCascade(w.graph.findChanged(true, keys...), "a delete in "+id.String()+unlogged)}
-	for _, e := range keys {
-		if c := w.newCascade(w.graph.findChanged(false, e), "an update of "+id.String()+unlogged); c.Outputs != nil {
-			c.Columns = e.findReferenced(t)
+	return w.parents[id]
+}
+
+const mayHaveCascaded = " may have cascaded through a foreign key without row events"
+
+func adviseGrant(id schema.ID) string {
+	return "; cdcd cannot read " + id.String() + ", so GRANT SELECT on it and restart the connector"
+}
+
+// newParent describes a table whose definition t may be nil.
+func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
+	p, text := &binlog.Parent{Table: t}, id.String()+mayHaveCascaded
+	addUpdate := func(tables []schema.ID, columns []int, hint string) {
+		if c := w.newCascade(tables, "an update of "+text+hint); c.Outputs != nil {
+			c.Columns = columns
 			p.Updates = append(p.Updates, c)
 		}
 	}
+	deleted, hint := w.graph.findChanged(true, w.graph[id]...), ""
+	if w.unreadable[id] {
+		hint = adviseGrant(id)
+	}
+	for _, e := range w.graph[id] {
+		addUpdate(w.graph.findChanged(false, e), e.findReferenced(t), hint)
+	}
+	for hidden := range w.unreadable { // it may refer to the primary key of any table but its descendants
+		if below := w.graph.findReachable(hidden); hidden != id && len(below) > 0 && !slices.Contains(below, id) {
+			deleted, hint = append(deleted, below...), adviseGrant(hidden)
+			addUpdate(w.graph.findChanged(false, w.graph[hidden]...), new(edge).findReferenced(t), hint)
+		}
+	}
+	p.Delete = w.newCascade(deleted, "a delete in "+text+hint)
+	rowEnd := -1
 	if t != nil && w.cfg.Server.Flavor == event.MariaDB {
 		if period, ok := t.RowTimes(); ok { // a system-versioned table logs a delete as an update of its row end
+			rowEnd = period[1]
 			p.Updates = append(p.Updates, binlog.Cascade{Outputs: p.Delete.Outputs, Text: p.Delete.Text, Columns: period[1:]})
 		}
 	}
-	w.parents[id] = p
+	if len(w.pending) > 0 {
+		p.Observe = func(deleted bool, changed []bool) {
+			w.observe(id, p, deleted || rowEnd >= 0 && (changed == nil || changed[rowEnd]), changed)
+		}
+	}
 	return p
 }

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/scope"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/source"
@@ -231,6 +232,10 @@ func isOnlineSchemaChange(names []*renamedName) bool {
 // IsShadowName reports whether gh-ost or pt-online-schema-change names its copy of a table like shadow.
 func IsShadowName(shadow, table schema.ID) bool {
 	name, base := strings.TrimLeft(shadow.Name, "_"), strings.TrimLeft(table.Name, "_")
+	if len(shadow.Name) == scope.MaxTableName && name != shadow.Name && shadow != table { // both tools truncate longer names
+		stem, isGhost := strings.CutSuffix(name, "_gho")
+		return isGhost && strings.HasPrefix(base, stem) || strings.HasPrefix(base+"_new", name)
+	}
 	return name != shadow.Name && (name == base+"_gho" || name == base+"_new")
 }
 

@@ -42,7 +42,12 @@ func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Out
 	return outputs
 }
 
+// MaxTableName is the length to which online schema changes truncate the names of their tables.
+const MaxTableName = 64
+
 var helperName = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old)$`)
 
 // IsHelper reports whether a table is named like those of gh-ost and pt-online-schema-change.
-func IsHelper(id schema.ID) bool { return helperName.MatchString(id.Name) }
+func IsHelper(id schema.ID) bool {
+	return helperName.MatchString(id.Name) || len(id.Name) == MaxTableName && id.Name[0] == '_'
+}

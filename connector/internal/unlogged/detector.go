@@ -1,7 +1,6 @@
 package unlogged
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,29 +48,32 @@ type Config struct {
 	Connector *config.Config
 	Tracker   *schema.Tracker
 	Records   *advice.CompatChecker
+	Marks     *mark.Recorder
 	// IsVisible reports whether the tracker would know a table of that name.
 	IsVisible func(schema.ID) bool
 	// IsBackfilled reports whether the current statement starts the backfill of an output.
 	IsBackfilled func(mark.Output) bool
-	// Move is called if a contract follows its table to another name.
-	Move func(from, to mark.Output)
 }
 
 // Detector applies the DDL of one stream. After a restart it knows less, and may report more.
 type Detector struct {
-	cfg    Config
-	scope  *scope.Scope
-	empty  map[schema.ID]bool    // the tables that the stream has created, until their first row
-	copies map[schema.ID]origins // the changes since an online schema change created its copy
+	cfg   Config
+	scope *scope.Scope
+	empty map[schema.ID]int // [mark.Recorder.Reads] of the tables that the stream has created, until their first row
 }
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
-	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]bool{}, copies: map[schema.ID]origins{}}
+	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]int{}}
 }
 
 // NoteRows records that a table may have rows.
 func (d *Detector) NoteRows(id schema.ID) { delete(d.empty, d.cfg.Tracker.Stored(id)) }
+
+func (d *Detector) isEmpty(id schema.ID) bool {
+	reads, ok := d.empty[id]
+	return ok && reads == d.cfg.Marks.Reads(id)
+}
 
 // statement holds what is known before a statement is applied, and collects its findings.
 type statement struct {
@@ -112,6 +114,9 @@ func (d *Detector) Follow(ddl schema.DDL, apply func(schema.DDL) ([]schema.Chang
 	if len(renames) == 0 && len(subjects) > 0 && altersTable.MatchString(schema.Describe(ddl, t.Flavor())) {
 		s.checkAltered(subjects[0], len(rows) > 0 && !s.ignores)
 	}
+	if len(renames) == 0 && len(subjects) > 0 {
+		s.alterShadow(subjects[0])
+	}
 	s.remember(changed, rows)
 	return changed, s.findings, nil
 }
@@ -148,24 +153,15 @@ func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChan
 		case schema.Created:
 			// Only a snapshot sees the rows of an excluded GTID source.
 			if routing.PublishesRows(s.cfg.Connector.Filter, ch.ID) && !s.cfg.Connector.Sources.IsSet() && CreatesTable(s.ddl, s.cfg.Tracker.Flavor()) {
-				s.empty[ch.ID] = true
+				s.empty[ch.ID] = s.cfg.Marks.Reads(ch.ID)
 			}
-			if scope.IsHelper(ch.ID) {
-				s.copies[ch.ID] = origins{}
-			}
-		case schema.Altered:
-			earlier := maps.Clone(s.copies[ch.ID])
-			for name, o := range s.origins {
-				if first := earlier.of(o.Name); earlier != nil {
-					s.copies[ch.ID][name] = schema.ColumnOrigin{Name: first.Name, Redefined: first.Redefined || o.Redefined}
-				}
-			}
+			s.beginShadow(ch.ID)
 		case schema.Dropped, schema.Renamed, schema.Lost:
 			for _, id := range []schema.ID{ch.ID, ch.Previous} {
 				delete(s.empty, id)
-				delete(s.copies, id)
+				s.cfg.Marks.SetNote(shadowNote(id), "")
 			}
-		case schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
+		case schema.Altered, schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
 		}
 	}
 	for _, ch := range rows {
@@ -181,7 +177,7 @@ func (s *statement) findCause(reason mark.Reason, id schema.ID, skip func(mark.O
 	if skip != nil {
 		outputs = slices.DeleteFunc(outputs, skip)
 	}
-	if len(outputs) == 0 || s.empty[id] && (reason == mark.Removed || reason == mark.Values) {
+	if len(outputs) == 0 || s.isEmpty(id) && (reason == mark.Removed || reason == mark.Values) {
 		return nil
 	}
 	return []mark.Cause{{Reason: reason, Outputs: outputs}}
@@ -270,7 +266,8 @@ func (s *statement) compareOutput(a *alteration, o mark.Output) (columns []strin
 	}
 	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
 	columns, keyChanged = a.compareColumns(key, func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
-	return columns, keyChanged || reencoded
+	leavesTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may reject the new values
+	return columns, keyChanged || reencoded || leavesTopic
 }
 
 // findContract returns nil for a change topic.

@@ -2,6 +2,7 @@ package unlogged
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
@@ -34,18 +36,31 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 		}
 	}
 	var got []string
+	marks := mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop()})
+	marks.Put(mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "d", Name: "t"}, Contract: "c"}, Reason: mark.Skipped}})
 	d := NewDetector(Config{
 		Connector: &cfg, Tracker: tracker, Records: records, IsVisible: func(id schema.ID) bool { return id.Name != "invisible" },
-		IsBackfilled: func(o mark.Output) bool { return o.Table.Name == "backfilled" }, Move: func(_, to mark.Output) { got = append(got, to.Contract+":moved") },
+		IsBackfilled: func(o mark.Output) bool { return o.Table.Name == "backfilled" }, Marks: marks,
 	})
 	for s := range strings.SplitSeq(statements, "; ") {
 		if table, ok := strings.CutPrefix(s, "INSERT INTO "); ok {
 			d.NoteRows(schema.ID{Database: "d", Name: table})
 			continue
 		}
+		if table, ok := strings.CutPrefix(s, "SNAPSHOT "); ok {
+			marks.CountRead(schema.ID{Database: "d", Name: table})
+			continue
+		}
+		if s == "RESTART" {
+			d = NewDetector(d.cfg)
+			continue
+		}
 		_, findings, err := d.Follow(schema.DDL{Database: "d", Statement: s, SQLMode: mode}, tracker.Follow)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if marks.List()[0].Output.Table.Name == "n" {
+			got = append(got, "c:moved")
 		}
 		for _, f := range findings {
 			for _, c := range f.Causes {
@@ -95,12 +110,25 @@ func TestDetector_Outputs(t *testing.T) {
 	f("RENAME TABLE g TO _g_del; RENAME TABLE _g_gho TO g", "g:removed g:incomplete")
 	f("RENAME TABLE g TO _g_del, _g_gho TO g", "g:values") // the expression may have changed
 	swap := func(clauses string) string {
-		return "CREATE TABLE _t_gho LIKE t; INSERT INTO _t_gho; ALTER TABLE _t_gho " + clauses + "; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del"
+		return "CREATE TABLE _t_gho LIKE t; INSERT INTO _t_gho; ALTER TABLE _t_gho " + clauses + "; RESTART; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del"
 	}
 	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
 	f(swap("MODIFY a TINYINT"), "t:values")
 	f(swap("DROP a, ADD a INT"), "t:values")
 	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")
+	f(swap("ADD CHECK (a > 0)"), "t:removed")
+	f(swap("DROP INDEX s, ADD UNIQUE s (s(3))"), "t:removed")
+	f(swap("PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (5))"), "t:removed")
+	f(swap("ADD INDEX (s(3)) PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (MAXVALUE))"), "")
+	f("DROP TABLE _g_gho; CREATE TABLE _g_gho LIKE g; CREATE INDEX i ON _g_gho (a); RESTART; RENAME TABLE g TO _g_del, _g_gho TO g", "")
+	f("ALTER TABLE _g_gho MODIFY b INT; RENAME TABLE g TO _g_del, _g_gho TO g", "g:values")
+	long := strings.Repeat("x", 61)
+	for _, names := range [][2]string{{long[:59] + "_gho", long[:59] + "_del"}, {long + "_n", long + "_o"}} {
+		f(fmt.Sprintf("CREATE TABLE %s LIKE t; INSERT INTO %[1]s; CREATE TABLE _%s LIKE t; INSERT INTO _%[2]s; RENAME TABLE %[1]s TO _%[3]s, _%[2]s TO %[1]s", long, names[0], names[1]), "")
+	}
+	f("CREATE TABLE n LIKE t; SNAPSHOT t; TRUNCATE n; SNAPSHOT n; TRUNCATE n", "n:removed")
+	f("ALTER TABLE t ADD n INT; ALTER TABLE t DROP a, ADD a INT", "t:values+key", "transforms", "f", "transforms.f.type", "io.debezium.transforms.Filter",
+		"transforms.f.language", "jsr223.groovy", "transforms.f.condition", "value.after.a == 1")
 
 	contracts := []string{"table.include.list", "d.u", "skipped.operations", "none", "cdcd.contracts", `
 topic: c

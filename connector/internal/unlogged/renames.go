@@ -27,7 +27,9 @@ func (s *statement) checkRenames(renames []schema.Rename) {
 			_, source := s.findContract(o)
 			return source != nil && source.Matches(r.From) && source.Matches(r.To)
 		}
-		if !slices.ContainsFunc(renames, func(o schema.Rename) bool { return o.To == r.From }) {
+		_, known := s.before[r.From]
+		published := known || !s.cfg.Marks.IsUnknown(r.From)
+		if published && !slices.ContainsFunc(renames, func(o schema.Rename) bool { return o.To == r.From }) {
 			s.add(Finding{
 				UnloggedChange: schema.UnloggedChange{Table: r.From, Operation: renameTable, Removes: true},
 				Causes:         s.findCause(mark.Removed, r.From, follows),
@@ -55,7 +57,7 @@ func (s *statement) isView(id schema.ID) bool {
 
 // checkNewName handles a table that takes an unused name. follows selects the contracts that list both names.
 func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool) {
-	if s.empty[r.From] {
+	if s.isEmpty(r.From) {
 		return
 	}
 	s.add(Finding{
@@ -64,28 +66,11 @@ func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool
 	})
 	for _, c := range s.cfg.Connector.Format.Contracts {
 		if o := (mark.Output{Table: r.To, Contract: c.Topic}); follows(o) {
-			s.cfg.Move(mark.Output{Table: r.From, Contract: c.Topic}, o)
+			s.cfg.Marks.Move(mark.Output{Table: r.From, Contract: c.Topic}, o)
 		}
 	}
 	if a := s.newAlteration(s.before[r.From], s.cfg.Tracker.Table(r.To)); a != nil || !s.parsed { // ALTER TABLE may have more clauses
 		s.addValues(alterTable, r.To, a, func(o mark.Output) bool { return !follows(o) })
 		s.checkDiscarded(r.To, a)
-	}
-}
-
-// checkSwap handles the last step of gh-ost and pt-online-schema-change. Both copy with INSERT IGNORE.
-func (s *statement) checkSwap(r schema.Rename) {
-	a := s.newAlteration(s.before[r.To], s.cfg.Tracker.Table(r.To))
-	if a != nil {
-		if a.strict, a.origins = false, s.copies[r.From]; a.origins == nil { // the copy is older than the stream
-			a.origins = origins{}
-			for _, c := range a.after.Columns {
-				a.origins[c.Name] = schema.ColumnOrigin{Name: c.Name, Redefined: true}
-			}
-		}
-	}
-	s.addValues("an online schema change", r.To, a, nil)
-	if a != nil && a.mayHaveDuplicates() {
-		s.addRows(schema.UnloggedChange{Table: r.To, Operation: alterIgnore, Removes: true})
 	}
 }
