@@ -194,7 +194,7 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 		case f.From != schema.ID{}:
 			w.warnRenamed(f, position)
 		case !f.Adds && !f.Removes:
-			log.Warn("DDL may have changed existing values without row events", table, operation, zap.Strings("columns", f.Columns), position)
+			log.Warn("DDL may have changed existing values", table, operation, zap.Strings("columns", f.Columns), position)
 		default:
 			w.count(f.Operation)
 			if count++; count <= advice.MaxLoggedNames {

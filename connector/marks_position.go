@@ -55,8 +55,9 @@ func (s Offsets) Marks(plan ResetPlan) (marks []mark.Mark) {
 	return marks
 }
 
-// restoreCheckTimeout limits how long an unavailable server delays a reset to "now".
-const restoreCheckTimeout = 3 * time.Second
+// restoreCheckTimeout limits how long an unavailable server delays a reset to "now". It exceeds the
+// wait for missing GTIDs in [source.CheckNeed].
+const restoreCheckTimeout = 5 * time.Second
 
 // startOver plans a reset to "now". If the server responds, the plan records whether it was restored.
 func (s Offsets) startOver(ctx context.Context, cfg config.Config) (plan ResetPlan, err error) {
