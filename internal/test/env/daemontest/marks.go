@@ -12,7 +12,13 @@ import (
 
 // AwaitMarks waits until a connector has exactly these marks, and returns them. Each has the form
 // "table reason", "topic reason" for a contract, or "all reason".
-func (d *Daemon) AwaitMarks(connector string, want ...string) (list status.MarkList) {
+func (d *Daemon) AwaitMarks(connector string, want ...string) status.MarkList {
+	d.t.Helper()
+	return d.AwaitMarksExcept(connector, nil, want...)
+}
+
+// AwaitMarksExcept is like AwaitMarks, but ignores some marks.
+func (d *Daemon) AwaitMarksExcept(connector string, ignored []string, want ...string) (list status.MarkList) {
 	d.t.Helper()
 	want = slices.Sorted(slices.Values(want))
 	var got []string
@@ -31,6 +37,7 @@ func (d *Daemon) AwaitMarks(connector string, want ...string) (list status.MarkL
 		for _, m := range list.Marks {
 			got = append(got, cmp.Or(m.Output.Contract, m.Output.Table.Name, "all")+" "+string(m.Reason))
 		}
+		got = slices.DeleteFunc(got, func(m string) bool { return slices.Contains(ignored, m) })
 		slices.Sort(got)
 		return slices.Equal(got, want)
 	})

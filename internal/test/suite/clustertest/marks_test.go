@@ -2,18 +2,20 @@ package clustertest
 
 import "strings"
 
-// letterMarks returns the marks that the dead letters of the invoice load set.
-func (r *rig) letterMarks() []string {
-	if r.features == nil {
-		return nil
+// awaitMarks waits until the connector has the given marks, and those of the invoice load's dead letters.
+// The loads may also have renamed a column, or added one with a default.
+func (r *rig) awaitMarks(want ...string) {
+	r.t.Helper()
+	if r.features != nil {
+		want = append(want, "invoice skipped", r.contractTopic("invoice")+" skipped")
 	}
-	return []string{"invoice skipped", r.contractTopic("invoice") + " skipped"}
+	r.Leader().AwaitMarksExcept(r.db, []string{"drift values", "invoice values"}, want...)
 }
 
-// checkNoFalseMarks requires that only dead letters have ever set a mark.
+// checkNoFalseMarks requires that no fault has ever set a mark.
 func (r *rig) checkNoFalseMarks() {
 	r.t.Helper()
-	r.Leader().AwaitMarks(r.db, r.letterMarks()...)
+	r.awaitMarks()
 	for _, n := range r.Nodes {
 		for line := range strings.Lines(n.Log.String()) {
 			if strings.Contains(line, "cleared marks") {

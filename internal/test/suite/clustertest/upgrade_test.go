@@ -71,9 +71,9 @@ func testUpgrade(t *testing.T, release released.Release) {
 	r.truncateNewTable("finalized")
 	r.failover()
 	r.awaitKeyVersion(keysAfter)
-	n.AwaitMarks(r.db, append(r.letterMarks(), "finalized removed")...)
+	r.awaitMarks("finalized removed")
 	r.verifyTable("finalized", "--marked")
-	n.AwaitMarks(r.db, r.letterMarks()...)
+	r.awaitMarks()
 	if daemontest.Everything() {
 		r.refuses(n, old)
 	}
@@ -121,8 +121,8 @@ func (r *rig) awaitOverview() {
 			return false
 		}
 		v := s.Cluster
-		if c := v.Connectors[r.db]; c.Marks != nil && c.Marks.Count == len(r.letterMarks()) {
-			c.Marks = nil // the dead letters cause a warning
+		if c := v.Connectors[r.db]; c.Marks != nil {
+			c.Marks = nil // the loads cause these, and awaitMarks checks them
 			v.Connectors[r.db] = c
 		}
 		c := overview.Build(v, time.Now()).Connectors[0]
