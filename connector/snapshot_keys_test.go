@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"go.uber.org/zap"
+
 	"cdcd/event"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
@@ -90,7 +92,9 @@ func TestSnapshot_KeylessLimitsLastCheck(t *testing.T) {
 		r.props = []string{"database.port", port, "producer.override.transaction.timeout.ms", "1000"}
 		r.run(func(s event.State) bool { return !hasSnapshots(s) })
 		r.expectRows("t", 1, 2, 3, 4, 5, 6)
-		r.expectWarning("cannot check whether a table was replaced", "fix", "cdcd verify --repair")
+		if r.logs.FilterField(zap.String("reason", "incomplete")).Len() != 1 || r.logs.FilterMessage("cleared marks").Len() > 0 {
+			r.t.Errorf("want a mark until the search has ended, got the log %v", r.logs.All())
+		}
 	}})
 }
 

@@ -33,11 +33,11 @@ func (q Queue) Snapshot(jobs ...Job) (s mark.Snapshot) {
 		}
 	}
 	s.Covers = func(o mark.Output) bool {
-		j := byTable[o.Table]
+		j, ok := byTable[o.Table]
 		if j.Cause == Backfill {
 			return o.Contract == j.Contract
 		}
-		return j.Cause == Signal || o.Contract == "" || q.Allows(event.Backfill(o))
+		return ok && (j.Cause == Signal || o.Contract == "" || q.Allows(event.Backfill(o)))
 	}
 	return s
 }
