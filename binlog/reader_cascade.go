@@ -3,6 +3,7 @@ package binlog
 import (
 	"slices"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -27,9 +28,10 @@ type Parent struct {
 	Table   *schema.Table // nil if the definition is unknown
 	Delete  Cascade
 	Updates []Cascade
-	// Observe, if set, receives each change. For an update, changed has an entry for each column of
-	// Table, or is nil if any column may have changed.
-	Observe func(deleted bool, changed []bool)
+	// Observe, if set, receives the changes. For an update, changed has an entry for each column, or is
+	// nil if any column may have changed.
+	Observe  func(deleted bool, changed []bool)
+	Observed []int // the columns whose updates Observe needs; it gets all if Table is nil
 }
 
 // Cascade holds the outputs that a change of a parent marks.
@@ -60,9 +62,9 @@ func (r *reader) checkCascades(e *rawRows, flags uint16) {
 	case p == nil:
 	case op == event.Delete:
 		r.markDelete(p)
-	case p.Observe != nil || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return c.Columns != nil }):
+	case p.Observe != nil && p.Table == nil || len(p.Observed) > 0 || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return c.Columns != nil }):
 		r.markUpdate(p, r.bindUpdates(e.binding, p).compare(e))
-	default:
+	case len(p.Updates) > 0:
 		r.markUpdate(p, nil)
 	}
 }
@@ -75,7 +77,7 @@ func (r *reader) markDelete(p *Parent) {
 
 func (r *reader) markUpdate(p *Parent, changed []bool) {
 	for i := range p.Updates {
-		if c := &p.Updates[i]; changed == nil || c.Columns == nil || slices.ContainsFunc(c.Columns, func(column int) bool { return changed[column] }) {
+		if c := &p.Updates[i]; changed == nil || c.Columns == nil || slices.ContainsFunc(c.Columns, func(n int) bool { return changed[n] }) {
 			r.markCascade(c)
 		}
 	}
@@ -118,25 +120,47 @@ type updateComparer struct {
 func (r *reader) bindUpdates(b *tableBinding, p *Parent) *updateComparer {
 	if b.updates == nil || b.updates.parent != p {
 		b.updates = &updateComparer{parent: p}
-		if m, err := parseTableMap(r.cfg.flavor, b.raw, r.format.postHeaderLen(typeTableMap)); err == nil && p.Table != nil {
+		if m, err := parseTableMap(r.cfg.flavor, b.raw, r.format.postHeaderLen(typeTableMap)); err == nil {
 			b.updates.compile(m)
 		}
 	}
 	return b.updates
 }
 
+// compileWireRows is like compileRows for a table without a definition. It returns nil if it fails.
+func compileWireRows(m *schema.TableMap) *rowsPlan {
+	p := &rowsPlan{}
+	for i, w := range m.Columns {
+		c, err := column.CompileWire(w)
+		if err != nil {
+			return nil
+		}
+		if p.columns = append(p.columns, c); w.Type == schema.WireJSON {
+			p.json = append(p.json, i)
+		}
+	}
+	p.compileRawDecoders()
+	p.scratch.New = func() any { return new(column.Workspace) }
+	return p
+}
+
 func (u *updateComparer) compile(m *schema.TableMap) {
 	p := u.parent
-	if u.plan, _ = compileRows(m, p.Table); u.plan == nil {
+	if p.Table == nil {
+		u.plan = compileWireRows(m)
+	} else {
+		u.plan, _ = compileRows(m, p.Table)
+	}
+	if u.plan == nil {
 		return
 	}
-	n := len(p.Table.Columns)
+	n := len(u.plan.columns)
 	u.before, u.after, u.changed = make([]event.Value, n), make([]event.Value, n), make([]bool, n)
 	for i := range n {
 		if w := m.Columns[i].Type; w == schema.WireJSON || w == schema.WireBlob || w == schema.WireVarchar {
 			u.plan.columns[i].KeepBinary() // only the length is decoded
 		}
-		if p.Observe != nil || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return slices.Contains(c.Columns, i) }) {
+		if p.Table == nil || slices.Contains(p.Observed, i) || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return slices.Contains(c.Columns, i) }) {
 			u.columns = append(u.columns, i)
 		}
 	}

@@ -35,13 +35,13 @@ func TestCascades_NoAllocationPerEvent(t *testing.T) {
 	}
 }
 
-// observedParents makes the reader compare all columns of each known table.
+// observedParents makes the reader decode the updates of each table.
 type observedParents struct{ tables Tables }
 
 func (observedParents) Unarchived() *Cascade { return &Cascade{} }
 
 func (o observedParents) Parent(id schema.ID, _ *event.Txn) *Parent {
-	return &Parent{Table: o.tables.Table(id), Observe: func(bool, []bool) {}}
+	return &Parent{Table: o.tables.Table(id), Observe: func(bool, []bool) {}, Observed: []int{0}}
 }
 
 func TestCascades_StatementFormat(t *testing.T) {

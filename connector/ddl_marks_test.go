@@ -222,10 +222,48 @@ func TestMarks_LateForeignKeys(t *testing.T) {
 		limit(99)
 		m.check("DO 'the keys have arrived'", "c1:cascade c3:cascade")
 		limit(1)
-		m.pass("CREATE TABLE c5 (id INT PRIMARY KEY REFERENCES a (id) ON DELETE CASCADE) CHARSET utf8mb4; UPDATE root SET v = 3")
+		m.pass("CREATE TABLE c5 (id INT PRIMARY KEY REFERENCES a (id) ON DELETE CASCADE) CHARSET utf8mb4; UPDATE root SET v = 3, id = id + 10")
 	})
 	limit(99)
-	m.run(cfg, func() { m.check("DO 'the backlog is lost'", "c1:cascade c2:cascade c3:cascade c4:cascade c5:cascade") })
+	m.run(cfg, func() { m.check("DO 'the backlog is restored'", "c2:cascade c4:cascade") })
+}
+
+// The updates of an untracked parent are compared before its definition arrives.
+func TestMarks_LateDefinition(t *testing.T) {
+	tier.Slow(t)
+	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
+	root := server.Database(t) + ".root"
+	m := newMarkStream(t, server, "CREATE TABLE "+root+" (d DECIMAL(30,3), e ENUM('a'), s SET('a'), t DATETIME(3), c CHAR(99), b BIT(9), x TEXT, id INT PRIMARY KEY); "+
+		"INSERT INTO "+root+" VALUES (1, 'a', 'a', NOW(), 'c', 1, 'x', 1); CREATE TABLE c (id INT PRIMARY KEY REFERENCES "+root+" (id) ON UPDATE CASCADE)")
+	cfg := readOnlyConfig(t, server, m.db, m.db+`\..*`, "schema.history.internal.store.only.captured.tables.ddl", "true")
+	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER reader_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
+	limit(99)
+	m.run(cfg, func() {
+		m.check("UPDATE "+root+" SET b = 2", "")
+		for column, want := range map[string]string{"d": "", "id": "c:cascade"} {
+			limit(1)
+			m.pass(fmt.Sprintf("ALTER TABLE %s ADD new_%s INT; UPDATE %[1]s SET %[2]s = 2", root, column))
+			if note := m.marks.Note("cascade-backlog"); !strings.Contains(note, "unnamed") {
+				t.Errorf("got the backlog %q", note)
+			}
+			limit(99)
+			m.check("DO 0", want)
+		}
+	})
+}
+
+func TestMarks_RewindBeforeDroppedKey(t *testing.T) {
+	tier.Slow(t)
+	m := newMarkStream(t, mysqltest.Shared(t, mysqltest.MariaDB1011), cascadeTables+"; ALTER TABLE c2 ADD n INT, ADD CONSTRAINT harmless CHECK (n > 0)")
+	cfg := liveConfig(t, m.server, m.db+`\.(c\d|step)`)
+	m.run(cfg, func() { m.check("UPDATE root SET v = 1", "") })
+	m.exec("UPDATE root SET v = 2; ALTER TABLE c2 DROP CONSTRAINT harmless")
+	m.run(cfg, func() { m.check("DO 'the notes cover the pause'", "") })
+	start, read := m.live.state(), m.read.Load()
+	m.run(cfg, func() { m.check("DELETE FROM root; ALTER TABLE middle DROP FOREIGN KEY middle_ibfk_1", "c1:cascade") })
+	m.live.store.state.Position = start.Position
+	m.steps += m.read.Load() - read
+	m.run(cfg, func() { m.check("DO 'rewound'", "c1:cascade") })
 }
 
 func TestMarks_LockedTable(t *testing.T) {

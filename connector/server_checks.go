@@ -79,7 +79,7 @@ func (s *session) watchCascades(ctx context.Context) (stop func()) {
 		Report: func(keys advice.CascadingKeys, err error) {
 			s.deps.Metrics.cascadingKeys.Set(float64(s.advisor.WarnCascades(info, keys, err)))
 		},
-		Logged: logged,
+		Logged: logged, Start: s.at.state.Position,
 	})
 	return panics.Go(ctx, s.cascades.Run)
 }
@@ -125,7 +125,7 @@ func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, chang
 	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
 	}
-	t.s.cascades.Follow(d, changes)
+	t.s.cascades.Follow(d, before, changes)
 	t.queueLabelChecks(changes, before, d.Group)
 	return nil
 }

@@ -55,6 +55,21 @@ func Compile(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i i
 	return c, nil
 }
 
+// CompileWire returns a decoder for a column without a definition. Its values serve only for comparison.
+func CompileWire(w schema.WireColumn) (c Decoder, err error) {
+	def := schema.Column{Charset: "binary", Scale: int(w.Meta)}
+	switch w.Type {
+	case schema.WireTime, schema.WireDatetime, schema.WireTimestamp: // on MariaDB, the size depends on the definition
+		return c, errColumnType
+	case schema.WireNewDecimal:
+		def.Length, def.Scale = int(w.Meta>>8), int(w.Meta&0xff)
+	}
+	if err = c.compile(&def, w); w.Type == schema.WireEnum || w.Type == schema.WireSet {
+		c.Decode, c.kind = decodeUint, event.Uint
+	}
+	return c, err
+}
+
 // compile chooses the decoding function by the column's type code in the binlog.
 func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	switch w.Type {

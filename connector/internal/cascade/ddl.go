@@ -15,7 +15,7 @@ func (w *Watch) RenameColumns(d schema.DDL) {
 	ids, _ := w.cfg.Tracker.Subjects(d)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(ids) == 0 || w.keys[ids[0]] == nil && w.graph[ids[0]] == nil && w.changes[ids[0]] == nil {
+	if len(ids) == 0 || w.keys[ids[0]] == nil && w.graph[ids[0]] == nil && w.changes[ids[0]].Columns == nil {
 		return
 	}
 	origins, _ := w.cfg.Tracker.ColumnOrigins(d)
@@ -36,8 +36,9 @@ func (w *Watch) RenameColumns(d schema.DDL) {
 	}
 	w.editKeys(id, func(k *schema.ForeignKey) { k.Columns = rename(k.Columns) })
 	w.editReferences(id, func(k *schema.ForeignKey) { k.Referenced = rename(k.Referenced) })
-	if c := w.changes[id]; c != nil {
-		c.columns = rename(c.columns)
+	if c := w.changes[id]; c.Columns != nil {
+		c.Columns = rename(c.Columns)
+		w.setChanges(id, c)
 	}
 }
 
@@ -67,7 +68,7 @@ func (w *Watch) editReferences(parent schema.ID, edit func(*schema.ForeignKey)) 
 }
 
 // Follow applies a statement that the tracker has applied, and requests the keys that it does not reveal.
-func (w *Watch) Follow(d schema.DDL, changes []schema.Change) {
+func (w *Watch) Follow(d schema.DDL, before event.Position, changes []schema.Change) {
 	t := w.cfg.Tracker
 	ids, _ := t.Subjects(d)
 	for _, ch := range changes {
@@ -78,6 +79,8 @@ func (w *Watch) Follow(d schema.DDL, changes []schema.Change) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.checkDeferred(ids)
+	w.checkReplayed(ids[0], d, before)
 	for _, ch := range changes {
 		switch {
 		case ch.Kind == schema.Dropped:
@@ -141,10 +144,12 @@ func (w *Watch) alterKeys(id schema.ID, d schema.DDL) {
 
 // renameTable moves the keys of a table, and those that refer to it.
 func (w *Watch) renameTable(r schema.Rename) {
-	if c := w.changes[r.From]; c != nil && w.changes[r.To] == nil {
-		w.changes[r.To] = c
-	} else if c != nil {
-		w.changes[r.To] = &changes{deleted: true, anyColumn: true}
+	if c, ok := w.changes[r.From]; ok {
+		if _, used := w.changes[r.To]; used {
+			c = changes{Deleted: true, AnyColumn: true}
+		}
+		c.Columns = slices.Clone(c.Columns)
+		w.setChanges(r.To, c)
 	}
 	w.editReferences(r.From, func(k *schema.ForeignKey) { k.Parent = r.To })
 	moved := w.keys[r.From]

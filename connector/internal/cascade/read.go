@@ -93,7 +93,10 @@ func (w *Watch) finishReads() {
 		w.cfg.Marks.SetNote(name, "")
 	}
 	w.cfg.Marks.SetNote(backlogNote, "")
-	w.earlier, w.backlog = nil, backlog{changes: map[schema.ID]*changes{}}
+	w.earlier, w.backlog = nil, parseBacklog("")
+	if w.sawChange {
+		w.storeHorizon()
+	}
 	w.endWait()
 }
 
@@ -153,9 +156,17 @@ func (w *Watch) beginRead() []schema.ID {
 		return nil
 	}
 	w.altered = map[schema.ID]bool{}
-	return slices.SortedFunc(maps.Keys(w.pending), func(a, b schema.ID) int {
-		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Name, b.Name))
-	})
+	return slices.SortedFunc(maps.Keys(w.pending), compareIDs)
+}
+
+func compareIDs(a, b schema.ID) int {
+	return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Name, b.Name))
+}
+
+// isInterrupted reports whether a timeout or KILL QUERY has ended a statement.
+func isInterrupted(err error) bool {
+	const lockWaitTimeout, queryInterrupted, statementTimeout, queryTimeout = 1205, 1317, 1969, 3024
+	return source.HasCode(err, lockWaitTimeout, queryInterrupted, statementTimeout, queryTimeout)
 }
 
 // readPending returns the error of a table that it gave up, and an error that needs a retry.
@@ -205,10 +216,9 @@ func (w *Watch) query(ctx context.Context, srv *source.Server, ids []schema.ID) 
 				r.definitions[id] = w.cfg.Untracked.Table(id)
 			}
 		}
-		const lockWaitTimeout = 1205
 		switch {
 		case err == nil, source.IsNoSuchTable(err), errors.Is(err, schema.ErrDDL):
-		case w.cfg.IsPermanent(err) && !source.HasCode(err, lockWaitTimeout):
+		case w.cfg.IsPermanent(err) && !isInterrupted(err):
 			r.keys[id], r.unreadable[id], r.refused = nil, true, err
 		default:
 			delete(r.keys, id)
@@ -235,14 +245,14 @@ func (w *Watch) merge(r *result) {
 		}
 	}
 	for id, keys := range r.keys {
-		w.compareEarlier(id, keys)
-		delete(w.pending, id)
+		learned = learned || w.changes[id].mayBeDeferred()
 		delete(w.unreadable, id)
 		if r.unreadable[id] {
 			w.unreadable[id] = true
-		} else if len(w.keys[id]) > len(keys) {
+		} else if w.compareEarlier(id, keys); len(w.keys[id]) > len(keys) {
 			w.surplus[id], w.readAt = keys, r.position
 		}
+		delete(w.pending, id)
 		if t := r.definitions[id]; t != nil {
 			w.definitions[id] = t
 		}

@@ -22,6 +22,7 @@ import (
 type Config struct {
 	Connector *config.Config
 	Server    source.ServerInfo
+	Start     event.Position // of the stream
 	Tracker   *schema.Tracker
 	Untracked *schema.Tracker // empty; it receives the parents that Tracker lacks
 	Marks     *mark.Recorder
@@ -50,6 +51,7 @@ type Watch struct {
 	earlier     map[string]string           // the previous session's notes of the unread tables
 	reads
 	backlog
+	replay
 
 	parents    map[schema.ID]*binlog.Parent // caches the results of Parent
 	unarchived *binlog.Cascade              // caches the result of Unarchived
@@ -62,9 +64,10 @@ func NewWatch(cfg Config) *Watch {
 		needed: map[schema.ID]bool{}, created: map[schema.ID]bool{}, unreadable: map[schema.ID]bool{}, definitions: map[schema.ID]*schema.Table{},
 		earlier: cfg.Marks.Notes(keysNote), parents: map[schema.ID]*binlog.Parent{},
 		reads:   reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
-		backlog: backlog{changes: map[schema.ID]*changes{}, lost: cfg.Marks.Note(backlogNote) != ""},
+		backlog: parseBacklog(cfg.Marks.Note(backlogNote)),
 	}
-	w.dormant = cfg.Logged && !w.lost
+	w.dormant = cfg.Logged && cfg.Marks.Note(backlogNote) == ""
+	w.loadHorizon()
 	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
 		if w.isCaptured(id) {
 			w.need(id)
@@ -141,6 +144,9 @@ func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
 func (w *Watch) Unarchived() *binlog.Cascade {
 	w.lockAfterRead()
 	defer w.mu.Unlock()
+	if !w.cfg.Logged {
+		w.noteChange(nil)
+	}
 	if len(w.pending) > 0 && !w.cfg.Logged && !w.archived {
 		w.archived = true
 		w.storeBacklog()
@@ -166,6 +172,7 @@ func (w *Watch) Parent(id schema.ID, txn *event.Txn) *binlog.Parent {
 	w.activate()
 	w.lockAfterRead()
 	defer w.mu.Unlock()
+	w.noteChange(txn)
 	w.removeSurplus(txn)
 	if w.graph[id] == nil && len(w.pending)+len(w.unreadable) == 0 {
 		return nil
@@ -180,7 +187,15 @@ func (w *Watch) Parent(id schema.ID, txn *event.Txn) *binlog.Parent {
 const mayHaveCascaded = " may have cascaded through a foreign key without row events"
 
 func adviseGrant(id schema.ID) string {
-	return "; cdcd cannot read " + id.String() + ", so GRANT SELECT on it and restart the connector"
+	return "; cdcd cannot read " + id.String() + ", so GRANT SELECT on it or repair it, and restart the connector"
+}
+
+// findOwn returns an unreadable table if its unknown keys can affect its own outputs.
+func (w *Watch) findOwn(id schema.ID) []schema.ID {
+	if w.cfg.Logged || !w.isCaptured(id) {
+		return nil
+	}
+	return []schema.ID{id}
 }
 
 // newParent describes a table whose definition t may be nil.
@@ -197,16 +212,25 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 		hint = adviseGrant(id)
 	}
 	for _, e := range w.graph[id] {
-		addUpdate(w.graph.findChanged(false, e), e.findReferenced(t), hint)
+		if t != nil || !w.pending[id] { // otherwise the update joins the backlog
+			addUpdate(w.graph.findChanged(false, e), e.findReferenced(t), hint)
+		}
 	}
 	for hidden := range w.unreadable { // it may refer to the primary key of any table but its descendants
-		if below := w.graph.findReachable(hidden); hidden != id && len(below) > 0 && !slices.Contains(below, id) {
-			deleted, hint = append(deleted, below...), adviseGrant(hidden)
-			addUpdate(w.graph.findChanged(false, w.graph[hidden]...), new(edge).findReferenced(t), hint)
+		own, below := w.findOwn(hidden), w.graph.findReachable(hidden)
+		if (own != nil || hidden != id && len(below) > 0) && !slices.Contains(below, id) {
+			deleted, hint = slices.Concat(deleted, own, below), adviseGrant(hidden)
+			addUpdate(append(own, w.graph.findChanged(false, w.graph[hidden]...)...), new(edge).findReferenced(t), hint)
 		}
 	}
 	p.Delete = w.newCascade(deleted, "a delete in "+text+hint)
-	rowEnd := -1
+	w.addObserver(id, p)
+	return p
+}
+
+// addObserver makes p detect the deletes of a system-versioned table, and add to the backlog.
+func (w *Watch) addObserver(id schema.ID, p *binlog.Parent) {
+	t, rowEnd := p.Table, -1
 	if t != nil && w.cfg.Server.Flavor == event.MariaDB {
 		if period, ok := t.RowTimes(); ok { // a system-versioned table logs a delete as an update of its row end
 			rowEnd = period[1]
@@ -214,9 +238,9 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 		}
 	}
 	if len(w.pending) > 0 {
+		p.Observed = w.changes[id].findUnchanged(t)
 		p.Observe = func(deleted bool, changed []bool) {
 			w.observe(id, p, deleted || rowEnd >= 0 && (changed == nil || changed[rowEnd]), changed)
 		}
 	}
-	return p
 }

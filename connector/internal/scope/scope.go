@@ -23,7 +23,7 @@ func New(cfg *config.Config) *Scope { return &Scope{cfg: cfg} }
 
 // Outputs implements [mark.Scope].
 func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Output) {
-	if !routing.PublishesRows(s.cfg.Filter, t.ID) || IsHelper(t.ID) {
+	if !routing.PublishesRows(s.cfg.Filter, t.ID) || isHelper(t.ID) {
 		return nil
 	}
 	removes := reason == mark.Removed || reason == mark.Cascade
@@ -45,9 +45,13 @@ func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Out
 // MaxTableName is the length to which online schema changes truncate the names of their tables.
 const MaxTableName = 64
 
-var helperName = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old)$`)
+var (
+	helperName    = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old)$`)
+	truncatedName = regexp.MustCompile(`^_.+_(ne?|ol?)?$`)
+)
 
-// IsHelper reports whether a table is named like those of gh-ost and pt-online-schema-change.
-func IsHelper(id schema.ID) bool {
-	return helperName.MatchString(id.Name) || len(id.Name) == MaxTableName && id.Name[0] == '_'
+// isHelper reports whether a table is named like those of gh-ost and pt-online-schema-change. A name
+// that has lost its whole suffix cannot be recognized.
+func isHelper(id schema.ID) bool {
+	return helperName.MatchString(id.Name) || len(id.Name) == MaxTableName && truncatedName.MatchString(id.Name)
 }

@@ -64,6 +64,7 @@ type Detector struct {
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
+	pruneShadows(cfg)
 	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]int{}}
 }
 
@@ -157,10 +158,8 @@ func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChan
 			}
 			s.beginShadow(ch.ID)
 		case schema.Dropped, schema.Renamed, schema.Lost:
-			for _, id := range []schema.ID{ch.ID, ch.Previous} {
-				delete(s.empty, id)
-				s.cfg.Marks.SetNote(shadowNote(id), "")
-			}
+			delete(s.empty, ch.ID)
+			delete(s.empty, ch.Previous)
 		case schema.Altered, schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
 		}
 	}

@@ -36,6 +36,7 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 		}
 	}
 	var got []string
+	applied := strings.Split(setup, "; ")
 	marks := mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop()})
 	marks.Put(mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "d", Name: "t"}, Contract: "c"}, Reason: mark.Skipped}})
 	d := NewDetector(Config{
@@ -55,6 +56,15 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 			d = NewDetector(d.cfg)
 			continue
 		}
+		if s == "REPLAY" { // the last statement was not committed
+			tracker = schema.New(schema.WithFlavor(flavor))
+			for _, s := range applied[:len(applied)-1] {
+				_, _ = tracker.Apply(schema.DDL{Database: "d", Statement: s})
+			}
+			d.cfg.Tracker = tracker
+			d, s = NewDetector(d.cfg), applied[len(applied)-1]
+		}
+		applied = append(applied, s)
 		_, findings, err := d.Follow(schema.DDL{Database: "d", Statement: s, SQLMode: mode}, tracker.Follow)
 		if err != nil {
 			t.Fatal(err)
@@ -69,6 +79,9 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 				}
 			}
 		}
+	}
+	if NewDetector(d.cfg); len(marks.Notes(shadowPrefix)) > 0 {
+		t.Errorf("%s: a restart keeps the notes %v", statements, marks.Notes(shadowPrefix))
 	}
 	return strings.Join(got, " ")
 }
@@ -120,9 +133,10 @@ func TestDetector_Outputs(t *testing.T) {
 	f(swap("DROP INDEX s, ADD UNIQUE s (s(3))"), "t:removed")
 	f(swap("PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (5))"), "t:removed")
 	f(swap("ADD INDEX (s(3)) PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (MAXVALUE))"), "")
-	f("DROP TABLE _g_gho; CREATE TABLE _g_gho LIKE g; CREATE INDEX i ON _g_gho (a); RESTART; RENAME TABLE g TO _g_del, _g_gho TO g", "")
+	f("DROP TABLE _g_gho; CREATE TABLE _g_gho LIKE g; CREATE INDEX i ON _g_gho (a); RESTART; RENAME TABLE g TO _g_del, _g_gho TO g; REPLAY", "")
 	f("ALTER TABLE _g_gho MODIFY b INT; RENAME TABLE g TO _g_del, _g_gho TO g", "g:values")
 	long := strings.Repeat("x", 61)
+	f("RENAME TABLE t TO _"+long+"xx", "t:removed _"+long+"xx:incomplete")
 	for _, names := range [][2]string{{long[:59] + "_gho", long[:59] + "_del"}, {long + "_n", long + "_o"}} {
 		f(fmt.Sprintf("CREATE TABLE %s LIKE t; INSERT INTO %[1]s; CREATE TABLE _%s LIKE t; INSERT INTO _%[2]s; RENAME TABLE %[1]s TO _%[3]s, _%[2]s TO %[1]s", long, names[0], names[1]), "")
 	}

@@ -3,10 +3,10 @@ package unlogged
 import (
 	"encoding/json"
 	"maps"
+	"strings"
 
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
-	"cdcd/connector/internal/scope"
 	"cdcd/schema"
 )
 
@@ -18,7 +18,21 @@ type shadow struct {
 	Restricts bool           `json:"restricts,omitempty"` // see [schema.RestrictsRows]
 }
 
-func shadowNote(id schema.ID) string { return "shadow/" + id.String() }
+const shadowPrefix = "shadow/"
+
+func shadowNote(id schema.ID) string { return shadowPrefix + id.String() }
+
+// pruneShadows deletes the notes of tables that no longer exist. A swap cannot delete its note, because
+// the stream may replay it until it is committed.
+func pruneShadows(cfg Config) {
+	notes := cfg.Marks.Notes(shadowPrefix)
+	for _, t := range cfg.Tracker.Tables() {
+		delete(notes, shadowNote(t.ID))
+	}
+	for name := range notes {
+		cfg.Marks.SetNote(name, "")
+	}
+}
 
 // loadShadow returns false unless the note describes the table before the statement.
 func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
@@ -39,7 +53,7 @@ func (s *statement) beginShadow(id schema.ID) {
 	isOriginal := func(t schema.ID) bool {
 		return confirm.IsShadowName(id, t) && routing.PublishesRows(s.cfg.Connector.Filter, t)
 	}
-	if scope.IsHelper(id) && s.cfg.Tracker.Holds(id.Database, isOriginal) {
+	if strings.HasPrefix(id.Name, "_") && s.cfg.Tracker.Holds(id.Database, isOriginal) {
 		s.storeShadow(id, shadow{Origins: origins{}})
 	}
 }

@@ -1,0 +1,181 @@
+package cascade
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/scope"
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/internal/test/env/configtest"
+	"cdcd/schema"
+)
+
+func table(name string) schema.ID { return schema.ID{Database: "d", Name: name} }
+
+func position(offset uint64) event.Position {
+	return event.Position{Flavor: event.MySQL, Server: "s", File: "f", Offset: offset}
+}
+
+// fixture watches the tables p, c and g. The stream starts at offset 10 of 100.
+type fixture struct {
+	*Watch
+	t *testing.T
+}
+
+func runCase(t *testing.T, name string, steps func(*fixture)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		cfg, _, err := config.Parse("shop", configtest.Shop("table.include.list", "d.[pcg]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := Config{Connector: &cfg, Tracker: schema.New(), Start: position(10)}
+		c.Server.Position = position(100)
+		for _, name := range []string{"p", "c", "g"} {
+			if _, err := c.Tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE " + name + " (id INT PRIMARY KEY, v INT, x INT, KEY (x))"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		synctest.Test(t, func(t *testing.T) {
+			c.Marks = mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }})
+			steps(&fixture{NewWatch(c), t})
+		})
+	})
+}
+
+func (f *fixture) restart() { f.Watch = NewWatch(f.cfg) }
+
+// read supplies the server's keys. In "p c>p", p has none, and c refers to p.
+func (f *fixture) read(tables string) {
+	keys := advice.CascadingKeys{}
+	for field := range strings.FieldsSeq(tables) {
+		child, parent, ok := strings.Cut(field, ">")
+		if keys[table(child)] = nil; ok {
+			keys[table(child)] = []schema.ForeignKey{{Name: "k", Columns: []string{"x"}, Parent: table(parent), Referenced: []string{"id"}, OnDelete: "CASCADE", OnUpdate: "CASCADE"}}
+		}
+	}
+	f.merge(&result{keys: keys})
+}
+
+// change passes an update of some columns, or a delete without any.
+func (f *fixture) change(name string, changed ...bool) {
+	if p := f.Parent(table(name), &event.Txn{File: "f", Pos: 20}); p != nil && p.Observe != nil {
+		p.Observe(changed == nil, changed)
+	}
+}
+
+func (f *fixture) follow(statement string) {
+	f.Follow(schema.DDL{Database: "d", Statement: statement}, position(30), nil)
+}
+
+func (f *fixture) wantMarks(want ...string) {
+	f.t.Helper()
+	var got []string
+	for _, m := range f.cfg.Marks.List() {
+		got = append(got, m.Output.Table.Name)
+	}
+	if !slices.Equal(got, want) {
+		f.t.Errorf("got marks on %v, want %v", got, want)
+	}
+}
+
+func TestWatch_Replay(t *testing.T) {
+	for statement, want := range map[string][]string{"ALTER TABLE c DROP FOREIGN KEY k": {"c", "g"}, "RENAME TABLE old TO c": {"g"}} {
+		runCase(t, statement, func(f *fixture) {
+			f.read("p c g>c")
+			f.follow(statement)
+			f.wantMarks()
+			f.read("c")
+			f.change("p")
+			f.restart()
+			f.read("p c g>c")
+			f.follow(statement)
+			f.wantMarks(want...)
+		})
+	}
+	runCase(t, "online schema change", func(f *fixture) {
+		f.read("p c g")
+		f.follow("ALTER TABLE _c_new DROP FOREIGN KEY _k")
+		f.wantMarks("c")
+	})
+}
+
+func TestWatch_Backlog(t *testing.T) {
+	runCase(t, "restart", func(f *fixture) {
+		f.change("heartbeat", false, true)
+		f.change("c")
+		f.restart()
+		f.read("p c>p g>c")
+		f.wantMarks("g")
+	})
+	runCase(t, "overflow", func(f *fixture) {
+		for i := range 300 {
+			f.change(strconv.Itoa(i))
+		}
+		f.restart()
+		f.read("p c>p g>c")
+		f.wantMarks("c", "g")
+	})
+	runCase(t, "missing key above an unread table", func(f *fixture) {
+		f.read("p c>p g>c")
+		f.restart()
+		f.read("p c")
+		f.restart()
+		f.read("p c g>c")
+		f.wantMarks("c", "g")
+	})
+	runCase(t, "key dropped before the parent is defined", func(f *fixture) {
+		f.horizon = f.cfg.Start
+		f.read("p c>untracked g")
+		f.change("untracked", true)
+		f.wantMarks()
+		f.follow("ALTER TABLE c DROP FOREIGN KEY k")
+		f.wantMarks("c")
+	})
+	runCase(t, "compared columns", func(f *fixture) {
+		f.change("p", false, false, true)
+		if got := f.Parent(table("p"), &event.Txn{}).Observed; !slices.Equal(got, []int{0}) {
+			f.t.Errorf("got the columns %v, want only the primary key", got)
+		}
+	})
+	runCase(t, "ten minutes", func(f *fixture) {
+		f.read("p g>c")
+		f.change("p")
+		<-time.After(9 * time.Minute)
+		f.handleFailure()
+		f.wantMarks()
+		<-time.After(time.Minute)
+		f.handleFailure()
+		f.wantMarks("c", "g")
+	})
+}
+
+func TestWatch_Unreadable(t *testing.T) {
+	for logged, want := range map[bool][]string{false: {"c"}, true: nil} {
+		runCase(t, "logged="+strconv.FormatBool(logged), func(f *fixture) {
+			f.cfg.Logged = logged
+			f.change("p")
+			f.merge(&result{keys: advice.CascadingKeys{table("c"): nil}, unreadable: map[schema.ID]bool{table("c"): true}})
+			f.wantMarks(want...)
+			p := f.Parent(table("p"), &event.Txn{})
+			if len(p.Delete.Outputs) != len(want) || len(p.Updates) != len(want) || strings.Contains(p.Delete.Text, "d.c, so GRANT") == logged {
+				f.t.Errorf("got the parent %+v", p)
+			}
+		})
+	}
+	for code, want := range map[uint16]bool{1969: true, 3024: true, 1142: false} {
+		if isInterrupted(&mysql.MyError{Code: code}) != want {
+			t.Errorf("error %d: want a retry: %v", code, want)
+		}
+	}
+}
