@@ -65,7 +65,8 @@ func (a *alteration) compareColumns(key []int, isPublished func(column string) b
 		j, inKey := a.before.Column(c.Name), slices.Contains(key, i)
 		// A decimal is encoded without its point.
 		rescaled := inKey && j >= 0 && c.Type == schema.TypeDecimal && c.Scale > scale(&a.before.Columns[j])
-		if rescaled || a.differs(i, j) && (inKey || isPublished(c.Name)) {
+		renamed := j >= 0 && a.before.Columns[j].Name != c.Name // field names are case-sensitive
+		if rescaled || (renamed || a.differs(i, j)) && (inKey || isPublished(c.Name)) {
 			columns, keyChanged = append(columns, c.Name), keyChanged || inKey
 		}
 	}

@@ -106,6 +106,7 @@ func TestDetector_Outputs(t *testing.T) {
 	f("ALTER IGNORE TABLE t MODIFY s VARCHAR(2)", "t:values t:removed")
 
 	f("ALTER TABLE t MODIFY a TINYINT NOT NULL, MODIFY s VARCHAR(2) CHARSET ascii", "")
+	f("ALTER TABLE t RENAME COLUMN a TO A", "t:values")
 	f("ALTER TABLE t MODIFY a TEXT", "", "column.exclude.list", "d.t.a")
 	f("ALTER TABLE g MODIFY a BIT", "g:values", "column.exclude.list", "d.g.a")
 	f("ALTER TABLE t DROP a, ADD a INT", "t:values+key", "message.key.columns", "d.t:a")
