@@ -26,7 +26,7 @@ type MarkList struct {
 
 // ListMarks adds the fixes to a connector's marks.
 func ListMarks(connector string, marks []mark.Mark) MarkList {
-	list := MarkList{Marks: make([]Mark, len(marks))}
+	list := MarkList{Marks: make([]Mark, len(marks)), Through: 1} // a dismissal through 0 would include later causes
 	for i, m := range marks {
 		list.Marks[i], list.Through = Mark{m, m.FixCommand(connector)}, max(list.Through, m.Serial)
 	}
