@@ -119,7 +119,7 @@ func (g *archiveRig) testMissingRows() {
 	w.expectMarks("d.n skipped")
 
 	w.restart()
-	w.expectMarks("d.n incomplete, d.n skipped, d.t incomplete, d.t skipped, d.u incomplete, d.u skipped")
+	w.expectMarks("d.n incomplete, d.t incomplete, d.t skipped, d.u incomplete, d.u skipped")
 }
 
 func TestRestartSnapshots(t *testing.T) {

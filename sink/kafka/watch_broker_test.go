@@ -124,12 +124,6 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 		if got := len(committedRecords(t, cluster.Brokers(), c.topic.Name, records)); got != records {
 			t.Errorf("topic %s has %d records, want %d", c.topic.Name, got, records)
 		}
-		defer func() {
-			c.stop(t)
-			c.takeOver(t)
-			c.watch.readRecords(t.Context())
-			c.expect(t)
-		}()
 	}
 	for c, cause := range map[*watchedConnector]string{
 		unrecorded: causeStuck, tail: causeTruncated, refilled: causeTruncated, closed: causeAborted, fenced: causeAborted, expired: causeAborted,
@@ -139,6 +133,12 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 		if cause == causeAborted && len(committedRecords(t, cluster.Brokers(), c.topic.Name, 3)) != 3 {
 			t.Errorf("topic %s has lost no records", c.topic.Name)
 		}
+	}
+	for _, c := range []*watchedConnector{idle, paused, busy, intact} {
+		c.stop(t)
+		c.takeOver(t)
+		c.watch.readRecords(t.Context())
+		c.expect(t)
 	}
 }
 

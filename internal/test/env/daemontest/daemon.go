@@ -207,6 +207,14 @@ func (d *Daemon) Start() {
 // [Binary].
 func (d *Daemon) Use(binary string) { d.binary = binary }
 
+// CommandOfThisRelease is like CommandWithin, but ignores [Daemon.Use].
+func (d *Daemon) CommandOfThisRelease(timeout time.Duration, args ...string) (out string, err error) {
+	d.t.Helper()
+	defer d.Use(d.binary)
+	d.Use("")
+	return d.CommandWithin(timeout, args...)
+}
+
 // newCommand returns a cdcd command with args and the daemon's configuration.
 func (d *Daemon) newCommand(ctx context.Context, args ...string) *exec.Cmd {
 	d.t.Helper()

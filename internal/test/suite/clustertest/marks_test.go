@@ -42,8 +42,12 @@ func (r *rig) truncateNewTable(name string) {
 	r.awaitNextTransaction()
 }
 
-// verifyTable runs the first node's cdcd verify, which must find no difference.
+// verifyTable runs this release's cdcd verify, which must find no difference. It uses the owner's
+// configuration, because each node has its own proxy to the database.
 func (r *rig) verifyTable(name string, flags ...string) {
 	r.t.Helper()
-	r.runCommand(append([]string{"verify", r.db, r.db + "." + name, "--work-dir", r.t.TempDir()}, flags...)...)
+	args := append([]string{"verify", r.db, r.db + "." + name, "--work-dir", r.t.TempDir()}, flags...)
+	if out, err := r.owner().CommandOfThisRelease(featureTimeout, args...); err != nil {
+		r.t.Fatalf("cdcd %s: %v: %s", args, err, out)
+	}
 }

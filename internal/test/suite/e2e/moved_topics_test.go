@@ -14,7 +14,7 @@ import (
 
 func TestMovedTopicsAndArchive(t *testing.T) {
 	t.Parallel()
-	const name, warning = "moved", "the new topics lack the existing rows"
+	const name, warning = "moved", "the new topic lacks the existing rows"
 	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Fake(t)
 	db := server.Database(t)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT PRIMARY KEY)", "INSERT INTO "+db+".t VALUES (1)")
