@@ -119,11 +119,47 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 	case !stored.Position.IsZero():
 		s.marks.Put(newMark(mark.Output{}, mark.Skipped, "snapshot.mode replaced the position with a new snapshot, which publishes no deletes", stored))
 	case s.plan.History == 0: // otherwise the reset has marked them
-		used, err := s.filterUsed(ctx, s.listOutputs(routing.SelectIDs(b.tracker.Tables(), nil)), b.tracker)
-		s.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}.At(b.state.Position.String()), "the topic had records before the connector's first start, so it may lack later deletes")
-		return err
+		limited, cancel := context.WithTimeout(ctx, usedCheckTimeout)
+		defer cancel()
+		if s.markUsed(limited, b.tracker) != nil {
+			s.marks.SetNote(usedCheckNote, "due")
+		}
 	}
-	return nil
+	return ctx.Err()
+}
+
+// A first start stores its position even if Kafka is unavailable. After usedCheckTimeout, it leaves
+// usedCheckNote, and markUsed precedes the first record instead.
+const (
+	usedCheckTimeout = 2 * time.Second
+	usedCheckNote    = "used-topics"
+)
+
+// markUsed marks the topics that have records from before the connector's first start.
+func (s *session) markUsed(ctx context.Context, tracker *schema.Tracker) error {
+	used, err := s.filterUsed(ctx, s.listOutputs(routing.SelectIDs(tracker.Tables(), nil)), tracker)
+	if err == nil {
+		s.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}, "the topic had records before the connector's first start, so it may lack later deletes")
+		s.marks.SetNote(usedCheckNote, "")
+	}
+	return err
+}
+
+// newUsedCheck returns [pipeline.Config.BeforeDelivery], which is nil unless markUsed was postponed.
+func (s *session) newUsedCheck() func(context.Context) error {
+	if s.marks.Note(usedCheckNote) == "" {
+		return nil
+	}
+	tracker := newTracker(s.info) // the stream changes the session's
+	for _, t := range s.marks.Tables() {
+		tracker.Put(new(*t))
+	}
+	return func(ctx context.Context) error {
+		if err := s.markUsed(ctx, tracker); err != nil {
+			return err
+		}
+		return s.marks.Flush(ctx)
+	}
 }
 
 // listOutputs returns the change topics and contracts of tables.

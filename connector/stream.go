@@ -68,7 +68,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 		return outcome{}, err
 	}
 	var verified, reconnecting atomic.Bool
-	cfg := s.streamConfig(ctx, info, &verified, &reconnecting)
+	cfg := s.streamConfig(info, &verified, &reconnecting)
 	if err := s.addChecks(ctx, info, &cfg); err != nil {
 		return outcome{}, err
 	}
@@ -120,7 +120,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 
 // streamConfig configures the stream's dump. The dump clears verified when its connection changes, and
 // sets reconnecting while it has none.
-func (s *session) streamConfig(ctx context.Context, info source.ServerInfo, verified, reconnecting *atomic.Bool) binlog.Config {
+func (s *session) streamConfig(info source.ServerInfo, verified, reconnecting *atomic.Bool) binlog.Config {
 	cfg := s.reader.binlogConfig(s.at)
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
@@ -143,7 +143,8 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
-		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld, Marks: s.marks,
+		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
+		Marks: s.marks, BeforeDelivery: s.newUsedCheck(),
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}

@@ -23,7 +23,7 @@ type WatchConfig struct {
 
 // Watch compares a sink's topics with what the connector has committed to them. A failed check is
 // repeated later, and is not an error.
-type Watch interface {
+type Watch interface { //nolint:interfacebloat // one method for each step of a session
 	// Check briefly inspects the recorder's topics before a takeover. It fails if it cannot store the results.
 	Check(ctx context.Context) error
 	// Confirm waits for a second observation of the damage that Check suspects. It must not follow Start.

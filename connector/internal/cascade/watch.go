@@ -240,7 +240,7 @@ func (w *Watch) addObserver(id schema.ID, p *binlog.Parent) {
 	if len(w.pending) > 0 {
 		p.Observed = w.changes[id].findUnchanged(t)
 		p.Observe = func(deleted bool, changed []bool) {
-			w.observe(id, p, deleted || rowEnd >= 0 && (changed == nil || changed[rowEnd]), changed)
+			w.observe(id, p, deleted || rowEnd >= 0 && (len(changed) <= rowEnd || changed[rowEnd]), changed)
 		}
 	}
 }

@@ -46,6 +46,8 @@ type Config struct {
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnTableChange func([]schema.Change)
+	// BeforeDelivery is called once, before the first record is appended. Reading does not wait for it.
+	BeforeDelivery func(context.Context) error
 	// OnDDL is called for each statement that changes tables, even if it breaks a contract.
 	OnDDL func(*event.DDL)
 	// VerifySplits makes the pipeline store event.Split.Checksum.

@@ -17,6 +17,11 @@ import (
 
 // orderLoop is the third stage: it delivers chunks to the sink in binlog order.
 func (p *pipeline) orderLoop(ctx context.Context) error {
+	if p.BeforeDelivery != nil {
+		if err := p.BeforeDelivery(ctx); err != nil {
+			return err
+		}
+	}
 	for {
 		c := p.queue.peekOldest(ctx)
 		if c == nil {
