@@ -30,7 +30,8 @@ func (r *rig) checkNoFalseMarks() {
 func (r *rig) truncateNewTable(name string) {
 	r.t.Helper()
 	table := r.db + "." + name
-	r.server.Exec(r.t, "CREATE TABLE "+table+" (id INT PRIMARY KEY)", "INSERT INTO "+table+" VALUES (1)", "TRUNCATE "+table)
+	insert := "INSERT INTO " + table + " VALUES (1)" // the second one makes the topic equal again
+	r.server.Exec(r.t, "CREATE TABLE "+table+" (id INT PRIMARY KEY)", insert, "TRUNCATE "+table, insert)
 	r.Until(featureTimeout, "the mark of "+table+" is logged", func() bool {
 		for line := range strings.Lines(r.owner().Log.String()) {
 			if strings.Contains(line, "marked topics") && strings.Contains(line, table) {
