@@ -121,8 +121,8 @@ func (r *rig) awaitOverview() {
 			return false
 		}
 		v := s.Cluster
-		if c := v.Connectors[r.db]; c.Marks != nil {
-			c.Marks = nil // the loads cause these, and awaitMarks checks them
+		if c := v.Connectors[r.db]; c.Run != nil {
+			c.Marks, c.Run.Incomplete = nil, "" // the loads cause marks, which awaitMarks checks
 			v.Connectors[r.db] = c
 		}
 		c := overview.Build(v, time.Now()).Connectors[0]
