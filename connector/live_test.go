@@ -42,7 +42,7 @@ type live struct {
 	onLog   func(message string)          // may be nil
 	wrap    func(Sink) Sink               // may be nil
 	durable *markStore                    // replaces store if it is set
-	marks   *mark.Recorder                // of the last run
+	marks   *mark.Recorder                // the last run's recorder
 }
 
 func newLive() *live { return &live{store: NewMemory(event.State{})} }

@@ -30,7 +30,7 @@ const (
 
 // tableState is the checkpointed state of the table's scan.
 type tableState struct {
-	Serial        mark.Serial // of the connector's marks before the first read
+	Serial        mark.Serial // the checkpoint of the connector's marks before the first read
 	Started       time.Time
 	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
 	Done          bool

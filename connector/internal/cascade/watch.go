@@ -22,7 +22,7 @@ import (
 type Config struct {
 	Connector *config.Config
 	Server    source.ServerInfo
-	Start     event.Position // of the stream
+	Start     event.Position // the stream's first position
 	Tracker   *schema.Tracker
 	Untracked *schema.Tracker // empty; it receives the parents that Tracker lacks
 	Marks     *mark.Recorder
@@ -47,7 +47,7 @@ type Watch struct {
 	needed      map[schema.ID]bool          // the captured tables and their ancestors
 	created     map[schema.ID]bool          // the tables whose keys the stream has shown
 	unreadable  map[schema.ID]bool          // the tables whose keys the server refuses to show
-	definitions map[schema.ID]*schema.Table // of uncaptured ancestors
+	definitions map[schema.ID]*schema.Table // the uncaptured ancestors' definitions
 	earlier     map[string]string           // the previous session's notes of the unread tables
 	reads
 	backlog

@@ -17,6 +17,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/mark"
 	"cdcd/internal/test/env/configtest"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 )
 
@@ -151,10 +152,10 @@ func TestWatch_Backlog(t *testing.T) {
 	runCase(t, "ten minutes", func(f *fixture) {
 		f.read("p g>c")
 		f.change("p")
-		<-time.After(9 * time.Minute)
+		virtual.Sleep(9 * time.Minute)
 		f.handleFailure()
 		f.wantMarks()
-		<-time.After(time.Minute)
+		virtual.Sleep(time.Minute)
 		f.handleFailure()
 		f.wantMarks("c", "g")
 	})

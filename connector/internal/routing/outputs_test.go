@@ -29,7 +29,7 @@ func TestTopics(t *testing.T) {
 	for i, c := range []struct {
 		props       []string
 		topic, want string
-		keepsTopic  bool // of table a
+		keepsTopic  bool // the result for table a
 	}{
 		{nil, "shop.d.a", "[d.a]", true},
 		{nil, "old.d.a", "[]", true},
