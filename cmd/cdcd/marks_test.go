@@ -61,6 +61,8 @@ func TestMarks_TenThousandWhilePaused(t *testing.T) {
 	wait.Until(t, "the node is ready, but not healthy", func() bool {
 		return get("/readyz") == "ok\n" && strings.Contains(get("/ui"), "topics may differ from their tables")
 	})
+	// The page's view is refreshed periodically, so it may have only the first raft commands.
+	wait.Until(t, "the page shows the last mark", func() bool { return strings.Contains(get("/ui/connector?name=shop"), "DDL on a.b,") })
 	text, payload, page := runOnNode(t, node.url, "status"), get("/status"), get("/ui/connector?name=shop")
 	says(t, "the status", text, "(10,002 marks)", "db.t9999 (values): DDL on t9999\n    2001-09-09T01:46:40Z, position binlog.000003:1570\n",
 		"cdcd verify shop --marked --repair", "and 9,997 more", "cannot be verified (the table has no key)", `--table 'db.a.b,<i>'$'\012''' --reason removed`)
