@@ -63,6 +63,7 @@ type topicReader interface {
 type row struct {
 	rowDigest
 	key, snapshotKey keyHash            // in the stream's and the snapshot's reading
+	slots            [2]compare.Slot    // in both readings; zero unless they are checked
 	rejection        *Finding           // nil unless the connector cannot encode the row
 	readings         []compare.Expected // set only by readKeys
 }

@@ -19,6 +19,7 @@ const (
 	tagAlias          // the keyHash under which this key's records are compared
 	tagRecheck        // marks a candidate; the body is 1 if it was unchanged when reread
 	tagRecord         // a recordDigest
+	tagSlots          // the two slots of a row
 )
 
 func startEntry(buf []byte, key keyHash, tag byte) []byte {

@@ -3,6 +3,7 @@ package verify
 import (
 	"slices"
 
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
 )
 
@@ -22,8 +23,10 @@ const (
 
 // evidence is what the comparison of an output shows about its marks.
 type evidence struct {
-	through mark.Serial // the checkpoint that precedes the scan
-	counts  [weights]int64
+	through   mark.Serial // the checkpoint that precedes the scan
+	counts    [weights]int64
+	stranded  int64 // see scanState.Stranded
+	unlocated error // the reason why that number is invalid
 }
 
 // mayLackRows reports whether the cause of m can leave a row without any record.
@@ -36,7 +39,10 @@ func mayKeepKeys(m mark.Mark) bool {
 	return !m.SnapshotRepairs() && m.Reason != mark.Verify
 }
 
-const causeAfterScan = "its newest cause occurred after the verification began; run the command again"
+const (
+	causeAfterScan = "its newest cause occurred after the verification began; run the command again"
+	rebuild        = "rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
+)
 
 // explainKept returns the reason why r does not clear m, or "".
 func (r *Result) explainKept(m mark.Mark) string {
@@ -45,8 +51,15 @@ func (r *Result) explainKept(m mark.Mark) string {
 		return "the topic was not compared; take a snapshot, or dismiss the mark"
 	case r.Skipped != "":
 		return "the topic was not compared; check its consumers, and dismiss the mark"
+	case r.evidence.unlocated != nil && mayLackRows(m):
+		return "cannot check the encoding of the keys: " + r.evidence.unlocated.Error()
+	case r.evidence.stranded > 0 && mayLackRows(m):
+		return "later changes will not replace the records of " + humanize.Plural(int(r.evidence.stranded), "row") + ", whose key bytes or partition have changed; " + rebuild
 	}
-	const manual = "fix them by other means, or dismiss the mark"
+	manual := "fix them by other means, or dismiss the mark"
+	if m.KeyChanged {
+		manual = rebuild
+	}
 	remedy := manual
 	if r.Repairable > 0 && r.RepairRefused == "" {
 		remedy = "run the command with --repair"

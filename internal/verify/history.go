@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"cdcd/internal/verify/compare"
@@ -15,6 +16,7 @@ type history struct {
 	truncated topic.Offsets
 	rechecked bool
 	changed   bool
+	stranded  bool // see scanState.Stranded
 	// agreed has an element for each of candidate.last. It is true if that partition and encoding
 	// agreed with the table at the row's mark or later. An absent row has the first mark.
 	agreed []bool
@@ -22,7 +24,7 @@ type history struct {
 
 func (h *history) reset(key keyHash) {
 	h.candidate = candidate{key: key, row: rowDigest{lookup: h.row.lookup[:0]}, last: h.last[:0]}
-	h.rechecked, h.changed, h.agreed = false, false, h.agreed[:0]
+	h.rechecked, h.changed, h.stranded, h.agreed = false, false, false, h.agreed[:0]
 }
 
 func (h *history) add(tag byte, body []byte) {
@@ -38,6 +40,11 @@ func (h *history) add(tag byte, body []byte) {
 		var r recordDigest
 		r.parse(body)
 		h.addRecord(r)
+	case tagSlots:
+		h.stranded = slices.ContainsFunc(h.last, func(r recordDigest) bool {
+			slot := uint64(compare.SlotOf(r.encoding, r.Partition))
+			return r.live() && slot != binary.BigEndian.Uint64(body) && slot != binary.BigEndian.Uint64(body[8:])
+		})
 	}
 	h.settled = h.rechecked && !h.changed
 }

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"encoding/binary"
 
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"
@@ -21,6 +22,12 @@ func (w *entryWriter) write(entry []byte) error {
 func (w *entryWriter) writeRow(r *row) error {
 	if r.hasAlias() {
 		if err := w.write(append(startEntry(w.buf, r.snapshotKey, tagAlias), r.key[:]...)); err != nil {
+			return err
+		}
+	}
+	if r.slots[0] != 0 {
+		entry := binary.BigEndian.AppendUint64(startEntry(w.buf, r.key, tagSlots), uint64(r.slots[0]))
+		if err := w.write(binary.BigEndian.AppendUint64(entry, uint64(r.slots[1]))); err != nil {
 			return err
 		}
 	}
@@ -52,6 +59,9 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 	h := history{marks: in.marks, truncated: c.scanned.Truncated}
 	out := entryWriter{Sorter: candidates}
 	finishKey := func() error {
+		if h.stranded && !in.recheck {
+			c.scanned.Stranded++
+		}
 		if h.correct() || in.recheck && !h.rechecked {
 			return nil
 		}

@@ -29,6 +29,8 @@ type outputRun struct {
 
 // verifyOutput replaces the result if it succeeds. A later call rechecks the same candidates.
 func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, result *Result, repairs *repairQueue) (err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // closes the locator's connections
 	r := &outputRun{verifier: v, output: output, repairs: repairs}
 	if r.table, err = openTable(v.db, output, v.Config.WholeFloats()); err != nil {
 		return err
@@ -36,10 +38,19 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
 		return err
 	}
+	var partitions int
+	if r.mayLackRows() { // each such cause can also hide a change of the keys
+		partitions = len(r.topic.info.End)
+	}
+	if partitions > 0 {
+		if r.table.locator, err = output.NewLocator(ctx, partitions); err != nil {
+			return tableError{err}
+		}
+	}
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID), v.db.Info().Position.Server),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, partitions), v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)
@@ -58,7 +69,10 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	r.result = Result{
 		Table: result.Table, Topic: output.Topic, Named: result.Named,
 		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
-		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial)},
+		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial), stranded: r.scanned.Stranded},
+	}
+	if r.scanned.Stranded > 0 {
+		r.result.evidence.unlocated = r.table.locator.Err()
 	}
 	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
 		return err
@@ -69,6 +83,10 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	*result = r.result
 	return nil
+}
+
+func (r *outputRun) mayLackRows() bool {
+	return slices.ContainsFunc(r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}], mayLackRows)
 }
 
 // addDamagedLabels adds a finding for each published column whose labels the server stores differently.
@@ -163,7 +181,7 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	r.facts = &circumstances{
 		missingUnknown: r.output.MissingUnknown, extraUnknown: r.output.ExtraUnknown, expired: mayHaveExpired(r.topic.info),
 		retainsKeys:    r.output.RetainsKeys,
-		repairsOmitted: r.Marked && slices.ContainsFunc(r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}], mayLackRows),
+		repairsOmitted: r.Marked && r.mayLackRows(),
 		snapshotting: slices.ContainsFunc(r.status.Snapshots, func(s repair.Snapshot) bool {
 			return s.Table == r.output.Table.ID && (s.Contract == "" || s.Contract == r.output.Name)
 		}),

@@ -149,6 +149,7 @@ func ExitCode(reports ...*Report) int {
 	var compared, different, unknown, outdated, marked bool
 	for _, report := range reports {
 		compared, marked = compared || report.Marked, marked || report.LeavesMarks()
+		cleared := report.Marked && !report.LeavesMarks() // the configuration explains the unknown keys
 		for _, r := range report.Results {
 			if r.Skipped != "" && r.Named {
 				return ExitFailed
@@ -156,7 +157,7 @@ func ExitCode(reports ...*Report) int {
 			c := r.Counts
 			compared = compared || r.Skipped == ""
 			different = different || c.Missing+c.Extra+c.Different+c.Duplicate > 0
-			unknown = unknown || c.Unknown > 0 || r.Skipped != "" && !r.Ignored
+			unknown = unknown || c.Unknown > 0 && !cleared || r.Skipped != "" && !r.Ignored
 			outdated = outdated || c.Outdated > 0
 		}
 	}

@@ -58,7 +58,10 @@ type scanState struct {
 	Topic topicState
 	// Truncated has the offsets before which a truncate has removed all rows.
 	Truncated topic.Offsets
-	resumed   bool
+	// Stranded counts the rows with a live record that their next change does not replace, because it has
+	// other key bytes or another partition. A repair keeps both.
+	Stranded int64
+	resumed  bool
 }
 
 // findCandidates scans and joins, or resumes from a checkpoint. The caller closes the sorter.

@@ -28,6 +28,7 @@ type databaseTable struct {
 	*rows.Table
 	output        *compare.Output
 	comparer      *compare.Comparer
+	locator       *compare.Locator // nil unless a mark depends on the slots
 	lookupColumns []int
 	mapper        *rows.KeyMapper // nil if rows cannot be read by record key
 	unmappable    string          // the reason why lookupKey returns nil
@@ -118,6 +119,12 @@ func (t *databaseTable) visitBatch(ctx context.Context, b *rows.Batch, keepReadi
 func (t *databaseTable) digestReading(ctx context.Context, reading *event.Rows, keep bool) error {
 	if reading == nil {
 		return nil
+	}
+	if t.locator != nil && !keep {
+		err := t.locator.Rows(reading, func(i int, s compare.Slot) { t.batch[i].slots = [2]compare.Slot{cmp.Or(t.batch[i].slots[0], s), s} })
+		if err != nil {
+			return err
+		}
 	}
 	return t.comparer.Rows(ctx, reading, func(i int, d compare.Digest, e compare.Expected) error {
 		r := &t.batch[i]

@@ -91,10 +91,7 @@ func (o *Output) NewComparer() (*Comparer, error) {
 // Rows calls visit for each row of r that has a record, with the row's index. r.Op is [event.Read] or
 // [event.Create]. A row that the connector cannot encode is [Keyless]. e is valid only during the call.
 func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, d Digest, e Expected) error) error {
-	const maxRetained = 8 << 20
-	if c.batch.Reset(); cap(c.batch.Data) > maxRetained {
-		c.batch = format.Batch{}
-	}
+	resetBatch(&c.batch)
 	if _, err := c.plan.Append(&c.batch, r); err != nil {
 		return err
 	}
@@ -111,6 +108,14 @@ func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, 
 		}
 	}
 	return nil
+}
+
+// resetBatch also releases the memory of large rows.
+func resetBatch(b *format.Batch) {
+	const maxRetained = 8 << 20
+	if b.Reset(); cap(b.Data) > maxRetained {
+		*b = format.Batch{}
+	}
 }
 
 func (c *Comparer) digestExpected(ctx context.Context, i int) (d Digest, e Expected, err error) {

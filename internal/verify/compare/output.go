@@ -39,7 +39,8 @@ type Output struct {
 
 	cfg          *config.Config
 	contract     *contract.Contract // nil for a change topic
-	encoder      *format.Encoder    // writes only this kind of output, with offline schema ids
+	offline      *format.Config     // writes only this kind of output, with offline schema ids
+	encoder      *format.Encoder    // uses offline
 	keys, values *decode.Converter
 	lineage      lineage
 	current      *structure
@@ -69,6 +70,7 @@ func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema
 		if c != nil {
 			base.Name, offline.Contracts = c.Topic, []*contract.Contract{c}
 		}
+		base.offline = new(offline)
 		if base.encoder, err = format.NewEncoder(offline); err != nil {
 			return nil, err
 		}

@@ -39,9 +39,16 @@ func (e *echoRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	e.writes++
 	body, _ := io.ReadAll(r.Body)
+	registers := slices.Contains([]string{"versions", "artifacts"}, path.Base(r.URL.Path))
+	if registers {
+		e.writes++
+	}
 	if !slices.Contains(e.schemas, string(body)) {
+		if !registers {
+			http.NotFound(w, r)
+			return
+		}
 		e.schemas = append(e.schemas, string(body))
 	}
 	id := firstID + slices.Index(e.schemas, string(body))

@@ -201,7 +201,7 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 		"ALTER TABLE rounded MODIFY price DECIMAL(5,1)", "RENAME TABLE swapped TO spare2, spare TO swapped")
 	f.AwaitMarks(name, "archive values", "rounded values", "swapped replaced", "dropped removed", "keyless removed")
 
-	f.verify(name, f.db+".archive", "--marked", "--repair", "--yes").want(4, "archive unknown id=1", "archive unknown id=2")
+	f.verify(name, f.db+".archive", "--marked", "--repair", "--yes").want(0, "archive unknown id=1", "archive unknown id=2")
 	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "may include lost ones")
 	f.AwaitMarks(name, "swapped replaced", "dropped removed", "keyless removed")
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput(

@@ -1,0 +1,67 @@
+package verifytest
+
+import (
+	"net/http/httptest"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/kafkatest"
+)
+
+func TestMarks_ChangedKeyBytesKeepTheMark(t *testing.T) {
+	t.Parallel()
+	registry := &echoRegistry{}
+	server := httptest.NewServer(registry)
+	t.Cleanup(server.Close)
+	f := newFixture(t, setup{kafka: kafkatest.Fake(t)})
+	f.createTables("same", "renamed")
+	cases := converterCases()
+	for _, name := range []string{"json", "avro", "protobuf", "extjson"} {
+		f.addConverterCase(name, cases[name], server.URL)
+	}
+	f.start()
+	f.exec("ALTER TABLE same MODIFY id INT AUTO_INCREMENT", "ALTER TABLE renamed RENAME COLUMN id TO id2")
+	for _, name := range f.names {
+		f.AwaitMarks(name, "same values", "renamed values")
+		f.awaitCommit(name)
+	}
+	writes := registry.countWrites()
+	f.verify("--marked").wantCode(3)
+	if n := registry.countWrites() - writes; n != 0 {
+		t.Errorf("the registry received %d writes", n)
+	}
+	f.command("--marked", "--repair", "--yes").wait().wantCode(4).wantOutput("will not replace the records of 2 rows")
+	for _, name := range f.names {
+		f.AwaitMarks(name, "renamed values")
+	}
+}
+
+func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	t.Parallel()
+	r := &recovery{fixture: newFixture(t, setup{})}
+	r.createTables("retyped", "extended", "grown")
+	r.name = r.addConnector("a", map[string]string{"key.converter.schemas.enable": "true"})
+	r.start()
+	r.exec("ALTER TABLE retyped MODIFY id BIGINT", "ALTER TABLE extended DROP PRIMARY KEY, ADD PRIMARY KEY (id, price)",
+		"INSERT INTO grown (id) VALUES (3), (4), (5), (6), (7), (8), (9)")
+	r.awaitCommit(r.name)
+	_, err := kadm.NewClient(r.client()).UpdatePartitions(t.Context(), 7, r.topic(r.name, "grown"))
+	check(t, err)
+	marks := []string{"retyped values", "extended values", "grown target"}
+	r.AwaitMarks(r.name, marks...)
+	r.command(r.name, "--marked", "--repair", "--yes").wait().wantCode(1).wantOutput(
+		"retyped remains: later changes", "grown remains: later changes", "extended remains: some keys differ; rebuild",
+	)
+
+	r.mustRun("cdcd connectors pause " + r.name)
+	r.kafka.DeleteTopics(t, r.topic(r.name, "retyped"), r.topic(r.name, "extended"), r.topic(r.name, "grown"))
+	r.mustRun("cdcd connectors resume " + r.name)
+	r.AwaitMarks(r.name, append(marks, "extended verify", "retyped target", "extended target")...)
+	r.verify(r.name, "--marked", "--repair", "--yes").want(0)
+	r.exec("UPDATE retyped SET note = 'x'", "DELETE FROM extended WHERE id = 1", "UPDATE grown SET note = 'x'")
+	r.verify(r.name).want(0)
+	r.AwaitMarks(r.name)
+}
