@@ -60,13 +60,14 @@ func (a *alteration) changesInputs() bool {
 }
 
 // compareColumns returns the changed columns of a change topic, whose fields have the columns' names.
-func (a *alteration) compareColumns(key []int, isPublished func(column string) bool) (columns []string, keyChanged bool) {
+func (a *alteration) compareColumns(key []int, former formerColumns, isPublished func(column string) bool) (columns []string, keyChanged bool) {
 	for i, c := range a.after.Columns {
 		j, inKey := a.before.Column(c.Name), slices.Contains(key, i)
 		// A decimal is encoded without its point.
 		rescaled := inKey && j >= 0 && c.Type == schema.TypeDecimal && c.Scale > scale(&a.before.Columns[j])
 		renamed := j >= 0 && a.before.Columns[j].Name != c.Name // field names are case-sensitive
-		if rescaled || (renamed || a.differs(i, j)) && (inKey || isPublished(c.Name)) {
+		reused := j < 0 && former.precedes(a.before, c.Name)
+		if rescaled || (renamed || reused || a.differs(i, j)) && (inKey || isPublished(c.Name)) {
 			columns, keyChanged = append(columns, c.Name), keyChanged || inKey
 		}
 	}
@@ -77,7 +78,8 @@ func (a *alteration) compareColumns(key []int, isPublished func(column string) b
 func (a *alteration) compareFields(c *contract.Contract, s *contract.Source) (fields []string, keyChanged bool) {
 	for _, f := range s.Fields {
 		i, j := findColumn(a.after, f.From), findColumn(a.before, f.From)
-		differs := i >= 0 && a.differs(i, j) || i < 0 && j >= 0 && f.NullIfMissing
+		restored := j < 0 && !f.NullIfMissing // the records have the values of a dropped column
+		differs := i >= 0 && (restored || a.differs(i, j)) || i < 0 && j >= 0 && f.NullIfMissing
 		if selectsKeys := slices.Contains(c.Key, f.Name) || s.Where.Reads(f.Name); differs && (selectsKeys || !f.Hidden) {
 			fields, keyChanged = append(fields, f.Name), keyChanged || selectsKeys
 		}

@@ -1,6 +1,7 @@
 package unlogged
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,8 +36,12 @@ func (f Finding) String() string {
 		return "the table was renamed, and the topic keeps its rows"
 	case f.Operation == alterIgnore:
 		return "ALTER IGNORE TABLE or an online schema change may have dropped rows that violate a constraint"
-	case f.Adds || f.Removes:
-		return f.Operation + " changed rows without row events"
+	case f.Adds && f.Removes:
+		return f.Operation + " replaced rows without row events"
+	case f.Adds:
+		return f.Operation + " added rows without row events"
+	case f.Removes:
+		return f.Operation + " removed rows without row events"
 	case f.Columns == nil:
 		return f.Operation + " may have changed record keys or existing values"
 	}
@@ -64,8 +69,22 @@ type Detector struct {
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
-	pruneShadows(cfg)
+	pruneNotes(cfg)
 	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]int{}}
+}
+
+// pruneNotes deletes the notes of tables that no longer exist. A statement cannot delete a note, because
+// the stream may replay it until it is committed.
+func pruneNotes(cfg Config) {
+	notes := cfg.Marks.Notes(shadowPrefix)
+	maps.Copy(notes, cfg.Marks.Notes(formerPrefix))
+	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
+		delete(notes, shadowNote(id))
+		delete(notes, formerNote(id))
+	}
+	for name := range notes {
+		cfg.Marks.SetNote(name, "")
+	}
 }
 
 // NoteRows records that a table may have rows.
@@ -264,7 +283,7 @@ func (s *statement) compareOutput(a *alteration, o mark.Output) (columns []strin
 		return a.compareFields(c, source)
 	}
 	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
-	columns, keyChanged = a.compareColumns(key, func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
+	columns, keyChanged = a.compareColumns(key, s.noteFormerColumns(o.Table, a), func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
 	leavesTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may reject the new values
 	return columns, keyChanged || reencoded || leavesTopic
 }

@@ -106,6 +106,14 @@ func TestDetector_Outputs(t *testing.T) {
 	f("ALTER IGNORE TABLE t MODIFY s VARCHAR(2)", "t:values t:removed")
 
 	f("ALTER TABLE t MODIFY a TINYINT NOT NULL, MODIFY s VARCHAR(2) CHARSET ascii", "")
+	f("ALTER TABLE t DROP a; ALTER TABLE t ADD n INT; ALTER TABLE u ADD x INT", "")
+	f("ALTER TABLE t DROP a; RESTART; ALTER TABLE t ADD a INT; REPLAY", "t:values t:values")
+	f("ALTER TABLE t DROP a; ALTER TABLE t ADD a INT", "", "column.exclude.list", "d.t.a")
+	var churn strings.Builder
+	for i := range maxFormerColumns + 1 {
+		fmt.Fprintf(&churn, "ALTER TABLE t ADD c%d INT; ALTER TABLE t DROP c%[1]d; ", i)
+	}
+	f(churn.String()+"ALTER TABLE t ADD n INT", "t:values")
 	f("ALTER TABLE t RENAME COLUMN a TO A", "t:values")
 	f("ALTER TABLE t MODIFY a TEXT", "", "column.exclude.list", "d.t.a")
 	f("ALTER TABLE g MODIFY a BIT", "g:values", "column.exclude.list", "d.g.a")
@@ -127,6 +135,7 @@ func TestDetector_Outputs(t *testing.T) {
 		return "CREATE TABLE _t_gho LIKE t; INSERT INTO _t_gho; ALTER TABLE _t_gho " + clauses + "; RESTART; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del"
 	}
 	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
+	f(swap("DROP a")+"; "+swap("ADD a INT"), "t:values")
 	f(swap("MODIFY a TINYINT"), "t:values")
 	f(swap("DROP a, ADD a INT"), "t:values")
 	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")
@@ -153,6 +162,7 @@ fields:
   - {name: id, type: int32}
   - {name: a, type: int32, optional: true, from: [a, renamed]}
 `}
+	f("ALTER TABLE t DROP a; ALTER TABLE t ADD renamed INT", "c:values", contracts...)
 	f("TRUNCATE t", "c:removed", contracts...)
 	f("ALTER TABLE t MODIFY b TEXT, ADD x INT NOT NULL, RENAME COLUMN a TO renamed", "", contracts...)
 	f(swap("RENAME COLUMN a TO renamed"), "", contracts...)

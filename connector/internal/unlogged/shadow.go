@@ -22,18 +22,6 @@ const shadowPrefix = "shadow/"
 
 func shadowNote(id schema.ID) string { return shadowPrefix + id.String() }
 
-// pruneShadows deletes the notes of tables that no longer exist. A swap cannot delete its note, because
-// the stream may replay it until it is committed.
-func pruneShadows(cfg Config) {
-	notes := cfg.Marks.Notes(shadowPrefix)
-	for _, t := range cfg.Tracker.Tables() {
-		delete(notes, shadowNote(t.ID))
-	}
-	for name := range notes {
-		cfg.Marks.SetNote(name, "")
-	}
-}
-
 // loadShadow returns false unless the note describes the table before the statement.
 func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
 	note, t := s.cfg.Marks.Note(shadowNote(id)), s.before[id]
