@@ -30,7 +30,7 @@ type reads struct {
 	altered map[schema.ID]bool // the subjects of DDL during the current read; nil between reads
 	// surplus has the server's keys of the tables for which the stream has more. They apply from readAt.
 	surplus advice.CascadingKeys
-	readAt  event.Position
+	readAt  event.Position // follows the last read
 }
 
 func (w *Watch) notify() {
@@ -93,7 +93,7 @@ func (w *Watch) finishReads() {
 		w.cfg.Marks.SetNote(name, "")
 	}
 	w.cfg.Marks.SetNote(backlogNote, "")
-	w.earlier, w.backlog = nil, parseBacklog("")
+	w.earlier, w.backlog, w.provisional = nil, parseBacklog(""), false
 	if w.sawChange {
 		w.storeHorizon()
 	}
@@ -238,6 +238,9 @@ func (w *Watch) merge(r *result) {
 	maps.DeleteFunc(r.keys, func(id schema.ID, keys []schema.ForeignKey) bool { // the stream may have overtaken the result
 		return w.altered[id] || slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return w.altered[k.Parent] })
 	})
+	if w.readAt = r.position; w.provisional {
+		w.horizon = r.position
+	}
 	learned := len(r.unreadable) > 0
 	for id, keys := range r.keys {
 		for _, k := range keys {
@@ -250,7 +253,7 @@ func (w *Watch) merge(r *result) {
 		if r.unreadable[id] {
 			w.unreadable[id] = true
 		} else if w.compareEarlier(id, keys); len(w.keys[id]) > len(keys) {
-			w.surplus[id], w.readAt = keys, r.position
+			w.surplus[id] = keys
 		}
 		delete(w.pending, id)
 		if t := r.definitions[id]; t != nil {

@@ -2,6 +2,8 @@ package cascade
 
 import (
 	"encoding/json"
+	"slices"
+	"strings"
 
 	"cdcd/connector/internal/confirm"
 	"cdcd/event"
@@ -16,8 +18,9 @@ const (
 
 // replay detects keys that neither the server nor the notes have, as after a rewind.
 type replay struct {
-	horizon   event.Position // from here on, the notes and the stream show every key
-	sawChange bool           // the session has passed a delete or update
+	horizon     event.Position // from here on, the notes and the stream show every key
+	provisional bool           // the horizon moves with each read, until no table is pending
+	sawChange   bool           // the session has passed a delete or update
 }
 
 // hasReached returns false for positions that it cannot compare.
@@ -30,9 +33,9 @@ func (w *Watch) loadHorizon() {
 	switch err := json.Unmarshal([]byte(marks.Note(horizonNote)), &w.horizon); {
 	case marks.Note(backlogNote) != "": // the notes lack the tables that were unread
 		marks.SetNote(uncheckedNote, "1")
-		w.horizon = w.cfg.Server.Position
+		w.horizon, w.provisional = w.cfg.Server.Position, !w.cfg.Logged
 	case err != nil || !hasReached(w.cfg.Start, w.horizon):
-		w.horizon = w.cfg.Server.Position
+		w.horizon, w.provisional = w.cfg.Server.Position, !w.cfg.Logged
 	default:
 		marks.SetNote(uncheckedNote, "")
 	}
@@ -52,7 +55,7 @@ func (w *Watch) noteChange(txn *event.Txn) {
 		return
 	}
 	w.sawChange = true
-	if txn == nil || txn.Foreign != "" || !hasReached(event.Position{Server: w.horizon.Server, File: txn.File, Offset: txn.Pos}, w.horizon) {
+	if txn == nil || w.provisional || txn.Foreign != "" || !hasReached(event.Position{Server: w.horizon.Server, File: txn.File, Offset: txn.Pos}, w.horizon) {
 		w.cfg.Marks.SetNote(uncheckedNote, "1")
 	}
 	if len(w.pending) == 0 {
@@ -65,7 +68,10 @@ func (w *Watch) noteChange(txn *event.Txn) {
 func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Position) {
 	_, dropped := schema.ForeignKeys(d, w.cfg.Tracker.Flavor())
 	renames := w.cfg.Tracker.Renames(d)
-	if hasReached(before, w.horizon) {
+	if hasReached(before, w.horizon) && !w.provisional {
+		if w.dropsUnseenKey(subject, dropped, before) {
+			w.markMissed(subject)
+		}
 		if len(dropped) > 0 || len(renames) > 0 && len(w.keys) > 0 {
 			w.horizon = before
 			w.storeHorizon()
@@ -88,8 +94,20 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	for _, r := range renames {
 		if !confirm.IsShadowName(r.From, r.To) {
 			w.markMissed(r.To)
+		} else if !w.created[r.From] && !strings.HasSuffix(r.From.Name, "_gho") { // gh-ost refuses tables with foreign keys
+			w.markMissed(r.To, r.To) // the copy may have lost a key before the stream's start
 		}
 	}
+}
+
+// dropsUnseenKey reports whether an uncaptured ancestor loses a constraint that no read could show. The
+// horizon does not cover a table that became an ancestor later.
+func (w *Watch) dropsUnseenKey(id schema.ID, dropped []string, before event.Position) bool {
+	isUnknown := func(name string) bool {
+		return !slices.ContainsFunc(w.keys[id], func(k schema.ForeignKey) bool { return strings.EqualFold(k.Name, name) })
+	}
+	return !w.cfg.Logged && w.graph[id] != nil && !w.isCaptured(id) && !w.created[id] &&
+		slices.ContainsFunc(dropped, isUnknown) && (w.pending[id] || !hasReached(before, w.readAt))
 }
 
 // markMissed marks the descendants of a table, including those that are still unread, and more tables.

@@ -73,6 +73,7 @@ func NewWatch(cfg Config) *Watch {
 			w.need(id)
 		}
 	}
+	w.provisional = w.provisional && len(w.pending) > 0
 	return w
 }
 

@@ -65,7 +65,7 @@ func (f *fixture) read(tables string) {
 			keys[table(child)] = []schema.ForeignKey{{Name: "k", Columns: []string{"x"}, Parent: table(parent), Referenced: []string{"id"}, OnDelete: "CASCADE", OnUpdate: "CASCADE"}}
 		}
 	}
-	f.merge(&result{keys: keys})
+	f.merge(&result{keys: keys, position: position(100)})
 }
 
 // change passes an update of some columns, or a delete without any.
@@ -91,7 +91,10 @@ func (f *fixture) wantMarks(want ...string) {
 }
 
 func TestWatch_Replay(t *testing.T) {
-	for statement, want := range map[string][]string{"ALTER TABLE c DROP FOREIGN KEY k": {"c", "g"}, "RENAME TABLE old TO c": {"g"}} {
+	for statement, want := range map[string][]string{
+		"ALTER TABLE c DROP FOREIGN KEY k": {"c", "g"}, "RENAME TABLE old TO c": {"g"},
+		"RENAME TABLE g TO _g_old, _g_new TO g": {"g"}, "RENAME TABLE g TO _g_del, _g_gho TO g": nil,
+	} {
 		runCase(t, statement, func(f *fixture) {
 			f.read("p c g>c")
 			f.follow(statement)
@@ -104,6 +107,27 @@ func TestWatch_Replay(t *testing.T) {
 			f.wantMarks(want...)
 		})
 	}
+	for _, read := range []string{"", "p c g"} {
+		runCase(t, "key dropped before the first read", func(f *fixture) {
+			f.cfg.Server.Position = f.cfg.Start
+			f.restart()
+			f.read(read)
+			f.change("p")
+			f.follow("ALTER TABLE c DROP FOREIGN KEY k")
+			f.wantMarks("c")
+		})
+	}
+	runCase(t, "key of a new ancestor", func(f *fixture) {
+		f.read("p c g")
+		f.horizon = f.cfg.Start
+		f.follow("ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE")
+		f.read("untracked")
+		f.change("p")
+		f.follow("ALTER TABLE g DROP FOREIGN KEY restricting")
+		f.wantMarks()
+		f.follow("ALTER TABLE untracked DROP FOREIGN KEY k")
+		f.wantMarks("c")
+	})
 	runCase(t, "online schema change", func(f *fixture) {
 		f.read("p c g")
 		f.follow("ALTER TABLE _c_new DROP FOREIGN KEY _k")
@@ -136,7 +160,7 @@ func TestWatch_Backlog(t *testing.T) {
 		f.wantMarks("c", "g")
 	})
 	runCase(t, "key dropped before the parent is defined", func(f *fixture) {
-		f.horizon = f.cfg.Start
+		f.horizon, f.provisional = f.cfg.Start, false
 		f.read("p c>untracked g")
 		f.change("untracked", true)
 		f.wantMarks()
