@@ -9,9 +9,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/plan"
-	"cdcd/connector/internal/routing"
 	"cdcd/event"
-	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/retry"
@@ -137,7 +135,11 @@ const (
 
 // markUsed marks the topics that have records from before the connector's first start.
 func (s *session) markUsed(ctx context.Context, tracker *schema.Tracker) error {
-	used, err := s.filterUsed(ctx, s.listOutputs(routing.SelectIDs(tracker.Tables(), nil)), tracker)
+	var outputs []mark.Output
+	for _, t := range tracker.Tables() {
+		outputs = append(outputs, s.marks.Outputs(t.ID, mark.Skipped)...)
+	}
+	used, err := s.filterUsed(ctx, outputs, tracker)
 	if err == nil {
 		s.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}, "the topic had records before the connector's first start, so it may lack later deletes")
 		s.marks.SetNote(usedCheckNote, "")
@@ -160,19 +162,4 @@ func (s *session) newUsedCheck() func(context.Context) error {
 		}
 		return s.marks.Flush(ctx)
 	}
-}
-
-// listOutputs returns the change topics and contracts of tables.
-func (s *session) listOutputs(ids []schema.ID) (outputs []mark.Output) {
-	for _, id := range ids {
-		if s.cfg.Filter.HasChangeTopic(id) {
-			outputs = append(outputs, mark.Output{Table: id})
-		}
-		for _, c := range s.cfg.Format.Contracts {
-			if publish.SourceOf(c, id) != nil {
-				outputs = append(outputs, mark.Output{Table: id, Contract: c.Topic})
-			}
-		}
-	}
-	return outputs
 }

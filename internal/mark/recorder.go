@@ -66,7 +66,7 @@ func (r *Recorder) Add(c Cause, text string) {
 	defer r.mu.Unlock()
 	var marked []Output
 	for _, id := range c.Tables {
-		for _, m.Output = range r.cfg.Scope.Outputs(r.lookup(id), c.Reason) {
+		for _, m.Output = range r.Outputs(id, c.Reason) {
 			marked = r.mark(marked, m, c.Recurs)
 		}
 	}
@@ -141,7 +141,7 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 func (r *Recorder) markTables(marked []Output, m Mark, ids []schema.ID) []Output {
 	m.Serial, m.Schema = 0, 0
 	for _, id := range ids {
-		for _, m.Output = range r.cfg.Scope.Outputs(r.lookup(id), m.Reason) {
+		for _, m.Output = range r.Outputs(id, m.Reason) {
 			marked = r.mark(marked, m, false)
 		}
 	}
@@ -158,8 +158,9 @@ func (r *Recorder) logMarked(m Mark, outputs []Output) {
 	}
 }
 
-func (r *Recorder) lookup(id schema.ID) *schema.Table {
-	return cmp.Or(r.tables[id], &schema.Table{ID: id})
+// Outputs returns the outputs of a table that can get a mark for a reason.
+func (r *Recorder) Outputs(id schema.ID, reason Reason) []Output {
+	return r.cfg.Scope.Outputs(&schema.Table{ID: id}, reason)
 }
 
 func (r *Recorder) listExisting() []schema.ID {
@@ -167,7 +168,7 @@ func (r *Recorder) listExisting() []schema.ID {
 }
 
 func (r *Recorder) isInScope(key Key) bool {
-	return key.Output.IsAll() || slices.Contains(r.cfg.Scope.Outputs(r.lookup(key.Output.Table), key.Reason), key.Output)
+	return key.Output.IsAll() || slices.Contains(r.Outputs(key.Output.Table, key.Reason), key.Output)
 }
 
 // describe sets the fields of m that depend on its table's current definition.
@@ -243,7 +244,7 @@ func (r *Recorder) marksOf(ids ...schema.ID) (marks []Mark) {
 		return nil
 	}
 	for _, id := range ids {
-		for _, o := range r.cfg.Scope.Outputs(r.lookup(id), Skipped) { // this reason applies to every output
+		for _, o := range r.Outputs(id, Skipped) { // this reason applies to every output
 			for _, reason := range Reasons() {
 				if m, ok := r.set.marks[Key{o, reason}]; ok {
 					marks = append(marks, m)

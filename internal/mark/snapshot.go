@@ -45,7 +45,7 @@ func (r *Recorder) DoubtSnapshot(s Snapshot, text string) {
 	defer r.mu.Unlock()
 	var marked []Output
 	for _, id := range s.Tables {
-		for _, m.Output = range r.cfg.Scope.Outputs(r.lookup(id), m.Reason) {
+		for _, m.Output = range r.Outputs(id, m.Reason) {
 			if _, known := r.set.marks[m.Key]; !known && s.Covers(m.Output) {
 				marked = r.mark(marked, m, false)
 			}

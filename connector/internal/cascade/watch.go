@@ -11,7 +11,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/routing"
-	"cdcd/connector/internal/scope"
 	"cdcd/event"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -37,9 +36,8 @@ type Config struct {
 // Watch knows the foreign keys that lead to the captured tables of one session. It implements
 // [binlog.Cascades]. Only Run, which does not use Config.Tracker, may be concurrent with the other methods.
 type Watch struct {
-	cfg   Config
-	scope *scope.Scope
-	wake  chan struct{} // signals work for Run
+	cfg  Config
+	wake chan struct{} // signals work for Run
 
 	mu          sync.Mutex           // guards the fields below
 	keys        advice.CascadingKeys // the slices are immutable
@@ -60,7 +58,7 @@ type Watch struct {
 // NewWatch returns a Watch for a stream that starts at the tracker's position.
 func NewWatch(cfg Config) *Watch {
 	w := &Watch{
-		cfg: cfg, scope: scope.New(cfg.Connector), wake: make(chan struct{}, 1), keys: advice.CascadingKeys{}, graph: graph{},
+		cfg: cfg, wake: make(chan struct{}, 1), keys: advice.CascadingKeys{}, graph: graph{},
 		needed: map[schema.ID]bool{}, created: map[schema.ID]bool{}, unreadable: map[schema.ID]bool{}, definitions: map[schema.ID]*schema.Table{},
 		earlier: cfg.Marks.Notes(keysNote), parents: map[schema.ID]*binlog.Parent{},
 		reads:   reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
@@ -135,7 +133,7 @@ func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
 	c, seen := binlog.Cascade{Text: text}, map[schema.ID]bool{}
 	for _, id := range tables {
 		if !seen[id] {
-			seen[id], c.Outputs = true, append(c.Outputs, w.scope.Outputs(&schema.Table{ID: id}, mark.Cascade)...)
+			seen[id], c.Outputs = true, append(c.Outputs, w.cfg.Marks.Outputs(id, mark.Cascade)...)
 		}
 	}
 	return c

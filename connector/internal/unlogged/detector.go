@@ -9,7 +9,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/routing"
-	"cdcd/connector/internal/scope"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -63,14 +62,13 @@ type Config struct {
 // Detector applies the DDL of one stream. After a restart it knows less, and may report more.
 type Detector struct {
 	cfg   Config
-	scope *scope.Scope
 	empty map[schema.ID]int // [mark.Recorder.Reads] of the tables that the stream has created, until their first row
 }
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
 	pruneNotes(cfg)
-	return &Detector{cfg: cfg, scope: scope.New(cfg.Connector), empty: map[schema.ID]int{}}
+	return &Detector{cfg: cfg, empty: map[schema.ID]int{}}
 }
 
 // pruneNotes deletes the notes of tables that no longer exist. A statement cannot delete a note, because
@@ -191,7 +189,7 @@ func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChan
 
 // findCause returns the cause for the outputs of a table, or nil if skip, which may be nil, leaves none.
 func (s *statement) findCause(reason mark.Reason, id schema.ID, skip func(mark.Output) bool) []mark.Cause {
-	outputs := s.scope.Outputs(&schema.Table{ID: id}, reason)
+	outputs := s.cfg.Marks.Outputs(id, reason)
 	if skip != nil {
 		outputs = slices.DeleteFunc(outputs, skip)
 	}
