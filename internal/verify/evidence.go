@@ -23,10 +23,11 @@ const (
 
 // evidence is what the comparison of an output shows about its marks.
 type evidence struct {
-	through   mark.Serial // the checkpoint that precedes the scan
-	counts    [weights]int64
-	stranded  int64 // see scanState.Stranded
-	unlocated error // the reason why that number is invalid
+	through       mark.Serial // the checkpoint that precedes the scan
+	counts        [weights]int64
+	stranded      int64 // see scanState.Stranded
+	unlocated     error // the reason why that number is invalid
+	irreplaceable bool  // a repair could not restore the topic after its deletion
 }
 
 // mayLackRows reports whether the cause of m can leave a row without any record.
@@ -39,13 +40,14 @@ func mayKeepKeys(m mark.Mark) bool {
 	return !m.SnapshotRepairs() && m.Reason != mark.Verify
 }
 
-const (
-	causeAfterScan = "its newest cause occurred after the verification began; run the command again"
-	rebuild        = "rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
-)
+const causeAfterScan = "its newest cause occurred after the verification began; run the command again"
 
 // explainKept returns the reason why r does not clear m, or "".
 func (r *Result) explainKept(m mark.Mark) string {
+	rebuild := "rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
+	if r.evidence.irreplaceable {
+		rebuild = "move the consumers to a new topic, or dismiss the mark"
+	}
 	switch {
 	case r.Skipped != "" && m.SnapshotRepairs():
 		return "the topic was not compared; take a snapshot, or dismiss the mark"

@@ -38,19 +38,17 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
 		return err
 	}
-	var partitions int
-	if r.mayLackRows() { // each such cause can also hide a change of the keys
-		partitions = len(r.topic.info.End)
-	}
-	if partitions > 0 {
-		if r.table.locator, err = output.NewLocator(ctx, partitions); err != nil {
-			return tableError{err}
+	var slots string                                  // identifies the locator's results
+	if r.mayLackRows() && len(r.topic.info.End) > 0 { // each such cause can also hide a change of the keys
+		if r.table.locator, err = r.topic.newLocator(ctx, output); err != nil {
+			return err
 		}
+		slots = fmt.Sprint(len(r.topic.info.End), r.table.locator.Err() == nil)
 	}
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, partitions), v.db.Info().Position.Server),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID), slots, v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)
@@ -71,6 +69,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
 		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial), stranded: r.scanned.Stranded},
 	}
+	r.result.evidence.irreplaceable = output.RepairRefusal != "" || output.RetainsKeys
 	if r.scanned.Stranded > 0 {
 		r.result.evidence.unlocated = r.table.locator.Err()
 	}

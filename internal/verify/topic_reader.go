@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"errors"
+	"io/fs"
 
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/topic"
@@ -72,4 +73,19 @@ func (t *kafkaTopic) digestRecords(ctx context.Context, visit func(*record) erro
 		}}
 		return visit(&r)
 	}
+}
+
+// newLocator first decodes a key, whose schema the locator can then recognize.
+func (t *kafkaTopic) newLocator(ctx context.Context, output *compare.Output) (*compare.Locator, error) {
+	err := t.read(ctx, t.info.Start, t.info.End, func(r *record) error {
+		if r.hasKey() {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, fs.SkipAll) {
+		return nil, err
+	}
+	locator, err := output.NewLocator(ctx, len(t.info.End))
+	return locator, wrapTableError(err)
 }

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/verify/decode"
 	"cdcd/sink/format"
 	"cdcd/sink/registry"
 )
@@ -31,7 +32,7 @@ type Locator struct {
 
 // NewLocator returns a Locator for an output that is not refused. Its connections are closed when ctx ends.
 func (o *Output) NewLocator(ctx context.Context, partitions int) (_ *Locator, err error) {
-	l, cfg := &Locator{partitions: partitions}, *o.offline
+	l, cfg := &Locator{partitions: partitions, ids: existingIDs{keys: o.keys}}, *o.offline
 	cfg.KeyPrinter, err = config.OpenRegistry(ctx, o.cfg.Format.KeyPrinter, func(r registry.Config) (config.SchemaIDs, error) {
 		if r.Find == registry.Register {
 			r.Find = registry.LookUp
@@ -69,6 +70,7 @@ func (l *Locator) Err() error { return l.ids.err }
 // existingIDs looks up schema ids. It does not fail, because the comparison does not depend on them.
 type existingIDs struct {
 	client *registry.Client
+	keys   *decode.Converter
 	err    error
 }
 
@@ -76,6 +78,10 @@ type existingIDs struct {
 func (e *existingIDs) ID(ctx context.Context, s registry.Schema) (int64, error) {
 	id, err := e.client.ID(ctx, s)
 	if err == nil {
+		return id, nil
+	}
+	// The subject may be deleted or unreadable. Apicurio's clients register a shared schema only in one.
+	if id, found := e.keys.FindID(s.Text); found {
 		return id, nil
 	}
 	if refused, ok := errors.AsType[*registry.RefusedError](err); !ok || refused.Status != http.StatusNotFound {

@@ -84,6 +84,18 @@ func (c *Converter) locateID(p avro.Converter) error {
 	return err
 }
 
+// FindID returns the lowest id under which a decoder has fetched a schema.
+func (c *Converter) FindID(text string) (id int64, found bool) {
+	c.registered.mu.Lock()
+	defer c.registered.mu.Unlock()
+	for candidate, texts := range c.registered.texts.entries {
+		if len(texts) > 0 && texts[0] == text && (!found || candidate < id) {
+			id, found = candidate, true
+		}
+	}
+	return id, found
+}
+
 // Close closes the idle connections to the schema registry.
 func (c *Converter) Close() {
 	if c.registered.client != nil {

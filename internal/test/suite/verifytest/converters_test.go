@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"cdcd/internal/test/env/kafkatest"
@@ -25,6 +26,7 @@ type echoRegistry struct {
 	mu      sync.Mutex
 	schemas []string
 	writes  int
+	deleted atomic.Bool // lookups fail, as in a deleted subject
 }
 
 func (e *echoRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -40,15 +42,14 @@ func (e *echoRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	body, _ := io.ReadAll(r.Body)
-	registers := slices.Contains([]string{"versions", "artifacts"}, path.Base(r.URL.Path))
-	if registers {
+	known := slices.Contains(e.schemas, string(body))
+	if slices.Contains([]string{"versions", "artifacts"}, path.Base(r.URL.Path)) {
 		e.writes++
+	} else if !known || e.deleted.Load() {
+		http.NotFound(w, r)
+		return
 	}
-	if !slices.Contains(e.schemas, string(body)) {
-		if !registers {
-			http.NotFound(w, r)
-			return
-		}
+	if !known {
 		e.schemas = append(e.schemas, string(body))
 	}
 	id := firstID + slices.Index(e.schemas, string(body))

@@ -28,7 +28,13 @@ func TestMarks_ChangedKeyBytesKeepTheMark(t *testing.T) {
 		f.awaitCommit(name)
 	}
 	writes := registry.countWrites()
+	registry.deleted.Store(true)
 	f.verify("--marked").wantCode(3)
+	registry.deleted.Store(false)
+	for _, name := range f.names {
+		f.AwaitMarks(name, "renamed values")
+	}
+	f.exec("ALTER TABLE same MODIFY id INT", "ALTER TABLE same MODIFY id INT AUTO_INCREMENT")
 	if n := registry.countWrites() - writes; n != 0 {
 		t.Errorf("the registry received %d writes", n)
 	}
