@@ -136,6 +136,7 @@ func (w *Watch) alterKeys(id schema.ID, d schema.DDL) {
 			continue
 		}
 		k.Parent = w.cfg.Tracker.Stored(k.Parent)
+		w.noteParent(id, k.Parent)
 		if w.addKey(id, k); k.Name == "" || k.Referenced == nil {
 			w.request(id)
 		}

@@ -18,9 +18,10 @@ const (
 
 // replay detects keys that neither the server nor the notes have, as after a rewind.
 type replay struct {
-	horizon     event.Position // from here on, the notes and the stream show every key
-	provisional bool           // the horizon moves with each read, until no table is pending
-	sawChange   bool           // the session has passed a delete or update
+	horizon     event.Position     // from here on, the notes and the stream show every key
+	provisional bool               // the horizon moves with each read, until no table is pending
+	newParents  map[schema.ID]bool // the uncaptured parents that DDL has added, until the stream passes their read
+	sawChange   bool               // the session has passed a delete or update
 }
 
 // hasReached returns false for positions that it cannot compare.
@@ -30,6 +31,7 @@ func hasReached(p, target event.Position) bool {
 
 func (w *Watch) loadHorizon() {
 	marks := w.cfg.Marks
+	w.newParents = map[schema.ID]bool{}
 	switch err := json.Unmarshal([]byte(marks.Note(horizonNote)), &w.horizon); {
 	case marks.Note(backlogNote) != "": // the notes lack the tables that were unread
 		marks.SetNote(uncheckedNote, "1")
@@ -43,7 +45,7 @@ func (w *Watch) loadHorizon() {
 
 func (w *Watch) storeHorizon() {
 	var note []byte
-	if h := w.horizon; !w.cfg.Logged { // otherwise the keys are not stored
+	if h := w.horizon; !w.cfg.Logged && len(w.newParents) == 0 { // otherwise the keys are not stored
 		note, _ = json.Marshal(event.Position{Flavor: h.Flavor, Server: h.Server, File: h.File, Offset: h.Offset}) //nolint:errchkjson // an empty note is safe
 	}
 	w.cfg.Marks.SetNote(horizonNote, string(note))
@@ -69,9 +71,7 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	_, dropped := schema.ForeignKeys(d, w.cfg.Tracker.Flavor())
 	renames := w.cfg.Tracker.Renames(d)
 	if hasReached(before, w.horizon) && !w.provisional {
-		if w.dropsUnseenKey(subject, dropped, before) {
-			w.markMissed(subject)
-		}
+		w.checkNewAncestors(subject, dropped, renames, before)
 		if len(dropped) > 0 || len(renames) > 0 && len(w.keys) > 0 {
 			w.horizon = before
 			w.storeHorizon()
@@ -100,14 +100,40 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	}
 }
 
-// dropsUnseenKey reports whether an uncaptured ancestor loses a constraint that no read could show. The
-// horizon does not cover a table that became an ancestor later.
-func (w *Watch) dropsUnseenKey(id schema.ID, dropped []string, before event.Position) bool {
-	isUnknown := func(name string) bool {
-		return !slices.ContainsFunc(w.keys[id], func(k schema.ForeignKey) bool { return strings.EqualFold(k.Name, name) })
+// noteParent records that a statement adds a cascading key.
+func (w *Watch) noteParent(child, parent schema.ID) {
+	matters := w.needed[child] || w.isCaptured(child) || strings.HasPrefix(child.Name, "_") // a swap may capture it
+	isOther := func(e *edge) bool { return e.child != child }
+	if w.cfg.Logged || !matters || w.isCaptured(parent) || w.created[parent] || slices.ContainsFunc(w.graph[parent], isOther) {
+		return
 	}
-	return !w.cfg.Logged && w.graph[id] != nil && !w.isCaptured(id) && !w.created[id] &&
-		slices.ContainsFunc(dropped, isUnknown) && (w.pending[id] || !hasReached(before, w.readAt))
+	w.newParents[parent] = true
+	w.cfg.Marks.SetNote(uncheckedNote, "1")
+	w.storeHorizon()
+}
+
+// checkNewAncestors is like checkReplayed for the tables whose first read followed the horizon.
+func (w *Watch) checkNewAncestors(subject schema.ID, dropped []string, renames []schema.Rename, before event.Position) {
+	if len(w.newParents) > 0 && len(w.pending) == 0 && hasReached(before, w.readAt) {
+		clear(w.newParents)
+		w.horizon = before
+		w.storeHorizon()
+	}
+	if len(w.newParents) == 0 {
+		return
+	}
+	leadsToNew := func(id schema.ID) bool {
+		return slices.ContainsFunc(w.graph.findReachable(id), func(id schema.ID) bool { return w.newParents[id] })
+	}
+	if len(dropped) > 0 && (w.newParents[subject] || leadsToNew(subject)) {
+		w.markMissed(subject)
+	}
+	for _, r := range renames {
+		if w.newParents[r.From] || leadsToNew(r.To) && !confirm.IsShadowName(r.From, r.To) {
+			w.markMissed(r.From)
+			w.markMissed(r.To)
+		}
+	}
 }
 
 // markMissed marks the descendants of a table, including those that are still unread, and more tables.

@@ -117,17 +117,27 @@ func TestWatch_Replay(t *testing.T) {
 			f.wantMarks("c")
 		})
 	}
-	runCase(t, "key of a new ancestor", func(f *fixture) {
-		f.read("p c g")
-		f.horizon = f.cfg.Start
-		f.follow("ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE")
-		f.read("untracked")
-		f.change("p")
-		f.follow("ALTER TABLE g DROP FOREIGN KEY restricting")
-		f.wantMarks()
-		f.follow("ALTER TABLE untracked DROP FOREIGN KEY k")
-		f.wantMarks("c")
-	})
+	for _, statement := range []string{"ALTER TABLE untracked DROP FOREIGN KEY other", "RENAME TABLE old TO root"} {
+		for _, mode := range []string{"known", "new", "restart"} {
+			runCase(t, mode+" ancestor: "+statement, func(f *fixture) {
+				const keys = "p c>untracked g untracked>root root"
+				f.read(keys)
+				f.horizon = f.cfg.Start
+				var want []string
+				if mode != "known" {
+					f.follow("ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE ON UPDATE CASCADE")
+					want = []string{"c"}
+				}
+				if f.change("old"); mode == "restart" {
+					f.restart()
+					f.read(keys)
+				}
+				f.wantMarks()
+				f.follow(statement)
+				f.wantMarks(want...)
+			})
+		}
+	}
 	runCase(t, "online schema change", func(f *fixture) {
 		f.read("p c g")
 		f.follow("ALTER TABLE _c_new DROP FOREIGN KEY _k")
