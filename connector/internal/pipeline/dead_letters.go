@@ -116,7 +116,7 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 		l.total++
 		rows := c.rowsOfRecord(i)
 		output := mark.Output{Table: rows.Table.ID, Contract: parseLetter(c, i).Contract}
-		l.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{output}, Position: txnIDOf(rows), Recurs: true}, "a row became a dead letter")
+		l.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{output}, Position: txnIDOf(rows), Recurs: true}, "a row became a dead letter; fix its cause before a repair")
 	}
 	if len(letters) > 0 && time.Since(l.logged) >= letterLogInterval {
 		l.logged = time.Now()
