@@ -29,16 +29,25 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 	}
 	ctx = context.WithoutCancel(ctx) // closing the sink can reveal damage
 	newTopics := sync.OnceValues(func() (*routing.Topics, error) { return routing.NewTopics(ctx, cfg) })
+	newCause := func(names []string, keyChanged bool) mark.Cause {
+		c := mark.OfAll(mark.Target)
+		c.KeyChanged = keyChanged
+		topics, err := newTopics()
+		switch tables, known := o.listTables(ctx); {
+		case !known || err != nil:
+		case keyChanged:
+			c.Outputs = topics.FindKeyed(scope.New(cfg), tables, names)
+		default:
+			c.Outputs = topics.FindOutputs(scope.New(cfg), tables, names)
+		}
+		return c
+	}
 	o.watch = o.watchable.NewWatch(mark.WatchConfig{
-		Recorder: o.marks,
-		Ignores:  func(topic string) bool { return routing.IsAuxiliary(cfg, topic) },
+		Recorder:      o.marks,
+		Ignores:       func(topic string) bool { return routing.IsAuxiliary(cfg, topic) },
+		Repartitioned: func(cause string, names []string) { o.marks.Add(newCause(names, true), cause) },
 		Damaged: func(cause string, names []string) {
-			c := mark.OfAll(mark.Target)
-			topics, err := newTopics()
-			if tables, known := o.listTables(ctx); known && err == nil {
-				c.Outputs = topics.FindOutputs(scope.New(cfg), tables, names)
-			}
-			if len(c.Outputs) > 0 {
+			if c := newCause(names, false); len(c.Outputs) > 0 {
 				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
 				o.marks.Add(c, cause)

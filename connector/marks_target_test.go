@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/connector/config"
 	"cdcd/event"
@@ -58,20 +60,24 @@ func TestWatch_FailedTakeoverMarksLostTopics(t *testing.T) {
 		_, _, err = out.takeOver(ctx, "shop")
 		check(err)
 		tracker := schema.New()
-		for _, name := range []string{"lost", "kept"} {
+		for _, name := range []string{"lost", "kept", "resized"} {
 			_, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE " + name + " (id INT PRIMARY KEY)"})
 			check(err, out.sink.Append(ctx, &format.Batch{Records: []format.Record{{Topic: &format.Topic{Name: "p.d." + name}}}}))
 		}
 		check(out.storeTables(ctx, tracker.Tables()), out.storeState(ctx, event.State{}))
 		r.closeOutput(ctx, out)
 
-		check(fake.DeleteTopic("p.d.lost"), fake.DeleteTopic(target.StateTopic("shop")))
+		admin, err := kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...), kgo.Dialer(network.DialContext))
+		check(err)
+		defer admin.Close()
+		_, err = admin.Request(ctx, &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "p.d.resized", Count: 2}}})
+		check(err, fake.DeleteTopic("p.d.lost"), fake.DeleteTopic(target.StateTopic("shop")))
 		out, err = r.openOutput(ctx)
 		check(err)
 		defer r.closeOutput(ctx, out)
 		_, _, err = out.takeOver(ctx, "shop")
 		want := mark.Key{Output: mark.Output{Table: schema.ID{Database: "d", Name: "lost"}}, Reason: mark.Target}
-		if marks := c.marks.List(); !errors.Is(err, ErrStateLost) || len(marks) != 1 || marks[0].Key != want {
+		if marks := c.marks.List(); !errors.Is(err, ErrStateLost) || len(marks) != 2 || marks[0].Key != want || marks[0].KeyChanged || !marks[1].KeyChanged {
 			t.Errorf("got the marks %+v, and the error %v", marks, err)
 		}
 	})

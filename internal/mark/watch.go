@@ -19,6 +19,8 @@ type WatchConfig struct {
 	Ignores  func(topic string) bool
 	// Damaged marks the outputs of topics. Calls are not concurrent. After [Watch.Resume], they block the sink.
 	Damaged func(cause string, topics []string)
+	// Repartitioned is like Damaged, for topics that have lost nothing, but whose keys have moved.
+	Repartitioned func(cause string, topics []string)
 }
 
 // Watch compares a sink's topics with what the connector has committed to them. A failed check is

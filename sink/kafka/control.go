@@ -154,6 +154,7 @@ func (k *Kafka) refreshLeaders(ctx context.Context) error {
 func (k *Kafka) refreshTopics(ctx context.Context, names []string) error {
 	resp, err := k.client.fetchMetadata(ctx, names)
 	if err == nil {
+		k.inspectGrown(ctx, resp)
 		err = k.recreateTopics(ctx, resp)
 	}
 	k.mu.Lock()
@@ -224,6 +225,7 @@ func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 		if len(t.partitions) > before {
 			k.log.Warn("partitions were added to a topic; keys move to other partitions, so consumers may read a key's new changes before its older ones",
 				zap.String("topic", t.name), zap.Int("before", before), zap.Int("partitions", len(t.partitions)))
+			k.watch.trackTopic(t)
 		}
 		for _, p := range t.partitions {
 			k.setLeader(p, leaderOf(m, p.index))

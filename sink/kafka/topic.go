@@ -101,6 +101,7 @@ func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error
 	if err != nil {
 		return nil, err
 	}
+	k.inspectGrown(ctx, resp)
 	m := &resp.Topics[0]
 	switch err := codeError(m.ErrorCode); {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):

@@ -59,6 +59,7 @@ func (k *Kafka) bulkLookup(ctx context.Context, names []string) (found []*topic)
 		if err != nil {
 			break
 		}
+		k.inspectGrown(ctx, resp)
 		var existing []*topic
 		existing, names = splitByReadiness(resp)
 		found = append(found, existing...)

@@ -70,12 +70,18 @@ func (c *client) filterUsed(ctx context.Context, topics []string, orDenied bool)
 			probes = append(probes, &probe{topicPartition: topicPartition{*m.Topic, p.Partition}, leader: max(p.Leader, anyBroker)})
 		}
 	}
+	found, err := c.probeUsed(ctx, probes, orDenied)
+	return append(used, found...), err
+}
+
+// probeUsed returns the topics of the partitions that have records.
+func (c *client) probeUsed(ctx context.Context, probes []*probe, failIfDenied bool) (used []string, _ error) {
 	ends := map[*probe]int64{}
 	for _, timestamp := range []int64{latest, earliest} {
 		c.probeOffsets(ctx, probes, timestamp, uncommitted)
 		for _, r := range probes {
 			switch {
-			case Unauthorized(r.err) && !orDenied:
+			case Unauthorized(r.err) && !failIfDenied:
 			case r.err != nil:
 				return nil, fmt.Errorf("partition %s-%d: %w", r.topic, r.index, r.err)
 			case timestamp == latest:

@@ -19,6 +19,7 @@ const (
 	causeAborted   = "committed records lacked their commit marker, and may have been aborted"
 	causeHanging   = "committed records lack their commit marker, and cannot be completed safely"
 	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
+	causeKeysMoved = "partitions were added to the topic, so its keys have moved"
 )
 
 // watch implements [mark.Watch]. docs/internals/exactly-once.md describes its rules. Kafka.mu guards
@@ -48,6 +49,9 @@ type watchedTopic struct {
 	partitions []*watchedPartition
 	changed    time.Time // the last change of an extent
 	changes    uint64    // counts those changes
+
+	writes  uint64 // counts the acknowledged batches
+	emptyAt int    // a new partition count at which the topic had no records, or 0
 
 	missing     bool // at the last check
 	deniedSince time.Time
@@ -140,13 +144,21 @@ func (w *watch) report(found damage) {
 	}
 	for _, cause := range slices.Sorted(maps.Keys(names)) {
 		slices.Sort(names[cause])
+		notify := w.cfg.Damaged
+		if cause == causeKeysMoved {
+			notify = w.cfg.Repartitioned
+		}
 		if w.resumed {
-			w.cfg.Damaged(cause, names[cause])
+			notify(cause, names[cause])
 		} else { // it may wait for raft, and no other goroutine uses w yet
-			w.k.withoutLock(func() { w.cfg.Damaged(cause, names[cause]) })
+			w.k.withoutLock(func() { notify(cause, names[cause]) })
 		}
 	}
 	for t, cause := range found {
+		if cause == causeKeysMoved { // the records are intact
+			w.storeIdentity(t)
+			continue
+		}
 		for _, p := range t.partitions {
 			p.evidence = evidence{}
 		}
@@ -177,6 +189,9 @@ func (t *watchedTopic) compareIdentity(now topicOrigin) (cause string, stale boo
 	case differs(old.ID, now.ID):
 		cause, t.formerID = causeRecreated, old.ID
 	}
+	if cause != "" {
+		t.identity.Partitions = 0
+	}
 	t.identity.topicOrigin = topicOrigin{Cluster: cmp.Or(now.Cluster, old.Cluster), ID: cmp.Or(now.ID, old.ID)}
 	if !t.stored {
 		return "", false
@@ -187,7 +202,7 @@ func (t *watchedTopic) compareIdentity(now topicOrigin) (cause string, stale boo
 // differs reports whether two IDs are known and unequal.
 func differs(a, b string) bool { return a != "" && b != "" && a != b }
 
-// trackTopic is called when the sink has looked up a topic that it writes to. w may be nil.
+// trackTopic is called when the sink has looked up a topic that it writes to, or found new partitions. w may be nil.
 func (w *watch) trackTopic(t *topic) {
 	if w == nil || w.cfg.Ignores(t.name) || w.txn != nil && t.name == w.txn.stateTopic {
 		return
@@ -196,6 +211,9 @@ func (w *watch) trackTopic(t *topic) {
 	if cause, _ := t.watched.compareIdentity(t.origin); cause != "" {
 		w.report(damage{t.watched: cause})
 		t.watched.identity.topicOrigin = t.origin
+	}
+	if w.adoptCount(t.watched, len(t.partitions)) {
+		w.report(damage{t.watched: causeKeysMoved})
 	}
 	t.watched.missing = false
 	w.storeIdentity(t.watched)
@@ -224,6 +242,7 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 		w.k.requestRefresh()
 	}
 	w.active, p.suspect, p.topic.missing = true, 0, false
+	p.topic.writes, p.topic.emptyAt = p.topic.writes+1, 0
 	if !p.written {
 		p.written, p.singleMarker = true, base == p.unread.End+1
 	}

@@ -65,16 +65,17 @@ func (c *watchedConnector) open(t *testing.T) {
 	check(t, err)
 	t.Cleanup(func() { _ = sink.Close() })
 	c.sink, c.recorder = sink, mark.NewRecorder(mark.Config{Store: c, Logger: zap.NewNop()})
+	report := func(cause string, topics []string) {
+		if !slices.Equal(topics, []string{c.topic.Name}) {
+			t.Errorf("damaged topics: %v", topics)
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.causes = append(c.causes, cause)
+	}
 	c.watch = sink.(mark.Watchable).NewWatch(mark.WatchConfig{
 		Recorder: c.recorder, Ignores: func(topic string) bool { return topic == "heartbeat" },
-		Damaged: func(cause string, topics []string) {
-			if !slices.Equal(topics, []string{c.topic.Name}) {
-				t.Errorf("damaged topics: %v", topics)
-			}
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			c.causes = append(c.causes, cause)
-		},
+		Damaged: report, Repartitioned: report,
 	}).(*watch)
 	check(t, c.recorder.Load(t.Context()))
 	check(t, c.watch.Check(t.Context()))

@@ -143,6 +143,7 @@ func (w *watch) checkTopics(ctx context.Context) bool {
 		return false
 	}
 	resp, err := w.k.client.fetchMetadataWith(ctx, w.k.client.requestNext, slices.Sorted(maps.Keys(before)))
+	w.k.inspectGrown(ctx, resp)
 	w.k.mu.Lock()
 	defer w.k.mu.Unlock()
 	if err != nil {
@@ -192,7 +193,9 @@ func (w *watch) applyTopic(t *watchedTopic, origin topicOrigin, m *kmsg.Metadata
 		t.applyLeaders(m)
 		// A restored topic lacks the partitions that were added later.
 		t.missing = slices.ContainsFunc(t.partitions[len(m.Partitions):], func(p *watchedPartition) bool { return p.committed.End > 0 })
-		cause = causeTruncated
+		if cause = causeTruncated; w.observeCount(t, len(m.Partitions)) {
+			return causeKeysMoved
+		}
 	}
 	if t.missing && wasMissing {
 		return cause

@@ -31,6 +31,8 @@ type topicIdentity struct {
 	Generation int64 `json:"gen"`
 	// Hanging means that the producer's next abort may discard committed records.
 	Hanging bool `json:"hanging,omitempty"`
+	// Partitions is the count by which the keys were placed, or 0 if it is unknown.
+	Partitions int `json:"partitions,omitempty"`
 }
 
 // topicEnds is a value of mark.Update.Ends.

@@ -163,14 +163,6 @@ func TestWatch_Harmless(t *testing.T) {
 		"lost broker": func(fake *kfake.Cluster, _ *watchedConnector) error {
 			return fake.RemoveNode(fake.LeaderFor("orders", 0))
 		},
-		"added partitions": func(_ *kfake.Cluster, c *watchedConnector) error {
-			req := &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: 3}}}
-			resp, err := c.watch.k.client.do(c.watch.k.ctx, 2, req)
-			if err != nil {
-				return err
-			}
-			return codeError(resp.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
-		},
 		"ignored topic": func(fake *kfake.Cluster, c *watchedConnector) error {
 			ctx := c.watch.k.ctx
 			return errors.Join(c.sink.Append(ctx, batchOf(&format.Topic{Name: "heartbeat"}, "a", "b")), c.sink.Commit(ctx, at(1)), c.sink.Flush(ctx), fake.DeleteTopic("heartbeat"))

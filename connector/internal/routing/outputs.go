@@ -31,6 +31,7 @@ type route struct {
 	topics []string
 	open   bool // rows may go to further topics
 	shared bool // those may be the topics of other tables
+	keyed  bool // records have a key, which selects their partition
 }
 
 // NewTopics returns the topics of a configuration.
@@ -88,6 +89,17 @@ func (x *Topics) FindOutputs(scope mark.Scope, tables []*schema.Table, topics []
 	return found
 }
 
+// FindKeyed is like FindOutputs, but returns only the outputs that mirror their table by key.
+func (x *Topics) FindKeyed(scope mark.Scope, tables []*schema.Table, topics []string) []mark.Output {
+	keyed := map[mark.Output]bool{}
+	for _, t := range tables {
+		for _, o := range scope.Outputs(t, mark.Values) {
+			keyed[o] = o.Contract != "" || x.findRoute(t).keyed
+		}
+	}
+	return slices.DeleteFunc(x.FindOutputs(scope, tables, topics), func(o mark.Output) bool { return !keyed[o] })
+}
+
 func (x *Topics) findRoute(t *schema.Table) route {
 	if x.routes[t.ID].table != t {
 		x.routes[t.ID] = x.explore(t)
@@ -98,22 +110,25 @@ func (x *Topics) findRoute(t *schema.Table) route {
 func (x *Topics) explore(t *schema.Table) route {
 	if len(x.cfg.Format.Transforms) == 0 {
 		topic, _ := x.describer.Encoder.Topic(t) // a table without a valid topic has no records
-		return route{table: t, topics: []string{topic}}
+		return route{table: t, topics: []string{topic}, keyed: x.describer.Encoder.Keyed(t)}
 	}
 	records, err := x.describer.Describe(t)
 	if err != nil {
-		return route{table: t, open: true}
+		return route{table: t, open: true, keyed: x.describer.Encoder.Keyed(t)}
 	}
 	r, failed := route{table: t}, false
 	for _, kind := range records.Kinds {
 		r.open, failed = r.open || kind.Incomplete || kind.Outbox || kind.Routes, failed || len(kind.Errors) > 0
 		for _, branch := range kind.Branches {
 			r.open, r.shared = r.open || branch.RowTopic, r.shared || branch.RowTopic && kind.Routes
+			r.keyed = r.keyed || branch.Key != nil && !branch.Key.IsNull() && (branch.Partition == nil || branch.Partition.IsNull())
 			if !slices.Contains(r.topics, branch.Topic) {
 				r.topics = append(r.topics, branch.Topic)
 			}
 		}
 	}
-	r.open = r.open || failed && len(r.topics) == 0
+	if failed && len(r.topics) == 0 {
+		r.open, r.keyed = true, x.describer.Encoder.Keyed(t)
+	}
 	return r
 }

@@ -63,3 +63,38 @@ func TestIsAuxiliary(t *testing.T) {
 		}
 	}
 }
+
+func TestTopics_FindKeyed(t *testing.T) {
+	transform := func(class string) []string {
+		return []string{"transforms", "r", "transforms.r.type", class}
+	}
+	const key, contract = "PRIMARY KEY", "{topic: public, table: d.a, key: [id], fields: [{name: id, type: string}]"
+	for name, c := range map[string]struct {
+		props      []string
+		key, topic string
+		want       int
+	}{
+		"plain":                 {nil, key, "shop.d.a", 1},
+		"another topic":         {nil, key, "shop.d.b", 0},
+		"keyless":               {nil, "", "shop.d.a", 0},
+		"custom key":            {[]string{"message.key.columns", "d.a:id"}, "", "shop.d.a", 1},
+		"unwrapped":             {transform("ExtractNewRecordState"), key, "shop.d.a", 1},
+		"keyless and unwrapped": {transform("ExtractNewRecordState"), "", "shop.d.a", 0},
+		"outbox":                {transform("EventRouter"), key, "outbox.event.order", 0},
+		"entity":                {[]string{"cdcd.contracts", contract + "}"}, key, "public", 1},
+		"stream":                {[]string{"cdcd.contracts", contract + ", kind: stream}"}, key, "public", 0},
+	} {
+		tracker, cfg := schema.New(), parseConfig(t, c.props...)
+		statement := "CREATE TABLE a (id CHAR(9) " + c.key + ", aggregatetype CHAR(9) NOT NULL, aggregateid CHAR(9) NOT NULL, payload TEXT)"
+		if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: statement}); err != nil {
+			t.Fatal(err)
+		}
+		topics, err := routing.NewTopics(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := topics.FindKeyed(scope.New(cfg), tracker.Tables(), []string{c.topic}); len(got) != c.want {
+			t.Errorf("%s: got %v, want %d outputs", name, got, c.want)
+		}
+	}
+}
