@@ -117,7 +117,12 @@ func (h fetchedBatch) lastOffset() int64 {
 	return h.baseOffset() + int64(binary.BigEndian.Uint32(h[offLastDelta:]))
 }
 func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
+func (h fetchedBatch) count() uint32      { return binary.BigEndian.Uint32(h[offCount:]) }
 func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
+
+func (h fetchedBatch) producer() producer {
+	return producer{h.producerID(), int16(binary.BigEndian.Uint16(h[offEpoch:]))}
+}
 
 // timestamp returns the timestamp of a record with the given delta.
 func (h fetchedBatch) timestamp(delta int64) int64 {
@@ -140,7 +145,7 @@ func (h fetchedBatch) isAbortMarker() bool {
 
 // forEachRecord calls f with the records of the batch that are in [from, to).
 func (h fetchedBatch) forEachRecord(from, to int64, d *decompressor, f func(record) error) error {
-	count := binary.BigEndian.Uint32(h[offCount:])
+	count := h.count()
 	if count == 0 { // compaction can leave only the batch header
 		return nil
 	}

@@ -54,18 +54,9 @@ func (c *client) newPartitionReader(topic string, m *kmsg.MetadataResponseTopic)
 	return &partitionReader{client: c, topic: topic, leader: leader}, nil
 }
 
-// lastState returns the last committed record that holds the connector's position. It searches
-// the state topic backwards in growing steps, because transaction markers, aborted records and
-// offsets removed by compaction may follow that record.
-func (l *partitionReader) lastState(ctx context.Context) (target.StateRecord, bool, error) {
-	start, end, err := l.offsetRange(ctx)
-	if err != nil {
-		return target.StateRecord{}, false, err
-	}
-	return l.lastStateIn(ctx, start, end)
-}
-
-// lastStateIn returns the last state record in the offset range [start, end).
+// lastStateIn returns the last committed state record in the offset range [start, end). It searches
+// backwards in growing steps, because transaction markers, aborted records and offsets removed by
+// compaction may follow that record.
 func (l *partitionReader) lastStateIn(ctx context.Context, start, end int64) (target.StateRecord, bool, error) {
 	for to, step := end, int64(readStep); to > start; step *= 4 {
 		from := max(start, to-step)

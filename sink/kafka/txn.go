@@ -98,7 +98,8 @@ type Transactional struct {
 	kafkaID     string
 	session     uint64
 
-	stateTopic string
+	stateTopic           string
+	stateStart, stateEnd int64 // the state topic's offsets at the takeover
 	// open is true if a Kafka transaction may be open. It needs no lock, because shutdown
 	// accesses it only after Transactional.run has returned.
 	open         bool

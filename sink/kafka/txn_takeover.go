@@ -70,7 +70,9 @@ func (t *Transactional) acquireProducer(ctx context.Context, confirm func(contex
 // lastState reads the connector's last committed position from the state topic.
 func (t *Transactional) lastState(ctx context.Context) (r target.StateRecord, found bool, err error) {
 	err = t.withStateReader(ctx, func(ctx context.Context, l *partitionReader) error {
-		r, found, err = l.lastState(ctx)
+		if t.stateStart, t.stateEnd, err = l.offsetRange(ctx); err == nil {
+			r, found, err = l.lastStateIn(ctx, t.stateStart, t.stateEnd)
+		}
 		return err
 	})
 	return r, found, err

@@ -29,11 +29,12 @@ type watch struct {
 	txn *Transactional // nil without transactions
 	cfg mark.WatchConfig
 
-	topics   map[string]*watchedTopic
-	unstored map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
-	active   bool                        // records were written, or a check has failed, since the last round
-	reports  int                         // counts the marked topics
-	resumed  bool
+	topics         map[string]*watchedTopic
+	unstored       map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
+	active         bool                        // records were written, or a check has failed, since the last round
+	reports        int                         // counts the marked topics
+	resumed        bool
+	formerProducer int64 // the connector's producer ID before the takeover, or -1
 	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
@@ -80,6 +81,8 @@ type evidence struct {
 	singleMarker bool  // the first of them follows unread after one offset
 	baseline     int64 // the high watermark at baselineTime, before any of them
 	baselineTime time.Time
+	searched     int64 // findAborted skips the partition unless the baseline exceeds this offset
+	foreign      bool  // no transaction of this connector is open before the baseline
 }
 
 func (e *evidence) acknowledgedEnd() int64 { return max(e.committed.End, e.open.End) }
@@ -94,7 +97,7 @@ func (k *Kafka) attachWatch(cfg mark.WatchConfig, txn *Transactional) *watch {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.client.probeTopicIDs.Store(txn == nil)
-	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
+	k.watch = &watch{k: k, txn: txn, cfg: cfg, formerProducer: noProducer.id, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
 	return k.watch
 }
 
@@ -245,6 +248,9 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 	p.topic.writes, p.topic.emptyAt = p.topic.writes+1, 0
 	if !p.written {
 		p.written, p.singleMarker = true, base == p.unread.End+1
+		if w.txn != nil && p.topic.loaded && p.baselineTime.IsZero() && b.sequence == 0 {
+			p.baseline, p.baselineTime = base, now
+		}
 	}
 	written := extent{End: base + int64(b.records), Producer: b.owner.id, Bytes: len(b.buf)}
 	if written.End <= p.acknowledgedEnd() { // the broker has recognized a duplicate

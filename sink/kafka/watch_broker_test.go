@@ -44,6 +44,7 @@ func TestWatch_Broker(t *testing.T) {
 			}
 			t.Run("cut", func(t *testing.T) { checkCutLogs(t, cluster) })
 			if config.TransactionVersion == 2 {
+				t.Run("unrecorded", func(t *testing.T) { checkUnrecorded(t, cluster) })
 				t.Run("restored", func(t *testing.T) { checkRestored(t, cluster) })
 			}
 		})
@@ -82,7 +83,7 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 		c.expect(t)
 	}
 	unrecorded.forgetCommit(t)
-	unrecorded.target.Timeout = 5 * time.Second
+	unrecorded.target.Timeout = 10 * time.Minute // only DescribeProducers reports it in time
 	unrecorded.start(t)
 	paused.watch.Start(nil)
 	busy.write(t, 1)
@@ -139,6 +140,43 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 		c.takeOver(t)
 		c.watch.readRecords(t.Context())
 		c.expect(t)
+	}
+}
+
+// checkUnrecorded aborts a transaction after a commit that raft lacks.
+func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
+	t.Helper()
+	prepare := func(name string) *watchedConnector {
+		c := newWatched(t, cluster.Brokers(), name, false)
+		c.takeOver(t)
+		c.write(t, 2)
+		c.forgetCommit(t)
+		c.target.BufferBytes = 4096
+		return c
+	}
+	lost, kept, classic := prepare("lost"), prepare("kept"), prepare("classic")
+	cluster.Settle(t)
+	check(t, cluster.Stop(t.Context(), 0))
+	cutBatches(t, cluster.DataDir(0), "lost", 1)
+	check(t, cluster.Resume(t.Context(), 0))
+	for c, causes := range map[*watchedConnector][]string{lost: {causeAborted}, kept: nil, classic: nil} {
+		c.target.Classic = c == classic
+		if c.takeOver(t); c == classic {
+			c.write(t, 1)
+		}
+		c.crashInTransaction(t)
+		c.target.Classic = false
+		for range 2 {
+			c.takeOver(t)
+			c.watch.checkTopics(t.Context())
+			c.watch.readBaselines(t.Context())
+			c.watch.findAborted(t.Context(), c.watch.newProbes(c.watch.needsSearch))
+			c.expect(t, causes...)
+			c.stop(t)
+		}
+	}
+	if got := len(committedRecords(t, cluster.Brokers(), "lost", 3)); got != 3 {
+		t.Errorf("topic lost has %d records, want 3", got)
 	}
 }
 

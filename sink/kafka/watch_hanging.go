@@ -208,12 +208,7 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	checkCtx, cancel := context.WithTimeout(ctx, closeTimeout/3)
 	defer cancel()
 	blocked := w.selectBlocked(checkCtx, slices.Clone(unproven))
-	w.applyProbes(unproven, func(p *watchedPartition, r *probe) string {
-		if p.stable = max(p.stable, r.offset); p.isStuck(activeRoundDelay) {
-			return causeStuck
-		}
-		return ""
-	})
+	w.reportStuck(checkCtx, unproven, activeRoundDelay)
 	w.reportEndangered(checkCtx, blocked)
 	if w.withLock(w.recordWaiting); w.reports == reports {
 		return nil

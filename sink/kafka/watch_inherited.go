@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// These checks find the transactions of earlier sessions that hang or were aborted. They need no Read ACL.
+// These checks find the transactions of earlier sessions that hang or were aborted. They also work without the Read ACL.
 
 // recordJoined notes that the coordinator has added p to a transaction after the last commit.
 func (w *watch) recordJoined(p *watchedPartition) {
@@ -32,6 +32,9 @@ func (w *watch) recordWaiting() {
 
 // recordAborting calls recordJoined for the partitions of a transaction that the takeover aborts.
 func (w *watch) recordAborting(state *kmsg.DescribeTransactionsResponseTransactionState) {
+	if state.State != "" {
+		w.formerProducer = state.ProducerID
+	}
 	if state.State != "Ongoing" && state.State != "PrepareAbort" {
 		return
 	}
@@ -70,7 +73,44 @@ func (w *watch) readBaselines(ctx context.Context) {
 // expiryMargin allows for the coordinator's search for expired transactions, which runs every 10 s.
 const expiryMargin = 20 * time.Second
 
-// isStuck reports whether a transaction of unknown outcome has blocked p since its baseline, for at least d.
-func (p *watchedPartition) isStuck(d time.Duration) bool {
-	return p.committed.End <= p.stable && p.stable < p.baseline && time.Since(p.baselineTime) >= d
+// reportStuck marks the partitions that a transaction of an earlier session still blocks. The takeover has
+// ended it, so its marker is lost. The probes have last stable offsets. If a broker does not name the
+// producer, as without the Read ACL, any transaction counts once it has lasted for timeout.
+func (w *watch) reportStuck(ctx context.Context, probes []*probe, timeout time.Duration) {
+	var stuck []*probe
+	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
+		if p.stable = max(p.stable, r.offset); p.isStuck() {
+			stuck = append(stuck, p.newProbe())
+		}
+		return ""
+	})
+	w.k.client.probeProducers(ctx, stuck)
+	for _, r := range stuck {
+		r.err = nil // the timeout applies
+	}
+	w.applyProbes(stuck, func(p *watchedPartition, r *probe) string {
+		p.foreign = r.open != nil
+		for owner, first := range r.open {
+			if first < p.baseline && w.isOwn(p, owner) {
+				p.foreign = false
+			}
+		}
+		if p.isStuck() && (r.open != nil || time.Since(p.baselineTime) >= timeout) {
+			return causeStuck
+		}
+		return ""
+	})
+}
+
+// isOwn reports whether a producer of p belongs to this session or an earlier one.
+func (w *watch) isOwn(p *watchedPartition, other producer) bool {
+	if other.id == w.k.owner.id {
+		return other.epoch <= w.k.owner.epoch // a successor may have fenced this session
+	}
+	return other.id == w.formerProducer || p.committed.Span > 0 && other.id == p.committed.Producer
+}
+
+// isStuck reports whether a transaction of unknown outcome has blocked p since its baseline.
+func (p *watchedPartition) isStuck() bool {
+	return p.committed.End <= p.stable && p.stable < p.baseline && !p.foreign
 }

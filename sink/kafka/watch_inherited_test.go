@@ -69,10 +69,36 @@ func (c *watchedConnector) forgetCommit(t *testing.T) {
 }
 
 func TestWatch_UnrecordedCommit(t *testing.T) {
+	for name, other := range map[string]producer{"own": {}, "another producer's": {id: 1}, "a successor's": {epoch: 100}} {
+		causes := map[string][]string{"own": {causeStuck}}[name]
+		runWatched(t, name, false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+			t.Helper()
+			c.forgetCommit(t)
+			hideMarker(fake, 7)
+			open := []kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
+				{ProducerID: c.watch.k.owner.id + other.id, ProducerEpoch: int32(other.epoch), CurrentTxnStartOffset: 4},
+			}
+			fake.ControlKey(int16(kmsg.DescribeProducers), func(kmsg.Request) (kmsg.Response, error, bool) {
+				return &kmsg.DescribeProducersResponse{Topics: []kmsg.DescribeProducersResponseTopic{
+					{Topic: "orders", Partitions: []kmsg.DescribeProducersResponseTopicPartition{{ActiveProducers: open}}},
+				}}, nil, true
+			})
+			c.target.Timeout = time.Minute
+			c.start(t)
+			virtual.Sleep(35 * time.Second)
+			c.expect(t, causes...)
+			virtual.Sleep(3 * time.Minute)
+			c.expect(t, causes...)
+		})
+	}
+}
+
+func TestWatch_UnrecordedCommitWithoutReadACL(t *testing.T) {
 	for _, end := range []string{"hangs", "aborted", "another producer's"} {
 		runWatched(t, end, false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
 			t.Helper()
 			c.forgetCommit(t)
+			failOrders(fake, kmsg.DescribeProducers, kerr.TopicAuthorizationFailed, -1)
 			ended := hideMarker(fake, 7)
 			c.target.Timeout = time.Minute
 			c.start(t)

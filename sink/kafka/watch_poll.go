@@ -71,6 +71,7 @@ func (w *watch) Start(topics []string) {
 		w.readBaselines(ctx)
 		w.readRecords(ctx)
 		w.Confirm(ctx)
+		w.findAborted(ctx, w.newProbes(w.needsSearch))
 		w.withLock(func() {
 			for _, name := range topics {
 				w.ensureTopic(name)
@@ -94,6 +95,10 @@ func (w *watch) checkPartitions(ctx context.Context) {
 	}
 	if len(w.newProbes((*watchedPartition).isReadable)) > 0 && w.awaitRound(ctx) {
 		w.readRecords(ctx)
+	}
+	searchable := func(p *watchedPartition) bool { return w.needsSearch(p) && p.stable >= p.baseline }
+	if len(w.newProbes(searchable)) > 0 && w.awaitRound(ctx) {
+		w.findAborted(ctx, w.newProbes(searchable))
 	}
 }
 
@@ -234,8 +239,6 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
 		p.stable = max(p.stable, r.offset)
 		switch e := p.checked; {
-		case w.txn != nil && p.isStuck(w.txn.cfg.Timeout+expiryMargin):
-			return causeStuck
 		case r.offset < e.End:
 			if p.suspect = e.End; e.Span > 0 && r.offset == e.first() && e.End == r.committed.End {
 				blocked = append(blocked, r)
@@ -247,6 +250,9 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 		}
 		return ""
 	})
+	if w.txn != nil {
+		w.reportStuck(ctx, probes, w.txn.cfg.Timeout+expiryMargin)
+	}
 	return blocked
 }
 

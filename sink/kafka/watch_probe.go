@@ -22,17 +22,19 @@ type probe struct {
 	leader            int32
 	generation        int64
 	committed, unread extent
+	baseline          int64
 
 	err     error
 	offset  int64                             // the result of ListOffsets
 	fetched *kmsg.FetchResponseTopicPartition // the result of Fetch
+	open    map[producer]int64                // the result of DescribeProducers: the first offset of each producer's open transaction
 	joined  bool                              // an open or aborting transaction includes the partition
 }
 
 func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
-		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread,
+		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, baseline: p.baseline,
 	}
 }
 
@@ -94,8 +96,8 @@ func (c *client) probeOffsets(ctx context.Context, probes []*probe, timestamp in
 	})
 }
 
-// probeRecords fetches the last batch of each probe's unread extent, with one request per leader.
-func (c *client) probeRecords(ctx context.Context, probes []*probe) {
+// probeRecords fetches the committed records that locate selects, with one request per leader.
+func (c *client) probeRecords(ctx context.Context, probes []*probe, locate func(*probe) (offset int64, maxBytes int32)) {
 	forEachLeader(ctx, probes, func(ctx context.Context, g *leaderProbes) {
 		req := kmsg.NewPtrFetchRequest()
 		req.Version, req.IsolationLevel, req.SessionEpoch, req.MaxBytes = 10, committed, -1, 2*maxUnreadBytes
@@ -103,7 +105,8 @@ func (c *client) probeRecords(ctx context.Context, probes []*probe) {
 			t := kmsg.FetchRequestTopic{Topic: name}
 			for _, r := range probes {
 				p := kmsg.NewFetchRequestTopicPartition()
-				p.Partition, p.FetchOffset, p.PartitionMaxBytes = r.index, r.unread.End-1, int32(r.unread.fetchBytes())
+				p.Partition = r.index
+				p.FetchOffset, p.PartitionMaxBytes = locate(r)
 				t.Partitions = append(t.Partitions, p)
 			}
 			req.Topics = append(req.Topics, t)
@@ -120,4 +123,39 @@ func (c *client) probeRecords(ctx context.Context, probes []*probe) {
 			}
 		}
 	})
+}
+
+// probeProducers sets the open transactions of each probe, with one request per leader.
+func (c *client) probeProducers(ctx context.Context, probes []*probe) {
+	forEachLeader(ctx, probes, func(ctx context.Context, g *leaderProbes) {
+		req := kmsg.NewPtrDescribeProducersRequest()
+		for name, probes := range g.byTopic {
+			t := kmsg.DescribeProducersRequestTopic{Topic: name}
+			for _, r := range probes {
+				t.Partitions = append(t.Partitions, r.index)
+			}
+			req.Topics = append(req.Topics, t)
+		}
+		resp, err := c.query(ctx, g.leader, req)
+		if err != nil {
+			return
+		}
+		for _, t := range resp.(*kmsg.DescribeProducersResponse).Topics {
+			for _, p := range t.Partitions {
+				if r := g.byName[topicPartition{t.Topic, p.Partition}]; r != nil && p.ErrorCode == 0 {
+					r.open, r.err = listOpen(p.ActiveProducers), nil
+				}
+			}
+		}
+	})
+}
+
+func listOpen(producers []kmsg.DescribeProducersResponseTopicPartitionActiveProducer) map[producer]int64 {
+	open := map[producer]int64{}
+	for _, p := range producers {
+		if p.CurrentTxnStartOffset >= 0 {
+			open[producer{p.ProducerID, int16(p.ProducerEpoch)}] = p.CurrentTxnStartOffset
+		}
+	}
+	return open
 }

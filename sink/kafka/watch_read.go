@@ -37,7 +37,8 @@ func (w *watch) readRecords(ctx context.Context) {
 	for size := 0; n < len(probes) && (size < maxUnreadBytes || probes[n].unread.Joined); n++ {
 		size += probes[n].unread.fetchBytes()
 	}
-	if w.k.client.probeRecords(ctx, probes[:n]); ctx.Err() != nil {
+	lastBatch := func(r *probe) (int64, int32) { return r.unread.End - 1, int32(r.unread.fetchBytes()) }
+	if w.k.client.probeRecords(ctx, probes[:n], lastBatch); ctx.Err() != nil {
 		return
 	}
 	denied := func(r *probe) bool {
@@ -76,7 +77,7 @@ func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition) (cause string
 		return "", false
 	}
 	if err := codeError(f.ErrorCode); err != nil {
-		return "", !errors.Is(err, kafkago.OffsetOutOfRange) && Classify(Write, err) != Fatal
+		return "", shouldRefetch(err)
 	}
 	for _, aborted := range f.AbortedTransactions {
 		if aborted.ProducerID == e.Producer && e.first() <= aborted.FirstOffset && aborted.FirstOffset < e.End {
@@ -90,4 +91,8 @@ func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition) (cause string
 		return causeTruncated, false
 	}
 	return "", !ok && f.LastStableOffset < e.End
+}
+
+func shouldRefetch(err error) bool {
+	return err != nil && !errors.Is(err, kafkago.OffsetOutOfRange) && Classify(Write, err) != Fatal
 }

@@ -79,6 +79,9 @@ func (w *watch) load() {
 		for i, e := range ends.Partitions {
 			p := t.ensurePartition(int32(i))
 			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
+			if e.Span > 0 {
+				p.searched = e.End + 1 // includes the marker
+			}
 		}
 	}
 }
