@@ -29,12 +29,12 @@ type watch struct {
 	txn *Transactional // nil without transactions
 	cfg mark.WatchConfig
 
-	topics         map[string]*watchedTopic
-	unstored       map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
-	active         bool                        // records were written, or a check has failed, since the last round
-	reports        int                         // counts the marked topics
-	resumed        bool
-	formerProducer int64 // the connector's producer ID before the takeover, or -1
+	topics      map[string]*watchedTopic
+	unstored    map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
+	active      bool                        // records were written, or a check has failed, since the last round
+	reports     int                         // counts the marked topics
+	resumed     bool
+	producerIDs []int64 // the connector's IDs before and after the takeover; constant after Resume
 	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
@@ -97,7 +97,7 @@ func (k *Kafka) attachWatch(cfg mark.WatchConfig, txn *Transactional) *watch {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.client.probeTopicIDs.Store(txn == nil)
-	k.watch = &watch{k: k, txn: txn, cfg: cfg, formerProducer: noProducer.id, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
+	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
 	return k.watch
 }
 

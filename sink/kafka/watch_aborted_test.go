@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"encoding/binary"
+	"strconv"
 	"testing"
 	"time"
 
@@ -69,6 +70,26 @@ func TestWatch_AbortOfUnrecordedCommit(t *testing.T) {
 			c.write(t, test.writes)
 			c.watch.Start(nil)
 			c.expectOnce(t, test.causes...)
+		})
+	}
+}
+
+func TestWatch_AbortBeforeOtherRecords(t *testing.T) {
+	for _, count := range []int{1, 20} {
+		runWatched(t, strconv.Itoa(count), false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+			t.Helper()
+			c.stop(t)
+			other := &watchedConnector{target: c.target, topic: c.topic}
+			c.target.BufferBytes, other.target.Connector = 4096, "other"
+			c.takeOver(t)
+			c.crashInTransaction(t)
+			forgeLastState(fake, c.watch.txn.stateTopic, c.watch.k.owner, 1, 1)
+			virtual.Sleep(time.Second)
+			c.takeOver(t)
+			other.takeOver(t)
+			other.write(t, count)
+			c.watch.Start(nil)
+			c.expectOnce(t, causeAborted)
 		})
 	}
 }

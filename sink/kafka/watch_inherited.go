@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,7 +34,7 @@ func (w *watch) recordWaiting() {
 // recordAborting calls recordJoined for the partitions of a transaction that the takeover aborts.
 func (w *watch) recordAborting(state *kmsg.DescribeTransactionsResponseTransactionState) {
 	if state.State != "" {
-		w.formerProducer = state.ProducerID
+		w.producerIDs = append(w.producerIDs, state.ProducerID)
 	}
 	if state.State != "Ongoing" && state.State != "PrepareAbort" {
 		return
@@ -73,6 +74,10 @@ func (w *watch) readBaselines(ctx context.Context) {
 // expiryMargin allows for the coordinator's search for expired transactions, which runs every 10 s.
 const expiryMargin = 20 * time.Second
 
+// maxForeignTime exceeds Kafka's default transaction.max.timeout.ms. A longer transaction hangs, and may
+// have a former ID of the connector.
+const maxForeignTime = 16 * time.Minute
+
 // reportStuck marks the partitions that a transaction of an earlier session still blocks. The takeover has
 // ended it, so its marker is lost. The probes have last stable offsets. If a broker does not name the
 // producer, as without the Read ACL, any transaction counts once it has lasted for timeout.
@@ -107,10 +112,10 @@ func (w *watch) isOwn(p *watchedPartition, other producer) bool {
 	if other.id == w.k.owner.id {
 		return other.epoch <= w.k.owner.epoch // a successor may have fenced this session
 	}
-	return other.id == w.formerProducer || p.committed.Span > 0 && other.id == p.committed.Producer
+	return slices.Contains(w.producerIDs, other.id) || p.committed.Span > 0 && other.id == p.committed.Producer
 }
 
 // isStuck reports whether a transaction of unknown outcome has blocked p since its baseline.
 func (p *watchedPartition) isStuck() bool {
-	return p.committed.End <= p.stable && p.stable < p.baseline && !p.foreign
+	return p.committed.End <= p.stable && p.stable < p.baseline && (!p.foreign || time.Since(p.baselineTime) > maxForeignTime)
 }

@@ -89,6 +89,8 @@ func TestWatch_UnrecordedCommit(t *testing.T) {
 			c.expect(t, causes...)
 			virtual.Sleep(3 * time.Minute)
 			c.expect(t, causes...)
+			virtual.Sleep(maxForeignTime)
+			c.expect(t, causeStuck)
 		})
 	}
 }

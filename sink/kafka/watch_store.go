@@ -91,7 +91,7 @@ func (w *watch) Resume() {
 	w.withLock(func() {
 		w.load()
 		w.reportUncompleted()
-		w.resumed = true
+		w.resumed, w.producerIDs = true, append(w.producerIDs, w.k.owner.id)
 	})
 }
 
