@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/unlogged"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -51,13 +52,17 @@ func (w *Watch) storeHorizon() {
 	w.cfg.Marks.SetNote(horizonNote, string(note))
 }
 
-// noteChange records the session's first delete or update. txn is nil for the rows that the archive omits.
+// noteChange records a delete or update. txn is nil for the rows that the archive omits.
 func (w *Watch) noteChange(txn *event.Txn) {
-	if w.sawChange {
+	var at event.Position
+	if txn != nil && txn.Foreign == "" {
+		at = event.Position{Flavor: w.horizon.Flavor, Server: w.horizon.Server, File: txn.File, Offset: txn.Pos}
+	}
+	if w.passNewParents(at); w.sawChange {
 		return
 	}
 	w.sawChange = true
-	if txn == nil || w.provisional || txn.Foreign != "" || !hasReached(event.Position{Server: w.horizon.Server, File: txn.File, Offset: txn.Pos}, w.horizon) {
+	if w.provisional || !hasReached(at, w.horizon) {
 		w.cfg.Marks.SetNote(uncheckedNote, "1")
 	}
 	if len(w.pending) == 0 {
@@ -94,16 +99,22 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	for _, r := range renames {
 		if !confirm.IsShadowName(r.From, r.To) {
 			w.markMissed(r.To)
-		} else if !w.created[r.From] && !strings.HasSuffix(r.From.Name, "_gho") { // gh-ost refuses tables with foreign keys
-			w.markMissed(r.To, r.To) // the copy may have lost a key before the stream's start
+		} else if len(renames) > 1 && w.mayLackKey(r.From) { // a swap in two statements has other marks
+			w.markMissed(r.To, r.To)
 		}
 	}
+}
+
+// mayLackKey reports whether the copy of an online schema change may have lost a key before this session.
+// gh-ost refuses tables with foreign keys.
+func (w *Watch) mayLackKey(id schema.ID) bool {
+	return !w.created[id] && !strings.HasSuffix(id.Name, "_gho") && !unlogged.KeepsConstraints(w.cfg.Marks, id)
 }
 
 // noteParent records that a statement adds a cascading key.
 func (w *Watch) noteParent(child, parent schema.ID) {
 	matters := w.needed[child] || w.isCaptured(child) || strings.HasPrefix(child.Name, "_") // a swap may capture it
-	isOther := func(e *edge) bool { return e.child != child }
+	isOther := func(e *edge) bool { return e.child != child && w.needed[e.child] }
 	if w.cfg.Logged || !matters || w.isCaptured(parent) || w.created[parent] || slices.ContainsFunc(w.graph[parent], isOther) {
 		return
 	}
@@ -112,13 +123,18 @@ func (w *Watch) noteParent(child, parent schema.ID) {
 	w.storeHorizon()
 }
 
-// checkNewAncestors is like checkReplayed for the tables whose first read followed the horizon.
-func (w *Watch) checkNewAncestors(subject schema.ID, dropped []string, renames []schema.Rename, before event.Position) {
-	if len(w.newParents) > 0 && len(w.pending) == 0 && hasReached(before, w.readAt) {
+// passNewParents restores the horizon once the stream has passed the first read of the new parents.
+func (w *Watch) passNewParents(p event.Position) {
+	if len(w.newParents) > 0 && len(w.pending) == 0 && hasReached(p, w.readAt) {
 		clear(w.newParents)
-		w.horizon = before
+		w.horizon = p
 		w.storeHorizon()
 	}
+}
+
+// checkNewAncestors is like checkReplayed for the tables whose first read followed the horizon.
+func (w *Watch) checkNewAncestors(subject schema.ID, dropped []string, renames []schema.Rename, before event.Position) {
+	w.passNewParents(before)
 	if len(w.newParents) == 0 {
 		return
 	}

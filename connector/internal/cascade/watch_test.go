@@ -138,6 +138,17 @@ func TestWatch_Replay(t *testing.T) {
 			})
 		}
 	}
+	runCase(t, "constraint dropped long after a new ancestor", func(f *fixture) {
+		f.read("p c g")
+		f.horizon = f.cfg.Start
+		f.follow("ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE")
+		f.read("untracked")
+		f.Parent(table("p"), &event.Txn{File: "f", Pos: 100})
+		f.cfg.Start, f.cfg.Server.Position = position(200), position(300)
+		f.restart()
+		f.Follow(schema.DDL{Database: "d", Statement: "ALTER TABLE g DROP CONSTRAINT positive"}, position(250), nil)
+		f.wantMarks()
+	})
 	runCase(t, "online schema change", func(f *fixture) {
 		f.read("p c g")
 		f.follow("ALTER TABLE _c_new DROP FOREIGN KEY _k")

@@ -3,6 +3,7 @@ package unlogged
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -50,6 +51,10 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 		}
 		if table, ok := strings.CutPrefix(s, "SNAPSHOT "); ok {
 			marks.CountRead(schema.ID{Database: "d", Name: table})
+			continue
+		}
+		if table, ok := strings.CutPrefix(s, "CONSTRAINTS "); ok {
+			got = append(got, strconv.FormatBool(KeepsConstraints(marks, schema.ID{Database: "d", Name: table})))
 			continue
 		}
 		if s == "RESTART" {
@@ -136,6 +141,7 @@ func TestDetector_Outputs(t *testing.T) {
 	}
 	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
 	f(swap("DROP a")+"; "+swap("ADD a INT"), "t:values")
+	f("CONSTRAINTS _t_gho; "+swap("ADD n INT; CONSTRAINTS _t_gho; ALTER TABLE _t_gho DROP FOREIGN KEY k; CONSTRAINTS _t_gho"), "false true false")
 	f(swap("MODIFY a TINYINT"), "t:values")
 	f(swap("DROP a, ADD a INT"), "t:values")
 	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -16,11 +17,19 @@ type shadow struct {
 	Version   schema.Version `json:"version"` // the definition that the changes led to
 	Origins   origins        `json:"origins"`
 	Restricts bool           `json:"restricts,omitempty"` // see [schema.RestrictsRows]
+	Relaxes   bool           `json:"relaxes,omitempty"`   // a constraint was dropped
 }
 
 const shadowPrefix = "shadow/"
 
 func shadowNote(id schema.ID) string { return shadowPrefix + id.String() }
+
+// KeepsConstraints reports whether some session has seen the creation of a copy, and none has seen it
+// lose a constraint.
+func KeepsConstraints(marks *mark.Recorder, id schema.ID) bool {
+	var c shadow
+	return json.Unmarshal([]byte(marks.Note(shadowNote(id))), &c) == nil && !c.Relaxes
+}
 
 // loadShadow returns false unless the note describes the table before the statement.
 func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
@@ -56,6 +65,8 @@ func (s *statement) alterShadow(id schema.ID) {
 		first := earlier.of(o.Name)
 		c.Origins[name] = schema.ColumnOrigin{Name: first.Name, Redefined: first.Redefined || o.Redefined}
 	}
+	_, dropped := schema.ForeignKeys(s.ddl, s.cfg.Tracker.Flavor())
+	c.Relaxes = c.Relaxes || len(dropped) > 0
 	c.Restricts = c.Restricts || schema.RestrictsRows(s.ddl, s.cfg.Tracker.Flavor())
 	s.storeShadow(id, c)
 }
