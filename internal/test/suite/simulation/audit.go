@@ -78,6 +78,9 @@ func auditTopic(w *world, topic, table string) string {
 	if w.trace.occurred("effect", lostPosition) && w.ledger.wasTouched(table, markRules()[mark.Removed].causes) {
 		marked |= extra // a new connector knows nothing of the tables that no longer exist
 	}
+	if topic != contractTopic && w.trace.occurred("option", "drops=updates") {
+		marked |= stale // a dropped key change can hide a row from the snapshot that clears the mark
+	}
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
 		auditRecords(w, topic, id, c)

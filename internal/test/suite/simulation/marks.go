@@ -31,7 +31,8 @@ func markRules() map[mark.Reason]markRule {
 	return map[mark.Reason]markRule{
 		mark.Incomplete: {lacksRows | unfinished, append([]string{
 			"added", "moved", "reloaded", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap", "statement-format",
-			"purge", "expire", "reload-replica", // a snapshot needs the binlog since its view opened
+			"purge", "expire", "reload-replica", "failover", // a snapshot needs the binlog since its view opened
+			"lose-state-topic", "switch-kafka", // a failure of the sink aborts a blocking snapshot
 		}, renames...)},
 		mark.Values:   {stale, []string{"alter-values", "alter-key", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
