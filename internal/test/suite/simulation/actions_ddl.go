@@ -50,6 +50,11 @@ func alterTable(w *world, args arguments) {
 		"index": choose(strings.Contains(definition, "`by_amount`"), "ADD INDEX by_amount (amount)", "DROP INDEX by_amount"),
 		"key":   choose(strings.Contains(definition, "PRIMARY KEY"), "ADD PRIMARY KEY (id)", "DROP PRIMARY KEY"),
 	}
+	if clauses[args[1]] == "DROP COLUMN extra" {
+		w.ledger.touch("dropped-column", table)
+	} else if args[1] == "add-column" && w.ledger.wasTouched(table, []string{"dropped-column"}) {
+		w.ledger.touch("reused-column", table)
+	}
 	runDDL(w, table, "ALTER TABLE "+table+" "+clauses[args[1]])
 }
 
