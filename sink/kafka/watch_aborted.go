@@ -56,7 +56,7 @@ func (w *watch) fetchAborted(ctx context.Context, probes []*probe) {
 	isOwn := func(a kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 		return slices.Contains(w.producerIDs, a.ProducerID)
 	}
-	for _, distance := range []int64{1, 2, 3, maxPassedOffsets} {
+	for _, distance := range []int64{1, 2, 3, 8, 32, maxPassedOffsets} {
 		earlier := map[*probe][]kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 		for _, r := range probes {
 			if r.fetched != nil {
