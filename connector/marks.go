@@ -72,7 +72,7 @@ func (s *session) trackChanges(changes []schema.Change) {
 		if !isExisting(t) {
 			t = nil
 		}
-		s.marks.SetTable(id, t)
+		s.keys.follow(id, s.marks.SetTable(id, t), t)
 	}
 }
 

@@ -51,6 +51,9 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
 				o.marks.Add(c, cause)
+				for _, output := range c.Outputs { // the repair of this mark checks the keys, and may rebuild the topic
+					o.marks.SetNote(keyNote(output), "")
+				}
 			}
 		},
 	})

@@ -54,6 +54,7 @@ type session struct {
 	translator translator
 	reader     binlogReader
 	labels     confirm.LabelQueue
+	keys       *keyChecker
 	cascades   *cascade.Watch
 	added      fallback.AddedTables
 

@@ -119,7 +119,11 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 			return nil, err
 		}
 	}
-	return r.newSession(cfg, p, *db, out, encoder), out.resume(ctx, p)
+	s := r.newSession(cfg, p, *db, out, encoder)
+	if s.keys, err = newKeyChecker(ctx, cfg.Format, s.marks); err != nil {
+		return nil, err
+	}
+	return s, out.resume(ctx, p)
 }
 
 // legacyFormat returns the record format with the key encoding of cdcd 0.2.

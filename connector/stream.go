@@ -144,7 +144,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
 		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
-		Marks: s.marks, BeforeDelivery: s.newUsedCheck(),
+		Marks: s.marks, OnPlan: s.keys.check, BeforeDelivery: s.newUsedCheck(),
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}

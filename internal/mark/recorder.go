@@ -222,20 +222,22 @@ func (r *Recorder) EndSession() {
 	clear(r.repeated)
 }
 
-// SetTable records that DDL has changed a captured name. t is nil if no table has the name now.
-func (r *Recorder) SetTable(id schema.ID, t *schema.Table) {
+// SetTable records that DDL has changed a captured name. t is nil if no table has the name now. It returns
+// the previous definition.
+func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table) {
 	if r == nil {
-		return
+		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.tables == nil {
-		return
+		return nil
 	}
-	r.tables[id] = t
+	before, r.tables[id] = r.tables[id], t
 	for _, m := range r.marksOf(id) {
 		r.refresh(m.Key)
 	}
+	return before
 }
 
 // marksOf returns the marks of some tables, without visiting the others.

@@ -279,7 +279,9 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan table
 	plan.contractOnly, plan.counters = !p.Contracts.hasChangeTopic(t.ID), &activity.Table{ID: t.ID}
 	plan.Plan, err = p.Encoder.Plan(t)
 	if err == nil {
-		p.plans[t] = plan
+		if p.plans[t] = plan; p.OnPlan != nil {
+			p.OnPlan(t)
+		}
 	} else if _, ok := errors.AsType[*contract.Violation](err); ok {
 		err = p.stopAfterDelivery(ctx, fmt.Errorf("after %s: %w", p.state.Position, err))
 	}

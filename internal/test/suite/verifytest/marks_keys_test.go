@@ -71,3 +71,18 @@ func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
 	r.verify(r.name).want(0)
 	r.AwaitMarks(r.name)
 }
+
+func TestMarks_EditedKeys(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{kafka: kafkatest.Fake(t)})
+	f.createTables("changed", "idle")
+	name := f.addConnector("a", nil)
+	f.start()
+	f.awaitCommit(name)
+	f.Kill()
+	f.Connector(name, f.properties(name, map[string]string{"key.converter.schemas.enable": "true"}))
+	f.start()
+	f.exec("DELETE FROM changed")
+	f.AwaitMarks(name, "changed values")
+	f.verify(name, "--marked").want(1, "changed extra id=1", "changed extra id=2")
+}

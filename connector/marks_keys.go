@@ -1,0 +1,138 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"strconv"
+	"strings"
+
+	"cdcd/connector/layout"
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/schema"
+	"cdcd/sink/format"
+	"cdcd/sink/printer/json"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// keyNotePrefix and an output name the note with the keyFormat of that output's last records.
+const keyNotePrefix = "key-format/"
+
+func keyNote(o mark.Output) string { return keyNotePrefix + o.String() }
+
+// keyFormat holds checksums of a topic's name and of sample keys. The zero value means unknown.
+type keyFormat struct{ topic, keys string }
+
+func (f keyFormat) String() string { return f.topic + " " + f.keys }
+
+// keyChecker marks the topics whose keys an edit of the key converter, the transforms or another property
+// has changed. It is not safe for concurrent use.
+type keyChecker struct {
+	marks      *mark.Recorder
+	transforms transform.Chain
+	records    *layout.Describer
+	converter  string // a serialized key, whose schema id is always 1
+}
+
+func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder) (*keyChecker, error) {
+	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
+		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
+	}
+	records, err := layout.New(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
+	sample, registered, _ := records.Key.Sample("topic", key) // some converters reject structs
+	return &keyChecker{marks, cfg.Transforms, records, string(sample) + registered.Text}, nil
+}
+
+// check is called before the first record of a table version.
+func (c *keyChecker) check(t *schema.Table) {
+	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
+		now := c.describe(t, o)
+		if now == (keyFormat{}) {
+			continue
+		}
+		if topic, keys, _ := strings.Cut(c.marks.Note(keyNote(o)), " "); topic == now.topic && keys != now.keys {
+			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, KeyChanged: true}, "the record keys have changed, as after an edit of the connector")
+		}
+		c.marks.SetNote(keyNote(o), now.String())
+	}
+}
+
+// follow applies DDL, which has its own marks. A definition is nil if no table has the name.
+func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
+	for _, o := range c.marks.Outputs(id, mark.Values) {
+		switch note := c.marks.Note(keyNote(o)); {
+		case note == "":
+		case after == nil:
+			c.marks.SetNote(keyNote(o), "")
+		case before != nil && len(after.Columns) > 0 && c.describe(before, o).String() == note:
+			c.marks.SetNote(keyNote(o), c.describe(after, o).String())
+		}
+	}
+}
+
+func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
+	if o.Contract != "" { // an edit cannot change its key fields
+		return keyFormat{checksum(o.Contract), checksum(c.converter)}
+	}
+	templates, err := c.records.Encoder.Templates(t)
+	if err != nil {
+		return keyFormat{}
+	}
+	row := layout.SampleRow(t, templates[0].Record)
+	branches := c.transforms.Explore(templates[0].Record, row, func([]shape.Value) error { return nil }).Branches
+	if len(branches) == 0 {
+		return keyFormat{}
+	}
+	r := branches[0]
+	if r.Key == nil || r.Key.IsNull() {
+		return keyFormat{topic: checksum(r.Topic)}
+	}
+	sample, registered, _ := c.records.Key.Sample(r.Topic, r.Key.Schema) // the encoder reports the error
+	parts := []string{c.converter, cmp.Or(registered.Text, string(sample)), printSample(r.Key, row)}
+	for _, i := range layout.Columns(r.Key) {
+		parts = append(parts, t.Columns[i].Name)
+	}
+	if r.Partition != nil && !r.Partition.IsNull() {
+		parts = append(parts, samplePartitions(t, r.Partition, row)...)
+	}
+	return keyFormat{checksum(r.Topic), checksum(parts...)}
+}
+
+// samplePartitions varies the integers and strings of a row, and returns its partitions.
+func samplePartitions(t *schema.Table, partition *shape.Node, row *shape.Row) (partitions []string) {
+	for round := range 16 {
+		for i := range t.Columns {
+			switch v, text := &row.Images[0][i], checksum(t.Columns[i].Name, strconv.Itoa(round)); v.Kind {
+			case event.Int:
+				v.Num = uint64(text[0] ^ text[1]>>2)
+			case event.String:
+				v.Bytes = []byte(text)
+			}
+		}
+		partitions = append(partitions, printSample(partition, &shape.Row{Images: row.Images, Event: row.Event, Room: new(shape.Arena)}))
+	}
+	return partitions
+}
+
+// printSample returns "" if a transform rejects the row.
+func printSample(n *shape.Node, row *shape.Row) string {
+	v, err := n.Value(row)
+	if err != nil {
+		return ""
+	}
+	write, _ := json.Converter{}.Writer("", n.Schema) // only a registry can fail
+	return string(write(nil, &v))
+}
+
+// checksum has only 16 bits, so that it cannot confirm a guess of a secret in a transform.
+func checksum(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+	return hex.EncodeToString(sum[:2])
+}
