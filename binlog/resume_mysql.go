@@ -135,6 +135,9 @@ func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
 	serverErr, _ := errors.AsType[*mysql.MyError](err)
 	switch {
 	case serverErr != nil && serverErr.Code == mysql.ER_ERROR_WHEN_EXECUTING_COMMAND:
+		if result, err := compareFileSize(ctx, v.query, v.at.File, offset); result == offsetFileGone { // it was just purged
+			return result, err
+		}
 		return offsetInvalid, nil
 	case err != nil:
 		return offsetUnknown, err
