@@ -415,8 +415,11 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 
 // recordCommit records the end of a transaction.
 func (e *Stream) recordCommit(c *event.Commit) {
-	e.lastCommit = *c
+	if p := c.Position; p.File != "" && !binlog.Reached(p.File, p.Offset, e.lastCommit.Position) {
+		e.filePos.File = "" // the previous commit came from the archive, and the server was reloaded
+	}
 	e.advanceFilePos(c.Position.File, c.Position.Offset)
+	e.lastCommit = *c
 	e.inTxn, e.split = false, false
 }
 
@@ -441,9 +444,10 @@ func (e *Stream) hasReached(p event.Position) bool {
 	return e.hasFilePos() && binlog.Reached(e.filePos.File, e.filePos.Offset, p)
 }
 
-// advanceFilePos records how far the binlog has been read.
+// advanceFilePos records how far the binlog has been read. A stream whose position has only GTIDs
+// reconnects to a reloaded server without an error, so its offsets can decrease.
 func (e *Stream) advanceFilePos(file string, offset uint64) {
-	if file != "" && (e.filePos.File == "" || binlog.ComparePlaces(file, offset, e.filePos.File, e.filePos.Offset) > 0) {
+	if file != "" && (e.lastCommit.Position.File == "" || e.filePos.File == "" || binlog.ComparePlaces(file, offset, e.filePos.File, e.filePos.Offset) > 0) {
 		e.filePos.File, e.filePos.Offset = file, offset
 	}
 }
