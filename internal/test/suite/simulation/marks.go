@@ -34,7 +34,7 @@ func markRules() map[mark.Reason]markRule {
 			"purge", "expire", "reload-replica", "failover", // a snapshot needs the binlog since its view opened
 			"lose-state-topic", "switch-kafka", // a failure of the sink aborts a blocking snapshot
 		}, renames...)},
-		mark.Values:   {stale, []string{"alter-values", "alter-key", "reused-column", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "reused-column", "swap-in-snapshot", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
 		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
@@ -68,6 +68,9 @@ func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	isChecked := key.Output.IsAll() || slices.Contains(allTables(), table)
 	if isChecked && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
+	}
+	if strings.HasPrefix(cause, "a table was replaced before a snapshot ended") { // the loaded definitions may lack the copy
+		o.ledger.touch("swap-in-snapshot", table)
 	}
 	o.ledger.grant(excuseOf(s, key))
 }
