@@ -51,3 +51,14 @@ func TestIncremental_ChunkBeforeAStatement(t *testing.T) {
 	f("the table is renamed", schema.Change{Kind: schema.Renamed, ID: other, Previous: id, Table: w.table}, 0)
 	f("another table is emptied", schema.Change{Kind: schema.Truncated, ID: other}, 5)
 }
+
+func TestRecordHeartbeat_ReloadCancelsChunks(t *testing.T) {
+	for file, want := range map[string]bool{"binlog.000001": true, "binlog.000009": false} {
+		cancelled := false
+		e := &Stream{signals: &event.Signals{}, filePos: event.Position{File: "binlog.000005", Offset: 4}, chunks: []*pendingChunk{{cancel: func() { cancelled = true }}}}
+		e.recordHeartbeat(event.Heartbeat{File: file, Offset: 4})
+		if e.filePos.File != file || cancelled != want || (len(e.chunks) == 0) != want {
+			t.Errorf("%s: got position %s and %d chunks, cancelled: %v", file, e.filePos.File, len(e.chunks), cancelled)
+		}
+	}
+}

@@ -415,10 +415,8 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 
 // recordCommit records the end of a transaction.
 func (e *Stream) recordCommit(c *event.Commit) {
-	if p := c.Position; p.File != "" && !binlog.Reached(p.File, p.Offset, e.lastCommit.Position) {
-		e.filePos.File = "" // the previous commit came from the archive, and the server was reloaded
-	}
-	e.advanceFilePos(c.Position.File, c.Position.Offset)
+	p, last := c.Position, e.lastCommit.Position
+	e.moveFilePos(p.File, p.Offset, last.File == "" || !binlog.Reached(p.File, p.Offset, last))
 	e.lastCommit = *c
 	e.inTxn, e.split = false, false
 }
@@ -429,7 +427,7 @@ func (e *Stream) recordHeartbeat(h event.Heartbeat) {
 	if e.lastCommit.Position.File != "" {
 		e.lastCommit.Position = h.Position
 	}
-	e.advanceFilePos(h.File, h.Offset)
+	e.moveFilePos(h.File, h.Offset, e.lastCommit.Position.File == "")
 	e.forgetPassedPositions()
 }
 
@@ -444,12 +442,22 @@ func (e *Stream) hasReached(p event.Position) bool {
 	return e.hasFilePos() && binlog.Reached(e.filePos.File, e.filePos.Offset, p)
 }
 
-// advanceFilePos records how far the binlog has been read. A stream whose position has only GTIDs
-// reconnects to a reloaded server without an error, so its offsets can decrease.
-func (e *Stream) advanceFilePos(file string, offset uint64) {
-	if file != "" && (e.lastCommit.Position.File == "" || e.filePos.File == "" || binlog.ComparePlaces(file, offset, e.filePos.File, e.filePos.Offset) > 0) {
-		e.filePos.File, e.filePos.Offset = file, offset
+// moveFilePos records how far the binlog has been read. The offset may decrease if the stream has resumed by
+// GTIDs alone, because the server may have been reloaded. The pending chunks are then read again.
+func (e *Stream) moveFilePos(file string, offset uint64, mayDecrease bool) {
+	if file == "" {
+		return
 	}
+	if !binlog.Reached(file, offset, e.filePos) {
+		if !mayDecrease {
+			return
+		}
+		for _, c := range e.chunks {
+			c.cancel()
+		}
+		e.chunks = nil
+	}
+	e.filePos.File, e.filePos.Offset = file, offset
 }
 
 // updateSignals replaces e.signals with a copy modified by f, and marks it for the next Commit.
