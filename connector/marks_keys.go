@@ -1,17 +1,19 @@
 package connector
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 
 	"cdcd/connector/layout"
 	"cdcd/event"
+	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/format"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/shape"
@@ -33,11 +35,13 @@ func (f keyFormat) String() string { return f.topic + " " + f.keys }
 type keyChecker struct {
 	marks      *mark.Recorder
 	transforms transform.Chain
+	contracts  []*contract.Contract
 	records    *layout.Describer
 	converter  string // a serialized key, whose schema id is always 1
 }
 
 func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder) (*keyChecker, error) {
+	contracts := cfg.Contracts
 	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
 		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
 	}
@@ -46,8 +50,8 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder)
 		return nil, err
 	}
 	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
-	sample, registered, _ := records.Key.Sample("topic", key) // some converters reject structs
-	return &keyChecker{marks, cfg.Transforms, records, string(sample) + registered.Text}, nil
+	sample, _, _ := records.Key.Sample("topic", key) // some converters reject structs
+	return &keyChecker{marks, cfg.Transforms, contracts, records, string(sample)}, nil
 }
 
 // check is called before the first record of a table version.
@@ -78,8 +82,10 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 }
 
 func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
-	if o.Contract != "" { // an edit cannot change its key fields
-		return keyFormat{checksum(o.Contract), checksum(c.converter)}
+	for _, published := range c.contracts {
+		if published.Topic == o.Contract {
+			return c.describeContract(t, published)
+		}
 	}
 	templates, err := c.records.Encoder.Templates(t)
 	if err != nil {
@@ -94,8 +100,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 	if r.Key == nil || r.Key.IsNull() {
 		return keyFormat{topic: checksum(r.Topic)}
 	}
-	sample, registered, _ := c.records.Key.Sample(r.Topic, r.Key.Schema) // the encoder reports the error
-	parts := []string{c.converter, cmp.Or(registered.Text, string(sample)), printSample(r.Key, row)}
+	parts := []string{c.sampleKey(r.Topic, r.Key.Schema), printSample(r.Key, row)}
 	for _, i := range layout.Columns(r.Key) {
 		parts = append(parts, t.Columns[i].Name)
 	}
@@ -103,6 +108,31 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
 	return keyFormat{checksum(r.Topic), checksum(parts...)}
+}
+
+func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) keyFormat {
+	source := publish.SourceOf(published, t.ID)
+	columns, err := published.Bind(source, t)
+	if err != nil {
+		return keyFormat{}
+	}
+	key, _ := c.records.Encoder.ContractSchemas(published)
+	parts := []string{c.sampleKey(published.Topic, key)}
+	for _, name := range published.Key {
+		if i := slices.IndexFunc(source.Fields, func(f contract.Field) bool { return f.Name == name }); i >= 0 && columns[i] >= 0 {
+			parts = append(parts, t.Columns[columns[i]].Name)
+		}
+	}
+	return keyFormat{checksum(published.Topic), checksum(parts...)}
+}
+
+// sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.
+func (c *keyChecker) sampleKey(topic string, key *shape.Schema) string {
+	sample, registered, _ := c.records.Key.Sample(topic, key) // the encoder reports the error
+	if registered.Text != "" {
+		return c.converter + registered.Text
+	}
+	return string(sample)
 }
 
 // samplePartitions varies the integers and strings of a row, and returns its partitions.

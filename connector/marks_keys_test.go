@@ -2,6 +2,7 @@ package connector
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -37,13 +38,13 @@ func TestKeyChecker(t *testing.T) {
 			}
 			c.check(tracker.Table(id))
 		}
-		run("CREATE TABLE t (id INT, at DATETIME(6), v INT, PRIMARY KEY (id, at))")
+		run("CREATE TABLE t (id INT, at DATETIME(6), v INT NOT NULL UNIQUE, w INT NOT NULL UNIQUE, PRIMARY KEY (id, at))")
 		if run(statement, edit...); (marks.Len() > 0) != want {
 			t.Errorf("%q %q: got the marks %v", statement, edit, marks.List())
 		}
 		return marks.Note(keyNote(mark.Output{Table: id}))
 	}
-	if got := f(false, ""); got != "1608 6bd9" {
+	if got := f(false, ""); got != "1608 2a9c" {
 		t.Errorf("the stored note has changed to %q, so an upgrade would mark every topic", got)
 	}
 	f(false, "ALTER TABLE t RENAME COLUMN id TO k")
@@ -59,4 +60,9 @@ func TestKeyChecker(t *testing.T) {
 	f(false, "ALTER TABLE t ADD n INT FIRST")
 	f(true, "", "transforms.p.partition.topic.num", "4")
 	f(true, "", "transforms.p.partition.payload.fields", "change.v")
+	const contract = "{topic: c, table: d.t, key: [k], fields: [{name: k, type: int64, from: %s}]}"
+	base = append(base[:4], "table.include.list", "d.other", "cdcd.contracts", fmt.Sprintf(contract, "v"))
+	f(false, "", "cdcd.contracts", fmt.Sprintf(contract, "[v, renamed]"), "time.precision.mode", "connect")
+	f(true, "", "cdcd.contracts", fmt.Sprintf(contract, "w"))
+	f(true, "", "key.converter.schemas.enable", "true")
 }
