@@ -66,6 +66,7 @@ func (s *session) initialize(ctx context.Context) (b *startPoint, err error) {
 	if err != nil {
 		return nil, err
 	}
+	s.out.dropped = findDropped(history)
 	for range maxLoadAttempts {
 		if b, err = s.initialStartPoint(ctx, history, requested); !errors.Is(err, load.ErrConcurrentDDL) {
 			break

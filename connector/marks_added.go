@@ -2,9 +2,12 @@ package connector
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	"cdcd/connector/config"
+	"cdcd/connector/internal/routing"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -36,6 +39,19 @@ func (r *reconfiguration) markReturned(ctx context.Context, ids []schema.ID) err
 	return err
 }
 
+// markReturnedDropped is like markReturned for the dropped tables that a new initial snapshot includes. The
+// mark of the new position covers only the others.
+func (r *reconfiguration) markReturnedDropped(ctx context.Context) error {
+	previous, err := config.ParseLists(r.recorder.Decode(r.at.previous.lists).Lists)
+	if known := err == nil; !known || r.at.snapshot == nil {
+		return nil
+	}
+	named, omitted := routing.SelectAdded(r.cfg, previous.Table, slices.Collect(maps.Keys(r.out.dropped)))
+	used, err := r.filterUsed(ctx, changeTopics(slices.Concat(named, omitted)), r.at.tracker)
+	r.out.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}, returnedCause)
+	return err
+}
+
 // markReturnedContracts is like markReturned for the contracts that the last run lacked, or read from
 // another table.
 func (r *reconfiguration) markReturnedContracts(ctx context.Context, history publish.History) error {
@@ -45,6 +61,11 @@ func (r *reconfiguration) markReturnedContracts(ctx context.Context, history pub
 		for _, t := range r.at.tracker.Tables() {
 			if publish.SourceOf(c, t.ID) != nil {
 				outputs = append(outputs, mark.Output{Table: t.ID, Contract: c.Topic})
+			}
+		}
+		for id := range r.out.dropped {
+			if outputs == nil && publish.SourceOf(c, id) != nil { // the topic keeps its rows
+				outputs = []mark.Output{{Table: id, Contract: c.Topic}}
 			}
 		}
 		if published, continues := history.Published(c); !published {

@@ -128,7 +128,7 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 			s.marks.SetNote(usedCheckNote, "due")
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), s.reconfigure(b).markReturnedDropped(ctx))
 }
 
 // A first start stores its position even if Kafka is unavailable. After usedCheckTimeout, it leaves

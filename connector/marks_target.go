@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"go.uber.org/zap"
@@ -39,6 +40,7 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 			c.Outputs = topics.FindKeyed(scope.New(cfg), tables, names)
 		default:
 			c.Outputs = topics.FindOutputs(scope.New(cfg), tables, names)
+			o.noteUnclaimed(topics, tables, names)
 		}
 		return c
 	}
@@ -57,6 +59,51 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 			}
 		},
 	})
+}
+
+// damagedNotePrefix and a topic name the note of damage that no output has claimed.
+const damagedNotePrefix = "damaged/"
+
+// noteUnclaimed remembers the damaged topics that an uncommitted configuration lacks. If the edit is
+// reverted, no other mark covers them.
+func (o *output) noteUnclaimed(topics *routing.Topics, tables []*schema.Table, names []string) {
+	if o.marks.Tables() != nil { // the start is committed
+		return
+	}
+	claimed := map[string]bool{}
+	for _, t := range tables {
+		for _, output := range o.marks.Outputs(t.ID, mark.Target) {
+			for _, name := range topics.ListFixed(t, output) {
+				claimed[name] = true
+			}
+		}
+	}
+	for _, name := range names {
+		if !claimed[name] {
+			o.marks.SetNote(damagedNotePrefix+name, "1")
+		}
+	}
+}
+
+// markUnclaimed applies the notes of noteUnclaimed to the committed configuration.
+func (s *session) markUnclaimed(ctx context.Context) error {
+	var names []string
+	for note := range s.marks.Notes(damagedNotePrefix) {
+		names = append(names, strings.TrimPrefix(note, damagedNotePrefix))
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	topics, err := routing.NewTopics(ctx, &s.cfg)
+	if err != nil {
+		return err
+	}
+	outputs := topics.FindOutputs(scope.New(&s.cfg), s.marks.Tables(), names)
+	s.marks.Add(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
+	for _, name := range names {
+		s.marks.SetNote(damagedNotePrefix+name, "")
+	}
+	return nil
 }
 
 // listTables returns the session's tables or, during the takeover, the newest stored ones. Later, a

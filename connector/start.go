@@ -182,6 +182,9 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 		}
 	}
 	s.trackTables(b)
+	if err := s.markUnclaimed(ctx); err != nil {
+		return err
+	}
 	s.memory.start.Started, s.memory.start.PositionLost = true, false
 	s.memory.instance, s.translator.instance = b.instance, b.instance
 	for _, t := range s.memory.recovered {
