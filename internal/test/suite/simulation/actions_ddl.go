@@ -51,9 +51,7 @@ func alterTable(w *world, args arguments) {
 		"key":   choose(strings.Contains(definition, "PRIMARY KEY"), "ADD PRIMARY KEY (id)", "DROP PRIMARY KEY"),
 	}
 	if clauses[args[1]] == "DROP COLUMN extra" {
-		w.ledger.touch("dropped-column", table)
-	} else if args[1] == "add-column" && w.ledger.wasTouched(table, []string{"dropped-column"}) {
-		w.ledger.touch("reused-column", table)
+		w.ledger.touch("dropped-column", table) // a later statement or a rewind adds it again
 	}
 	runDDL(w, table, "ALTER TABLE "+table+" "+clauses[args[1]])
 }

@@ -48,6 +48,9 @@ func switchKafka(w *world, args arguments) {
 		kept[stateTopic] = state
 	}
 	w.ledger.grant(excuse{source: "fault switch-kafka", defects: unfinished}) // the copy may lack the state with a signal
+	if w.cluster.raft.stored().State.N == 0 {                                 // raft was lost too
+		losePosition(w)
+	}
 	excuseUnwatched(w, "")
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, &w.network.Network, id, kept), nil

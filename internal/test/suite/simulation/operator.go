@@ -168,6 +168,9 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	if err != nil {
 		before = planner.Offsets.Raft.State
 	}
+	if planner.Offsets.Raft.Tables == 0 && planner.Offsets.Kafka.Last == nil { // an earlier choice of the first position
+		before.Position = event.Position{}
+	}
 	o.excuseMove(before.Position, e.skipped)
 	return true
 }
