@@ -155,13 +155,17 @@ func (r *rig) purgeUnreadBinlog() (reader *Node) {
 	r.Heal()
 	owner.Start()
 	r.Until(featureTimeout, "the connector reads the archive", func() bool {
+		passed := strings.HasPrefix(r.View().Connectors[r.db].Position, file+":")
 		for n, reads := range before {
 			if archiveReads(n) > reads {
 				reader = n
 			}
 		}
-		return reader != nil
+		return reader != nil || passed
 	})
+	if reader == nil { // during a move of the connector, another node had buffered the purged changes
+		return r.purgeUnreadBinlog()
+	}
 	return reader
 }
 
