@@ -42,8 +42,18 @@ func (r *reconfiguration) markReturned(ctx context.Context, ids []schema.ID) err
 // markReturnedDropped is like markReturned for the dropped tables that a new initial snapshot includes. The
 // mark of the new position covers only the others.
 func (r *reconfiguration) markReturnedDropped(ctx context.Context) error {
+	if r.at.snapshot == nil || len(r.out.dropped) == 0 {
+		return nil
+	}
+	history, err := publish.DecodeHistory(r.at.previous.contracts)
+	if err == nil && history[0].Text != r.cfg.ContractText {
+		err = r.markReturnedContracts(ctx, history)
+	}
+	if err != nil {
+		return err
+	}
 	previous, err := config.ParseLists(r.recorder.Decode(r.at.previous.lists).Lists)
-	if known := err == nil; !known || r.at.snapshot == nil {
+	if known := err == nil; !known {
 		return nil
 	}
 	named, omitted := routing.SelectAdded(r.cfg, previous.Table, slices.Collect(maps.Keys(r.out.dropped)))

@@ -52,13 +52,17 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 			if c := newCause(names, false); len(c.Outputs) > 0 {
 				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
-				o.marks.Add(c, cause)
-				for _, output := range c.Outputs { // the repair of this mark checks the keys, and may rebuild the topic
-					o.marks.SetNote(keyNote(output), "")
-				}
+				o.markDamaged(c, cause)
 			}
 		},
 	})
+}
+
+func (o *output) markDamaged(c mark.Cause, cause string) {
+	o.marks.Add(c, cause)
+	for _, output := range c.Outputs { // the repair of this mark checks the keys, and may rebuild the topic
+		o.marks.SetNote(keyNote(output), "")
+	}
 }
 
 // damagedNotePrefix and a topic name the note of damage that no output has claimed.
@@ -85,8 +89,8 @@ func (o *output) noteUnclaimed(topics *routing.Topics, tables []*schema.Table, n
 	}
 }
 
-// markUnclaimed applies the notes of noteUnclaimed to the committed configuration.
-func (s *session) markUnclaimed(ctx context.Context) error {
+// markUnclaimed applies the notes of noteUnclaimed to the configuration of a start.
+func (s *session) markUnclaimed(ctx context.Context, b *startPoint) error {
 	var names []string
 	for note := range s.marks.Notes(damagedNotePrefix) {
 		names = append(names, strings.TrimPrefix(note, damagedNotePrefix))
@@ -99,7 +103,10 @@ func (s *session) markUnclaimed(ctx context.Context) error {
 		return err
 	}
 	outputs := topics.FindOutputs(scope.New(&s.cfg), s.marks.Tables(), names)
-	s.marks.Add(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
+	s.out.markDamaged(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
+	if b.state.Split != nil { // the configuration is not committed yet
+		return nil
+	}
 	for _, name := range names {
 		s.marks.SetNote(damagedNotePrefix+name, "")
 	}

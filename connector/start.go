@@ -182,7 +182,7 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 		}
 	}
 	s.trackTables(b)
-	if err := s.markUnclaimed(ctx); err != nil {
+	if err := s.markUnclaimed(ctx, b); err != nil {
 		return err
 	}
 	s.memory.start.Started, s.memory.start.PositionLost = true, false
