@@ -56,6 +56,6 @@ const lostPosition = "lost-position"
 func losePosition(w *world) {
 	w.trace.count("effect", lostPosition)
 	w.ledger.touch(lostPosition, "")
-	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished, through: untilNextStart})
+	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished | lacksDeletes, through: untilNextStart})
 	w.ledger.hideUndo()
 }

@@ -76,8 +76,7 @@ func auditTopic(w *world, topic, table string) string {
 	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
 	verdict, marked := topicEqual, markedDefects(w, topic)
 	if w.trace.occurred("effect", lostPosition) && w.ledger.wasTouched(table, markRules()[mark.Removed].causes) {
-		// A new connector knows nothing of the tables that no longer exist.
-		w.ledger.grant(excuse{source: "fault " + lostPosition, accepted: true, defects: lacksDeletes, topic: topic})
+		marked |= extra // a new connector knows nothing of the tables that no longer exist
 	}
 	if topic != contractTopic && w.trace.occurred("option", "drops=updates") {
 		marked |= stale // a dropped key change can hide a row from the snapshot that clears the mark

@@ -69,8 +69,7 @@ type finding struct {
 
 func (e excuse) covers(f finding) bool {
 	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal) && matches(e.conditional, f.conditional)
-	inTime := !e.granted.Before(f.since) || e.source == "report "+restartWarning // it is logged once for equal conditions
-	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && inTime
+	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
 }
 
 // matches reports whether a limit is unset or equals v.
@@ -210,6 +209,9 @@ func (l *ledger) endCommands(sessionBegan time.Time) {
 	for i, e := range l.excuses {
 		if e.through == untilNextStart && !e.granted.After(sessionBegan) {
 			l.excuses[i].through = l.journal.stamp()
+			if e.source == "report "+restartWarning { // it is logged once for equal conditions
+				l.excuses[i].granted = sessionBegan
+			}
 		}
 	}
 }

@@ -34,7 +34,7 @@ func reports() []report {
 		{"cannot copy the state to raft before a response", unfinished, "", 0},
 		{"backfill cancelled by the configuration", unfinished, "tables", 0},
 		{"backfill cancelled under the old name of a renamed table", unfinished, "tables", 0},
-		{restartWarning, unfinished, "", 0},
+		{restartWarning, unfinished, "", untilNextStart},
 		{"the unfinished signal snapshots are cancelled", unfinished, "", 0},
 		{conditionsWarning, unfinished, "", 0},
 	}
