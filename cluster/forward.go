@@ -181,7 +181,7 @@ func (n *Node) serveApply(ctx context.Context, frame []byte) (nothing, error) {
 		n.configMu.Lock()
 		defer n.configMu.Unlock()
 	}
-	if err := n.checkLevel(c); err != nil {
+	if err := n.checkLevel(ctx, c); err != nil {
 		return nothing{}, err
 	}
 	return nothing{}, n.commitFrame(ctx, frame)

@@ -81,11 +81,16 @@ func (n *Node) clusterLevel() (l offsets.Level) {
 
 // checkLevel rejects a raft command that cdcd cluster finalize has not enabled yet, because
 // nodes with an older release may not support it.
-func (n *Node) checkLevel(c offsets.Command) error {
-	if need := offsets.Needs(c); need > n.clusterLevel() {
-		return levelError(need)
+func (n *Node) checkLevel(ctx context.Context, c offsets.Command) error {
+	need := offsets.Needs(c)
+	if need <= n.clusterLevel() {
+		return nil
 	}
-	return nil
+	// A former leader that has just restarted receives commands before it has applied its log.
+	if err := n.barrier(ctx); err != nil || need <= n.clusterLevel() {
+		return err
+	}
+	return levelError(need)
 }
 
 func levelError(need offsets.Level) error {

@@ -131,3 +131,11 @@ func TestMirror_RejectsOnlyTheInvalidOffset(t *testing.T) {
 		t.Errorf("got %v, want ErrLevel", err)
 	}
 }
+
+// A node that has not applied the log must not claim that the cluster has an old level.
+func TestCheckLevel_OutdatedFollower(t *testing.T) {
+	n := started(t, three(t)[:1])[0]
+	if err := n.checkLevel(soon(t), offsets.UpdateMarks{}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("got %v, want ErrNotLeader", err)
+	}
+}
