@@ -98,7 +98,7 @@ func withoutNotes(history []change) []change {
 
 // compareSequence finds the repeats, gaps and reorderings.
 func (c rowCheck) compareSequence() (findings []finding) {
-	at := 0 // the state that a consumer has
+	at, newest := 0, 0 // the state that a consumer has, and the latest one that it had
 	skipped := map[int]bool{}
 	for n, r := range c.records {
 		next := c.locate(r, at)
@@ -107,10 +107,10 @@ func (c rowCheck) compareSequence() (findings []finding) {
 			findings = append(findings, finding{defect: repeat, stamp: c.history[next].stamp})
 		}
 		// The first record also stands for the changes before the snapshot.
-		for i := at + 1; n > 0 && i < next; i++ {
+		for i := newest + 1; n > 0 && i < next; i++ {
 			skipped[i] = true
 		}
-		at = next
+		at, newest = next, max(newest, next)
 	}
 	for i, ch := range c.history {
 		isDue := skipped[i] && ch.cause != unlogged && !ch.undone && !c.isDropped(ch)

@@ -69,7 +69,8 @@ type finding struct {
 
 func (e excuse) covers(f finding) bool {
 	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal) && matches(e.conditional, f.conditional)
-	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
+	inTime := !e.granted.Before(f.since) || e.through == untilNextStart && e.source == "report "+restartWarning
+	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && inTime
 }
 
 // matches reports whether a limit is unset or equals v.
