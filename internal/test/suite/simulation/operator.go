@@ -93,7 +93,7 @@ func (o *operator) touchEdited(before, after settings) {
 			o.ledger.touch("archive-lacks", table)
 		}
 	}
-	if before["drops"] != after["drops"] || before["sources"] != after["sources"] {
+	if before["drops"] != after["drops"] || before["sources"] != after["sources"] || before["snapshot"] != after["snapshot"] {
 		o.ledger.touch("snapshot-edited", "")
 	}
 }
