@@ -56,6 +56,7 @@ const lostPosition = "lost-position"
 func losePosition(w *world) {
 	w.trace.count("effect", lostPosition)
 	w.ledger.touch(lostPosition, "")
-	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished | lacksDeletes, through: untilNextStart})
+	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished, through: untilNextStart})
+	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: lacksDeletes, removed: true, through: untilNextStart})
 	w.ledger.hideUndo()
 }

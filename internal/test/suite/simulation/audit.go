@@ -75,7 +75,8 @@ func auditRecords(w *world, topic string, id int64, c rowCheck) {
 func auditTopic(w *world, topic, table string) string {
 	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
 	verdict, marked := topicEqual, markedDefects(w, topic)
-	if w.trace.occurred("effect", lostPosition) && w.ledger.wasTouched(table, markRules()[mark.Removed].causes) {
+	removed := w.ledger.wasTouched(table, markRules()[mark.Removed].causes)
+	if w.trace.occurred("effect", lostPosition) && removed {
 		marked |= extra // a new connector knows nothing of the tables that no longer exist
 	}
 	if topic != contractTopic && w.trace.occurred("option", "drops=updates") {
@@ -96,7 +97,7 @@ func auditTopic(w *world, topic, table string) string {
 			findings = append(findings, c.compareSnapshot(o)...)
 		}
 		for _, f := range findings {
-			f.table, f.topic, f.id = table, topic, id
+			f.table, f.topic, f.id, f.removed = table, topic, id, removed
 			if source := w.ledger.findExcuse(f); source != "" {
 				w.trace.count("excuse", source)
 			} else {

@@ -45,6 +45,7 @@ type excuse struct {
 	id           int64
 	signal       string
 	conditional  bool
+	removed      bool
 	// from and through are the first and last operation. through defaults to the current one.
 	from, through stamp
 
@@ -63,14 +64,15 @@ type finding struct {
 	conditional  bool      // that snapshot has a condition
 	stamp        stamp     // the operation whose change is affected
 	last         stamp     // the later operation, if any, that committed or restored that change
+	removed      bool      // the table was truncated, dropped or renamed
 	unmarked     bool      // the topic differs from its table, and no mark in raft admits that
 	since        time.Time // only later excuses apply
 }
 
 func (e excuse) covers(f finding) bool {
 	inScope := matches(e.table, f.table) && matches(e.topic, f.topic) && matches(e.id, f.id) && matches(e.signal, f.signal) && matches(e.conditional, f.conditional)
-	inTime := !e.granted.Before(f.since) || e.through == untilNextStart && e.source == "report "+restartWarning
-	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && inTime
+	inScope = inScope && matches(e.removed, f.removed)
+	return inScope && (e.accepted || !f.unmarked) && e.defects&f.defect != 0 && e.from <= max(f.stamp, f.last) && f.stamp <= e.through && !e.granted.Before(f.since)
 }
 
 // matches reports whether a limit is unset or equals v.
@@ -210,9 +212,17 @@ func (l *ledger) endCommands(sessionBegan time.Time) {
 	for i, e := range l.excuses {
 		if e.through == untilNextStart && !e.granted.After(sessionBegan) {
 			l.excuses[i].through = l.journal.stamp()
-			if e.source == "report "+restartWarning { // it is logged once for equal conditions
-				l.excuses[i].granted = sessionBegan
-			}
+		}
+	}
+}
+
+// renewRestartWarnings is called at a restart, because that warning is logged once for equal conditions.
+func (l *ledger) renewRestartWarnings(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, e := range l.excuses {
+		if e.through == untilNextStart && e.source == "report "+restartWarning {
+			l.excuses[i].granted = now
 		}
 	}
 }
