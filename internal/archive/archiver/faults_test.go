@@ -39,6 +39,8 @@ func (f *fixture) removeSegments(skip, n int) {
 		}
 	}
 	if skip > 0 { // otherwise the next upload must detect the loss
+		f.archiver.listing.Lock() // a listing that began before the removal would cancel the request
+		defer f.archiver.listing.Unlock()
 		f.archiver.tracker.requestListing()
 	}
 }
