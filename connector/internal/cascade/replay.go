@@ -119,6 +119,7 @@ func (w *Watch) noteParent(child, parent schema.ID) {
 		return
 	}
 	w.newParents[parent] = true
+	w.need(parent) // the child may be a copy that is not needed before its swap
 	w.cfg.Marks.SetNote(uncheckedNote, "1")
 	w.storeHorizon()
 }

@@ -138,6 +138,18 @@ func TestWatch_Replay(t *testing.T) {
 			})
 		}
 	}
+	runCase(t, "ancestor that a swap adds", func(f *fixture) {
+		f.read("p c g")
+		f.horizon, f.readAt = f.cfg.Start, f.cfg.Start
+		f.follow("ALTER TABLE _c_new ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE")
+		f.created[table("_c_new")] = true
+		f.follow("RENAME TABLE c TO _c_old, _c_new TO c")
+		f.read("c>untracked untracked")
+		f.change("root")
+		f.wantMarks()
+		f.follow("ALTER TABLE untracked DROP FOREIGN KEY k")
+		f.wantMarks("c")
+	})
 	runCase(t, "constraint dropped long after a new ancestor", func(f *fixture) {
 		f.read("p c g")
 		f.horizon = f.cfg.Start
