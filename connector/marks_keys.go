@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,15 @@ func keyNote(o mark.Output) string { return keyNotePrefix + o.String() }
 type keyFormat struct{ topic, keys string }
 
 func (f keyFormat) String() string { return f.topic + " " + f.keys }
+
+// isNoted reports whether a note has f for the table t. After DDL, a note also has the previous version
+// and its format, because the stream may repeat that version's rows.
+func (f keyFormat) isNoted(note string, t *schema.Table) bool {
+	current, previous, _ := strings.Cut(note, ";")
+	number, former, _ := strings.Cut(previous, ";")
+	version, _ := strconv.ParseUint(number, 10, 64)
+	return f.String() == current || f.String() == former && t.Version <= schema.Version(version)
+}
 
 // keyChecker marks the topics whose keys an edit of the key converter, the transforms or another property
 // has changed. It is not safe for concurrent use.
@@ -57,11 +67,12 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder)
 // check is called before the first record of a table version.
 func (c *keyChecker) check(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
-		now := c.describe(t, o)
-		if now == (keyFormat{}) {
+		now, note := c.describe(t, o), c.marks.Note(keyNote(o))
+		if now == (keyFormat{}) || now.isNoted(note, t) {
 			continue
 		}
-		if topic, keys, _ := strings.Cut(c.marks.Note(keyNote(o)), " "); topic == now.topic && keys != now.keys {
+		// The repair of a damaged topic checks the keys too, and must not cause another mark.
+		if strings.HasPrefix(note, now.topic+" ") && !c.marks.Has(mark.Key{Output: o, Reason: mark.Target}) {
 			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, KeyChanged: true}, "the record keys have changed, as after an edit of the connector")
 		}
 		c.marks.SetNote(keyNote(o), now.String())
@@ -75,8 +86,26 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 		case note == "":
 		case after == nil:
 			c.marks.SetNote(keyNote(o), "")
-		case before != nil && len(after.Columns) > 0 && c.describe(before, o).String() == note:
-			c.marks.SetNote(keyNote(o), c.describe(after, o).String())
+		case before != nil && len(after.Columns) > 0:
+			if old, now := c.describe(before, o), c.describe(after, o); old != now && old.isNoted(note, before) {
+				c.marks.SetNote(keyNote(o), fmt.Sprintf("%s;%d;%s", now, before.Version, old))
+			}
+		}
+	}
+}
+
+// adopt replaces the notes with the current formats. The topics must be empty, or have a mark that also
+// covers their keys.
+func (c *keyChecker) adopt(tables []*schema.Table) {
+	notes := c.marks.Notes(keyNotePrefix)
+	for name := range notes {
+		c.marks.SetNote(name, "")
+	}
+	for _, t := range tables {
+		for _, o := range c.marks.Outputs(t.ID, mark.Values) {
+			if notes[keyNote(o)] != "" {
+				c.marks.SetNote(keyNote(o), c.describe(t, o).String())
+			}
 		}
 	}
 }

@@ -3,6 +3,7 @@ package connector
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -15,34 +16,106 @@ import (
 	"cdcd/schema"
 )
 
+// keySessions runs the key checkers of a connector with the table d.t.
+type keySessions struct {
+	t       *testing.T
+	tracker *schema.Tracker
+	marks   *mark.Recorder
+	*keyChecker
+}
+
+// newKeySessions creates the table, and writes a row.
+func newKeySessions(t *testing.T, properties ...string) *keySessions {
+	t.Helper()
+	s := &keySessions{t: t, tracker: schema.New()}
+	s.restart(properties...)
+	s.apply("CREATE TABLE t (id INT, at DATETIME(6), v INT NOT NULL UNIQUE, w INT NOT NULL UNIQUE, PRIMARY KEY (id, at))")
+	s.check(s.table())
+	return s
+}
+
+func (s *keySessions) table() *schema.Table {
+	return s.tracker.Table(schema.ID{Database: "d", Name: "t"})
+}
+
+func (s *keySessions) restart(properties ...string) {
+	plain := []string{"key.converter", "org.apache.kafka.connect.json.JsonConverter", "key.converter.schemas.enable", "false"}
+	cfg, _, err := config.Parse("shop", configtest.Shop(slices.Concat(plain, properties)...))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.marks = cmp.Or(s.marks, mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }}))
+	if s.keyChecker, err = newKeyChecker(s.t.Context(), cfg.Format, s.marks); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *keySessions) apply(statement string) {
+	before := s.table()
+	if _, err := s.tracker.Apply(schema.DDL{Database: "d", Statement: statement}); err != nil {
+		s.t.Fatal(err)
+	}
+	s.follow(s.table().ID, before, s.table())
+}
+
+// expectRow writes a row of a table version, and compares the number of marks.
+func (s *keySessions) expectRow(t *schema.Table, want int) {
+	s.t.Helper()
+	if s.check(t); s.marks.Len() != want {
+		s.t.Errorf("got the marks %v, want %d", s.marks.List(), want)
+	}
+}
+
+func TestKeyChecker_ReplayBeforeDDL(t *testing.T) {
+	const contract = "{topic: c, table: d.t, key: [k], fields: [{name: k, type: int64, from: [v, renamed]}]}"
+	properties := []string{"table.include.list", "d.other", "cdcd.contracts", contract}
+	s := newKeySessions(t, properties...)
+	before := s.table()
+	s.apply("ALTER TABLE t RENAME COLUMN v TO renamed")
+	s.expectRow(s.table(), 0)
+	s.restart(properties...)
+	s.expectRow(before, 0)
+	s.restart(append(properties, "key.converter.schemas.enable", "true")...)
+	s.expectRow(before, 1)
+}
+
+func TestKeyChecker_EditAfterRepair(t *testing.T) {
+	edit := []string{"key.converter.schemas.enable", "true"}
+	s := newKeySessions(t)
+	s.marks.Add(mark.Cause{Reason: mark.Target, Tables: []schema.ID{s.table().ID}}, "deleted")
+	s.restart(edit...)
+	s.expectRow(s.table(), 1)
+	if _, err := s.marks.Clear(t.Context(), mark.Selector{Through: math.MaxInt64}, "repair"); err != nil {
+		t.Fatal(err)
+	}
+	s.expectRow(s.table(), 0)
+	s.restart()
+	s.expectRow(s.table(), 1)
+}
+
+func TestKeyChecker_EditAfterNewPosition(t *testing.T) {
+	for want, edit := range [][]string{{"key.converter.schemas.enable", "true"}, nil} {
+		s := newKeySessions(t)
+		s.restart("key.converter.schemas.enable", "true")
+		s.adopt(s.tracker.Tables())
+		s.restart(edit...)
+		s.expectRow(s.table(), want)
+	}
+}
+
 func TestKeyChecker(t *testing.T) {
-	base := []string{"key.converter", "org.apache.kafka.connect.json.JsonConverter", "key.converter.schemas.enable", "false"}
+	var base []string
 	// f writes a row of d.t after an edit and an optional statement, and returns its note.
 	f := func(want bool, statement string, edit ...string) string {
 		t.Helper()
-		tracker, id := schema.New(), schema.ID{Database: "d", Name: "t"}
-		var marks *mark.Recorder
-		run := func(statement string, properties ...string) {
-			cfg, _, err := config.Parse("shop", configtest.Shop(slices.Concat(base, properties)...))
-			if err != nil {
-				t.Fatal(err)
-			}
-			marks = cmp.Or(marks, mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }}))
-			c, err := newKeyChecker(t.Context(), cfg.Format, marks)
-			if before := tracker.Table(id); err == nil && statement != "" {
-				_, err = tracker.Apply(schema.DDL{Database: "d", Statement: statement})
-				c.follow(id, before, tracker.Table(id))
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			c.check(tracker.Table(id))
+		s := newKeySessions(t, base...)
+		if s.restart(slices.Concat(base, edit)...); statement != "" {
+			s.apply(statement)
 		}
-		run("CREATE TABLE t (id INT, at DATETIME(6), v INT NOT NULL UNIQUE, w INT NOT NULL UNIQUE, PRIMARY KEY (id, at))")
-		if run(statement, edit...); (marks.Len() > 0) != want {
-			t.Errorf("%q %q: got the marks %v", statement, edit, marks.List())
+		if s.check(s.table()); (s.marks.Len() > 0) != want {
+			t.Errorf("%q %q: got the marks %v", statement, edit, s.marks.List())
 		}
-		return marks.Note(keyNote(mark.Output{Table: id}))
+		return s.marks.Note(keyNote(mark.Output{Table: s.table().ID}))
 	}
 	if got := f(false, ""); got != "1608 2a9c" {
 		t.Errorf("the stored note has changed to %q, so an upgrade would mark every topic", got)
@@ -61,7 +134,7 @@ func TestKeyChecker(t *testing.T) {
 	f(true, "", "transforms.p.partition.topic.num", "4")
 	f(true, "", "transforms.p.partition.payload.fields", "change.v")
 	const contract = "{topic: c, table: d.t, key: [k], fields: [{name: k, type: int64, from: %s}]}"
-	base = append(base[:4], "table.include.list", "d.other", "cdcd.contracts", fmt.Sprintf(contract, "v"))
+	base = []string{"table.include.list", "d.other", "cdcd.contracts", fmt.Sprintf(contract, "v")}
 	f(false, "", "cdcd.contracts", fmt.Sprintf(contract, "[v, renamed]"), "time.precision.mode", "connect")
 	f(true, "", "cdcd.contracts", fmt.Sprintf(contract, "w"))
 	f(true, "", "key.converter.schemas.enable", "true")

@@ -112,10 +112,8 @@ func (r *runner) flushMarks(ctx context.Context) {
 // markNewPosition marks the topics whose records precede a start at the end of the binlog.
 func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 	stored := s.plan.Stored
-	if s.plan.Action == plan.Initialize { // the topics are empty, or have a mark that also covers their keys
-		for name := range s.marks.Notes(keyNotePrefix) {
-			s.marks.SetNote(name, "")
-		}
+	if s.plan.Action == plan.Initialize {
+		s.keys.adopt(b.tracker.Tables())
 	}
 	switch {
 	case s.plan.Action != plan.Initialize:

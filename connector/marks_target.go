@@ -52,17 +52,10 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 			if c := newCause(names, false); len(c.Outputs) > 0 {
 				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
-				o.markDamaged(c, cause)
+				o.marks.Add(c, cause)
 			}
 		},
 	})
-}
-
-func (o *output) markDamaged(c mark.Cause, cause string) {
-	o.marks.Add(c, cause)
-	for _, output := range c.Outputs { // the repair of this mark checks the keys, and may rebuild the topic
-		o.marks.SetNote(keyNote(output), "")
-	}
 }
 
 // damagedNotePrefix and a topic name the note of damage that no output has claimed.
@@ -103,7 +96,7 @@ func (s *session) markUnclaimed(ctx context.Context, b *startPoint) error {
 		return err
 	}
 	outputs := topics.FindOutputs(scope.New(&s.cfg), s.marks.Tables(), names)
-	s.out.markDamaged(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
+	s.marks.Add(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
 	if b.state.Split != nil { // the configuration is not committed yet
 		return nil
 	}

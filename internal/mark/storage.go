@@ -105,6 +105,14 @@ func (s *storage) List() []Mark {
 	return s.set.List()
 }
 
+// Has reports whether a mark exists.
+func (s *storage) Has(key Key) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, ok := s.set.marks[key]
+	return ok
+}
+
 // Len returns the number of marks.
 func (s *storage) Len() int {
 	s.mu.Lock()
