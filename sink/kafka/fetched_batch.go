@@ -19,6 +19,7 @@ type record struct {
 	timestamp  int64 // in Unix milliseconds
 	key, value []byte
 	headers    []byte // encoded, with their count
+	producer   producer
 }
 
 // readBatches calls f for the committed records in [from, to) of a Fetch response, and returns
@@ -119,6 +120,7 @@ func (h fetchedBatch) lastOffset() int64 {
 func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
 func (h fetchedBatch) count() uint32      { return binary.BigEndian.Uint32(h[offCount:]) }
 func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
+func (h fetchedBatch) sequence() int32    { return int32(binary.BigEndian.Uint32(h[offSequence:])) }
 
 func (h fetchedBatch) producer() producer {
 	return producer{h.producerID(), int16(binary.BigEndian.Uint16(h[offEpoch:]))}
@@ -163,7 +165,7 @@ func (h fetchedBatch) forEachRecord(from, to int64, d *decompressor, f func(reco
 		if err != nil {
 			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 		}
-		r.offset, r.timestamp = h.baseOffset()+r.offset, h.timestamp(r.timestamp)
+		r.offset, r.timestamp, r.producer = h.baseOffset()+r.offset, h.timestamp(r.timestamp), h.producer()
 		if r.offset < from || r.offset >= to {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // writeState queues the last records of a Kafka transaction: any new table definitions and marks,
-// and the connector's position. All go to the state topic.
+// the manifest, and the connector's position. All go to the state topic.
 func (g *txnBatcher) writeState(in *interval) {
 	b := g.stateBatch()
 	add := func(key, value []byte) {
@@ -25,6 +25,7 @@ func (g *txnBatcher) writeState(in *interval) {
 	}
 	g.tables = nil
 	g.writeMarks(add)
+	g.k.watch.writeManifest(in, add)
 	key, value := g.encode(*in.state)
 	b.addPlain(key, value)
 	g.pushState(in, b)

@@ -94,14 +94,18 @@ func (t *Transactional) Tables(ctx context.Context) (tables []target.TableRecord
 // the leader for each attempt.
 func (t *Transactional) withStateReader(ctx context.Context, f func(context.Context, *partitionReader) error) error {
 	return t.retryRequest(ctx, "read state", Write, func(ctx context.Context) (bool, error) {
-		resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
-		if err != nil {
-			return true, err
-		}
-		l, err := t.k.client.newPartitionReader(t.stateTopic, &resp.Topics[0])
+		l, err := t.openStateReader(ctx)
 		if err != nil {
 			return true, err
 		}
 		return true, f(ctx, l)
 	})
+}
+
+func (t *Transactional) openStateReader(ctx context.Context) (*partitionReader, error) {
+	resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
+	if err != nil {
+		return nil, err
+	}
+	return t.k.client.newPartitionReader(t.stateTopic, &resp.Topics[0])
 }

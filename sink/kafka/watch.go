@@ -19,6 +19,7 @@ const (
 	causeAborted   = "committed records lacked their commit marker, and may have been aborted"
 	causeHanging   = "committed records lack their commit marker, and cannot be completed safely"
 	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
+	causeShort     = "a partition has lost records or the marker of a commit just before the connector's start"
 	causeKeysMoved = "partitions were added to the topic, so its keys have moved"
 )
 
@@ -39,6 +40,11 @@ type watch struct {
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
 	toComplete []*watchedPartition
+
+	durable bool   // the cluster's level allows manifests
+	scratch []byte // for writeManifest
+	// These offsets of the state topic await readManifests. After Resume, only the goroutine of Start uses them.
+	manifestsFrom, manifestsTo int64
 }
 
 type watchedTopic struct {
@@ -78,11 +84,13 @@ type evidence struct {
 
 	stable       int64 // the highest last stable offset that a check has found
 	written      bool  // this session has written records
-	singleMarker bool  // the first of them follows unread after one offset
+	firstOffset  int64 // that of the first of them
 	baseline     int64 // the high watermark at baselineTime, before any of them
 	baselineTime time.Time
 	searched     int64 // findAborted skips the partition unless the baseline exceeds this offset
 	foreign      bool  // no transaction of this connector is open before the baseline
+
+	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
 }
 
 func (e *evidence) acknowledgedEnd() int64 { return max(e.committed.End, e.open.End) }
@@ -240,6 +248,8 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 		p.topic.identity.topicOrigin = topicOrigin{} // if the topic is new, its ID must not cause a second mark
 		w.report(damage{p.topic: causeTruncated})
 		w.k.requestRefresh()
+	} else if !p.written && base < p.manifest.minEnd {
+		w.report(damage{p.topic: causeShort})
 	} else if !p.topic.stored {
 		w.storeIdentity(p.topic)
 		w.k.requestRefresh()
@@ -247,7 +257,7 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 	w.active, p.suspect, p.topic.missing = true, 0, false
 	p.topic.writes, p.topic.emptyAt = p.topic.writes+1, 0
 	if !p.written {
-		p.written, p.singleMarker = true, base == p.unread.End+1
+		p.written, p.firstOffset = true, base
 		if w.txn != nil && p.topic.loaded && p.baselineTime.IsZero() && b.sequence == 0 {
 			p.baseline, p.baselineTime = base, now
 		}

@@ -2,29 +2,23 @@ package kafka
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"sync"
-	"time"
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
 )
 
-// Raft lacks the extents of the last commits before a crash. With KIP-890, a producer epoch identifies one
-// transaction, so a batch is lost if it was aborted although the state topic has a commit of its epoch.
-
 const (
-	// maxSearchedStates is the number of offsets at the end of the state topic that readCommits covers.
-	maxSearchedStates = 2048
-	maxMarkerBytes    = 128
+	maxMarkerBytes = 128
 	// The limits for the records of other producers that fetchAborted passes.
 	maxPassedOffsets = 256
 	maxPassedBytes   = 64 << 10
 )
 
+// needsSearch reports whether a manifest lists p, and p has more offsets than raft knows.
 func (w *watch) needsSearch(p *watchedPartition) bool {
-	return p.baseline > p.searched && w.txn.protocol == (protocolV2{})
+	return p.baseline > p.searched && p.manifest != manifestEntry{} && !w.lacksManifests()
 }
 
 // findAborted marks the partitions in which the last marker before this session has aborted committed records.
@@ -32,7 +26,6 @@ func (w *watch) findAborted(ctx context.Context, probes []*probe) {
 	w.fetchAborted(ctx, probes)
 	ctx, cancel := context.WithTimeout(ctx, 2*roundTimeout) // a later round inspects the remaining partitions
 	defer cancel()
-	readCommits := sync.OnceValues(func() (map[producer]time.Time, error) { return w.readCommits(ctx) })
 	causes, budget := map[*probe]string{}, maxUnreadBytes
 	for _, r := range probes {
 		if r.err != nil {
@@ -41,13 +34,20 @@ func (w *watch) findAborted(ctx context.Context, probes []*probe) {
 		if err := codeError(r.fetched.ErrorCode); budget <= 0 || shouldRefetch(err) || err == nil && r.fetched.LastStableOffset < r.baseline {
 			r.err = kafkago.OffsetNotAvailable
 		} else {
-			causes[r], r.err = w.inspectAborted(ctx, r, &budget, readCommits)
+			causes[r], r.err = w.inspectAborted(ctx, r, &budget)
 		}
 	}
+	var denied []string
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
-		p.searched = r.baseline
+		if p.searched = r.baseline; r.manifest.minEnd > 0 && Unauthorized(codeError(r.fetched.ErrorCode)) {
+			denied = append(denied, r.topic)
+		}
 		return causes[r]
 	})
+	if len(denied) > 0 {
+		w.k.log.Warn("cannot check the last commits before a crash for aborted records; grant the Read ACL on the topics",
+			zap.Int("partitions", len(denied)), zap.String("topic", slices.Min(denied)))
+	}
 }
 
 // fetchAborted fetches the connector's last marker before each baseline. That is usually the last offset,
@@ -83,15 +83,11 @@ func (w *watch) fetchAborted(ctx context.Context, probes []*probe) {
 
 // inspectAborted reads the first batch of each aborted transaction that r has fetched, and subtracts
 // its bytes from budget.
-func (w *watch) inspectAborted(ctx context.Context, r *probe, budget *int, readCommits func() (map[producer]time.Time, error)) (cause string, _ error) {
+func (w *watch) inspectAborted(ctx context.Context, r *probe, budget *int) (cause string, _ error) {
 	// A broker exceeds maxBytes only for the first batch of a response, so each partition needs a request.
 	reader := partitionReader{client: w.k.client, topic: r.topic, partition: r.index, leader: r.leader, maxBytes: 1}
 	for _, aborted := range r.fetched.AbortedTransactions {
-		commits, err := readCommits()
-		if err != nil || len(commits) == 0 {
-			return "", err
-		}
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(commits)), func(p producer) bool { return p.id == aborted.ProducerID }) {
+		if aborted.ProducerID != r.manifest.owner.id {
 			continue
 		}
 		part, err := reader.fetch(ctx, max(aborted.FirstOffset, r.fetched.LogStartOffset), 0, uncommitted)
@@ -99,50 +95,11 @@ func (w *watch) inspectAborted(ctx context.Context, r *probe, budget *int, readC
 			return "", err
 		}
 		*budget -= len(part.RecordBatches)
-		h, _, ok := cutBatch(part.RecordBatches)
-		// The topic's last mark covers the commits before it.
-		if ok && !h.isLegacy() && h.baseOffset() == aborted.FirstOffset && commits[h.producer()].UnixMilli() >= time.UnixMicro(r.generation).UnixMilli() {
+		if h, _, ok := cutBatch(part.RecordBatches); ok && !h.isLegacy() && h.baseOffset() == aborted.FirstOffset && r.manifest.includes(h) {
 			return causeAborted, nil
 		}
 	}
 	return "", nil
-}
-
-// readCommits returns the times of the last commits before the takeover. It omits those of the classic
-// protocol, whose markers do not increment the epoch.
-func (w *watch) readCommits(ctx context.Context) (map[producer]time.Time, error) {
-	t := w.txn
-	resp, err := w.k.client.fetchMetadata(ctx, []string{t.stateTopic})
-	if err != nil {
-		return nil, err
-	}
-	reader, err := w.k.client.newPartitionReader(t.stateTopic, &resp.Topics[0])
-	if err != nil {
-		return nil, err
-	}
-	commits := map[producer]time.Time{}
-	var previous fetchedBatch
-	for from := max(t.stateStart, t.stateEnd-maxSearchedStates); from < t.stateEnd; {
-		part, err := reader.fetch(ctx, from, stateWait, uncommitted)
-		if err != nil {
-			return nil, err
-		}
-		for h, rest, ok := cutBatch(part.RecordBatches); ok && !h.isLegacy(); h, rest, ok = cutBatch(rest) {
-			if previous != nil && h.commitsEpochOf(previous) {
-				commits[previous.producer()] = time.UnixMilli(previous.timestamp(0))
-			}
-			previous = h
-		}
-		from = max(from, endOffset(part.RecordBatches))
-	}
-	return commits, nil
-}
-
-// commitsEpochOf reports whether h is a commit marker of KIP-890 that directly follows b.
-func (h fetchedBatch) commitsEpochOf(b fetchedBatch) bool {
-	next := b.producer()
-	next.epoch++
-	return b.attributes()&attrControl == 0 && h.isCommitMarker() && h.baseOffset() == b.lastOffset()+1 && h.producer() == next
 }
 
 // isCommitMarker returns false for a marker that compaction has emptied.

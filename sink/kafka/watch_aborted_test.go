@@ -1,37 +1,19 @@
 package kafka
 
 import (
-	"encoding/binary"
+	"fmt"
 	"strconv"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/internal/test/env/virtual"
 )
-
-// forgeLastState shows readCommits a state record and its marker, because kfake cannot lose a marker, and
-// writes none with a new epoch.
-func forgeLastState(fake *kfake.Cluster, topic string, owner producer, increment int16, markerType byte) {
-	var batches []byte
-	for i, attributes := range []uint16{attrTransactional, attrTransactional | attrControl} {
-		b := &batch{buf: make([]byte, headerSize), owner: owner}
-		b.addPlain([]byte{0, 0, 0, markerType}, nil)
-		b.frame(nil, attributes, nil)
-		b.stampHeader(time.Now())
-		binary.BigEndian.PutUint64(b.buf, uint64(100+i))
-		batches = append(batches, b.buf...)
-		owner.epoch += increment
-	}
-	fake.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
-		fake.KeepControl()
-		req, resp := r.(*kmsg.FetchRequest), r.ResponseKind().(*kmsg.FetchResponse)
-		resp.Topics = []kmsg.FetchResponseTopic{{Topic: topic, Partitions: []kmsg.FetchResponseTopicPartition{{RecordBatches: batches}}}}
-		return resp, nil, req.Topics[0].Topic == topic && req.IsolationLevel == uncommitted
-	})
-}
 
 // crashInTransaction ends a session whose open transaction has a record. It needs a BufferBytes of 4096.
 func (c *watchedConnector) crashInTransaction(t *testing.T) {
@@ -41,51 +23,66 @@ func (c *watchedConnector) crashInTransaction(t *testing.T) {
 	c.crash()
 }
 
-func TestWatch_AbortOfUnrecordedCommit(t *testing.T) {
-	const abort, commit = 0, 1
-	for name, test := range map[string]struct {
-		age, increment int16
-		marker         byte
-		writes         int
-		causes         []string
-	}{
-		"lost":                {0, 1, commit, 0, []string{causeAborted}},
-		"lost before a write": {0, 1, commit, 1, []string{causeAborted}},
-		"earlier commit":      {1, 1, commit, 0, nil},
-		"aborted state":       {0, 1, abort, 0, nil},
-		"classic protocol":    {0, 0, commit, 0, nil},
-	} {
-		runWatched(t, name, false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
-			t.Helper()
-			c.stop(t)
-			c.target.BufferBytes = 4096
-			c.takeOver(t)
-			c.crashInTransaction(t)
-			owner := c.watch.k.owner
-			owner.epoch -= test.age
-			forgeLastState(fake, c.watch.txn.stateTopic, owner, test.increment, test.marker)
-			virtual.Sleep(time.Second)
-			c.target.BufferBytes = 0
-			c.takeOver(t)
-			c.write(t, test.writes)
-			c.watch.Start(nil)
-			c.expectOnce(t, test.causes...)
-		})
+// commitAndCrash aborts a transaction after a commit that raft lacks, and begins the next session. If lost
+// is true, the manifest includes the aborted record, because kfake cannot lose a marker.
+func (c *watchedConnector) commitAndCrash(t *testing.T, lost bool) {
+	t.Helper()
+	c.stop(t)
+	c.target.BufferBytes = 4096
+	c.takeOver(t)
+	c.commit(t)
+	c.crashInTransaction(t)
+	aborted := c.watch.k.owner
+	virtual.Sleep(time.Second)
+	c.target.BufferBytes = 0
+	c.takeOver(t)
+	c.watch.readManifests(t.Context())
+	if e := &c.watch.topics[c.topic.Name].partitions[0].manifest; lost {
+		e.owner = aborted
+		e.sequence++
 	}
+}
+
+func TestWatch_AbortOfUnrecordedCommit(t *testing.T) {
+	for _, classic := range []bool{false, true} {
+		for lost, causes := range map[bool][]string{false: nil, true: {causeAborted}} {
+			for writes := range 2 {
+				runWatched(t, fmt.Sprintf("classic=%t/lost=%t/writes=%d", classic, lost, writes), false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+					t.Helper()
+					c.target.Classic = classic
+					c.commitAndCrash(t, lost)
+					c.write(t, writes)
+					c.watch.Start(nil)
+					c.expectOnce(t, causes...)
+				})
+			}
+		}
+	}
+}
+
+func TestWatch_WarnsOfUncheckedCommit(t *testing.T) {
+	runWatched(t, "no Read ACL", false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		core, logs := observer.New(zap.WarnLevel)
+		c.target.Logger = zap.New(core)
+		failOrders(fake, kmsg.Fetch, kerr.TopicAuthorizationFailed, -1)
+		c.commitAndCrash(t, false)
+		c.write(t, 1)
+		c.watch.Start(nil)
+		c.expectOnce(t)
+		if n := logs.FilterMessageSnippet("grant the Read ACL").Len(); n != 1 {
+			t.Errorf("got %d warnings, want 1", n)
+		}
+	})
 }
 
 func TestWatch_AbortBeforeOtherRecords(t *testing.T) {
 	for _, count := range []int{1, 20} {
-		runWatched(t, strconv.Itoa(count), false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		runWatched(t, strconv.Itoa(count), false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
 			t.Helper()
-			c.stop(t)
 			other := &watchedConnector{target: c.target, topic: c.topic}
-			c.target.BufferBytes, other.target.Connector = 4096, "other"
-			c.takeOver(t)
-			c.crashInTransaction(t)
-			forgeLastState(fake, c.watch.txn.stateTopic, c.watch.k.owner, 1, 1)
-			virtual.Sleep(time.Second)
-			c.takeOver(t)
+			other.target.Connector = "other"
+			c.commitAndCrash(t, true)
 			other.takeOver(t)
 			other.write(t, count)
 			c.watch.Start(nil)

@@ -43,8 +43,8 @@ func TestWatch_Broker(t *testing.T) {
 				t.Skip("needs the broker's files; set CDCD_TEST_DOCKER=0")
 			}
 			t.Run("cut", func(t *testing.T) { checkCutLogs(t, cluster) })
+			t.Run("unrecorded", func(t *testing.T) { checkUnrecorded(t, cluster) })
 			if config.TransactionVersion == 2 {
-				t.Run("unrecorded", func(t *testing.T) { checkUnrecorded(t, cluster) })
 				t.Run("restored", func(t *testing.T) { checkRestored(t, cluster) })
 			}
 		})
@@ -84,7 +84,7 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 	}
 	unrecorded.forgetCommit(t)
 	unrecorded.target.Timeout = 10 * time.Minute // only DescribeProducers reports it in time
-	unrecorded.start(t)
+	unrecorded.startWithoutManifests(t)
 	paused.watch.Start(nil)
 	busy.write(t, 1)
 	refilled.write(t, 3)
@@ -143,40 +143,56 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 	}
 }
 
-// checkUnrecorded aborts a transaction after a commit that raft lacks.
+// checkUnrecorded cuts a commit that raft lacks, as after a power failure.
 func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 	t.Helper()
-	prepare := func(name string) *watchedConnector {
-		c := newWatched(t, cluster.Brokers(), name, false)
-		c.takeOver(t)
-		c.write(t, 2)
-		c.forgetCommit(t)
-		c.target.BufferBytes = 4096
-		return c
+	tests := []struct {
+		name    string
+		cut     int  // the last batches of the partition: the marker, then the records
+		aborts  bool // a transaction is open at the crash
+		causes  []string
+		records int
+		c       *watchedConnector
+	}{
+		{name: "kept", records: 6},
+		{name: "kept-abort", aborts: true, records: 6},
+		{name: "marker", cut: 1, causes: []string{causeShort}, records: 3},
+		{name: "marker-abort", cut: 1, aborts: true, causes: []string{causeAborted}, records: 3},
+		{name: "records", cut: 2, causes: []string{causeShort}, records: 3},
+		{name: "records-abort", cut: 2, aborts: true, causes: []string{causeShort}, records: 3},
 	}
-	lost, kept, classic := prepare("lost"), prepare("kept"), prepare("classic")
+	for i := range tests {
+		c := newWatched(t, cluster.Brokers(), "unrecorded-"+tests[i].name, false)
+		tests[i].c, c.target.BufferBytes = c, 4096
+		c.takeOver(t)
+		c.write(t, 1)
+		c.commit(t)
+		c.crash()
+	}
 	cluster.Settle(t)
 	check(t, cluster.Stop(t.Context(), 0))
-	cutBatches(t, cluster.DataDir(0), "lost", 1)
-	check(t, cluster.Resume(t.Context(), 0))
-	for c, causes := range map[*watchedConnector][]string{lost: {causeAborted}, kept: nil, classic: nil} {
-		c.target.Classic = c == classic
-		if c.takeOver(t); c == classic {
-			c.write(t, 1)
+	for _, test := range tests {
+		if test.cut > 0 {
+			cutBatches(t, cluster.DataDir(0), test.c.topic.Name, test.cut)
 		}
-		c.crashInTransaction(t)
-		c.target.Classic = false
+	}
+	check(t, cluster.Resume(t.Context(), 0))
+	for _, test := range tests {
+		c := test.c
+		if test.aborts {
+			c.takeOver(t)
+			c.crashInTransaction(t)
+		}
 		for range 2 {
 			c.takeOver(t)
 			c.watch.checkTopics(t.Context())
-			c.watch.readBaselines(t.Context())
-			c.watch.findAborted(t.Context(), c.watch.newProbes(c.watch.needsSearch))
-			c.expect(t, causes...)
+			c.watch.checkInherited(t.Context())
+			c.expect(t, test.causes...)
 			c.stop(t)
 		}
-	}
-	if got := len(committedRecords(t, cluster.Brokers(), "lost", 3)); got != 3 {
-		t.Errorf("topic lost has %d records, want 3", got)
+		if got := len(committedRecords(t, cluster.Brokers(), c.topic.Name, test.records)); got != test.records {
+			t.Errorf("topic %s has %d records, want %d", c.topic.Name, got, test.records)
+		}
 	}
 }
 

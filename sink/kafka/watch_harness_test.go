@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"go.uber.org/zap"
@@ -24,6 +25,8 @@ type watchedConnector struct {
 	watch    *watch
 	recorder *mark.Recorder
 
+	unfinalized atomic.Bool
+
 	mu     sync.Mutex
 	stored mark.Set
 	causes []string
@@ -36,7 +39,7 @@ func newWatched(t *testing.T, brokers []string, name string, atLeastOnce bool) *
 	return &watchedConnector{target: Target{TxnConfig: cfg, AtLeastOnce: atLeastOnce}, topic: &format.Topic{Name: name}}
 }
 
-func (*watchedConnector) StoresMarks() bool { return true }
+func (c *watchedConnector) StoresMarks() bool { return !c.unfinalized.Load() }
 
 func (c *watchedConnector) LoadMarks(context.Context) (mark.Set, error) {
 	c.mu.Lock()
@@ -112,13 +115,20 @@ func (c *watchedConnector) mirror(t *testing.T) {
 	check(t, c.recorder.FlushEnds(t.Context(), c.watch.PendingEnds))
 }
 
+// commit commits three records, and does not store their offsets.
+func (c *watchedConnector) commit(t *testing.T) {
+	t.Helper()
+	check(t, c.sink.Append(t.Context(), batchOf(c.topic, "a", "1", "b", "2", "c", "3")))
+	check(t, c.recorder.Sync(t.Context()))
+	check(t, c.sink.Commit(t.Context(), at(1)))
+	check(t, c.sink.Flush(t.Context()))
+}
+
 // write commits n transactions of three records.
 func (c *watchedConnector) write(t *testing.T, n int) {
 	t.Helper()
 	for range n {
-		check(t, c.sink.Append(t.Context(), batchOf(c.topic, "a", "1", "b", "2", "c", "3")))
-		check(t, c.sink.Commit(t.Context(), at(1)))
-		check(t, c.sink.Flush(t.Context()))
+		c.commit(t)
 		c.mirror(t)
 	}
 }

@@ -48,7 +48,7 @@ func (w *watch) recordAborting(state *kmsg.DescribeTransactionsResponseTransacti
 // countMarkers replaces inspectFetched if the fetch was denied. If a commit and an abort have left only one
 // marker, it may be that of the abort.
 func (p *watchedPartition) countMarkers(stable int64) (cause string, again bool) {
-	if p.unread.Joined && (p.singleMarker || stable == p.unread.End+1) {
+	if p.unread.Joined && (p.firstOffset == p.unread.End+1 || stable == p.unread.End+1) {
 		return causeAborted, false
 	}
 	return "", p.unread.Joined && stable < p.unread.End

@@ -68,6 +68,14 @@ func (c *watchedConnector) forgetCommit(t *testing.T) {
 	c.stop(t)
 }
 
+// startWithoutManifests begins a session as if compaction had removed them.
+func (c *watchedConnector) startWithoutManifests(t *testing.T) {
+	t.Helper()
+	c.takeOver(t)
+	c.watch.manifestsFrom = c.watch.manifestsTo
+	c.watch.Start(nil)
+}
+
 func TestWatch_UnrecordedCommit(t *testing.T) {
 	for name, other := range map[string]producer{"own": {}, "another producer's": {id: 1}, "a successor's": {epoch: 100}} {
 		causes := map[string][]string{"own": {causeStuck}}[name]
@@ -84,7 +92,7 @@ func TestWatch_UnrecordedCommit(t *testing.T) {
 				}}, nil, true
 			})
 			c.target.Timeout = time.Minute
-			c.start(t)
+			c.startWithoutManifests(t)
 			virtual.Sleep(35 * time.Second)
 			c.expect(t, causes...)
 			virtual.Sleep(3 * time.Minute)
@@ -103,7 +111,7 @@ func TestWatch_UnrecordedCommitWithoutReadACL(t *testing.T) {
 			failOrders(fake, kmsg.DescribeProducers, kerr.TopicAuthorizationFailed, -1)
 			ended := hideMarker(fake, 7)
 			c.target.Timeout = time.Minute
-			c.start(t)
+			c.startWithoutManifests(t)
 			virtual.Sleep(70 * time.Second)
 			c.expect(t)
 			causes := []string{causeStuck}

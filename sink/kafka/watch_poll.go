@@ -68,10 +68,7 @@ func (w *watch) Confirm(ctx context.Context) {
 func (w *watch) Start(topics []string) {
 	w.k.spawn(func() {
 		ctx := w.k.ctx
-		w.readBaselines(ctx)
-		w.readRecords(ctx)
-		w.Confirm(ctx)
-		w.findAborted(ctx, w.newProbes(w.needsSearch))
+		w.checkInherited(ctx)
 		w.withLock(func() {
 			for _, name := range topics {
 				w.ensureTopic(name)
@@ -85,7 +82,21 @@ func (w *watch) Start(topics []string) {
 	})
 }
 
+// checkInherited inspects what earlier sessions have committed. checkPartitions repeats the steps that fail.
+func (w *watch) checkInherited(ctx context.Context) {
+	w.readBaselines(ctx)
+	w.readRecords(ctx)
+	w.readManifests(ctx)
+	w.Confirm(ctx)
+	w.findAborted(ctx, w.newProbes(w.needsSearch))
+}
+
 func (w *watch) checkPartitions(ctx context.Context) {
+	if w.lacksManifests() {
+		if w.readManifests(ctx); !w.awaitRound(ctx) {
+			return
+		}
+	}
 	if w.confirmTruncated(ctx) {
 		return
 	}
@@ -106,6 +117,7 @@ func (w *watch) checkPartitions(ctx context.Context) {
 func (w *watch) awaitRound(ctx context.Context) bool {
 	flushCtx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
+	w.updateDurable()
 	w.withLock(w.recordWaiting)
 	overdue := time.Now().Add(-activeRoundDelay / 2)
 	// The next round retries, and the session reports an unavailable raft cluster.
@@ -248,6 +260,7 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 			w.storeIdentity(p.topic)
 			w.setCommitted(p, extent{End: r.offset}, time.Now())
 		}
+		p.suspectShort(r.offset)
 		return ""
 	})
 	if w.txn != nil {
@@ -266,10 +279,13 @@ func (w *watch) confirmTruncated(ctx context.Context) bool {
 	})
 	w.k.client.probeOffsets(ctx, probes, latest, uncommitted)
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
-		if r.offset < ends[p] {
-			return causeTruncated
+		switch {
+		case r.offset >= ends[p]:
+			return ""
+		case r.offset >= p.checked.End && ends[p] == p.manifest.minEnd:
+			return causeShort
 		}
-		return ""
+		return causeTruncated
 	})
 	return len(probes) > 0
 }

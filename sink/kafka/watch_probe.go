@@ -23,6 +23,7 @@ type probe struct {
 	generation         int64
 	committed, unread  extent
 	baseline, searched int64
+	manifest           manifestEntry
 
 	err     error
 	offset  int64                             // the result of ListOffsets
@@ -35,6 +36,7 @@ func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
 		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, baseline: p.baseline, searched: p.searched,
+		manifest: p.manifest,
 	}
 }
 

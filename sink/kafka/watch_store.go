@@ -55,6 +55,9 @@ type extent struct {
 
 func (e extent) first() int64 { return e.End - e.Span }
 
+// next returns the offset after the records and their commit marker, if they have one.
+func (e extent) next() int64 { return e.End + min(e.Span, 1) }
+
 // load replaces the evidence with that in the recorder. It ignores an invalid entry, which the topic's
 // next record replaces.
 func (w *watch) load() {
@@ -80,7 +83,7 @@ func (w *watch) load() {
 			p := t.ensurePartition(int32(i))
 			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
 			if e.Span > 0 {
-				p.searched = e.End + 1 // includes the marker
+				p.searched = e.next()
 			}
 		}
 	}
@@ -88,6 +91,10 @@ func (w *watch) load() {
 
 // Resume implements [mark.Watch].
 func (w *watch) Resume() {
+	if t := w.txn; t != nil {
+		w.manifestsFrom, w.manifestsTo = max(t.stateStart, t.stateEnd-maxManifestOffsets), t.stateEnd
+	}
+	w.updateDurable()
 	w.withLock(func() {
 		w.load()
 		w.reportUncompleted()
