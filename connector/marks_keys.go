@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"cdcd/connector/layout"
 	"cdcd/event"
@@ -26,12 +27,15 @@ const keyNotePrefix = "key-format/"
 
 func keyNote(o mark.Output) string { return keyNotePrefix + o.String() }
 
+// damagedKeyNote names a flag: the output's topic was damaged, and has received no record since.
+func damagedKeyNote(o mark.Output) string { return "key-damaged/" + o.String() }
+
 // keyFormat holds checksums of a topic's name and of sample keys. The zero value means unknown.
 type keyFormat struct{ topic, keys string }
 
 func (f keyFormat) String() string { return f.topic + " " + f.keys }
 
-// isNoted reports whether a note has f for the table t. After DDL, a note also has the previous version
+// isNoted reports whether a note contains f for the table t. After DDL, a note also stores the previous version
 // and its format, because the stream may repeat that version's rows.
 func (f keyFormat) isNoted(note string, t *schema.Table) bool {
 	current, previous, _ := strings.Cut(note, ";")
@@ -48,6 +52,8 @@ type keyChecker struct {
 	contracts  []*contract.Contract
 	records    *layout.Describer
 	converter  string // a serialized key, whose schema id is always 1
+
+	checked sync.Map // the outputs that check has seen; any goroutine may read it
 }
 
 func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder) (*keyChecker, error) {
@@ -61,21 +67,38 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder)
 	}
 	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
 	sample, _, _ := records.Key.Sample("topic", key) // some converters reject structs
-	return &keyChecker{marks, cfg.Transforms, contracts, records, string(sample)}, nil
+	return &keyChecker{marks: marks, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
 }
 
 // check is called before the first record of a table version.
 func (c *keyChecker) check(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
+		// The repair of a damaged topic checks the keys too, and must not cause another mark.
+		awaitsRepair := c.marks.Note(damagedKeyNote(o)) != "" && c.marks.Has(mark.Key{Output: o, Reason: mark.Target})
+		c.checked.Store(o, true)
+		c.marks.SetNote(damagedKeyNote(o), "")
 		now, note := c.describe(t, o), c.marks.Note(keyNote(o))
 		if now == (keyFormat{}) || now.isNoted(note, t) {
 			continue
 		}
-		// The repair of a damaged topic checks the keys too, and must not cause another mark.
-		if strings.HasPrefix(note, now.topic+" ") && !c.marks.Has(mark.Key{Output: o, Reason: mark.Target}) {
+		if strings.HasPrefix(note, now.topic+" ") && !awaitsRepair {
 			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, KeyChanged: true}, "the record keys have changed, as after an edit of the connector")
 		}
 		c.marks.SetNote(keyNote(o), now.String())
+	}
+}
+
+// noteDamagedKeys sets damagedKeyNote, unless the session already writes to the output. c may be nil.
+func noteDamagedKeys(marks *mark.Recorder, c *keyChecker, outputs []mark.Output) {
+	for _, o := range outputs {
+		if c != nil {
+			if _, writes := c.checked.Load(o); writes {
+				continue
+			}
+		}
+		if marks.Note(keyNote(o)) != "" {
+			marks.SetNote(damagedKeyNote(o), "1")
+		}
 	}
 }
 
@@ -86,6 +109,7 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 		case note == "":
 		case after == nil:
 			c.marks.SetNote(keyNote(o), "")
+			c.marks.SetNote(damagedKeyNote(o), "")
 		case before != nil && len(after.Columns) > 0:
 			if old, now := c.describe(before, o), c.describe(after, o); old != now && old.isNoted(note, before) {
 				c.marks.SetNote(keyNote(o), fmt.Sprintf("%s;%d;%s", now, before.Version, old))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -79,18 +80,35 @@ func TestKeyChecker_ReplayBeforeDDL(t *testing.T) {
 	s.expectRow(before, 1)
 }
 
-func TestKeyChecker_EditAfterRepair(t *testing.T) {
-	edit := []string{"key.converter.schemas.enable", "true"}
-	s := newKeySessions(t)
-	s.marks.Add(mark.Cause{Reason: mark.Target, Tables: []schema.ID{s.table().ID}}, "deleted")
-	s.restart(edit...)
-	s.expectRow(s.table(), 1)
-	if _, err := s.marks.Clear(t.Context(), mark.Selector{Through: math.MaxInt64}, "repair"); err != nil {
-		t.Fatal(err)
+// Only the first row after damage and an edit sets no mark, because a repair may publish it.
+func TestKeyChecker_EditAroundDamage(t *testing.T) {
+	for steps, want := range map[string]int{
+		"restart damage edit": 1, "edit damage": 1, "restart damage row edit": 2, "damage edit": 2,
+		"damage clear edit": 1, "restart damage clear edit": 1, "edit damage row clear restart": 1,
+	} {
+		t.Run(steps, func(t *testing.T) {
+			s := newKeySessions(t)
+			for step := range strings.FieldsSeq(steps) {
+				switch step {
+				case "restart":
+					s.restart()
+				case "edit":
+					s.restart("key.converter.schemas.enable", "true")
+				case "row":
+					s.check(s.table())
+				case "damage":
+					o := &output{marks: s.marks}
+					o.keys.Store(s.keyChecker)
+					o.markDamaged(mark.Cause{Reason: mark.Target, Outputs: []mark.Output{{Table: s.table().ID}}}, "deleted")
+				case "clear":
+					if _, err := s.marks.Clear(t.Context(), mark.Selector{Through: math.MaxInt64}, "repair"); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			s.expectRow(s.table(), want)
+		})
 	}
-	s.expectRow(s.table(), 0)
-	s.restart()
-	s.expectRow(s.table(), 1)
 }
 
 func TestKeyChecker_EditAfterNewPosition(t *testing.T) {

@@ -52,10 +52,15 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 			if c := newCause(names, false); len(c.Outputs) > 0 {
 				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
-				o.marks.Add(c, cause)
+				o.markDamaged(c, cause)
 			}
 		},
 	})
+}
+
+func (o *output) markDamaged(c mark.Cause, cause string) {
+	o.marks.Add(c, cause)
+	noteDamagedKeys(o.marks, o.keys.Load(), c.Outputs)
 }
 
 // damagedNotePrefix and a topic name the note of damage that no output has claimed.
@@ -96,7 +101,7 @@ func (s *session) markUnclaimed(ctx context.Context, b *startPoint) error {
 		return err
 	}
 	outputs := topics.FindOutputs(scope.New(&s.cfg), s.marks.Tables(), names)
-	s.marks.Add(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
+	s.out.markDamaged(mark.Cause{Reason: mark.Target, Outputs: outputs}, "the topic lost records before the connector's last start")
 	if b.state.Split != nil { // the configuration is not committed yet
 		return nil
 	}

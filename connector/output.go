@@ -29,9 +29,10 @@ type output struct {
 	guarantee plan.Guarantee
 	store     Store
 	marks     *mark.Recorder
-	backup    mark.Backup    // the sink inside sink, if it keeps a copy of the marks
-	watchable mark.Watchable // the sink inside sink, if it can detect lost records
-	watch     mark.Watch     // nil if watchable is
+	backup    mark.Backup                // the sink inside sink, if it keeps a copy of the marks
+	watchable mark.Watchable             // the sink inside sink, if it can detect lost records
+	watch     mark.Watch                 // nil if watchable is
+	keys      atomic.Pointer[keyChecker] // the session's; nil during the takeover
 	sealer    conditions.Sealer
 	log       *zap.Logger
 

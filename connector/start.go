@@ -123,6 +123,7 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 	if s.keys, err = newKeyChecker(ctx, cfg.Format, s.marks); err != nil {
 		return nil, err
 	}
+	out.keys.Store(s.keys)
 	return s, out.resume(ctx, p)
 }
 
