@@ -241,6 +241,9 @@ func stored(t testing.TB, kafka *kafkatest.Cluster, name string) (out topic) {
 			out.State = parsed(t, stated(t, r.Value))
 			continue
 		}
+		if !strings.HasPrefix(string(r.Key), "table/") {
+			continue
+		}
 		var one table
 		if _, err := fmt.Sscanf(string(r.Key), "table/%d/", &one.Version); err != nil {
 			t.Fatal(err)
