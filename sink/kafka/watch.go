@@ -41,8 +41,8 @@ type watch struct {
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
 	toComplete []*watchedPartition
 
-	durable bool   // the cluster's level allows manifests
-	scratch []byte // for writeManifest
+	writesManifests bool   // the cluster's level allows them
+	scratch         []byte // for writeManifest
 	// These offsets of the state topic await readManifests. After Resume, only the goroutine of Start uses them.
 	manifestsFrom, manifestsTo int64
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // Raft lacks the extents of the last commits before a crash, and a transaction cannot contain its own,
-// because only the acknowledgements reveal them. It contains a manifest instead, with what is known earlier.
+// because only the acknowledgements reveal them. It contains a manifest with predictions instead.
 
 const (
 	// manifestKey is the key of the manifests in the state topic. A value is a sequence of entries.
@@ -23,8 +23,8 @@ const (
 type manifestEntry struct {
 	fingerprint uint64
 	index       int32
-	// minEnd is the lowest possible offset after the commit marker. Records that the session does not know
-	// of, such as those of other producers, make the real one higher.
+	// minEnd is the lowest offset after the commit marker, unless Kafka loses a record or a marker. Records
+	// that the session does not know of, such as those of other producers, make the real one higher.
 	minEnd   int64
 	sequence int32    // exceeds the sequence numbers of the transaction's records
 	owner    producer // that of the manifest's batch; not stored in the entry
@@ -66,15 +66,15 @@ func (t *watchedTopic) fingerprint() uint64 {
 	return h.Sum64() ^ uint64(t.identity.Generation)
 }
 
-// updateDurable reads the cluster's level without Kafka.mu, so that commits never wait for raft's lock.
-func (w *watch) updateDurable() {
+// readLevel reads the cluster's level without Kafka.mu, so that commits never wait for raft's lock.
+func (w *watch) readLevel() {
 	durable := w.cfg.Recorder.IsDurable()
-	w.withLock(func() { w.durable = durable })
+	w.withLock(func() { w.writesManifests = durable })
 }
 
 // writeManifest passes the manifest of a transaction that has just been closed to add. w may be nil.
 func (w *watch) writeManifest(in *interval, add func(key, value []byte)) {
-	if w == nil || !w.durable {
+	if w == nil || !w.writesManifests {
 		return
 	}
 	value := w.scratch[:0]
@@ -156,7 +156,7 @@ func applyManifest(r record, topics map[uint64]*watchedTopic) {
 			continue
 		}
 		p := t.ensurePartition(e.index)
-		if e.minEnd <= p.searched+1 { // raft has this commit; minEnd is one too high if it completed a hanging one
+		if e.minEnd <= p.searched+1 { // raft stores this commit; minEnd is one too high if it completed a hanging one
 			e.minEnd = 0
 		}
 		e.owner = r.producer

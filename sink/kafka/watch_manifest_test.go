@@ -172,7 +172,7 @@ func TestManifest_NeedsLevel(t *testing.T) {
 
 func TestManifest_ManyPartitions(t *testing.T) {
 	const count = 10000
-	w := &watch{durable: true}
+	w := &watch{writesManifests: true}
 	wide, in := &topic{watched: &watchedTopic{name: "wide", stored: true}}, &interval{}
 	for index := range int32(count) {
 		in.parts = append(in.parts, &partition{topic: wide, index: index})

@@ -117,7 +117,7 @@ func (w *watch) checkPartitions(ctx context.Context) {
 func (w *watch) awaitRound(ctx context.Context) bool {
 	flushCtx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
-	w.updateDurable()
+	w.readLevel()
 	w.withLock(w.recordWaiting)
 	overdue := time.Now().Add(-activeRoundDelay / 2)
 	// The next round retries, and the session reports an unavailable raft cluster.

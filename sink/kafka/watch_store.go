@@ -82,7 +82,7 @@ func (w *watch) load() {
 		for i, e := range ends.Partitions {
 			p := t.ensurePartition(int32(i))
 			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
-			if e.Span > 0 {
+			if e.Bytes > 0 {
 				p.searched = e.next()
 			}
 		}
@@ -94,7 +94,7 @@ func (w *watch) Resume() {
 	if t := w.txn; t != nil {
 		w.manifestsFrom, w.manifestsTo = max(t.stateStart, t.stateEnd-maxManifestOffsets), t.stateEnd
 	}
-	w.updateDurable()
+	w.readLevel()
 	w.withLock(func() {
 		w.load()
 		w.reportUncompleted()
