@@ -2,14 +2,13 @@ package connector
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
+	"cdcd/connector/internal/routing"
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
@@ -151,7 +150,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 	}
 	r := branches[0]
 	if r.Key == nil || r.Key.IsNull() {
-		return keyFormat{topic: checksum(r.Topic)}
+		return keyFormat{topic: routing.Digest(r.Topic)}
 	}
 	parts := []string{c.sampleKey(r.Topic, r.Key.Schema), printSample(r.Key, row)}
 	for _, i := range layout.Columns(r.Key) {
@@ -160,7 +159,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	return keyFormat{checksum(r.Topic), checksum(parts...)}
+	return keyFormat{routing.Digest(r.Topic), routing.Digest(parts...)}
 }
 
 func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) keyFormat {
@@ -176,7 +175,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return keyFormat{checksum(published.Topic), checksum(parts...)}
+	return keyFormat{routing.Digest(published.Topic), routing.Digest(parts...)}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.
@@ -192,7 +191,7 @@ func (c *keyChecker) sampleKey(topic string, key *shape.Schema) string {
 func samplePartitions(t *schema.Table, partition *shape.Node, row *shape.Row) (partitions []string) {
 	for round := range 16 {
 		for i := range t.Columns {
-			switch v, text := &row.Images[0][i], checksum(t.Columns[i].Name, strconv.Itoa(round)); v.Kind {
+			switch v, text := &row.Images[0][i], routing.Digest(t.Columns[i].Name, strconv.Itoa(round)); v.Kind {
 			case event.Int:
 				v.Num = uint64(text[0] ^ text[1]>>2)
 			case event.String:
@@ -212,10 +211,4 @@ func printSample(n *shape.Node, row *shape.Row) string {
 	}
 	write, _ := json.Converter{}.Writer("", n.Schema) // only a registry can fail
 	return string(write(nil, &v))
-}
-
-// checksum has only 16 bits, so that it cannot confirm a guess of a secret in a transform.
-func checksum(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return hex.EncodeToString(sum[:2])
 }

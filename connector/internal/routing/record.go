@@ -95,7 +95,7 @@ func (c Recorder) Encode(r *Record) (string, error) {
 	case err == nil && len(text) <= c.MaxBytes:
 		return text, nil
 	case !c.Config.Snapshot.NewTables:
-		*r = Record{Lists: UnknownLists, ListsDigest: digest(r.Lists), RoutingDigest: c.digestRouting()}
+		*r = Record{Lists: UnknownLists, ListsDigest: Digest(r.Lists), RoutingDigest: c.digestRouting()}
 		return r.String(), nil
 	case err != nil:
 		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
@@ -106,18 +106,18 @@ func (c Recorder) Encode(r *Record) (string, error) {
 // HasUnknownChange reports whether the configuration differs from a record in a part that has only a digest.
 func (c Recorder) HasUnknownChange(previous Record) bool {
 	lists, _ := c.Config.Filter.Lists()
-	return previous.ListsDigest != "" && previous.ListsDigest != digest(lists) || previous.RoutingDigest != "" && previous.RoutingDigest != c.digestRouting()
+	return previous.ListsDigest != "" && previous.ListsDigest != Digest(lists) || previous.RoutingDigest != "" && previous.RoutingDigest != c.digestRouting()
 }
 
 // digestRouting ignores the transforms that cannot change a topic.
 func (c Recorder) digestRouting() string {
 	routing, _ := c.Config.Routing()
 	values, _ := url.ParseQuery(routing) // config.Config.Routing wrote it
-	return digest(fmt.Sprint(selectUnder(values, "topic.").Encode(), listRouters(routing)))
+	return Digest(fmt.Sprint(selectUnder(values, "topic.").Encode(), listRouters(routing)))
 }
 
-// digest has only 16 bits, so that it cannot confirm a guess of a secret.
-func digest(text string) string {
-	sum := sha256.Sum256([]byte(text))
+// Digest returns a checksum of strings. It has only 16 bits, so that it cannot confirm a guess of a secret.
+func Digest(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:2])
 }
