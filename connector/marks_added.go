@@ -52,7 +52,7 @@ func (r *reconfiguration) markReturnedDropped(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	previous, err := config.ParseLists(r.recorder.Decode(r.at.previous.lists).Lists)
+	previous, err := config.ParseLists(r.completeRecord(r.recorder.Decode(r.at.previous.lists)).Lists)
 	if known := err == nil; !known {
 		return nil
 	}

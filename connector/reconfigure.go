@@ -168,10 +168,14 @@ func (r *reconfiguration) skipUnpublished() {
 
 func (r *reconfiguration) applyLists(ctx context.Context) error {
 	if !r.recordsLists {
+		if _, clustered := r.out.store.(Clustered); clustered {
+			r.out.marks.SetNote(previousConfigNote, encodeNote(r.recorder))
+		}
 		return nil
 	}
 	recorder, stored := r.recorder, r.at.tracker.Lists()
-	previous := recorder.Decode(stored)
+	recorded := recorder.Decode(stored)
+	previous := r.completeRecord(recorded)
 	next := recorder.NewRecord(previous)
 	if recorder.HasUnknownChange(previous) {
 		const cause = "the table lists or topic names have changed, and cannot be compared with the previous ones without cluster.secret"
@@ -181,7 +185,7 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 		return err
 	}
 	current, err := recorder.Encode(&next)
-	if err != nil || previous.String() == next.String() || stored == current {
+	if err != nil || recorded.String() == next.String() || stored == current {
 		return err
 	}
 	if previous.Lists != next.Lists {

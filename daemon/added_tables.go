@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
 
@@ -54,6 +55,26 @@ func readConfigChange(from registry, key property.Key, worker config.Worker, nam
 	// On error c.previous is nil, which addedTables handles as an unknown configuration.
 	c.previous, _ = openConfig(key, name, sealed)
 	return c
+}
+
+// noteReplaced lets the connector's next start detect the change, even if no start has recorded the
+// previous lists and topic names. Call it before storing the change.
+func (c configChange) noteReplaced(ctx context.Context, to registry) error {
+	isRecorded := func(name string) bool {
+		return slices.Contains(filterProperties, name) || config.IsRoutingProperty(name)
+	}
+	if c.level < offsets.Level4 || c.previous == nil || !slices.ContainsFunc(property.Changes(c.previous, c.props), isRecorded) {
+		return nil
+	}
+	change := connector.TopicChange{Config: config.Config{Name: c.name}, Key: c.key, Stored: c.stored}
+	change.History, _ = readHistory(ctx, c.history) // a damaged history must not block the edit, and an extra note is harmless
+	var marks mark.Set
+	to.Read(func(s *offsets.State) { marks = s.Marks(c.name).Clone() })
+	update := change.NoteReplaced(&marks, func() (config.Config, error) { return c.parsePrevious(isRecorded) })
+	if update.Len() == 0 {
+		return nil
+	}
+	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: update})
 }
 
 // addedTables returns the newly captured tables whose existing rows would not be published, and

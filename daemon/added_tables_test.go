@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"net"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -41,5 +42,33 @@ func TestSubmit_AddedTablesWithoutServer(t *testing.T) {
 	}
 	if n := warnings("shop.*", "new"); n != 1 {
 		t.Errorf("got %d warnings for a changed list, want 1", n)
+	}
+}
+
+// A connector that has not started since finalize needs the topic names before the first edit.
+func TestEdit_NotesUnrecordedConfig(t *testing.T) {
+	for _, via := range []string{"file", "REST"} {
+		node, dir := singleNode(t), t.TempDir()
+		edit := func(prefix string) (note string) {
+			t.Helper()
+			props := shopWith(property.Map{"topic.prefix": prefix})
+			var err error
+			if via == "file" {
+				s := submission{registry: node, dataDir: dir, log: zap.NewNop()}
+				_, err = submitAndWait(t.Context(), s, []configfile.Connector{{Name: "paused", Config: props}})
+			} else {
+				var revision uint64
+				node.Read(func(s *offsets.State) { revision = s.Revision("paused") })
+				err = connectWorker{Admin: Admin{node}, node: node, log: zap.NewNop()}.Configure(t.Context(), "paused", props, revision, offsets.Paused)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			node.Read(func(s *offsets.State) { note = s.Marks("paused").Note("previous-config") })
+			return note
+		}
+		if first, second, third := edit("first"), edit("second"), edit("third"); first != "" || !strings.Contains(second, "first") || third != second {
+			t.Errorf("%s: the notes are %q, %q and %q; want none, and then the first prefix twice", via, first, second, third)
+		}
 	}
 }

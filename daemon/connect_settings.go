@@ -62,6 +62,9 @@ func (c connectWorker) Configure(ctx context.Context, name string, config proper
 		change.Replaces = c.key.Digest(name, replaced)
 	}
 	pending := readConfigChange(c.node, c.key, c.settings.worker(), name, config)
+	if err := pending.noteReplaced(ctx, c.node); err != nil {
+		return wrapUnavailable(err)
+	}
 	if err := c.node.Apply(ctx, change); err != nil {
 		return wrapUnavailable(err)
 	}

@@ -197,6 +197,9 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 		log.Info("the connector's file replaces the configuration in the cluster")
 	}
 	change := readConfigChange(s.registry, s.key, s.worker, f.Name, f.Config)
+	if err := change.noteReplaced(ctx, s.registry); err != nil {
+		return nil, fmt.Errorf("store the previous table lists and topic names of connector %s: %w", f.Name, err)
+	}
 	if err := s.registry.Apply(ctx, offsets.PutConnector{Connector: f.Name, Config: config, File: s.fileOrigin(f, stored)}); err != nil {
 		return nil, fmt.Errorf("submit connector %s to the cluster: %w", f.Name, err)
 	}

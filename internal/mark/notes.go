@@ -17,7 +17,15 @@ func (s *storage) SetNote(name, value string) { s.SetTopic(notePrefix+name, valu
 func (s *storage) Note(name string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.set.topics[notePrefix+name]
+	return s.set.Note(name)
+}
+
+// Note returns a value of [Recorder.SetNote].
+func (s *Set) Note(name string) string { return s.topics[notePrefix+name] }
+
+// NoteUpdate is like [Recorder.SetNote], for a caller without a recorder.
+func NoteUpdate(name, value string) Update {
+	return Update{Topics: map[string]string{notePrefix + name: value}}
 }
 
 // Notes returns the notes whose names have a prefix.

@@ -15,6 +15,9 @@ import (
 // UnknownLists replaces lists that cannot be stored, so that older ones are not used instead.
 const UnknownLists = "unknown"
 
+// UnknownChange is an encoded record that differs from every configuration; see [Recorder.HasUnknownChange].
+const UnknownChange = UnknownLists + "&routing=&routing.digest=unknown&lists.digest=unknown"
+
 // Record is the content of a history entry with lists. Release 0.3 reads the lists and ignores
 // the other fields.
 type Record struct {
@@ -24,6 +27,9 @@ type Record struct {
 	// ListsDigest and RoutingDigest replace a part that cannot be stored, and reveal only that it changes.
 	ListsDigest, RoutingDigest string
 }
+
+// IsComplete reports whether r describes the routing too. The records of release 0.3 do not.
+func (r Record) IsComplete() bool { return r.Routing != "" || r.RoutingDigest != "" }
 
 // String returns the record before its encryption.
 func (r Record) String() string {

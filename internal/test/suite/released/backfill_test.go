@@ -37,7 +37,7 @@ func TestBackfillAfterUpgrade(t *testing.T) {
 	r.command("cluster", "finalize")
 	r.configure(name, property, "true", "table.include.list", r.db+".early")
 	r.d.Logs("the configuration adds tables whose existing rows are not published")
-	r.d.Logs("the previous include and exclude lists are unknown")
+	r.d.Logs("backfilling added tables")
 	r.configure(name, "table.include.list", r.db+".t")
 	r.d.Until(30*time.Second, "the backfill", func() bool {
 		records, _ := r.kafka.Read(t.Context(), name+"."+r.db+".t")

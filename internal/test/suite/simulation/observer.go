@@ -143,7 +143,7 @@ func (o *observer) onStart(s settings) {
 	}
 	for topic := range outputs {
 		if previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
-			if o.trace.occurred("option", "level=1", "level=2") {
+			if o.trace.occurred("effect", unrecordedEdit) {
 				o.ledger.grant(excuse{source: "edit below level 3", accepted: true, defects: lacksDeletes | unfinished, topic: topic})
 			}
 			if o.trace.occurred("snapshot", "resumed") {
@@ -151,6 +151,7 @@ func (o *observer) onStart(s settings) {
 			}
 		}
 	}
+	o.trace.expire("effect", unrecordedEdit)
 }
 
 // excuseReplay excuses the changes that the stream repeats if a resumed initial snapshot restarts a table.

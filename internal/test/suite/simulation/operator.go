@@ -11,9 +11,11 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector"
+	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/dial"
+	"cdcd/internal/mark"
 	"cdcd/internal/reset"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/offsets"
@@ -73,9 +75,33 @@ func (o *operator) apply(next settings) {
 	if raft := o.cluster.raft; raft.level() < offsets.Level3 && raft.stored().State.Position.IsZero() {
 		o.ledger.grant(excuse{source: "edit below level 3", defects: lacksRows, through: untilNextStart})
 	}
+	o.noteReplaced(next)
 	o.touchEdited(o.cluster.settings, next)
 	o.previous, o.cluster.settings = o.cluster.settings, next
 	o.cluster.reconcile(o.ctx)
+}
+
+// unrecordedEdit is the effect of an edit below level 3, until the connector's next start.
+const unrecordedEdit = "unrecorded-edit"
+
+// noteReplaced makes the write of noteReplaced in package daemon.
+func (o *operator) noteReplaced(next settings) {
+	c := o.cluster
+	switch level := c.raft.level(); {
+	case !changesOutputs(c.settings, next):
+	case level < offsets.Level3:
+		o.ledger.trace.count("effect", unrecordedEdit)
+	case level >= offsets.Level4:
+		change := connector.TopicChange{Config: must(c.parse(next)), Key: c.key, Stored: c.raft.stored().State, History: c.raft.history()}
+		marks := read(c.raft, func(s *offsets.State) mark.Set { return s.Marks(connectorName).Clone() })
+		if u := change.NoteReplaced(&marks, func() (config.Config, error) { return c.parse(c.settings) }); u.Len() > 0 {
+			check(c.raft.apply(offsets.UpdateMarks{Connector: connectorName, Update: u}))
+		}
+	}
+}
+
+func changesOutputs(before, after settings) bool {
+	return before["tables"] != after["tables"] || before["prefix"] != after["prefix"]
 }
 
 // touchEdited records the effects of an edit that may justify a mark.
@@ -101,7 +127,7 @@ func (o *operator) touchEdited(before, after settings) {
 // findAddedTables returns the tables whose existing rows an edit leaves unpublished.
 func (o *operator) findAddedTables(next settings) ([]string, error) {
 	c, stored := o.cluster, o.cluster.raft.stored().State
-	if stored.Position.IsZero() || next["tables"] == c.settings["tables"] && next["prefix"] == c.settings["prefix"] {
+	if stored.Position.IsZero() || !changesOutputs(c.settings, next) {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(o.ctx, commandTimeout)

@@ -1,0 +1,54 @@
+package connector
+
+import (
+	"cdcd/connector/config"
+	"cdcd/connector/internal/routing"
+	"cdcd/internal/mark"
+)
+
+// The schema history has no lists below level 3, and release 0.3 recorded no routing. Only a start adds
+// them, but an edit may precede the first start after finalize. A note then has the configuration that
+// the edit replaces. A running connector writes it at finalize, and the edit writes it for any other.
+
+const (
+	previousConfigNote = "previous-config"
+	maxNotedBytes      = 64 << 10
+)
+
+// encodeNote returns the value of previousConfigNote.
+func encodeNote(recorder routing.Recorder) string {
+	cfg := *recorder.Config
+	cfg.Snapshot.NewTables = false // Encode then stores digests instead of failing
+	recorder.Config, recorder.MaxBytes = &cfg, maxNotedBytes
+	note, _ := recorder.Encode(new(recorder.NewRecord(routing.Record{})))
+	return note
+}
+
+// NoteReplaced returns an update of the connector's marks that must be stored before an edit of its lists
+// or routing, at level 4. The update is empty, and parseReplaced is not called, if the next start can
+// already detect the edit. It uses only History, Key, Stored and the name of Config.
+func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.Config, error)) mark.Update {
+	recorder := routing.Recorder{Config: &c.Config, Key: c.Key, Durable: true}
+	if marks.Note(previousConfigNote) != "" || recorder.Decode(recordedAt(c.History, c.Stored.Schema).lists).IsComplete() {
+		return mark.Update{}
+	}
+	replaced, err := parseReplaced()
+	if err != nil {
+		return mark.NoteUpdate(previousConfigNote, routing.UnknownChange)
+	}
+	recorder.Config = &replaced
+	return mark.NoteUpdate(previousConfigNote, encodeNote(recorder))
+}
+
+// completeRecord adds the parts that a record of the schema history lacks.
+func (r *reconfiguration) completeRecord(recorded routing.Record) routing.Record {
+	if recorded.IsComplete() {
+		r.out.marks.SetNote(previousConfigNote, "")
+		return recorded
+	}
+	noted := r.recorder.Decode(r.out.marks.Note(previousConfigNote))
+	if recorded.Lists != "" && recorded.Lists != routing.UnknownLists {
+		noted.Lists, noted.ListsDigest = recorded.Lists, ""
+	}
+	return noted
+}
