@@ -67,8 +67,9 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err := s.memory.checkSplitRollback(s.at.state); err != nil {
 		return outcome{}, err
 	}
-	var verified, reconnecting atomic.Bool
-	cfg := s.streamConfig(info, &verified, &reconnecting)
+	var verified atomic.Bool
+	var conn incremental.Connection
+	cfg := s.streamConfig(info, &verified, &conn)
 	if err := s.addChecks(ctx, info, &cfg); err != nil {
 		return outcome{}, err
 	}
@@ -83,7 +84,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if !tailer.HasOffset() { // a replica may have been reloaded since the session began
 		s.at.state.Position.File, s.at.state.Position.Offset = "", 0
 	}
-	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.WatchGaps(tailer), info, &reconnecting), &verified)
+	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.WatchGaps(tailer), info, &conn), &verified)
 	if err != nil {
 		return outcome{}, errors.Join(err, src.Close())
 	}
@@ -119,15 +120,15 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 }
 
 // streamConfig configures the stream's dump. The dump clears verified when its connection changes, and
-// sets reconnecting while it has none.
-func (s *session) streamConfig(info source.ServerInfo, verified, reconnecting *atomic.Bool) binlog.Config {
+// reports its health to conn.
+func (s *session) streamConfig(info source.ServerInfo, verified *atomic.Bool, conn *incremental.Connection) binlog.Config {
 	cfg := s.reader.binlogConfig(s.at)
 	cfg.LocalGTIDs, cfg.Errant = info.LocalGTIDs, s.selector.Errant
 	cfg.Fallback.CountMissing = func(chain archive.Origin) int { return fallback.CountMissing(s.cfg.Filter, s.at.tracker, chain) }
 	cfg.Fallback.Lookahead = false
 	cfg.Health = func(err error) {
 		verified.Store(false) // the server may be restored before the next connection
-		reconnecting.Store(err != nil)
+		conn.SetHealth(err)
 		s.status.setSourceHealth(err)
 	}
 	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
@@ -213,11 +214,11 @@ func (s *session) withHandover(stream Source, verified *atomic.Bool) (Source, er
 }
 
 // withIncremental wraps the stream to process signals and incremental snapshots.
-func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, reconnecting *atomic.Bool) *incremental.Stream {
+func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, conn *incremental.Connection) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: s.labels.Wrap(sameTable(info, s.log, s.marks)),
 		Inbox: s.inbox, Logger: s.log, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
-		CanSuspend: s.out.hasLevel(offsets.Level4), Reconnecting: reconnecting,
+		CanSuspend: s.out.hasLevel(offsets.Level4), Connection: conn,
 	})
 }

@@ -135,6 +135,14 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	return true
 }
 
+// discardChunks cancels all pending chunks, so that they are read again.
+func (e *Stream) discardChunks() {
+	for _, c := range e.chunks {
+		c.cancel()
+	}
+	e.chunks = nil
+}
+
 // cancelUnlisted cancels the chunks of tables that are no longer queued.
 func (e *Stream) cancelUnlisted() {
 	e.chunks = slices.DeleteFunc(e.chunks, func(c *pendingChunk) bool {

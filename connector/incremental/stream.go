@@ -117,11 +117,11 @@ type options struct {
 	Outputs  *publish.Outputs
 	OnError  func(error) // may be nil
 
-	InInitial    func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
-	CanSuspend   bool
-	Published    publishedColumnsFunc // may be nil
-	Reconnecting *atomic.Bool         // may be nil
-	PatternTime  time.Duration        // 0 for maxPatternTime
+	InInitial   func(schema.ID) bool // reports whether an initial snapshot publishes a table's change topic
+	CanSuspend  bool
+	Published   publishedColumnsFunc // may be nil
+	Connection  *Connection          // may be nil
+	PatternTime time.Duration        // 0 for maxPatternTime
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -139,8 +139,20 @@ type Session struct {
 	OnError   func(error)       // called if a requested snapshot cannot start; may be nil
 	// CanSuspend is set if the cluster can store [event.Signals.Suspended].
 	CanSuspend bool
-	// Reconnecting is true while the binlog stream has no connection. It may be nil.
-	Reconnecting *atomic.Bool
+	Connection *Connection // may be nil
+}
+
+// Connection is the state of the binlog stream's connection. It is safe for concurrent use.
+type Connection struct {
+	reconnecting atomic.Bool
+	lost         atomic.Bool // since the Stream last checked it
+}
+
+// SetHealth has the contract of [binlog.Config.Health].
+func (c *Connection) SetHealth(err error) {
+	if c.reconnecting.Store(err != nil); err != nil {
+		c.lost.Store(true)
+	}
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
@@ -151,7 +163,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, CanSuspend: s.CanSuspend,
-		Published: newPublishedColumns(ctx, &cfg), Reconnecting: s.Reconnecting,
+		Published: newPublishedColumns(ctx, &cfg), Connection: s.Connection,
 		InInitial: func(id schema.ID) bool {
 			return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) && !cfg.Filter.Signals(id)
 		},
@@ -170,6 +182,7 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 		signals: cmp.Or(s.Signals, &event.Signals{}), lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
 		throttleWaits: make(chan struct{}, 1), lastChunks: map[schema.ID]throttle.Usage{},
 	}
+	e.cfg.Connection = cmp.Or(cfg.Connection, &Connection{})
 	e.updateSignals(func(*event.Signals) {})
 	e.settled = e.signals
 	e.queue = jobs.Queue{Log: log, Marks: in.Marks, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
@@ -344,6 +357,9 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	for len(e.tasks) > 0 { // cannot block, because this is the only receiver
 		(<-e.tasks)()
 	}
+	if e.cfg.Connection.lost.Swap(false) { // a restore may have undone the chunks' rows and high watermarks
+		e.discardChunks()
+	}
 	e.finishChunks()
 	e.scheduleBackfill()
 	e.startChunks(ctx)
@@ -434,7 +450,7 @@ func (e *Stream) recordHeartbeat(h event.Heartbeat) {
 // hasFilePos reports whether e.filePos is comparable with the server's offsets. A server may have been
 // reloaded while the stream reconnects.
 func (e *Stream) hasFilePos() bool {
-	return e.filePos.File != "" && (e.cfg.Reconnecting == nil || !e.cfg.Reconnecting.Load())
+	return e.filePos.File != "" && !e.cfg.Connection.reconnecting.Load()
 }
 
 // hasReached reports whether the stream has read the server's binlog up to p.
@@ -452,10 +468,7 @@ func (e *Stream) moveFilePos(file string, offset uint64, mayDecrease bool) {
 		if !mayDecrease {
 			return
 		}
-		for _, c := range e.chunks {
-			c.cancel()
-		}
-		e.chunks = nil
+		e.discardChunks()
 	}
 	e.filePos.File, e.filePos.Offset = file, offset
 }
