@@ -81,6 +81,7 @@ func (e restartError) Error() string { return string(e) }
 const (
 	errReconfigured restartError = "the configuration has changed"
 	errNotOwner     restartError = "this node no longer archives the connector's binlog"
+	errPurging      restartError = "the server purged binlog files while the archiver inspected them"
 )
 
 // Archiver archives the binlog of one connector.

@@ -53,12 +53,21 @@ func (a *Archiver) locate(ctx context.Context, s *candidate, p point) (*location
 		found = err == nil && l.translate(v)
 	}
 	switch {
-	case errors.Is(err, binlog.ErrPurged): // the server reuses the GTIDs after a reset
-		return nil, nil
+	case errors.Is(err, binlog.ErrPurged): // unless a purge explains it, the server reuses the GTIDs after a reset
+		return nil, s.checkUnpurged(ctx)
 	case err != nil || !found || a.refused[l.key()]:
 		return nil, err
 	}
 	return l, nil
+}
+
+// checkUnpurged returns errPurging if s has purged a file since it was inspected.
+func (s *candidate) checkUnpurged(ctx context.Context) error {
+	now, err := binlog.Inspect(ctx, s.conn.Query, s.Info.Flavor, position.Files)
+	if err == nil && now.HasPurgedFile(s.Oldest.File) {
+		return errPurging
+	}
+	return err
 }
 
 // decide lets s skip the harmless errant transactions that it has purged, unless it was rebuilt, because

@@ -37,7 +37,7 @@ func classify(err error, unfinished bool) (State, time.Duration) {
 	state, maxDelay := Failed, time.Minute
 	transient := []error{
 		archive.ErrUnavailable, binlog.ErrMoved, binlog.ErrRefused, binlog.ErrServerID, binlog.ErrPurged,
-		source.ErrRefused, source.ErrTimeout, context.DeadlineExceeded, errUnconfirmed, errReloading, errNotOwner, errUncovered, errNoBinlog,
+		source.ErrRefused, source.ErrTimeout, context.DeadlineExceeded, errUnconfirmed, errReloading, errNotOwner, errUncovered, errNoBinlog, errPurging,
 	}
 	if err != nil && (binlog.Retryable(err) || slices.ContainsFunc(transient, func(e error) bool { return errors.Is(err, e) })) {
 		state, maxDelay = Retrying, 10*time.Second
