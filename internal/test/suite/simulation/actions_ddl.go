@@ -103,10 +103,13 @@ func swapTable(w *world, args arguments) {
 	dropTable(w, retired)
 }
 
+// defaultNoteFormat is the note that alterValues sets, with the stamp of its operation.
+const defaultNoteFormat = "default %d"
+
 // alterValues gives every row another note.
 func alterValues(w *world, args arguments) {
 	w.app.change(unlogged, args[0], func(now stamp) []string {
-		return []string{fmt.Sprintf("ALTER TABLE %s DROP COLUMN note, ADD COLUMN note VARCHAR(4000) NOT NULL DEFAULT 'default %d'", args[0], now)}
+		return []string{fmt.Sprintf("ALTER TABLE %s DROP COLUMN note, ADD COLUMN note VARCHAR(4000) NOT NULL DEFAULT '"+defaultNoteFormat+"'", args[0], now)}
 	})
 }
 

@@ -32,7 +32,26 @@ func (c rowCheck) firstState(r row, start int) int {
 
 // hasWrongValue reports whether a record has values that the row never had.
 func (c rowCheck) hasWrongValue() bool {
-	return slices.ContainsFunc(c.records, func(r record) bool { return c.firstState(r.after, 0) < 0 })
+	return slices.ContainsFunc(c.withoutLaterDefaults(), func(r record) bool { return c.firstState(r.after, 0) < 0 })
+}
+
+// withoutLaterDefaults returns the records, with the notes that the rows had when a snapshot's view opened.
+// After an instant ALTER TABLE, the server returns the new column's default for older row versions too.
+func (c rowCheck) withoutLaterDefaults() []record {
+	records := slices.Clone(c.records)
+	for i, r := range records {
+		var altered stamp
+		if _, err := fmt.Sscanf(r.after.Note, defaultNoteFormat, &altered); err != nil || r.op != "r" || c.firstState(r.after, 0) >= 0 {
+			continue
+		}
+		for _, ch := range c.history {
+			read := ch.row
+			if read.Note = r.after.Note; read == r.after && ch.stamp < altered {
+				records[i].after = ch.row
+			}
+		}
+	}
+	return records
 }
 
 func (c rowCheck) isDropped(ch change) bool { return c.dropsUpdates && ch.cause == updated }
@@ -100,7 +119,7 @@ func withoutNotes(history []change) []change {
 func (c rowCheck) compareSequence() (findings []finding) {
 	at, newest := 0, 0 // the state that a consumer has, and the latest one that it had
 	skipped := map[int]bool{}
-	for n, r := range c.records {
+	for n, r := range c.withoutLaterDefaults() {
 		next := c.locate(r, at)
 		if next < 0 {
 			next = max(c.locate(r, 0), 0)
