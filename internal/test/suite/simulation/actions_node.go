@@ -1,9 +1,11 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"cdcd/internal/test/env/simnet"
+	"cdcd/schema"
 	"cdcd/sink/target"
 )
 
@@ -45,6 +47,12 @@ func replaceRaft(w *world, r *raft) {
 	stored := w.cluster.raft.stored()
 	if !stored.Fenced || w.cluster.settings["delivery"] == "at-least-once" || w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
 		losePosition(w)
+	}
+	hasLists := func(t *schema.Table) bool {
+		return t.Lists != "" && t.Lists != "unknown" && t.Version <= stored.State.Schema
+	}
+	if w.trace.occurred("effect", notedEdit) && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
+		w.ledger.grant(excuse{source: "fault lost-previous-lists", accepted: true, defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	restartOn(w, r)
 }

@@ -81,8 +81,11 @@ func (o *operator) apply(next settings) {
 	o.cluster.reconcile(o.ctx)
 }
 
-// unrecordedEdit is the effect of an edit below level 3, until the connector's next start.
-const unrecordedEdit = "unrecorded-edit"
+// The effects of edits before the schema history has lists.
+const (
+	unrecordedEdit = "unrecorded-edit" // it was below level 3, and the connector has not started since
+	notedEdit      = "noted-edit"      // it has stored the previous lists in raft
+)
 
 // noteReplaced makes the write of noteReplaced in package daemon.
 func (o *operator) noteReplaced(next settings) {
@@ -95,6 +98,7 @@ func (o *operator) noteReplaced(next settings) {
 		change := connector.TopicChange{Config: must(c.parse(next)), Key: c.key, Stored: c.raft.stored().State, History: c.raft.history()}
 		marks := read(c.raft, func(s *offsets.State) mark.Set { return s.Marks(connectorName).Clone() })
 		if u := change.NoteReplaced(&marks, func() (config.Config, error) { return c.parse(c.settings) }); u.Len() > 0 {
+			o.ledger.trace.count("effect", notedEdit)
 			check(c.raft.apply(offsets.UpdateMarks{Connector: connectorName, Update: u}))
 		}
 	}
