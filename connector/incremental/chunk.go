@@ -96,6 +96,10 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 		e.completeTable(t, t.Rows, "UNKNOWN_SCHEMA")
 		return false
 	}
+	if err := e.cfg.Marks.checkSupported(); err != nil { // an edit has followed the signal
+		e.failTable(t, err)
+		return false
+	}
 	inc, err := snapshot.NewIncrement(version, t.Surrogate, t.Filter)
 	if err == nil && e.cfg.Floats {
 		inc, err = inc.WithFloats()

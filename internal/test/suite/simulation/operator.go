@@ -123,7 +123,8 @@ func (o *operator) touchEdited(before, after settings) {
 			o.ledger.touch("archive-lacks", table)
 		}
 	}
-	if before["drops"] != after["drops"] || before["sources"] != after["sources"] || before["snapshot"] != after["snapshot"] {
+	lostWatermarks := !after.hasGTIDs() && before.hasSignalTable() && !after.hasSignalTable()
+	if lostWatermarks || before["drops"] != after["drops"] || before["sources"] != after["sources"] || before["snapshot"] != after["snapshot"] {
 		o.ledger.touch("snapshot-edited", "")
 	}
 }
