@@ -115,6 +115,7 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 	// Discard the replacement definitions that were passed to [Tracker.Give]. They apply only
 	// to transactions before this reload.
 	t.supplied = nil
+	unknown := t.Unread()
 	clear(t.unknown)
 	if err := Load(ctx, q, t); err != nil {
 		return nil, err
@@ -128,7 +129,10 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 		}
 		fresh = append(fresh, tb)
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(t.unknown), ID.compare) {
+	// A formerly unknown table that no longer exists gets an entry without Unread.
+	maps.DeleteFunc(unknown, func(id ID, _ string) bool { return t.tables[id] != nil })
+	maps.Copy(unknown, t.unknown)
+	for _, id := range slices.SortedFunc(maps.Keys(unknown), ID.compare) {
 		t.version++
 		fresh = append(fresh, &Table{ID: id, Dropped: true, Unread: t.unknown[id], Version: t.version})
 	}

@@ -167,6 +167,18 @@ func TestReload_TablesThatAreGone(t *testing.T) {
 	}
 }
 
+func TestReload_UnknownTableThatIsGone(t *testing.T) {
+	history := []*schema.Table{{ID: schema.ID{Database: "d", Name: "gone"}, Dropped: true, Unread: "unsupported DDL", Version: 1}}
+	tr := schema.New()
+	fresh, err := schema.Reload(t.Context(), server(), tr, history)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := tr.Restore(append(history, fresh...), tr.Version()); err != nil || len(tr.Unread()) > 0 {
+		t.Errorf("unknown tables: %v, error: %v", tr.Unread(), err)
+	}
+}
+
 func TestLoad_UnknownDatabaseCharset(t *testing.T) {
 	s, tr := server(), schema.New()
 	s["SELECT SCHEMA_NAME"] = append(s["SELECT SCHEMA_NAME"], []string{"e", "klingon", "klingon_bin"})
