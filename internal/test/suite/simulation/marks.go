@@ -40,7 +40,7 @@ func markRules() map[mark.Reason]markRule {
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
 		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka"}},
-		mark.Cascade:  {0, []string{"hidden-alter", "tracking-edited"}}, // a swap of unknown definitions may drop a foreign key
+		mark.Cascade:  {0, []string{"hidden-alter", "tracking-edited", "reloaded"}}, // a swap of unknown definitions may drop a foreign key
 		mark.Verify:   {0, []string{"verify"}},
 	}
 }
