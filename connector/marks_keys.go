@@ -69,7 +69,7 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder)
 	return &keyChecker{marks: marks, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
 }
 
-// check is called before the first record of a table version.
+// check is called before the first record of a table version, and before each repair.
 func (c *keyChecker) check(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
 		// The repair of a damaged topic checks the keys too, and must not cause another mark.

@@ -115,7 +115,7 @@ func (j *repairJob) readRows(ctx context.Context, s *source.Server, flavor event
 
 // encodeKeys encodes the keys whose two reads are equal.
 func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snapshot.KeyedRows, meta event.Meta) error {
-	j.encoded = &pipeline.Repair{Topic: j.request.Topic, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan)}
+	j.encoded = &pipeline.Repair{Topic: j.request.Topic, Table: j.table, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan)}
 	published := map[int]bool{}
 	for n, k := range j.request.Keys {
 		var key pipeline.RepairKey

@@ -45,7 +45,7 @@ type Config struct {
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
-	OnPlan        func(*schema.Table)                                    // precedes the first record of a table version
+	OnPlan        func(*schema.Table)                                    // precedes the first record of a table version, and each repair
 	OnTableChange func([]schema.Change)
 	// BeforeDelivery is called once, before the first record is appended. Reading does not wait for it.
 	BeforeDelivery func(context.Context) error

@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/verify/repair"
+	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -25,6 +26,7 @@ const (
 // transaction. A key that cannot be written does not stop the pipeline.
 type Repair struct {
 	Topic string
+	Table *schema.Table
 	// RowPlan and DeletePlan are called for each key, so they should cache their results.
 	RowPlan, DeletePlan func() (format.Plan, error)
 	// FlushState waits until the last committed state survives a crash.
@@ -74,6 +76,9 @@ func (p *pipeline) writeRepair(ctx context.Context, r *Repair) error {
 	c := &r.chunk
 	if len(c.batch.Records) == 0 {
 		return nil
+	}
+	if p.OnPlan != nil {
+		p.OnPlan(r.Table)
 	}
 	p.copyCounters(&p.committed)
 	if !p.Atomic && p.Revisions.Stream != "" { // store the revisions before they are used; see [revisions]

@@ -86,3 +86,29 @@ func TestMarks_EditedKeys(t *testing.T) {
 	f.AwaitMarks(name, "changed values")
 	f.verify(name, "--marked").want(1, "changed extra id=1", "changed extra id=2")
 }
+
+// The records of a repair define the key format of a rebuilt topic.
+func TestMarks_EditedKeysAfterRebuild(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{kafka: kafkatest.Fake(t)})
+	f.createTables("kept", "reverted")
+	name := f.addConnector("a", nil)
+	restart := func(properties map[string]string) {
+		f.Connector(name, f.properties(name, properties))
+		f.start()
+	}
+	f.start()
+	f.awaitCommit(name)
+	f.Kill()
+	f.kafka.DeleteTopics(t, f.topic(name, "kept"), f.topic(name, "reverted"))
+	restart(map[string]string{"key.converter.schemas.enable": "true"})
+	f.AwaitMarks(name, "kept target", "reverted target")
+	f.verify(name, "--marked", "--repair", "--yes").want(0)
+	f.exec("UPDATE kept SET note = 'x'")
+	f.awaitCommit(name)
+	f.AwaitMarks(name)
+	f.Kill()
+	restart(nil)
+	f.exec("UPDATE reverted SET note = 'x'")
+	f.AwaitMarks(name, "reverted values")
+}
