@@ -19,7 +19,7 @@ const (
 	causeAborted   = "committed records lacked their commit marker, and may have been aborted"
 	causeHanging   = "committed records lack their commit marker, and cannot be completed safely"
 	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
-	causeShort     = "a partition has lost records or the marker of a commit just before the connector's start"
+	causeShort     = "a partition has lost a part of the last commits before a crash"
 	causeKeysMoved = "partitions were added to the topic, so its keys have moved"
 )
 
@@ -60,6 +60,7 @@ type watchedTopic struct {
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
 
+	mayHang     bool // awaits completeShort
 	missing     bool // at the last check
 	deniedSince time.Time
 }
@@ -174,6 +175,7 @@ func (w *watch) report(found damage) {
 			p.evidence = evidence{}
 		}
 		delete(w.unstored, t)
+		t.mayHang = cause == causeShort
 		if t.stored, t.loaded = false, false; cause == causeDeleted || cause == causeCluster {
 			w.forget(t)
 		} else {
@@ -244,13 +246,14 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 	if p == nil || write.err != nil || base < 0 {
 		return
 	}
-	if base < min(b.minOffset, p.acknowledgedEnd()) {
+	switch {
+	case base < min(b.minOffset, p.acknowledgedEnd()):
 		p.topic.identity.topicOrigin = topicOrigin{} // if the topic is new, its ID must not cause a second mark
 		w.report(damage{p.topic: causeTruncated})
 		w.k.requestRefresh()
-	} else if !p.written && base < p.manifest.minEnd {
+	case !p.written && base < p.manifest.minEnd:
 		w.report(damage{p.topic: causeShort})
-	} else if !p.topic.stored {
+	case !p.topic.stored:
 		w.storeIdentity(p.topic)
 		w.k.requestRefresh()
 	}

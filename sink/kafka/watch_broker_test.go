@@ -156,7 +156,7 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 	}{
 		{name: "kept", records: 6},
 		{name: "kept-abort", aborts: true, records: 6},
-		{name: "marker", cut: 1, causes: []string{causeShort}, records: 3},
+		{name: "marker", cut: 1, causes: []string{causeShort}, records: 6},
 		{name: "marker-abort", cut: 1, aborts: true, causes: []string{causeAborted}, records: 3},
 		{name: "records", cut: 2, causes: []string{causeShort}, records: 3},
 		{name: "records-abort", cut: 2, aborts: true, causes: []string{causeShort}, records: 3},
@@ -187,6 +187,10 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 			c.takeOver(t)
 			c.watch.checkTopics(t.Context())
 			c.watch.checkInherited(t.Context())
+			wait.Until(t, "the missing markers are written", func() (written bool) {
+				c.watch.withLock(func() { written = c.watch.selectPartitions(func(p *watchedPartition) bool { return p.hanging }) == nil })
+				return written
+			})
 			c.expect(t, test.causes...)
 			c.stop(t)
 		}

@@ -78,7 +78,7 @@ func (w *watch) reportEndangered(ctx context.Context, blocked []*probe) {
 
 // completeHanging makes the committer write the missing markers.
 func (w *watch) completeHanging(ctx context.Context, blocked []*probe) {
-	var hanging []*watchedPartition
+	var hanging bool
 	w.applyProbes(w.selectHanging(ctx, blocked), func(p *watchedPartition, r *probe) string {
 		switch {
 		case p.committed != r.committed: // a later commit has completed it
@@ -88,15 +88,38 @@ func (w *watch) completeHanging(ctx context.Context, blocked []*probe) {
 			// The later records may be aborted ones, or the previous attempt has failed.
 			return causeHanging
 		case w.beginCompletion(p):
-			hanging = append(hanging, p)
+			hanging = true
 		}
 		return ""
 	})
 	// If this process crashes in the empty transaction, its successor must know what it aborts.
-	if len(hanging) > 0 && w.cfg.Recorder.Flush(ctx) == nil {
-		w.withLock(func() { w.toComplete = hanging })
-		wakeUp(w.k.wakeCommit)
+	if hanging && w.cfg.Recorder.Flush(ctx) == nil {
+		w.withLock(w.requestMarkers)
 	}
+}
+
+// completeShort writes a marker to each partition of the topics that have lost a part of an unrecorded commit.
+// The remaining records may hang, which would block consumers and the repair until the next commit there.
+func (w *watch) completeShort(ctx context.Context) {
+	var marked []*watchedPartition
+	w.withLock(func() {
+		marked = w.selectPartitions(func(p *watchedPartition) bool { return p.topic.mayHang && p.leader != anyBroker })
+	})
+	if len(marked) == 0 || w.cfg.Recorder.Flush(ctx) != nil { // the markers would hide the cause of an unwritten mark
+		return
+	}
+	w.withLock(func() {
+		for _, p := range marked {
+			p.hanging, p.topic.mayHang = true, false
+		}
+		w.requestMarkers()
+	})
+}
+
+// requestMarkers passes the hanging partitions to the committer.
+func (w *watch) requestMarkers() {
+	w.toComplete = w.selectPartitions(func(p *watchedPartition) bool { return p.hanging })
+	wakeUp(w.k.wakeCommit)
 }
 
 // beginCompletion records that p hangs. If no commit of this sink can complete it, it marks the topic

@@ -153,6 +153,19 @@ func TestWatch_TailOfUnrecordedCommit(t *testing.T) {
 	})
 }
 
+func TestWatch_CompletesUnrecordedCommit(t *testing.T) {
+	runWatched(t, "lost marker", false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.forgetCommit(t)
+		ended := hideMarker(fake, 7)
+		c.start(t)
+		if virtual.Sleep(5 * time.Second); !ended.Load() {
+			t.Error("the transaction still hangs")
+		}
+		c.expectOnce(t, causeShort)
+	})
+}
+
 func TestManifest_NeedsLevel(t *testing.T) {
 	runWatched(t, "finalize", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
 		t.Helper()

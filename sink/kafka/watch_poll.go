@@ -77,6 +77,7 @@ func (w *watch) Start(topics []string) {
 		for w.awaitRound(ctx) {
 			if w.checkTopics(ctx) && w.awaitRound(ctx) {
 				w.checkPartitions(ctx)
+				w.completeShort(ctx)
 			}
 		}
 	})
@@ -89,6 +90,7 @@ func (w *watch) checkInherited(ctx context.Context) {
 	w.readManifests(ctx)
 	w.Confirm(ctx)
 	w.findAborted(ctx, w.newProbes(w.needsSearch))
+	w.completeShort(ctx)
 }
 
 func (w *watch) checkPartitions(ctx context.Context) {
