@@ -1,6 +1,7 @@
 package incremental
 
 import (
+	"io"
 	"testing"
 
 	"go.uber.org/zap"
@@ -59,6 +60,18 @@ func TestRecordHeartbeat_ReloadCancelsChunks(t *testing.T) {
 		e.recordHeartbeat(event.Heartbeat{File: file, Offset: 4})
 		if e.filePos.File != file || cancelled != want || (len(e.chunks) == 0) != want {
 			t.Errorf("%s: got position %s and %d chunks, cancelled: %v", file, e.filePos.File, len(e.chunks), cancelled)
+		}
+	}
+}
+
+func TestLostConnection_DiscardsRepairs(t *testing.T) {
+	for _, err := range []error{nil, io.EOF} {
+		j := &repairJob{}
+		e := &Stream{cfg: options{Connection: &Connection{}}, barriers: []*pendingBarrier{{}, {repair: j}}}
+		e.cfg.Connection.SetHealth(err)
+		e.cfg.Connection.SetHealth(nil)
+		if e.discardReadsIfLost(); j.stale != (err != nil) {
+			t.Errorf("after %v: stale=%t", err, j.stale)
 		}
 	}
 }

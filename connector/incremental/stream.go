@@ -351,15 +351,27 @@ func (e *Stream) awaitTask(ctx context.Context) error {
 	}
 }
 
+// discardReadsIfLost discards the pending chunks and repairs after a lost connection, because a restore may
+// have undone their rows and high watermarks.
+func (e *Stream) discardReadsIfLost() {
+	if !e.cfg.Connection.lost.Swap(false) {
+		return
+	}
+	e.discardChunks()
+	for _, b := range e.barriers {
+		if b.repair != nil {
+			b.repair.stale = true
+		}
+	}
+}
+
 // runBetweenTransactions runs the callbacks from postTask, finishes and starts snapshot chunks,
 // and queues a Commit if e.signals has changed.
 func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	for len(e.tasks) > 0 { // cannot block, because this is the only receiver
 		(<-e.tasks)()
 	}
-	if e.cfg.Connection.lost.Swap(false) { // a restore may have undone the chunks' rows and high watermarks
-		e.discardChunks()
-	}
+	e.discardReadsIfLost()
 	e.finishChunks()
 	e.scheduleBackfill()
 	e.startChunks(ctx)
