@@ -43,7 +43,9 @@ func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.
 // completeRecord adds the parts that a record of the schema history lacks.
 func (r *reconfiguration) completeRecord(recorded routing.Record) routing.Record {
 	if recorded.IsComplete() {
-		r.out.marks.SetNote(previousConfigNote, "")
+		if !r.at.reconfigured { // otherwise the record may not be committed yet
+			r.out.marks.SetNote(previousConfigNote, "")
+		}
 		return recorded
 	}
 	noted := r.recorder.Decode(r.out.marks.Note(previousConfigNote))

@@ -1,0 +1,20 @@
+package connector
+
+import (
+	"testing"
+
+	"cdcd/connector/internal/routing"
+	"cdcd/internal/mark"
+)
+
+// A start may apply the configuration twice, and crash before it commits the first result.
+func TestCompleteRecord_KeepsNoteUntilCommit(t *testing.T) {
+	for uncommitted, want := range map[bool]string{true: "old", false: ""} {
+		r := reconfiguration{out: &output{marks: mark.NewRecorder(mark.Config{})}, at: &startPoint{reconfigured: uncommitted}}
+		r.out.marks.SetNote(previousConfigNote, "old")
+		r.completeRecord(routing.Record{Routing: "topic.prefix=new"})
+		if got := r.out.marks.Note(previousConfigNote); got != want {
+			t.Errorf("uncommitted=%t: got the note %q, want %q", uncommitted, got, want)
+		}
+	}
+}
