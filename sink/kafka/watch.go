@@ -60,7 +60,6 @@ type watchedTopic struct {
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
 
-	mayHang     bool // awaits completeShort
 	missing     bool // at the last check
 	deniedSince time.Time
 }
@@ -81,6 +80,7 @@ type evidence struct {
 	inherited bool   // unread is from an earlier session, and raft must keep it for now
 	suspect   int64  // an end offset that the partition lacked at the last check, or 0
 	hanging   bool   // the committed records lack their marker
+	mayHang   bool   // awaits completeShort
 	completed int64  // the end offset at the last attempt to write that marker
 
 	stable       int64 // the highest last stable offset that a check has found
@@ -172,10 +172,9 @@ func (w *watch) report(found damage) {
 			continue
 		}
 		for _, p := range t.partitions {
-			p.evidence = evidence{}
+			p.evidence = evidence{mayHang: cause == causeShort}
 		}
 		delete(w.unstored, t)
-		t.mayHang = cause == causeShort
 		if t.stored, t.loaded = false, false; cause == causeDeleted || cause == causeCluster {
 			w.forget(t)
 		} else {

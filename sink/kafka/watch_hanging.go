@@ -103,14 +103,14 @@ func (w *watch) completeHanging(ctx context.Context, blocked []*probe) {
 func (w *watch) completeShort(ctx context.Context) {
 	var marked []*watchedPartition
 	w.withLock(func() {
-		marked = w.selectPartitions(func(p *watchedPartition) bool { return p.topic.mayHang && p.leader != anyBroker })
+		marked = w.selectPartitions(func(p *watchedPartition) bool { return p.mayHang && p.leader != anyBroker })
 	})
 	if len(marked) == 0 || w.cfg.Recorder.Flush(ctx) != nil { // the markers would hide the cause of an unwritten mark
 		return
 	}
 	w.withLock(func() {
 		for _, p := range marked {
-			p.hanging, p.topic.mayHang = true, false
+			p.hanging, p.mayHang = true, false
 		}
 		w.requestMarkers()
 	})

@@ -164,6 +164,21 @@ func TestWatch_CompletesUnrecordedCommit(t *testing.T) {
 		}
 		c.expectOnce(t, causeShort)
 	})
+	runWatched(t, "one partition has no leader", false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.watch.withLock(func() {
+			topic := c.watch.topics["orders"]
+			topic.partitions[0].leader = fake.LeaderFor("orders", 0)
+			topic.ensurePartition(1)
+			c.watch.report(damage{topic: causeShort})
+		})
+		c.watch.completeShort(t.Context())
+		c.watch.withLock(func() {
+			if p := c.watch.topics["orders"].partitions; p[0].mayHang || !p[1].mayHang {
+				t.Errorf("awaiting a marker: %t and %t", p[0].mayHang, p[1].mayHang)
+			}
+		})
+	})
 }
 
 func TestManifest_NeedsLevel(t *testing.T) {
