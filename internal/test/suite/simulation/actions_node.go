@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/internal/test/env/simnet"
+	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )
@@ -51,7 +52,8 @@ func replaceRaft(w *world, r *raft) {
 	hasLists := func(t *schema.Table) bool {
 		return t.Lists != "" && t.Lists != "unknown" && t.Version <= stored.State.Schema
 	}
-	if w.trace.occurred("effect", notedEdit) && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
+	keepsNote := read(r, func(s *offsets.State) bool { return new(s.Marks(connectorName).Clone()).Note("previous-config") != "" })
+	if w.trace.occurred("effect", notedEdit) && !keepsNote && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
 		w.ledger.grant(excuse{source: "fault lost-previous-lists", accepted: true, defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	restartOn(w, r)
