@@ -91,6 +91,9 @@ func moveKey(w *world, args arguments) {
 		if from == 0 || to == 0 {
 			return nil
 		}
+		if w.trace.occurred("option", "snapshot=initial_only") { // a resumed snapshot can miss the row
+			w.ledger.touch("unstreamed-key", table)
+		}
 		return []string{fmt.Sprintf("%s, id = %d WHERE id = %d", updateRows(table, version), to, from)}
 	})
 }

@@ -30,7 +30,7 @@ func markRules() map[mark.Reason]markRule {
 	renames := []string{"drop", "rename", "rename-back", "replace", "slow-swap"}
 	return map[mark.Reason]markRule{
 		mark.Incomplete: {lacksRows | unfinished, append([]string{
-			"added", "moved", "reloaded", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap", "statement-format",
+			"added", "moved", "reloaded", "undo", "stop-snapshot", "snapshot-edited", "hidden-alter", "alter-key", "swap", "statement-format", "unstreamed-key",
 			"purge", "expire", "reload-replica", "failover", // a snapshot needs the binlog since its view opened
 			"lose-state-topic", "switch-kafka", // a failure of the sink aborts a blocking snapshot
 		}, renames...)},
@@ -67,7 +67,10 @@ func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
 	table := key.Output.Table.String()
 	isChecked := key.Output.IsAll() || slices.Contains(allTables(), table)
-	if isChecked && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
+	// If DDL was not tracked before a table was added, cdcd cannot know that a rename took a free name.
+	mayReplace := key.Reason == mark.Replaced && o.trace.occurred("option", "captured-ddl=on") &&
+		o.ledger.wasTouched(table, []string{"added"}) && o.ledger.wasTouched(table, []string{"rename-back"})
+	if isChecked && !mayReplace && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	if strings.HasPrefix(cause, "a table was replaced before a snapshot ended") { // the loaded definitions may lack the copy
