@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/server"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
+	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
 )
 
@@ -52,23 +53,30 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 	}
 
 	next := chain{Archiver: running.Archiver, start: running.start}
-	expectUpload := func(end event.Position, wantDenied string) {
+	expectUpload := func(end event.Position, wantDenied int) {
 		t.Helper()
 		err := next.checkLogging(t.Context(), end)
-		rows, _ := mysqltest.Query(t.Context(), f.server.DB(t), "SHOW GLOBAL STATUS LIKE 'Aborted_connects'")
-		if err != nil || rows[0][1].String != wantDenied {
-			t.Errorf("got %v and %v, want %s rejected logins", err, rows, wantDenied)
+		db, denied := f.server.DB(t), 0
+		wait.Until(t, "the server counts the rejected login", func() bool { // it responds first
+			var name string
+			if err := db.QueryRowContext(t.Context(), "SHOW GLOBAL STATUS LIKE 'Aborted_connects'").Scan(&name, &denied); err != nil {
+				t.Fatal(err)
+			}
+			return denied >= wantDenied
+		})
+		if err != nil || denied != wantDenied {
+			t.Errorf("got %v and %d rejected logins, want %d", err, denied, wantDenied)
 		}
 	}
 	f.server.Exec(t, "FLUSH STATUS")
 	checked := f.end()
-	expectUpload(checked, "0")
+	expectUpload(checked, 0)
 	f.insert("a", "row")
 	later := f.end()
 	f.server.Exec(t, "ALTER USER cdcd IDENTIFIED BY 'rotated'")
-	expectUpload(checked, "0")
-	expectUpload(later, "1")
-	expectUpload(later, "1")
+	expectUpload(checked, 0)
+	expectUpload(later, 1)
+	expectUpload(later, 1)
 	if next.tracker.logged["unchecked"].text == "" {
 		t.Error("no warning about an unchecked upload")
 	}
