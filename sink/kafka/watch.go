@@ -88,10 +88,11 @@ type evidence struct {
 	firstOffset  int64 // that of the first of them
 	baseline     int64 // the high watermark at baselineTime, before any of them
 	baselineTime time.Time
-	searched     int64 // findAborted skips the partition unless the baseline exceeds this offset
+	storedEnd    int64 // the offset after the commit that raft had at the start
 	foreign      bool  // no transaction of this connector is open before the baseline
 
 	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
+	search   commitSearch
 }
 
 func (e *evidence) acknowledgedEnd() int64 { return max(e.committed.End, e.open.End) }

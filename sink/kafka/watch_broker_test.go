@@ -150,6 +150,7 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 		name    string
 		cut     int  // the last batches of the partition: the marker, then the records
 		aborts  bool // a transaction is open at the crash
+		shared  bool // another connector writes before the commit, and after the loss
 		causes  []string
 		records int
 		c       *watchedConnector
@@ -157,15 +158,20 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 		{name: "kept", records: 6},
 		{name: "kept-abort", aborts: true, records: 6},
 		{name: "marker", cut: 1, causes: []string{causeShort}, records: 6},
-		{name: "marker-abort", cut: 1, aborts: true, causes: []string{causeAborted}, records: 3},
+		{name: "marker-abort", cut: 1, aborts: true, causes: []string{causeShort}, records: 3},
 		{name: "records", cut: 2, causes: []string{causeShort}, records: 3},
 		{name: "records-abort", cut: 2, aborts: true, causes: []string{causeShort}, records: 3},
+		{name: "kept-shared", shared: true, records: 15},
+		{name: "records-shared", cut: 2, shared: true, causes: []string{causeShort}, records: 12},
 	}
 	for i := range tests {
 		c := newWatched(t, cluster.Brokers(), "unrecorded-"+tests[i].name, false)
 		tests[i].c, c.target.BufferBytes = c, 4096
 		c.takeOver(t)
 		c.write(t, 1)
+		if tests[i].shared {
+			c.writeAsOther(t, 1)
+		}
 		c.commit(t)
 		c.crash()
 	}
@@ -179,6 +185,9 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 	check(t, cluster.Resume(t.Context(), 0))
 	for _, test := range tests {
 		c := test.c
+		if test.shared {
+			c.writeAsOther(t, 2)
+		}
 		if test.aborts {
 			c.takeOver(t)
 			c.crashInTransaction(t)

@@ -26,7 +26,7 @@ type manifestEntry struct {
 	// minEnd is the lowest offset after the commit marker, unless Kafka loses a record or a marker. Records
 	// that the session does not know of, such as those of other producers, make the real one higher.
 	minEnd   int64
-	sequence int32    // exceeds the sequence numbers of the transaction's records
+	sequence int32    // the next sequence number, or 0 if the epoch identifies the transaction, as with KIP-890
 	owner    producer // that of the manifest's batch; not stored in the entry
 }
 
@@ -52,11 +52,10 @@ func cutManifestEntry(b []byte) (_ manifestEntry, rest []byte, ok bool) {
 	return e, rest, ok
 }
 
-// includes reports whether h belongs to the entry's transaction, or to an earlier one with the same producer
-// epoch. Those are committed too, because an abort ends the session.
-func (e manifestEntry) includes(h fetchedBatch) bool {
-	distance := nextSequence(e.sequence, -h.sequence()) // sequence numbers wrap around
-	return h.producer() == e.owner && 0 < distance && distance < 1<<30
+// endsWith reports whether h can be the transaction's last batch of records.
+func (e manifestEntry) endsWith(h fetchedBatch) bool {
+	next := nextSequence(h.sequence(), int32(h.lastOffset()-h.baseOffset())+1)
+	return h.attributes()&attrControl == 0 && h.producer() == e.owner && (e.sequence == 0 || e.sequence == next)
 }
 
 // fingerprint identifies the topic until its next mark.
@@ -101,8 +100,10 @@ func (w *watch) predictEntry(part *partition, p *watchedPartition) manifestEntry
 	if p.open.End > 0 {
 		e.minEnd, last = p.open.next(), w.k.batcher.active
 	}
-	// With KIP-890, a transaction that has not begun starts at 0, so this is only an upper bound.
-	e.sequence = part.sequence
+	classic := w.txn.protocol == protocolV1{}
+	if classic {
+		e.sequence = part.sequence
+	}
 	for i := 0; ; i++ {
 		b := part.batchAt(i)
 		if b == nil || !b.interval.closed {
@@ -111,7 +112,7 @@ func (w *watch) predictEntry(part *partition, p *watchedPartition) manifestEntry
 		if e.minEnd += int64(b.records); b.interval != last {
 			e.minEnd, last = e.minEnd+1, b.interval
 		}
-		if i >= len(part.window) {
+		if classic && i >= len(part.window) {
 			e.sequence = nextSequence(e.sequence, b.records)
 		}
 	}
@@ -156,7 +157,8 @@ func applyManifest(r record, topics map[uint64]*watchedTopic) {
 			continue
 		}
 		p := t.ensurePartition(e.index)
-		if e.minEnd <= p.searched+1 { // raft stores this commit; minEnd is one too high if it completed a hanging one
+		p.search.expect(e)
+		if e.minEnd <= p.storedEnd+1 { // raft stores this commit; minEnd is one too high if it completed a hanging one
 			e.minEnd = 0
 		}
 		e.owner = r.producer

@@ -71,14 +71,18 @@ func TestManifest_PredictsEachCommit(t *testing.T) {
 				if len(left) < 20 {
 					t.Fatalf("partition %d has only %d commits", index, len(left))
 				}
-				var previous manifestEntry
+				var last fetchedBatch
 				for h, rest, ok := cutBatch(part.RecordBatches); ok; h, rest, ok = cutBatch(rest) {
-					if h.isCommitMarker() {
-						if previous, left = left[0], left[1:]; previous.minEnd != h.baseOffset()+1 {
-							t.Fatalf("partition %d: the entry %+v belongs to the marker at %d", index, previous, h.baseOffset())
-						}
-					} else if !left[0].includes(h) || previous.includes(h) {
-						t.Fatalf("partition %d: sequence %d of %v is not between %+v and %+v", index, h.sequence(), h.producer(), previous, left[0])
+					if !h.isCommitMarker() {
+						last = h
+						continue
+					}
+					e := left[0]
+					if left = left[1:]; e.minEnd != h.baseOffset()+1 || !e.endsWith(last) || classic == (e.sequence == 0) {
+						t.Fatalf("partition %d: the entry %+v belongs to the marker at %d", index, e, h.baseOffset())
+					}
+					if s := (commitSearch{}); s.advance(part, e, part.HighWatermark) || s.pending || s.next != e.minEnd {
+						t.Fatalf("partition %d: the search for %+v ends with %+v", index, e, s)
 					}
 				}
 				if len(left) > 0 {
@@ -200,7 +204,7 @@ func TestManifest_NeedsLevel(t *testing.T) {
 
 func TestManifest_ManyPartitions(t *testing.T) {
 	const count = 10000
-	w := &watch{writesManifests: true}
+	w := &watch{txn: &Transactional{}, writesManifests: true}
 	wide, in := &topic{watched: &watchedTopic{name: "wide", stored: true}}, &interval{}
 	for index := range int32(count) {
 		in.parts = append(in.parts, &partition{topic: wide, index: index})
@@ -216,16 +220,6 @@ func TestManifest_ManyPartitions(t *testing.T) {
 	})
 	if next != count {
 		t.Errorf("partition %d is missing", next)
-	}
-}
-
-func TestManifestEntry_IncludesWrappedSequence(t *testing.T) {
-	for sequence, want := range map[int32]bool{math.MaxInt32: true, 1: true, 2: false, 3: false} {
-		b := &batch{buf: make([]byte, headerSize), sequence: sequence}
-		b.stampHeader(time.Now())
-		if got := (manifestEntry{sequence: 2}).includes(b.buf); got != want {
-			t.Errorf("sequence %d: got %t", sequence, got)
-		}
 	}
 }
 

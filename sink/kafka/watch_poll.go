@@ -89,7 +89,11 @@ func (w *watch) checkInherited(ctx context.Context) {
 	w.readRecords(ctx)
 	w.readManifests(ctx)
 	w.Confirm(ctx)
-	w.findAborted(ctx, w.newProbes(w.needsSearch))
+	for range maxStartFetches {
+		if !w.searchCommits(ctx, w.newProbes(w.needsSearch)) {
+			break
+		}
+	}
 	w.completeShort(ctx)
 }
 
@@ -111,7 +115,7 @@ func (w *watch) checkPartitions(ctx context.Context) {
 	}
 	searchable := func(p *watchedPartition) bool { return w.needsSearch(p) && p.stable >= p.baseline }
 	if len(w.newProbes(searchable)) > 0 && w.awaitRound(ctx) {
-		w.findAborted(ctx, w.newProbes(searchable))
+		w.searchCommits(ctx, w.newProbes(searchable))
 	}
 }
 

@@ -18,12 +18,11 @@ type topicPartition struct {
 // probe is a partition's part of a request. It copies the fields that are needed without Kafka.mu.
 type probe struct {
 	topicPartition
-	partition          *watchedPartition
-	leader             int32
-	generation         int64
-	committed, unread  extent
-	baseline, searched int64
-	manifest           manifestEntry
+	partition         *watchedPartition
+	leader            int32
+	generation        int64
+	committed, unread extent
+	search            commitSearch
 
 	err     error
 	offset  int64                             // the result of ListOffsets
@@ -35,8 +34,7 @@ type probe struct {
 func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
-		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, baseline: p.baseline, searched: p.searched,
-		manifest: p.manifest,
+		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, search: p.search,
 	}
 }
 

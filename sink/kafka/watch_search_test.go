@@ -1,0 +1,208 @@
+package kafka
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/internal/test/env/virtual"
+)
+
+// crashInTransaction ends a session whose open transaction has a record. It needs a BufferBytes of 4096.
+func (c *watchedConnector) crashInTransaction(t *testing.T) {
+	t.Helper()
+	check(t, c.sink.Append(t.Context(), batchOf(c.topic, "large", string(make([]byte, 3000)))))
+	awaitStreamed(t, c.watch.txn)
+	c.crash()
+}
+
+// commitAndCrash aborts a transaction after a commit that raft lacks, and begins the next session. If lost
+// is true, the manifest includes the aborted record, because kfake cannot lose a marker.
+func (c *watchedConnector) commitAndCrash(t *testing.T, lost bool) {
+	t.Helper()
+	c.stop(t)
+	c.target.BufferBytes = 4096
+	c.takeOver(t)
+	c.commit(t)
+	c.crashInTransaction(t)
+	aborted := c.watch.k.owner
+	virtual.Sleep(time.Second)
+	c.target.BufferBytes = 0
+	c.takeOver(t)
+	c.watch.readManifests(t.Context())
+	if lost {
+		c.expectCommit(aborted, 1)
+	}
+}
+
+// expectCommit makes the session search for another commit of n records after its last manifest.
+func (c *watchedConnector) expectCommit(owner producer, n int32) {
+	p := c.watch.topics[c.topic.Name].partitions[0]
+	e := &p.manifest
+	if e.owner, e.minEnd = owner, e.minEnd+int64(n)+1; c.target.Classic {
+		e.sequence += n
+	}
+	p.search.expect(*e)
+}
+
+func TestWatch_AbortOfUnrecordedCommit(t *testing.T) {
+	for _, classic := range []bool{false, true} {
+		for lost, causes := range map[bool][]string{false: nil, true: {causeShort}} {
+			for writes := range 2 {
+				runWatched(t, fmt.Sprintf("classic=%t/lost=%t/writes=%d", classic, lost, writes), false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+					t.Helper()
+					c.target.Classic = classic
+					c.commitAndCrash(t, lost)
+					c.write(t, writes)
+					c.watch.Start(nil)
+					c.expectOnce(t, causes...)
+				})
+			}
+		}
+	}
+}
+
+func TestWatch_WarnsOfUncheckedCommit(t *testing.T) {
+	runWatched(t, "no Read ACL", false, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		core, logs := observer.New(zap.WarnLevel)
+		c.target.Logger = zap.New(core)
+		failOrders(fake, kmsg.Fetch, kerr.TopicAuthorizationFailed, -1)
+		c.commitAndCrash(t, false)
+		c.write(t, 1)
+		c.watch.Start(nil)
+		c.expectOnce(t)
+		if n := logs.FilterMessageSnippet("grant the Read ACL").Len(); n != 1 {
+			t.Errorf("got %d warnings, want 1", n)
+		}
+	})
+}
+
+// writeAsOther is like write, for another connector with the same topic.
+func (c *watchedConnector) writeAsOther(t *testing.T, n int) {
+	t.Helper()
+	other := &watchedConnector{target: c.target, topic: c.topic}
+	other.target.Connector += "-other"
+	other.takeOver(t)
+	other.write(t, n)
+	other.stop(t)
+}
+
+func TestWatch_AbortBeforeOtherRecords(t *testing.T) {
+	runWatched(t, "shared", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.commitAndCrash(t, true)
+		c.writeAsOther(t, 100)
+		c.watch.Start(nil)
+		c.expectOnce(t, causeShort)
+	})
+}
+
+func TestWatch_SharedPartition(t *testing.T) {
+	for _, classic := range []bool{false, true} {
+		for _, end := range []string{"stop", "crash", "lost"} {
+			runWatched(t, fmt.Sprintf("classic=%t/%s", classic, end), false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+				t.Helper()
+				c.stop(t)
+				c.target.Classic = classic
+				c.takeOver(t)
+				c.write(t, 1)
+				c.writeAsOther(t, 5)
+				if c.commit(t); end == "stop" {
+					c.stop(t)
+				}
+				c.crash()
+				owner := c.watch.k.owner
+				c.writeAsOther(t, 5)
+				c.takeOver(t)
+				c.watch.readManifests(t.Context())
+				var causes []string
+				if end == "lost" {
+					c.expectCommit(owner, 3)
+					causes = []string{causeShort}
+				}
+				c.write(t, 1)
+				c.watch.Start(nil)
+				virtual.Sleep(time.Second)
+				if left := c.watch.newProbes(c.watch.needsSearch); len(left) > 0 {
+					t.Errorf("the search has not ended: %+v", left[0].search)
+				}
+				c.expectOnce(t, causes...)
+			})
+		}
+	}
+}
+
+// encodeLog returns batches that start at offset 0. A batch is "EPOCH:SEQUENCE" for two records of producer 1,
+// "EPOCH:commit", "EPOCH:abort", "EPOCH:empty" for an emptied marker, "other", or "gap" for a removed one.
+func encodeLog(t *testing.T, batches string) (log []byte, end int64) {
+	t.Helper()
+	for text := range strings.FieldsSeq(batches) {
+		b := kmsg.RecordBatch{FirstOffset: end, Magic: 2, ProducerID: 2, NumRecords: 1}
+		if epoch, kind, ok := strings.Cut(text, ":"); ok {
+			b.ProducerID, b.ProducerEpoch = 1, int16(epoch[0]-'0')
+			if sequence, err := strconv.Atoi(kind); err == nil {
+				b.FirstSequence, b.NumRecords, b.LastOffsetDelta = int32(sequence), 2, 1
+			} else if b.Attributes, b.NumRecords = attrControl, 0; kind != "empty" {
+				r := kmsg.Record{Key: []byte{0, 0, 0, map[string]byte{"commit": 1}[kind]}}
+				r.Length = int32(len(r.AppendTo(nil)) - 1)
+				b.NumRecords, b.Records = 1, r.AppendTo(nil)
+			}
+		}
+		b.Length = int32(len(b.AppendTo(nil)) - offLeaderEpoch)
+		if end += int64(b.LastOffsetDelta) + 1; text != "gap" {
+			log = b.AppendTo(log)
+		}
+	}
+	return log, end
+}
+
+// The last commit has the epoch 5, and with the classic protocol ends before the sequence number 4.
+func TestCommitSearch_Advance(t *testing.T) {
+	for batches, want := range map[string]bool{
+		"5:0 5:commit 5:2 other 5:commit 5:4 6:abort":         false,
+		"KIP-890 4:0 5:commit other 5:0 6:commit 6:0 7:abort": false,
+		"KIP-890 4:0 5:commit other other 6:0 7:commit":       true,
+		"KIP-890 5:0 6:0 7:abort":                             true,
+		"5:0 6:commit":                                        true,
+		"5:0 5:commit gap other":                              false,
+		"5:2 5:empty 6:0":                                     false,
+		"5:0 5:commit other other other":                      true,
+		"5:0 5:commit other 6:0 6:commit":                     true,
+		"5:0 5:commit 6:commit":                               true,
+		"4:2 5:commit other other":                            true,
+		"5:2 other 6:abort":                                   true,
+		"5:2 5:4 6:abort":                                     true,
+		"5:2 6:0 7:commit":                                    true,
+		"5:2 other":                                           true,
+	} {
+		e := manifestEntry{owner: producer{1, 5}}
+		listed, bumps := strings.CutPrefix(batches, "KIP-890")
+		if !bumps {
+			e.sequence = 4
+		}
+		log, end := encodeLog(t, listed)
+		for _, step := range []int{len(log), 50} { // a fetch may end within a batch
+			s, lost, size := commitSearch{pending: true}, false, 0
+			for s.pending && size < len(log) {
+				size = min(size+step, len(log))
+				fetched := log[:size]
+				for h, rest, ok := cutBatch(fetched); ok && h.lastOffset() < s.next; h, rest, ok = cutBatch(rest) {
+					fetched = rest
+				}
+				lost = s.advance(&kmsg.FetchResponseTopicPartition{RecordBatches: fetched}, e, end)
+			}
+			if lost != want || s.pending {
+				t.Errorf("%s, %d bytes at a time: got %t and %+v", batches, step, lost, s)
+			}
+		}
+	}
+}
