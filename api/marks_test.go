@@ -17,7 +17,7 @@ import (
 )
 
 func (c *connectors) Marks(_ context.Context, name string) (status.MarkList, error) {
-	return status.ListMarks(name, c.marks.List()), nil
+	return status.ListMarks(name, c.marks.List(), nil), nil
 }
 
 func (c *connectors) ClearMarks(_ context.Context, _ string, r status.ClearRequest) (response status.ClearResponse, _ error) {

@@ -62,7 +62,7 @@ func (n *pageNode) Overview(context.Context) status.Overview { return n.overview
 func (n *pageNode) Detail(_ context.Context, name string) (status.Detail, bool) {
 	c, found := n.all[name]
 	d := n.detail
-	d.Name, d.Target, d.Marks = name, c.Target.String(), status.SummarizeMarks(name, &n.marks)
+	d.Name, d.Target, d.Marks = name, c.Target.String(), status.SummarizeMarks(name, &n.marks, nil)
 	return d, found
 }
 

@@ -16,6 +16,8 @@ type oneParent struct{ parent Parent }
 func (p *oneParent) Parent(schema.ID, *event.Txn) *Parent         { return &p.parent }
 func (*oneParent) Unarchived() *Cascade                           { return &Cascade{} }
 func (*oneParent) Unverifiable(*schema.Table, mark.Output) string { return "" }
+
+func (*oneParent) Topic(*schema.Table, mark.Output) string { return "" }
 func (*oneParent) Outputs(t *schema.Table, _ mark.Reason) []mark.Output {
 	return []mark.Output{{Table: t.ID}}
 }

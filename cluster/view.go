@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"cdcd/internal/health/status"
+	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 )
 
@@ -170,13 +171,14 @@ func (n *Node) localView(l *liveness, now time.Time) View {
 			}
 			v.Members = append(v.Members, info)
 		}
+		writers := repair.ListWriters(s)
 		for _, name := range s.Connectors() {
 			if s.Config(name) != nil {
 				r, ok := reports[name]
 				if !ok {
 					r.age = oldest
 				}
-				c := buildConnectorView(s, name, r)
+				c := buildConnectorView(s, name, r, writers)
 				if l != nil {
 					c.Source = l.sourceReport(cmp.Or(c.Node, n.cfg.NodeID), name, now)
 					c.Outage = l.findOutage(name).describe(c, now)
@@ -197,11 +199,11 @@ func memberView(m raft.Server, s *offsets.State, l *liveness, now time.Time) Mem
 	return info
 }
 
-func buildConnectorView(s *offsets.State, name string, r Report) ConnectorView {
+func buildConnectorView(s *offsets.State, name string, r Report, writers repair.Writers) ConnectorView {
 	p, offset := s.Placement(name), s.Offset(name)
 	c := ConnectorView{
 		Target: s.Target(name).String(), Node: p.Node, Generation: p.Generation, Session: s.Session(name).ID, Revision: s.Revision(name), Rested: s.Rested(name),
-		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(), Marks: status.SummarizeMarks(name, s.Marks(name)), DeadLetters: offset.DeadLetterTotal,
+		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(), Marks: status.SummarizeMarks(name, s.Marks(name), writers), DeadLetters: offset.DeadLetterTotal,
 	}
 	if !offset.Position.IsZero() {
 		c.Position = offset.Position.String()

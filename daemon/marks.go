@@ -69,13 +69,13 @@ func explainUnstoredMarks(name string) error {
 func (r *runner) listMarks(ctx context.Context, name string) (status.MarkList, error) {
 	stored, err := r.node.Store(name, 0).LoadMarks(ctx)
 	if err != nil || levelOf(r.node) >= offsets.Level4 {
-		return status.ListMarks(name, stored.List()), err
+		return status.ListMarks(name, stored.List(), r.listWriters()), err
 	}
 	recorder := r.manager.Marks(name)
 	if recorder == nil {
 		return status.MarkList{}, explainUnstoredMarks(name)
 	}
-	list := status.ListMarks(name, recorder.List())
+	list := status.ListMarks(name, recorder.List(), r.listWriters())
 	list.Volatile = true
 	return list, nil
 }

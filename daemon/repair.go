@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"cdcd/cluster"
 	"cdcd/internal/health/status"
@@ -100,20 +99,17 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 	return json.Marshal(response)
 }
 
-// repairKeys rejects a topic that another connector writes to, because that connector's keys would appear
-// to be extra.
-func (r *runner) repairKeys(ctx context.Context, name string, request repair.Request) (response repair.Response, err error) {
-	r.node.Read(func(s *offsets.State) {
-		for _, other := range s.Connectors() {
-			if other != name && slices.Contains(s.Topics(other), request.Topic) {
-				err = fmt.Errorf("%w: connector %s also writes to topic %s; if it no longer does, send PUT /connectors/%[2]s/topics/reset", repair.ErrRejected, other, request.Topic)
-			}
-		}
-	})
-	if err != nil {
-		return response, err
+// repairKeys rejects a topic that another connector writes to.
+func (r *runner) repairKeys(ctx context.Context, name string, request repair.Request) (repair.Response, error) {
+	if reason := r.listWriters().ExplainShared(name, request.Topic); reason != "" {
+		return repair.Response{}, fmt.Errorf("%w: %s", repair.ErrRejected, reason)
 	}
 	return r.manager.Repair(ctx, name, request)
+}
+
+func (r *runner) listWriters() (writers repair.Writers) {
+	r.node.Read(func(s *offsets.State) { writers = repair.ListWriters(s) })
+	return writers
 }
 
 // translateRequestError is like translateSignalError, and also carries [repair.ErrRejected]

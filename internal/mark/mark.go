@@ -79,6 +79,8 @@ type Mark struct {
 	KeyChanged bool `json:"keyChanged,omitempty"` // some cause has changed the record keys
 	// Unverifiable explains why cdcd verify cannot clear the mark, or is "".
 	Unverifiable string `json:"unverifiable,omitempty"`
+	// Topic is the output's topic after transforms. It is "" if that is unknown, or if Unverifiable is set.
+	Topic string `json:"topic,omitempty"`
 	// Dropped is the time since which no table has the name.
 	Dropped time.Time `json:"dropped,omitzero"`
 	// Snapshot identifies a snapshot that began after the newest cause, and clears the mark if it completes.

@@ -19,6 +19,8 @@ type Scope interface {
 	Outputs(t *schema.Table, reason Reason) []Output
 	// Unverifiable returns [Mark.Unverifiable].
 	Unverifiable(t *schema.Table, o Output) string
+	// Topic returns [Mark.Topic] for an output that can be verified.
+	Topic(t *schema.Table, o Output) string
 }
 
 // Config holds the dependencies of a [Recorder].
@@ -127,7 +129,7 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	old, known := r.set.marks[m.Key]
 	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" {
-		m.Unverifiable, m.Dropped = old.Unverifiable, old.Dropped
+		m.Unverifiable, m.Topic, m.Dropped = old.Unverifiable, old.Topic, old.Dropped
 		r.put(m, false)
 		return marked
 	}
@@ -176,9 +178,12 @@ func (r *Recorder) describe(m Mark) Mark {
 	switch t, known := r.tables[m.Output.Table]; {
 	case !known: // the schema history may lack an added table
 	case t == nil:
-		m.Unverifiable, m.Dropped = "the table does not exist", cmp.Or(m.Dropped, time.Now().UTC())
+		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
-		m.Unverifiable, m.Dropped = Clip(r.cfg.Scope.Unverifiable(t, m.Output)), time.Time{}
+		m.Unverifiable, m.Topic, m.Dropped = Clip(r.cfg.Scope.Unverifiable(t, m.Output)), "", time.Time{}
+		if m.Unverifiable == "" {
+			m.Topic = Clip(r.cfg.Scope.Topic(t, m.Output))
+		}
 	}
 	return m
 }

@@ -93,6 +93,8 @@ func (g *rig) Outputs(t *schema.Table, _ Reason) []Output {
 
 func (*rig) Unverifiable(*schema.Table, Output) string { return "" }
 
+func (*rig) Topic(*schema.Table, Output) string { return "" }
+
 func tableID(name string) schema.ID { return schema.ID{Database: "d", Name: name} }
 
 func newRig(t *testing.T) *rig {

@@ -140,6 +140,9 @@ func (v *verifier) reportRemaining(remaining []status.Mark) {
 		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
 		case m.Unverifiable != "":
 			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+m.Fix)
+			if result != nil && result.Repairable > 0 { // the comparison cannot detect another connector in the topic
+				result.Repairable, result.RepairRefused = 0, cmp.Or(result.RepairRefused, m.Unverifiable)
+			}
 		case result != nil:
 			v.reportMark(m.Key, cmp.Or(result.explainKept(m.Mark), causeAfterScan))
 		case len(v.report.Results) == len(v.tasks):

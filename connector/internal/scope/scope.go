@@ -9,17 +9,21 @@ import (
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/schema"
+	"cdcd/sink/format"
 )
 
 // Scope implements [mark.Scope] for a configuration.
 type Scope struct {
 	cfg      *config.Config
-	outboxes sync.Map // the results of isOutbox
-	refusals sync.Map // a cachedRefusal for each table
+	outboxes sync.Map                        // the results of isOutbox
+	routes   sync.Map                        // a cachedRoute for each table
+	encoder  func() (*format.Encoder, error) // for topic names
 }
 
 // New returns the scope of a connector.
-func New(cfg *config.Config) *Scope { return &Scope{cfg: cfg} }
+func New(cfg *config.Config) *Scope {
+	return &Scope{cfg: cfg, encoder: sync.OnceValues(func() (*format.Encoder, error) { return newEncoder(cfg.Format) })}
+}
 
 // Outputs implements [mark.Scope].
 func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Output) {

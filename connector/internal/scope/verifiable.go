@@ -35,7 +35,7 @@ func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
 			reason = repair.EventStream
 		}
 	case len(f.Transforms) > 0:
-		reason = cmp.Or(s.checkTransformsOnce(t), checkOperations(f.Skip))
+		reason = cmp.Or(s.checkTransformsOnce(t).refusal, checkOperations(f.Skip))
 	default:
 		reason = cmp.Or(checkKey(t, key), checkOperations(f.Skip))
 	}
@@ -43,6 +43,27 @@ func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
 		return reason
 	}
 	return s.checkRepair(t, reason, len(key) == 0)
+}
+
+// Topic implements [mark.Scope].
+func (s *Scope) Topic(t *schema.Table, o mark.Output) string {
+	switch {
+	case o.Contract != "":
+		return o.Contract
+	case len(s.cfg.Format.Transforms) > 0:
+		return s.checkTransformsOnce(t).topic
+	}
+	encoder, err := s.encoder()
+	if err != nil {
+		return "" // the connector reports the error
+	}
+	topic, _ := encoder.Topic(t) // a table without a valid topic has no records
+	return topic
+}
+
+func newEncoder(f format.Config) (*format.Encoder, error) {
+	f.KeyPrinter, f.ValuePrinter, f.Contracts = nil, nil, nil // they may need a schema registry
+	return format.NewEncoder(f)
 }
 
 // checkRepair adds the refusals that do not depend on the records to reason.
@@ -79,33 +100,34 @@ func checkKey(t *schema.Table, columns []int) string {
 	return repair.AmbiguousKey
 }
 
-type cachedRefusal struct {
-	version schema.Version
-	reason  string
+// cachedRoute is the result of checkTransforms for a table version.
+type cachedRoute struct {
+	version        schema.Version
+	topic, refusal string
 }
 
 // checkTransformsOnce caches checkTransforms, because each session needs it for every mark.
-func (s *Scope) checkTransformsOnce(t *schema.Table) string {
-	entry, _ := s.refusals.Load(t.ID)
-	cached, ok := entry.(cachedRefusal)
+func (s *Scope) checkTransformsOnce(t *schema.Table) cachedRoute {
+	entry, _ := s.routes.Load(t.ID)
+	cached, ok := entry.(cachedRoute)
 	if !ok || cached.version != t.Version {
-		cached = cachedRefusal{t.Version, checkTransforms(s.cfg.Format, t)}
-		s.refusals.Store(t.ID, cached)
+		cached.version = t.Version
+		cached.topic, cached.refusal = checkTransforms(s.cfg.Format, t)
+		s.routes.Store(t.ID, cached)
 	}
-	return cached.reason
+	return cached
 }
 
 // checkTransforms follows an insert through the transforms and, if they may treat those differently, the
-// other records that contain a row.
-func checkTransforms(f format.Config, t *schema.Table) string {
-	f.KeyPrinter, f.ValuePrinter, f.Contracts = nil, nil, nil // they may need a schema registry
+// other records that contain a row. It returns their topic, or the reason why they cannot be verified.
+func checkTransforms(f format.Config, t *schema.Table) (topic, refusal string) {
 	var templates []format.Template
-	encoder, err := format.NewEncoder(f)
+	encoder, err := newEncoder(f)
 	if err == nil {
 		templates, err = encoder.Templates(t)
 	}
 	if err != nil {
-		return "" // the connector or cdcd verify reports the error
+		return "", "" // the connector or cdcd verify reports the error
 	}
 	sample := layout.SampleRow(t, templates[0].Record)
 	if !f.Transforms.DropsRows() {
@@ -117,18 +139,20 @@ func checkTransforms(f format.Config, t *schema.Table) string {
 		}
 		switch e := f.Transforms.Explore(template.Record, sample, func([]shape.Value) error { return nil }); {
 		case e.Outbox:
-			return mark.Outbox
+			return "", mark.Outbox
 		case len(e.Errors) > 0 || e.Incomplete:
-			return "the transforms cannot be analyzed"
+			return "", "the transforms cannot be analyzed"
 		case e.Routes || slices.ContainsFunc(e.Branches, func(b transform.Branch) bool { return b.RowTopic || b.Topic != e.Branches[0].Topic }):
-			return repair.RoutedByValue
+			return "", repair.RoutedByValue
 		case len(e.Branches) == 0:
-			return fmt.Sprintf(repair.DropsOperation, template.Op)
+			return "", fmt.Sprintf(repair.DropsOperation, template.Op)
 		case !isComputed(e.Branches[0].Key) && checkKey(t, layout.Columns(e.Branches[0].Key)) != "":
-			return repair.AmbiguousKey
+			return "", repair.AmbiguousKey
+		default:
+			topic = e.Branches[0].Topic
 		}
 	}
-	return ""
+	return topic, ""
 }
 
 // isComputed reports whether a transform hides the inputs of a part of n, which may be nil.

@@ -52,6 +52,7 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 		"unwrapped":             {properties: unwrapRecords},
 		"unique key":            {properties: "message.key.columns=d.t:a"},
 		"converted key":         {properties: step + "Cast$Key;transforms.x.spec=id:string"},
+		"renamed topic":         {properties: step + "RegexRouter;transforms.x.regex=.*;transforms.x.replacement=all"},
 		"filter by key":         {properties: filter + "key.id > 5"},
 		"skipped deletes":       {properties: "skipped.operations=d"},
 		"entity":                {properties: "skipped.operations=u;" + entity + "}"},
@@ -84,6 +85,9 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 			}
 			if refusal := outputs[len(outputs)-1].Refusal; cfg.SinkType == "" && (refusal == "") != (got == "") {
 				t.Errorf("got %q, but cdcd verify reports %q", got, refusal)
+			}
+			if topic, want := New(cfg).Topic(table, output), outputs[len(outputs)-1].Topic; got == "" && topic != want {
+				t.Errorf("got topic %q, but cdcd verify reads %q", topic, want)
 			}
 		})
 	}

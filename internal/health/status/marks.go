@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/repair"
 )
 
 // Mark is a mark with the command that clears it.
@@ -14,6 +15,16 @@ type Mark struct {
 	mark.Mark
 
 	Fix string `json:"fix"`
+}
+
+// addFix chooses the command that clears m. Other connectors can start or stop writing to its topic at
+// any time, so that refusal is not stored.
+func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
+	if m.Unverifiable == "" {
+		m.Unverifiable = writers.ExplainShared(connector, m.Topic)
+	}
+	m.Topic = "" // not a part of the REST API
+	return Mark{m, m.FixCommand(connector)}
 }
 
 // MarkList is the body of GET /connectors/NAME/marks.
@@ -25,10 +36,10 @@ type MarkList struct {
 }
 
 // ListMarks adds the fixes to a connector's marks.
-func ListMarks(connector string, marks []mark.Mark) MarkList {
+func ListMarks(connector string, marks []mark.Mark, writers repair.Writers) MarkList {
 	list := MarkList{Marks: make([]Mark, len(marks)), Through: 1} // a dismissal through 0 would include later causes
 	for i, m := range marks {
-		list.Marks[i], list.Through = Mark{m, m.FixCommand(connector)}, max(list.Through, m.Serial)
+		list.Marks[i], list.Through = addFix(connector, m, writers), max(list.Through, m.Serial)
 	}
 	return list
 }
@@ -64,7 +75,7 @@ const maxGroupMarks = 3
 
 // SummarizeMarks returns nil if there are no marks. Every view of the cluster calls it, so it
 // neither copies nor sorts the set.
-func SummarizeMarks(connector string, set *mark.Set) *MarkSummary {
+func SummarizeMarks(connector string, set *mark.Set, writers repair.Writers) *MarkSummary {
 	var groups []MarkGroup
 	for m := range set.All() {
 		i := slices.IndexFunc(groups, func(g MarkGroup) bool { return g.Reason == m.Reason })
@@ -80,7 +91,7 @@ func SummarizeMarks(connector string, set *mark.Set) *MarkSummary {
 	for _, g := range groups {
 		s.Count += g.Count
 		for i, m := range g.Newest {
-			g.Newest[i].Fix = m.FixCommand(connector)
+			g.Newest[i] = addFix(connector, m.Mark, writers)
 		}
 	}
 	slices.SortFunc(groups, func(a, b MarkGroup) int { return cmp.Compare(a.Reason, b.Reason) })

@@ -20,7 +20,7 @@ func markTables(n int) *mark.Set {
 func TestSummarizeMarks_KeepsOnlyNewest(t *testing.T) {
 	set := markTables(10_000)
 	var g MarkGroup
-	if n := testing.AllocsPerRun(1, func() { g = SummarizeMarks("shop", set).Group(mark.Values) }); n > 50 {
+	if n := testing.AllocsPerRun(1, func() { g = SummarizeMarks("shop", set, nil).Group(mark.Values) }); n > 50 {
 		t.Errorf("%v allocations", n)
 	}
 	if g.Count != 10_000 || g.Through != set.Serial() || len(g.Newest) != 3 || g.Newest[0].Cause != "cause 9999" || g.Newest[2].Cause != "cause 9997" {
@@ -31,6 +31,6 @@ func TestSummarizeMarks_KeepsOnlyNewest(t *testing.T) {
 func BenchmarkSummarizeMarks(b *testing.B) {
 	set := markTables(10_000)
 	for b.Loop() {
-		SummarizeMarks("shop", set)
+		SummarizeMarks("shop", set, nil)
 	}
 }

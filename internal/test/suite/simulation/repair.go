@@ -74,7 +74,7 @@ func (c verifiedConnector) Barrier(ctx context.Context, r repair.BarrierRequest)
 }
 
 func (c verifiedConnector) Marks(context.Context) (status.MarkList, error) {
-	return status.ListMarks(connectorName, c.owner().manager.Marks(connectorName).List()), nil
+	return status.ListMarks(connectorName, c.owner().manager.Marks(connectorName).List(), read(c.raft, repair.ListWriters)), nil
 }
 
 func (c verifiedConnector) ClearMarks(ctx context.Context, r status.ClearRequest) (status.ClearResponse, error) {
