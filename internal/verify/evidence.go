@@ -42,6 +42,24 @@ func mayKeepKeys(m mark.Mark) bool {
 
 const causeAfterScan = "its newest cause occurred after the verification began; run the command again"
 
+// runFlags holds the flags of a run that its advice must not repeat.
+type runFlags struct{ marked, repair bool }
+
+// adviseRun returns the advice to run the command with the needed flags that f lacks.
+func (f runFlags) adviseRun(needed runFlags) string {
+	var missing string
+	if needed.marked && !f.marked {
+		missing += " --marked"
+	}
+	if needed.repair && !f.repair {
+		missing += " --repair"
+	}
+	if missing == "" {
+		return "run the command again"
+	}
+	return "run the command with" + missing
+}
+
 // explainKept returns the reason why r does not clear m, or "".
 func (r *Result) explainKept(m mark.Mark) string {
 	rebuild := "rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
@@ -64,7 +82,7 @@ func (r *Result) explainKept(m mark.Mark) string {
 	}
 	remedy := manual
 	if r.Repairable > 0 && r.RepairRefused == "" {
-		remedy = "run the command with --repair"
+		remedy = r.flags.adviseRun(runFlags{repair: true})
 	}
 	switch n := r.evidence.counts; {
 	case n[difference] > 0:
@@ -75,7 +93,7 @@ func (r *Result) explainKept(m mark.Mark) string {
 		return "some keys are outdated or unknown; " + remedy
 	case n[expiredRow]+n[omittedRow] > 0 && mayLackRows(m):
 		if r.RepairRefused == "" {
-			remedy = "publish them with --marked --repair, or dismiss the mark"
+			remedy = r.flags.adviseRun(runFlags{marked: true, repair: true}) + " to publish them, or dismiss the mark"
 		}
 		return "the rows without a record may include lost ones; " + remedy
 	case n[filteredKey] > 0 && mayKeepKeys(m), n[unreadableKey] > 0 && m.KeyChanged:

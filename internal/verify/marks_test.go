@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,6 +46,17 @@ func TestExplainKept_ClearsOnlyRefutedMarks(t *testing.T) {
 		}
 		if fmt.Sprint(cleared) != c.cleared {
 			t.Errorf("%s: cleared %v, want %s", name, cleared, c.cleared)
+		}
+	}
+}
+
+func TestExplainKept_AdvisesOnlyMissingFlags(t *testing.T) {
+	for given, want := range map[runFlags]string{
+		{}: "with --marked --repair to", {marked: true}: "with --repair to", {repair: true}: "with --marked to", {marked: true, repair: true}: "again to",
+	} {
+		r := Result{flags: given, evidence: evidence{counts: [weights]int64{omittedRow: 1}}}
+		if got := r.explainKept(mark.Mark{Key: mark.Key{Reason: mark.Target}}); !strings.Contains(got, "run the command "+want) {
+			t.Errorf("%+v: got %q, want %q", given, got, want)
 		}
 	}
 }

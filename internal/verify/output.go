@@ -65,7 +65,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	defer candidates.Close()
 	r.result = Result{
-		Table: result.Table, Topic: output.Topic, Named: result.Named,
+		Table: result.Table, Topic: output.Topic, Named: result.Named, flags: runFlags{marked: v.Marked, repair: v.Confirm != nil},
 		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
 		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial), stranded: r.scanned.Stranded},
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -15,27 +17,35 @@ import (
 // requestOverhead exceeds the size of a repair request without its keys.
 const requestOverhead = 64 << 10
 
-// repairAll rechecks each task's candidates twice: to repair the findings, which were not stored,
-// and to report those that remain.
+// repairAll repairs the tasks in order, until one fails.
 func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 	for i, t := range tasks {
 		v.meter.startOutput(t.result, i+1, len(tasks))
-		before := *t.result
-		queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
-		if err := v.runTask(ctx, t, queue); err != nil {
-			return err
+		if err := v.repairTask(ctx, t); err != nil {
+			return fmt.Errorf("the repair stopped after %d of %s: %w", i, humanize.Plural(len(tasks), "topic"), err)
 		}
-		if err := queue.flush(ctx); err != nil {
-			return err
-		}
-		found := t.result.Counts.Total()
-		if err := v.runTask(ctx, t, nil); err != nil {
-			return err
-		}
-		t.result.Resumed = before.Resumed
-		t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
-		t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)
 	}
+	return nil
+}
+
+// repairTask rechecks a task's candidates twice: to repair the findings, which were not stored,
+// and to report those that remain.
+func (v *verifier) repairTask(ctx context.Context, t task) error {
+	before := *t.result
+	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
+	if err := v.runTask(ctx, t, queue); err != nil {
+		return err
+	}
+	if err := queue.flush(ctx); err != nil {
+		return fmt.Errorf("table %s: %w", t.table, err)
+	}
+	found := t.result.Counts.Total()
+	if err := v.runTask(ctx, t, nil); err != nil {
+		return err
+	}
+	t.result.Resumed = before.Resumed
+	t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
+	t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)
 	return nil
 }
 

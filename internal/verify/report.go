@@ -86,6 +86,7 @@ type Result struct {
 	Omitted int64 `json:"-"`
 
 	evidence evidence
+	flags    runFlags
 }
 
 // Counts contains the number of keys with each outcome.

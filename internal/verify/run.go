@@ -85,6 +85,9 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 
 func (v *verifier) run(ctx context.Context) error {
 	if err := v.meter.reportDuring(ctx, v.Progress, v.verifyAll); err != nil {
+		if v.Confirm != nil {
+			return fmt.Errorf("nothing was repaired, because the comparison failed: %w", err)
+		}
 		return err
 	}
 	repairable := slices.DeleteFunc(slices.Clone(v.tasks), func(t task) bool { return t.result.Repairable == 0 })
