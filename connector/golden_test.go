@@ -118,7 +118,7 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	}
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
 	conn := testSession(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
-	if conn.keys, err = newKeyChecker(t.Context(), cfg.Format, conn.marks); err != nil {
+	if conn.keys, err = newKeyChecker(t.Context(), cfg.Format, conn.out); err != nil {
 		t.Fatal(err)
 	}
 	conn.encoder, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects

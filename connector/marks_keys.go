@@ -47,15 +47,14 @@ func (f keyFormat) isNoted(note string, t *schema.Table) bool {
 // has changed. It is not safe for concurrent use.
 type keyChecker struct {
 	marks      *mark.Recorder
+	checked    *sync.Map // see output.checked
 	transforms transform.Chain
 	contracts  []*contract.Contract
 	records    *layout.Describer
 	converter  string // a serialized key, whose schema id is always 1
-
-	checked sync.Map // the outputs that check has seen; any goroutine may read it
 }
 
-func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder) (*keyChecker, error) {
+func newKeyChecker(ctx context.Context, cfg format.Config, out *output) (*keyChecker, error) {
 	contracts := cfg.Contracts
 	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
 		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
@@ -66,7 +65,7 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder)
 	}
 	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
 	sample, _, _ := records.Key.Sample("topic", key) // some converters reject structs
-	return &keyChecker{marks: marks, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
+	return &keyChecker{marks: out.marks, checked: &out.checked, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
 }
 
 // check is called before the first record of a table version, and before each repair.
@@ -84,20 +83,6 @@ func (c *keyChecker) check(t *schema.Table) {
 			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, KeyChanged: true}, "the record keys have changed, as after an edit of the connector")
 		}
 		c.marks.SetNote(keyNote(o), now.String())
-	}
-}
-
-// noteDamagedKeys sets damagedKeyNote, unless the session already writes to the output. c may be nil.
-func noteDamagedKeys(marks *mark.Recorder, c *keyChecker, outputs []mark.Output) {
-	for _, o := range outputs {
-		if c != nil {
-			if _, writes := c.checked.Load(o); writes {
-				continue
-			}
-		}
-		if marks.Note(keyNote(o)) != "" {
-			marks.SetNote(damagedKeyNote(o), "1")
-		}
 	}
 }
 

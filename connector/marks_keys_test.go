@@ -22,6 +22,7 @@ type keySessions struct {
 	t       *testing.T
 	tracker *schema.Tracker
 	marks   *mark.Recorder
+	out     *output
 	*keyChecker
 }
 
@@ -46,7 +47,8 @@ func (s *keySessions) restart(properties ...string) {
 		s.t.Fatal(err)
 	}
 	s.marks = cmp.Or(s.marks, mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }}))
-	if s.keyChecker, err = newKeyChecker(s.t.Context(), cfg.Format, s.marks); err != nil {
+	s.out = &output{marks: s.marks}
+	if s.keyChecker, err = newKeyChecker(s.t.Context(), cfg.Format, s.out); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -97,9 +99,7 @@ func TestKeyChecker_EditAroundDamage(t *testing.T) {
 				case "row":
 					s.check(s.table())
 				case "damage":
-					o := &output{marks: s.marks}
-					o.keys.Store(s.keyChecker)
-					o.markDamaged(mark.Cause{Reason: mark.Target, Outputs: []mark.Output{{Table: s.table().ID}}}, "deleted")
+					s.out.markDamaged(mark.Cause{Reason: mark.Target, Outputs: []mark.Output{{Table: s.table().ID}}}, "deleted")
 				case "clear":
 					if _, err := s.marks.Clear(t.Context(), mark.Selector{Through: math.MaxInt64}, "repair"); err != nil {
 						t.Fatal(err)

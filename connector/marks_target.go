@@ -58,9 +58,14 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 	})
 }
 
+// markDamaged adds a cause, and sets damagedKeyNote for the outputs that the session does not write to yet.
 func (o *output) markDamaged(c mark.Cause, cause string) {
 	o.marks.Add(c, cause)
-	noteDamagedKeys(o.marks, o.keys.Load(), c.Outputs)
+	for _, damaged := range c.Outputs {
+		if _, writes := o.checked.Load(damaged); !writes && o.marks.Note(keyNote(damaged)) != "" {
+			o.marks.SetNote(damagedKeyNote(damaged), "1")
+		}
+	}
 }
 
 // damagedNotePrefix and a topic name the note of damage that no output has claimed.

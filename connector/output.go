@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,15 +30,15 @@ type output struct {
 	guarantee plan.Guarantee
 	store     Store
 	marks     *mark.Recorder
-	backup    mark.Backup                // the sink inside sink, if it keeps a copy of the marks
-	watchable mark.Watchable             // the sink inside sink, if it can detect lost records
-	watch     mark.Watch                 // nil if watchable is
-	keys      atomic.Pointer[keyChecker] // the session's; nil during the takeover
+	backup    mark.Backup    // the sink inside sink, if it keeps a copy of the marks
+	watchable mark.Watchable // the sink inside sink, if it can detect lost records
+	watch     mark.Watch     // nil if watchable is
 	sealer    conditions.Sealer
 	log       *zap.Logger
 
 	dropped          map[schema.ID]schema.Version // see findDropped; set by restoreTracker
 	writing, tracked atomic.Bool                  // the takeover has ended; the recorder has the tables
+	checked          sync.Map                     // its keys are the outputs that keyChecker.check has seen
 	acknowledged     atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
 }
 

@@ -120,10 +120,9 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 		}
 	}
 	s := r.newSession(cfg, p, *db, out, encoder)
-	if s.keys, err = newKeyChecker(ctx, cfg.Format, s.marks); err != nil {
+	if s.keys, err = newKeyChecker(ctx, cfg.Format, out); err != nil {
 		return nil, err
 	}
-	out.keys.Store(s.keys)
 	return s, out.resume(ctx, p)
 }
 
