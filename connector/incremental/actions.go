@@ -145,7 +145,7 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Log:
 		// Truncate both before and after the replacement. Otherwise a message with many "{}"
 		// placeholders could expand to a huge string.
-		message := strings.ReplaceAll(jobs.TruncateForLog(a.Message), "{}", e.lastCommit.Position.String())
+		message := strings.ReplaceAll(jobs.TruncateForLog(a.Message), "{}", e.cursor.lastCommit.Position.String())
 		e.log.Info(jobs.TruncateForLog(message), zap.String("signal", jobs.TruncateForLog(s.ID)))
 	case signal.SetPosition:
 		if s.ID != "" && !slices.Contains(e.signals.Moved, s.ID) {

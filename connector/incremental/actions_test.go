@@ -191,7 +191,7 @@ func TestLogSignal_Truncated(t *testing.T) {
 	logged := func(id, message string) observer.LoggedEntry {
 		t.Helper()
 		e := newSignalFixture(t.Context(), t)
-		e.lastCommit.Position = event.Position{File: "binlog.000001", Offset: 4}
+		e.cursor.lastCommit.Position = event.Position{File: "binlog.000001", Offset: 4}
 		if err := e.applySignal(signal.Signal{ID: id, Action: signal.Log{Message: message}}); err != nil {
 			t.Fatal(err)
 		}

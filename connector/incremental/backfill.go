@@ -211,7 +211,7 @@ func (e *Stream) hasUsableKey(id schema.ID) bool {
 // definitions of waiting tables.
 func (e *Stream) needsDefinitions() bool {
 	b := e.cfg.Backfill
-	return b != nil && b.undefined && (b.LoadAfter.IsZero() || e.hasReached(b.LoadAfter))
+	return b != nil && b.undefined && (b.LoadAfter.IsZero() || e.cursor.hasReached(b.LoadAfter))
 }
 
 // reexamine makes the stream check the waiting tables again. b may be nil.

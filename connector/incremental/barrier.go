@@ -146,7 +146,7 @@ func (e *Stream) emitBarriers() {
 			return true
 		default:
 		}
-		if b.position.File == "" || !e.hasReached(b.position) {
+		if b.position.File == "" || !e.cursor.hasReached(b.position) {
 			return false
 		}
 		if b.repair != nil {

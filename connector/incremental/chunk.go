@@ -61,7 +61,7 @@ func (e *Stream) tooFarAhead() bool {
 
 // startChunks starts chunk queries for up to Threads tables at a time.
 func (e *Stream) startChunks(ctx context.Context) {
-	if e.signals.Paused || len(e.signals.Blocking) > 0 || !e.hasFilePos() {
+	if e.signals.Paused || len(e.signals.Blocking) > 0 || !e.cursor.hasFilePos() {
 		return
 	}
 	if slices.ContainsFunc(e.ready, isLargeRows) {
@@ -117,7 +117,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	if err != nil {
 		return true // the table waits until the stream reaches a definition that fits its contracts
 	}
-	inc = inc.WithFlavor(e.filePos.Flavor).WithOutputs(outputs)
+	inc = inc.WithFlavor(e.cursor.filePos.Flavor).WithOutputs(outputs)
 	e.inbox.Marks.CountRead(t.ID)
 	if e.orders[t.ID] = version; t.After == nil {
 		e.inbox.Marks.BeginSnapshot(e.queue.Snapshot(jobs.OfChunks(t)))
@@ -128,7 +128,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	rows, grant := e.reserveChunk(version)
 	job := chunkJob{
 		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: rows, watermark: c.watermark,
-		position: e.lastCommit.Position, filePos: e.filePos, sameTable: e.cfg.Same, totals: e.cfg.Totals,
+		position: e.cursor.lastCommit.Position, filePos: e.cursor.filePos, sameTable: e.cfg.Same, totals: e.cfg.Totals,
 	}
 	e.reading.Go(func() {
 		defer panics.Recover(ctx, nil)
@@ -201,7 +201,7 @@ func (e *Stream) windowClosed(c *pendingChunk) bool {
 	if c.watermark != "" && c.result.err == nil {
 		return c.closed
 	}
-	return e.hasReached(c.result.high)
+	return e.cursor.hasReached(c.result.high)
 }
 
 // finishChunk emits a chunk, or discards it for a retry if concurrent changes made it
@@ -280,7 +280,7 @@ func (e *Stream) sourceMeta() event.Meta {
 		ServerID: e.meta.ServerID, File: e.meta.File, Pos: e.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.IncrementalRead,
 	}
 	if m.File == "" {
-		m.File, m.Pos = e.filePos.File, e.filePos.Offset
+		m.File, m.Pos = e.cursor.filePos.File, e.cursor.filePos.Offset
 	}
 	if txn := e.meta.Txn; txn != nil {
 		m.Txn = &event.Txn{GTID: txn.GTID, Thread: txn.Thread, HasThread: txn.HasThread, File: txn.File, Pos: txn.Pos}

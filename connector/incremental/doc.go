@@ -8,6 +8,7 @@
 // to take a blocking snapshot, and [MoveError] to move to another binlog position.
 //
 //	stream.go    the stream; waker.go interrupts a blocked read, stop.go ends the stream
+//	cursor.go    the stream's position in the binlog
 //	actions.go   the action of each signal
 //	backfill.go  the snapshots of newly captured tables and new contracts
 //	renames.go   the snapshots of renamed and dropped tables

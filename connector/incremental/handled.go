@@ -32,7 +32,7 @@ func (e *Stream) dropHandledSignals() error {
 
 // committedBefore reports whether the last transaction precedes p.
 func (e *Stream) committedBefore(p event.Position) (bool, error) {
-	if at := e.lastCommit.Position; p.GTIDs == nil || e.txnBegin.Txn.GTID == "" {
+	if at := e.cursor.lastCommit.Position; p.GTIDs == nil || e.txnBegin.Txn.GTID == "" {
 		return at.Server == p.Server && binlog.Reached(p.File, p.Offset, at), nil
 	}
 	read, err := binlog.NewCover(p)
@@ -49,7 +49,7 @@ func (e *Stream) forgetPassedPositions() {
 		if err != nil {
 			return true
 		}
-		passed, err := read.PassedBy(e.lastCommit.Position)
+		passed, err := read.PassedBy(e.cursor.lastCommit.Position)
 		return err != nil || !passed
 	}
 	if len(e.signals.Handled) > 0 && !slices.ContainsFunc(e.signals.Handled, isAhead) {

@@ -81,7 +81,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 	b := newPendingBarrier(ctx, job)
 	var meta event.Meta
 	var read event.Position
-	if err := e.runTask(ctx, func() { e.barriers, meta, read = append(e.barriers, b), e.sourceMeta(), e.filePos }); err != nil {
+	if err := e.runTask(ctx, func() { e.barriers, meta, read = append(e.barriers, b), e.sourceMeta(), e.cursor.filePos }); err != nil {
 		return response, err
 	}
 	var uncommitted, committed *snapshot.KeyedRows

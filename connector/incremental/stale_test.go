@@ -56,10 +56,10 @@ func TestIncremental_ChunkBeforeAStatement(t *testing.T) {
 func TestRecordHeartbeat_ReloadCancelsChunks(t *testing.T) {
 	for file, want := range map[string]bool{"binlog.000001": true, "binlog.000009": false} {
 		cancelled := false
-		e := &Stream{signals: &event.Signals{}, filePos: event.Position{File: "binlog.000005", Offset: 4}, chunks: []*pendingChunk{{cancel: func() { cancelled = true }}}}
+		e := &Stream{signals: &event.Signals{}, cursor: cursor{filePos: event.Position{File: "binlog.000005", Offset: 4}}, chunks: []*pendingChunk{{cancel: func() { cancelled = true }}}}
 		e.recordHeartbeat(event.Heartbeat{File: file, Offset: 4})
-		if e.filePos.File != file || cancelled != want || (len(e.chunks) == 0) != want {
-			t.Errorf("%s: got position %s and %d chunks, cancelled: %v", file, e.filePos.File, len(e.chunks), cancelled)
+		if e.cursor.filePos.File != file || cancelled != want || (len(e.chunks) == 0) != want {
+			t.Errorf("%s: got position %s and %d chunks, cancelled: %v", file, e.cursor.filePos.File, len(e.chunks), cancelled)
 		}
 	}
 }
@@ -67,9 +67,9 @@ func TestRecordHeartbeat_ReloadCancelsChunks(t *testing.T) {
 func TestLostConnection_DiscardsRepairs(t *testing.T) {
 	for _, err := range []error{nil, io.EOF} {
 		j := &repairJob{}
-		e := &Stream{cfg: options{Connection: &Connection{}}, barriers: []*pendingBarrier{{}, {repair: j}}}
-		e.cfg.Connection.SetHealth(err)
-		e.cfg.Connection.SetHealth(nil)
+		e := &Stream{cursor: cursor{connection: &Connection{}}, barriers: []*pendingBarrier{{}, {repair: j}}}
+		e.cursor.connection.SetHealth(err)
+		e.cursor.connection.SetHealth(nil)
 		if e.discardReadsIfLost(); j.stale != (err != nil) {
 			t.Errorf("after %v: stale=%t", err, j.stale)
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -62,8 +61,7 @@ type Stream struct {
 	emitted         *event.Signals  // Stream.signals as of the last emitted event.Commit
 	initialBlocking int             // blocking snapshots pending when the Stream started
 	settled         *event.Signals  // equals Stream.signals unless a change or a notification needs an event.Commit
-	lastCommit      event.Commit    // the last transaction boundary
-	filePos         event.Position  // the file and offset up to which the binlog has been read
+	cursor          cursor          // the position in the binlog
 	meta            event.Meta      // the metadata of the last row event
 	inTxn           bool            // a transaction is open
 	split           bool            // resuming inside a partly published transaction
@@ -142,19 +140,6 @@ type Session struct {
 	Connection *Connection // may be nil
 }
 
-// Connection is the state of the binlog stream's connection. It is safe for concurrent use.
-type Connection struct {
-	reconnecting atomic.Bool
-	lost         atomic.Bool // since the Stream last checked it
-}
-
-// SetHealth has the contract of [binlog.Config.Health].
-func (c *Connection) SetHealth(err error) {
-	if c.reconnecting.Store(err != nil); err != nil {
-		c.lost.Store(true)
-	}
-}
-
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
 func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *Stream {
 	m := newWatermarks(cfg, s.Server)
@@ -179,10 +164,10 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chunkReader, s event.State, log *zap.Logger) *Stream {
 	e := &Stream{
 		Source: stream, cfg: cfg, inbox: in, reader: r, log: log, tasks: make(chan func(), 1),
-		signals: cmp.Or(s.Signals, &event.Signals{}), lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
+		signals: cmp.Or(s.Signals, &event.Signals{}), split: s.Split != nil,
+		cursor:        cursor{connection: cmp.Or(cfg.Connection, &Connection{}), lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position},
 		throttleWaits: make(chan struct{}, 1), lastChunks: map[schema.ID]throttle.Usage{},
 	}
-	e.cfg.Connection = cmp.Or(cfg.Connection, &Connection{})
 	e.updateSignals(func(*event.Signals) {})
 	e.settled = e.signals
 	e.queue = jobs.Queue{Log: log, Marks: in.Marks, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
@@ -354,7 +339,7 @@ func (e *Stream) awaitTask(ctx context.Context) error {
 // discardReadsIfLost discards the pending chunks and repairs after a lost connection, because a restore may
 // have undone their rows and high watermarks.
 func (e *Stream) discardReadsIfLost() {
-	if !e.cfg.Connection.lost.Swap(false) {
+	if !e.cursor.takeLost() {
 		return
 	}
 	e.discardChunks()
@@ -386,8 +371,8 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 		}
 		return nil
 	}
-	e.lastCommit.Signals, e.emitted, e.settled = e.signals, e.signals, e.signals
-	e.ready = append(e.ready, e.lastCommit)
+	e.cursor.lastCommit.Signals, e.emitted, e.settled = e.signals, e.signals, e.signals
+	e.ready = append(e.ready, e.cursor.lastCommit)
 	for _, clearMarks := range e.repaired {
 		e.ready = append(e.ready, &pipeline.Barrier{OnCommit: clearMarks, Done: make(chan struct{})})
 	}
@@ -443,46 +428,18 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 
 // recordCommit records the end of a transaction.
 func (e *Stream) recordCommit(c *event.Commit) {
-	p, last := c.Position, e.lastCommit.Position
-	e.moveFilePos(p.File, p.Offset, last.File == "" || !binlog.Reached(p.File, p.Offset, last))
-	e.lastCommit = *c
+	if rewound := e.cursor.recordCommit(c); rewound {
+		e.discardChunks()
+	}
 	e.inTxn, e.split = false, false
 }
 
-// recordHeartbeat records the binlog position in a server heartbeat.
+// recordHeartbeat records a server heartbeat between transactions.
 func (e *Stream) recordHeartbeat(h event.Heartbeat) {
-	// As in binlog.Tailer, a heartbeat must not add a file and offset to a GTID-only position.
-	if e.lastCommit.Position.File != "" {
-		e.lastCommit.Position = h.Position
-	}
-	e.moveFilePos(h.File, h.Offset, e.lastCommit.Position.File == "")
-	e.forgetPassedPositions()
-}
-
-// hasFilePos reports whether e.filePos is comparable with the server's offsets. A server may have been
-// reloaded while the stream reconnects.
-func (e *Stream) hasFilePos() bool {
-	return e.filePos.File != "" && !e.cfg.Connection.reconnecting.Load()
-}
-
-// hasReached reports whether the stream has read the server's binlog up to p.
-func (e *Stream) hasReached(p event.Position) bool {
-	return e.hasFilePos() && binlog.Reached(e.filePos.File, e.filePos.Offset, p)
-}
-
-// moveFilePos records how far the binlog has been read. The offset may decrease if the stream has resumed by
-// GTIDs alone, because the server may have been reloaded. The pending chunks are then read again.
-func (e *Stream) moveFilePos(file string, offset uint64, mayDecrease bool) {
-	if file == "" {
-		return
-	}
-	if !binlog.Reached(file, offset, e.filePos) {
-		if !mayDecrease {
-			return
-		}
+	if rewound := e.cursor.recordHeartbeat(h); rewound {
 		e.discardChunks()
 	}
-	e.filePos.File, e.filePos.Offset = file, offset
+	e.forgetPassedPositions()
 }
 
 // updateSignals replaces e.signals with a copy modified by f, and marks it for the next Commit.
