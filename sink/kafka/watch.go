@@ -88,8 +88,8 @@ type evidence struct {
 	firstOffset  int64 // that of the first of them
 	baseline     int64 // the high watermark at baselineTime, before any of them
 	baselineTime time.Time
-	storedEnd    int64 // the offset after the commit that raft had at the start
-	foreign      bool  // no transaction of this connector is open before the baseline
+	recorded     extent // the commit that raft had at the start
+	foreign      bool   // no transaction of this connector is open before the baseline
 
 	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
 	search   commitSearch

@@ -26,7 +26,7 @@ type manifestEntry struct {
 	// minEnd is the lowest offset after the commit marker, unless Kafka loses a record or a marker. Records
 	// that the session does not know of, such as those of other producers, make the real one higher.
 	minEnd   int64
-	sequence int32    // the next sequence number, or 0 if the epoch identifies the transaction, as with KIP-890
+	sequence int32    // the sequence number after the transaction's records
 	owner    producer // that of the manifest's batch; not stored in the entry
 }
 
@@ -52,10 +52,10 @@ func cutManifestEntry(b []byte) (_ manifestEntry, rest []byte, ok bool) {
 	return e, rest, ok
 }
 
-// endsWith reports whether h can be the transaction's last batch of records.
+// endsWith reports whether h is the transaction's last batch of records.
 func (e manifestEntry) endsWith(h fetchedBatch) bool {
 	next := nextSequence(h.sequence(), int32(h.lastOffset()-h.baseOffset())+1)
-	return h.attributes()&attrControl == 0 && h.producer() == e.owner && (e.sequence == 0 || e.sequence == next)
+	return h.attributes()&attrControl == 0 && h.producer() == e.owner && e.sequence == next
 }
 
 // fingerprint identifies the topic until its next mark.
@@ -86,7 +86,7 @@ func (w *watch) writeManifest(in *interval, add func(key, value []byte)) {
 			add([]byte(manifestKey), value)
 			value = value[:0]
 		}
-		value = w.predictEntry(part, p).appendTo(value)
+		value = w.predictEntry(in, part, p).appendTo(value)
 	}
 	if w.scratch = value; len(value) > 0 {
 		add([]byte(manifestKey), value)
@@ -94,14 +94,14 @@ func (w *watch) writeManifest(in *interval, add func(key, value []byte)) {
 }
 
 // predictEntry adds the unacknowledged records and markers of the closed transactions to the known end of p.
-func (w *watch) predictEntry(part *partition, p *watchedPartition) manifestEntry {
+func (w *watch) predictEntry(in *interval, part *partition, p *watchedPartition) manifestEntry {
 	e := manifestEntry{fingerprint: p.topic.fingerprint(), index: p.index, minEnd: max(p.committed.next(), p.baseline)}
 	var last *interval // the last transaction whose marker is counted
 	if p.open.End > 0 {
 		e.minEnd, last = p.open.next(), w.k.batcher.active
 	}
-	classic := w.txn.protocol == protocolV1{}
-	if classic {
+	classic := w.txn.protocol == protocolV1{} // with KIP-890, each transaction starts at sequence number 0
+	if classic || in == w.k.batcher.active && part.owner == w.k.owner {
 		e.sequence = part.sequence
 	}
 	for i := 0; ; i++ {
@@ -112,7 +112,7 @@ func (w *watch) predictEntry(part *partition, p *watchedPartition) manifestEntry
 		if e.minEnd += int64(b.records); b.interval != last {
 			e.minEnd, last = e.minEnd+1, b.interval
 		}
-		if classic && i >= len(part.window) {
+		if i >= len(part.window) && (classic || b.interval == in) {
 			e.sequence = nextSequence(e.sequence, b.records)
 		}
 	}
@@ -157,8 +157,8 @@ func applyManifest(r record, topics map[uint64]*watchedTopic) {
 			continue
 		}
 		p := t.ensurePartition(e.index)
-		p.search.expect(e)
-		if e.minEnd <= p.storedEnd+1 { // raft stores this commit; minEnd is one too high if it completed a hanging one
+		p.search = newCommitSearch(e, p.recorded)
+		if e.minEnd <= p.recorded.next()+1 { // raft stores this commit; minEnd is one too high if it completed a hanging one
 			e.minEnd = 0
 		}
 		e.owner = r.producer

@@ -78,10 +78,10 @@ func TestManifest_PredictsEachCommit(t *testing.T) {
 						continue
 					}
 					e := left[0]
-					if left = left[1:]; e.minEnd != h.baseOffset()+1 || !e.endsWith(last) || classic == (e.sequence == 0) {
+					if left = left[1:]; e.minEnd != h.baseOffset()+1 || !e.endsWith(last) {
 						t.Fatalf("partition %d: the entry %+v belongs to the marker at %d", index, e, h.baseOffset())
 					}
-					if s := (commitSearch{}); s.advance(part, e, part.HighWatermark) || s.pending || s.next != e.minEnd {
+					if s := newCommitSearch(e, extent{}); s.advance(fetchFrom(part.RecordBatches, s.next), e, part.HighWatermark) || s.pending || s.next != e.minEnd {
 						t.Fatalf("partition %d: the search for %+v ends with %+v", index, e, s)
 					}
 				}
@@ -204,7 +204,7 @@ func TestManifest_NeedsLevel(t *testing.T) {
 
 func TestManifest_ManyPartitions(t *testing.T) {
 	const count = 10000
-	w := &watch{txn: &Transactional{}, writesManifests: true}
+	w := &watch{txn: &Transactional{protocol: protocolV1{}}, writesManifests: true}
 	wide, in := &topic{watched: &watchedTopic{name: "wide", stored: true}}, &interval{}
 	for index := range int32(count) {
 		in.parts = append(in.parts, &partition{topic: wide, index: index})

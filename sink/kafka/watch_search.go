@@ -12,40 +12,40 @@ import (
 // taken the place of the marker, or other producers may have filled the lost offsets.
 
 const (
-	maxMarkerBytes = 128
-	minSearchBytes = 64 << 10
+	minSearchBytes = 32 << 10
 	// maxStartFetches limits the requests per broker at a start. Later rounds continue the search.
 	maxStartFetches = 8
 )
 
-// commitSearch looks for the records and the commit marker of a manifestEntry.
+// commitSearch scans a partition for the last batch and the commit marker of a manifestEntry.
 type commitSearch struct {
-	pending   bool
-	predicted int64 // the marker's offset if the partition has no unknown records; 0 once it has been tried
-	next      int64 // the next offset to scan, at first no later than the transaction's last record
-	complete  bool  // the producer's previous batch has the transaction's last records
+	pending  bool
+	next     int64 // the next offset to inspect
+	fallback int64 // the start of a second scan that must confirm a loss, or -1
+	bytes    int32 // the size of the next fetch
+	complete bool  // the producer's previous batch has the transaction's last records
 }
 
-// expect starts the search for e, which is later than the entries of previous calls.
-func (s *commitSearch) expect(e manifestEntry) {
+// newCommitSearch starts at the last record that raft has, because other producers may have written far beyond
+// the prediction. That record follows the commit of e only if a later manifest is missing.
+func newCommitSearch(e manifestEntry, recorded extent) commitSearch {
 	// minEnd follows the last record and the marker, and is one too high if the commit completed a hanging one.
-	s.pending, s.predicted, s.next = true, e.minEnd-1, max(s.next, e.minEnd-3)
+	s := commitSearch{pending: true, next: max(e.minEnd-3, 0), fallback: -1, bytes: minSearchBytes}
+	if recorded.End-1 > s.next {
+		s.next, s.fallback = recorded.End-1, s.next
+	}
+	return s
 }
 
 // needsSearch reports whether a manifest lists p, and p has more offsets than raft knows.
 func (w *watch) needsSearch(p *watchedPartition) bool {
-	return p.search.pending && p.baseline > p.storedEnd && !w.lacksManifests()
+	return p.search.pending && p.baseline > p.recorded.next() && !w.lacksManifests()
 }
 
 // searchCommits advances the searches with one request per broker, and marks the topics that lack a commit.
 // It reports whether another call can make progress at once.
 func (w *watch) searchCommits(ctx context.Context, probes []*probe) (progressed bool) {
-	w.k.client.probeRecords(ctx, probes, func(r *probe) (int64, int32) {
-		if r.search.predicted > 0 {
-			return r.search.predicted, maxMarkerBytes
-		}
-		return r.search.next, int32(max(maxUnreadBytes/len(probes), minSearchBytes))
-	})
+	w.k.client.probeRecords(ctx, probes, func(r *probe) (int64, int32) { return r.search.next, r.search.bytes })
 	var denied []string
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) (cause string) {
 		if p.manifest.minEnd > 0 && Unauthorized(codeError(r.fetched.ErrorCode)) {
@@ -70,11 +70,8 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 		s.pending = shouldRefetch(err)
 		return false
 	}
-	if s.predicted > 0 {
-		h, _, ok := cutBatch(f.RecordBatches)
-		found := ok && !h.isLegacy() && h.isCommitMarker() && h.producerID() == e.owner.id && h.baseOffset() == s.predicted
-		s.pending, s.predicted = !found, 0
-		return false
+	if len(f.RecordBatches) > 0 {
+		s.bytes = min(4*s.bytes, maxUnreadBytes)
 	}
 	for h, rest, ok := cutBatch(f.RecordBatches); ok && s.next < end; h, rest, ok = cutBatch(rest) {
 		if h.isLegacy() || h.baseOffset() > s.next || h.count() == 0 { // compaction may have removed the evidence
@@ -84,11 +81,16 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 		if s.next = max(s.next, h.lastOffset()+1); h.producerID() != e.owner.id {
 			continue
 		}
-		if committed := s.complete && h.isCommitMarker(); committed || h.producer().epoch > e.owner.epoch {
+		if s.complete && h.isCommitMarker() {
 			s.pending = false
-			return !committed
+			return false
 		}
-		s.complete = e.endsWith(h)
+		if s.complete = e.endsWith(h); h.producer().epoch > e.owner.epoch {
+			s.next = end
+		}
+	}
+	if s.next >= end && s.fallback >= 0 {
+		s.next, s.fallback, s.complete = s.fallback, -1, false
 	}
 	s.pending = s.next < end
 	return !s.pending

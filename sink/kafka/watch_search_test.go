@@ -48,9 +48,10 @@ func (c *watchedConnector) expectCommit(owner producer, n int32) {
 	p := c.watch.topics[c.topic.Name].partitions[0]
 	e := &p.manifest
 	if e.owner, e.minEnd = owner, e.minEnd+int64(n)+1; c.target.Classic {
-		e.sequence += n
+		n += e.sequence
 	}
-	p.search.expect(*e)
+	e.sequence = n
+	p.search = newCommitSearch(*e, p.recorded)
 }
 
 func TestWatch_AbortOfUnrecordedCommit(t *testing.T) {
@@ -108,7 +109,7 @@ func TestWatch_AbortBeforeOtherRecords(t *testing.T) {
 
 func TestWatch_SharedPartition(t *testing.T) {
 	for _, classic := range []bool{false, true} {
-		for _, end := range []string{"stop", "crash", "lost"} {
+		for _, end := range []string{"stop", "crash", "lost", "no manifest"} {
 			runWatched(t, fmt.Sprintf("classic=%t/%s", classic, end), false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
 				t.Helper()
 				c.stop(t)
@@ -116,7 +117,11 @@ func TestWatch_SharedPartition(t *testing.T) {
 				c.takeOver(t)
 				c.write(t, 1)
 				c.writeAsOther(t, 5)
-				if c.commit(t); end == "stop" {
+				if c.commit(t); end == "no manifest" {
+					c.watch.withLock(func() { c.watch.writesManifests = false })
+					c.commit(t)
+				}
+				if end == "stop" || end == "no manifest" {
 					c.stop(t)
 				}
 				c.crash()
@@ -165,43 +170,44 @@ func encodeLog(t *testing.T, batches string) (log []byte, end int64) {
 	return log, end
 }
 
-// The last commit has the epoch 5, and with the classic protocol ends before the sequence number 4.
+// fetchFrom returns the batches from the one that contains an offset.
+func fetchFrom(log []byte, offset int64) *kmsg.FetchResponseTopicPartition {
+	for h, rest, ok := cutBatch(log); ok && h.lastOffset() < offset; h, rest, ok = cutBatch(rest) {
+		log = rest
+	}
+	return &kmsg.FetchResponseTopicPartition{RecordBatches: log}
+}
+
+// The last commit has the epoch 5, and ends before the sequence number 4.
 func TestCommitSearch_Advance(t *testing.T) {
 	for batches, want := range map[string]bool{
-		"5:0 5:commit 5:2 other 5:commit 5:4 6:abort":         false,
-		"KIP-890 4:0 5:commit other 5:0 6:commit 6:0 7:abort": false,
-		"KIP-890 4:0 5:commit other other 6:0 7:commit":       true,
-		"KIP-890 5:0 6:0 7:abort":                             true,
-		"5:0 6:commit":                                        true,
-		"5:0 5:commit gap other":                              false,
-		"5:2 5:empty 6:0":                                     false,
-		"5:0 5:commit other other other":                      true,
-		"5:0 5:commit other 6:0 6:commit":                     true,
-		"5:0 5:commit 6:commit":                               true,
-		"4:2 5:commit other other":                            true,
-		"5:2 other 6:abort":                                   true,
-		"5:2 5:4 6:abort":                                     true,
-		"5:2 6:0 7:commit":                                    true,
-		"5:2 other":                                           true,
+		"5:0 5:commit 5:2 other 5:commit 5:4 6:abort":      false,
+		"4:0 5:commit other 5:0 5:2 6:commit 6:0 7:abort":  false, // KIP-890
+		"4:0 5:commit other 5:0 5:2 6:commit 6:0 7:commit": false,
+		"5:0 5:commit gap other":                           false,
+		"5:2 5:empty 6:0":                                  false,
+		"5:0 5:commit other other other":                   true,
+		"5:0 5:commit other 6:0 6:commit":                  true,
+		"5:0 6:commit other other":                         true,
+		"4:2 other other other 5:commit 5:0 5:2 6:abort":   true,
+		"5:2 other 6:abort":                                true,
+		"5:2 5:4 6:abort":                                  true,
+		"5:2 6:0 7:commit":                                 true,
+		"5:2 other":                                        true,
 	} {
-		e := manifestEntry{owner: producer{1, 5}}
-		listed, bumps := strings.CutPrefix(batches, "KIP-890")
-		if !bumps {
-			e.sequence = 4
-		}
-		log, end := encodeLog(t, listed)
-		for _, step := range []int{len(log), 50} { // a fetch may end within a batch
-			s, lost, size := commitSearch{pending: true}, false, 0
-			for s.pending && size < len(log) {
-				size = min(size+step, len(log))
-				fetched := log[:size]
-				for h, rest, ok := cutBatch(fetched); ok && h.lastOffset() < s.next; h, rest, ok = cutBatch(rest) {
-					fetched = rest
+		log, end := encodeLog(t, batches)
+		e := manifestEntry{owner: producer{1, 5}, sequence: 4}
+		for _, size := range []int{len(log), 100} { // a fetch may end within a batch
+			for _, stored := range []extent{{}, {End: end - 1}} {
+				s, lost := newCommitSearch(e, stored), false
+				for i := 0; s.pending && i < 20; i++ {
+					f := fetchFrom(log, s.next)
+					f.RecordBatches = f.RecordBatches[:min(size, len(f.RecordBatches))]
+					lost = s.advance(f, e, end)
 				}
-				lost = s.advance(&kmsg.FetchResponseTopicPartition{RecordBatches: fetched}, e, end)
-			}
-			if lost != want || s.pending {
-				t.Errorf("%s, %d bytes at a time: got %t and %+v", batches, step, lost, s)
+				if lost != want || s.pending {
+					t.Errorf("%s, %d bytes at a time from %d: got %t and %+v", batches, size, stored.End, lost, s)
+				}
 			}
 		}
 	}

@@ -83,10 +83,7 @@ func (w *watch) load() {
 			p := t.ensurePartition(int32(i))
 			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
 			if e.Bytes > 0 {
-				p.storedEnd = e.next()
-			}
-			if e.Span > 0 {
-				p.search.next = e.End - 1
+				p.recorded = e
 			}
 		}
 	}
