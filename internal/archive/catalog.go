@@ -111,6 +111,15 @@ func (c *Catalog) Has(name Name) bool {
 	return found
 }
 
+// LastName returns the name of the newest chain's last segment, even if it is unreadable. It is
+// zero if the archive is empty.
+func (c *Catalog) LastName() Name {
+	if len(c.objects) == 0 {
+		return Name{}
+	}
+	return c.objects[len(c.objects)-1].name
+}
+
 // Bytes returns the size of all segments, including unreadable ones.
 func (c *Catalog) Bytes() (total int64) {
 	for _, o := range c.objects {

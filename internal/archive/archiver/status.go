@@ -118,6 +118,7 @@ type tracker struct {
 	frontier   event.Position
 	listed     time.Time
 	unlisted   []storedSegment // stored since the last listing began
+	lastListed archive.Name    // a listing may count this segment before its upload returns
 	logged     map[string]loggedText
 	readUpTo   time.Time // the archiver has read the transactions that were committed before then
 	idle       bool
@@ -227,7 +228,9 @@ func (t *tracker) addSegment(h archive.Header, size int64) {
 	defer t.mu.Unlock()
 	s := &t.status
 	t.unlisted = append(t.unlisted, storedSegment{h.Name, size})
-	s.Bytes, s.Segments = s.Bytes+size, s.Segments+1
+	if h.Name != t.lastListed {
+		s.Bytes, s.Segments = s.Bytes+size, s.Segments+1
+	}
 	if s.From.IsZero() {
 		s.From = h.Start
 	}
@@ -260,7 +263,7 @@ func (t *tracker) setListing(catalog *archive.Catalog, v view) {
 	if spans := catalog.Spans(); len(spans) > 0 {
 		s.Oldest, _ = spans[len(spans)-1].Times()
 	}
-	t.listed, t.repairable = time.Now(), nil
+	t.listed, t.lastListed, t.repairable = time.Now(), catalog.LastName(), nil
 	for _, gap := range catalog.Gaps() {
 		if gap.Err != nil {
 			t.repairable = gap

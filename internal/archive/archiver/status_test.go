@@ -60,3 +60,32 @@ func TestStatus_StableOnABusyServerBeforeTheFirstSegment(t *testing.T) {
 		}
 	}
 }
+
+// A listing can find a segment before its upload returns.
+func TestStatus_CountsListedUploadOnce(t *testing.T) {
+	f := &fixture{t: t}
+	f.settings.Store.URL, f.settings.Keys = "file://"+t.TempDir(), []string{otherKey}
+	a, store := New(f, zap.NewNop()), f.open()
+	var last archive.Header
+	var size, total int64
+	pos := event.Position{Flavor: event.MySQL, Server: "a", File: "binlog.000001", Offset: 4}
+	w := store.NewWriter(t.Context(), archive.WriterConfig{Start: pos, Stored: func(h archive.Header, n int64) { last, size = h, n }})
+	defer w.Close()
+	for i, listed := range []bool{true, false, true} {
+		pos.Offset += 100
+		w.Mark(&pos, 1)
+		flushErr := w.Flush()
+		catalog, err := store.List(t.Context())
+		if err := errors.Join(flushErr, err); err != nil {
+			t.Fatal(err)
+		}
+		if listed {
+			a.tracker.setListing(catalog, view{})
+		}
+		a.tracker.addSegment(last, size)
+		total += size
+		if s := a.Status(); s.Segments != i+1 || s.Bytes != total {
+			t.Errorf("got %d segments with %d bytes, want %d with %d", s.Segments, s.Bytes, i+1, total)
+		}
+	}
+}
