@@ -25,7 +25,8 @@ const (
 	pollInterval = 200 * time.Millisecond // between reads of this node's raft state
 	raftTimeout  = 15 * time.Second
 	flushTimeout = 5 * time.Second // for the last upload of a chain
-	checkTimeout = 2 * time.Second // for the inspection before an upload; see fallback.Archive.UploadWait
+
+	defaultCheckTimeout = 2 * time.Second // see fallback.Archive.UploadWait
 )
 
 // Config is the part of a connector's configuration that the archiver needs.
@@ -92,6 +93,8 @@ type Archiver struct {
 	diskSpace func(dir string) (free, total uint64, err error)
 	diskCalls map[string]chan diskUsage // the unfinished call of diskSpace for each directory
 
+	checkTimeout time.Duration // for the inspection before an upload
+
 	// These fields change only between chains.
 	cfg     *Config
 	archive *archive.Archive
@@ -110,6 +113,7 @@ type Archiver struct {
 // New returns an archiver that has not started.
 func New(c Connector, log *zap.Logger) *Archiver {
 	a := &Archiver{connector: c, log: log, diskSpace: diskSpace, diskCalls: map[string]chan diskUsage{}, refused: map[string]bool{}, listed: make(chan listedStore, 1)}
+	a.checkTimeout = defaultCheckTimeout
 	a.tracker = tracker{log: log, started: time.Now(), status: Status{State: Starting}, logged: map[string]loggedText{}}
 	return a
 }

@@ -123,6 +123,7 @@ func (f *fixture) store(pos event.Position) event.Position {
 
 func (f *fixture) start() {
 	a := New(f, zaptest.NewLogger(f.t, zaptest.Level(zap.InfoLevel)))
+	a.checkTimeout = wait.Timeout // an upload proceeds unchecked after this timeout
 	a.diskSpace = func(string) (free, total uint64, err error) {
 		if f.onDisk != nil {
 			f.onDisk()

@@ -38,7 +38,7 @@ func TestDialServer_FilterHidesCapturedTable(t *testing.T) {
 		t.Errorf("a new chain: %v", err)
 	}
 	running := chain{Archiver: New(f, zap.NewNop()), start: &location{server: s}}
-	running.cfg = cfg
+	running.cfg, running.checkTimeout = cfg, wait.Timeout
 	if err := running.watchServer()(t.Context()); !errors.Is(err, server.ErrUnlogged) {
 		t.Errorf("a running chain: %v", err)
 	}

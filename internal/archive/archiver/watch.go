@@ -235,7 +235,7 @@ func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
 	if checked := c.checked.Load(); c.cfg.Source.List == nil || checked != nil && reached(*checked, end) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.checkTimeout)
 	defer cancel()
 	_, err := c.inspectServer(ctx)
 	if unlogged := c.unlogged.Load(); unlogged != nil { // possibly from watch
