@@ -50,7 +50,8 @@ func TestArchiver_CoversNeededPosition(t *testing.T) {
 		f.insert("a", "second-row")
 		f.store(first)
 		f.expectValues(first, "first-row", "second-row")
-		f.awaitEnd()
+		archived := f.awaitEnd().To // possibly the end of the first chain
+		f.awaitTracker("the last upload of the second chain", func(t *tracker) bool { return reached(t.end, archived) })
 
 		// This node learns of the new filter only when it contacts the leader.
 		wider, before := f.parse(map[string]string{"table.include.list": "shop.a,shop.b"}), f.segments()
