@@ -70,7 +70,7 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 		s.pending = shouldRefetch(err)
 		return false
 	}
-	if len(f.RecordBatches) > 0 {
+	if f.LastStableOffset > s.next { // a broker may omit a batch that exceeds the size
 		s.bytes = min(4*s.bytes, maxUnreadBytes)
 	}
 	for h, rest, ok := cutBatch(f.RecordBatches); ok && s.next < end; h, rest, ok = cutBatch(rest) {

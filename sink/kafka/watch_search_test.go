@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/internal/test/env/virtual"
+	"cdcd/sink/format"
 )
 
 // crashInTransaction ends a session whose open transaction has a record. It needs a BufferBytes of 4096.
@@ -144,6 +146,26 @@ func TestWatch_SharedPartition(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A broker exceeds the size of a fetch only for the first partition, and returns no records for the others.
+func TestWatch_SearchesLargeBatches(t *testing.T) {
+	runWatched(t, "120 topics", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		for i := range 120 {
+			large := make([]byte, minSearchBytes+1000)
+			_, _ = rand.Read(large) // it cannot fail
+			check(t, c.sink.Append(t.Context(), batchOf(&format.Topic{Name: "t" + strconv.Itoa(i)}, "a", string(large), "b", "2")))
+		}
+		c.commit(t)
+		c.crash()
+		c.start(t)
+		virtual.Sleep(2 * time.Second)
+		scanned := c.watch.newProbes(func(p *watchedPartition) bool { return p.search.complete && !p.search.pending })
+		if c.expect(t); len(scanned) != 121 {
+			t.Errorf("found %d of 121 commits", len(scanned))
+		}
+	})
 }
 
 // encodeLog returns batches that start at offset 0. A batch is "EPOCH:SEQUENCE" for two records of producer 1,
