@@ -174,10 +174,10 @@ func (f *fixture) insertRandom(kilobytes int) {
 func (f *fixture) purge() {
 	f.t.Helper()
 	f.server.Exec(f.t, "FLUSH BINARY LOGS")
-	file := f.end().File
+	file, db := f.end().File, f.server.DB(f.t)
 	f.await("the purge", func(*Status) bool {
 		f.server.Exec(f.t, "PURGE BINARY LOGS TO '"+file+"'")
-		rows, _ := mysqltest.Query(f.t.Context(), f.server.DB(f.t), "SHOW BINARY LOGS")
+		rows, _ := mysqltest.Query(f.t.Context(), db, "SHOW BINARY LOGS")
 		return len(rows) == 1
 	})
 }
