@@ -255,7 +255,7 @@ components:
               position: {type: string}
               time: {type: string, format: date-time}
               serial: {type: integer, description: Increases with each cause}
-              unverifiable: {type: string, description: Why cdcd verify cannot clear the mark}
+              unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
               fix: {type: string, description: The shell command that repairs or dismisses it}
     ClearMarks:
       type: object

@@ -65,7 +65,7 @@ func TestMarks_TenThousandWhilePaused(t *testing.T) {
 	wait.Until(t, "the page shows the last mark", func() bool { return strings.Contains(get("/ui/connector?name=shop"), "DDL on a.b,") })
 	text, payload, page := runOnNode(t, node.url, "status"), get("/status"), get("/ui/connector?name=shop")
 	says(t, "the status", text, "(10,002 marks)", "db.t9999 (values): DDL on t9999\n    2001-09-09T01:46:40Z, position binlog.000003:1570\n",
-		"cdcd verify shop --marked --repair", "and 9,997 more", "cannot be verified (the table has no key)", `--table 'db.a.b,<i>'$'\012''' --reason removed`)
+		"cdcd verify shop --marked --repair", "and 9,997 more", "cannot repair it (the table has no key)", `--table 'db.a.b,<i>'$'\012''' --reason removed`)
 	_, card, _ := strings.Cut(page, `id="marks"`)
 	says(t, "the page", strings.ReplaceAll(card, "-hidden", ""), "9,997 more", "DDL on a.b,&lt;i&gt;", "binlog.000003:1570", "cdcd verify shop --marked --repair")
 	says(t, "the metrics", get("/metrics"), `cdcd_repairs_needed{connector="shop",reason="values"} 10000`, `reason="target"} 0`)

@@ -77,7 +77,7 @@ type Mark struct {
 	Serial   Serial    `json:"serial"`
 
 	KeyChanged bool `json:"keyChanged,omitempty"` // some cause has changed the record keys
-	// Unverifiable explains why cdcd verify cannot clear the mark, or is "".
+	// Unverifiable explains why cdcd verify cannot repair the output, or is "".
 	Unverifiable string `json:"unverifiable,omitempty"`
 	// Topic is the output's topic after transforms. It is "" if that is unknown, or if Unverifiable is set.
 	Topic string `json:"topic,omitempty"`

@@ -26,7 +26,7 @@ func FixLabel(m mark.Mark) string {
 	case m.Unverifiable == "":
 		return "Repair it:"
 	case m.IsRepairable():
-		return "It cannot be verified (" + m.Unverifiable + "). Repair it with a snapshot:"
+		return "cdcd verify cannot repair it (" + m.Unverifiable + "). Use a snapshot:"
 	}
-	return "It cannot be verified (" + m.Unverifiable + "). Check its consumers, and dismiss the mark:"
+	return "cdcd verify cannot repair it (" + m.Unverifiable + "). Check its consumers, and dismiss the mark:"
 }
