@@ -46,7 +46,7 @@ func (w *watch) readRecords(ctx context.Context) {
 	}
 	w.k.client.probeOffsets(ctx, slices.DeleteFunc(slices.Clone(probes), func(r *probe) bool { return !denied(r) }), latest, committed)
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
-		cause, again := inspectFetched(r.unread, r.fetched)
+		cause, again := inspectFetched(r.unread, r.fetched, p.stable)
 		if denied(r) {
 			cause, again = p.countMarkers(r.offset)
 		}
@@ -72,12 +72,13 @@ func (w *watch) releaseInherited(p *watchedPartition) {
 }
 
 // inspectFetched returns the cause of a mark, or whether to fetch again. f may be nil.
-func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition) (cause string, again bool) {
+func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition, stable int64) (cause string, again bool) {
 	if f == nil {
 		return "", false
 	}
 	if err := codeError(f.ErrorCode); err != nil {
-		return "", shouldRefetch(err)
+		// Unless a check has seen the offset, it may be missing from the end, and other records may take it.
+		return "", shouldRefetch(err) || errors.Is(err, kafkago.OffsetOutOfRange) && stable < e.End
 	}
 	for _, aborted := range f.AbortedTransactions {
 		if aborted.ProducerID == e.Producer && e.first() <= aborted.FirstOffset && aborted.FirstOffset < e.End {

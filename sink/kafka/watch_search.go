@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -21,6 +22,7 @@ const (
 type commitSearch struct {
 	pending  bool
 	next     int64 // the next offset to inspect
+	end      int64 // fixed at the first fetch, so that the scan need not overtake other producers
 	fallback int64 // the start of a second scan that must confirm a loss, or -1
 	bytes    int32 // the size of the next fetch
 	complete bool  // the producer's previous batch has the transaction's last records
@@ -37,9 +39,18 @@ func newCommitSearch(e manifestEntry, recorded extent) commitSearch {
 	return s
 }
 
-// needsSearch reports whether a manifest lists p, and p has more offsets than raft knows.
+// needsSearch reports whether a manifest lists p, and p is long enough for it and longer than raft knows.
 func (w *watch) needsSearch(p *watchedPartition) bool {
-	return p.search.pending && p.baseline > p.recorded.next() && !w.lacksManifests()
+	end := p.searchEnd()
+	return p.search.pending && end > p.recorded.next() && end >= p.manifest.minEnd && !w.lacksManifests()
+}
+
+// searchEnd returns an offset that follows the commits of all earlier sessions.
+func (p *watchedPartition) searchEnd() int64 {
+	if !p.baselineTime.IsZero() && p.baseline < p.manifest.minEnd {
+		return p.stable // other records may have followed before confirmTruncated
+	}
+	return p.baseline
 }
 
 // searchCommits advances the searches with one request per broker, and marks the topics that lack a commit.
@@ -51,7 +62,7 @@ func (w *watch) searchCommits(ctx context.Context, probes []*probe) (progressed 
 		if p.manifest.minEnd > 0 && Unauthorized(codeError(r.fetched.ErrorCode)) {
 			denied = append(denied, r.topic)
 		}
-		if lost := p.search.advance(r.fetched, p.manifest, p.baseline); lost {
+		if lost := p.search.advance(r.fetched, p.manifest, p.searchEnd()); lost {
 			cause = causeShort
 		}
 		progressed = progressed || p.search != r.search
@@ -70,10 +81,11 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 		s.pending = shouldRefetch(err)
 		return false
 	}
+	s.end = cmp.Or(s.end, end)
 	if f.LastStableOffset > s.next { // a broker may omit a batch that exceeds the size
 		s.bytes = min(4*s.bytes, maxUnreadBytes)
 	}
-	for h, rest, ok := cutBatch(f.RecordBatches); ok && s.next < end; h, rest, ok = cutBatch(rest) {
+	for h, rest, ok := cutBatch(f.RecordBatches); ok && s.next < s.end; h, rest, ok = cutBatch(rest) {
 		if h.isLegacy() || h.baseOffset() > s.next || h.count() == 0 { // compaction may have removed the evidence
 			s.pending = false
 			return false
@@ -86,13 +98,13 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 			return false
 		}
 		if s.complete = e.endsWith(h); h.producer().epoch > e.owner.epoch {
-			s.next = end
+			s.next = s.end
 		}
 	}
-	if s.next >= end && s.fallback >= 0 {
+	if s.next >= s.end && s.fallback >= 0 {
 		s.next, s.fallback, s.complete = s.fallback, -1, false
 	}
-	s.pending = s.next < end
+	s.pending = s.next < s.end
 	return !s.pending
 }
 

@@ -148,6 +148,33 @@ func TestWatch_SharedPartition(t *testing.T) {
 	}
 }
 
+// The partition is too short at the start, but no longer when that is to be confirmed.
+func TestWatch_RefilledAfterStart(t *testing.T) {
+	runWatched(t, "unrecorded", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.stop(t)
+		owner := c.watch.k.owner
+		c.takeOver(t)
+		c.watch.readManifests(t.Context())
+		c.watch.topics["orders"].partitions[0].manifest.minEnd = 8 // raft has that commit, so it was 0
+		c.expectCommit(owner, 3)
+		c.watch.Start(nil)
+		virtual.Sleep(time.Second)
+		c.writeAsOther(t, 5)
+		c.expectOnce(t, causeShort)
+	})
+	inBothModes(t, "recorded", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.falsify(func(e *extent) { e.End += 5 })
+		c.stop(t)
+		failOrders(fake, kmsg.ListOffsets, kerr.NotLeaderForPartition, 1)
+		c.start(t)
+		virtual.Sleep(time.Second)
+		c.writeAsOther(t, 5)
+		c.expectOnce(t, causeTruncated)
+	})
+}
+
 // A broker exceeds the size of a fetch only for the first partition, and returns no records for the others.
 func TestWatch_SearchesLargeBatches(t *testing.T) {
 	runWatched(t, "120 topics", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
