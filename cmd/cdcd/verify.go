@@ -100,7 +100,7 @@ func (v *verifier) run(cmd *cobra.Command, args []string) error {
 	}
 	err := v.verifyAll(cmd.Context(), args)
 	if cmd.Context().Err() != nil {
-		err = errors.New("interrupted; run the command again to resume")
+		err = v.document.describeInterruption()
 	}
 	err = v.document.conclude(err)
 	if v.asJSON {
@@ -163,7 +163,7 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 		case v.declined:
 			errs = append(errs, printText(v.cmd.OutOrStdout(), joinEscaped(appendMarkResults(nil, report))))
 		case err == nil || len(report.Results) > 0:
-			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair)))
+			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair, err != nil)))
 		}
 		if ctx.Err() != nil {
 			break

@@ -69,10 +69,25 @@ func (d *verifyDocument) conclude(failure error) error {
 	return exitError{failure, d.ExitCode}
 }
 
-func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
+// describeInterruption returns the error of a canceled command.
+func (d *verifyDocument) describeInterruption() error {
+	var partial string
+	for _, c := range d.Connectors {
+		for _, r := range c.Results {
+			if isPartlyRepaired(r) {
+				partial += ", and topic " + r.Topic + " is partly repaired"
+			}
+		}
+	}
+	return fmt.Errorf("interrupted%s; run the command again to resume", partial)
+}
+
+func isPartlyRepaired(r *verify.Result) bool { return r.Repaired > 0 && r.Repairable > 0 }
+
+func formatVerifyReport(report *verify.Report, suggestRepair, failed bool) string {
 	lines := []string{"connector " + report.Connector}
 	for _, r := range report.Results {
-		lines = append(lines, "  "+summarizeResult(r))
+		lines = append(lines, "  "+summarizeResult(r, failed))
 		for _, f := range r.Findings {
 			lines = appendKeyFinding(lines, f)
 		}
@@ -133,7 +148,7 @@ func countRepairable(report *verify.Report) (n int) {
 	return n
 }
 
-func summarizeResult(r *verify.Result) string {
+func summarizeResult(r *verify.Result, failed bool) string {
 	name := r.Table
 	if r.Topic != "" {
 		name += " -> " + r.Topic
@@ -154,7 +169,9 @@ func summarizeResult(r *verify.Result) string {
 	add(r.Counts.Outdated, verify.Outdated)
 	add(r.Counts.Unknown, verify.Unknown)
 	summary := cmp.Or(strings.Join(counts, ", "), "equal")
-	if r.Repaired > 0 {
+	if failed && isPartlyRepaired(r) { // the counts may include the repaired keys
+		summary += "; partly repaired, " + humanize.Plural(int(r.Repaired), "key") + " written"
+	} else if r.Repaired > 0 {
 		summary += " after repairing " + humanize.Plural(int(r.Repaired), "key")
 	}
 	read := humanize.Plural(int(r.Rows), "row") + ", " + humanize.Plural(int(r.Records), "record")

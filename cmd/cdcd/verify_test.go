@@ -68,3 +68,20 @@ func TestVerify_LongValuesShowTheirDifference(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestVerify_PartialRepair(t *testing.T) {
+	var d verifyDocument
+	report := d.add("shop", &verify.Report{Results: []*verify.Result{
+		{Table: "shop.a", Topic: "a", Repaired: 2},
+		{Table: "shop.b", Topic: "b", Counts: verify.Counts{Different: 30}, Repairable: 30, Repaired: 10},
+		{Table: "shop.c", Topic: "c", Counts: verify.Counts{Extra: 1}, Repairable: 1},
+	}}, context.Canceled)
+	want := `connector shop
+  shop.a -> a: equal after repairing 2 keys (0 rows, 0 records)
+  shop.b -> b: 30 different; partly repaired, 10 keys written (0 rows, 0 records)
+  shop.c -> c: 1 extra (0 rows, 0 records)
+interrupted, and topic b is partly repaired; run the command again to resume`
+	if diff := cmp.Diff(want, formatVerifyReport(report, false, true)+d.describeInterruption().Error()); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -29,10 +29,20 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 }
 
 // repairTask rechecks a task's candidates twice: to repair the findings, which were not stored,
-// and to report those that remain.
-func (v *verifier) repairTask(ctx context.Context, t task) error {
+// and to report those that remain. After a failure, the result keeps the findings from before the
+// repair, so that keys without a recheck cannot clear a mark.
+func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
 	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
+	defer func() {
+		if err == nil || queue.written == 0 {
+			return
+		}
+		*t.result = before
+		t.result.Repaired = min(queue.written, before.Repairable)
+		err = fmt.Errorf("topic %s is partly repaired (%s of %s written, but not rechecked): %w",
+			before.Topic, humanize.Count(t.result.Repaired), humanize.Plural(int(before.Repairable), "key"), err)
+	}()
 	if err := v.runTask(ctx, t, queue); err != nil {
 		return err
 	}

@@ -56,7 +56,8 @@ func (r *Report) LeavesMarks() bool {
 }
 
 // Result is the result for one output: a table's change topic or one of its contracts.
-// After a repair, Counts and Findings describe the remaining findings.
+// After a repair, Counts and Findings describe the remaining findings. If the repair failed, they
+// precede it, and Repaired counts the keys that the connector confirmed.
 type Result struct {
 	Table string `json:"table"`
 	Topic string `json:"topic,omitempty"`

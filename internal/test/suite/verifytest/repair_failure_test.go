@@ -1,12 +1,20 @@
 package verifytest
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"cdcd/cluster"
+	"cdcd/daemon"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/verify"
+	"cdcd/internal/verify/repair"
+	"cdcd/internal/verify/topic"
 )
 
 // Removing the work directory ends a run as a timeout does, but at a known table.
@@ -35,4 +43,69 @@ func TestRepair_FailureReportsUnrepairedTopics(t *testing.T) {
 	check(t, answer.Close())
 	wantFailure(c.wait(), "the repair stopped after 0 of 2 topics: table "+f.db+".early", "some keys differ")
 	f.verify(name, "--repair", "--yes").want(0)
+}
+
+// hookedDaemon calls afterRepair after each successful repair request.
+type hookedDaemon struct {
+	verify.Daemon
+
+	afterRepair func(repair.Response)
+}
+
+func (d hookedDaemon) Repair(ctx context.Context, r repair.Request) (repair.Response, error) {
+	response, err := d.Daemon.Repair(ctx, r)
+	if err == nil {
+		d.afterRepair(response)
+	}
+	return response, err
+}
+
+// The repair runs in the test's process, so that it fails directly after a known request.
+func TestRepair_FailureReportsConfirmedKeys(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{version: mysqltest.MariaDB1011})
+	f.createItems(repair.MaxKeys + 10)
+	name := f.addConnector("a", nil)
+	f.start()
+	f.execUnlogged("UPDATE items SET n = 1")
+	f.verify(name).wantCode(1)
+
+	cfg, err := daemon.LoadConfig(filepath.Join(f.Dir, "cdcd.yaml"))
+	check(t, err)
+	client, err := cluster.Dial(t.Context(), cfg.ClusterConfig())
+	check(t, err)
+	defer client.Close()
+	remote, err := daemon.FetchConnector(t.Context(), cfg, client, name)
+	check(t, err)
+	topics, err := topic.Open(t.Context(), topic.Config{Kafka: remote.Kafka, Timeout: time.Minute})
+	check(t, err)
+	defer topics.Close()
+
+	different := int64(repair.MaxKeys + 10)
+	wantPartialRepair := func(ctx context.Context, fail func()) {
+		t.Helper()
+		var confirmed int64
+		report, err := verify.Run(ctx, verify.Options{
+			Config: &remote.Config, Topics: topics, WorkDir: f.workDir, Restart: true,
+			Confirm: func(context.Context, *verify.Report) (bool, error) { return true, nil },
+			Daemon: hookedDaemon{remote, func(r repair.Response) {
+				confirmed += int64(r.Published)
+				fail()
+			}},
+		})
+		if want := "topic " + f.topic(name, "items") + " is partly repaired"; !strings.Contains(fmt.Sprint(err), want) {
+			t.Fatalf("got error %v, want %q", err, want)
+		}
+		if r := report.Results[0]; r.Repaired != confirmed || r.Counts.Different != different {
+			t.Fatalf("got %+v, want %d different and %d repaired", r, different, confirmed)
+		}
+		f.AwaitMarks(name, "items verify")
+		different -= confirmed
+	}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	wantPartialRepair(ctx, cancel)
+	// The remaining keys are written, but their recheck fails. This run updates the marks.
+	wantPartialRepair(t.Context(), func() { _ = os.RemoveAll(f.workDir) })
 }
