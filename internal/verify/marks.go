@@ -140,13 +140,21 @@ func (v *verifier) reportRemaining(remaining []status.Mark) {
 		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
 		case m.Unverifiable != "":
 			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+m.Fix)
-			if result != nil && result.Repairable > 0 { // the comparison cannot detect another connector in the topic
-				result.Repairable, result.RepairRefused = 0, cmp.Or(result.RepairRefused, m.Unverifiable)
+			if result != nil {
+				result.applyRefusal(m.Mark)
 			}
 		case result != nil:
 			v.reportMark(m.Key, cmp.Or(result.explainKept(m.Mark), causeAfterScan))
 		case len(v.report.Results) == len(v.tasks):
 			v.reportMark(m.Key, causeAfterScan)
 		}
+	}
+}
+
+// applyRefusal makes the findings unrepairable if m refuses a repair. The comparison itself cannot
+// detect another connector in the topic.
+func (r *Result) applyRefusal(m mark.Mark) {
+	if m.Unverifiable != "" && r.Repairable > 0 {
+		r.Repairable, r.Omitted, r.RepairRefused = 0, 0, cmp.Or(r.RepairRefused, m.Unverifiable)
 	}
 }

@@ -90,8 +90,16 @@ func (v *verifier) run(ctx context.Context) error {
 		}
 		return err
 	}
+	if v.Confirm == nil {
+		return nil
+	}
+	for _, t := range v.tasks {
+		for _, m := range v.checkpoint.marks[t.outputID] {
+			t.result.applyRefusal(m)
+		}
+	}
 	repairable := slices.DeleteFunc(slices.Clone(v.tasks), func(t task) bool { return t.result.Repairable == 0 })
-	if v.Confirm == nil || len(repairable) == 0 {
+	if len(repairable) == 0 {
 		return nil
 	}
 	if confirmed, err := v.Confirm(ctx, &v.report); err != nil || !confirmed {

@@ -52,6 +52,9 @@ func TestMarks_TopicOfTwoConnectors(t *testing.T) {
 		if c.wantOutput("cannot repair every key", "remains: "+refusal, "cdcd marks dismiss"); strings.Contains(c.output(), "--repair") {
 			t.Errorf("the output advises a repair: %s", c.output())
 		}
+		if strings.Contains(c.output(), "will reread") || strings.Contains(c.output(), "rejected the request") {
+			t.Errorf("the command started a repair that the mark refuses: %s", c.output())
+		}
 	}
 
 	r.mustRun("cdcd connectors pause " + other)
