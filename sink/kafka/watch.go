@@ -79,6 +79,7 @@ type evidence struct {
 	unread    extent // awaits readRecords
 	inherited bool   // unread is from an earlier session, and raft must keep it for now
 	suspect   int64  // an end offset that the partition lacked at the last check, or 0
+	regrown   int64  // the high watermark that cleared the last suspicion
 	hanging   bool   // the committed records lack their marker
 	mayHang   bool   // awaits completeShort
 	completed int64  // the end offset at the last attempt to write that marker

@@ -86,9 +86,9 @@ func (w *watch) Start(topics []string) {
 // checkInherited inspects what earlier sessions have committed. checkPartitions repeats the steps that fail.
 func (w *watch) checkInherited(ctx context.Context) {
 	w.readBaselines(ctx)
-	w.readRecords(ctx)
 	w.readManifests(ctx)
 	w.Confirm(ctx)
+	w.readRecords(ctx)
 	for range maxStartFetches {
 		if !w.searchCommits(ctx, w.newProbes(w.needsSearch)) {
 			break
@@ -287,6 +287,7 @@ func (w *watch) confirmTruncated(ctx context.Context) bool {
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
 		switch {
 		case r.offset >= ends[p]:
+			p.regrown = r.offset
 			return ""
 		case r.offset >= p.checked.End && ends[p] == p.manifest.minEnd:
 			return causeShort

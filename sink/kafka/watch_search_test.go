@@ -155,12 +155,15 @@ func TestWatch_RefilledAfterStart(t *testing.T) {
 		c.stop(t)
 		owner := c.watch.k.owner
 		c.takeOver(t)
+		c.watch.readBaselines(t.Context())
 		c.watch.readManifests(t.Context())
 		c.watch.topics["orders"].partitions[0].manifest.minEnd = 8 // raft has that commit, so it was 0
 		c.expectCommit(owner, 3)
 		c.watch.Start(nil)
 		virtual.Sleep(time.Second)
 		c.writeAsOther(t, 5)
+		virtual.Sleep(deletionGracePeriod)
+		c.expect(t, causeShort)
 		c.expectOnce(t, causeShort)
 	})
 	inBothModes(t, "recorded", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
