@@ -241,11 +241,14 @@ func (t *watchedTopic) applyLeaders(m *kmsg.MetadataResponseTopic) {
 			continue
 		}
 		p := t.partitions[now.Partition]
-		if p.epoch >= 0 && p.epoch != now.LeaderEpoch && p.unread.Bytes == 0 {
+		if p.leader = max(now.Leader, anyBroker); p.epoch >= 0 && p.epoch != now.LeaderEpoch {
+			if p.unread.Bytes > 0 {
+				continue // the next check after that fetch finds the change again
+			}
 			p.unread = p.committed  // the new leader may have other records at these offsets
 			p.unread.Joined = false // that transaction may still be open
 		}
-		p.leader, p.epoch = max(now.Leader, anyBroker), now.LeaderEpoch
+		p.epoch = now.LeaderEpoch
 	}
 }
 

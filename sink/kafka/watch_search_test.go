@@ -166,7 +166,17 @@ func TestWatch_RefilledAfterStart(t *testing.T) {
 		c.expect(t, causeShort)
 		c.expectOnce(t, causeShort)
 	})
-	inBothModes(t, "recorded", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+	inBothModes(t, "recorded", func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.falsify(func(e *extent) { e.End += 5 })
+		c.stop(t)
+		c.start(t)
+		virtual.Sleep(time.Second)
+		c.writeAsOther(t, 5)
+		virtual.Sleep(deletionGracePeriod)
+		c.expect(t, causeTruncated)
+	})
+	inBothModes(t, "recorded, but unchecked at the start", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
 		t.Helper()
 		c.falsify(func(e *extent) { e.End += 5 })
 		c.stop(t)
@@ -175,6 +185,21 @@ func TestWatch_RefilledAfterStart(t *testing.T) {
 		virtual.Sleep(time.Second)
 		c.writeAsOther(t, 5)
 		c.expectOnce(t, causeTruncated)
+	})
+}
+
+func TestWatch_LeaderChangeBeforeFetch(t *testing.T) {
+	inBothModes(t, "refilled", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.stop(t)
+		c.takeOver(t)
+		c.write(t, 1)
+		c.falsify(func(e *extent) { e.Producer++ })
+		check(t, fake.MoveTopicPartition("orders", 0, (fake.LeaderFor("orders", 0)+1)%3))
+		c.watch.checkTopics(t.Context())
+		c.watch.Start(nil)
+		virtual.Sleep(time.Minute)
+		c.expect(t, causeTruncated)
 	})
 }
 
