@@ -163,7 +163,7 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 		case v.declined:
 			errs = append(errs, printText(v.cmd.OutOrStdout(), joinEscaped(appendMarkResults(nil, report))))
 		case err == nil || len(report.Results) > 0:
-			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair, err != nil)))
+			errs = append(errs, printText(v.cmd.OutOrStdout(), formatVerifyReport(report, !v.repair)))
 		}
 		if ctx.Err() != nil {
 			break

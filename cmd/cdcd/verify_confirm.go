@@ -23,7 +23,7 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 	if v.asJSON {
 		out = v.cmd.ErrOrStderr()
 	}
-	if err := printText(out, formatVerifyReport(report, false, false)); err != nil {
+	if err := printText(out, formatVerifyReport(report, false)); err != nil {
 		return false, err
 	}
 	v.cmd.PrintErrf("\nConnector %s will reread %s, republish the rows that exist and delete the other keys from the topics.\n",

@@ -74,7 +74,7 @@ func (d *verifyDocument) describeInterruption() error {
 	var partial string
 	for _, c := range d.Connectors {
 		for _, r := range c.Results {
-			if isPartlyRepaired(r) {
+			if r.Partial {
 				partial += ", and topic " + r.Topic + " is partly repaired"
 			}
 		}
@@ -82,12 +82,10 @@ func (d *verifyDocument) describeInterruption() error {
 	return fmt.Errorf("interrupted%s; run the command again to resume", partial)
 }
 
-func isPartlyRepaired(r *verify.Result) bool { return r.Repaired > 0 && r.Repairable > 0 }
-
-func formatVerifyReport(report *verify.Report, suggestRepair, failed bool) string {
+func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 	lines := []string{"connector " + report.Connector}
 	for _, r := range report.Results {
-		lines = append(lines, "  "+summarizeResult(r, failed))
+		lines = append(lines, "  "+summarizeResult(r))
 		for _, f := range r.Findings {
 			lines = appendKeyFinding(lines, f)
 		}
@@ -148,13 +146,17 @@ func countRepairable(report *verify.Report) (n int) {
 	return n
 }
 
-func summarizeResult(r *verify.Result, failed bool) string {
+func summarizeResult(r *verify.Result) string {
 	name := r.Table
 	if r.Topic != "" {
 		name += " -> " + r.Topic
 	}
+	var partial string
+	if r.Partial {
+		partial = "; partly repaired, " + humanize.Plural(int(r.Repaired), "key") + " written"
+	}
 	if r.Skipped != "" {
-		return name + ": skipped: " + r.Skipped
+		return name + ": skipped: " + r.Skipped + partial
 	}
 	var counts []string
 	add := func(n int64, outcome verify.Outcome) {
@@ -169,8 +171,8 @@ func summarizeResult(r *verify.Result, failed bool) string {
 	add(r.Counts.Outdated, verify.Outdated)
 	add(r.Counts.Unknown, verify.Unknown)
 	summary := cmp.Or(strings.Join(counts, ", "), "equal")
-	if failed && isPartlyRepaired(r) { // the counts may include the repaired keys
-		summary += "; partly repaired, " + humanize.Plural(int(r.Repaired), "key") + " written"
+	if r.Partial { // the counts may include the repaired keys
+		summary += partial
 	} else if r.Repaired > 0 {
 		summary += " after repairing " + humanize.Plural(int(r.Repaired), "key")
 	}

@@ -73,15 +73,17 @@ func TestVerify_PartialRepair(t *testing.T) {
 	var d verifyDocument
 	report := d.add("shop", &verify.Report{Results: []*verify.Result{
 		{Table: "shop.a", Topic: "a", Repaired: 2},
-		{Table: "shop.b", Topic: "b", Counts: verify.Counts{Different: 30}, Repairable: 30, Repaired: 10},
-		{Table: "shop.c", Topic: "c", Counts: verify.Counts{Extra: 1}, Repairable: 1},
+		{Table: "shop.b", Topic: "b", Counts: verify.Counts{Different: 30}, Repairable: 30, Repaired: 10, Partial: true},
+		{Table: "shop.c", Topic: "c", Counts: verify.Counts{Extra: 1}, Repairable: 1, Repaired: 3},
+		{Table: "shop.d", Topic: "d", Skipped: "access denied", Repaired: 1, Partial: true},
 	}}, context.Canceled)
 	want := `connector shop
   shop.a -> a: equal after repairing 2 keys (0 rows, 0 records)
   shop.b -> b: 30 different; partly repaired, 10 keys written (0 rows, 0 records)
-  shop.c -> c: 1 extra (0 rows, 0 records)
-interrupted, and topic b is partly repaired; run the command again to resume`
-	if diff := cmp.Diff(want, formatVerifyReport(report, false, true)+d.describeInterruption().Error()); diff != "" {
+  shop.c -> c: 1 extra after repairing 3 keys (0 rows, 0 records)
+  shop.d -> d: skipped: access denied; partly repaired, 1 key written
+interrupted, and topic b is partly repaired, and topic d is partly repaired; run the command again to resume`
+	if diff := cmp.Diff(want, formatVerifyReport(report, false)+d.describeInterruption().Error()); diff != "" {
 		t.Error(diff)
 	}
 }

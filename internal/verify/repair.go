@@ -35,13 +35,16 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
 	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable}
 	defer func() {
-		if err == nil || queue.written == 0 {
+		if queue.written == 0 || err == nil && t.result.Skipped == "" {
 			return
 		}
-		*t.result = before
-		t.result.Repaired = min(queue.written, before.Repairable)
-		err = fmt.Errorf("topic %s is partly repaired (%s of %s written, but not rechecked): %w",
-			before.Topic, humanize.Count(t.result.Repaired), humanize.Plural(int(before.Repairable), "key"), err)
+		written := min(queue.written, before.Repairable)
+		if err != nil {
+			*t.result = before
+			err = fmt.Errorf("topic %s is partly repaired (%s of %s written, but not rechecked): %w",
+				before.Topic, humanize.Count(written), humanize.Plural(int(before.Repairable), "key"), err)
+		}
+		t.result.Repaired, t.result.Partial = written, true
 	}()
 	if err := v.runTask(ctx, t, queue); err != nil {
 		return err

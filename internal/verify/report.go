@@ -81,6 +81,8 @@ type Result struct {
 	// Repairable counts the findings that a repair would fix, and Repaired those that it fixed.
 	Repairable int64 `json:"repairable"`
 	Repaired   int64 `json:"repaired"`
+	// Partial means that the repair wrote keys, and ended before their recheck.
+	Partial bool `json:"partial,omitempty"`
 	// RepairRefused is the reason why the findings cannot be repaired.
 	RepairRefused string `json:"repair_refused,omitempty"`
 	// Omitted counts the repairable rows that the configuration may have omitted on purpose.

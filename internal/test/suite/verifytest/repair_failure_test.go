@@ -96,7 +96,7 @@ func TestRepair_FailureReportsConfirmedKeys(t *testing.T) {
 		if want := "topic " + f.topic(name, "items") + " is partly repaired"; !strings.Contains(fmt.Sprint(err), want) {
 			t.Fatalf("got error %v, want %q", err, want)
 		}
-		if r := report.Results[0]; r.Repaired != confirmed || r.Counts.Different != different {
+		if r := report.Results[0]; !r.Partial || r.Repaired != confirmed || r.Counts.Different != different {
 			t.Fatalf("got %+v, want %d different and %d repaired", r, different, confirmed)
 		}
 		f.AwaitMarks(name, "items verify")
