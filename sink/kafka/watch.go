@@ -73,16 +73,17 @@ type watchedPartition struct {
 
 // evidence describes the records that a partition must have.
 type evidence struct {
-	committed extent
-	open      extent // the acknowledged records of the open transaction
-	checked   extent // the value of committed at the last metadata request
-	unread    extent // awaits readRecords
-	inherited bool   // unread is from an earlier session, and raft must keep it for now
-	suspect   int64  // an end offset that the partition lacked at the last check, or 0
-	regrown   int64  // the high watermark that cleared the last suspicion
-	hanging   bool   // the committed records lack their marker
-	mayHang   bool   // awaits completeShort
-	completed int64  // the end offset at the last attempt to write that marker
+	committed    extent
+	open         extent // the acknowledged records of the open transaction
+	checked      extent // the value of committed at the last metadata request
+	unread       extent // awaits readRecords
+	refetchBytes int    // the size of the next fetch of unread, if the last one was too small
+	inherited    bool   // unread is from an earlier session, and raft must keep it for now
+	suspect      int64  // an end offset that the partition lacked at the last check, or 0
+	regrown      int64  // the high watermark that cleared the last suspicion
+	hanging      bool   // the committed records lack their marker
+	mayHang      bool   // awaits completeShort
+	completed    int64  // the end offset at the last attempt to write that marker
 
 	stable       int64 // the highest last stable offset that a check has found
 	written      bool  // this session has written records

@@ -88,7 +88,11 @@ func (w *watch) checkInherited(ctx context.Context) {
 	w.readBaselines(ctx)
 	w.readManifests(ctx)
 	w.Confirm(ctx)
-	w.readRecords(ctx)
+	for range maxStartFetches {
+		if !w.readRecords(ctx) {
+			break
+		}
+	}
 	for range maxStartFetches {
 		if !w.searchCommits(ctx, w.newProbes(w.needsSearch)) {
 			break

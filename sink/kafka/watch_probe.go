@@ -22,6 +22,7 @@ type probe struct {
 	leader            int32
 	generation        int64
 	committed, unread extent
+	refetchBytes      int
 	search            commitSearch
 
 	err     error
@@ -35,6 +36,7 @@ func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
 		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, search: p.search,
+		refetchBytes: p.refetchBytes,
 	}
 }
 

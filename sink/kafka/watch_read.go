@@ -19,8 +19,9 @@ func (e extent) fetchBytes() int { return e.Bytes + 4<<10 }
 func (p *watchedPartition) isReadable() bool { return p.unread.Bytes > 0 && !p.isSuspect() }
 
 // readRecords finds the losses that offsets do not reveal: committed records that were aborted, or whose
-// offsets have other records now. Without the Read ACL, it can only count markers.
-func (w *watch) readRecords(ctx context.Context) {
+// offsets have other records now. Without the Read ACL, it can only count markers. It reports whether a larger
+// fetch must follow.
+func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 	probes := w.newProbes((*watchedPartition).isReadable)
 	w.withLock(func() {
 		slices.SortStableFunc(probes, func(a, b *probe) int {
@@ -37,9 +38,11 @@ func (w *watch) readRecords(ctx context.Context) {
 	for size := 0; n < len(probes) && (size < maxUnreadBytes || probes[n].unread.Joined); n++ {
 		size += probes[n].unread.fetchBytes()
 	}
-	lastBatch := func(r *probe) (int64, int32) { return r.unread.End - 1, int32(r.unread.fetchBytes()) }
+	lastBatch := func(r *probe) (int64, int32) {
+		return r.unread.End - 1, int32(max(r.unread.fetchBytes(), r.refetchBytes))
+	}
 	if w.k.client.probeRecords(ctx, probes[:n], lastBatch); ctx.Err() != nil {
-		return
+		return false
 	}
 	denied := func(r *probe) bool {
 		return r.unread.Joined && r.fetched != nil && Unauthorized(codeError(r.fetched.ErrorCode))
@@ -50,9 +53,12 @@ func (w *watch) readRecords(ctx context.Context) {
 		if denied(r) {
 			cause, again = p.countMarkers(r.offset)
 		}
+		if size := max(r.unread.fetchBytes(), r.refetchBytes); omitsBatch(r.fetched, r.unread) {
+			p.refetchBytes, enlarged = min(16*size, maxUnreadBytes), true
+		}
 		if !again {
 			w.releaseInherited(p)
-			p.unread = extent{}
+			p.unread, p.refetchBytes = extent{}, 0
 		}
 		return cause
 	})
@@ -61,6 +67,13 @@ func (w *watch) readRecords(ctx context.Context) {
 			w.releaseInherited(p)
 		}
 	})
+	return enlarged
+}
+
+// omitsBatch reports whether a fetch lacks the stable batch at the end of e. A broker exceeds the requested size
+// only for the first partition of a response. f may be nil.
+func omitsBatch(f *kmsg.FetchResponseTopicPartition, e extent) bool {
+	return f != nil && f.ErrorCode == 0 && f.LastStableOffset >= e.End && endOffset(f.RecordBatches) == 0
 }
 
 // releaseInherited lets this session's extent replace the stored one.
@@ -91,7 +104,7 @@ func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition, stable int64)
 		(h.attributes()&attrControl != 0 || h.producerID() >= 0 && h.producerID() != e.Producer) {
 		return causeTruncated, false
 	}
-	return "", !ok && f.LastStableOffset < e.End
+	return "", !ok
 }
 
 func shouldRefetch(err error) bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -185,6 +186,32 @@ func TestWatch_RefilledAfterStart(t *testing.T) {
 		virtual.Sleep(time.Second)
 		c.writeAsOther(t, 5)
 		c.expectOnce(t, causeTruncated)
+	})
+}
+
+// The fetch has the size of the lost batch, which a broker exceeds only for the first partition.
+func TestWatch_RefilledByLargerBatch(t *testing.T) {
+	inBothModes(t, "12 topics", func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		large := make([]byte, 200<<10)
+		_, _ = rand.Read(large) // it cannot fail
+		for i := range 12 {
+			check(t, c.sink.Append(t.Context(), batchOf(&format.Topic{Name: "t" + strconv.Itoa(i)}, "a", string(large))))
+		}
+		c.commit(t)
+		c.watch.withLock(func() {
+			for _, p := range c.watch.selectPartitions(func(p *watchedPartition) bool { return p.topic.name != "orders" }) {
+				p.committed.Producer, p.committed.Bytes = p.committed.Producer+1, 100
+			}
+		})
+		c.stop(t)
+		c.takeOver(t)
+		var marked atomic.Int32
+		c.watch.cfg.Damaged = func(_ string, topics []string) { marked.Add(int32(len(topics))) }
+		c.watch.Start(nil)
+		if virtual.Sleep(time.Second); marked.Load() != 12 {
+			t.Errorf("marked %d of 12 topics", marked.Load())
+		}
 	})
 }
 
