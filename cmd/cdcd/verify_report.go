@@ -71,15 +71,15 @@ func (d *verifyDocument) conclude(failure error) error {
 
 // describeInterruption returns the error of a canceled command.
 func (d *verifyDocument) describeInterruption() error {
-	var partial string
+	var partial strings.Builder
 	for _, c := range d.Connectors {
 		for _, r := range c.Results {
 			if r.Partial {
-				partial += ", and topic " + r.Topic + " is partly repaired"
+				partial.WriteString(", and topic " + r.Topic + " is partly repaired")
 			}
 		}
 	}
-	return fmt.Errorf("interrupted%s; run the command again to resume", partial)
+	return fmt.Errorf("interrupted%s; run the command again to resume", partial.String())
 }
 
 func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
