@@ -114,8 +114,8 @@ func (w *watch) checkPartitions(ctx context.Context) {
 	if len(w.newProbes(w.needsBaseline)) > 0 && w.awaitRound(ctx) {
 		w.readBaselines(ctx)
 	}
-	if len(w.newProbes((*watchedPartition).isReadable)) > 0 && w.awaitRound(ctx) {
-		w.readRecords(ctx)
+	for due := len(w.newProbes((*watchedPartition).isReadable)) > 0; due && w.awaitRound(ctx); {
+		due = w.readRecords(ctx)
 	}
 	searchable := func(p *watchedPartition) bool { return w.needsSearch(p) && p.stable >= p.baseline }
 	if len(w.newProbes(searchable)) > 0 && w.awaitRound(ctx) {

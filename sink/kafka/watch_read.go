@@ -18,6 +18,9 @@ func (e extent) fetchBytes() int { return e.Bytes + 4<<10 }
 
 func (p *watchedPartition) isReadable() bool { return p.unread.Bytes > 0 && !p.isSuspect() }
 
+// isUrgent reports whether a loss is likely, so that maxUnreadBytes does not apply.
+func (r *probe) isUrgent() bool { return r.unread.Joined || r.refetchBytes > 0 }
+
 // readRecords finds the losses that offsets do not reveal: committed records that were aborted, or whose
 // offsets have other records now. Without the Read ACL, it can only count markers. It reports whether a larger
 // fetch must follow.
@@ -26,16 +29,16 @@ func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 	w.withLock(func() {
 		slices.SortStableFunc(probes, func(a, b *probe) int {
 			switch {
-			case a.unread.Joined == b.unread.Joined:
+			case a.isUrgent() == b.isUrgent():
 				return b.partition.topic.changed.Compare(a.partition.topic.changed)
-			case a.unread.Joined:
+			case a.isUrgent():
 				return -1
 			}
 			return 1
 		})
 	})
 	n := 0
-	for size := 0; n < len(probes) && (size < maxUnreadBytes || probes[n].unread.Joined); n++ {
+	for size := 0; n < len(probes) && (size < maxUnreadBytes || probes[n].isUrgent()); n++ {
 		size += probes[n].unread.fetchBytes()
 	}
 	lastBatch := func(r *probe) (int64, int32) {
@@ -54,7 +57,7 @@ func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 			cause, again = p.countMarkers(r.offset)
 		}
 		if size := max(r.unread.fetchBytes(), r.refetchBytes); omitsBatch(r.fetched, r.unread) {
-			p.refetchBytes, enlarged = min(16*size, maxUnreadBytes), true
+			p.refetchBytes, enlarged = min(16*size, maxUnreadBytes), enlarged || size < maxUnreadBytes
 		}
 		if !again {
 			w.releaseInherited(p)
