@@ -68,7 +68,8 @@ func restorePrimary(w *world, _ arguments) {
 	if w.damage.restore != nil {
 		w.app.commitAll(true)
 		w.damage.restore()
-		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed")
+		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed") ||
+			w.trace.occurred("effect", resetBeforeFinalize)
 		if w.trace.beganBeforeFinalize() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
 			w.ledger.hideUndo()
 		}

@@ -167,6 +167,9 @@ func (o *operator) signal(kind, data string, onAccepted func(id string)) {
 	}()
 }
 
+// resetBeforeFinalize is the effect of a reset whose position raft stores without its fingerprint.
+const resetBeforeFinalize = "reset-before-finalize"
+
 // editState stops the connector, stores the plan that a command makes, and restores the connector's
 // target. It reports whether raft has stored the plan.
 func (o *operator) editState(command string, makePlan func(reset.Planner) (edit, error)) bool {
@@ -190,6 +193,9 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	o.print(command, zap.String("summary", e.plan.Summary))
 	if !strings.HasPrefix(command, "schema set") {
 		o.ledger.touch("moved", "")
+		if planner.Level < offsets.Level4 {
+			o.ledger.trace.count("effect", resetBeforeFinalize)
+		}
 	}
 	for _, m := range e.marks {
 		o.print("marked " + m.Output.String() + " " + string(m.Reason))
