@@ -55,6 +55,7 @@ type detour struct {
 	catalog  *archive.Catalog
 	timeline string // the archive's name for the server's binlog; "" if it is unknown
 	adapted  bool   // skipExcluded has changed the position
+	entered  bool   // a chain was opened successfully
 
 	checkedSeams []string // see checkSeams
 
@@ -322,7 +323,6 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	first := d.chain.Name == archive.Name{}
 	d.chain = cursor.Segment()
 	rc := t.readerConfig()
 	rc.lastFile = &t.lastFile
@@ -345,7 +345,8 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	}
 	r.witness.Errant = t.cfg.Errant.ForStream(t.cfg.Server)
 	t.reader, t.connectedAt = r, time.Now()
-	if first {
+	if !d.entered {
+		d.entered = true
 		t.cfg.Logger.Info("the server no longer has the position; reading from the binlog archive", zap.Stringer("position", t.last), zap.Stringer("segment", d.chain.Name))
 	}
 	t.cfg.Fallback.Switched(&d.chain.Origin, t.last)
