@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -24,8 +25,9 @@ const (
 
 // call is a request that waits for its response.
 type call struct {
-	key     kmsg.Key
-	version int16
+	key      kmsg.Key
+	version  int16
+	received time.Time
 }
 
 // framer splits the traffic of one connection into Kafka requests and responses (frames).
@@ -80,6 +82,7 @@ func (f *framer) processFrame(d Direction, frame []byte) (message, error) {
 	if !ok {
 		return message{}, fmt.Errorf("%w: response without a matching request", errMalformed)
 	}
+	f.kafka.tracer.record(c)
 	if err := f.kafka.errorCounts.countErrors(c, frame); err != nil {
 		return message{}, err
 	}
@@ -93,7 +96,7 @@ func (f *framer) recordRequest(frame []byte) (message, error) {
 		return message{}, fmt.Errorf("%w: a request of %d bytes", errMalformed, len(frame)-lengthSize)
 	}
 	h := frame[lengthSize:]
-	c := call{kmsg.Key(binary.BigEndian.Uint16(h)), int16(binary.BigEndian.Uint16(h[2:]))}
+	c := call{kmsg.Key(binary.BigEndian.Uint16(h)), int16(binary.BigEndian.Uint16(h[2:])), time.Now()}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls[int32(binary.BigEndian.Uint32(h[4:]))] = c

@@ -15,6 +15,7 @@ type Kafka struct {
 	holds   *holds
 
 	errorCounts errorCounts
+	tracer      tracer
 }
 
 // StartKafka starts a proxy for each broker of a cluster. brokers must list the advertised

@@ -193,7 +193,8 @@ func (o *output) collector(e entrant, j job) func(*kgo.Record) {
 			_ = compressor.Close()
 			compressor.Reset(&payload)
 		}
-		o.batches, count = append(o.batches, encodeBatch(payload.Bytes(), count, codec)), 0
+		b := kmsg.RecordBatch{Attributes: int16(codec), ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, NumRecords: int32(count), Records: payload.Bytes()}
+		o.batches, count = append(o.batches, encodeBatch(&b)), 0
 		payload.Reset()
 	}
 }
@@ -207,12 +208,10 @@ func encodeRecord(r *kgo.Record, offsetDelta int) []byte {
 	return append(binary.AppendVarint(nil, int64(len(body))), body...)
 }
 
-func encodeBatch(payload []byte, records int, codec kgo.CompressionCodecType) []byte {
+// encodeBatch completes the header of b, and encodes it.
+func encodeBatch(b *kmsg.RecordBatch) []byte {
 	now := time.Now().UnixMilli()
-	b := kmsg.RecordBatch{
-		Magic: 2, Attributes: int16(codec), FirstTimestamp: now, MaxTimestamp: now, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
-		LastOffsetDelta: int32(records - 1), NumRecords: int32(records), Records: payload,
-	}
+	b.Magic, b.FirstTimestamp, b.MaxTimestamp, b.LastOffsetDelta = 2, now, now, b.NumRecords-1
 	const length, checksum = 8, 17 // field offsets; each field covers the bytes after it
 	batch := b.AppendTo(nil)
 	binary.BigEndian.PutUint32(batch[length:], uint32(len(batch)-length-4))

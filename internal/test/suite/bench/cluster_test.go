@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"strconv"
 	"testing"
 	"time"
 
@@ -24,15 +25,20 @@ type cluster struct {
 	admin *kadm.Client
 }
 
-// startCluster starts brokers that use Java's optimizing compiler.
+// startCluster starts one or three brokers. Only a single broker uses Java's optimizing compiler:
+// three compilers occupy two cores for minutes, so the results would depend on the order of the runs.
 func startCluster(t *testing.T, brokers int) *cluster {
 	t.Helper()
-	k := kafkatest.Start(t, kafkatest.Config{Brokers: brokers, Metered: true, Heap: "2g", JVM: []string{"-server"}, Properties: map[string]string{
+	jvm, inSync := []string{"-server"}, "1"
+	if brokers > 1 {
+		jvm, inSync = nil, "2"
+	}
+	k := kafkatest.Start(t, kafkatest.Config{Brokers: brokers, Metered: true, Heap: "2g", JVM: jvm, Properties: map[string]string{
 		"file.delete.delay.ms": "0", // so that a run's data is not flushed to disk during the next run
 		// Restore Kafka's defaults, so that a busy broker is not fenced and an idle one uses little CPU.
 		"broker.heartbeat.interval.ms": "2000", "broker.session.timeout.ms": "9000", "log.cleaner.backoff.ms": "15000",
 		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "10000", "metadata.max.idle.interval.ms": "500",
-		"log.segment.delete.delay.ms": "60000",
+		"log.segment.delete.delay.ms": "60000", "min.insync.replicas": inSync, "default.replication.factor": strconv.Itoa(brokers),
 	}})
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.Brokers()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {

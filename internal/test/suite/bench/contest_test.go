@@ -19,8 +19,9 @@ var (
 	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test with -only or CDCD_TEST_ALL")
 	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
-	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
+	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, exactlyOnce, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
 	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
+	trace   = flag.Bool("trace", false, "print the Kafka requests for the median change of each steady load on three brokers")
 	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 
@@ -74,9 +75,10 @@ type contest struct {
 	*rig
 	*report
 
-	entrants []entrant
-	servers  []string // the selected variants of Debezium Server, which write only to Pulsar
-	selected func(benchmark string) bool
+	entrants      []entrant
+	servers       []string // the selected variants of Debezium Server, which write only to Pulsar
+	transactional bool     // Debezium with exactly-once delivery is selected
+	selected      func(benchmark string) bool
 }
 
 // entrant is a named contestant.
@@ -93,9 +95,12 @@ func newContest(t *testing.T) *contest {
 	}
 	c := &contest{rig: newRig(t), report: newReport(os.Stdout), selected: selection.MatchString}
 	for by := range strings.SplitSeq(*names, ",") {
-		if by == debeziumServer || by == tunedServer {
+		switch by {
+		case debeziumServer, tunedServer:
 			c.servers = append(c.servers, by)
-		} else {
+		case exactlyOnce:
+			c.transactional = true
+		default:
 			c.entrants = append(c.entrants, entrant{by, c.newContestant(t, by)})
 		}
 	}

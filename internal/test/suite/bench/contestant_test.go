@@ -21,6 +21,7 @@ const (
 	debezium    = "debezium"
 	tuned       = "debezium-tuned"
 	pipelined   = "debezium-pipelined"
+	exactlyOnce = "debezium-exactly-once"
 	plain       = "plain"
 
 	debeziumServer = "debezium-server"

@@ -38,6 +38,19 @@ func newConnect(t *testing.T, r *rig, tuning map[string]string) *connect {
 	return &connect{worker: startWorker(t, r), tuning: tuning}
 }
 
+// newTransactionalConnect returns tuned Debezium with exactly-once delivery, and a transaction per
+// poll. The worker and its producers use the same addresses; otherwise it would store each offset
+// twice. Like the three brokers, it does not use the optimizing compiler.
+func newTransactionalConnect(t *testing.T, r *rig) *connect {
+	t.Helper()
+	props := tuning()
+	props["exactly.once.support"], props["transaction.boundary"] = "required", "poll"
+	return &connect{tuning: props, worker: connecttest.Start(t, r.kafka.Cluster, connecttest.Config{Version: connecttest.Newest, Properties: map[string]string{
+		"bootstrap.servers": strings.Join(r.kafka.proxy.Brokers(), ","), "exactly.once.source.support": "enabled",
+		"offset.storage.replication.factor": "3", "config.storage.replication.factor": "3", "status.storage.replication.factor": "3",
+	}})}
+}
+
 func startWorker(t *testing.T, r *rig) *connecttest.Worker {
 	t.Helper()
 	return connecttest.Start(t, r.kafka.Cluster, connecttest.Config{Version: connecttest.Newest, Avro: true, JVM: defaultJVMFlags()})
@@ -47,7 +60,7 @@ func (c *connect) prepare(t *testing.T, r *rig, j job) runner {
 	t.Helper()
 	run := &connector{Worker: c.worker, t: t, name: j.name, props: r.properties(j)}
 	maps.Copy(run.props, c.tuning)
-	// Only the records are delayed. The worker keeps its offsets in the cluster that it started with.
+	// The worker keeps its offsets in the cluster that it started with.
 	run.props["producer.override.bootstrap.servers"] = strings.Join(r.brokerAddrs(j.network), ",")
 	run.props["admin.override.bootstrap.servers"] = r.kafka.Bootstrap()
 	if !j.snapshot {

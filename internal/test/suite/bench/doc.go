@@ -18,7 +18,8 @@
 //	Archive/shape=S/write           the archiver beside only-read, and the archive's size
 //	Archive/shape=S/drain           the archiver's memory, and a backlog from the archive and the server
 //	Pulsar/shape=txn100/batching=B  a backlog to Pulsar; B is KEY_BASED, DEFAULT or off
-//	Replicated/backlog, /rate=200   three brokers with a round trip of 20 ms
+//	Replicated/rate=N/kafka=RTT     100 or 5 transactions per second, with three brokers at 1ms or 20ms
+//	Replicated/backlog              a backlog, with three brokers at 20 ms
 //	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
 //
 // The flag -by selects contestants. Besides cdcd, debezium, debezium-tuned and plain, it accepts:
@@ -30,6 +31,9 @@
 //	cdcd-interval-N     cdcd.commit.interval.ms=N
 //	cdcd-threads-N      snapshot.max.threads=N
 //	debezium-pipelined  debezium-tuned with idempotence and five requests in flight
+//
+// The steady loads on three brokers add the contestant debezium-exactly-once, and the bound
+// only-commit. -trace prints their requests.
 //
 // The Pulsar benchmarks compare cdcd with the program in the directory produce (only-produce), and
 // with the contestants debezium-server and debezium-server-tuned. Pulsar/shape=txn100/defaults

@@ -56,21 +56,46 @@ func (c *contest) runNetwork(t *testing.T) {
 		variant{"Network/database=20ms", job{network: network{database: 20 * ms}, lz4: true}})
 }
 
-// runReplicated measures a backlog and a steady load with three brokers that are 20 ms away.
+// runReplicated measures steady loads and a backlog on three brokers.
 func (c *contest) runReplicated(t *testing.T) {
 	t.Helper()
-	const backlog, steady = "Replicated/backlog", "Replicated/rate=200"
-	if !slices.ContainsFunc([]string{backlog, steady}, c.selected) {
+	const backlog = "Replicated/backlog"
+	near, far := network{kafka: time.Millisecond}, network{kafka: 20 * time.Millisecond}
+	var loads []benchmark
+	for _, rate := range []int{100, 5} {
+		for _, n := range []network{near, far} {
+			b := c.steady(t, fmt.Sprintf("Replicated/rate=%d/kafka=%s", rate, n.kafka), rate, n)
+			b.bounds = func() map[string]measures { return map[string]measures{onlyCommit: c.commitOnly(t, rate, n)} }
+			if c.selected(b.name) {
+				loads = append(loads, b)
+			}
+		}
+	}
+	if len(loads) == 0 && !c.selected(backlog) {
 		return
 	}
-	single, n := c.kafka, network{kafka: 20 * time.Millisecond}
+	single := c.kafka
 	c.kafka = startCluster(t, 3)
-	c.runBacklog(t, inserts("replicated"), variant{backlog, job{network: n, lz4: true}})
-	c.run(c.steady(t, steady, 200, n))
+	c.runWithTransactional(t, loads)
+	c.runBacklog(t, inserts("replicated"), variant{backlog, job{network: far, lz4: true}})
 	for i := range c.kafka.Brokers() {
 		if err := c.kafka.Kill(i); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c.kafka = single
+}
+
+// runWithTransactional runs a group of benchmarks. If -by selects Debezium with exactly-once
+// delivery, that takes part.
+func (c *contest) runWithTransactional(t *testing.T, group []benchmark) {
+	t.Helper()
+	others := c.entrants
+	if c.transactional && len(group) > 0 {
+		rival := newTransactionalConnect(t, c.rig)
+		defer rival.worker.Stop()
+		c.entrants = append(slices.Clone(others), entrant{exactlyOnce, rival})
+	}
+	c.run(group...)
+	c.entrants = others
 }

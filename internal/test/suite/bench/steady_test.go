@@ -8,14 +8,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/proxy"
 )
 
 const (
-	steadySeconds = 8  // the measured part of a run, after one second of warm-up
+	steadySeconds = 8  // the measured part of a run, after two seconds of warm-up
 	generators    = 16 // database connections, so that a slow transaction does not delay the next
 )
 
@@ -32,36 +35,38 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 		}
 		c.kafka.createTopics(t, partitions, j.topic())
 		defer c.kafka.DeleteTopics(t, j.topic())
-		consumer, err := c.kafka.newConsumer(c.kafka.endOffsets(t, j.topic()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer consumer.Close()
+		l := c.newLoad(t, c.kafka.endOffsets(t, j.topic()), rate)
+		defer l.consumer.Close()
 		run := e.prepare(t, c.rig, j)
 		c.setDelays(n)
 		run.start()
 		defer run.stop()
 
-		l := &load{rig: c.rig, consumer: consumer, interval: time.Second / time.Duration(rate)}
 		l.run(t, 1) // waits until the contestant is streaming
-		l.run(t, scaled(rate))
-		if round == 0 && rate >= 200 { // a lower rate does not warm up a JVM
+		l.run(t, scaled(2*rate))
+		if round == 0 && rate >= 100 { // a lower rate does not warm up a JVM
 			l.run(t, scaled(3*steadySeconds*rate))
 		}
-		first, ownBefore, began := c.brokerUsage(t), run.used(), time.Now()
-		latencies := l.run(t, scaled(steadySeconds*rate))
-		elapsed, used, last := time.Since(began).Seconds(), run.used()-ownBefore, c.brokerUsage(t)
-		if last.Requests == first.Requests || last.LogBytes == first.LogBytes {
-			t.Fatalf("the broker metrics did not change: %+v", last)
+		stopTrace := c.kafka.proxy.Trace()
+		m, typical := l.measure(t, scaled(steadySeconds*rate), run)
+		if exchanges := stopTrace(); *trace && round == *rounds && n.kafka > 0 {
+			c.printTrace(name+"/by="+e.by, typical, exchanges, n)
 		}
-		own, broker := 100*seconds(used)/elapsed, 100*seconds(last.CPU-first.CPU)/elapsed
-		return measures{
-			"ns/op": float64(latencies[len(latencies)/2]), "p99-ns": float64(latencies[len(latencies)*99/100]),
-			"cpu-%": own, "broker-cpu-%": broker, "total-cpu-%": own + broker,
-			"requests/s":   float64(last.Requests-first.Requests) / elapsed,
-			"log-B/record": float64(last.LogBytes-first.LogBytes) / float64(len(latencies)),
-		}
+		return m
 	}}
+}
+
+// printTrace prints the requests that were in flight while a change was on its way.
+func (r *report) printTrace(name string, of change, exchanges []proxy.Exchange, n network) {
+	millis := func(t time.Time) float64 { return t.Sub(of.due).Seconds() * 1000 }
+	readable := of.due.Add(of.latency)
+	r.printf("\nTrace of the median change of %s, in ms after it was due\n", name)
+	for _, x := range exchanges {
+		if answered := x.Response.Add(n.kafka / 2); x.Key != kmsg.Fetch && answered.After(of.due) && x.Request.Before(readable) {
+			r.printf("%7.1f to %6.1f  %s\n", millis(x.Request), millis(answered), x.Key.Name())
+		}
+	}
+	r.printf("%17.1f  readable\n\n", millis(readable))
 }
 
 func (r *rig) brokerUsage(t *testing.T) kafkatest.Usage {
@@ -78,12 +83,65 @@ type load struct {
 	*rig
 
 	consumer *kgo.Client
+	write    func(ctx context.Context, n int) error // writes each of n rows when it is due
 	interval time.Duration
 	firstID  int       // the first row of the current call of run
 	began    time.Time // when that row is due
 }
 
-// run inserts n rows and returns their sorted latencies. A latency starts when the row is due,
+// newLoad returns a load that inserts into the database. The caller closes its consumer.
+func (r *rig) newLoad(t *testing.T, from kadm.ListedOffsets, rate int) *load {
+	t.Helper()
+	consumer, err := r.kafka.newConsumer(from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &load{rig: r, consumer: consumer, interval: time.Second / time.Duration(rate)}
+	l.write = func(ctx context.Context, n int) error {
+		g, ctx := errgroup.WithContext(ctx)
+		for i := range generators {
+			g.Go(func() error { return l.insertRows(ctx, i, n) })
+		}
+		return g.Wait()
+	}
+	return l
+}
+
+// change is the timing of one row.
+type change struct {
+	due     time.Time
+	latency time.Duration
+}
+
+// measure returns the latency and cost of n rows, and the change with the median latency. run is
+// nil if the harness writes the records.
+func (l *load) measure(t *testing.T, n int, run runner) (measures, change) {
+	t.Helper()
+	var used time.Duration
+	if run != nil {
+		used = run.used()
+	}
+	first, began := l.brokerUsage(t), time.Now()
+	latencies := l.run(t, n)
+	elapsed, last := time.Since(began).Seconds(), l.brokerUsage(t)
+	if last.Requests == first.Requests || last.LogBytes == first.LogBytes {
+		t.Fatalf("the broker metrics did not change: %+v", last)
+	}
+	sorted := slices.Sorted(slices.Values(latencies))
+	m := measures{
+		"ns/op": float64(sorted[n/2]), "p99-ns": float64(sorted[n*99/100]),
+		"broker-cpu-%": 100 * seconds(last.CPU-first.CPU) / elapsed,
+		"requests/s":   float64(last.Requests-first.Requests) / elapsed,
+		"log-B/record": float64(last.LogBytes-first.LogBytes) / float64(n),
+	}
+	if run != nil {
+		m["cpu-%"] = 100 * seconds(run.used()-used) / elapsed
+		m["total-cpu-%"] = m["cpu-%"] + m["broker-cpu-%"]
+	}
+	return m, change{l.dueTime(slices.Index(latencies, sorted[n/2])), sorted[n/2]}
+}
+
+// run writes n rows and returns their latencies. A latency starts when the row is due,
 // so a stall affects every row that was due during it.
 func (l *load) run(t *testing.T, n int) []time.Duration {
 	t.Helper()
@@ -93,14 +151,11 @@ func (l *load) run(t *testing.T, n int) []time.Duration {
 	latencies := make([]time.Duration, n)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return l.readLatencies(ctx, latencies) })
-	for i := range generators {
-		g.Go(func() error { return l.insertRows(ctx, i, n) })
-	}
+	g.Go(func() error { return l.write(ctx, n) })
 	if err := g.Wait(); err != nil {
 		t.Fatal(err)
 	}
 	l.firstID += n
-	slices.Sort(latencies)
 	return latencies
 }
 
@@ -140,13 +195,13 @@ func (l *load) readLatencies(ctx context.Context, latencies []time.Duration) err
 			return fmt.Errorf("%d of %d records are missing: %w", missing, len(latencies), err)
 		}
 		for record := range fetches.RecordsAll() {
-			var change struct{ After struct{ ID int } }
-			if err := json.Unmarshal(record.Value, &change); err != nil {
+			var value struct{ After struct{ ID int } }
+			if err := json.Unmarshal(record.Value, &value); err != nil {
 				return err
 			}
-			i := change.After.ID - l.firstID
+			i := value.After.ID - l.firstID
 			if i < 0 || i >= len(latencies) || latencies[i] != 0 {
-				return fmt.Errorf("duplicate or unexpected row %d", change.After.ID)
+				return fmt.Errorf("duplicate or unexpected row %d", value.After.ID)
 			}
 			latencies[i] = now.Sub(l.dueTime(i))
 			missing--
