@@ -18,7 +18,8 @@
 // client abandons it and it arrives later, once and in any order. A late EndTxn(commit) can
 // therefore hit the next transaction of the same epoch under TV1 (KAFKA-17754), or a new epoch
 // under TV2. The broker may abort any transaction on timeout. EndTxn returns before its markers
-// are written, and InitProducerID succeeds only after they are.
+// are written, and InitProducerID succeeds only after they are. Under TV2, AddPartitionsToTxn is
+// optional and overlaps other requests, so the model delivers one in any state, or never.
 //
 // These rules must hold in every state:
 //
@@ -39,12 +40,12 @@
 // canonicalize). Two tests compare this reduction with unreduced runs.
 //
 //	source     abandoned  TV1 states  TV2 states  runs
-//	{1,2}      1              78,550      57,170  always
-//	{1,2}      3             508,360     301,047  CDCD_TEST_ALL=1
-//	{2,1,1}    2             538,237     324,009  CDCD_TEST_ALL=1
-//	{1,2,1,2}  1             514,909     340,378  CDCD_TEST_ALL=1
+//	{1,2}      1              78,550     111,315  always
+//	{1,2}      3             508,360     703,446  CDCD_TEST_ALL=1
+//	{2,1,1}    2             538,237     645,025  CDCD_TEST_ALL=1
+//	{1,2,1,2}  1             514,909     538,093  CDCD_TEST_ALL=1
 //
-// The rules hold in all of these configurations, which take 1 to 4 seconds each.
+// The rules hold in all of these configurations, which take a few seconds each.
 //
 // # The purpose of Confirm and Session
 //

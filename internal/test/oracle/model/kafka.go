@@ -48,8 +48,7 @@ func (s *state) abortAndFence() {
 	s.txn.status = prepareAbort
 }
 
-// addPartitions models AddPartitionsToTxn, which opens a Kafka transaction under
-// transaction.version 1.
+// addPartitions models AddPartitionsToTxn, which opens a Kafka transaction.
 func (s *state) addPartitions(q request) reply {
 	switch {
 	case q.epoch != s.txn.epoch:

@@ -81,6 +81,10 @@ func (m *Model) visitBroker(s *state, yield visit) {
 	case s.txn.status == ongoing:
 		t.abortAndFence()
 		yield(step{act: expires}, &t)
+	case m.Level == TV2:
+		// An owner need not wait for its AddPartitionsToTxn, so one may arrive at any time.
+		q := request{kind: addPartitions, epoch: s.txn.epoch}
+		yield(step{act: arrives, q: q, reply: m.serveRequest(&t, q)}, &t)
 	}
 }
 
