@@ -53,7 +53,7 @@ func switchKafka(w *world, args arguments) {
 	}
 	excuseUnwatched(w, "")
 	w.broker.close()
-	w.broker, w.kafkaCopy = startBroker(w.ctx, &w.network.Network, id, kept), nil
+	w.broker, w.kafkaCopy = startBroker(w.ctx, w.network, id, kept), nil
 	w.repairs.broker.Store(w.broker)
 	w.operator.onMirror = true
 	w.cluster.startNode(w.ctx)

@@ -9,8 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"cdcd/internal/test/env/simnet"
 )
 
 // broker is a Kafka cluster whose topics have one partition. Its own client has no latency and no
@@ -28,9 +26,9 @@ type topicCopy struct {
 }
 
 // startBroker starts a cluster with the given topics.
-func startBroker(ctx context.Context, network *simnet.Network, id int, topics map[string]topicCopy) *broker {
+func startBroker(ctx context.Context, network *network, id int, topics map[string]topicCopy) *broker {
 	b := &broker{id: id}
-	b.cluster = must(kfake.NewCluster(kfake.Ports(kafkaPort), kfake.ListenFn(network.Listen), kfake.ClusterID(fmt.Sprint("kafka", id)), kfake.DefaultNumPartitions(1)))
+	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(network.Listen), kfake.ClusterID(fmt.Sprint("kafka", id)), kfake.DefaultNumPartitions(1)))
 	b.client = must(kgo.NewClient(kgo.SeedBrokers(kafkaAddress), kgo.Dialer(network.Host().Dial), kgo.DisableClientMetrics(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite()))
 	var records []*kgo.Record
@@ -60,7 +58,7 @@ func (b *broker) read(ctx context.Context, topic string) []*kgo.Record {
 	request := kmsg.NewPtrFetchRequest()
 	request.IsolationLevel = 1
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, TopicID: info.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	response := must(request.RequestWith(ctx, b.client.SeedBrokers()[0]))
+	response := must(request.RequestWith(ctx, b.client.Broker(int(b.cluster.LeaderFor(topic, 0)))))
 	check(kerr.ErrorForCode(response.ErrorCode))
 	options := kgo.ProcessFetchPartitionOpts{Topic: topic, IsolationLevel: kgo.ReadCommitted()}
 	fetched, _ := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)

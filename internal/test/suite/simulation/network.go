@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
@@ -22,7 +23,8 @@ func serverAddress(index int) string { return fmt.Sprintf("127.0.0.1:%d", index+
 type network struct {
 	simnet.Network
 	// latency gives each request its own instant, so that a step can fall between any two.
-	latency time.Duration
+	latency    time.Duration
+	kafkaPorts []int // one for each broker
 
 	mu     sync.Mutex
 	hosts  []*simnet.Host
@@ -32,6 +34,9 @@ type network struct {
 
 func newNetwork(s settings) *network {
 	n := &network{latency: must(time.ParseDuration(s["latency"])), faults: map[string]simnet.Link{}, alias: serverAddress(0)}
+	for i := range must(strconv.Atoi(s["brokers"])) {
+		n.kafkaPorts = append(n.kafkaPorts, kafkaPort+i)
+	}
 	if s.hasReplica() {
 		n.alias = serverAddress(1)
 	}
@@ -43,13 +48,17 @@ func (n *network) update(change func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	change()
-	for address, target := range map[string]string{
-		aliasAddress: n.alias, kafkaAddress: kafkaAddress, serverAddress(0): serverAddress(0), serverAddress(1): serverAddress(1),
-	} {
-		fault := n.faults[target]
+	apply := func(address, target string, fault simnet.Link) {
 		for _, h := range n.hosts {
 			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: n.latency + fault.Delay, Target: target})
 		}
+	}
+	for address, target := range map[string]string{aliasAddress: n.alias, serverAddress(0): serverAddress(0), serverAddress(1): serverAddress(1)} {
+		apply(address, target, n.faults[target])
+	}
+	for _, port := range n.kafkaPorts {
+		address := fmt.Sprint("127.0.0.1:", port)
+		apply(address, address, n.faults[kafkaAddress])
 	}
 }
 

@@ -79,7 +79,7 @@ func openWorld(ctx context.Context, s settings, start backend, t *trace, dir str
 	w.app.submit(w.app.setUp)
 	w.app.wait()
 	virtual.Sleep(time.Second) // a rewind can distinguish the setup from the first step
-	w.broker = startBroker(ctx, &w.network.Network, 1, nil)
+	w.broker = startBroker(ctx, w.network, 1, nil)
 	w.repairs = newRepairMonitor(t, w.journal)
 	w.repairs.broker.Store(w.broker)
 	w.cluster = newCluster(w.network, &observer{repairs: w.repairs, ledger: w.ledger, trace: t, inserted: map[string]obligation{}}, s, dir)
