@@ -25,6 +25,7 @@ type client struct {
 	seen        *Brokers
 	throttle    throttle
 	latency     roundTripMeter
+	distance    roundTripMeter // like latency, without the requests that wait for replicas
 	format      *kmsg.RequestFormatter
 	clientID    string
 	timeout     time.Duration
@@ -148,7 +149,11 @@ func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 		sent := x.abandon()
 		return sent, c.handleConnectionError(err, sent)
 	}
-	c.latency.record(time.Since(start))
+	took := time.Since(start)
+	c.latency.record(took)
+	if key := kmsg.Key(x.key); key != kmsg.AddPartitionsToTxn && key != kmsg.EndTxn {
+		c.distance.record(took)
+	}
 	c.answered.Store(true)
 	c.throttle.recordResponse(x.broker, x.response, time.Now())
 	return true, nil
@@ -298,6 +303,14 @@ func (c *client) recordBrokers(resp *kmsg.MetadataResponse) {
 	if before != nil && addressChanged(*before, brokers) {
 		c.resetConnections()
 	}
+}
+
+// brokerCount returns the number of live brokers in the latest metadata.
+func (c *client) brokerCount() int {
+	if known := c.known.Load(); known != nil {
+		return len(*known)
+	}
+	return 0
 }
 
 // addressChanged reports whether any broker's address differs between the two lists.

@@ -170,17 +170,17 @@ func (k *Kafka) Close() error {
 }
 
 // spawn runs f in a goroutine that Close waits for. A panic in f fails the sink.
-func (k *Kafka) spawn(f func()) {
-	k.wg.Go(func() {
-		var err error
-		defer func() {
-			if err != nil {
-				k.fail(err)
-			}
-		}()
-		defer panics.Recover(k.ctx, &err)
-		f()
-	})
+func (k *Kafka) spawn(f func()) { k.wg.Go(func() { k.failOnPanic(f) }) }
+
+func (k *Kafka) failOnPanic(f func()) {
+	var err error
+	defer func() {
+		if err != nil {
+			k.fail(err)
+		}
+	}()
+	defer panics.Recover(k.ctx, &err)
+	f()
 }
 
 // withoutLock releases k.mu while it calls f. The caller must hold k.mu. The mutex is locked

@@ -32,6 +32,15 @@ func (m *roundTripMeter) estimate() time.Duration {
 	return slices.Min(m.samples[:min(max(m.count, 1), len(m.samples))])
 }
 
+// upperEstimate returns the second highest of the latest samples, or 0 before the second.
+func (m *roundTripMeter) upperEstimate() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	sorted := m.samples
+	slices.Sort(sorted[:])
+	return sorted[len(sorted)-2]
+}
+
 // throughputMeter measures how many uncompressed bytes Kafka acknowledges in backlogRoundTrips
 // round trips. Buffering that much keeps the source busy during a commit.
 type throughputMeter struct {

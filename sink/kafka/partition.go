@@ -40,8 +40,10 @@ type partition struct {
 	owner    producer // the producer ID that the sequence number is valid for
 	sequence int32
 	raw      bool      // batches are not compressed
-	joined   *interval // the last transaction that the partition was added to
+	joined   *interval // the last transaction in which the partition may send batches
+	added    *interval // the last transaction to which the sink itself has added the partition
 	involved *interval // the newest transaction with a batch for this partition
+	end      int64     // the offset after the last acknowledged batch, or 0
 	hint     int       // size of the previous batch, used to size the next one
 }
 

@@ -36,6 +36,9 @@ func (l *lane) handleResponse(r *produceRequest) {
 		}
 		if !w.failed && (w.err == nil || k.classifyOutcome(w.err) == Done) {
 			k.watch.recordWrite(w, now)
+			if k.batcher != nil {
+				k.batcher.recordWrite(w, now)
+			}
 			k.acknowledgeOldest(w.partition, &done, now)
 		} else {
 			k.recordFailedWrite(r, w)
@@ -116,9 +119,6 @@ func (k *Kafka) acknowledgeOldest(p *partition, done *Produced, now time.Time) {
 	done.Batches++
 	done.Records += int(b.records)
 	done.Bytes += int64(len(b.buf))
-	if k.batcher != nil {
-		k.batcher.recordWrite(p.topic, now)
-	}
 	k.throughput.record(b.uncompressedSize(), now, k.client.latency.estimate())
 	k.ledger.ackBatch(b.interval)
 	k.updateFootprint(b.footprint(), footprint{})
@@ -193,7 +193,7 @@ func (k *Kafka) checkDeliveries(t *topic) {
 func (k *Kafka) checkDelivery(p *partition) {
 	limit, pacing := k.cfg.DeliveryTimeout, time.Duration(0)
 	if k.batcher != nil {
-		pacing = k.batcher.limits.interval
+		pacing = max(k.batcher.limits.interval, maxLeaderPacing)
 	}
 	if b := p.batchAt(0); limit > 0 && b != nil && time.Since(b.opened) > limit+pacing {
 		k.fail(&ProduceError{

@@ -32,7 +32,8 @@ type TxnConfig struct {
 	Size int64
 	// Interval is the minimum time between the starts of two Kafka transactions with records.
 	// It does not delay a backlog or Flush. With 0, a transaction starts as soon as the previous
-	// one is complete.
+	// one is complete. With KIP-890, a value below 60 ms applies for each partition leader of the
+	// first transaction, up to 60 ms.
 	Interval time.Duration
 	// Split allows a source transaction that would exceed Timeout to be written as several
 	// Kafka transactions; see [Transactional.Offer]. Otherwise the sink fails with ErrOversize.
@@ -92,7 +93,8 @@ type Transactional struct {
 	batcher     *txnBatcher
 	cfg         TxnConfig
 	protocol    txnProtocol
-	markerWait  markerWait // accessed only by the Transactional.run goroutine
+	markerWait  markerWait     // accessed only by the Transactional.run goroutine
+	addTimes    roundTripMeter // the durations of AddPartitionsToTxn
 	coordinator coordinatorCache
 	id          string
 	kafkaID     string
@@ -153,6 +155,7 @@ func (t *Transactional) connect(ctx context.Context) error {
 		return err
 	}
 	t.protocol, t.k.client.topicIDs = protocol, true
+	t.batcher.limits.perLeader = protocol == protocolV2{}
 	t.k.wire = protocol.produceFormat(t.id)
 	t.k.wire.version = t.k.client.supportedVersion(kmsg.Produce, t.k.wire.version)
 	return t.openStateTopic(ctx)

@@ -47,6 +47,7 @@ type limits struct {
 	maxExtension time.Duration // upper bound of minDuration
 	bytes        int64
 	stream       int64 // size above which a transaction is sent before it is complete
+	perLeader    bool  // interval applies for each leader; see pacingInterval
 	slowRecords  bool  // see TxnConfig.SlowRecords
 }
 
@@ -169,9 +170,27 @@ func (g *txnBatcher) activateNext(now time.Time) *interval {
 	if backlog {
 		g.nextStart = now // the end of the backlog must not wait
 	} else if in.bytes > 0 {
-		g.nextStart = now.Add(g.limits.interval)
+		g.nextStart = now.Add(g.pacingInterval(in))
 	}
 	return in
+}
+
+// maxLeaderPacing bounds the interval that the number of leaders can cause.
+const maxLeaderPacing = 60 * time.Millisecond
+
+// pacingInterval returns the minimum time from the start of a transaction to that of the next. Each
+// leader replicates records and markers, so the cost of a transaction grows with their number.
+func (g *txnBatcher) pacingInterval(in *interval) time.Duration {
+	if !g.limits.perLeader {
+		return g.limits.interval
+	}
+	leaders := make([]int32, 0, 8)
+	for _, p := range in.parts {
+		if !slices.Contains(leaders, p.leader) {
+			leaders = append(leaders, p.leader)
+		}
+	}
+	return max(g.limits.interval, min(time.Duration(len(leaders))*g.limits.interval, maxLeaderPacing))
 }
 
 // closeIfIdle ends the active Kafka transaction if there is nothing left to wait for: Kafka

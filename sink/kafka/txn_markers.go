@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"cdcd/retry"
@@ -16,6 +17,7 @@ type markerWait struct {
 	committed       time.Time     // time of the last commit; zero once its markers have been awaited
 	delay           time.Duration // time from a commit to the first DescribeTransactions poll
 	pollingDisabled bool          // the coordinator rejects DescribeTransactions
+	waking          atomic.Int32  // the number of unfinished calls of wakeCoordinator
 }
 
 const (
@@ -95,4 +97,27 @@ func (t *Transactional) handlePollError(ctx context.Context, err error) {
 func (t *Transactional) markersWritten(ctx context.Context) (bool, error) {
 	state, err := t.coordinator.describe(ctx)
 	return state.State != "PrepareCommit", err
+}
+
+// wakeCoordinator schedules a request for the time after the markers of a commit that is sent now.
+// The coordinator then logs that the transaction is complete, but its followers receive that record
+// only when the broker next handles a request (KafkaApis.tryCompleteActions). On a quiet cluster,
+// that would be the next transaction's first request, which it would reject.
+func (t *Transactional) wakeCoordinator() {
+	const maxWaking = 2
+	k, s := t.k, &t.markerWait
+	if t.cfg.Interval == 0 || s.pollingDisabled || k.client.brokerCount() < 2 || s.waking.Load() >= maxWaking {
+		return
+	}
+	// The decision and the markers take about four writes. On a long link, the request can be later
+	// and still precede the next transaction by two.
+	roundTrip, write := t.coordinatorTimes()
+	delay, coordinator := max(4*write, roundTrip-write), t.coordinator
+	s.waking.Add(1)
+	k.spawn(func() {
+		defer s.waking.Add(-1)
+		if retry.Sleep(k.ctx, delay) == nil {
+			_, _ = coordinator.describe(k.ctx) // a failure only delays the next transaction
+		}
+	})
 }

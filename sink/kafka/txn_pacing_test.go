@@ -143,3 +143,24 @@ func TestPacing_LargeTransactionFollows(t *testing.T) {
 		}
 	}
 }
+
+func TestPacing_PerLeader(t *testing.T) {
+	const ms = time.Millisecond
+	f := func(interval, want time.Duration, leaders ...int32) {
+		t.Helper()
+		g := newPacedBatcher(interval, 0)
+		g.limits.perLeader = true
+		in := g.k.ledger.openInterval()
+		for _, leader := range leaders {
+			in.parts = append(in.parts, &partition{leader: leader})
+		}
+		if got := g.pacingInterval(in); got != want {
+			t.Errorf("an interval of %s with the leaders %v becomes %s, want %s", interval, leaders, got, want)
+		}
+	}
+	f(18*ms, 18*ms, 1, 1)
+	f(18*ms, 54*ms, 1, 2, 1, 3)
+	f(18*ms, 60*ms, 1, 2, 3, 4)
+	f(500*ms, 500*ms, 1, 2, 3)
+	f(0, 0, 1, 2, 3)
+}

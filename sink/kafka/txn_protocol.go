@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -11,8 +10,6 @@ import (
 // txnProtocol is one of Kafka's two transaction protocols.
 type txnProtocol interface {
 	produceFormat(id string) wireFormat
-	// addPartitions adds partitions to the open transaction.
-	addPartitions(ctx context.Context, t *Transactional, ps []*partition) error
 	// endTransaction commits or aborts, and returns the producer ID and epoch for the next
 	// transaction.
 	endTransaction(ctx context.Context, t *Transactional, owner producer, commit bool) (producer, error)
@@ -86,8 +83,6 @@ func (protocolV2) produceFormat(id string) wireFormat {
 	return wireFormat{version: 12, id: id, attributes: attrTransactional}
 }
 
-func (protocolV2) addPartitions(context.Context, *Transactional, []*partition) error { return nil }
-
 func (protocolV2) endTransaction(ctx context.Context, t *Transactional, owner producer, commit bool) (next producer, err error) {
 	err = t.endTxn(ctx, EndTxn2, 5, owner, commit, func(resp *kmsg.EndTxnResponse) {
 		next = producer{id: resp.ProducerID, epoch: resp.ProducerEpoch}
@@ -108,58 +103,4 @@ func (protocolV1) produceFormat(id string) wireFormat {
 
 func (protocolV1) endTransaction(ctx context.Context, t *Transactional, owner producer, commit bool) (producer, error) {
 	return owner, t.endTxn(ctx, EndTxn, 3, owner, commit, func(*kmsg.EndTxnResponse) {})
-}
-
-func (protocolV1) addPartitions(ctx context.Context, t *Transactional, ps []*partition) error {
-	req := kmsg.NewPtrAddPartitionsToTxnRequest()
-	req.SetVersion(t.k.client.supportedVersion(kmsg.AddPartitionsToTxn, 3))
-	req.TransactionalID, req.ProducerID, req.ProducerEpoch = t.id, t.k.owner.id, t.k.owner.epoch
-	req.Topics = groupByTopic(ps)
-	return t.retryRequest(ctx, "add partitions", Coordinate, func(ctx context.Context) (bool, error) {
-		r, sent, err := t.coordinator.send(ctx, req)
-		if err == nil {
-			err = mostSevereError(r.(*kmsg.AddPartitionsToTxnResponse))
-		}
-		return sent, err
-	})
-}
-
-func groupByTopic(ps []*partition) []kmsg.AddPartitionsToTxnRequestTopic {
-	at := map[*topic]int{}
-	var topics []kmsg.AddPartitionsToTxnRequestTopic
-	for _, p := range ps {
-		i, ok := at[p.topic]
-		if !ok {
-			i = len(topics)
-			at[p.topic] = i
-			t := kmsg.NewAddPartitionsToTxnRequestTopic()
-			t.Topic = p.topic.name
-			topics = append(topics, t)
-		}
-		topics[i].Partitions = append(topics[i].Partitions, p.index)
-	}
-	return topics
-}
-
-// codeNotAttempted is OPERATION_NOT_ATTEMPTED: the broker skipped this partition because
-// another one in the request failed.
-const codeNotAttempted = 55
-
-// mostSevereError returns the error with the highest Class in resp, ignoring
-// OPERATION_NOT_ATTEMPTED.
-func mostSevereError(resp *kmsg.AddPartitionsToTxnResponse) error {
-	var found error
-	var class Class
-	for i := range resp.Topics {
-		for _, p := range resp.Topics[i].Partitions {
-			err := codeError(p.ErrorCode)
-			if err == nil || p.ErrorCode == codeNotAttempted {
-				continue
-			}
-			if c := Classify(Coordinate, err); found == nil || c > class {
-				found, class = annotateMissingACL(err, "Write", resp.Topics[i].Topic), c
-			}
-		}
-	}
-	return cmp.Or(found, codeError(resp.ErrorCode))
 }

@@ -123,29 +123,6 @@ func (t *Transactional) isStreaming() bool {
 	return t.batcher.isStreaming()
 }
 
-// addNewPartitions adds newly used partitions to the Kafka transaction and queues them for
-// sending.
-func (t *Transactional) addNewPartitions(in *interval) (err error) {
-	k := t.k
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	fresh := in.parts[in.joined:]
-	if len(fresh) > 0 {
-		t.open = true
-		k.withoutLock(func() { err = t.protocol.addPartitions(k.ctx, t, fresh) })
-		if err != nil {
-			return err
-		}
-		in.joined += len(fresh)
-		for _, p := range fresh {
-			p.joined, p.pipelined = in, false
-			k.enqueue(p)
-		}
-		k.wakeAll() // if the transaction was just closed, its last batches are now complete
-	}
-	return nil
-}
-
 // checkComplete reports whether the active transaction is ready to commit, or else when to
 // check again.
 func (t *Transactional) checkComplete() (complete bool, wait time.Duration) {
@@ -165,6 +142,7 @@ func (t *Transactional) commit(in *interval) error {
 	}
 	ctx, cancel := t.commitContext()
 	defer cancel()
+	t.wakeCoordinator()
 	owner, err := t.protocol.endTransaction(ctx, t, t.k.owner, true)
 	if err != nil {
 		return err

@@ -9,11 +9,16 @@ import (
 // batches, because Produce identifies topics by name and a new log has no sequence state.
 // Consumers would see only the end of the transaction. The sink therefore checks the topic IDs
 // before the commit. It skips a topic whose batches were all written in less time than
-// recreating it would take, so small transactions need no extra request.
+// recreating it would take, so small transactions need no extra request. Replication takes longer,
+// but its batches are exempt if they continue the partition's offsets, which restart in a new topic.
 
 // minRecreateTime is a lower bound on the time that Kafka needs to delete a topic, recreate it
 // and accept a batch.
 const minRecreateTime = 5 * time.Millisecond
+
+// maxContinuedTime is how long continued offsets replace the check. In a longer transaction, other
+// producers could fill a new topic up to those offsets.
+const maxContinuedTime = 100 * time.Millisecond
 
 // writeSpan records when a transaction's first batch for a topic was acknowledged.
 type writeSpan struct {
@@ -22,13 +27,20 @@ type writeSpan struct {
 	listed bool // the topic's ID will be checked before the commit
 }
 
-// recordWrite notes that a batch was written to t. If the transaction has been writing to t
-// long enough for t to have been recreated, t's topic ID is checked before the commit.
-func (g *txnBatcher) recordWrite(t *topic, now time.Time) {
+// recordWrite notes that a batch was written. If its topic may have been recreated since the
+// transaction's first batch there, the topic ID is checked before the commit.
+func (g *txnBatcher) recordWrite(write partitionWrite, now time.Time) {
+	p, t, limit := write.partition, write.topic, minRecreateTime
+	if markers := write.baseOffset - p.end; p.end > 0 && (markers == 0 || markers == 1) {
+		limit = maxContinuedTime
+	}
+	if p.end = 0; write.err == nil && write.baseOffset >= 0 {
+		p.end = write.baseOffset + int64(write.batch.records)
+	}
 	switch w := &t.span; {
 	case w.in != g.active:
 		*w = writeSpan{in: g.active, since: now}
-	case !w.listed && now.Sub(w.since) >= minRecreateTime:
+	case !w.listed && now.Sub(w.since) >= limit:
 		w.listed = true
 		g.active.topicsToVerify = append(g.active.topicsToVerify, t.name)
 	}

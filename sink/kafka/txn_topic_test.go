@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -93,4 +94,22 @@ func checkTopicDeleted(t *testing.T, c *kafkatest.Cluster, topic *format.Topic, 
 	if got := committedRecords(t, c.Brokers(), topic.Name, 2*perTxn); len(got) != 2*perTxn {
 		t.Errorf("%d records in the new topic, want %d", len(got), 2*perTxn)
 	}
+}
+
+func TestTxnTopic_ContinuedOffsetsReplaceTheCheck(t *testing.T) {
+	f := func(name string, end, base int64, after time.Duration, want int) {
+		t.Helper()
+		g, orders, now := &txnBatcher{active: &interval{}}, &topic{name: "orders"}, time.Now()
+		g.recordWrite(partitionWrite{partition: &partition{topic: orders}, batch: &batch{records: 1}}, now)
+		g.recordWrite(partitionWrite{partition: &partition{topic: orders, end: end}, batch: &batch{records: 1}, baseOffset: base}, now.Add(after))
+		if got := len(g.active.topicsToVerify); got != want {
+			t.Errorf("%s: %d topics are checked, want %d", name, got, want)
+		}
+	}
+	f("the same transaction", 7, 7, minRecreateTime, 0)
+	f("after a marker", 7, 8, minRecreateTime, 0)
+	f("a new topic", 7, 0, minRecreateTime, 1)
+	f("another producer", 7, 9, minRecreateTime, 1)
+	f("the first batch", 0, 0, minRecreateTime, 1)
+	f("a long transaction", 7, 7, maxContinuedTime, 1)
 }

@@ -185,8 +185,7 @@ func (t *Transactional) writeMissingMarkers() error {
 
 func (t *Transactional) commitEmpty(parts []*partition) (producer, error) {
 	t.open = true
-	// The coordinator accepts the classic request with either transaction.version.
-	if err := (protocolV1{}).addPartitions(t.k.ctx, t, parts); err != nil {
+	if err := t.addPartitions(t.k.ctx, parts); err != nil {
 		return noProducer, err
 	}
 	ctx, cancel := t.commitContext()

@@ -136,7 +136,7 @@ func (c *watchedConnector) write(t *testing.T, n int) {
 // join adds the partition to a new transaction, as the committer does before it writes.
 func (c *watchedConnector) join(t *testing.T) {
 	t.Helper()
-	check(t, protocolV1{}.addPartitions(t.Context(), c.watch.txn, []*partition{{topic: &topic{name: c.topic.Name}}}))
+	check(t, c.watch.txn.addPartitions(t.Context(), []*partition{{topic: &topic{name: c.topic.Name}}}))
 }
 
 func (c *watchedConnector) reported() []string {

@@ -20,12 +20,12 @@ func (w *watch) recordJoined(p *watchedPartition) {
 
 // recordWaiting calls recordJoined for the open transaction's partitions that have acknowledged nothing.
 func (w *watch) recordWaiting() {
-	if w.txn == nil || w.txn.protocol != (protocolV1{}) || w.k.batcher.active == nil { // with KIP-890, the leader adds them
+	if w.txn == nil || w.k.batcher.active == nil {
 		return
 	}
 	in := w.k.batcher.active
-	for _, written := range in.parts[:in.joined] {
-		if p, b := written.watched(), written.batchAt(0); p != nil && p.open.End == 0 && b != nil && b.interval == in {
+	for _, written := range in.parts {
+		if p, b := written.watched(), written.batchAt(0); p != nil && written.added == in && p.open.End == 0 && b != nil && b.interval == in {
 			w.recordJoined(p)
 		}
 	}

@@ -1,0 +1,186 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/retry"
+)
+
+// With KIP-890, each leader adds its partitions to the transaction when it receives their first
+// batches. The coordinator accepts one addition at a time, and a rejected leader waits 20 ms. The
+// sink therefore adds all partitions in one request, so that the leaders' additions change nothing.
+//
+// That request is only an optimization. If it fails or is late, the leaders add the partitions, and
+// after EndTxn its epoch is stale.
+
+// addNewPartitions adds newly used partitions to the Kafka transaction and queues them for
+// sending.
+func (t *Transactional) addNewPartitions(in *interval) (err error) {
+	k := t.k
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	fresh := in.parts[in.joined:]
+	if len(fresh) == 0 {
+		return nil
+	}
+	t.open = true
+	added := t.protocol == protocolV1{}
+	k.withoutLock(func() {
+		if added {
+			err = t.addPartitions(k.ctx, fresh)
+		} else if k.client.brokerCount() > 1 {
+			added = t.addAheadOfLeaders(in, fresh)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if in.joined += len(fresh); added {
+		for _, p := range fresh {
+			p.added = in
+		}
+	}
+	k.releasePartitions(in, fresh)
+	return nil
+}
+
+// releasePartitions allows the partitions to send their batches of the active transaction.
+func (k *Kafka) releasePartitions(in *interval, ps []*partition) {
+	for _, p := range ps {
+		if p.joined != in {
+			p.joined, p.pipelined = in, false
+			k.enqueue(p)
+		}
+	}
+	k.wakeAll() // if the transaction was just closed, its last batches are now complete
+}
+
+// addAheadOfLeaders reports whether the coordinator has added the partitions. It retries only while
+// the previous transaction is completing, and leaves other errors to Produce and EndTxn.
+func (t *Transactional) addAheadOfLeaders(in *interval, ps []*partition) bool {
+	ctx, cancel := context.WithTimeout(t.k.ctx, maxMarkerWait)
+	defer cancel()
+	req := t.newAddRequest(ps)
+	backoff := retry.Backoff{Min: time.Millisecond, Max: 10 * time.Millisecond}
+	for n := 1; ; n++ {
+		stop := t.releaseAfterHeadStart(in, ps)
+		_, err := t.sendAddRequest(ctx, req)
+		switch released := stop(); {
+		case err == nil:
+			return true
+		case Classify(Coordinate, err) == Refresh:
+			t.coordinator.invalidate()
+			return false
+		case released, !errors.Is(err, kafkago.ConcurrentTransactions), retry.Sleep(ctx, backoff.Delay(n)) != nil:
+			return false
+		}
+	}
+}
+
+// minOverlappedRoundTrip is the smallest saving that is worth the risk of a leader's backoff.
+const minOverlappedRoundTrip = 5 * time.Millisecond
+
+// coordinatorTimes estimates the round-trip time, and the time for a replicated write of the coordinator.
+func (t *Transactional) coordinatorTimes() (roundTrip, write time.Duration) {
+	roundTrip = t.k.client.distance.estimate()
+	return roundTrip, max(t.addTimes.upperEstimate()-roundTrip, time.Millisecond)
+}
+
+// releaseAfterHeadStart saves a round trip on a long link: the batches follow the addition by the
+// time that the coordinator usually needs for it. stop reports whether they were released.
+func (t *Transactional) releaseAfterHeadStart(in *interval, ps []*partition) (stop func() bool) {
+	k := t.k
+	roundTrip, headStart := t.coordinatorTimes()
+	if roundTrip < max(2*headStart, minOverlappedRoundTrip) {
+		return func() bool { return false }
+	}
+	done := make(chan struct{})
+	timer := time.AfterFunc(headStart, func() {
+		defer close(done)
+		k.failOnPanic(func() {
+			k.mu.Lock()
+			defer k.mu.Unlock()
+			k.releasePartitions(in, ps)
+		})
+	})
+	return func() bool {
+		if timer.Stop() {
+			return false
+		}
+		<-done
+		return true
+	}
+}
+
+// addPartitions adds partitions to the open transaction, or begins one. The coordinator accepts the
+// request with either transaction.version.
+func (t *Transactional) addPartitions(ctx context.Context, ps []*partition) error {
+	req := t.newAddRequest(ps)
+	return t.retryRequest(ctx, "add partitions", Coordinate, func(ctx context.Context) (bool, error) { return t.sendAddRequest(ctx, req) })
+}
+
+func (t *Transactional) newAddRequest(ps []*partition) *kmsg.AddPartitionsToTxnRequest {
+	req := kmsg.NewPtrAddPartitionsToTxnRequest()
+	req.SetVersion(t.k.client.supportedVersion(kmsg.AddPartitionsToTxn, 3))
+	req.TransactionalID, req.ProducerID, req.ProducerEpoch = t.id, t.k.owner.id, t.k.owner.epoch
+	req.Topics = groupByTopic(ps)
+	return req
+}
+
+func (t *Transactional) sendAddRequest(ctx context.Context, req *kmsg.AddPartitionsToTxnRequest) (sent bool, err error) {
+	began := time.Now()
+	r, sent, err := t.coordinator.send(ctx, req)
+	if err == nil {
+		err = mostSevereError(r.(*kmsg.AddPartitionsToTxnResponse))
+	}
+	if err == nil {
+		t.addTimes.record(time.Since(began))
+	}
+	return sent, err
+}
+
+func groupByTopic(ps []*partition) []kmsg.AddPartitionsToTxnRequestTopic {
+	at := map[*topic]int{}
+	var topics []kmsg.AddPartitionsToTxnRequestTopic
+	for _, p := range ps {
+		i, ok := at[p.topic]
+		if !ok {
+			i = len(topics)
+			at[p.topic] = i
+			t := kmsg.NewAddPartitionsToTxnRequestTopic()
+			t.Topic = p.topic.name
+			topics = append(topics, t)
+		}
+		topics[i].Partitions = append(topics[i].Partitions, p.index)
+	}
+	return topics
+}
+
+// codeNotAttempted is OPERATION_NOT_ATTEMPTED: the broker skipped this partition because
+// another one in the request failed.
+const codeNotAttempted = 55
+
+// mostSevereError returns the error with the highest Class in resp, ignoring
+// OPERATION_NOT_ATTEMPTED.
+func mostSevereError(resp *kmsg.AddPartitionsToTxnResponse) error {
+	var found error
+	var class Class
+	for i := range resp.Topics {
+		for _, p := range resp.Topics[i].Partitions {
+			err := codeError(p.ErrorCode)
+			if err == nil || p.ErrorCode == codeNotAttempted {
+				continue
+			}
+			if c := Classify(Coordinate, err); found == nil || c > class {
+				found, class = annotateMissingACL(err, "Write", resp.Topics[i].Topic), c
+			}
+		}
+	}
+	return cmp.Or(found, codeError(resp.ErrorCode))
+}
