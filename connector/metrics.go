@@ -26,7 +26,7 @@ type Metrics struct {
 	collectors []prometheus.Collector
 
 	rows, records, recordBytes, transactions prometheus.Counter
-	failovers, replayed                      prometheus.Counter
+	failovers, replayed, throttled           prometheus.Counter
 	errors, skipped, deadLetters             *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
 	large                                    large.Metrics
@@ -74,6 +74,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
 	m.failovers = counter("server_failovers_total", "Times that the running connector moved to another server in database.hostname.")
 	m.replayed = counter("records_deduplicated_total", "Replayed records that were skipped because their topic already contains them.")
+	m.throttled = counter("kafka_throttled_seconds_total", "Time for which a quota of any Kafka broker has paused the connector.")
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
@@ -105,7 +106,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.tableDesc = desc("table_changes_total", "Rows of captured tables, by table and operation.", omitLabels(labels, "table", "operation"), "table", "operation")
 	m.latencyDesc = desc("end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement.", omitLabels(labels, "le"))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
+		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.throttled, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
 		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds, m.lastEvent, m.verifications.Runs, m.verifications.Keys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),

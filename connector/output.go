@@ -48,6 +48,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	o.sealer = conditions.Sealer{Connector: r.cfg.Name, Key: r.deps.Key, Logger: r.log, Finalized: o.isFinalized}
 	opened, err := r.deps.OpenSink(ctx, r.cfg, target.Hooks{
 		Committed: func(state event.State) { r.onCommit(o, state) }, Health: r.status.setSinkHealth, Skipped: r.deps.Metrics.countReplayed,
+		Throttled: r.status.addThrottle,
 	})
 	if err != nil {
 		return nil, err

@@ -42,8 +42,10 @@ type Status struct {
 	Incomplete string
 	// LockWait is a warning that queries, such as those of a snapshot, wait for a table lock.
 	LockWait string
-	State    event.State // the last durably stored position and progress
-	Server   string      // the chosen server's host:port, if database.hostname is a list
+	// Throttled is a warning that a Kafka quota limits the connector.
+	Throttled string
+	State     event.State // the last durably stored position and progress
+	Server    string      // the chosen server's host:port, if database.hostname is a list
 	// Standbys describes the other servers of the list. It is nil until they have been checked.
 	Standbys *monitor.Standbys
 	// FromArchive is set while the connector reads the binlog archive instead of the server.
@@ -59,6 +61,7 @@ type Status struct {
 func (c *Connector) Status() Status {
 	s := c.status.get()
 	s.Incomplete, s.LockWait = c.describeUnstored(), c.status.locks.Describe()
+	s.Throttled = c.status.describeThrottle()
 	s.Notifications = c.status.notifications.list()
 	if r := c.status.snapshot.Load(); r != nil {
 		s.Copy = new(r.Status())
@@ -76,8 +79,11 @@ type statusBoard struct {
 	start         atomic.Pointer[event.State] // the state at which the latest session began
 	fenced        atomic.Bool                 // the open sink stores the state, and a takeover fences it
 
-	mu      sync.Mutex // guards current
+	mu      sync.Mutex // guards the following fields
 	current Status
+	// throttled is the sum of the sink's pauses, until none has occurred for throttleMemory.
+	throttled      time.Duration
+	throttledUntil time.Time
 }
 
 func (b *statusBoard) get() Status {
@@ -125,6 +131,30 @@ func (b *statusBoard) setSourceHealth(err error) {
 func (b *statusBoard) setSinkHealth(err error) {
 	b.update(func(s *Status) { s.Sink = err })
 	b.metrics.activity.SetStall(activity.Sink, err, time.Now())
+}
+
+// throttleMemory is how long a pause is reported after its end.
+const throttleMemory = 15 * time.Second
+
+func (b *statusBoard) addThrottle(pause time.Duration) {
+	b.metrics.throttled.Add(pause.Seconds())
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := time.Now()
+	if now.Sub(b.throttledUntil) > throttleMemory {
+		b.throttled = 0
+	}
+	b.throttled += pause
+	b.throttledUntil = now.Add(max(b.throttledUntil.Sub(now), 0) + pause)
+}
+
+func (b *statusBoard) describeThrottle() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.throttled < time.Second || time.Since(b.throttledUntil) > throttleMemory {
+		return ""
+	}
+	return "Kafka is throttling this connector; raise its quota if the lag grows"
 }
 
 // Reason returns the error that keeps the connector from making progress. It returns nil if the

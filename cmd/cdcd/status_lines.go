@@ -44,6 +44,9 @@ func (s nodeStatus) renderLines(columns int) []string {
 		if run := s.Cluster.Connectors[name].Run; run != nil && run.LockWait != "" {
 			lines = append(lines, event.Printable(status.ConnectorPrefix+name+": "+run.LockWait))
 		}
+		if run := s.Cluster.Connectors[name].Run; run != nil && run.Throttled != "" {
+			lines = append(lines, event.Printable(status.ConnectorPrefix+name+": "+run.Throttled))
+		}
 		lines = append(lines, s.markSection(name)...)
 		lines = append(lines, s.sourceWarnings(name)...)
 		lines = append(lines, s.archiveWarnings(name)...)

@@ -34,6 +34,9 @@ func (m toCdcd) convert(props property.Map) error {
 	if !strings.EqualFold(props["exactly.once.support"], "disabled") {
 		m.note(Warning, "cdcd writes Kafka transactions; consumers with isolation.level=read_uncommitted, the Java default, also see aborted records. Set read_committed first")
 	}
+	if props["producer.override.batch.size"] == "" {
+		m.note(Differs, "batches have up to 1 MiB instead of 16 KiB; if a consumer's quota is below 110 KB/s, pass --set producer.override.batch.size=16384")
+	}
 	m.note(Differs, "alerts on Debezium's streaming metrics stop firing; the migration guide lists the replacements")
 	return nil
 }

@@ -21,7 +21,8 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	// Commit uses buffer space without blocking, so the buffer may already exceed its limit.
 	// The original size of compressed records also counts, unless the link has proved fast
 	// enough. A slow link could not send a whole compressed buffer within the transaction timeout.
-	for k.held > k.cfg.BufferBytes || k.held+k.compressed > max(k.cfg.BufferBytes, k.throughput.bytes) || k.aheadOfBrokers() {
+	for k.held > k.cfg.BufferBytes || k.held+k.compressed > max(k.cfg.BufferBytes, k.throughput.bytes) || k.aheadOfBrokers() ||
+		k.batcher != nil && k.batcher.exceedsBudget(time.Now()) {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}

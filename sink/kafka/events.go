@@ -9,6 +9,8 @@ type Events struct {
 	Produced  func(Produced)   // called when a broker acknowledges batches
 	Failed    func(Failure)    // called for each failed attempt, even if it is retried
 	Queue     func(held int64) // called with the number of buffered bytes
+
+	throttled func(time.Duration) // see target.Hooks.Throttled
 }
 
 // Produced summarizes the acknowledged batches of one request.

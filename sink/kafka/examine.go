@@ -100,6 +100,7 @@ func (c *checker) runChecks(ctx context.Context) error {
 			return err
 		}
 	}
+	c.checkConsumerQuotas(ctx)
 	return c.checkDataTopics(ctx)
 }
 

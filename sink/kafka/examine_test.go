@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/sink/target"
 )
@@ -61,5 +62,26 @@ func TestExamine_BrokerCount(t *testing.T) {
 		if facts := strings.Join(r.Facts, "\n"); !strings.Contains(facts, want) {
 			t.Errorf("got %q, want %q", facts, want)
 		}
+	}
+}
+
+func TestExamine_ConsumerQuota(t *testing.T) {
+	c := fakeCluster(t)
+	c.ControlKey(kmsg.DescribeClientQuotas.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		return &kmsg.DescribeClientQuotasResponse{Version: req.GetVersion(), Entries: []kmsg.DescribeClientQuotasResponseEntry{{
+			Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "user", Name: new("search")}, {Type: "client-id"}},
+			Values: []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "producer_byte_rate", Value: 1}, {Key: "consumer_byte_rate", Value: 51200}},
+		}}}, nil, true
+	})
+	cfg := txnConfig(t, c.ListenAddrs())
+	found := Examine(t.Context(), cfg, target.Needs{}).Found
+	if len(found) != 1 || found[0].Fatal || found[0].Fix != "producer.override.batch.size=25600" ||
+		!strings.Contains(found[0].Text, `user "search" with the default client-id has consumer_byte_rate=51200`) {
+		t.Errorf("got %v, want a warning about the quota", found)
+	}
+	cfg.BatchSize = 25600
+	if found := Examine(t.Context(), cfg, target.Needs{}).Found; len(found) > 0 {
+		t.Errorf("got %v after the fix", found)
 	}
 }

@@ -193,7 +193,7 @@ func (k *Kafka) withoutLock(f func()) {
 }
 
 // fail stops the sink. Only the first error is kept.
-func (k *Kafka) fail(err error) { k.stop(markRetryable(err)) }
+func (k *Kafka) fail(err error) { k.stop(markRetryable(k.client.throttle.annotateTimeout(err))) }
 
 // collectCompleted moves the commits whose records are all acknowledged to k.reached, and wakes
 // the goroutine that processes them.

@@ -12,8 +12,17 @@ import (
 )
 
 // Brokers caches a cluster's discovered broker addresses, because all configured brokers may be
-// replaced while the process runs.
-type Brokers struct{ addresses atomic.Pointer[[]string] }
+// replaced while the process runs. It also remembers the quotas that connectors have reached.
+type Brokers struct {
+	addresses atomic.Pointer[[]string]
+	floors    atomic.Pointer[sync.Map]
+}
+
+// budgetFloors maps the names of the throttled connectors to their sendBudget.floor.
+func (b *Brokers) budgetFloors() *sync.Map {
+	b.floors.CompareAndSwap(nil, &sync.Map{})
+	return b.floors.Load()
+}
 
 func (b *Brokers) update(resp *kmsg.MetadataResponse) {
 	addresses := make([]string, len(resp.Brokers))

@@ -14,6 +14,7 @@ type interval struct {
 	records        bool
 	closed         bool
 	bytes          int64        // total size of the records
+	acknowledged   int64        // total size of the acknowledged batches, before compression; transactional sink only
 	upto           uint64       // number of Commit calls up to the end of the interval
 	joined         int          // number of partitions added to the Kafka transaction
 	began          time.Time    // when the Kafka transaction began

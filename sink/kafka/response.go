@@ -119,6 +119,9 @@ func (k *Kafka) acknowledgeOldest(p *partition, done *Produced, now time.Time) {
 	done.Batches++
 	done.Records += int(b.records)
 	done.Bytes += int64(len(b.buf))
+	if k.batcher != nil {
+		k.batcher.recordAcknowledged(b, now)
+	}
 	k.throughput.record(b.uncompressedSize(), now, k.client.latency.estimate())
 	k.ledger.ackBatch(b.interval)
 	k.updateFootprint(b.footprint(), footprint{})

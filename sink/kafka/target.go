@@ -35,6 +35,7 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	t.Events.Connected = func() { h.Health(nil) }
 	t.Events.Produced = func(Produced) { h.Health(nil) }
 	t.Events.Failed = func(f Failure) { h.Health(describeFailure(f)) }
+	t.Events.throttled = h.Throttled
 	if !t.AtLeastOnce {
 		txn, err := OpenTransactional(ctx, t.TxnConfig)
 		if err == nil {

@@ -2,6 +2,8 @@ package kafka
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -15,17 +17,19 @@ import (
 // responds immediately and then stops reading from the connection (KIP-219), so a request sent
 // during that time could time out.
 type throttle struct {
-	log *zap.Logger
+	log    *zap.Logger
+	notify func(time.Duration) // see Events.throttled; may be nil
 
 	mu         sync.Mutex // guards the following fields
 	until      map[int32]time.Time
+	latest     time.Time // the maximum of until
 	lastLogged time.Time
 }
 
-// Throttle times of at least minLoggedThrottle are logged, at most once per
+// Throttle times of at least minReportedThrottle are logged, at most once per
 // throttleLogInterval.
 const (
-	minLoggedThrottle   = time.Second
+	minReportedThrottle = time.Second
 	throttleLogInterval = time.Minute
 )
 
@@ -45,7 +49,12 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	}
 	pause := time.Duration(millis) * time.Millisecond
 	t.until[broker] = now.Add(pause)
-	if pause >= minLoggedThrottle && now.Sub(t.lastLogged) >= throttleLogInterval {
+	if added := pause - max(0, t.latest.Sub(now)); added > 0 {
+		if t.latest = now.Add(pause); t.notify != nil {
+			t.notify(added)
+		}
+	}
+	if pause >= minReportedThrottle && now.Sub(t.lastLogged) >= throttleLogInterval {
 		t.lastLogged = now
 		t.log.Warn("Kafka is throttling this client because it exceeded its quota", zap.Int32("broker", broker), zap.Duration("pause", pause))
 	}
@@ -56,6 +65,22 @@ func (t *throttle) remaining(broker int32) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return max(0, time.Until(t.until[broker]))
+}
+
+// longest returns how much longer any broker throttles the client.
+func (t *throttle) longest(now time.Time) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return max(0, t.latest.Sub(now))
+}
+
+// annotateTimeout adds the quota as a possible cause if err may be a transaction timeout, and a
+// broker has just throttled the client.
+func (t *throttle) annotateTimeout(err error) error {
+	if t.longest(time.Now().Add(-quotaWindow)) == 0 || !needsTakeover(err) && !errors.Is(err, ErrOversize) {
+		return err
+	}
+	return fmt.Errorf("%w. Kafka was throttling this client, which can make a transaction time out; if this repeats, raise its producer_byte_rate", err)
 }
 
 // wait blocks until the broker's throttle time has elapsed.

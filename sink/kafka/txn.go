@@ -144,6 +144,10 @@ func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transaction
 		},
 		stateTopic: t.stateTopic, connector: c.Connector, encode: t.encodeState, committed: time.Now(),
 	}
+	t.batcher.budget.horizon = min(c.Timeout/6, quotaWindow)
+	if floor, ok := cl.seen.budgetFloors().Load(c.Connector); ok {
+		t.batcher.budget.floor = floor.(int64)
+	}
 	k.batcher = t.batcher
 	return t
 }

@@ -16,6 +16,7 @@ import (
 type txnBatcher struct {
 	k          *Kafka
 	limits     limits
+	budget     sendBudget
 	stateTopic string
 	connector  string
 	encode     func(event.State) (key, value []byte)
@@ -216,7 +217,7 @@ func (g *txnBatcher) hasPartialTransaction() bool {
 // of a large source transaction, and not just for acknowledgements.
 func (g *txnBatcher) isStreaming() bool {
 	in := g.active
-	return in != nil && !in.closed && (g.state == nil || g.k.ledger.tail > g.limits.stream)
+	return in != nil && !in.closed && (g.state == nil || g.k.ledger.tail > g.streamSize())
 }
 
 // shouldSplit reports whether to split a large source transaction now, so that the Kafka
@@ -229,7 +230,7 @@ func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	}
 	in := g.active
 	elapsed := now.Sub(in.began)
-	sent := max(1, in.bytes-g.k.held-g.k.compressed)
+	sent := max(1, in.bytes-g.k.held-g.k.compressed, in.acknowledged)
 	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
 }
 

@@ -34,7 +34,7 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	k.withoutLock(func() {
 		if added {
 			err = t.addPartitions(k.ctx, fresh)
-		} else if k.client.brokerCount() > 1 {
+		} else if k.client.brokerCount() > 1 && k.client.throttle.longest(time.Now()) == 0 {
 			added = t.addAheadOfLeaders(in, fresh)
 		}
 	})

@@ -63,6 +63,9 @@ func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration
 		t.batcher.wakeAt = now.Add(d)
 		return nil, d
 	}
+	if d := t.k.client.throttle.longest(now); d >= minReportedThrottle { // the pause would count against the timeout
+		return nil, d
+	}
 	if t.markerWait.isNeeded(now, t.k.client.latency.estimate()) {
 		return nil, 0
 	}

@@ -33,6 +33,8 @@ type Hooks struct {
 	Health    func(error)       // called with each request's error, or nil on success
 	// Skipped, if not nil, counts records that a [Deduplicator] did not publish again.
 	Skipped func(records int)
+	// Throttled, if not nil, is called with each additional pause that a quota imposes.
+	Throttled func(time.Duration)
 }
 
 // Sink is an open connection to a [Target]. After an error it can only be closed. Its errors

@@ -77,6 +77,9 @@ func (o observation) listFindings() (all []finding) {
 	if o.run.Incomplete != "" {
 		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.run.Incomplete})
 	}
+	if o.run.Throttled != "" {
+		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.run.Throttled})
+	}
 	if lag := valueOrZero(o.lag()); lag > maxLag.Seconds() {
 		all = append(all, finding{link: textIf(o.isTargetStalled(), status.TargetLink), health: status.Warning, text: "the lag is high: the target is " + humanize.Duration(lag) + " behind the database"})
 	}

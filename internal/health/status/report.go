@@ -23,6 +23,7 @@ type RunReport struct {
 	Unlogged      string     `json:"unlogged,omitempty"`   // why the binlog lacks changes of captured tables
 	Incomplete    string     `json:"incomplete,omitempty"` // why topics lack rows until a snapshot
 	LockWait      string     `json:"lockWait,omitempty"`   // which queries wait for a table lock
+	Throttled     string     `json:"throttled,omitempty"`  // a warning that a Kafka quota limits the connector
 	Snapshot      *Progress  `json:"snapshot,omitempty"`   // nil unless a snapshot is running
 	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
 
