@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,7 +36,6 @@ func TestTxnBroker(t *testing.T) {
 			t.Run("compacted", func(t *testing.T) { checkCompacted(t, c) })
 			t.Run("settings", func(t *testing.T) { checkStateSettings(t, c) })
 			t.Run("many tables", func(t *testing.T) { checkManyTables(t, brokers) })
-			t.Run("killed", func(t *testing.T) { checkKilled(t, c) })
 		})
 	}
 }
@@ -263,25 +261,12 @@ func checkManyTables(t *testing.T, brokers []string) {
 	}
 }
 
-// decided has a broker not killed between the decision of a transaction and its
-// markers: Kafka 4.3.1 may come up without them, and such a transaction hangs for
-// ever (KAFKA-20734).
-type decided struct {
-	txnProtocol
-	markers *sync.RWMutex
-}
-
-func (d decided) endTransaction(ctx context.Context, t *Transactional, owner producer, commit bool) (producer, error) {
-	d.markers.RLock()
-	defer d.markers.RUnlock()
-	next, err := d.txnProtocol.endTransaction(ctx, t, owner, commit)
-	if err != nil {
-		return next, err
-	}
-	for {
-		if over, err := t.markersWritten(ctx); over || err != nil {
-			return next, nil
-		}
+func TestTxnBroker_Killed(t *testing.T) {
+	tier.Slow(t)
+	for version := 1; version <= 2; version++ {
+		t.Run("tv="+itoa(version), func(t *testing.T) {
+			checkKilled(t, kafkatest.Start(t, kafkatest.Config{TransactionVersion: version, Release: kafkatest.CrashSafe}))
+		})
 	}
 }
 
@@ -289,16 +274,13 @@ func (d decided) endTransaction(ctx context.Context, t *Transactional, owner pro
 func checkKilled(t *testing.T, c *kafkatest.Cluster) {
 	t.Helper()
 	topic, r := unique(t), &raft{}
-	over, markers := make(chan struct{}), &sync.RWMutex{}
+	over := make(chan struct{})
 	defer func() { <-over }()
 	go func() {
 		defer close(over)
 		for range 2 {
 			time.Sleep(700 * time.Millisecond) //nolint:forbidigo // the interval between faults, which may hit any step
-			markers.Lock()
-			err := c.Kill(0)
-			markers.Unlock()
-			if err := errors.Join(err, c.Resume(t.Context(), 0)); err != nil {
+			if err := errors.Join(c.Kill(0), c.Resume(t.Context(), 0)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -311,7 +293,7 @@ func checkKilled(t *testing.T, c *kafkatest.Cluster) {
 		default:
 		}
 		n += 200
-		times, err := persist(t, txnConfig(t, c.Brokers()), r, topic, n, func(l txnProtocol) txnProtocol { return decided{l, markers} })
+		times, err := persist(t, txnConfig(t, c.Brokers()), r, topic, n)
 		if err != nil {
 			t.Fatal(err)
 		}

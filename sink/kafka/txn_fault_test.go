@@ -115,7 +115,7 @@ func checkFault(t *testing.T, version int, f fault) {
 	}})
 	cfg := txnConfig(t, c.ListenAddrs())
 	cfg.Dial = dial
-	n, err := persist(t, cfg, &raft{}, shop, 30, func(l txnProtocol) txnProtocol { return l })
+	n, err := persist(t, cfg, &raft{}, shop, 30)
 	switch {
 	case hit.Hits() == 0:
 		t.Error("the fault was not met")

@@ -215,11 +215,11 @@ func difference(got []int) string {
 
 // persist writes transactions up to number to-1, taking over as often as the
 // sink asks for it, until another error ends it. It returns how often that was.
-func persist(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) (takeovers int, err error) {
+func persist(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int) (takeovers int, err error) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Minute)
 	for ; time.Now().Before(deadline); takeovers++ {
-		err = attempt(t, cfg, r, topic, to, wrap)
+		err = attempt(t, cfg, r, topic, to)
 		if _, ok := errors.AsType[*ResolveError](err); !ok {
 			break
 		}
@@ -229,14 +229,13 @@ func persist(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int, 
 }
 
 // attempt takes over, and writes the remaining transactions up to number to-1.
-func attempt(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int, wrap func(txnProtocol) txnProtocol) error {
+func attempt(t testing.TB, cfg TxnConfig, r *raft, topic *format.Topic, to int) error {
 	t.Helper()
 	x, err := OpenTransactional(t.Context(), cfg)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = x.Close() }()
-	x.protocol = wrap(x.protocol)
 	if err := x.Takeover(t.Context(), r); err != nil {
 		return err
 	}
