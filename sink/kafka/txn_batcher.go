@@ -230,6 +230,9 @@ func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	}
 	in := g.active
 	elapsed := now.Sub(in.began)
+	if pause := g.k.client.throttle.longest(now); pause >= minReportedThrottle {
+		return elapsed+pause >= limit/2 // the buffered records cause further pauses
+	}
 	sent := max(1, in.bytes-g.k.held-g.k.compressed, in.acknowledged)
 	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
 }

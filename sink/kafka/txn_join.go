@@ -31,10 +31,11 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	}
 	t.open = true
 	added := t.protocol == protocolV1{}
+	mayCollide := len(in.parts) > 1 && k.client.brokerCount() > 1 && k.client.throttle.longest(time.Now()) == 0
 	k.withoutLock(func() {
 		if added {
 			err = t.addPartitions(k.ctx, fresh)
-		} else if k.client.brokerCount() > 1 && k.client.throttle.longest(time.Now()) == 0 {
+		} else if mayCollide {
 			added = t.addAheadOfLeaders(in, fresh)
 		}
 	})

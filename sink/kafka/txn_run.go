@@ -145,7 +145,9 @@ func (t *Transactional) commit(in *interval) error {
 	}
 	ctx, cancel := t.commitContext()
 	defer cancel()
-	t.wakeCoordinator()
+	if len(in.parts) > 1 { // otherwise the connector is idle
+		t.wakeCoordinator()
+	}
 	owner, err := t.protocol.endTransaction(ctx, t, t.k.owner, true)
 	if err != nil {
 		return err

@@ -274,7 +274,7 @@ func TestWatch_RequestBudget(t *testing.T) {
 		last, total := map[int32]time.Time{}, 0
 		fake.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
 			if m, ok := r.(*kmsg.MetadataRequest); ok && len(m.Topics) == 0 || // sent by kafka-go
-				slices.Contains([]kmsg.Key{kmsg.ApiVersions, kmsg.Produce, kmsg.EndTxn, kmsg.DescribeTransactions}, kmsg.Key(r.Key())) {
+				slices.Contains([]kmsg.Key{kmsg.ApiVersions, kmsg.Produce, kmsg.AddPartitionsToTxn, kmsg.EndTxn, kmsg.DescribeTransactions}, kmsg.Key(r.Key())) {
 				return nil, nil, false
 			}
 			mu.Lock()
