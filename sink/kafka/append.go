@@ -27,6 +27,9 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 			return err
 		}
 	}
+	if k.batcher != nil {
+		k.batcher.closeIfThrottled()
+	}
 	k.discoverTopics(ctx, b.Records)
 	for i := range b.Records {
 		if err := k.addRecord(ctx, b, i); err != nil {

@@ -15,13 +15,13 @@ import (
 // replaced while the process runs. It also remembers the quotas that connectors have reached.
 type Brokers struct {
 	addresses atomic.Pointer[[]string]
-	floors    atomic.Pointer[sync.Map]
+	quotas    atomic.Pointer[sync.Map]
 }
 
-// budgetFloors maps the names of the throttled connectors to their sendBudget.floor.
-func (b *Brokers) budgetFloors() *sync.Map {
-	b.floors.CompareAndSwap(nil, &sync.Map{})
-	return b.floors.Load()
+// knownQuotas maps the name of each throttled connector to a knownQuota.
+func (b *Brokers) knownQuotas() *sync.Map {
+	b.quotas.CompareAndSwap(nil, &sync.Map{})
+	return b.quotas.Load()
 }
 
 func (b *Brokers) update(resp *kmsg.MetadataResponse) {

@@ -22,7 +22,7 @@ type throttle struct {
 
 	mu         sync.Mutex // guards the following fields
 	until      map[int32]time.Time
-	latest     time.Time // the maximum of until
+	latest     time.Time // the end of the last pause that a Produce request has caused
 	lastLogged time.Time
 }
 
@@ -49,7 +49,7 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	}
 	pause := time.Duration(millis) * time.Millisecond
 	t.until[broker] = now.Add(pause)
-	if added := pause - max(0, t.latest.Sub(now)); added > 0 {
+	if added := pause - max(0, t.latest.Sub(now)); added > 0 && resp.Key() == kmsg.Produce.Int16() {
 		if t.latest = now.Add(pause); t.notify != nil {
 			t.notify(added)
 		}
@@ -67,7 +67,7 @@ func (t *throttle) remaining(broker int32) time.Duration {
 	return max(0, time.Until(t.until[broker]))
 }
 
-// longest returns how much longer any broker throttles the client.
+// longest returns how much longer any broker throttles the client's writes.
 func (t *throttle) longest(now time.Time) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -140,14 +140,11 @@ func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transaction
 	t.batcher = &txnBatcher{
 		k: k, limits: limits{
 			age: c.Age, quiet: c.Quiet, interval: c.Interval, maxExtension: c.Timeout / 10,
-			bytes: c.Size, stream: min(c.Size, c.BufferBytes/2), slowRecords: c.SlowRecords,
+			bytes: c.Size, stream: min(c.Size, c.BufferBytes/2), slowRecords: c.SlowRecords, split: c.Split,
 		},
 		stateTopic: t.stateTopic, connector: c.Connector, encode: t.encodeState, committed: time.Now(),
 	}
-	t.batcher.budget.horizon = min(c.Timeout/6, quotaWindow)
-	if floor, ok := cl.seen.budgetFloors().Load(c.Connector); ok {
-		t.batcher.budget.floor = floor.(int64)
-	}
+	t.restoreBudget()
 	k.batcher = t.batcher
 	return t
 }
@@ -278,6 +275,7 @@ func (t *Transactional) shutdown(ctx context.Context, cause error) error {
 		resolved := context.Cause(t.k.ctx) == nil || !needsTakeover(context.Cause(t.k.ctx))
 		t.k.stop(cause)
 		t.k.wg.Wait()
+		t.saveBudget()
 		if err := t.k.watch.prepareAbort(ctx); err != nil {
 			t.shutdownErr = err
 		} else if t.open && resolved && !needsTakeover(t.shutdownErr) {

@@ -49,6 +49,7 @@ type limits struct {
 	bytes        int64
 	stream       int64 // size above which a transaction is sent before it is complete
 	perLeader    bool  // interval applies for each leader; see pacingInterval
+	split        bool  // see TxnConfig.Split
 	slowRecords  bool  // see TxnConfig.SlowRecords
 }
 

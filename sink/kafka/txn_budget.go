@@ -54,20 +54,50 @@ func (b *sendBudget) limit(now time.Time) int64 {
 	return limit
 }
 
-// recordAcknowledged updates the budget, and keeps its floor for the connector's next session.
-func (g *txnBatcher) recordAcknowledged(b *batch, now time.Time) {
-	c, floor := g.k.client, g.budget.floor
-	b.interval.acknowledged += int64(b.uncompressedSize())
-	if g.budget.record(b.uncompressedSize(), len(b.buf), c.throttle.longest(now), now); g.budget.floor != floor {
-		c.seen.budgetFloors().Store(g.connector, g.budget.floor)
+// knownQuota is what a throttled session passes to the connector's next one.
+type knownQuota struct {
+	floor       int64
+	pausedUntil time.Time
+}
+
+func (t *Transactional) saveBudget() {
+	if b, c, now := &t.batcher.budget, t.k.client, time.Now(); b.isThrottled() {
+		// The broker forgets a request after its window and one more sample.
+		pause := min(c.throttle.longest(now), quotaWindow+2*time.Second)
+		c.seen.knownQuotas().Store(t.cfg.Connector, knownQuota{b.floor, now.Add(pause)})
 	}
 }
 
-// exceedsBudget reports whether Append must wait for Kafka. Within a source transaction, waiting
-// starts the Kafka transaction early, which is justified only by a quota.
+// restoreBudget must precede the first request.
+func (t *Transactional) restoreBudget() {
+	stored, _ := t.k.client.seen.knownQuotas().Load(t.cfg.Connector)
+	known, _ := stored.(knownQuota)
+	t.batcher.budget = sendBudget{horizon: min(t.cfg.Timeout/6, quotaWindow), floor: known.floor}
+	t.k.client.throttle.latest = known.pausedUntil
+}
+
+func (g *txnBatcher) recordAcknowledged(b *batch, now time.Time) {
+	b.interval.acknowledged += int64(b.uncompressedSize())
+	g.budget.record(b.uncompressedSize(), len(b.buf), g.k.client.throttle.longest(now), now)
+}
+
+// closeIfThrottled keeps the next source transaction out of a Kafka transaction that has spent time
+// in pauses.
+func (g *txnBatcher) closeIfThrottled() {
+	in := g.active
+	if in != nil && !in.closed && g.state != nil && g.k.ledger.tail == 0 && g.k.client.throttle.longest(in.began) >= minReportedThrottle {
+		g.closeAtBoundary()
+	}
+}
+
+// limitsSourceTransaction reports whether the budget also applies within a source transaction. That
+// starts the Kafka transaction early, which helps only if it can be split.
+func (g *txnBatcher) limitsSourceTransaction() bool { return g.limits.split && g.budget.isThrottled() }
+
+// exceedsBudget reports whether Append must wait for Kafka.
 func (g *txnBatcher) exceedsBudget(now time.Time) bool {
 	l := &g.k.ledger
-	if l.tail > 0 && !g.budget.isThrottled() {
+	if l.tail > 0 && !g.limitsSourceTransaction() {
 		return false
 	}
 	var unacknowledged int64
@@ -81,7 +111,7 @@ func (g *txnBatcher) exceedsBudget(now time.Time) bool {
 
 // streamSize returns the size above which a source transaction is not expected to end soon.
 func (g *txnBatcher) streamSize() int64 {
-	if g.budget.isThrottled() {
+	if g.limitsSourceTransaction() {
 		return min(g.limits.stream, g.budget.limit(g.budget.updated))
 	}
 	return g.limits.stream

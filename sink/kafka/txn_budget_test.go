@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/test/env/virtual"
@@ -25,6 +25,7 @@ type producerQuota struct {
 	mu       sync.Mutex // guards the following fields
 	client   *client
 	requests []sizedRequest
+	sent     int // the bytes of the current session
 }
 
 type sizedRequest struct {
@@ -52,6 +53,7 @@ func (c *quotaConn) Write(p []byte) (int, error) {
 func (q *producerQuota) charge(size int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.sent += size
 	now, total := time.Now(), 0
 	q.requests = append(slices.DeleteFunc(q.requests, func(r sizedRequest) bool { return now.Sub(r.at) > quotaWindow }), sizedRequest{now, size})
 	for _, r := range q.requests {
@@ -65,7 +67,6 @@ type quotaCase struct {
 	rate, rows, perTxn int
 	change             func(*TxnConfig)
 	timeouts           int // the number of sessions that may end in a timeout
-	want               error
 }
 
 func TestBudget_Quota(t *testing.T) {
@@ -74,7 +75,7 @@ func TestBudget_Quota(t *testing.T) {
 		"compressed":          {rate: 100_000, rows: 1000, perTxn: 1, change: func(c *TxnConfig) { c.Compression = LZ4 }},
 		"a very low quota":    {rate: 5000, rows: 250, perTxn: 1, timeouts: 1},
 		"a short timeout":     {rate: 100_000, rows: 400, perTxn: 1, timeouts: 1, change: func(c *TxnConfig) { c.Timeout = 15 * time.Second }},
-		"a large transaction": {rate: 50_000, rows: 500, perTxn: 500, timeouts: 1, want: ErrOversize},
+		"large transactions":  {rate: 200_000, rows: 1350, perTxn: 450},
 		"a split transaction": {rate: 50_000, rows: 500, perTxn: 500, timeouts: 1, change: func(c *TxnConfig) { c.Split = true }},
 	} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, c.run) })
@@ -95,7 +96,7 @@ func (c quotaCase) run(t *testing.T) {
 				c.change(cfg)
 			}
 		})
-		quota.client = x.k.client
+		quota.client, quota.sent = x.k.client, 0
 		began := time.Now()
 		err := c.write(t.Context(), x, int(from))
 		_ = x.Close()
@@ -105,11 +106,14 @@ func (c quotaCase) run(t *testing.T) {
 		if needsTakeover(err) && session < c.timeouts {
 			continue
 		}
-		if !errors.Is(err, c.want) {
-			t.Fatalf("session %d ended with %v, want %v", session, err, c.want)
+		if err != nil {
+			t.Fatalf("session %d ended with %v", session, err)
 		}
-		if rate := float64(c.rows-int(from)) * 20_000 / virtual.Since(began).Seconds(); rate < 0.8*quota.rate {
+		if rate := float64(quota.sent) / virtual.Since(began).Seconds(); rate < 0.8*quota.rate {
 			t.Errorf("%.0f bytes/s, want at least 80 %% of %d", rate, c.rate)
+		}
+		if got := len(committedRecords(t, cluster.ListenAddrs(), shop.Name, c.rows, kgo.Dialer(dial))); got != c.rows {
+			t.Errorf("%d records are committed, want %d", got, c.rows)
 		}
 		return
 	}

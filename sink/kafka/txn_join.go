@@ -31,7 +31,7 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	}
 	t.open = true
 	added := t.protocol == protocolV1{}
-	mayCollide := len(in.parts) > 1 && k.client.brokerCount() > 1 && k.client.throttle.longest(time.Now()) == 0
+	mayCollide := t.needsShortcuts(in) && k.client.throttle.longest(time.Now()) == 0
 	k.withoutLock(func() {
 		if added {
 			err = t.addPartitions(k.ctx, fresh)
@@ -49,6 +49,12 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	}
 	k.releasePartitions(in, fresh)
 	return nil
+}
+
+// needsShortcuts reports whether extra requests to the coordinator would shorten a change's path. They
+// do not help a single broker, a commit without records, or a backlog.
+func (t *Transactional) needsShortcuts(in *interval) bool {
+	return len(in.parts) > 1 && in.bytes < minCommitBytes && t.k.client.brokerCount() > 1
 }
 
 // releasePartitions allows the partitions to send their batches of the active transaction.

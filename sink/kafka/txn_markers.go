@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"cdcd/retry"
 )
 
@@ -16,7 +18,7 @@ import (
 type markerWait struct {
 	committed       time.Time     // time of the last commit; zero once its markers have been awaited
 	delay           time.Duration // time from a commit to the first DescribeTransactions poll
-	pollingDisabled bool          // the coordinator rejects DescribeTransactions
+	pollingDisabled atomic.Bool   // the coordinator rejects DescribeTransactions
 	waking          atomic.Int32  // the number of unfinished calls of wakeCoordinator
 }
 
@@ -58,7 +60,7 @@ func (t *Transactional) awaitMarkers() {
 	defer cancel()
 	elapsed := time.Since(t.markerWait.committed)
 	t.markerWait.committed = time.Time{}
-	if t.markerWait.pollingDisabled {
+	if t.markerWait.pollingDisabled.Load() {
 		_ = retry.Sleep(ctx, fallbackPause-elapsed)
 		return
 	}
@@ -85,7 +87,7 @@ func (t *Transactional) awaitMarkers() {
 // transactions.
 func (t *Transactional) handlePollError(ctx context.Context, err error) {
 	class := Classify(Coordinate, err)
-	t.markerWait.pollingDisabled = class == Fatal
+	t.markerWait.pollingDisabled.Store(class == Fatal)
 	if class == Refresh {
 		t.coordinator.invalidate()
 	}
@@ -106,7 +108,8 @@ func (t *Transactional) markersWritten(ctx context.Context) (bool, error) {
 func (t *Transactional) wakeCoordinator() {
 	const maxWaking = 2
 	k, s := t.k, &t.markerWait
-	if t.cfg.Interval == 0 || s.pollingDisabled || k.client.brokerCount() < 2 || s.waking.Load() >= maxWaking {
+	_, supported := k.client.versions[kmsg.DescribeTransactions.Int16()]
+	if !supported || t.cfg.Interval == 0 || s.pollingDisabled.Load() || s.waking.Load() >= maxWaking {
 		return
 	}
 	// The decision and the markers take about four writes. On a long link, the request can be later
@@ -116,8 +119,12 @@ func (t *Transactional) wakeCoordinator() {
 	s.waking.Add(1)
 	k.spawn(func() {
 		defer s.waking.Add(-1)
-		if retry.Sleep(k.ctx, delay) == nil {
-			_, _ = coordinator.describe(k.ctx) // a failure only delays the next transaction
+		if retry.Sleep(k.ctx, delay) != nil {
+			return
+		}
+		// Another error only delays the next transaction.
+		if _, err := coordinator.describe(k.ctx); err != nil && Classify(Coordinate, err) == Fatal {
+			s.pollingDisabled.Store(true)
 		}
 	})
 }

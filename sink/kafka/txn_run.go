@@ -145,7 +145,7 @@ func (t *Transactional) commit(in *interval) error {
 	}
 	ctx, cancel := t.commitContext()
 	defer cancel()
-	if len(in.parts) > 1 { // otherwise the connector is idle
+	if t.needsShortcuts(in) {
 		t.wakeCoordinator()
 	}
 	owner, err := t.protocol.endTransaction(ctx, t, t.k.owner, true)

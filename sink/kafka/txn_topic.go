@@ -34,13 +34,17 @@ func (g *txnBatcher) recordWrite(write partitionWrite, now time.Time) {
 	if markers := write.baseOffset - p.end; p.end > 0 && (markers == 0 || markers == 1) {
 		limit = maxContinuedTime
 	}
+	if write.baseOffset < p.end {
+		limit = 0 // this may be the first acknowledgement, and those of the old topic may follow
+	}
 	if p.end = 0; write.err == nil && write.baseOffset >= 0 {
 		p.end = write.baseOffset + int64(write.batch.records)
 	}
-	switch w := &t.span; {
-	case w.in != g.active:
+	w := &t.span
+	if w.in != g.active {
 		*w = writeSpan{in: g.active, since: now}
-	case !w.listed && now.Sub(w.since) >= limit:
+	}
+	if !w.listed && now.Sub(w.since) >= limit {
 		w.listed = true
 		g.active.topicsToVerify = append(g.active.topicsToVerify, t.name)
 	}

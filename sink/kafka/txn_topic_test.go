@@ -108,7 +108,7 @@ func TestTxnTopic_ContinuedOffsetsReplaceTheCheck(t *testing.T) {
 	}
 	f("the same transaction", 7, 7, minRecreateTime, 0)
 	f("after a marker", 7, 8, minRecreateTime, 0)
-	f("a new topic", 7, 0, minRecreateTime, 1)
+	f("a new topic", 7, 0, 0, 1)
 	f("another producer", 7, 9, minRecreateTime, 1)
 	f("the first batch", 0, 0, minRecreateTime, 1)
 	f("a long transaction", 7, 7, maxContinuedTime, 1)

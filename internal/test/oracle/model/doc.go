@@ -19,7 +19,8 @@
 // therefore hit the next transaction of the same epoch under TV1 (KAFKA-17754), or a new epoch
 // under TV2. The broker may abort any transaction on timeout. EndTxn returns before its markers
 // are written, and InitProducerID succeeds only after they are. Under TV2, AddPartitionsToTxn is
-// optional and overlaps other requests, so the model delivers one in any state, or never.
+// optional and overlaps other requests, so one may open a transaction at any time. With a stale
+// epoch, or in an open transaction, it has no effect.
 //
 // These rules must hold in every state:
 //
