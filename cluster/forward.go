@@ -224,6 +224,7 @@ func (n *Node) serveTables(ctx context.Context, q tablesRequest) (page tablesPag
 	n.Read(func(s *offsets.State) {
 		for _, t := range s.Tables(q.Connector, s.NewestTable(q.Connector)) {
 			if t.Version <= q.After {
+				page.Skipped++
 				continue
 			}
 			if last := len(page.Tables) - 1; size > maxPage && page.Tables[last].Version != t.Version {

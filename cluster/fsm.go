@@ -14,17 +14,21 @@ import (
 // from one goroutine, but persists snapshots concurrently.
 type fsm struct {
 	fail    func(error)
-	changed broadcast // notified after a command is applied or a snapshot is restored
+	changed broadcast     // notified after a command is applied or a snapshot is restored
+	shrunk  chan struct{} // requests a snapshot
 
 	mu       sync.RWMutex // guards the fields below
 	state    *offsets.State
 	onDelete func(connector string) // may be nil
+	pruned   int                    // see countPruned
 	halted   error                  // a fatal error, after which no commands are applied
 }
 
 var _ raft.FSM = (*fsm)(nil)
 
-func newFSM(fail func(error)) *fsm { return &fsm{fail: fail, state: offsets.New()} }
+func newFSM(fail func(error)) *fsm {
+	return &fsm{fail: fail, shrunk: make(chan struct{}, 1), state: offsets.New()}
+}
 
 // Apply applies a command and returns its error. An undecodable command halts the state
 // machine, because skipping it would make this node's state diverge from the others.
@@ -43,6 +47,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 	if err := f.state.Apply(l.Index, c); err != nil {
 		return err
+	}
+	if pruning, ok := c.(offsets.PruneTables); ok {
+		f.countPruned(pruning)
 	}
 	if deletion, ok := c.(offsets.DeleteConnector); ok && f.onDelete != nil {
 		f.onDelete(deletion.Connector)

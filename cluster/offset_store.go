@@ -127,6 +127,11 @@ func (a *offsetStore) History(ctx context.Context) ([]StoredTable, error) {
 		if err != nil {
 			return nil, fmt.Errorf("load the schema history of connector %s: %w", a.connector, err)
 		}
+		// A definition on an earlier page may have been pruned together with the entry that drops it.
+		if page.Skipped > 0 && page.Skipped < len(all) {
+			all, q.After = nil, 0
+			continue
+		}
 		for _, t := range page.Tables {
 			all = append(all, StoredTable{t, a.compressor})
 			q.After = t.Version
@@ -230,6 +235,8 @@ type tablesRequest struct {
 type tablesPage struct {
 	Tables []offsets.Table `json:"tables"`
 	More   bool            `json:"more,omitempty"`
+	// Skipped is the number of entries before the page. Release 0.3 and earlier omit it.
+	Skipped int `json:"skipped,omitempty"`
 }
 
 // maxPage is the target size in bytes of a page of schema history. A page can be larger,

@@ -194,6 +194,7 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 	n.tasks.Go(func() { n.watchLeader(ctx, seen) })
 	n.tasks.Go(func() { n.watchPauses(ctx) })
 	n.tasks.Go(func() { n.watchRemoval(ctx) })
+	n.tasks.Go(func() { n.snapshotAfterPruning(ctx) })
 	if n.cfg.TLS != (TLS{}) {
 		n.tasks.Go(func() { n.wire.WatchExpiry(ctx) })
 	}

@@ -38,6 +38,8 @@ func (s *State) Apply(index uint64, c Command) error {
 		return s.applyReset(c)
 	case PutTables:
 		return s.putTables(c)
+	case PruneTables:
+		return s.pruneTables(c)
 	case Truncate:
 		return s.truncateTables(c)
 	}

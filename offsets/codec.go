@@ -65,6 +65,7 @@ const (
 	kindRestart
 	kindNoteTopics
 	kindUpdateMarks
+	kindPruneTables
 )
 
 func (PutConnector) frameKind() kind    { return kindPutConnector }
@@ -84,6 +85,7 @@ func (Configure) frameKind() kind       { return kindConfigure }
 func (Restart) frameKind() kind         { return kindRestart }
 func (NoteTopics) frameKind() kind      { return kindNoteTopics }
 func (UpdateMarks) frameKind() kind     { return kindUpdateMarks }
+func (PruneTables) frameKind() kind     { return kindPruneTables }
 
 // Encode serializes c for the raft log. It returns an [ErrInvalid] if c is invalid.
 func Encode(c Command) ([]byte, error) {
@@ -147,6 +149,8 @@ func decodeBody(k kind, body []byte) (Command, error) {
 		return unmarshal[NoteTopics](body)
 	case kindUpdateMarks:
 		return unmarshal[UpdateMarks](body)
+	case kindPruneTables:
+		return unmarshal[PruneTables](body)
 	case kindSnapshot:
 	}
 	return nil, fmt.Errorf("%w: command type %d", ErrUnknownCommand, k)

@@ -59,7 +59,7 @@ const maxName = 1024
 
 // Command is a raft log entry that changes the replicated [State]. Its only implementations are
 // PutConnector, DeleteConnector, SetTarget, Place, SetLive, Drain, RemoveNode, Session, Mirror,
-// Reset, PutTables, Truncate, SetLevel, Configure, Restart, NoteTopics and UpdateMarks.
+// Reset, PutTables, Truncate, SetLevel, Configure, Restart, NoteTopics, UpdateMarks and PruneTables.
 type Command interface {
 	frameKind() kind
 	// validate returns an error if the command must not be written to the log.

@@ -18,7 +18,7 @@ const (
 	// Level3 (release 0.3) adds fields of Offset, the schema history's lists entry, and connector
 	// properties that older releases ignore.
 	Level3 Level = 3
-	// Level4 (release 0.4) adds the command UpdateMarks, Entry.Ends, and fields of Offset.
+	// Level4 (release 0.4) adds the commands UpdateMarks and PruneTables, Entry.Ends, and fields of Offset.
 	Level4 Level = 4
 	Newest       = Level4
 )
@@ -46,7 +46,7 @@ func Needs(c Command) Level {
 		return c.Level
 	case Configure, Restart, NoteTopics:
 		return Level2
-	case UpdateMarks:
+	case UpdateMarks, PruneTables:
 		return Level4
 	case Mirror:
 		level := Level1
