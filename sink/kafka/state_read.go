@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,22 +81,27 @@ func (l *partitionReader) lastStateIn(ctx context.Context, start, end int64) (ta
 	return target.StateRecord{}, false, nil
 }
 
-// readTables returns all table definitions in the state topic, in offset order. If a version
-// number appears twice, the later record takes precedence.
+// readTables returns the table definitions in the state topic that no tombstone follows, in offset order.
 func (l *partitionReader) readTables(ctx context.Context) ([]target.TableRecord, error) {
 	start, end, err := l.offsetRange(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var all []target.TableRecord
+	live := map[string]record{} // still compressed, because a tombstone may follow
 	err = l.read(ctx, start, end, func(r record) error {
-		if !strings.HasPrefix(string(r.key), "table/") || r.value == nil {
-			return nil
+		switch key := string(r.key); {
+		case r.value == nil:
+			delete(live, key)
+		case strings.HasPrefix(key, tablePrefix):
+			live[key] = record{offset: r.offset, value: slices.Clone(r.value)}
 		}
-		t, err := parseTable(string(r.key), r.value)
-		all = append(all, t)
-		return err
+		return nil
 	})
+	keys := slices.SortedFunc(maps.Keys(live), func(a, b string) int { return cmp.Compare(live[a].offset, live[b].offset) })
+	all := make([]target.TableRecord, len(keys))
+	for i := 0; err == nil && i < len(keys); i++ {
+		all[i], err = parseTable(keys[i], live[keys[i]].value)
+	}
 	return all, err
 }
 

@@ -94,7 +94,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 // tableKey returns the state topic key for the table definition t. It includes a checksum, so
 // that two definitions get different keys even if a version number is reused.
 func tableKey(t target.TableRecord) string {
-	return "table/" + strconv.FormatUint(uint64(t.Version), 10) + "/" + checksum(t.Data)
+	return tablePrefix + strconv.FormatUint(uint64(t.Version), 10) + "/" + checksum(t.Data)
 }
 
 func compressTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.Data) }
@@ -103,7 +103,7 @@ func compressTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.
 const maxTable = 16 << 20
 
 func parseTable(key string, value []byte) (target.TableRecord, error) {
-	version, sum, ok := strings.Cut(strings.TrimPrefix(key, "table/"), "/")
+	version, sum, ok := strings.Cut(strings.TrimPrefix(key, tablePrefix), "/")
 	n, err := strconv.ParseUint(version, 10, 64)
 	if !ok || err != nil {
 		return target.TableRecord{}, fmt.Errorf("table definition in the state topic: invalid key %q", key)

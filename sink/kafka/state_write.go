@@ -21,7 +21,11 @@ func (g *txnBatcher) writeState(in *interval) {
 		}
 	}
 	for _, t := range g.tables {
-		add([]byte(tableKey(t)), compressTable(t))
+		if t.Tombstone != "" {
+			add([]byte(t.Tombstone), nil)
+		} else {
+			add([]byte(tableKey(t)), compressTable(t))
+		}
 	}
 	g.tables = nil
 	g.writeMarks(add)
@@ -45,9 +49,12 @@ func (g *txnBatcher) pushState(in *interval, b *batch) {
 	g.k.pushInto(in, g.k.topics[g.stateTopic].partitions[0], b)
 }
 
-// addPlain adds a record with a key and a value.
+// addPlain adds a record with a key and a value, which is nil for a tombstone.
 func (b *batch) addPlain(key, value []byte) {
 	r := format.Record{KeyLen: int32(len(key)), ValueLen: int32(len(value))}
+	if value == nil {
+		r.ValueLen = -1
+	}
 	b.add(slices.Concat(key, value), &r)
 }
 

@@ -24,6 +24,8 @@ type StateRecord struct {
 type TableRecord struct {
 	Version event.TableVersion
 	Data    []byte
+	// Tombstone is the key of a record to delete instead. Only the sink itself sets it.
+	Tombstone string
 }
 
 // Peeked is the result of reading the state topic without fencing the connector, which may
