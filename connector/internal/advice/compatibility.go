@@ -2,6 +2,7 @@ package advice
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -28,6 +29,7 @@ type CompatChecker struct {
 	capture    func(schema.ID) bool
 	transforms transform.Chain
 	tables     map[schema.ID]*schema.Table // the last known definitions, including dropped tables
+	removed    []*schema.Table             // the definitions that have lost their names, oldest first
 	records    *layout.Describer
 }
 
@@ -49,6 +51,9 @@ func NewCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 // change, is compared with the table that it replaces, because both use the same topic.
 func (f *CompatChecker) CheckChanges(changes []schema.Change) {
 	for _, ch := range changes {
+		if ch.Kind == schema.Renamed || ch.Kind == schema.Dropped && !ch.Absent {
+			f.noteRemoved(cmp.Or(ch.Previous, ch.ID))
+		}
 		switch ch.Kind {
 		case schema.Created, schema.Altered, schema.Renamed:
 		case schema.Dropped, schema.Truncated, schema.DatabaseChanged, schema.Lost, schema.SequenceChanged:
@@ -62,6 +67,21 @@ func (f *CompatChecker) CheckChanges(changes []schema.Change) {
 			f.compareTables(before, ch.Table)
 		}
 		f.warnKeys(before, ch.Table)
+	}
+}
+
+// maxRemoved limits the definitions that are kept in case another table takes their name.
+const maxRemoved = 1000
+
+func (f *CompatChecker) noteRemoved(id schema.ID) {
+	if t := f.tables[id]; t != nil {
+		f.removed = append(f.removed, t)
+	}
+	if len(f.removed) > maxRemoved {
+		if oldest := f.removed[0]; f.tables[oldest.ID] == oldest {
+			delete(f.tables, oldest.ID)
+		}
+		f.removed = slices.Delete(f.removed, 0, 1)
 	}
 }
 
