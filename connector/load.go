@@ -25,7 +25,10 @@ import (
 func (s *session) resume(ctx context.Context) (*startPoint, error) {
 	state := s.plan.State
 	tracker := newTracker(s.info, trackerOptions(&s.cfg)...)
-	tables, err := s.out.restoreTracker(ctx, tracker, state.Schema)
+	tables, err := s.loadStartHistory(ctx)
+	if err == nil {
+		err = s.out.restoreTracker(tracker, tables, state.Schema)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +42,7 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 		return nil, err
 	}
 	if s.plan.RewritesTables {
-		if err := putSinkTables(s.out.sink, tables); err != nil {
+		if err := s.out.rewriteSinkTables(ctx, tables, state.Schema); err != nil {
 			return nil, err
 		}
 	}
@@ -62,7 +65,7 @@ func (s *session) initialize(ctx context.Context) (b *startPoint, err error) {
 			return nil, err
 		}
 	}
-	history, err := s.out.loadHistory(ctx, s.plan.History)
+	history, err := s.loadStartHistory(ctx)
 	if err != nil {
 		return nil, err
 	}

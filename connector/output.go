@@ -33,9 +33,11 @@ type output struct {
 	backup    mark.Backup    // the sink inside sink, if it keeps a copy of the marks
 	watchable mark.Watchable // the sink inside sink, if it can detect lost records
 	watch     mark.Watch     // nil if watchable is
+	replacer  tableReplacer  // the sink inside sink, if it keeps a copy of the schema history
 	sealer    conditions.Sealer
 	log       *zap.Logger
 
+	sinkVersion      schema.Version               // the version in the state topic at the takeover
 	dropped          map[schema.ID]schema.Version // see findDropped; set by restoreTracker
 	writing, tracked atomic.Bool                  // the takeover has ended; the recorder has the tables
 	checked          sync.Map                     // its keys are the outputs that keyChecker.check has seen
@@ -62,6 +64,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	}
 	o.backup, _ = sinkwrap.Unwrap(opened).(mark.Backup)
 	o.watchable, _ = sinkwrap.Unwrap(opened).(mark.Watchable)
+	o.replacer, _ = sinkwrap.Unwrap(opened).(tableReplacer)
 	o.openWatch(ctx, &r.cfg)
 	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
 		return nil, errors.Join(err, sink.Close())
@@ -162,44 +165,23 @@ func putSinkTables(out target.Sink, tables []*schema.Table) error {
 	if !ok {
 		return nil
 	}
+	records, err := encodeRecords(tables)
+	if err == nil {
+		h.PutTables(records)
+	}
+	return err
+}
+
+func encodeRecords(tables []*schema.Table) ([]target.TableRecord, error) {
 	records := make([]target.TableRecord, len(tables))
 	for i, t := range tables {
 		data, err := EncodeTable(t)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		records[i] = target.TableRecord{Version: t.Version, Data: data}
 	}
-	h.PutTables(records)
-	return nil
-}
-
-// rebuildHistory restores table definitions that are missing from the stored schema history. It
-// reads them from the sink's state topic.
-func rebuildHistory(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
-	h, ok := out.(target.Transactional)
-	if !ok {
-		return nil
-	}
-	records, err := h.Tables(ctx)
-	if err != nil {
-		return fmt.Errorf("read the schema history from the state topic: %w", err)
-	}
-	var lost []*schema.Table
-	for _, r := range records {
-		if r.Version <= newest {
-			continue
-		}
-		t, err := DecodeTable(r.Version, r.Data)
-		if err != nil {
-			return err
-		}
-		lost = append(lost, t)
-	}
-	if len(lost) == 0 {
-		return nil
-	}
-	return store.PutTables(ctx, lost)
+	return records, nil
 }
 
 // loadHistory returns the schema history up to version v. As a side effect, the store deletes
@@ -212,18 +194,13 @@ func (o *output) loadHistory(ctx context.Context, v schema.Version) ([]*schema.T
 	return tables, nil
 }
 
-// restoreTracker resets tracker to the table definitions at version v and returns the history
-// up to v.
-func (o *output) restoreTracker(ctx context.Context, tracker *schema.Tracker, v schema.Version) ([]*schema.Table, error) {
-	tables, err := o.loadHistory(ctx, v)
-	if err != nil {
-		return nil, err
+// restoreTracker resets tracker to the table definitions of a history that ends at version v.
+func (o *output) restoreTracker(tracker *schema.Tracker, history []*schema.Table, v schema.Version) error {
+	if err := tracker.Restore(history, v); err != nil {
+		return fmt.Errorf("restore table definitions from the schema history: %w", err)
 	}
-	if err := tracker.Restore(tables, v); err != nil {
-		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
-	}
-	o.dropped = findDropped(tables)
-	return tables, nil
+	o.dropped = findDropped(history)
+	return nil
 }
 
 // maxListedTables limits the number of tables that an error lists for a topic.

@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/position"
+	"cdcd/internal/prune"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/server"
 	"cdcd/offsets"
@@ -87,7 +88,7 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 
 // planRewind completes and runs a request that has a target and a history.
 func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offsets.Level, request rewind.Request) (ResetPlan, error) {
-	last, err := s.stateToRewind(cfg, level)
+	last, err := s.stateToRewind(cfg, level, prune.Floor(request.History))
 	if err != nil {
 		return ResetPlan{}, err
 	}
@@ -196,8 +197,9 @@ func summarizeRewind(found rewind.Result, pending *event.Signals) string {
 	return text
 }
 
-// stateToRewind returns the connector's current state, or an error if it cannot be rewound.
-func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.State, error) {
+// stateToRewind returns the connector's current state, or an error if it cannot be rewound. floor is
+// that of raft's schema history.
+func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level, floor schema.Version) (event.State, error) {
 	last, err := s.Next()
 	if err != nil && !s.Raft.State.Position.IsZero() { // like a reset to "last", this resolves a conflict with Kafka
 		last, err = s.Raft.State, nil
@@ -206,7 +208,7 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level) (event.St
 	case s.lacksKafkaState():
 		err = fmt.Errorf("cannot read the stored position from Kafka: %w", s.Unread)
 	case err != nil:
-	case s.Raft.Tables < last.Schema, s.Delivery != config.Disabled && s.Raft.Tables < s.kafkaState().Schema:
+	case s.Raft.Tables < last.Schema, s.Delivery != config.Disabled && s.Raft.Tables < s.kafkaState().Schema, cmp.Or(last.Schema, s.Raft.Tables) < floor:
 		err = fmt.Errorf("table definitions in the Kafka state topic are missing from raft; start connector %s once to restore them", s.Connector)
 	case mode.Copies(true, false) || mode.Recovers() || !mode.Streams():
 		err = errors.New("this snapshot.mode does not resume streaming with the stored position and definitions; set it to initial or no_data first")

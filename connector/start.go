@@ -72,6 +72,7 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	}
 	defer s.watchCascades(ctx)()
 	defer s.startChecks(ctx)()
+	defer r.connector.startPruning(ctx, s)()
 	endVerifications := r.connector.allowVerifications(s)
 	defer func() { endVerifications(ctx.Err() == nil && hasType[pipeline.RepairError](err)) }()
 	if result, err = s.runInitialSnapshot(ctx); err == nil && !result.restarts() {
@@ -146,11 +147,6 @@ func (r *runner) legacyFormat() (format.Config, error) {
 // load carries out the plan's action. The caller must close the result, even after an error.
 func (s *session) load(ctx context.Context) (*startPoint, error) {
 	s.status.update(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading can be slow
-	if s.plan.InRaft < s.plan.History {
-		if err := rebuildHistory(ctx, s.deps.Store, s.out.sink, s.plan.InRaft); err != nil {
-			return nil, err
-		}
-	}
 	switch s.plan.Action {
 	case plan.Inspect:
 		return s.earliestStartPoint(ctx, s.plan.State)
@@ -260,7 +256,11 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 		return fmt.Errorf("store the connector's start position: %w", err)
 	}
 	b.tracker.Forget() // avoid keeping the tables in memory twice
-	if _, err := s.out.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {
+	history, err := s.out.loadHistory(ctx, b.state.Schema)
+	if err != nil {
+		return err
+	}
+	if err := s.out.restoreTracker(b.tracker, history, b.state.Schema); err != nil {
 		return err
 	}
 	if b.snapshot != nil {

@@ -103,6 +103,9 @@ func (o *output) takeOver(ctx context.Context, name string) (_ plan.Stored, sess
 		return plan.Stored{}, 0, err
 	}
 	t.done, t.state.Signals = true, o.sealer.Open(t.state.Signals)
+	if t.last != nil {
+		o.sinkVersion = t.last.State.Schema
+	}
 	stored := plan.Stored{State: t.state, Raft: t.known.State, Writer: t.known.Writer, Tables: t.known.Tables, Last: t.last}
 	if t.state.Snapshot.IsComplete() || o.guarantee.MayRepeat() {
 		return stored, t.session, nil

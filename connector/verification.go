@@ -44,20 +44,27 @@ func (c *Connector) allowVerifications(s *session) (end func(stalled bool)) {
 	return c.verifications.Attach(auto.Session{
 		ProducerID: s.out.watch.ProducerID, OmittedRows: s.hasOmittedRows(),
 		LoadConfig: func() (cfg config.Config, err error) {
-			if cfg = c.cfg; c.deps.Reread != nil {
-				now, err := c.deps.Reread()
-				if err != nil {
-					return cfg, fmt.Errorf("%w: %w", errUnresolved, err)
-				}
-				copyCredentials(&cfg, now)
-				cfg.Servers = now.Servers
-			}
-			if legacyKeys {
+			if cfg, err = c.rereadConfig(); err == nil && legacyKeys {
 				cfg.Format, _, err = cfg.LegacyFormat()
 			}
 			return cfg, err
 		},
 	})
+}
+
+// rereadConfig returns the configuration with the current credentials and server list.
+func (c *Connector) rereadConfig() (config.Config, error) {
+	cfg := c.cfg
+	if c.deps.Reread == nil {
+		return cfg, nil
+	}
+	now, err := c.deps.Reread()
+	if err != nil {
+		return cfg, fmt.Errorf("%w: %w", errUnresolved, err)
+	}
+	copyCredentials(&cfg, now)
+	cfg.Servers = now.Servers
+	return cfg, nil
 }
 
 // barrier adds the marks of a verification to the barrier of the stream.

@@ -146,6 +146,7 @@ func (d *Daemon) run(ctx context.Context, key property.Key, settings Settings) e
 		d.tracking.Go(func() { d.runner.awaitPeerEdits(trackingCtx) })
 	}
 	d.tracking.Go(func() { d.runner.board.Run(trackingCtx) })
+	d.tracking.Go(func() { d.runner.watchDeleted(trackingCtx) })
 	guard := openArchiverGuard(d.dataDir, d.runner.starter.hasUntestedSuspect, d.log)
 	// The monitors start after Sync, because they need an up-to-date raft state.
 	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, guard, d.log) })

@@ -73,6 +73,10 @@ func (r raftStore) UpdateMarks(ctx context.Context, u mark.Update) error {
 	return wrapUnavailable(r.store.UpdateMarks(ctx, u))
 }
 
+func (r raftStore) PruneTables(ctx context.Context, c offsets.PruneTables) error {
+	return wrapUnavailable(r.store.PruneTables(ctx, c))
+}
+
 // tableBatch is the number of table definitions that are encoded and stored at a time.
 const tableBatch = 256
 

@@ -68,6 +68,9 @@ type Table struct {
 	Lists string `json:"lists,omitempty"`
 	// Contracts is set only in the entries from [Tracker.SetContracts], which describe no table.
 	Contracts string `json:"contracts,omitempty"`
+	// Pruned is set only in an entry that describes no table. The history is incomplete from that
+	// entry's version until before this one.
+	Pruned Version `json:"pruned,omitempty"`
 	// Version is the definition's number in the schema history. The Tracker assigns it, and
 	// [Table.Hash] ignores it.
 	Version Version `json:"-"`

@@ -182,6 +182,8 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 		old := tables[tb.ID]
 		switch {
 		case tb.Version > v:
+		case tb.Pruned > v:
+			return fmt.Errorf("version %d of the schema history was pruned, and the oldest complete one is %d; reset the offsets to \"kafka\" or \"now\", and start the connector", v, tb.Pruned)
 		case tb.From != "":
 			supplied = append(supplied, tb)
 		case old == nil || old.Version <= tb.Version:

@@ -31,8 +31,8 @@ func schemaShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show --connector NAME [--table DB.TABLE]",
 		Short: "Show a connector's table definitions",
-		Long: `Show the latest definition of every table, or all versions of one table. On a
-single node, stop the daemon first.`,
+		Long: `Show the latest definition of every table, or the stored versions of one table.
+On a single node, stop the daemon first.`,
 		Example: "  cdcd schema show --connector shop --table shop.orders",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,7 +42,7 @@ single node, stop the daemon first.`,
 		},
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.table, "table", "", "show all versions of this table, given as database.table")
+	cmd.Flags().StringVar(&f.table, "table", "", "show the stored versions of this table, given as database.table")
 	return cmd
 }
 

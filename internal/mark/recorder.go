@@ -252,6 +252,13 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	return before
 }
 
+// ForgetDropped frees the given tables, unless they exist. Their marks still expire.
+func (r *Recorder) ForgetDropped(ids map[schema.ID]bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.tables, func(id schema.ID, t *schema.Table) bool { return t == nil && ids[id] })
+}
+
 // MarksOf returns the marks of an output.
 func (r *Recorder) MarksOf(o Output) (marks []Mark) {
 	r.mu.Lock()
@@ -314,7 +321,7 @@ func (r *Recorder) GroupByTopic(tables ...*schema.Table) map[string][]Output {
 	return groups
 }
 
-// IsUnknown reports whether no captured table has ever had a name.
+// IsUnknown reports whether no captured table in the schema history has a name.
 func (r *Recorder) IsUnknown(id schema.ID) bool {
 	if r == nil {
 		return false

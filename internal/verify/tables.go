@@ -23,19 +23,23 @@ func CurrentTables(history []*schema.Table) ([]*schema.Table, error) {
 }
 
 // OutputCache keeps the planned outputs for consecutive runs with the same Options.Config, during which
-// the schema history only grows. The zero value is empty.
+// no version number is reused. The zero value is empty.
 type OutputCache struct {
 	outputs []*compare.Output
-	entries int // the length of the history that outputs is based on
+	version schema.Version // the end of the history that outputs is based on
 	cancel  context.CancelFunc
 }
 
 func (c *OutputCache) load(ctx context.Context, cfg *config.Config, current, history []*schema.Table) (_ []*compare.Output, err error) {
-	if c.outputs == nil || c.entries != len(history) {
+	var version schema.Version
+	if len(history) > 0 {
+		version = history[len(history)-1].Version
+	}
+	if c.outputs == nil || c.version != version {
 		c.Close()
 		ctx, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
 		c.outputs, err = compare.Outputs(ctx, cfg, current, history)
-		c.entries = len(history)
+		c.version = version
 	}
 	return c.outputs, err
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"cdcd/internal/prune"
 	"cdcd/schema"
 )
 
@@ -45,6 +46,8 @@ func (h history) latest() map[schema.ID]*schema.Table {
 // entries prove nothing, because the connector may have skipped DDL before that load. A load
 // stores the defaults of the databases, then those of the server, and then the tables.
 //
+// A pruned part has gaps, so it is reduced to its final definitions, like a load.
+//
 // The definitions from cdcd schema set are returned separately.
 func (h history) sinceLoad() (entries, supplied history) {
 	load := len(h) - 1
@@ -56,9 +59,11 @@ func (h history) sinceLoad() (entries, supplied history) {
 			entries = append(entries, t)
 		}
 	}
+	floor := prune.Floor(h)
+	atFloor := h.upTo(floor).latest()
 	for _, t := range h[load:] {
 		switch {
-		case isSetting(t.ID):
+		case isSetting(t.ID), t.From == "" && t.Version <= floor && atFloor[t.ID] != t:
 		case t.From == "":
 			entries = append(entries, t)
 		default:

@@ -52,7 +52,7 @@ func proveDefinitions(ctx context.Context, s *search, current history, loadStart
 		entries = p.entries
 	}
 	for id, t := range all.upTo(s.Version).latest() {
-		if isSetting(id) { // supersede any entry that was never committed
+		if isSetting(id) && t.Pruned == 0 { // supersede any entry that was never committed
 			entries = append(entries, t)
 		}
 	}

@@ -120,6 +120,7 @@ func (m *model) rewindTo(line int) error {
 
 func TestProof(t *testing.T) {
 	// LOAD marks a start with the server's definitions, STOP the connector's position, and TIME the target.
+	// PRUNE deletes the previous definition of the last table.
 	for script, proven := range map[string]bool{
 		"LOAD;TIME;a;ALTER TABLE a RENAME COLUMN x TO y;a;STOP":                                                      true,
 		"LOAD;STOP;ALTER TABLE a ADD y INT;TIME;a;ALTER TABLE a DROP x;a":                                            true,
@@ -132,6 +133,8 @@ func TestProof(t *testing.T) {
 		"TIME;a;DROP TABLE a;LOAD;STOP":                                                                              false,
 		"TIME;CREATE TABLE b (x TEXT);b;ALTER DATABASE d CHARSET latin1;LOAD;STOP":                                   false,
 		"LOAD;ALTER TABLE a MODIFY x INT UNSIGNED;TIME;a;ALTER TABLE a MODIFY x INT;LOAD;STOP":                       false,
+		"LOAD;ALTER TABLE a MODIFY x INT UNSIGNED;TIME;a;ALTER TABLE a MODIFY x BIGINT;PRUNE;STOP":                   false,
+		"LOAD;ALTER TABLE a ADD y INT;ALTER TABLE a DROP x;PRUNE;TIME;a;ALTER TABLE a MODIFY y TEXT;a;STOP":          true,
 	} {
 		m := &model{t: t, uncaptured: "other", lines: []string{"CREATE TABLE a (x INT)", "CREATE TABLE other (x INT)"}}
 		target := 0
@@ -142,6 +145,9 @@ func TestProof(t *testing.T) {
 			case "STOP":
 				m.streamTo(len(m.lines))
 				m.history = append(m.history, &schema.Table{ID: schema.ID{Name: "lists"}, Dropped: true, Version: m.history.version() + 1})
+			case "PRUNE":
+				m.streamTo(len(m.lines))
+				m.history[len(m.history)-2] = &schema.Table{ID: schema.ID{Name: "pruned"}, Dropped: true, Pruned: m.history.version(), Version: m.history.version() - 1}
 			case "TIME":
 				target = len(m.lines)
 			default:

@@ -88,6 +88,9 @@ func (c *cluster) reconcile(ctx context.Context) {
 	} else {
 		owner.endArchiver()
 	}
+	if c.target == deleted {
+		c.pruneDeleted(ctx)
+	}
 }
 
 // handOver moves the connector to a new node. The old one may continue for some time.

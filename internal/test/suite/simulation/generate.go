@@ -23,7 +23,7 @@ type action struct {
 }
 
 func actions() []action {
-	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), expectations())
+	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), pruneActions(), expectations())
 }
 
 func findAction(name string) (action, bool) {

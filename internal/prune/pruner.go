@@ -1,0 +1,155 @@
+package prune
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/archive"
+	"cdcd/internal/mark"
+	"cdcd/internal/position"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+const (
+	firstDelay = time.Second
+	interval   = time.Hour
+)
+
+// Pruner prunes the history of a running connector.
+type Pruner struct {
+	History
+	Marks  *mark.Recorder
+	Logger *zap.Logger
+	Tables int // the number of definitions at the start of the session
+
+	// LoadState returns a state that no stored state precedes, or the zero State.
+	LoadState func(context.Context) (event.State, error)
+	// LoadConfig returns the configuration with the server list and the current credentials.
+	LoadConfig func() (config.Config, error)
+	// ReplaceCopy replaces the entries up to a version in the state topic.
+	ReplaceCopy func(ctx context.Context, upTo schema.Version, tables []*schema.Table) error
+}
+
+// Run prunes soon after the start and then every hour, until ctx ends.
+func (p *Pruner) Run(ctx context.Context) {
+	for delay := firstDelay; retry.Sleep(ctx, delay) == nil; delay = interval {
+		if err := p.runOnce(ctx); err != nil && ctx.Err() == nil {
+			p.Logger.Warn("cannot prune the schema history; retrying in an hour", zap.Error(err))
+		}
+	}
+}
+
+func (p *Pruner) runOnce(ctx context.Context) error {
+	if !p.Marks.IsDurable() { // the cluster is below level 4
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, interval)
+	defer cancel()
+	state, err := p.LoadState(ctx)
+	// The session reports an unavailable cluster. A split transaction may have added a version after the position.
+	if due := err == nil && state.Split == nil && state.Schema >= schema.Version(p.Tables+minVersions); !due {
+		return nil
+	}
+	at, err := position.Needed(state.Position)
+	if err != nil {
+		return err
+	}
+	at.Fingerprint = ""
+	var noted progress
+	_ = json.Unmarshal([]byte(p.Marks.Note(progressNote)), &noted) // there may be no note
+	noted.add(checkpoint{state.Schema, at})
+	if p.Marks.SetNote(progressNote, noted.encode()); len(noted.Checkpoints) == 0 {
+		return nil
+	}
+	retained, err := p.listRetained(ctx)
+	if err != nil || !noted.expire(retained) {
+		return err
+	}
+	if err := p.pruneCopies(ctx, noted.Expired); err != nil {
+		return err
+	}
+	p.Marks.SetNote(progressNote, noted.encode()) // also requests the commit for the state topic
+	return nil
+}
+
+// pruneCopies prunes raft, the recorder and the state topic, which may have missed an earlier deletion.
+func (p *Pruner) pruneCopies(ctx context.Context, floor schema.Version) error {
+	before, after, err := p.prune(ctx, floor, 0)
+	if err != nil || Floor(after) == 0 {
+		return err
+	}
+	forgotten := map[schema.ID]bool{}
+	for _, t := range before {
+		forgotten[t.ID] = true
+	}
+	for _, t := range after {
+		delete(forgotten, t.ID)
+	}
+	p.Marks.ForgetDropped(forgotten)
+	if err := p.ReplaceCopy(ctx, after[len(after)-1].Version, after); err != nil {
+		return err
+	}
+	p.Logger.Info("pruned the schema history", zap.Uint64("version", uint64(Floor(after))), zap.Int("deleted", len(before)-len(after)), zap.Int("kept", len(after)))
+	return nil
+}
+
+// listRetained returns the binlog of each listed server, and the ranges of the archive. The archive
+// comes last, because a transaction can move there from a server.
+func (p *Pruner) listRetained(ctx context.Context) (spans []span, _ error) {
+	cfg, err := p.LoadConfig()
+	if err != nil {
+		return nil, err
+	}
+	servers := cmp.Or(cfg.Servers, &source.ServerList{Endpoints: []source.Endpoint{{Host: cfg.Host, Port: cfg.Port}}})
+	for _, e := range servers.Endpoints {
+		s, err := inspectBinlog(ctx, cfg.Source().At(e), cfg.Flavor)
+		if err != nil {
+			return nil, fmt.Errorf("inspect the binlog of %s: %w", e, err)
+		}
+		spans = append(spans, s)
+	}
+	if cfg.Archive == nil {
+		return spans, nil
+	}
+	archived, err := listArchived(ctx, *cfg.Archive)
+	return append(spans, archived...), err
+}
+
+func inspectBinlog(ctx context.Context, login source.Config, flavor event.Flavor) (span, error) {
+	srv, err := source.Dial(ctx, login)
+	if err != nil {
+		return span{}, err
+	}
+	defer func() { _ = srv.Quit() }()
+	facts, err := binlog.Inspect(ctx, srv.Query, flavor, position.Files)
+	return span{facts.Oldest, facts.End}, err
+}
+
+func listArchived(ctx context.Context, cfg archive.Config) (spans []span, _ error) {
+	a, err := archive.Open(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Close()
+	catalog, err := a.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range catalog.Ranges() {
+		start, err1 := position.Parse(r.First.Start)
+		end, err2 := position.Parse(r.Last.End)
+		spans, err = append(spans, span{start, end}), errors.Join(err, err1, err2)
+	}
+	return spans, err
+}
