@@ -2,6 +2,7 @@
 // the binlog stream looks healthy.
 //
 //	monitor.go      the periodic checks of one connector, and their log messages
+//	round.go        the connection and queries that connectors with the same login share
 //	replication.go  the state of each replication channel
 //	group.go        the state of a member of Group Replication or Galera
 //	filters.go      replication filters that exclude captured tables

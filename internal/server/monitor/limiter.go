@@ -7,13 +7,17 @@ import (
 	"time"
 )
 
-// maxChecks is the number of checks that a node runs on one server at a time. A new leader starts
+// maxChecks is the number of rounds that a node runs on one server at a time. A new leader starts
 // the monitors of all paused connectors together, which could otherwise exhaust max_connections.
 const maxChecks = 8
 
-// Limiter limits the concurrent checks of each database server. The zero value is ready to use.
+// Limiter combines the checks of each database server into rounds, and limits the concurrent ones.
+// The zero value is ready to use.
 type Limiter struct {
 	slots sync.Map // a chan struct{} for each server address
+
+	mu     sync.Mutex
+	rounds []*round // those that checks can still join
 }
 
 // acquire waits until the server may be checked. It times out, so that a server that does not

@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	// interval is the pause between checks of the database server. A Status is therefore at
-	// most interval + queueTimeout + checkTimeout old.
+	// interval is the period of the checks of a database server.
 	interval     = 10 * time.Second
 	queueTimeout = 30 * time.Second
 	checkTimeout = 15 * time.Second
@@ -179,9 +178,10 @@ type Monitor struct {
 	status    atomic.Pointer[Status]
 	wake      chan struct{}
 
-	// The remaining fields are accessed only by the goroutine that calls Run.
+	// The remaining fields are accessed only by Run, and by the round that it waits for.
 	cfg     *Config
-	server  source.Config // the settings for the server that was last checked
+	target  target
+	server  string // the address of the server that was last checked
 	login   loginState
 	tables  tableList
 	history fileHistory
@@ -227,7 +227,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		m.updateStatus(ctx)
 		select {
-		case <-time.After(interval):
+		case <-time.After(m.target.untilDue(time.Now())):
 		case <-m.wake:
 			m.login.backoff, m.login.next = 0, time.Time{}
 		case <-ctx.Done():
@@ -245,15 +245,18 @@ func (m *Monitor) CheckNow() {
 }
 
 func (m *Monitor) updateStatus(ctx context.Context) {
-	c := &checker{tables: &m.tables, status: &Status{}}
-	if last := m.Status(); last != nil {
-		c.status.Purge = last.Purge
+	var c *checker
+	err := errRoundCanceled
+	for errors.Is(err, errRoundCanceled) && ctx.Err() == nil {
+		c = &checker{tables: &m.tables, status: &Status{}}
+		if last := m.Status(); last != nil {
+			c.status.Purge = last.Purge
+		}
+		c.frontier, c.frontierKnown = m.connector.Frontier()
+		err = catchPanic(func() error { return m.inspectServer(ctx, c) })
 	}
-	c.frontier, _ = m.connector.Frontier()
-	var err error
-	if panicked := panics.Catch(func() { err = m.inspectServer(ctx, c) }); panicked != nil {
+	if panicked, ok := errors.AsType[*panics.Error](err); ok {
 		m.log.Error("the check of the database server failed", zap.Error(panicked), zap.String("stack", panicked.Stack))
-		err = panicked
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -283,66 +286,51 @@ func (m *Monitor) loadConfig(due bool) error {
 	return err
 }
 
-// dialServer connects to the connector's server. In a list, that is the stored position's server.
+// chooseTarget returns the connector's server. In a list, that is the stored position's server.
 // Galera nodes share their ID, so the search begins with the running connector's choice.
-func (m *Monitor) dialServer(ctx context.Context, cfg source.Config) (*source.Server, error) {
-	if cfg.List != nil {
-		first := cmp.Or(m.connector.Failover().Server, m.server.Address())
-		if i := slices.IndexFunc(cfg.List.Endpoints, func(e source.Endpoint) bool { return e.String() == first }); i >= 0 {
-			cfg.Host, cfg.Port = cfg.List.Endpoints[i].Host, cfg.List.Endpoints[i].Port
-		}
+func (m *Monitor) chooseTarget() target {
+	cfg := m.cfg.Source
+	if cfg.List == nil {
+		return target{login: cfg}
 	}
-	cfg, err := cfg.Choose(ctx, m.connector.Position().Server)
-	if err != nil {
-		return nil, err
+	first := cmp.Or(m.connector.Failover().Server, m.server)
+	if i := slices.IndexFunc(cfg.List.Endpoints, func(e source.Endpoint) bool { return e.String() == first }); i >= 0 {
+		cfg.Host, cfg.Port = cfg.List.Endpoints[i].Host, cfg.List.Endpoints[i].Port
 	}
-	if cfg.Address() != m.server.Address() {
-		m.tables = tableList{}
-	}
-	m.server = cfg
-	return source.Dial(ctx, cfg)
+	return target{cfg, m.connector.Position().Server}
 }
 
-// inspectServer checks the server, if the connector reads the binlog. Each check opens a new
-// connection. The monitor thus reaches the same server as a reconnecting connector would, and uses
-// none of the account's connections between checks.
+// inspectServer checks the server, if the connector reads the binlog.
 func (m *Monitor) inspectServer(ctx context.Context, c *checker) error {
-	due := !time.Now().Before(m.login.next)
+	due := time.Until(m.login.next) < interval/2 // the backoff ends at the nearest periodic check
 	if err := m.loadConfig(due); err != nil || !m.cfg.Streams {
 		m.login.recordResult(err, due)
 		return err
 	}
-	release, err := m.limiter.acquire(ctx, m.cfg.Source.Address())
-	if err != nil {
-		return err
-	}
-	defer release()
-	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
-	defer cancel()
-	server, err := m.dialServer(ctx, m.cfg.Source)
-	m.login.recordResult(err, due)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = server.Quit() }()
-	return m.runChecks(ctx, c, server)
+	m.target = m.chooseTarget()
+	return m.limiter.runCheck(ctx, m.target, func(ctx context.Context, server *connection, err error) error {
+		if m.login.recordResult(err, due); err != nil {
+			return err
+		}
+		return m.runChecks(ctx, c, server)
+	})
 }
 
-func (m *Monitor) runChecks(ctx context.Context, c *checker, server *source.Server) error {
-	c.cfg, c.server = new(*m.cfg), server
+func (m *Monitor) runChecks(ctx context.Context, c *checker, server *connection) (err error) {
+	if address := server.login.Address(); address != m.server {
+		m.server, m.tables = address, tableList{}
+	}
+	c.cfg, c.server = m.cfg, server
 	if c.cfg.Source.List != nil {
-		c.cfg.Source, c.status.Server = m.server, m.server.Address()
+		c.status.Server = m.server
 	}
-	if err := source.InspectVariables(ctx, server, &c.info); err != nil {
-		return err
-	}
-	if err := source.InspectAccount(ctx, server, &c.info); err != nil {
+	if c.info, err = server.inspect(ctx); err != nil {
 		return err
 	}
 	if err := c.readVariables(ctx); err != nil {
 		return err
 	}
-	err := c.checkReplication(ctx)
+	err = c.checkReplication(ctx)
 	// The connector checks log_replica_updates only at startup, so it misses replication that
 	// is started later.
 	if len(c.status.Channels) > 0 && !c.info.LogsReplicated {
@@ -355,19 +343,20 @@ func (m *Monitor) runChecks(ctx context.Context, c *checker, server *source.Serv
 // checkFrontier checks the retention of the binlog after the connector's frontier. If that part is
 // purged, it checks again, because the frontier may have advanced before the purge.
 func (m *Monitor) checkFrontier(ctx context.Context, c *checker) error {
-	for i := range 3 {
-		pos, known := m.connector.Frontier()
+	pos, known := c.frontier, c.frontierKnown
+	for range 3 {
 		if !known || pos.IsZero() {
 			c.status.Purge, c.status.RetentionChecked = nil, known
-			break
-		}
-		if i > 0 && pos.String() == c.frontier.String() {
 			break
 		}
 		c.frontier = pos
 		if err := c.checkRetention(ctx, pos, &m.history); err != nil || c.status.Purge == nil || c.status.Purge.file != "" {
 			return err
 		}
+		if pos, known = m.connector.Frontier(); known && pos.String() == c.frontier.String() {
+			break
+		}
+		clear(c.server.results) // they may end before pos
 	}
 	return nil
 }
@@ -402,7 +391,7 @@ func (m *Monitor) logChanges(problems []*Problem, complete bool) {
 
 // CheckReplication checks the replication of a server once. It ignores cfg.Source and cfg.Streams.
 func CheckReplication(ctx context.Context, server *source.Server, info source.ServerInfo, cfg *Config) *Status {
-	c := &checker{cfg: cfg, server: server, info: info, tables: &tableList{}, status: &Status{}}
+	c := &checker{cfg: cfg, server: &connection{server: server}, info: info, tables: &tableList{}, status: &Status{}}
 	err := c.readVariables(ctx)
 	if err == nil {
 		err = c.checkReplication(ctx)
@@ -416,12 +405,14 @@ func CheckReplication(ctx context.Context, server *source.Server, info source.Se
 // checker holds the connection and the results of one check.
 type checker struct {
 	cfg       *Config
-	server    *source.Server
+	server    *connection
 	info      source.ServerInfo
 	variables map[string]string
 	tables    *tableList
 	status    *Status
-	frontier  event.Position
+
+	frontier      event.Position // read before the server's results, so that they include it
+	frontierKnown bool
 }
 
 // readVariables reads the global server variables that the checks need in addition to

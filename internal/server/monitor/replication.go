@@ -99,7 +99,7 @@ func (c *checker) checkReplication(ctx context.Context) error {
 	if err := c.checkMember(ctx); err != nil {
 		return err
 	}
-	rows, err := c.server.QueryNamed(ctx, statusStatement(c.info))
+	rows, err := c.server.queryNamed(ctx, statusStatement(c.info))
 	if source.HasCode(err, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR) {
 		return c.checkWithoutPrivilege(ctx)
 	}

@@ -50,8 +50,7 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	if err := source.InspectRDS(ctx, c.server, &c.info); err != nil {
 		return err
 	}
-	localNow := time.Now()
-	serverNow, err := c.serverTime(ctx)
+	localNow, serverNow, err := c.server.readClocks(ctx)
 	if err != nil {
 		return err
 	}
@@ -102,13 +101,34 @@ func (c *checker) oldestNeeded(ctx context.Context, pos event.Position) (binlog.
 	return binlog.OldestNeeded(ctx, c.server.Query, c.info.ServerID, pos)
 }
 
-func (c *checker) serverTime(ctx context.Context) (time.Time, error) {
-	rows, err := c.server.Query(ctx, "SELECT UNIX_TIMESTAMP()")
+// readClocks returns this node's time and the server's at the same moment.
+func (c *connection) readClocks(ctx context.Context) (local, server time.Time, _ error) {
+	local, _ = readOnce(c, "clock", func() (time.Time, error) { return time.Now(), nil })
+	rows, err := c.Query(ctx, "SELECT UNIX_TIMESTAMP()")
 	if err != nil {
-		return time.Time{}, err
+		return local, server, err
 	}
 	seconds, err := strconv.ParseInt(rows[0][0].String, 10, 64)
-	return time.Unix(seconds, 0), err
+	return local, time.Unix(seconds, 0), err
+}
+
+// lastWrite caches [binlog.NeededFile.LastWrite].
+func (c *connection) lastWrite(ctx context.Context, file binlog.NeededFile, info source.ServerInfo) (at time.Time, rotated bool, _ error) {
+	type result struct {
+		at      time.Time
+		rotated bool
+	}
+	read := func() (result, error) {
+		return readOnce(c, file, func() (r result, err error) {
+			r.at, r.rotated, err = file.LastWrite(ctx, c.server.BinlogConfig(c.login, info))
+			return r, err
+		})
+	}
+	r, err := readOnce(c, "rotation of "+file.Name, read)
+	if !r.rotated { // the result depends on the connector's offset
+		r, err = read()
+	}
+	return r.at, r.rotated, err
 }
 
 // readLastWrite finds when the server last wrote to a binlog file. That requires a binlog dump
@@ -117,7 +137,7 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	if !history.lastWrite.IsZero() {
 		return nil
 	}
-	at, rotated, err := file.LastWrite(ctx, c.server.BinlogConfig(c.cfg.Source, c.info))
+	at, rotated, err := c.server.lastWrite(ctx, file, c.info)
 	if err != nil {
 		return err
 	}
