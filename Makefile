@@ -100,8 +100,8 @@ failover-pulsar: fetch ## measure takeover times with Pulsar, from killed and fr
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
 	CDCD_SCALE=1 $(GO) test ./internal/test/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
 
-page-load: fetch ## measure a node's CPU with fifty open status pages (CDCD_PAGE_SECONDS per measurement)
-	CDCD_PAGE_LOAD=1 $(GO) test ./internal/test/suite/pagetest -run '^TestLoad$$' -count=1 -v -timeout=20m
+page-load: fetch ## measure a node's CPU with fifty open status pages, and with 1,000 stopped connectors (CDCD_PAGE_SECONDS per measurement)
+	CDCD_PAGE_LOAD=1 $(GO) test ./internal/test/suite/pagetest -run '^TestLoad(_|$$)' -count=1 -v -timeout=20m
 
 parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
 	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/test/suite/parity -count=1 -v -timeout=90m

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -80,26 +81,23 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	var previous map[string]runningMonitor
+	var inputs monitorInputs
+	var modes map[string]archiverMode
 	for retry.Sleep(ctx, monitorsInterval) == nil {
-		current, failovers := map[string]runningMonitor{}, m.listFailovers()
-		for name, target := range monitorTargets(node) {
+		node.Read(guard.clearSuspects)
+		if changed := inputs.update(node, m.listFailovers()); !changed && len(modes) == 0 {
+			chooseArchiverModes(nil, guard) // the guard also depends on the time
+			continue
+		}
+		current := make(map[string]runningMonitor, len(inputs.targets))
+		for name, target := range inputs.targets {
 			r, running := previous[name]
 			if !running {
 				r.connector = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}}
 			}
-			if !running || r.revision != target.revision {
-				r.mayArchive = mayArchive(node, key, name)
-			}
-			failover := failovers[name]
-			r.connector.failover.Store(&failover)
-			if target.chosen, target.candidates = failover.Server, -1; failover.Standbys != nil {
-				target.candidates = failover.Standbys.Candidates
-			}
-			r.monitorTarget = target
-			current[name] = r
+			current[name] = r.withTarget(target, inputs.failovers[name])
 		}
-		node.Read(guard.clearSuspects)
-		modes := chooseArchiverModes(current, guard)
+		modes = chooseArchiverModes(current, guard)
 		for name, r := range current {
 			r.connector.setArchiverMode(ctx, modes[name], &wg, log)
 			r.hasFrontier = r.connector.isArchiveListed()
@@ -124,6 +122,37 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 	}
 }
 
+func (r runningMonitor) withTarget(target monitorTarget, failover monitor.Failover) runningMonitor {
+	c := r.connector
+	if r.Monitor == nil || r.revision != target.revision {
+		r.mayArchive = mayArchive(c.node, c.key, c.name)
+	}
+	c.failover.Store(&failover)
+	if target.chosen, target.candidates = failover.Server, -1; failover.Standbys != nil {
+		target.candidates = failover.Standbys.Candidates
+	}
+	r.monitorTarget = target
+	return r
+}
+
+// monitorInputs holds the state from which the monitors were last updated.
+type monitorInputs struct {
+	node      cluster.Status
+	targets   map[string]monitorTarget
+	failovers map[string]monitor.Failover
+}
+
+// update reports whether the state has changed. It visits the connectors only after a change in raft.
+func (in *monitorInputs) update(node *cluster.Node, failovers map[string]monitor.Failover) (changed bool) {
+	last := *in
+	in.node, in.failovers = node.Status(), failovers
+	if in.targets == nil || in.node.Index != last.node.Index || in.node.Leader != last.node.Leader {
+		in.targets = monitorTargets(node, in.node)
+		changed = !maps.Equal(in.targets, last.targets)
+	}
+	return changed || !maps.Equal(failovers, last.failovers)
+}
+
 // listFailovers returns the state of each running connector that has a list of servers.
 func (m *monitors) listFailovers() map[string]monitor.Failover {
 	all := map[string]monitor.Failover{}
@@ -136,8 +165,8 @@ func (m *monitors) listFailovers() map[string]monitor.Failover {
 }
 
 // monitorTargets returns the connectors that a node must monitor.
-func monitorTargets(node *cluster.Node) map[string]monitorTarget {
-	self, targets := node.Status(), map[string]monitorTarget{}
+func monitorTargets(node *cluster.Node, self cluster.Status) map[string]monitorTarget {
+	targets := map[string]monitorTarget{}
 	node.Read(func(s *offsets.State) {
 		for _, name := range s.Connectors() {
 			if isMonitoredBy(self, s, name) {
@@ -184,7 +213,7 @@ const maxReportedWarnings = 16
 
 // sourceReports returns the monitoring results to send to the leader.
 func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
-	all := map[string]*cluster.SourceReport{}
+	all := make(map[string]*cluster.SourceReport, len(*cmp.Or(m.running.Load(), new(map[string]runningMonitor))))
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) {
 		r := &cluster.SourceReport{Server: s.Server, Replication: s.Replication()}
 		for _, c := range s.Channels {
