@@ -45,14 +45,18 @@ func searchObjects(objects []object, name Name) (int, bool) {
 // List returns the archive's current content. It reads only the headers at both ends of
 // consecutive segments, so it does not find damage between them; [Archive.Verify] does.
 func (a *Archive) List(ctx context.Context) (*Catalog, error) {
+	objects, uploads, err := a.listObjects(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return a.buildCatalog(ctx, objects, uploads)
+}
+
+func (a *Archive) buildCatalog(ctx context.Context, objects []object, uploads []objectstore.Object) (*Catalog, error) {
 	// A listing is not atomic: it can contain a new segment and miss its predecessor. A gap is
 	// therefore reported only if a second listing, which ignores even newer segments, has it too.
 	var newest *Name
 	for range maxListings {
-		objects, uploads, err := a.listObjects(ctx)
-		if err != nil {
-			return nil, err
-		}
 		a.cache.markDamaged(objects)
 		if newest != nil {
 			if i, found := searchObjects(objects, *newest); found {
@@ -74,6 +78,9 @@ func (a *Archive) List(ctx context.Context) (*Catalog, error) {
 			return c, nil
 		}
 		newest = &objects[len(objects)-1].name
+		if objects, uploads, err = a.listObjects(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return nil, errUnstable
 }

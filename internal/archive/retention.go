@@ -20,8 +20,12 @@ const (
 
 // Expiry is the result of [Archive.Expire].
 type Expiry struct {
-	Freed int64 // the deleted bytes; the catalog is outdated unless this is 0
-	More  bool  // another call would delete more
+	Deleted int   // the number of segments; the catalog is outdated unless this is 0
+	Freed   int64 // their size
+	More    bool  // [Archive.ExpireMore] would delete more
+
+	catalog *Catalog
+	expired []object // oldest first, starting with the deleted ones
 }
 
 // Expire deletes, oldest first, the segments that are older than MaxAge, and others until reserve
@@ -40,30 +44,60 @@ func (a *Archive) Expire(ctx context.Context, c *Catalog, needed []event.Positio
 		}
 	}
 	total := c.Bytes()
-	tooLarge := func() bool { return a.cfg.MaxBytes > 0 && total-result.Freed+reserve > a.cfg.MaxBytes }
+	tooLarge := func() bool { return a.cfg.MaxBytes > 0 && total+reserve > a.cfg.MaxBytes }
 	due := func(o object) bool { return a.cfg.MaxAge > 0 && now.Sub(o.modified) > a.cfg.MaxAge || tooLarge() }
 	if !slices.ContainsFunc(c.objects, due) {
 		return result, nil
 	}
 	var unneeded []object
 	if err := a.withCatalog(ctx, c, func(c *Catalog) (err error) {
+		result.catalog = c
 		unneeded, err = c.findUnneeded(ctx, needed)
 		return err
 	}); err != nil {
 		return result, err
 	}
+	limit := maxExpired
 	for i, o := range unneeded {
-		if !due(o) || i >= maxExpired && !tooLarge() {
-			result.More = due(o)
+		if !due(o) {
 			break
 		}
+		if tooLarge() {
+			limit = max(limit, i+1)
+		}
+		result.expired, total = unneeded[:i+1], total-o.size
+	}
+	return a.deleteExpired(ctx, result, limit)
+}
+
+// ExpireMore deletes the next segments of a backlog, without a listing. The caller must ensure that
+// the needed positions have only advanced since [Archive.Expire].
+func (a *Archive) ExpireMore(ctx context.Context, previous Expiry) (Expiry, error) {
+	return a.deleteExpired(ctx, previous, maxExpired)
+}
+
+// deleteExpired deletes up to limit further segments, and adds them to the totals of e.
+func (a *Archive) deleteExpired(ctx context.Context, e Expiry, limit int) (Expiry, error) {
+	e.More = false
+	for _, o := range e.expired[e.Deleted:min(e.Deleted+limit, len(e.expired))] {
 		// One call with several keys deletes in any order, so an error would leave gaps.
 		if err := a.store.Delete(ctx, a.cfg.Prefix+o.name.String()); err != nil {
-			return result, fmt.Errorf("%w: segment %s: %w", ErrUnavailable, o.name, err)
+			return e, fmt.Errorf("%w: segment %s: %w", ErrUnavailable, o.name, err)
 		}
-		result.Freed += o.size
+		e.Deleted, e.Freed = e.Deleted+1, e.Freed+o.size
 	}
-	return result, nil
+	e.More = e.Deleted < len(e.expired)
+	return e, nil
+}
+
+// ListRemaining returns the catalog without the segments that e has deleted, of which there must be
+// at least one. It lists the store only to confirm a new gap.
+func (a *Archive) ListRemaining(ctx context.Context, e Expiry) (*Catalog, error) {
+	deleted := make(map[Name]bool, e.Deleted)
+	for _, o := range e.expired[:e.Deleted] {
+		deleted[o.name] = true
+	}
+	return a.buildCatalog(ctx, slices.DeleteFunc(slices.Clone(e.catalog.objects), func(o object) bool { return deleted[o.name] }), nil)
 }
 
 // keepSet holds the lowest index to keep in each chain.

@@ -50,6 +50,25 @@ func (a *Archive) ReadHeader(ctx context.Context, name Name) (Header, error) {
 	return s.header, nil
 }
 
+// existenceChecker is a store in which an abandoned download is costly.
+type existenceChecker interface {
+	Exists(ctx context.Context, key string) (bool, error)
+}
+
+// CheckExists returns an error that matches fs.ErrNotExist if a segment is missing. It may return
+// the other errors of [Archive.ReadHeader].
+func (a *Archive) CheckExists(ctx context.Context, name Name) error {
+	if store, ok := a.store.(existenceChecker); ok {
+		if exists, err := store.Exists(ctx, a.cfg.Prefix+name.String()); err != nil {
+			return annotateSegment(name, fmt.Errorf("%w: %w", ErrUnavailable, err))
+		} else if exists {
+			return nil
+		}
+	}
+	_, err := a.ReadHeader(ctx, name)
+	return err
+}
+
 // OpenSegment downloads and authenticates a whole segment. The error matches fs.ErrNotExist if
 // the segment is missing.
 func (a *Archive) OpenSegment(ctx context.Context, name Name) (*Segment, error) {

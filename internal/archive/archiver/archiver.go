@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -107,7 +108,8 @@ type Archiver struct {
 
 	listed chan listedStore // passes the result of a listing to watchStores
 
-	listing sync.Mutex // serializes listing and deleting
+	listing sync.Mutex              // serializes listing and deleting
+	backlog atomic.Pointer[backlog] // nil without one; written with listing held
 }
 
 // New returns an archiver that has not started.
@@ -139,15 +141,16 @@ func (a *Archiver) Run(ctx context.Context) {
 		} else if err != nil {
 			a.tracker.fail(state, err)
 		}
-		if sleepUnless(ctx, delay, func() bool { return a.connector.Stored().Revision != revision }) {
+		if sleepUnless(ctx, delay, pollInterval, func() bool { return a.connector.Stored().Revision != revision }) {
 			clear(failures)
 		}
 	}
 }
 
-// sleepUnless waits for d, and reports whether changed ended the wait early.
-func sleepUnless(ctx context.Context, d time.Duration, changed func() bool) bool {
-	for until := time.Now().Add(d); time.Now().Before(until) && retry.Sleep(ctx, pollInterval) == nil; {
+// sleepUnless waits for d, and reports whether changed ended the wait early. It polls at the multiples
+// of poll, so that a node's archivers share their wake-ups.
+func sleepUnless(ctx context.Context, d, poll time.Duration, changed func() bool) bool {
+	for until := time.Now().Add(d); time.Now().Before(until) && retry.Sleep(ctx, poll-time.Duration(time.Now().UnixNano())%poll) == nil; {
 		if changed() {
 			return true
 		}
@@ -178,7 +181,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	servers, dialErr := a.dialServers(ctx)
 	defer servers.close()
 	if dialErr != nil && !a.listingDue() {
-		return dialErr
+		return errors.Join(dialErr, a.deleteBacklog(ctx))
 	}
 	v, err := a.list(ctx, 0) // retention and status do not depend on the server
 	if err := errors.Join(dialErr, err); err != nil {

@@ -192,7 +192,7 @@ func (c *chain) checkPredecessor(ctx context.Context) error {
 	if c.last == nil {
 		return nil
 	}
-	switch _, err := c.archive.ReadHeader(ctx, *c.last); {
+	switch err := c.archive.CheckExists(ctx, *c.last); {
 	case errors.Is(err, archive.ErrUnavailable):
 		return err
 	case errors.Is(err, fs.ErrNotExist):

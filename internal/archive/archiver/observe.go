@@ -20,7 +20,7 @@ func (a *Archiver) Observe(ctx context.Context) {
 			}
 			a.tracker.update(func(t *tracker) { t.status.Err = err })
 		}
-		sleepUnless(ctx, delay, func() bool {
+		sleepUnless(ctx, delay, time.Second, func() bool {
 			// The position of a running connector changes constantly.
 			stored := a.connector.Stored()
 			return stored.Revision != revision || !stored.Owned && a.needed().String() != needed

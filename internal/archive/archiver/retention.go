@@ -3,6 +3,7 @@ package archiver
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -24,7 +25,7 @@ const maxListingInterval = 10 * time.Minute
 // listingDue reports whether it is time to apply retention and to look for missing segments.
 func (a *Archiver) listingDue() (due bool) {
 	interval := maxListingInterval
-	if age := a.cfg.Archive.MaxAge; age > 0 {
+	if age := a.cfg.Archive.MaxAge; age > 0 && a.backlog.Load() == nil {
 		interval = min(max(age/10, time.Second), interval)
 	}
 	a.tracker.update(func(t *tracker) { due = time.Since(t.listed) >= interval })
@@ -36,6 +37,7 @@ func (a *Archiver) listingDue() (due bool) {
 func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
 	a.listing.Lock()
 	defer a.listing.Unlock()
+	a.backlog.Store(nil)
 	var id archive.ChainID
 	var end event.Position
 	a.tracker.update(func(t *tracker) { id, end = t.chain, t.end }) // the listing may miss later uploads
@@ -43,26 +45,14 @@ func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	state, err := a.confirm(ctx)
-	if err != nil {
-		return view{}, err
-	}
-	if a.connector.Stored().Revision != a.cfg.Revision { // the limits may have been raised
-		return view{}, errReconfigured
-	}
-	needed, err := neededPositions(state)
+	needed, err := a.confirmNeeded(ctx)
 	if err != nil {
 		return view{}, err
 	}
 	v := view{nextNumber: catalog.NextNumber()}
-	var expiry archive.Expiry
 	if len(needed) > 0 {
-		expiry, err = a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
-		a.reportExpiry(ctx, err)
-		if expiry.Freed > 0 || err != nil {
-			if catalog, err = a.readCatalog(ctx); err != nil {
-				return v, err
-			}
+		if catalog, err = a.expire(ctx, catalog, needed, reserve); err != nil {
+			return v, err
 		}
 		v.needed = needed[0]
 		if v.frontier, err = findFrontier(ctx, catalog, v.needed); err != nil {
@@ -81,10 +71,69 @@ func (a *Archiver) list(ctx context.Context, reserve int64) (view, error) {
 	}
 	a.tracker.setListing(catalog, v)
 	a.reportListing(v.latest)
-	if expiry.More {
-		a.tracker.requestListing()
-	}
 	return v, nil
+}
+
+// confirmNeeded verifies through raft that this node may delete segments, and returns the positions
+// that must stay readable.
+func (a *Archiver) confirmNeeded(ctx context.Context) ([]event.Position, error) {
+	state, err := a.confirm(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if a.connector.Stored().Revision != a.cfg.Revision { // the limits may have been raised
+		return nil, errReconfigured
+	}
+	return neededPositions(state)
+}
+
+// expire deletes expired segments, and returns the catalog of the others.
+func (a *Archiver) expire(ctx context.Context, catalog *archive.Catalog, needed []event.Position, reserve int64) (*archive.Catalog, error) {
+	expiry, err := a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
+	switch a.reportExpiry(ctx, err); {
+	case err != nil: // the failed request may have deleted its segment
+		return a.readCatalog(ctx)
+	case expiry.Deleted == 0:
+		return catalog, nil
+	case expiry.More:
+		a.backlog.Store(&backlog{expiry, needed, a.cfg})
+	}
+	a.tracker.update(func(t *tracker) { // a deleted segment must not count as one that the listing missed
+		t.unlisted = slices.DeleteFunc(t.unlisted, func(s storedSegment) bool { return catalog.Has(s.name) })
+	})
+	return a.archive.ListRemaining(ctx, expiry)
+}
+
+// backlog holds the expired segments that a listing has left, and the inputs that selected them.
+type backlog struct {
+	expiry archive.Expiry
+	needed []event.Position
+	cfg    *Config
+}
+
+// deleteBacklog deletes the next part of the backlog, if there is one. It requests a listing after the
+// last part, or instead of deleting if the segments may be needed again.
+func (a *Archiver) deleteBacklog(ctx context.Context) error {
+	if a.backlog.Load() == nil || !a.listing.TryLock() { // a running listing replaces the backlog
+		return nil
+	}
+	defer a.listing.Unlock()
+	b := a.backlog.Swap(nil)
+	needed, err := a.confirmNeeded(ctx)
+	if err == nil && b != nil && a.cfg.continues(b.cfg) && slices.EqualFunc(needed, b.needed, reached) {
+		expiry, err := a.archive.ExpireMore(ctx, b.expiry)
+		a.reportExpiry(ctx, err)
+		a.tracker.update(func(t *tracker) {
+			t.status.Bytes -= expiry.Freed - b.expiry.Freed
+			t.status.Segments -= expiry.Deleted - b.expiry.Deleted
+		})
+		if expiry.More {
+			a.backlog.Store(&backlog{expiry, needed, b.cfg})
+			return nil
+		}
+	}
+	a.tracker.requestListing()
+	return err
 }
 
 func (a *Archiver) readCatalog(ctx context.Context) (*archive.Catalog, error) {

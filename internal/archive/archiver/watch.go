@@ -39,6 +39,9 @@ func (c *chain) watch(ctx context.Context) error {
 		if err := checkServer(ctx); err != nil {
 			return err
 		}
+		if err := c.deleteBacklog(ctx); err != nil {
+			return err
+		}
 		if changed := c.followNeeded(); !changed && !c.listingDue() || time.Now().Before(next) {
 			continue
 		}

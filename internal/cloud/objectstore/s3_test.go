@@ -241,3 +241,18 @@ func TestS3_LimitsResponsesExceptObjects(t *testing.T) {
 		t.Errorf("read %d bytes of the object: %v", n, err)
 	}
 }
+
+func TestS3_Exists(t *testing.T) {
+	for _, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusForbidden} {
+		s := open(t, mockBucket(t, func(w http.ResponseWriter, r *http.Request) {
+			if w.WriteHeader(status); r.Method != http.MethodHead || r.URL.Path != "/bucket/a" {
+				t.Errorf("got %s %s", r.Method, r.URL)
+			}
+		})).(interface {
+			Exists(context.Context, string) (bool, error)
+		})
+		if exists, err := s.Exists(t.Context(), "a"); exists != (status == http.StatusOK) || err != nil {
+			t.Errorf("status %d: got %v, %v", status, exists, err)
+		}
+	}
+}

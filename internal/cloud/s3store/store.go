@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"net/http"
 	"strings"
 	"time"
 
@@ -94,6 +95,16 @@ func (s *store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 		return nil, s.describeError(ctx, objectstore.OpGet, err)
 	}
 	return objectReader{out.Body, s.Location}, nil
+}
+
+// Exists reports whether a HEAD request finds an object. A rejection has no body, so only Get can
+// distinguish a missing object from a missing bucket or permission.
+func (s *store) Exists(ctx context.Context, key string) (bool, error) {
+	_, err := s.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &s.Bucket, Key: new(s.Path + key)})
+	if e, ok := errors.AsType[*awshttp.ResponseError](err); ok && e.HTTPStatusCode() >= http.StatusMultipleChoices {
+		return false, nil
+	}
+	return err == nil, s.describeError(ctx, objectstore.OpGet, err)
 }
 
 // objectReader adds the store to read errors.
