@@ -94,7 +94,11 @@ func (s *Session) LoadViews(ctx context.Context, q Querier) error {
 
 // Run applies one statement. After an error, the tracker is unchanged.
 func (s *Session) Run(statement string) (out Outcome, err error) {
-	return s.runScanned(s.scan(statement))
+	d, k, tokens, err := s.scan(statement)
+	if err != nil {
+		return out, err
+	}
+	return s.runScanned(d, k, tokens)
 }
 
 func (s *Session) runScanned(d DDL, k statementKind, tokens []token) (out Outcome, err error) {
@@ -147,15 +151,16 @@ func (s *Session) Load(statement string) error {
 	return err
 }
 
-// scan returns a statement with its session context, its kind and all of its tokens.
-func (s *Session) scan(statement string) (DDL, statementKind, []token) {
+// scan returns a statement with its session context, its kind and its tokens.
+func (s *Session) scan(statement string) (DDL, statementKind, []token, error) {
 	if strings.HasPrefix(statement, `\.`) {
 		statement = sourceCommand
 	}
 	d := DDL{Database: s.database, SQLMode: s.sqlMode(), ImplicitTimestamps: s.isOff(timestampsVariable)}
 	d.Statement = s.tracker.disableNewerComments(statement, d.SQLMode)
 	head, first := leadingTokens(d, s.tracker.flavor)
-	return d, classify(first), head.allTokens()
+	tokens, err := head.readTokens(true)
+	return d, classify(first), tokens, err
 }
 
 // runOther runs a statement that changes no permanent table.
@@ -231,7 +236,7 @@ func checkSingleStatement(tokens []token) error {
 		}
 	}
 	if depth != 0 {
-		return errors.New("unbalanced parentheses")
+		return errUnbalanced
 	}
 	return nil
 }

@@ -72,7 +72,11 @@ func (r programRunner) runStatement(statement string) bool {
 	if !r.countStep() {
 		return false
 	}
-	d, k, tokens := r.scan(statement)
+	d, k, tokens, err := r.scan(statement)
+	if err != nil {
+		clear(r.texts)
+		return r.yield(Outcome{}, err)
+	}
 	if len(tokens) == 0 {
 		return true
 	}
@@ -84,7 +88,7 @@ func (r programRunner) runStatement(statement string) bool {
 	switch {
 	case r.depth > 0 && k == changesRows && err != nil && !errors.Is(err, errNoDatabase): // it may use local variables and parameters
 		out.Written, err = r.permanentTables(rowEffects(tokens, d.Database).Tables), nil
-	case out.Hidden != "" && !startsWith(lex(d.Statement), "SET", "STATEMENT"):
+	case out.Hidden != "" && !(&lexer{rest: d.Statement}).next().is("SET"): // SET STATEMENT
 		if run := r.nest().findContained(d, tokens); run != nil {
 			return run()
 		}
@@ -120,7 +124,7 @@ func (r programRunner) findContained(d DDL, tokens []token) func() bool {
 			return func() bool { return r.choose(branches) }
 		}
 	case tokens[0].is("CALL"):
-		p, known := r.procedures[lowerID(tableID(tokens[1:], r.database))]
+		p, known := r.findProcedure(lowerID(tableID(tokens[1:], r.database)))
 		parameters, body := cutParameters(p.body)
 		arguments, _ := cutParameters(tokens[1:])
 		if steps, ok := parseProgram(p.source, body); known && ok && len(parameters) == len(arguments) {

@@ -11,6 +11,16 @@ type procedure struct {
 	body     []token // for a stored procedure, the tokens from its name on
 	source   string  // the statement that contains body
 	mode     string  // the sql_mode of source
+	head     lexer   // at the start of source
+}
+
+// findProcedure returns a stored procedure with its body. The catalog omits that, because tokens need
+// ten times the memory of their source.
+func (s *Session) findProcedure(id ID) (p procedure, known bool) {
+	if p, known = s.procedures[id]; known {
+		_, p.body = cutObjectType(p.head.allTokens())
+	}
+	return p, known
 }
 
 func lowerID(id ID) ID {
@@ -24,7 +34,8 @@ func (s *Session) defineProgram(d DDL, statement []token) error {
 		id := tableID(tokens, s.database)
 		ifNotExists := statement[len(statement)-len(tokens)-1].is("EXISTS")
 		if _, exists := s.procedures[lowerID(id)]; !exists || !ifNotExists {
-			s.procedures[lowerID(id)] = procedure{id.Database, tokens, d.Statement, s.variables[modeVariable]}
+			head, _ := leadingTokens(d, s.tracker.flavor)
+			s.procedures[lowerID(id)] = procedure{id.Database, nil, d.Statement, s.variables[modeVariable], head}
 		}
 		if indexKeywords(tokens, "BEGIN") < 0 {
 			return nil
@@ -79,7 +90,7 @@ func (s *Session) mayRunDDL(p procedure, visited map[ID]bool, out *Outcome) bool
 		}
 		if id := lowerID(tableID(p.body[i+1:], p.database)); !visited[id] {
 			visited[id] = true
-			if callee, known := s.procedures[id]; !known || s.mayRunDDL(callee, visited, out) {
+			if callee, known := s.findProcedure(id); !known || s.mayRunDDL(callee, visited, out) {
 				return true
 			}
 		}

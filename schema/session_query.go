@@ -13,12 +13,19 @@ import (
 var dialectWords = strings.Fields(`RETURNING JSON_TABLE JSON_VALUE LATERAL PORTION SYSTEM_TIME HISTORY PREVIOUS COLLATE CHARSET
 	CHARACTER CAST CONVERT DUPLICATE SOUNDS ROLLUP OVER WITH FETCH LOAD ANALYZE EXCEPT INTERSECT ROW DATABASE POINT POLYGON ESCAPE`)
 
+// maxParsedLiteral is the length above which a literal is replaced, because parsing copies it several
+// times. A string that is an alias is shorter.
+const maxParsedLiteral = 1024
+
 // parseQuery parses DML. It returns nil and no error if the parser may lack the syntax.
 func (s *Session) parseQuery(d DDL, tokens []token) (ast.StmtNode, error) {
 	r, lenient := rewriter{mode: d.SQLMode}, !tokens[0].isAny("INSERT", "REPLACE") && indexKeywords(tokens, "INTO") >= 0
 	for i, t := range tokens {
 		hasPrefix := i > 0 && (t.kind == tokenString || t.kind == tokenNumber) && (strings.HasPrefix(tokens[i-1].text, "_") || tokens[i-1].is("@"))
 		lenient = lenient || hasPrefix || t.isAny(dialectWords...)
+		if len(t.text) > maxParsedLiteral && t.isLiteral() {
+			t.text = "0x00" // valid as a string and as a number
+		}
 		r.writeTokens(t)
 	}
 	node, err := s.tracker.parse(r.out.String())
@@ -98,7 +105,7 @@ func (s *Session) createFromQuery(d DDL, tokens []token, out *Outcome) error {
 	}
 	plain := slices.Concat(head, lex("("), items[0])
 	for _, item := range items[1:] {
-		plain = slices.Concat(plain, lex(","), item)
+		plain = append(append(plain, lex(",")...), item...)
 	}
 	if plain = slices.Concat(plain, lex(")"), options); len(sourceQuery(plain)) > 0 {
 		return errSyntax

@@ -165,10 +165,11 @@ func (s *Session) evaluate(tokens []token) (value string, known bool) {
 
 // describeLogging stores the binlog settings of a statement in out. They include those of MariaDB's
 // SET STATEMENT ... FOR.
-func (s *Session) describeLogging(d DDL, out *Outcome) (err error) {
+func (s *Session) describeLogging(d DDL, out *Outcome) error {
 	l, scoped := lexer{rest: d.Statement, mode: d.SQLMode}, *s
 	l.rest = l.rest[:len(l.rest)-len(afterSetStatement(l).rest)]
-	if prefix := l.allTokens(); len(prefix) > 2 {
+	prefix, err := l.readTokens(true)
+	if len(prefix) > 2 {
 		scoped.variables = maps.Clone(s.variables)
 		err = scoped.setVariables(prefix[2 : len(prefix)-1])
 	}

@@ -142,15 +142,16 @@ func leadingTokens(d DDL, flavor Flavor) (lexer, []token) {
 
 // afterSetStatement skips MariaDB's SET STATEMENT … FOR, which may be repeated.
 func afterSetStatement(l lexer) lexer {
-	before := l
-	if !l.next().is("SET") || !l.next().is("STATEMENT") {
-		return before
-	}
-	depth := 0
-	for t := l.next(); t.kind != tokenEnd; t = l.next() {
-		if depth += depthDelta(t); depth == 0 && t.is("FOR") {
-			return afterSetStatement(l)
+	for {
+		before := l
+		if !l.next().is("SET") || !l.next().is("STATEMENT") {
+			return before
+		}
+		for t, depth := l.next(), 0; depth != 0 || !t.is("FOR"); t = l.next() {
+			if t.kind == tokenEnd {
+				return before
+			}
+			depth += depthDelta(t)
 		}
 	}
-	return before
 }

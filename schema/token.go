@@ -66,26 +66,49 @@ type lexer struct {
 
 // allTokens returns the remaining tokens, without trailing semicolons. Words that a dot joins are
 // returned as names, because the server does not look them up as keywords.
+// A long query loses its repetitions; see [condenser].
 func (l *lexer) allTokens() []token {
+	tokens, _ := l.readTokens(false) // only the limits cause errors
+	return tokens
+}
+
+// readTokens is like allTokens. If limited is true, it applies the limits for statements that no
+// server has accepted.
+func (l *lexer) readTokens(limited bool) ([]token, error) {
 	const bytesPerToken = 4 // deliberately low, so that the slice rarely has to grow
-	out := make([]token, 0, len(l.rest)/bytesPerToken+1)
+	out := make([]token, 0, min(len(l.rest), longStatement)/bytesPerToken+1)
+	c, long := condenser{}, len(l.rest) > longStatement
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		if n := len(out); n > 0 && t.isName() && out[n-1].is(".") {
-			switch {
-			case isLeadingDot(out):
-				t.kind, t.gap, t.from = tokenName, out[n-1].gap, out[n-1].from
-				out = out[:n-1]
-			case n > 2 && out[n-3].is("@"): // a variable, such as @@session.sql_mode
-			case out[n-2].isName():
-				out[n-2].kind, t.kind = tokenName, tokenName
-			}
+			out, t = joinName(out, t)
 		}
-		out = append(out, t)
+		if long {
+			out = c.condense(out, t)
+		}
+		if out = append(out, t); limited && (len(out) > maxTokens || len(c.outer) > maxDepth) {
+			return nil, errTooComplex
+		}
+	}
+	if limited && c.unclosed > maxNesting { // each would cause a search to the end of the statement
+		return nil, errUnbalanced
 	}
 	for len(out) > 0 && out[len(out)-1].is(";") {
 		out = out[:len(out)-1]
 	}
-	return out
+	return out, nil
+}
+
+// joinName adjusts tokens that end with a dot, and the name t that follows them.
+func joinName(tokens []token, t token) ([]token, token) {
+	switch n := len(tokens); {
+	case isLeadingDot(tokens):
+		t.kind, t.gap, t.from = tokenName, tokens[n-1].gap, tokens[n-1].from
+		tokens = tokens[:n-1]
+	case n > 2 && tokens[n-3].is("@"): // a variable, such as @@session.sql_mode
+	case tokens[n-2].isName():
+		tokens[n-2].kind, t.kind = tokenName, tokenName
+	}
+	return tokens, t
 }
 
 // isLeadingDot reports whether the last token is the dot in ".t", which means table t in the
