@@ -64,7 +64,7 @@ func (enc *Encoder) planContracts(t *schema.Table, contracts []*contractPlan) (_
 		for _, i := range enc.keyColumns(t) { // for dead letters
 			p.keyColumns = append(p.keyColumns, &shape.Column{Index: i})
 		}
-	} else if p.plan, err = enc.planChangeTopic(t); err != nil {
+	} else if p.plan, err = enc.planChangeTopic(t, 0); err != nil {
 		return nil, err
 	}
 	_, isJSON := enc.value.(json.Converter)

@@ -3,6 +3,7 @@ package format
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"cdcd/schema"
 	"cdcd/sink/printer/json"
@@ -35,6 +36,8 @@ type Encoder struct {
 	source *shape.Node   // template of the "source" field, without db and table
 	block  shape.Field   // the envelope's transaction field
 	times  []*shape.Node // the envelope's ts_ms, ts_us and ts_ns
+
+	interner atomic.Pointer[shape.Interner] // nil until LazyPlan is called
 
 	mu     sync.Mutex
 	topics map[string]*Topic // guarded by mu; interned for the life of the Encoder
@@ -77,7 +80,9 @@ func NewEncoder(cfg Config) (*Encoder, error) {
 // own Batch. An error names the table and the column that cannot be encoded.
 //
 // The plan writes the change topic's records of an event first, and then those of the contracts.
-func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
+func (enc *Encoder) Plan(t *schema.Table) (Plan, error) { return enc.planTable(t, 0) }
+
+func (enc *Encoder) planTable(t *schema.Table, omitted kindSet) (Plan, error) {
 	var p Plan
 	contracts, err := enc.bindContracts(t)
 	switch unknown := enc.UnknownKeyLabels(t); {
@@ -85,7 +90,7 @@ func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
 	case len(unknown) > 0:
 		err = fmt.Errorf("column %s: %w", t.Columns[unknown[0]].Name, ErrUnknownLabels)
 	case len(contracts) == 0 && enc.hasChangeTopic(t.ID):
-		p, err = enc.planChangeTopic(t)
+		p, err = enc.planChangeTopic(t, omitted)
 	default:
 		p, err = enc.planContracts(t, contracts)
 	}
@@ -95,12 +100,13 @@ func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
 	return p, nil
 }
 
-func (enc *Encoder) planChangeTopic(t *schema.Table) (*plan, error) {
+func (enc *Encoder) planChangeTopic(t *schema.Table, omitted kindSet) (*plan, error) {
 	p, inputs, err := enc.newPlan(t)
 	if err != nil {
 		return nil, err
 	}
-	return p, enc.initFormSets(p.forms[:], inputs, t.ID.String())
+	p.omitted = omitted
+	return p, enc.initFormSets(p.forms[:], inputs, omitted, t.ID.String())
 }
 
 // newPlan returns the plan of a change topic without its forms, and the inputs of these forms.

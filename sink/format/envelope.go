@@ -23,7 +23,7 @@ func (p *plan) buildInputs(columns []column) ([]formInput, error) {
 		return nil, err
 	}
 	after := changes[createRecord].Parts[afterIndex]
-	p.after = after.Parts
+	p.after = listAfterColumns(after)
 	if !p.encoder.rewritesRecords() {
 		p.preEscapeJSON = p.canPreEscapeJSON(after)
 	} else {

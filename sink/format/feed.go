@@ -22,7 +22,7 @@ func (enc *Encoder) newFeed(topic string, key, value *shape.Schema, pinned bool,
 		r.Partition = &shape.Node{Schema: shape.Plain(shape.Int32), Source: shape.Constant{Value: shape.Integer(shape.Int32, 0)}}
 	}
 	f := &feed{encoder: enc, topic: topic}
-	f.err = enc.initFormSets(f.forms[:], []formInput{{Record: r}}, "")
+	f.err = enc.initFormSets(f.forms[:], []formInput{{Record: r}}, 0, "")
 	return f
 }
 

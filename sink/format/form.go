@@ -58,20 +58,26 @@ func (enc *Encoder) rewritesRecords() bool {
 
 // initFormSets initializes sets[i] with the record templates for inputs[i]. All inputs have the
 // same topic. The table name appears in the log messages of transforms; it is "" if the records
-// belong to no table.
+// belong to no table. The sets of the omitted kinds stay empty.
 //
 // If no transform or converter restructures the records, the templates are compiled
 // immediately, so errors surface early. They are compiled together, so they share schema text
 // and column encoders.
-func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table string) (err error) {
+func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, omitted kindSet, table string) (err error) {
+	wanted := make([]int, 0, tableKinds)
+	for i := range inputs {
+		if !omitted.has(recordKind(i)) {
+			wanted = append(wanted, i)
+		}
+	}
 	if enc.rewritesRecords() {
-		for i := range inputs {
+		for _, i := range wanted {
 			sets[i].tree = &formTree{encoder: enc, chain: enc.cfg.Transforms, table: table, input: inputs[i]}
 		}
 		return nil
 	}
 	var keys, values []*shape.Node
-	for i := range inputs {
+	for _, i := range wanted {
 		keys, values = append(keys, inputs[i].Key), append(values, inputs[i].Value)
 	}
 	c := enc.newCompiler(inputs[0].Topic)
@@ -84,7 +90,8 @@ func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table strin
 	if err := c.values.compile(values...); err != nil {
 		return fmt.Errorf("value.converter: %w", err)
 	}
-	for i, in := range inputs {
+	for _, i := range wanted {
+		in := inputs[i]
 		in.Headers = append(slices.Clip(in.Headers), in.tags...)
 		if sets[i].only, err = c.compileForm(&in.Record, in.images); err != nil {
 			return err
@@ -107,8 +114,8 @@ type compiler struct {
 func (enc *Encoder) newCompiler(topic string) *compiler {
 	return &compiler{
 		encoder: enc, topic: topic, headers: map[transform.Header]*header{}, lists: enc.commonLists,
-		keys:   outputCache{printer: enc.key, topic: topic, outputs: map[*shape.Node]output{}},
-		values: outputCache{printer: enc.value, topic: topic, outputs: map[*shape.Node]output{}},
+		keys:   outputCache{printer: enc.key, interner: enc.interner.Load(), topic: topic, outputs: map[*shape.Node]output{}},
+		values: outputCache{printer: enc.value, interner: enc.interner.Load(), topic: topic, outputs: map[*shape.Node]output{}},
 	}
 }
 
@@ -188,9 +195,10 @@ func containsNode(n, target *shape.Node) bool {
 
 // outputCache holds the compiled keys or values of a topic.
 type outputCache struct {
-	printer shape.Printer
-	topic   string
-	outputs map[*shape.Node]output
+	printer  shape.Printer
+	interner *shape.Interner // may be nil
+	topic    string
+	outputs  map[*shape.Node]output
 }
 
 // compile compiles the given keys or values in a single Printer.Compile call, and caches the
@@ -215,6 +223,9 @@ func (c *outputCache) compile(nodes ...*shape.Node) error {
 			if l, err = compileLabels(c.printer, c.topic, n.Schema); err != nil {
 				return err
 			}
+		}
+		if c.interner != nil && programs[i] != nil {
+			c.interner.Intern(programs[i])
 		}
 		c.outputs[n] = output{program: programs[i], labels: l}
 	}

@@ -97,7 +97,7 @@ func (enc *Encoder) Templates(t *schema.Table) ([]Template, error) {
 	if err != nil {
 		return nil, err
 	}
-	compileAll := sync.OnceValue(func() error { return enc.initFormSets(p.forms[:], inputs, "") })
+	compileAll := sync.OnceValue(func() error { return enc.initFormSets(p.forms[:], inputs, 0, "") })
 	var templates []Template
 	add := func(kind recordKind, in formInput) {
 		in.tags = nil

@@ -103,14 +103,33 @@ func (col *column) implicitDefault(c *schema.Column) *shape.Value {
 	}
 }
 
+// afterColumn is the part of a column that markUnavailable needs. Its node would retain the table's
+// schemas and conversions.
+type afterColumn struct {
+	name       string
+	index      int32
+	hasDefault bool
+}
+
+func listAfterColumns(after *shape.Node) []afterColumn {
+	columns := make([]afterColumn, 0, len(after.Parts))
+	for _, field := range after.Parts {
+		if c, ok := field.Source.(*shape.Column); ok {
+			columns = append(columns, afterColumn{c.Name, int32(c.Index), c.Given != nil})
+		}
+	}
+	return columns
+}
+
 // markUnavailable prepends the header cdcd.unavailable to the last record if its after image
 // omits values. The header lists the fields, so that consumers can tell them from NULL.
 func (w *writer) markUnavailable(after []event.Value) {
 	s := &w.scratch
 	names := s.header[:0]
-	for _, field := range w.after {
-		if c, ok := field.Source.(*shape.Column); ok && c.Omits(&after[c.Index]) {
-			names = append(append(names, ','), c.Name...)
+	withDefault, withoutDefault := &shape.Column{Given: &shape.Value{}}, &shape.Column{}
+	for _, c := range w.after {
+		if v := &after[c.index]; c.hasDefault && withDefault.Omits(v) || !c.hasDefault && withoutDefault.Omits(v) {
+			names = append(append(names, ','), c.name...)
 		}
 	}
 	if s.header = names; len(names) == 0 {

@@ -24,6 +24,8 @@ type plan struct {
 	table        *schema.Table
 	topic        string // the topic before transforms
 	forms        [tableKinds]formSet
+	omitted      kindSet         // the kinds without forms
+	lazy         *lazyPlan       // adds them; nil if there are none
 	keyColumns   []*shape.Column // compared to detect a key change
 	valueColumns []*shape.Column // the columns that SkipUnchanged compares
 	// unlogged holds the indexes of a MariaDB table's generated columns. An update can change
@@ -33,7 +35,7 @@ type plan struct {
 	// preEscapeJSON is true if JSON columns can be escaped for the JSON converter as the row is
 	// decoded; see canPreEscapeJSON.
 	preEscapeJSON bool
-	after         []*shape.Node // the columns of the after image
+	after         []afterColumn
 	// keptTombstones, if not nil, replaces forms for the tombstone of a rejected delete.
 	keptTombstones map[recordKind]*formSet
 	// bareTombstone replaces that tombstone if it is rejected too. It lacks the headers that contain
@@ -255,6 +257,11 @@ func (w *writer) writeRecord(kind recordKind) error {
 
 // encodeRecord writes one record that is not a tombstone.
 func (w *writer) encodeRecord(kind recordKind) error {
+	if w.omitted.has(kind) {
+		if err := w.extendPlan(kind); err != nil {
+			return err
+		}
+	}
 	w.Room.Reset()
 	if kind != readRecord { // source.row is always 0 for snapshot rows
 		w.Number = int64(w.skipped + w.row)

@@ -14,7 +14,7 @@ type Builder struct {
 	// there is no placeholder.
 	late *Gap
 	// pending holds the per-event values, such as source.pos, that are not yet attached to a
-	// step.
+	// step. It uses the spare capacity of shared.
 	pending []eventField
 	steps   []step
 	shared  []eventField // per-event values that are already attached to steps
@@ -87,7 +87,8 @@ func (b *Builder) Late(text []byte, of Late) {
 
 func (b *Builder) addEventField(f eventField) {
 	if b.pending == nil {
-		b.pending = make([]eventField, 0, 12) // enough for a standard Debezium change event
+		b.shared = make([]eventField, 0, 16) // enough for a standard Debezium change event
+		b.pending = b.shared
 	}
 	f.text, f.late = b.takeText(), b.late
 	b.pending, b.late = append(b.pending, f), nil
@@ -96,7 +97,11 @@ func (b *Builder) addEventField(f eventField) {
 // Program returns the encoding steps that were added to b.
 func (b *Builder) Program() *Program {
 	b.flush()
-	return &Program{steps: slices.Clip(b.steps), eventFields: slices.Clip(b.shared), ends: slices.Clip(b.ends)}
+	fields := make([]*eventField, len(b.shared))
+	for i := range fields {
+		fields[i] = &b.shared[i]
+	}
+	return &Program{steps: slices.Clip(b.steps), eventFields: fields, ends: slices.Clip(b.ends)}
 }
 
 func (b *Builder) addStep(t step) {
@@ -142,7 +147,7 @@ func (b *Builder) flushFields() {
 		last.text, first.text = first.text, nil
 	}
 	b.shared = append(b.shared, b.pending...)
-	b.pending, b.ends = b.pending[:0], append(b.ends, len(b.shared))
+	b.pending, b.ends = b.shared[len(b.shared):], append(b.ends, len(b.shared))
 }
 
 // takeText returns a copy of b.text and empties b.text. Copying saves memory: otherwise each of

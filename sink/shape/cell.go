@@ -17,7 +17,8 @@ type Cell struct {
 }
 
 // cellFallback holds the output for column values that are NULL, invalid or missing from the
-// row image. It is rarely needed, so it is kept outside [Cell].
+// row image. It is rarely needed, so it is kept outside [Cell]. A new field must be added to
+// fallbackKey.
 type cellFallback struct {
 	// The encoded output for SQL NULL, for a column that an INSERT omitted, and for an unknown
 	// value. They come from Null, Given and Lost in [Column], and are nil if unset.

@@ -6,7 +6,7 @@ import "cdcd/event"
 // compiles it from a [Node]. It is immutable.
 type Program struct {
 	steps       []step
-	eventFields []eventField // values that are the same for all rows of an event
+	eventFields []*eventField // values that are the same for all rows of an event
 	// ends divides eventFields into groups, one for each step that writes event fields. Each
 	// element is the end index of a group.
 	ends []int

@@ -2,7 +2,8 @@ package shape
 
 import "cdcd/digits"
 
-// eventField is literal text followed by a value that all rows of an event share.
+// eventField is literal text followed by a value that all rows of an event share. A new field
+// must be added to fieldKey.
 type eventField struct {
 	text []byte
 	// The number field reads an integer value, and the word field reads a string. At most one
@@ -90,7 +91,7 @@ func (p *Program) Share(s *EventCache, e *Event) {
 	for step, end := range p.ends {
 		start := len(dst)
 		for i := begin; i < end; i++ {
-			f := &p.eventFields[i]
+			f := p.eventFields[i]
 			if f.late != nil {
 				s.addGap(step, Gap{At: len(dst) - start + f.late.At, Field: f.late.Field})
 			}
@@ -116,7 +117,7 @@ func (p *Program) Share(s *EventCache, e *Event) {
 func (p *Program) updateShared(s *EventCache, e *Event) bool {
 	fields, values := p.eventFields, s.values[:len(p.eventFields)]
 	for i := range fields {
-		f, old := &fields[i], &values[i]
+		f, old := fields[i], &values[i]
 		switch {
 		case f.number != nil:
 			n, ok := f.number(e)

@@ -25,6 +25,7 @@ type pipeline struct {
 
 	// Only the readLoop goroutine uses these fields.
 	plans      map[*schema.Table]tablePlan
+	fullPlans  int // see maxFullPlans
 	batch      batch
 	batchStart time.Time   // the arrival time of the batch's first item
 	state      event.State // the state at the last transaction boundary

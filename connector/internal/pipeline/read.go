@@ -218,11 +218,11 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	// Record the change first, so that the commit lag grows while planFor waits for a schema
 	// registry.
 	p.batch.tally.addChange(lagStartMicros(&r.Meta))
-	plan, err := p.planFor(ctx, r.Table)
+	plan, err := p.planFor(ctx, r.Table, r.Op)
 	if err != nil {
 		return explainLabels(r, err) // the error already names the table
 	}
-	if r.Meta.Snapshot == event.LastOfTable { // the plans of 10,000 tables would need 200 MB
+	if r.Meta.Snapshot == event.LastOfTable { // the table may never change
 		delete(p.plans, r.Table)
 	}
 	if p.reservesRevisions() {
@@ -265,21 +265,36 @@ type tablePlan struct {
 }
 
 // planFor returns the cached row encoder for a table definition, compiling it on first use.
-func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (tablePlan, error) {
+func (p *pipeline) planFor(ctx context.Context, t *schema.Table, op event.Op) (tablePlan, error) {
 	if plan, ok := p.plans[t]; ok {
 		return plan, nil
 	}
-	return p.compilePlan(ctx, t)
+	return p.compilePlan(ctx, t, op)
 }
 
-func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan tablePlan, err error) {
+// maxFullPlans is the number of plans after which a pipeline compiles only the records that occur.
+const maxFullPlans = 256
+
+// lazyEncoder is an [Encoder] that implements [format.Encoder.LazyPlan].
+type lazyEncoder interface {
+	LazyPlan(*schema.Table, event.Op) (format.Plan, error)
+}
+
+var _ lazyEncoder = (*format.Encoder)(nil)
+
+func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table, op event.Op) (plan tablePlan, err error) {
 	defer panics.RecoverAt(ctx, &err, func() string { return fmt.Sprintf("table %s, after %s", t.ID, p.state.Position) })
 	// Flush first, because Encoder.Plan blocks while the schema registry is unavailable.
 	if err := p.flush(ctx, true); err != nil {
 		return plan, err
 	}
 	plan.contractOnly, plan.counters = !p.Contracts.hasChangeTopic(t.ID), &activity.Table{ID: t.ID}
-	plan.Plan, err = p.Encoder.Plan(t)
+	if lazy, ok := p.Encoder.(lazyEncoder); ok && p.fullPlans == maxFullPlans {
+		plan.Plan, err = lazy.LazyPlan(t, op)
+	} else {
+		plan.Plan, err = p.Encoder.Plan(t)
+		p.fullPlans++
+	}
 	if err == nil {
 		if p.plans[t] = plan; p.OnPlan != nil {
 			p.OnPlan(t)
