@@ -5,10 +5,9 @@ import (
 	"sync"
 )
 
-// bulkGCPercent is the GOGC value used while thousands of table definitions are stored or
-// loaded. With the default value, the garbage from this brief work would double the memory of
-// the process.
-const bulkGCPercent = 50
+// bulkGCPercent is the GOGC value used while thousands of table definitions are stored, loaded or
+// in use. With the default value, garbage would double the memory of the process.
+const bulkGCPercent = 40
 
 // gcTuner lowers GOGC while at least one caller needs it. Its methods may be called
 // concurrently.

@@ -1,8 +1,13 @@
 package daemon
 
 import (
+	"runtime"
 	"runtime/debug"
 	"testing"
+
+	"cdcd/internal/test/env/wait"
+	"cdcd/offsets"
+	"cdcd/schema"
 )
 
 // percent is what the collector goes by.
@@ -30,4 +35,24 @@ func TestGCTuner(t *testing.T) {
 	f(100, bulkGCPercent)
 	f(20, 20)
 	f(-1, -1)
+}
+
+func TestTableCache_LowersGOGCWhileManyTablesAreUsed(t *testing.T) {
+	var cache tableCache
+	isRestored := func() bool {
+		runtime.GC()
+		cache.gc.mu.Lock()
+		defer cache.gc.mu.Unlock()
+		return cache.gc.users == 0
+	}
+	var tables []*schema.Table
+	for i := range manyTables {
+		tables = append(tables, cache.put(offsets.Hash{byte(i), byte(i >> 8)}, &schema.Table{}))
+	}
+	if isRestored() {
+		t.Error("GOGC is not lowered")
+	}
+	if runtime.KeepAlive(tables); !wait.Within(wait.Timeout, isRestored) {
+		t.Error("GOGC stays low without tables")
+	}
 }

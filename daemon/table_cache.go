@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 	"maps"
+	"runtime"
 	"sync"
 	"weak"
 
@@ -16,7 +17,7 @@ import (
 // often read the same server. This saves memory and decoding time. It holds weak pointers, so
 // unused definitions are garbage collected. Its methods may be called concurrently.
 type tableCache struct {
-	gc gcTuner // lowers GOGC during bulk loads and stores
+	gc gcTuner // lowers GOGC during bulk loads and stores, and while many tables are in use
 
 	mu             sync.Mutex
 	byHash         map[offsets.Hash]weak.Pointer[schema.Table] // keyed by the hash of the encoded definition
@@ -71,6 +72,10 @@ func (d *tableCache) lookup(h offsets.Hash) *schema.Table {
 	return d.byHash[h].Value()
 }
 
+// manyTables is the number of definitions above which GOGC stays low. They and their encoders then fill
+// most of the heap, and streaming causes few collections, because a row allocates nothing.
+const manyTables = 4096
+
 // put caches t and returns it.
 func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
 	d.mu.Lock()
@@ -79,6 +84,9 @@ func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
 		d.byHash = map[offsets.Hash]weak.Pointer[schema.Table]{}
 	}
 	d.byHash[h] = weak.Make(t)
+	if n := len(d.byHash); n >= manyTables && n%64 == 0 { // a sample shows whether the tables are still in use
+		runtime.AddCleanup(t, func(restore func()) { restore() }, d.gc.lowerPercent())
+	}
 	if len(d.byHash) > 2*d.sizeAfterSweep+1024 {
 		d.sweepLocked()
 	}

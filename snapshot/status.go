@@ -85,8 +85,9 @@ func (c Count) correctedEstimate() int64 {
 
 // statusTracker holds a Status for concurrent use. Totals are computed when it is read.
 type statusTracker struct {
-	mu     sync.Mutex // guards status
+	mu     sync.Mutex // guards status and final
 	status Status
+	final  *Status           // the last result after the end; a node polls it for as long as the connector runs
 	index  map[schema.ID]int // each table's index in status.Of; read-only after construction
 }
 
@@ -152,6 +153,7 @@ func (g *statusTracker) addTables(cfg Config) {
 func (g *statusTracker) update(f func(*Status)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.final = nil
 	f(&g.status)
 }
 
@@ -162,19 +164,25 @@ func (g *statusTracker) updateTable(id schema.ID, f func(*TableStatus)) {
 
 // currentStatus returns a copy of the status with its totals.
 func (g *statusTracker) currentStatus() (s Status) {
-	g.update(func(now *Status) {
-		s = *now
-		s.Of = slices.Clone(s.Of)
-	})
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.final != nil {
+		return *g.final
+	}
+	s = g.status
+	s.Of = slices.Clone(s.Of)
 	for i := range s.Of {
 		t := &s.Of[i]
 		t.Expected = t.correctedEstimate()
 		s.Rows, s.Bytes, s.Expected = s.Rows+t.Rows, s.Bytes+t.Bytes, s.Expected+t.Expected
 	}
+	if !s.Ended.IsZero() {
+		g.final = new(s)
+	}
 	return s
 }
 
-// Status returns the snapshot's progress. It is safe for concurrent use.
+// Status returns the snapshot's progress, which must not be modified. It is safe for concurrent use.
 func (r *Reader) Status() Status { return r.stats.currentStatus() }
 
 // countParts stores in the status how many key ranges t has, and how many of them are already

@@ -10,8 +10,9 @@ type buffers struct {
 }
 
 const (
-	sizeClasses   = 5
-	minBufferSize = 4 << 10 // the smallest size class; the largest is 1 MiB
+	sizeClasses   = 6
+	minBufferSize = 4 << 10 // for a batch of unknown size
+	smallestClass = 1 << 10 // each of 10,000 partitions may hold a batch; the largest class is 1 MiB
 )
 
 // get returns an empty buffer with a capacity of at least n bytes. Buffers above the largest
@@ -52,7 +53,7 @@ func roundUp(n int) int {
 }
 
 func sizeClass(n int) (class, size int) {
-	size = minBufferSize
+	size = smallestClass
 	for class < sizeClasses && size < n {
 		class, size = class+1, size*4
 	}
