@@ -147,8 +147,8 @@ func (a *Archiver) Run(ctx context.Context) {
 	}
 }
 
-// sleepUnless waits for d, and reports whether changed ended the wait early. It polls at the multiples
-// of poll, so that a node's archivers share their wake-ups.
+// sleepUnless waits for d, and reports whether changed ended the wait early. Its polls are aligned
+// with the clock, so that a node's archivers share their wake-ups.
 func sleepUnless(ctx context.Context, d, poll time.Duration, changed func() bool) bool {
 	for until := time.Now().Add(d); time.Now().Before(until) && retry.Sleep(ctx, poll-time.Duration(time.Now().UnixNano())%poll) == nil; {
 		if changed() {

@@ -246,8 +246,8 @@ func (m *Monitor) CheckNow() {
 
 func (m *Monitor) updateStatus(ctx context.Context) {
 	var c *checker
-	err := errRoundCanceled
-	for errors.Is(err, errRoundCanceled) && ctx.Err() == nil {
+	var err error
+	for c == nil || c.interrupted && ctx.Err() == nil {
 		c = &checker{tables: &m.tables, status: &Status{}}
 		if last := m.Status(); last != nil {
 			c.status.Purge = last.Purge
@@ -301,19 +301,20 @@ func (m *Monitor) chooseTarget() target {
 }
 
 // inspectServer checks the server, if the connector reads the binlog.
-func (m *Monitor) inspectServer(ctx context.Context, c *checker) error {
+func (m *Monitor) inspectServer(ctx context.Context, c *checker) (err error) {
 	due := time.Until(m.login.next) < interval/2 // the backoff ends at the nearest periodic check
 	if err := m.loadConfig(due); err != nil || !m.cfg.Streams {
 		m.login.recordResult(err, due)
 		return err
 	}
 	m.target = m.chooseTarget()
-	return m.limiter.runCheck(ctx, m.target, func(ctx context.Context, server *connection, err error) error {
+	c.interrupted, err = m.limiter.runCheck(ctx, m.target, func(ctx context.Context, server *connection, err error) error {
 		if m.login.recordResult(err, due); err != nil {
 			return err
 		}
 		return m.runChecks(ctx, c, server)
 	})
+	return err
 }
 
 func (m *Monitor) runChecks(ctx context.Context, c *checker, server *connection) (err error) {
@@ -413,6 +414,7 @@ type checker struct {
 
 	frontier      event.Position // read before the server's results, so that they include it
 	frontierKnown bool
+	interrupted   bool // the monitor that ran the round has stopped
 }
 
 // readVariables reads the global server variables that the checks need in addition to

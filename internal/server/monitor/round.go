@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"reflect"
@@ -17,8 +16,6 @@ import (
 
 // joinDelay is how long a round waits for the other monitors that are due at the same time.
 const joinDelay = 25 * time.Millisecond
-
-var errRoundCanceled = errors.New("the monitor that ran the shared check has stopped")
 
 // target holds everything that decides which server a check reaches, and what it may read there.
 type target struct {
@@ -60,8 +57,8 @@ type queuedCheck struct {
 }
 
 // runCheck runs a check in the target's next round, on the goroutine of that round's first caller.
-// It returns errRoundCanceled if that caller's context has ended.
-func (l *Limiter) runCheck(ctx context.Context, t target, run checkFunc) error {
+// The check is interrupted if that caller's context ends.
+func (l *Limiter) runCheck(ctx context.Context, t target, run checkFunc) (interrupted bool, _ error) {
 	check := queuedCheck{run, make(chan error, 1)}
 	if r, first := l.joinRound(t, check); first {
 		_ = retry.Sleep(ctx, joinDelay) // the next steps fail if ctx has ended
@@ -71,14 +68,15 @@ func (l *Limiter) runCheck(ctx context.Context, t target, run checkFunc) error {
 			defer release()
 			err = catchPanic(func() error { return r.run(ctx) })
 		}
-		if ctx.Err() != nil {
-			err = errRoundCanceled
-		}
 		for _, unfinished := range r.checks {
-			unfinished.result <- err
+			if ctx.Err() == nil {
+				unfinished.result <- err
+			}
+			close(unfinished.result)
 		}
 	}
-	return <-check.result
+	err, finished := <-check.result
+	return !finished, err
 }
 
 func (l *Limiter) joinRound(t target, check queuedCheck) (_ *round, first bool) {

@@ -51,13 +51,13 @@ func TestLoad(t *testing.T) {
 	s.measurePages(t, names)
 }
 
-// TestLoad_StoppedConnectors reports the CPU usage of an empty cluster, and with 1,000 stopped connectors.
+// TestLoad_StoppedConnectors reports the CPU usage of a single node, without and with 1,000 stopped connectors.
 func TestLoad_StoppedConnectors(t *testing.T) {
 	if os.Getenv("CDCD_PAGE_LOAD") == "" {
 		t.Skip("runs only with CDCD_PAGE_LOAD=1 (make page-load)")
 	}
 	s := &shop{kafka: kafkatest.Fake(t), lastServerID: 5400}
-	s.Cluster = clustertest.New(t, clustertest.Config{Kafka: s.kafka, Timing: "wan"})
+	s.Cluster = clustertest.New(t, clustertest.Config{Kafka: s.kafka, Nodes: 1})
 	for _, n := range s.Nodes {
 		n.Write("cdcd.yaml", strings.Replace(n.Read("cdcd.yaml"), "http: {", "http: {token: "+adminToken+", ", 1))
 		n.Start()
@@ -65,13 +65,13 @@ func TestLoad_StoppedConnectors(t *testing.T) {
 	s.startDatabases(t)
 	s.Ready()
 	period := time.Duration(daemontest.Setting(t, "CDCD_PAGE_SECONDS", 20)) * time.Second
-	leader, admin := s.Leader().ID, s.connectAsAdmin(t)
+	admin := s.connectAsAdmin(t)
 	empty := s.measureCPU(t, period/2)
 	for i := range 1000 {
 		s.addStoppedConnector(t, admin, fmt.Sprint("tenant", i))
 	}
 	time.Sleep(period / 4) //nolint:forbidigo // excludes the first checks from the measurement
-	t.Logf("leader %s; each node in percent of a core: %.1f empty, %.1f with 1,000 stopped connectors", leader, empty, s.measureCPU(t, period))
+	t.Logf("in percent of a core: %.1f empty, %.1f with 1,000 stopped connectors", empty, s.measureCPU(t, period))
 }
 
 // measurePages opens the pages on a follower, which must request its data from the leader. Half
