@@ -15,24 +15,35 @@ type gcTuner struct {
 	mu           sync.Mutex
 	users        int
 	savedPercent int // the GOGC value to restore
+	tables       int // the estimated number of definitions in use
+	lowered      bool
 }
 
 // lowerPercent lowers GOGC until the returned function is called.
 func (t *gcTuner) lowerPercent() (end func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.users++; t.users == 1 {
-		if t.savedPercent = debug.SetGCPercent(bulkGCPercent); t.savedPercent < bulkGCPercent { // GOGC was already lower or off, so keep it
-			debug.SetGCPercent(t.savedPercent)
-		}
-	}
-	return sync.OnceFunc(t.restorePercent)
+	t.add(&t.users, 1)
+	return sync.OnceFunc(func() { t.add(&t.users, -1) })
 }
 
-func (t *gcTuner) restorePercent() {
+// manyTables is the number of definitions from which GOGC stays low. They and their encoders then fill
+// most of the heap, and streaming causes few collections, because a row allocates nothing.
+const manyTables = 4096
+
+// countTables adds n, which may be negative, to the number of definitions in use.
+func (t *gcTuner) countTables(n int) { t.add(&t.tables, n) }
+
+func (t *gcTuner) add(counter *int, n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.users--; t.users == 0 {
+	*counter += n
+	needed := t.users > 0 || t.tables >= manyTables
+	if needed == t.lowered {
+		return
+	}
+	if t.lowered = needed; needed {
+		t.savedPercent = debug.SetGCPercent(bulkGCPercent)
+	}
+	if !needed || t.savedPercent < bulkGCPercent { // a lower value, or off, is kept
 		debug.SetGCPercent(t.savedPercent)
 	}
 }

@@ -43,16 +43,18 @@ func TestTableCache_LowersGOGCWhileManyTablesAreUsed(t *testing.T) {
 		runtime.GC()
 		cache.gc.mu.Lock()
 		defer cache.gc.mu.Unlock()
-		return cache.gc.users == 0
+		return !cache.gc.lowered
 	}
-	var tables []*schema.Table
-	for i := range manyTables {
-		tables = append(tables, cache.put(offsets.Hash{byte(i), byte(i >> 8)}, &schema.Table{}))
-	}
-	if isRestored() {
-		t.Error("GOGC is not lowered")
-	}
-	if runtime.KeepAlive(tables); !wait.Within(wait.Timeout, isRestored) {
-		t.Error("GOGC stays low without tables")
+	for range 2 { // a resumed connector loads the same definitions
+		var tables []*schema.Table
+		for i := range manyTables {
+			tables = append(tables, cache.put(offsets.Hash{byte(i), byte(i >> 8)}, &schema.Table{}))
+		}
+		if isRestored() {
+			t.Error("GOGC is not lowered")
+		}
+		if runtime.KeepAlive(tables); !wait.Within(wait.Timeout, isRestored) {
+			t.Error("GOGC stays low without tables")
+		}
 	}
 }

@@ -23,7 +23,7 @@ func readHistory(ctx context.Context, store historyReader) ([]*schema.Table, err
 	if err != nil {
 		return nil, err
 	}
-	var d tableCache
+	d := tableCache{temporary: true}
 	return d.decodeTables(stored)
 }
 

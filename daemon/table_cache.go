@@ -17,7 +17,8 @@ import (
 // often read the same server. This saves memory and decoding time. It holds weak pointers, so
 // unused definitions are garbage collected. Its methods may be called concurrently.
 type tableCache struct {
-	gc gcTuner // lowers GOGC during bulk loads and stores, and while many tables are in use
+	gc        gcTuner // lowers GOGC during bulk loads and stores, and while many tables are in use
+	temporary bool    // not the cache of the process, which alone may change GOGC
 
 	mu             sync.Mutex
 	byHash         map[offsets.Hash]weak.Pointer[schema.Table] // keyed by the hash of the encoded definition
@@ -72,9 +73,8 @@ func (d *tableCache) lookup(h offsets.Hash) *schema.Table {
 	return d.byHash[h].Value()
 }
 
-// manyTables is the number of definitions above which GOGC stays low. They and their encoders then fill
-// most of the heap, and streaming causes few collections, because a row allocates nothing.
-const manyTables = 4096
+// tablesPerSample is the number of definitions that one tracked definition represents.
+const tablesPerSample = 64
 
 // put caches t and returns it.
 func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
@@ -84,8 +84,9 @@ func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
 		d.byHash = map[offsets.Hash]weak.Pointer[schema.Table]{}
 	}
 	d.byHash[h] = weak.Make(t)
-	if n := len(d.byHash); n >= manyTables && n%64 == 0 { // a sample shows whether the tables are still in use
-		runtime.AddCleanup(t, func(restore func()) { restore() }, d.gc.lowerPercent())
+	if !d.temporary && h[0]%tablesPerSample == 0 {
+		d.gc.countTables(tablesPerSample)
+		runtime.AddCleanup(t, d.gc.countTables, -tablesPerSample)
 	}
 	if len(d.byHash) > 2*d.sizeAfterSweep+1024 {
 		d.sweepLocked()
