@@ -414,7 +414,7 @@ type checker struct {
 
 	frontier      event.Position // read before the server's results, so that they include it
 	frontierKnown bool
-	interrupted   bool // the monitor that ran the round has stopped
+	interrupted   bool // the round has ended without a result for this check
 }
 
 // readVariables reads the global server variables that the checks need in addition to

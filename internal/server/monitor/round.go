@@ -57,7 +57,7 @@ type queuedCheck struct {
 }
 
 // runCheck runs a check in the target's next round, on the goroutine of that round's first caller.
-// The check is interrupted if that caller's context ends.
+// The check is interrupted if that caller's context ends, or if the round ends before its turn.
 func (l *Limiter) runCheck(ctx context.Context, t target, run checkFunc) (interrupted bool, _ error) {
 	check := queuedCheck{run, make(chan error, 1)}
 	if r, first := l.joinRound(t, check); first {
@@ -69,7 +69,7 @@ func (l *Limiter) runCheck(ctx context.Context, t target, run checkFunc) (interr
 			err = catchPanic(func() error { return r.run(ctx) })
 		}
 		for _, unfinished := range r.checks {
-			if ctx.Err() == nil {
+			if err != nil && ctx.Err() == nil {
 				unfinished.result <- err
 			}
 			close(unfinished.result)
@@ -100,7 +100,7 @@ func (l *Limiter) closeRound(r *round) {
 }
 
 // run logs in, and removes each check that it finishes. After one check has timed out, the others
-// receive only cached results.
+// receive only cached results. If many slow checks succeed, the round ends before its results are stale.
 //
 // Each round opens a new connection. It thus reaches the same server as a reconnecting connector
 // would, and uses none of the account's connections between checks.
@@ -113,7 +113,10 @@ func (r *round) run(ctx context.Context) error {
 	if loginErr == nil {
 		defer func() { _ = conn.server.Quit() }()
 	}
-	for ; len(r.checks) > 0 && ctx.Err() == nil; r.checks = r.checks[1:] {
+	for began := time.Now(); len(r.checks) > 0 && ctx.Err() == nil; r.checks = r.checks[1:] {
+		if timed.Err() == nil && time.Since(began) > checkTimeout {
+			break
+		}
 		err := catchPanic(func() error { return r.checks[0].run(timed, conn, loginErr) })
 		if ctx.Err() != nil {
 			break
