@@ -35,7 +35,12 @@ func (enc *Encoder) LazyPlan(t *schema.Table, op event.Op) (Plan, error) {
 	for first < truncateRecord && first.operation() != op {
 		first++
 	}
-	compiled, err := enc.planTable(t, ^first.group())
+	kinds := first.group()
+	if op == event.Delete || op == event.Truncate {
+		// These may lack a key or value, whose schema must be registered before that of the next version.
+		kinds |= createRecord.group()
+	}
+	compiled, err := enc.planTable(t, ^kinds)
 	p, ok := compiled.(*plan)
 	if !ok { // a table with contracts is compiled completely
 		return compiled, err

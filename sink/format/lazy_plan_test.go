@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/schema"
 	"cdcd/sink/format"
 )
 
@@ -78,5 +79,30 @@ func TestLazyPlan_Memory(t *testing.T) {
 		}
 	}); n > 0 {
 		t.Errorf("a row of another operation needs %v allocations", n)
+	}
+}
+
+func TestLazyPlan_TablesKeepTheirDefaults(t *testing.T) {
+	config := plainConfig()
+	config.Clock = func() int64 { return 1 }
+	shared := mustEncoder(t, config)
+	for _, column := range []string{"CHAR(1) DEFAULT 'a'", "CHAR(1) DEFAULT 'b'", "INT DEFAULT 1", "INT DEFAULT 2", "INT", "TEXT", "BLOB"} {
+		table := applyDDL(t, schema.New(), "CREATE TABLE t (id INT PRIMARY KEY, v "+column+")")[0].Table
+		lazy, err := shared.LazyPlan(table, event.Create)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, kind := range []event.Kind{event.Null, event.Default, event.Absent} {
+			encode := func(p format.Plan) string {
+				b, reader := new(format.Batch), &sliceReader{changes: []rowChange{{nil, []event.Value{integer(1), {Kind: kind}}}}}
+				if _, err := p.Append(b, &event.Rows{Table: table, Op: event.Create, Partial: true, Meta: benchMeta(), Reader: reader}); err != nil {
+					t.Fatal(err)
+				}
+				return string(b.Value(0))
+			}
+			if got, want := encode(lazy), encode(planOf(t, config, table)); got != want {
+				t.Errorf("%s with kind %v: got %s, want %s", column, kind, got, want)
+			}
+		}
 	}
 }
