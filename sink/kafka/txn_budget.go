@@ -54,7 +54,7 @@ func (b *sendBudget) limit(now time.Time) int64 {
 	return limit
 }
 
-// knownQuota is what a throttled session passes to the connector's next one.
+// knownQuota holds the measurements that a throttled session passes to the connector's next one.
 type knownQuota struct {
 	floor       int64
 	pausedUntil time.Time

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -36,7 +37,7 @@ type sizedRequest struct {
 type quotaConn struct {
 	net.Conn
 	quota     *producerQuota
-	remaining int // of the current request
+	remaining int // unwritten bytes of the current request
 }
 
 // Write passes the pause to the client directly, because kfake reports none.
@@ -112,6 +113,9 @@ func (c quotaCase) run(t *testing.T) {
 		if rate := float64(quota.sent) / virtual.Since(began).Seconds(); rate < 0.8*quota.rate {
 			t.Errorf("%.0f bytes/s, want at least 80 %% of %d", rate, c.rate)
 		}
+		if payload := c.rows * 20_000; quota.sent > payload*11/10 {
+			t.Errorf("%d bytes were sent for rows of %d bytes", quota.sent, payload)
+		}
 		if got := len(committedRecords(t, cluster.ListenAddrs(), shop.Name, c.rows, kgo.Dialer(dial))); got != c.rows {
 			t.Errorf("%d records are committed, want %d", got, c.rows)
 		}
@@ -154,4 +158,13 @@ func TestBudget_Limit(t *testing.T) {
 	f("the quota is remembered", time.Hour, 1<<10, 0, 512<<10)
 	f("the quota is lifted", time.Hour, 16<<20, 0, 32<<20)
 	f("the floor has recovered", time.Hour, 0, 0, 8<<20)
+}
+
+func TestThrottle_OversizeNamesARecentPause(t *testing.T) {
+	for age, want := range map[time.Duration]bool{0: true, time.Hour: false} {
+		err := (&throttle{latest: time.Now().Add(-age)}).annotateTimeout(ErrOversize)
+		if !errors.Is(err, ErrOversize) || strings.Contains(err.Error(), "producer_byte_rate") != want {
+			t.Errorf("%v after a pause: got %v", age, err)
+		}
+	}
 }
