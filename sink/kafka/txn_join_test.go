@@ -76,7 +76,7 @@ func (c *distantCluster) commit(t *testing.T, addTime time.Duration) map[kmsg.Ke
 
 func TestJoin_Timeline(t *testing.T) {
 	const ms = time.Millisecond
-	f := func(name string, version int, roundTrip time.Duration, add, produce, end, wake time.Duration) {
+	f := func(name string, version int, roundTrip, add, produce, end, wake time.Duration) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				got := startDistant(t, version, roundTrip).commit(t, writeTime)
