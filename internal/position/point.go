@@ -46,6 +46,15 @@ func (p Point) Covers(q Point) bool {
 	return p.SharesFiles(q) && p.CompareOffset(q) >= 0
 }
 
+// IsBehind reports whether p lacks a transaction before q in one of the domains or UUIDs of sources.
+func (p Point) IsBehind(q Point, sources Set) bool {
+	uuids := map[string]bool{}
+	sources.mysql.Divide(func(uuid string) bool { uuids[uuid] = true; return true })
+	missing := p.unread(q.Before, bySequence)
+	shared, _ := missing.mysql.Divide(func(uuid string) bool { return uuids[uuid] })
+	return !shared.Empty() || slices.ContainsFunc(missing.maria, sources.hasDomain)
+}
+
 // CoversInBinlog is like Covers for two offsets that are known to be in the same binlog. It is exact
 // without gtid_strict_mode too.
 func (p Point) CoversInBinlog(q Point) bool {

@@ -82,5 +82,5 @@ type span struct{ start, end position.Point }
 // startsBefore reports whether s has, or may still receive, a transaction before p. A purged errant
 // transaction makes start and p incomparable, so that only the end shows their common history.
 func (s span) startsBefore(p position.Point) bool {
-	return !s.start.Covers(p) && (p.Covers(s.start) || s.end.Covers(p))
+	return !s.start.Covers(p) && (p.Covers(s.start) || s.end.Covers(p) || s.start.IsBehind(p, s.end.Before))
 }

@@ -29,10 +29,25 @@ func TestSpan_StartsBefore(t *testing.T) {
 		"purged after a failover":   {"0-2-60", "0-2-90", false},
 		"lagging replica":           {"0-1-10", "0-1-10", true},
 		"purged errant transaction": {"0-1-10,7-2-1", "0-1-90,7-2-1", true},
+		"errant and lagging":        {"0-1-10,7-2-1", "0-1-40,7-2-1", true},
+		"only errant purged":        {"7-2-1", "0-1-40,7-2-1", true},
 		"unrelated":                 {"7-2-1", "7-2-9", false},
 	} {
 		if got := (span{point(t, c.start), point(t, c.end)}).startsBefore(point(t, "0-1-50")); got != c.want {
 			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestSpan_StartsBeforeInSharedUUID(t *testing.T) {
+	const shared, errant = "00000000-0000-0000-0000-000000000001:1-", "00000000-0000-0000-0000-000000000002:1"
+	parse := func(gtids string) position.Point {
+		p, _ := position.Parse(event.Position{Flavor: event.MySQL, GTIDs: event.GTIDText(gtids)})
+		return p
+	}
+	for gtids, want := range map[string]bool{shared + "10," + errant: true, shared + "50," + errant: false, errant: false} {
+		if got := (span{parse(gtids), parse(gtids)}).startsBefore(parse(shared + "50")); got != want {
+			t.Errorf("%s: got %t", gtids, got)
 		}
 	}
 }
