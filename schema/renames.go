@@ -1,6 +1,10 @@
 package schema
 
-import "slices"
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
 
 // Rename is one change of a table's name.
 type Rename struct{ From, To ID }
@@ -86,6 +90,7 @@ func changedTables(k statementKind, tokens []token, database string) (ids []ID) 
 // LastRenamed returns the table that the latest change of a name renamed from or to that name. It
 // returns nil after any other change, and on servers other than MariaDB. MariaDB also logs the renames of
 // temporary tables, so such a name may still refer to the same base table as before, or to none.
+// Of the names without a table, t may forget all but the newest 1,024.
 func (t *Tracker) LastRenamed(id ID) *Table { return t.renamed[t.normalizeID(id)] }
 
 // Tracks reports whether t maintains the definition of a table with this name.
@@ -96,8 +101,23 @@ func (t *Tracker) noteRenamed(c Change) {
 	case t.flavor != FlavorMariaDB, c.Kind == Truncated:
 	case c.Kind == Renamed:
 		t.renamed[c.Previous], t.renamed[c.ID] = c.Table, c.Table
+		t.trimRenamed()
 	default:
 		delete(t.renamed, c.ID)
+	}
+}
+
+const maxFormerNames = 1024
+
+// trimRenamed forgets the oldest names without a table. The margin makes the sort rare.
+func (t *Tracker) trimRenamed() {
+	if limit := len(t.tables) + maxFormerNames; len(t.renamed) <= limit+limit/8 {
+		return
+	}
+	former := slices.DeleteFunc(slices.Collect(maps.Keys(t.renamed)), func(id ID) bool { return t.tables[id] != nil })
+	slices.SortFunc(former, func(a, b ID) int { return cmp.Compare(t.renamed[b].Version, t.renamed[a].Version) })
+	for _, id := range former[maxFormerNames:] {
+		delete(t.renamed, id)
 	}
 }
 
