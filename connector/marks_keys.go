@@ -89,6 +89,9 @@ func (c *keyChecker) check(t *schema.Table) {
 // follow applies DDL, which has its own marks. A definition is nil if no table has the name.
 func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 	for _, o := range c.marks.Outputs(id, mark.Values) {
+		if after == nil {
+			c.checked.Delete(o)
+		}
 		switch note := c.marks.Note(keyNote(o)); {
 		case note == "":
 		case after == nil:

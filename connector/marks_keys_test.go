@@ -69,6 +69,14 @@ func (s *keySessions) expectRow(t *schema.Table, want int) {
 	}
 }
 
+func TestKeyChecker_ForgetsDroppedTable(t *testing.T) {
+	s := newKeySessions(t)
+	s.follow(s.table().ID, s.table(), nil)
+	for o := range s.checked.Range {
+		t.Errorf("%v remains in memory", o)
+	}
+}
+
 func TestKeyChecker_ReplayBeforeDDL(t *testing.T) {
 	const contract = "{topic: c, table: d.t, key: [k], fields: [{name: k, type: int64, from: [v, renamed]}]}"
 	properties := []string{"table.include.list", "d.other", "cdcd.contracts", contract}
