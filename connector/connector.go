@@ -41,6 +41,7 @@ type Deps struct {
 	// SpillDir is the directory for rows of prepared XA transactions that do not fit in memory.
 	// It defaults to the temporary directory.
 	SpillDir string
+	DataDir  string // node.data, where the archiver records its stores; may be ""
 	// Verifier runs the verifications of cdcd.repair.mode and cdcd.verify.interval.ms. The daemon sets it.
 	Verifier auto.Host
 	Earliest bool // start at the oldest binlog file if no position is stored

@@ -1,15 +1,19 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
+	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/prune"
 	"cdcd/offsets"
+	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )
@@ -17,6 +21,8 @@ import (
 // tableReplacer is a sink that can delete entries from its copy of the schema history.
 type tableReplacer interface {
 	ReplaceTables(ctx context.Context, upTo schema.Version, tables []target.TableRecord) error
+	PruneTables(ctx context.Context, upTo schema.Version, tables []target.TableRecord) error
+	HasQueuedTables() bool
 }
 
 // startPruning prunes the schema history in the background until the session calls stop.
@@ -28,7 +34,8 @@ func (c *Connector) startPruning(ctx context.Context, s *session) (stop func()) 
 	p := &prune.Pruner{
 		History: prune.History{Connector: c.cfg.Name, Store: store, Key: c.deps.Key},
 		Marks:   c.marks, Logger: s.log, Tables: len(s.at.tracker.Versions()),
-		LoadState: s.out.loadMirrored, LoadConfig: c.rereadConfig, ReplaceCopy: s.out.replaceSinkTables,
+		Version: s.plan.History, DataDir: c.deps.DataDir, CopyDue: s.out.pruned,
+		LoadState: s.out.loadMirrored, LoadConfig: c.rereadConfig, ReplaceCopy: s.out.pruneSinkTables,
 	}
 	return panics.Go(ctx, p.Run)
 }
@@ -42,8 +49,8 @@ func (o *output) loadMirrored(ctx context.Context) (event.State, error) {
 	return stored.State, err
 }
 
-// replaceSinkTables makes the next commit replace the state topic's entries up to a version.
-func (o *output) replaceSinkTables(ctx context.Context, upTo schema.Version, tables []*schema.Table) error {
+// pruneSinkTables replaces the state topic's entries up to a version, and requests the commits for that.
+func (o *output) pruneSinkTables(ctx context.Context, upTo schema.Version, tables []*schema.Table) error {
 	if o.replacer == nil {
 		return nil
 	}
@@ -51,14 +58,23 @@ func (o *output) replaceSinkTables(ctx context.Context, upTo schema.Version, tab
 	if err != nil {
 		return err
 	}
-	return o.replacer.ReplaceTables(ctx, upTo, records)
+	err = o.replacer.PruneTables(ctx, upTo, records)
+	for err == nil && o.replacer.HasQueuedTables() {
+		o.marks.RequestCommit()
+		err = retry.Sleep(ctx, time.Second)
+	}
+	return err
 }
 
 // rewriteSinkTables copies raft's history, which ends at version v, to the state topic. If either may
 // be pruned, their union could contain a table without the entry that drops it.
 func (o *output) rewriteSinkTables(ctx context.Context, history []*schema.Table, v schema.Version) error {
 	if o.replacer != nil && o.hasLevel(offsets.Level4) && (prune.Floor(history) > 0 || o.sinkVersion > v) {
-		return o.replaceSinkTables(ctx, math.MaxInt64, history)
+		records, err := encodeRecords(history)
+		if err != nil {
+			return err
+		}
+		return o.replacer.ReplaceTables(ctx, math.MaxInt64, records)
 	}
 	return putSinkTables(o.sink, history)
 }
@@ -66,33 +82,38 @@ func (o *output) rewriteSinkTables(ctx context.Context, history []*schema.Table,
 // loadStartHistory returns the history of the plan. It uses the state topic if raft has lost or
 // pruned that version.
 func (s *session) loadStartHistory(ctx context.Context) ([]*schema.Table, error) {
-	if s.plan.InRaft < s.plan.History {
-		if err := s.out.rebuildHistory(ctx, s.plan.InRaft); err != nil {
+	history, err := s.out.loadHistory(ctx, math.MaxInt64) // deletes nothing yet
+	if err != nil {
+		return nil, err
+	}
+	v := s.plan.History
+	pruned := slices.ContainsFunc(history, func(t *schema.Table) bool { return t.Version <= v && v < t.Pruned })
+	rebuilds := pruned || s.plan.InRaft < v
+	if rebuilds {
+		if err := s.out.rebuildHistory(ctx, &s.plan, pruned); err != nil {
 			return nil, err
 		}
 	}
-	history, err := s.out.loadHistory(ctx, s.plan.History)
-	if err != nil || prune.Floor(history) <= s.plan.History {
-		return history, err
+	if rebuilds || slices.ContainsFunc(history, func(t *schema.Table) bool { return t.Version > v }) {
+		history, err = s.out.loadHistory(ctx, v)
 	}
-	if _, err := s.out.loadHistory(ctx, 0); err != nil { // deletes all entries
-		return nil, err
-	}
-	if err := s.out.rebuildHistory(ctx, 0); err != nil {
-		return nil, err
-	}
-	return s.out.loadHistory(ctx, s.plan.History)
+	s.out.pruned = prune.Floor(history) > 0
+	return history, err
 }
 
-// rebuildHistory copies the state topic's entries after a version to raft. If some of those were pruned,
-// it replaces raft's whole history.
-func (o *output) rebuildHistory(ctx context.Context, after schema.Version) error {
+// rebuildHistory copies the state topic's later entries to raft. It replaces raft's whole history if
+// some of those were pruned, or if raft has pruned the plan's version.
+func (o *output) rebuildHistory(ctx context.Context, p *plan.Plan, prunedInRaft bool) error {
 	tables, err := o.readSinkTables(ctx)
 	if err != nil {
 		return fmt.Errorf("read the schema history from the state topic: %w", err)
 	}
-	if prune.Floor(tables) > after {
-		if _, err := o.loadHistory(ctx, 0); err != nil {
+	after := p.InRaft
+	if prunedInRaft || prune.Floor(tables) > after {
+		if err := o.checkReplacement(tables, p); err != nil {
+			return err
+		}
+		if _, err := o.loadHistory(ctx, 0); err != nil { // deletes all entries
 			return err
 		}
 		after = 0
@@ -103,12 +124,26 @@ func (o *output) rebuildHistory(ctx context.Context, after schema.Version) error
 	return o.store.PutTables(ctx, tables)
 }
 
+// checkReplacement returns an error if the state topic's history must not replace raft's.
+func (o *output) checkReplacement(tables []*schema.Table, p *plan.Plan) error {
+	resumes := p.Action == plan.Resume || p.Action == plan.ResumeSnapshot
+	switch {
+	case prune.Floor(tables) > 0 && !o.hasLevel(offsets.Level4): // release 0.3 ignores the floor
+		return temporaryError{fmt.Errorf("%w: the state topic has a pruned schema history; upgrade all nodes and run cdcd cluster finalize", offsets.ErrLevel), "cluster"}
+	case resumes && schema.New().Restore(tables, p.History) != nil:
+		return fmt.Errorf(`version %d of the schema history was pruned, and the state topic cannot restore it; reset the offsets to "now", and start the connector`, p.History)
+	}
+	return nil
+}
+
+// readSinkTables returns the state topic's entries, oldest first.
 func (o *output) readSinkTables(ctx context.Context) ([]*schema.Table, error) {
 	h, ok := o.sink.(target.Transactional)
 	if !ok {
 		return nil, nil
 	}
 	records, err := h.Tables(ctx)
+	slices.SortStableFunc(records, func(a, b target.TableRecord) int { return cmp.Compare(a.Version, b.Version) })
 	tables := make([]*schema.Table, len(records))
 	for i := 0; err == nil && i < len(records); i++ {
 		tables[i], err = DecodeTable(records[i].Version, records[i].Data)

@@ -69,6 +69,11 @@ func (s *session) initialize(ctx context.Context) (b *startPoint, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.out.pruned || s.out.sinkVersion < s.plan.History {
+		if err := s.out.rewriteSinkTables(ctx, history, s.plan.History); err != nil {
+			return nil, err
+		}
+	}
 	s.out.dropped = findDropped(history)
 	for range maxLoadAttempts {
 		if b, err = s.initialStartPoint(ctx, history, requested); !errors.Is(err, load.ErrConcurrentDDL) {

@@ -38,6 +38,7 @@ type output struct {
 	log       *zap.Logger
 
 	sinkVersion      schema.Version               // the version in the state topic at the takeover
+	pruned           bool                         // the history had a floor at the start
 	dropped          map[schema.ID]schema.Version // see findDropped; set by restoreTracker
 	writing, tracked atomic.Bool                  // the takeover has ended; the recorder has the tables
 	checked          sync.Map                     // its keys are the outputs that keyChecker.check has seen

@@ -119,7 +119,7 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 		return cfg, err
 	}
 	return connector.New(cfg, connector.Deps{
-		Reread: reread, Key: r.key, Verifier: auto.Host{Node: r.verifier, Identity: identifyConfig(j.Config, r.worker)},
+		Reread: reread, Key: r.key, DataDir: r.worker.DataDir, Verifier: auto.Host{Node: r.verifier, Identity: identifyConfig(j.Config, r.worker)},
 		Store: raftStore{r.node.Store(j.Name, offsets.Generation(j.Generation)), &r.tables}, OpenSink: r.sinks, OpenTopic: r.topics, Metrics: r.metrics.forConnector(cfg), SpillDir: r.dataDir, Turns: r.limiter,
 		Logger: r.log.With(zap.String("connector", j.Name), zap.Uint64("generation", j.Generation)),
 	}), nil

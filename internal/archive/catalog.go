@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"slices"
 
 	"cdcd/internal/cloud/objectstore"
@@ -100,6 +101,16 @@ func (c *Catalog) Ranges() []Range {
 		ranges[i] = r.describe()
 	}
 	return ranges
+}
+
+// CheckSupported returns an error if Ranges omits a segment that another key or release can read.
+func (c *Catalog) CheckSupported() error {
+	for _, o := range c.objects {
+		if errors.Is(o.err, ErrUnknownKey) || errors.Is(o.err, ErrVersion) {
+			return o.err
+		}
+	}
+	return nil
 }
 
 // Segments returns the number of segments, including unreadable ones.

@@ -401,6 +401,9 @@ func (r *Recorder) Flush(ctx context.Context) error {
 	return err
 }
 
+// RequestCommit makes an idle connector commit soon.
+func (r *Recorder) RequestCommit() { r.cfg.Commit() }
+
 // The delays of [Recorder.Run].
 const (
 	idleDelay      = 100 * time.Millisecond // a busy connector commits sooner

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"go.uber.org/zap"
@@ -14,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/archive/archiver"
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/retry"
@@ -29,9 +31,12 @@ const (
 // Pruner prunes the history of a running connector.
 type Pruner struct {
 	History
-	Marks  *mark.Recorder
-	Logger *zap.Logger
-	Tables int // the number of definitions at the start of the session
+	Marks   *mark.Recorder
+	Logger  *zap.Logger
+	Tables  int            // the number of definitions at the start of the session
+	Version schema.Version // the stored version at the start of the session
+	DataDir string         // node.data; may be ""
+	CopyDue bool           // the state topic may have entries that raft has pruned
 
 	// LoadState returns a state that no stored state precedes, or the zero State.
 	LoadState func(context.Context) (event.State, error)
@@ -61,11 +66,15 @@ func (p *Pruner) runOnce(ctx context.Context) error {
 	if due := err == nil && state.Split == nil && state.Schema >= schema.Version(p.Tables+minVersions); !due {
 		return nil
 	}
-	at, err := position.Needed(state.Position)
-	if err != nil {
-		return err
-	}
-	at.Fingerprint = ""
+	err = p.raiseFloor(ctx, state)
+	return errors.Join(err, p.reconcileCopy(ctx, max(state.Schema, p.Version)))
+}
+
+// raiseFloor adds a checkpoint, and prunes raft up to the newest expired one.
+func (p *Pruner) raiseFloor(ctx context.Context, state event.State) error {
+	// A prepared XA branch needs no older version, because it is read again with the current definitions.
+	at := state.Position
+	at.Prepared, at.Fingerprint = nil, ""
 	var noted progress
 	_ = json.Unmarshal([]byte(p.Marks.Note(progressNote)), &noted) // there may be no note
 	noted.add(checkpoint{state.Schema, at})
@@ -76,15 +85,15 @@ func (p *Pruner) runOnce(ctx context.Context) error {
 	if err != nil || !noted.expire(retained) {
 		return err
 	}
-	if err := p.pruneCopies(ctx, noted.Expired); err != nil {
+	if err := p.pruneRaft(ctx, noted.Expired); err != nil {
 		return err
 	}
-	p.Marks.SetNote(progressNote, noted.encode()) // also requests the commit for the state topic
+	p.Marks.SetNote(progressNote, noted.encode())
 	return nil
 }
 
-// pruneCopies prunes raft, the recorder and the state topic, which may have missed an earlier deletion.
-func (p *Pruner) pruneCopies(ctx context.Context, floor schema.Version) error {
+// pruneRaft prunes raft and the recorder.
+func (p *Pruner) pruneRaft(ctx context.Context, floor schema.Version) error {
 	before, after, err := p.prune(ctx, floor, 0)
 	if err != nil || Floor(after) == 0 {
 		return err
@@ -97,11 +106,25 @@ func (p *Pruner) pruneCopies(ctx context.Context, floor schema.Version) error {
 		delete(forgotten, t.ID)
 	}
 	p.Marks.ForgetDropped(forgotten)
-	if err := p.ReplaceCopy(ctx, after[len(after)-1].Version, after); err != nil {
-		return err
-	}
+	p.CopyDue = true
 	p.Logger.Info("pruned the schema history", zap.Uint64("version", uint64(Floor(after))), zap.Int("deleted", len(before)-len(after)), zap.Int("kept", len(after)))
 	return nil
+}
+
+// reconcileCopy makes the state topic equal raft up to a committed version. Raft's floor is not enough,
+// because the topic's is higher after a restore of raft.
+func (p *Pruner) reconcileCopy(ctx context.Context, upTo schema.Version) error {
+	if !p.CopyDue {
+		return nil
+	}
+	history, err := p.Store.Tables(ctx, math.MaxInt64)
+	if err != nil {
+		return err
+	}
+	history, _ = split(history, upTo)
+	err = p.ReplaceCopy(ctx, upTo, history)
+	p.CopyDue = err != nil
+	return err
 }
 
 // listRetained returns the binlog of each listed server, and the ranges of the archive. The archive
@@ -122,7 +145,7 @@ func (p *Pruner) listRetained(ctx context.Context) (spans []span, _ error) {
 	if cfg.Archive == nil {
 		return spans, nil
 	}
-	archived, err := listArchived(ctx, *cfg.Archive)
+	archived, err := listArchived(ctx, p.DataDir, *cfg.Archive)
 	return append(spans, archived...), err
 }
 
@@ -136,7 +159,11 @@ func inspectBinlog(ctx context.Context, login source.Config, flavor event.Flavor
 	return span{facts.Oldest, facts.End}, err
 }
 
-func listArchived(ctx context.Context, cfg archive.Config) (spans []span, _ error) {
+// listArchived fails if a corrected configuration or an upgrade could reveal more ranges.
+func listArchived(ctx context.Context, dataDir string, cfg archive.Config) (spans []span, _ error) {
+	if moved := archiver.FindAbandoned(ctx, dataDir, cfg); len(moved) > 0 {
+		return nil, errors.New(moved[0].Text)
+	}
 	a, err := archive.Open(ctx, cfg)
 	if err != nil {
 		return nil, err
@@ -145,6 +172,12 @@ func listArchived(ctx context.Context, cfg archive.Config) (spans []span, _ erro
 	catalog, err := a.List(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if err := catalog.CheckSupported(); err != nil {
+		return nil, err
+	}
+	if len(catalog.Ranges()) == 0 {
+		return nil, errors.New("the binlog archive has no readable range; check cdcd.archive.store.url")
 	}
 	for _, r := range catalog.Ranges() {
 		start, err1 := position.Parse(r.First.Start)
