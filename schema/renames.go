@@ -90,7 +90,7 @@ func changedTables(k statementKind, tokens []token, database string) (ids []ID) 
 // LastRenamed returns the table that the latest change of a name renamed from or to that name. It
 // returns nil after any other change, and on servers other than MariaDB. MariaDB also logs the renames of
 // temporary tables, so such a name may still refer to the same base table as before, or to none.
-// Of the names without a table, t may forget all but the newest 1,024.
+// The Tracker keeps at least the newest 1,024 former names.
 func (t *Tracker) LastRenamed(id ID) *Table { return t.renamed[t.normalizeID(id)] }
 
 // Tracks reports whether t maintains the definition of a table with this name.
