@@ -17,6 +17,7 @@ const (
 	name      = "shop" // the connector and its database
 	timeout   = 5 * time.Minute
 	allocated = "go_memstats_alloc_bytes_total"
+	heapGoal  = "go_memstats_next_gc_bytes"
 	megabyte  = 1e6
 )
 
@@ -45,16 +46,21 @@ func newWorkload(t *testing.T) *workload {
 	return w
 }
 
-// churn creates and drops tables with new names and 21 columns.
-func (w *workload) churn(database string, tables int) {
-	var columns, statements []string
+func wideColumns() string {
+	var columns []string
 	for i := range 21 {
 		columns = append(columns, fmt.Sprintf("c%d INT", i))
 	}
+	return strings.Join(columns, ",")
+}
+
+// churn creates and drops tables with new names and 21 columns.
+func (w *workload) churn(database string, tables int) {
+	var statements []string
 	for i := range tables {
 		w.tables++
 		table := fmt.Sprint(database, ".stage_", w.tables)
-		statements = append(statements, "CREATE TABLE "+table+" ("+strings.Join(columns, ",")+") ENGINE=MyISAM", "DROP TABLE "+table)
+		statements = append(statements, "CREATE TABLE "+table+" ("+wideColumns()+") ENGINE=MyISAM", "DROP TABLE "+table)
 		if len(statements) == 1000 || i == tables-1 {
 			w.server.Exec(w.t, statements...)
 			statements = nil

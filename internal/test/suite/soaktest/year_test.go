@@ -39,11 +39,15 @@ func TestYear_CostsLevelOff(t *testing.T) {
 		y.restartAndMeasure()
 		y.failOver()
 	}
+	y.compareMedians()
+}
+
+func (y *year) compareMedians() {
 	for _, cost := range slices.Sorted(maps.Keys(y.series)) {
 		values := y.series[cost]
-		t.Logf("%-28s %.2f", cost, values)
-		if spring, end := slices.Max(values[2:5]), slices.Min(values[9:]); cost != startTime && end > 1.2*spring {
-			t.Errorf("%s grew from %.2f to %.2f", cost, spring, end)
+		y.t.Logf("%-28s %.2f", cost, values)
+		if spring, end := median(values[2:5]), median(values[9:]); cost != startTime && end > 1.2*spring {
+			y.t.Errorf("%s grew from %.2f to %.2f", cost, spring, end)
 		}
 	}
 }
@@ -66,6 +70,32 @@ func (y *year) runDays(days int) {
 	time.Sleep(time.Second) //nolint:forbidigo // the days must last long enough for a session to prune, and for segments to expire
 }
 
+// One long session shows the leaks that a restart would free. A session prunes only hourly, so the heap
+// is relative to a node that stores the same growing history.
+func TestYear_OneSessionLevelsOff(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	y := &year{cluster: newCluster(t, ""), series: map[string][]float64{}}
+	y.start()
+	y.moveTo(y.Nodes[0])
+	y.server.Exec(y.t, "CREATE TABLE scratch.moved_0 ("+wideColumns()+") ENGINE=MyISAM")
+	const renames = 600
+	owner, other := y.Nodes[0].Daemon, y.Nodes[2].Daemon
+	for month := range 12 {
+		var statements []string
+		for i := month * renames; i < (month+1)*renames; i++ {
+			statements = append(statements, fmt.Sprintf("RENAME TABLE scratch.moved_%d TO scratch.moved_%d", i, i+1))
+		}
+		y.server.Exec(y.t, statements...)
+		y.churn(name, 50)
+		y.sync()
+		y.record("relative heap", y.metric(owner, heapGoal)/y.metric(other, heapGoal))
+		y.record("goroutines", y.metric(owner, "go_goroutines"))
+	}
+	y.compareMedians()
+}
+
+func (y *year) record(cost string, value float64) { y.series[cost] = append(y.series[cost], value) }
+
 func (y *year) failOver() {
 	n := y.Nodes[1]
 	y.moveTo(n)
@@ -81,19 +111,18 @@ const startTime = "start of the connector, s"
 
 func (y *year) restartAndMeasure() {
 	n := y.Nodes[0]
-	record := func(cost string, value float64) { y.series[cost] = append(y.series[cost], value) }
-	record("heap goal, MB", y.metric(n.Daemon, "go_memstats_next_gc_bytes")/megabyte)
-	record("goroutines", y.metric(n.Daemon, "go_goroutines"))
-	record("data directory, MB", measureDirectory(filepath.Join(n.Dir, "data")))
-	record("archive, MB", measureDirectory(y.archive))
-	record("state topic, MB", float64(y.measureState())/megabyte)
+	y.record("heap goal, MB", y.metric(n.Daemon, heapGoal)/megabyte)
+	y.record("goroutines", y.metric(n.Daemon, "go_goroutines"))
+	y.record("data directory, MB", measureDirectory(filepath.Join(n.Dir, "data")))
+	y.record("archive, MB", measureDirectory(y.archive))
+	y.record("state topic, MB", float64(y.measureState())/megabyte)
 
 	countStarts := func() int { return strings.Count(n.Log.String(), "streaming") }
 	starts, before, began := countStarts(), y.metric(n.Daemon, allocated), time.Now()
 	n.Do(http.MethodPost, "/connectors/"+name+"/restart?includeTasks=true")
 	y.Until(time.Minute, "the connector restarts", func() bool { return countStarts() > starts })
-	record(startTime, time.Since(began).Seconds()) //nolint:forbidigo // only printed
-	record("allocations of a start, MB", (y.metric(n.Daemon, allocated)-before)/megabyte)
+	y.record(startTime, time.Since(began).Seconds()) //nolint:forbidigo // only printed
+	y.record("allocations of a start, MB", (y.metric(n.Daemon, allocated)-before)/megabyte)
 }
 
 // measureDirectory returns the megabytes of the files that are not deleted meanwhile.
