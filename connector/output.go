@@ -49,6 +49,7 @@ type output struct {
 func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	o := &output{store: r.deps.Store, marks: r.connector.marks, log: r.log}
 	o.sealer = conditions.Sealer{Connector: r.cfg.Name, Key: r.deps.Key, Logger: r.log, Finalized: o.isFinalized}
+	r.status.endThrottle()
 	opened, err := r.deps.OpenSink(ctx, r.cfg, target.Hooks{
 		Committed: func(state event.State) { r.onCommit(o, state) }, Health: r.status.setSinkHealth, Skipped: r.deps.Metrics.countReplayed,
 		Throttled: r.status.addThrottle,

@@ -148,6 +148,15 @@ func (b *statusBoard) addThrottle(pause time.Duration) {
 	b.throttledUntil = now.Add(max(b.throttledUntil.Sub(now), 0) + pause)
 }
 
+// endThrottle discards the rest of a pause, which ends with the sink's connections.
+func (b *statusBoard) endThrottle() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if now := time.Now(); b.throttledUntil.After(now) {
+		b.throttledUntil = now
+	}
+}
+
 func (b *statusBoard) describeThrottle() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -80,7 +80,7 @@ func newClient(c Config) (*client, error) {
 		format:   kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.ClientID)),
 		clientID: c.ClientID,
 		timeout:  c.RequestTimeout,
-		throttle: throttle{log: c.Logger, notify: c.Events.throttled},
+		throttle: throttle{log: c.Logger, clientID: c.ClientID, notify: c.Events.throttled},
 	}
 	if cl.seen == nil {
 		cl.seen = &Brokers{}

@@ -17,8 +17,9 @@ import (
 // responds immediately and then stops reading from the connection (KIP-219), so a request sent
 // during that time could time out.
 type throttle struct {
-	log    *zap.Logger
-	notify func(time.Duration) // see Events.throttled; may be nil
+	log      *zap.Logger
+	clientID string
+	notify   func(time.Duration) // see Events.throttled; may be nil
 
 	mu         sync.Mutex // guards the following fields
 	until      map[int32]time.Time
@@ -56,7 +57,7 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	}
 	if pause >= minReportedThrottle && now.Sub(t.lastLogged) >= throttleLogInterval {
 		t.lastLogged = now
-		t.log.Warn("Kafka is throttling this client because it exceeded its quota", zap.Int32("broker", broker), zap.Duration("pause", pause))
+		t.log.Warn("Kafka is throttling this client because it exceeded its quota", zap.String("client", t.clientID), zap.Int32("broker", broker), zap.Duration("pause", pause))
 	}
 }
 

@@ -105,6 +105,9 @@ func (c quotaCase) run(t *testing.T) {
 			t.Errorf("the error does not name the quota: %v", err)
 		}
 		if needsTakeover(err) && session < c.timeouts {
+			if took := virtual.Since(began); took > 2*time.Minute || errors.Is(err, errPaused) {
+				t.Errorf("the session ended after %v with %v, want a prompt timeout", took, err)
+			}
 			continue
 		}
 		if err != nil {

@@ -86,9 +86,13 @@ func (t *Transactional) writeTransaction(in *interval) error {
 		if complete {
 			return t.commit(in)
 		}
+		// After a timeout, the rest of a pause would only delay a smaller transaction.
+		if now := time.Now(); now.Sub(in.began) > t.cfg.Timeout+expiryMargin && t.k.client.throttle.longest(now) > 0 {
+			return &ResolveError{Op: "produce", Err: errThrottled}
+		}
 		select {
 		case <-t.k.wakeCommit:
-		case <-time.After(wait):
+		case <-time.After(min(wait, quotaWindow)):
 		case <-limit.C:
 			if t.isStreaming() {
 				return t.timeoutError()
@@ -101,9 +105,12 @@ func (t *Transactional) writeTransaction(in *interval) error {
 
 // timeoutError returns the error for a source transaction that is still incomplete when the
 // Kafka transaction is about to time out. With TxnConfig.Split, size cannot be the cause,
-// because large source transactions are split in time. The binlog stream must have stalled, so
-// the error is retryable.
+// because large source transactions are split in time. The binlog stream or a quota must have
+// stalled it, so the error is retryable.
 func (t *Transactional) timeoutError() error {
+	if t.cfg.Split && t.k.client.throttle.longest(time.Now()) >= minReportedThrottle {
+		return &ResolveError{Op: "produce", Err: errThrottled}
+	}
 	if t.cfg.Split {
 		return &ResolveError{Op: "a pause in the middle of a source transaction", Err: errPaused}
 	}
