@@ -75,6 +75,7 @@ func TestBudget_Quota(t *testing.T) {
 		"200 KB/s":            {rate: 200_000, rows: 1500, perTxn: 1},
 		"compressed":          {rate: 100_000, rows: 1000, perTxn: 1, change: func(c *TxnConfig) { c.Compression = LZ4 }},
 		"a very low quota":    {rate: 5000, rows: 250, perTxn: 1, timeouts: 1},
+		"classic":             {rate: 5000, rows: 250, perTxn: 1, timeouts: 1, change: func(c *TxnConfig) { c.Classic = true }},
 		"a short timeout":     {rate: 100_000, rows: 400, perTxn: 1, timeouts: 1, change: func(c *TxnConfig) { c.Timeout = 15 * time.Second }},
 		"large transactions":  {rate: 200_000, rows: 1350, perTxn: 450},
 		"a split transaction": {rate: 50_000, rows: 500, perTxn: 500, timeouts: 1, change: func(c *TxnConfig) { c.Split = true }},

@@ -34,7 +34,7 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	mayCollide := t.needsShortcuts(in) && k.client.throttle.longest(time.Now()) == 0
 	k.withoutLock(func() {
 		if added {
-			err = t.addPartitions(k.ctx, fresh)
+			err = t.addBeforeExpiry(in, fresh)
 		} else if mayCollide {
 			added = t.addAheadOfLeaders(in, fresh)
 		}
@@ -49,6 +49,17 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	}
 	k.releasePartitions(in, fresh)
 	return nil
+}
+
+// addBeforeExpiry is like addPartitions, but does not wait for a pause that outlasts the transaction.
+func (t *Transactional) addBeforeExpiry(in *interval, ps []*partition) error {
+	ctx := t.k.ctx
+	if t.k.client.throttle.longest(time.Now()) > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadlineCause(ctx, t.expiry(in), &ResolveError{Op: "add partitions", Err: errThrottled})
+		defer cancel()
+	}
+	return t.addPartitions(ctx, ps)
 }
 
 // needsShortcuts reports whether extra requests to the coordinator would shorten a change's path. They

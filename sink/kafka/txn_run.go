@@ -87,7 +87,7 @@ func (t *Transactional) writeTransaction(in *interval) error {
 			return t.commit(in)
 		}
 		// After a timeout, the rest of a pause would only delay a smaller transaction.
-		if now := time.Now(); now.Sub(in.began) > t.cfg.Timeout+expiryMargin && t.k.client.throttle.longest(now) > 0 {
+		if now := time.Now(); now.After(t.expiry(in)) && t.k.client.throttle.longest(now) > 0 {
 			return &ResolveError{Op: "produce", Err: errThrottled}
 		}
 		select {
@@ -101,6 +101,11 @@ func (t *Transactional) writeTransaction(in *interval) error {
 			return context.Cause(t.k.ctx)
 		}
 	}
+}
+
+// expiry returns when the coordinator has aborted a transaction that is still open.
+func (t *Transactional) expiry(in *interval) time.Time {
+	return in.began.Add(t.cfg.Timeout + expiryMargin)
 }
 
 // timeoutError returns the error for a source transaction that is still incomplete when the
