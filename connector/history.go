@@ -76,6 +76,14 @@ func (o *output) rewriteSinkTables(ctx context.Context, history []*schema.Table,
 		}
 		return o.replacer.ReplaceTables(ctx, math.MaxInt64, records)
 	}
+	if o.sinkVersion > v { // raft may have been restored from before the upgrade
+		// A damaged topic must not block the reset that repairs it.
+		if tables, err := o.readSinkTables(ctx); err == nil {
+			if err := o.checkPrunedLevel(tables); err != nil {
+				return err
+			}
+		}
+	}
 	return putSinkTables(o.sink, history)
 }
 
@@ -127,11 +135,19 @@ func (o *output) rebuildHistory(ctx context.Context, p *plan.Plan, prunedInRaft 
 // checkReplacement returns an error if the state topic's history must not replace raft's.
 func (o *output) checkReplacement(tables []*schema.Table, p *plan.Plan) error {
 	resumes := p.Action == plan.Resume || p.Action == plan.ResumeSnapshot
-	switch {
-	case prune.Floor(tables) > 0 && !o.hasLevel(offsets.Level4): // release 0.3 ignores the floor
-		return temporaryError{fmt.Errorf("%w: the state topic has a pruned schema history; upgrade all nodes and run cdcd cluster finalize", offsets.ErrLevel), "cluster"}
-	case resumes && schema.New().Restore(tables, p.History) != nil:
+	if err := o.checkPrunedLevel(tables); err != nil {
+		return err
+	}
+	if resumes && schema.New().Restore(tables, p.History) != nil {
 		return fmt.Errorf(`version %d of the schema history was pruned, and the state topic cannot restore it; reset the offsets to "now", and start the connector`, p.History)
+	}
+	return nil
+}
+
+// checkPrunedLevel rejects a pruned state topic below level 4, because release 0.3 ignores the floor.
+func (o *output) checkPrunedLevel(tables []*schema.Table) error {
+	if prune.Floor(tables) > 0 && !o.hasLevel(offsets.Level4) {
+		return temporaryError{fmt.Errorf("%w: the state topic has a pruned schema history; upgrade all nodes and run cdcd cluster finalize", offsets.ErrLevel), "cluster"}
 	}
 	return nil
 }

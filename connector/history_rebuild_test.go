@@ -57,3 +57,11 @@ func TestLoadStartHistory_PrunedTopicWaitsForFinalize(t *testing.T) {
 		t.Errorf("after finalize: %v, %v", history, err)
 	}
 }
+
+func TestRewriteSinkTables_PrunedTopicWaitsForFinalize(t *testing.T) {
+	sink := historySink{tables: []*schema.Table{{Version: 1, Pruned: 300}, {Version: 300}}}
+	out := &output{store: &restoredStore{Memory: &Memory{}, level: offsets.Level3}, sink: sink, sinkVersion: 300}
+	if err := out.rewriteSinkTables(t.Context(), []*schema.Table{{Version: 5}}, 5); !errors.Is(err, offsets.ErrLevel) {
+		t.Errorf("got %v, want ErrLevel", err)
+	}
+}
