@@ -3,7 +3,6 @@ package format_test
 import (
 	"fmt"
 	"runtime"
-	"sync"
 	"testing"
 
 	"cdcd/event"
@@ -41,15 +40,11 @@ func TestLazyPlan_WritesTheSameRecords(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var wg sync.WaitGroup
 			for op := range changes {
-				wg.Go(func() {
-					if got, want := encode(lazy, op), encode(full, op); got != want {
-						t.Errorf("%c after %c: got\n%swant\n%s", op, first, got, want)
-					}
-				})
+				if got, want := encode(lazy, op), encode(full, op); got != want {
+					t.Errorf("%c after %c: got\n%swant\n%s", op, first, got, want)
+				}
 			}
-			wg.Wait()
 		}
 	}
 }
