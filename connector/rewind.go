@@ -52,6 +52,7 @@ type ResetPlan struct {
 	Archived bool
 
 	lacksPosition  bool  // the server lacks transactions before the replaced position
+	omitsBranches  bool  // see [rewind.Result.OmitsBranches]; Summary reports it too
 	fingerprintErr error // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }
 
@@ -148,7 +149,13 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		summary += " Warning: a restored primary may go undetected until the connector has read one of its transactions (" + err.Error() + ")."
 	}
-	return ResetPlan{State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary), fingerprintErr: err, lacksPosition: lacksPosition}, nil
+	if found.OmitsBranches {
+		summary += " Warning: the connector will omit XA branches that were prepared before the position."
+	}
+	return ResetPlan{
+		State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary),
+		fingerprintErr: err, lacksPosition: lacksPosition, omitsBranches: found.OmitsBranches,
+	}, nil
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.

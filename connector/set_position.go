@@ -73,6 +73,9 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 		s.log.Warn("cannot prove the table definitions at the signal's position", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil
 	}
+	if plan.omitsBranches {
+		s.log.Warn("the connector will omit XA branches that were prepared before the position", zap.Stringer("position", to.Position))
+	}
 	if plan.fingerprintErr != nil {
 		s.translator.warnUndetectedRestore(plan.fingerprintErr)
 	}

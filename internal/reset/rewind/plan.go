@@ -39,6 +39,9 @@ type Result struct {
 	End         event.Position  // the end of the binlog
 	// Origins describes the archived chains after Position. It is empty if the server has Position.
 	Origins []archive.Origin
+	// OmitsBranches is set if Position lacks an XA branch that was prepared before it. The stream
+	// sets a mark if that branch commits.
+	OmitsBranches bool
 }
 
 // Plan proves the definitions at r.Position, or at the first transaction that committed at or after

@@ -304,3 +304,24 @@ func TestProof_UndoesOptimize(t *testing.T) {
 		t.Errorf("got %v and %v, want column x in its old position", p.entries, err)
 	}
 }
+
+func TestSearch_MissingBranchRefusesOnlyTime(t *testing.T) {
+	at := event.Position{File: "b.1", Offset: 4}
+	for name, c := range map[string]struct {
+		prepared []string
+		commits  string
+	}{"still prepared": {prepared: []string{"x"}}, "committed": {commits: "x"}} {
+		run := func(r Request) (Result, error) {
+			s, _ := newSearch(r, c.prepared)
+			g := &binlog.Group{Txn: &event.Txn{File: at.File, Pos: at.Offset}, Before: at, Committed: time.Unix(1, 0), Resolves: c.commits}
+			err := errors.Join(s.visit(g), s.finish())
+			return s.result, err
+		}
+		if found, err := run(Request{Position: at}); err != nil || !found.OmitsBranches {
+			t.Errorf("%s: got %+v, %v for a position, want an omitted branch", name, found, err)
+		}
+		if _, err := run(Request{Time: time.Unix(1, 0)}); !errors.Is(err, source.ErrNoPlace) {
+			t.Errorf("%s: got %v for a time, want a refusal", name, err)
+		}
+	}
+}

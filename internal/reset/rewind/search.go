@@ -167,7 +167,7 @@ func (s *search) trackBranch(g *binlog.Group) error {
 		s.branches[g.Prepares] = slices.Clone(g.Tables)
 	case g.Resolves != "":
 		if _, known := s.branches[g.Resolves]; !known && s.isFound() && !g.RollsBack {
-			return purgedBranchError(g.Resolves)
+			return s.reportMissingBranch(g.Resolves)
 		}
 		delete(s.unseen, g.Resolves)
 		delete(s.branches, g.Resolves)
@@ -175,7 +175,7 @@ func (s *search) trackBranch(g *binlog.Group) error {
 	return nil
 }
 
-// finish returns an error unless the search found a position with all its XA branches.
+// finish returns an error unless the search found a position and, for a time, all its XA branches.
 func (s *search) finish() error {
 	end := s.result.End
 	switch {
@@ -187,12 +187,18 @@ func (s *search) finish() error {
 		return refusef("no transaction committed at or after %s; the latest commit time is %s. To start at the end of the binlog, reset to %s:%d",
 			formatTime(s.Time), formatTime(s.newest), end.File, end.Offset)
 	case len(s.unseen) > 0:
-		return purgedBranchError(slices.Min(slices.Collect(maps.Keys(s.unseen))))
+		return s.reportMissingBranch(slices.Min(slices.Collect(maps.Keys(s.unseen))))
 	}
 	return nil
 }
 
-func purgedBranchError(xid string) error {
+// reportMissingBranch handles an XA branch whose XA PREPARE precedes the search. It refuses only a time:
+// a reset to a position proceeds after a refusal, and would lose the table definitions too.
+func (s *search) reportMissingBranch(xid string) error {
+	if !s.Position.IsZero() {
+		s.result.OmitsBranches = true
+		return nil
+	}
 	return refusef("XA branch %s was prepared at that time, and the binlog no longer contains its rows; choose a time after its XA COMMIT", xid)
 }
 
