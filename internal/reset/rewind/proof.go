@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/prune"
 	"cdcd/schema"
 )
 
@@ -77,6 +78,9 @@ func proveFromHistory(ctx context.Context, s *search) (_ history, changed bool, 
 	entries, supplied := stored.sinceLoad()
 	p := newProof(s, entries)
 	if err := p.run(ctx); err != nil {
+		if IsUnproven(err) && prune.Floor(stored) != 0 {
+			err = fmt.Errorf("%w, possibly because the history was pruned", err)
+		}
 		return nil, false, err
 	}
 	return slices.Concat(p.entries, supplied), !slices.Equal(p.entries, entries), nil

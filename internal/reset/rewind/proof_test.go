@@ -156,6 +156,8 @@ func TestProof(t *testing.T) {
 		}
 		if err := m.rewindTo(target); proven && err != nil || !proven && !errors.Is(err, source.ErrNoPlace) {
 			t.Errorf("%s: %v", script, err)
+		} else if err != nil && strings.Contains(err.Error(), "pruned") != strings.Contains(script, "PRUNE") {
+			t.Errorf("%s: wrong cause: %v", script, err)
 		}
 		m.streamTo(len(m.lines))
 	}
