@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -262,5 +263,27 @@ func TestCompare_DecimalHasWrittenScale(t *testing.T) {
 		if result, err := c.Compare(t.Context(), readings, r); err != nil || len(result.Columns) != 1 || result.Columns[0].Topic != "1.25" {
 			t.Errorf("%s: got %+v, %v", changes, result, err)
 		}
+	}
+}
+
+func TestCompare_ParsesSchemaOnceForAllVersions(t *testing.T) {
+	countAllocations := func(renames int) float64 {
+		f := newFixture(t, withSchemas, "CREATE TABLE t (id INT PRIMARY KEY, c0 INT)")
+		var records []*topic.Record
+		for i := range renames {
+			records = append(records, f.write("t", event.Create, 1, 2)[0])
+			f.alter(fmt.Sprintf("RENAME COLUMN c%d TO c%d", i, i+1))
+		}
+		c := f.comparer()
+		_, readings := f.expect(c, 1, 2)
+		return testing.AllocsPerRun(renames-1, func() {
+			if result, err := c.Compare(t.Context(), readings, records[0]); err != nil || result.Outcome != Outdated {
+				t.Fatalf("got %+v, %v, want an outdated record", result, err)
+			}
+			records = records[1:]
+		})
+	}
+	if few, many := countAllocations(4), countAllocations(40); many > 2*few {
+		t.Errorf("a record needs %v allocations after 40 renames, and %v after 4", many, few)
 	}
 }

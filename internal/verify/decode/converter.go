@@ -35,6 +35,7 @@ type Converter struct {
 
 	offline    offlineSchemas
 	registered registeredSchemas
+	inline     inlineSchemas
 }
 
 // Open returns the converters of cfg, and replaces its printers with ones that use offline schema
@@ -101,6 +102,25 @@ func (c *Converter) Close() {
 	if c.registered.client != nil {
 		c.registered.client.Close()
 	}
+}
+
+// inlineSchemas caches the parsed schemas of JsonConverter. Decoders share it, because an outdated
+// record is read by one decoder for each version of its table.
+type inlineSchemas struct {
+	mu    sync.Mutex
+	types cache[string, *dataType]
+}
+
+// parse returns nil if text is not a schema. The result must not be modified.
+func (s *inlineSchemas) parse(text []byte) *dataType {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t, known := s.types.entries[string(text)]
+	if !known {
+		t = parseObject(string(text), connectType)
+		s.types.put(string(text), t, len(text))
+	}
+	return t
 }
 
 // schemaSource resolves schema ids.

@@ -41,11 +41,10 @@ type Decoder struct {
 	event     *selection // the attributes of a CloudEvent, if the converter writes those
 	paths     int        // the number of distinct paths
 
-	byID       cache[int64, *dataType]  // nil for an invalid schema
-	byText     cache[string, *dataType] // JsonConverter's schemas
-	names      cache[string, string]    // member names that are in no schema
-	lastSchema []byte                   // JsonConverter's latest schema
-	lastType   *dataType                // the type of lastSchema
+	byID       cache[int64, *dataType] // nil for an invalid schema
+	names      cache[string, string]   // member names that are in no schema
+	lastSchema []byte                  // JsonConverter's latest schema
+	lastType   *dataType               // the type of lastSchema
 
 	// The state of a Decode call.
 	data      []byte // the unread input

@@ -67,11 +67,7 @@ func (d *Decoder) readInlineSchema() *dataType {
 	if string(text) == "null" {
 		return d.current
 	}
-	t, known := d.byText.entries[string(text)]
-	if !known {
-		t = parseObject(string(text), connectType)
-		d.byText.put(string(text), t, len(text))
-	}
+	t := d.converter.inline.parse(text)
 	d.lastSchema, d.lastType = append(d.lastSchema[:0], text...), t
 	return t
 }
