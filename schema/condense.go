@@ -16,9 +16,13 @@ const (
 	maxDepth  = 32_000 // the size of a server's parser stack
 )
 
+// ErrTooComplex reports a statement that exceeds a limit of a [Session].
+var ErrTooComplex = errors.New("the statement is too complex")
+
 var (
-	errUnbalanced = errors.New("unbalanced parentheses")
-	errTooComplex = fmt.Errorf("the statement exceeds %d tokens, not counting repeated rows, or %d levels of nesting; split it", maxTokens, maxDepth)
+	errUnbalanced    = errors.New("unbalanced parentheses")
+	errTooManyTokens = fmt.Errorf("%w: it exceeds %d tokens, not counting repeated rows", ErrTooComplex, maxTokens)
+	errTooManyLevels = fmt.Errorf("%w: it exceeds %d levels of nesting", ErrTooComplex, maxDepth)
 )
 
 // separators delimit the items of lists. An item can contain only lists of the later separators.

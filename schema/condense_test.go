@@ -80,8 +80,8 @@ func TestSession_Limits(t *testing.T) {
 	}
 	for statement, want := range map[string]error{
 		nest(maxDepth):     nil,
-		nest(maxDepth + 1): errTooComplex,
-		"DO " + strings.Repeat("-", maxTokens) + "1": errTooComplex,
+		nest(maxDepth + 1): errTooManyLevels,
+		"DO " + strings.Repeat("-", maxTokens) + "1": errTooManyTokens,
 		"DO " + strings.Repeat("(", maxDepth):        errUnbalanced,
 	} {
 		if _, _, err := runScript(t, statement); !errors.Is(err, want) {

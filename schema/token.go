@@ -85,8 +85,12 @@ func (l *lexer) readTokens(limited bool) ([]token, error) {
 		if long {
 			out = c.condense(out, t)
 		}
-		if out = append(out, t); limited && (len(out) > maxTokens || len(c.outer) > maxDepth) {
-			return nil, errTooComplex
+		switch out = append(out, t); {
+		case !limited:
+		case len(out) > maxTokens:
+			return nil, errTooManyTokens
+		case len(c.outer) > maxDepth:
+			return nil, errTooManyLevels
 		}
 	}
 	if limited && c.unclosed > maxNesting { // each would cause a search to the end of the statement

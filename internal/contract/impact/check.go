@@ -3,6 +3,7 @@ package impact
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -83,6 +84,8 @@ func (c *checker) checkStatement(s sqlfiles.Statement) (found []Finding) {
 
 func (c *checker) checkOutcome(s sqlfiles.Statement, out schema.Outcome, err error) (found []Finding) {
 	switch {
+	case errors.Is(err, schema.ErrTooComplex):
+		return []Finding{{Code: invalidStatement, Message: err.Error(), Fix: "split or simplify the statement"}}
 	case err != nil && c.skipped != "":
 		return []Finding{{
 			Code: invalidStatement, Message: fmt.Sprintf("%v; the cause may be DDL at %s that could not be checked", err, c.skipped),

@@ -107,6 +107,13 @@ func TestCheck_Finding(t *testing.T) {
 	}
 }
 
+func TestCheck_ExceededLimit(t *testing.T) {
+	got := check(t, tables, "", "DO "+strings.Repeat("(", 40_000))
+	if len(got) != 1 || !strings.Contains(got[0].Message, "nesting") || strings.Contains(got[0].Message, "tokens") || strings.Contains(got[0].Fix, "--after") {
+		t.Errorf("got %+v, want only the nesting limit, and no advice to pass --after", got)
+	}
+}
+
 func TestCheck_Statements(t *testing.T) {
 	runScenarios(t, []scenario{
 		{"", "ALTR TABLE t DROP n; CALL p('secret'); ALTER TABLE t DROP n", "1:invalid-statement 2:hidden-ddl 3:field-removed"},
