@@ -38,7 +38,7 @@ func (c storedConnector) parse(sealed []byte) (config.Config, error) {
 }
 
 func monitorConfig(cfg config.Config) *monitor.Config {
-	return &monitor.Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter}
+	return &monitor.Config{Name: cfg.Name, Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter}
 }
 
 // monitoredConnector implements [monitor.Connector] with the cluster's state.

@@ -138,6 +138,7 @@ func (p *Problem) markBlocking() { p.Blocking = true }
 
 // Config is the part of a connector's configuration that the checks need.
 type Config struct {
+	Name    string // the connector's name, for suggested commands
 	Source  source.Config
 	Streams bool // the connector reads the binlog
 	Filter  Filter
@@ -268,7 +269,11 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
 	}
 	c.addStandbys(m.connector.Failover().Standbys)
-	c.warnOfPurge(c.frontier, m.connector.ArchiveError())
+	name := "NAME"
+	if m.cfg != nil {
+		name = cmp.Or(m.cfg.Name, name)
+	}
+	c.warnOfPurge(name, c.frontier, m.connector.ArchiveError())
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)
 }
