@@ -152,23 +152,28 @@ func (a *offsetStore) Forget(ctx context.Context, v offsets.TableVersion) error 
 }
 
 // storeTables appends table definitions to the connector's schema history, in as many raft
-// commands as their size requires. For a definition that the cluster already has, it sends only
-// the hash.
+// commands as their size requires. The entries of a version share a command, so that a crash
+// cannot leave half of a rename. For a definition that the cluster already has, it sends only the hash.
 func (a *offsetStore) storeTables(ctx context.Context, tables []Table, stored func(offsets.Hash) bool) error {
 	c := offsets.PutTables{Connector: a.connector, Session: a.currentSession().session}
-	size := 0
-	for _, t := range tables {
+	var version []offsets.Table
+	size, versionSize := 0, 0
+	for i, t := range tables {
 		packed, err := a.compressor.compressTable(t, stored)
 		if err != nil {
 			return err
 		}
-		if size += packed.Size(); size > offsets.MaxEntry && len(c.Tables) > 0 {
+		version, versionSize = append(version, packed), versionSize+packed.Size()
+		if i+1 < len(tables) && tables[i+1].Version == t.Version {
+			continue
+		}
+		if size += versionSize; size > offsets.MaxEntry {
 			if err := a.putTables(ctx, c); err != nil {
 				return err
 			}
-			c.Tables, size = nil, packed.Size()
+			c.Tables, size = nil, versionSize
 		}
-		c.Tables = append(c.Tables, packed)
+		c.Tables, version, versionSize = append(c.Tables, version...), version[:0], 0
 	}
 	return a.putTables(ctx, c)
 }

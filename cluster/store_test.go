@@ -160,6 +160,18 @@ func TestStore_ManyTablesTakeManyEntries(t *testing.T) {
 	}
 }
 
+func TestStore_InterruptedPutLeavesWholeVersions(t *testing.T) {
+	s := owned(t, opened(t, single(t)))
+	const size = offsets.MaxEntry * 2 / 3
+	tables := []Table{{1, noise(1, size)}, {2, []byte("old name")}, {2, noise(2, size)}, {3, make([]byte, maxDefinition+1)}}
+	if err := s.PutTables(soon(t), tables); !errors.Is(err, offsets.ErrInvalid) {
+		t.Fatalf("got %v, want ErrInvalid for version 3", err)
+	}
+	if got := tablesOf(t, s, 3); len(got) != 1 {
+		t.Errorf("raft has %d entries, want only version 1", len(got))
+	}
+}
+
 // noise is content that does not compress.
 func noise(seed uint64, size int) []byte {
 	r := rand.New(rand.NewPCG(seed, 1))

@@ -90,16 +90,21 @@ func (r raftStore) PutTables(ctx context.Context, tables []*schema.Table) error 
 	return wrapUnavailable(putTables(ctx, r.store, tables))
 }
 
-// putTables encodes and stores table versions, one batch at a time.
+// putTables encodes and stores table versions, one batch at a time. A batch ends with a whole version.
 func putTables(ctx context.Context, store tableStore, tables []*schema.Table) error {
-	for batch := range slices.Chunk(tables, tableBatch) {
-		encoded, err := encodeTables(batch)
+	for len(tables) > 0 {
+		n := min(tableBatch, len(tables))
+		for n < len(tables) && tables[n].Version == tables[n-1].Version {
+			n++
+		}
+		encoded, err := encodeTables(tables[:n])
 		if err != nil {
 			return err
 		}
 		if err := store.PutTables(ctx, encoded); err != nil {
 			return err
 		}
+		tables = tables[n:]
 	}
 	return nil
 }
