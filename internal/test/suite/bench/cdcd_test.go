@@ -1,8 +1,11 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +19,17 @@ type cdcd struct {
 	binary      string            // by default built from this tree
 	environment []string
 	contract    bool // publish a contract instead of the change topic
+}
+
+// install returns the path of a copy of a binary. Linux maps more pages of a file that the linker has
+// just written, which would add up to 18 MB to the resident memory.
+func install(t *testing.T, binary string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "cdcd")
+	if out, err := exec.CommandContext(t.Context(), "cp", binary, path).CombinedOutput(); err != nil {
+		t.Fatalf("copy %s: %v: %s", binary, err, out)
+	}
+	return path
 }
 
 // ordersContract publishes every column of a table like orders.
@@ -57,7 +71,7 @@ func (c cdcd) newDaemon(t *testing.T, r *rig, j job) *daemon {
 		props["table.exclude.list"] = ".*"
 		props["cdcd.contracts"] = fmt.Sprintf(ordersContract, j.topic(), database, j.table, j.snapshot)
 	}
-	config := daemontest.Config{Binary: c.binary, Environment: c.environment, Pulsar: j.pulsar}
+	config := daemontest.Config{Binary: cmp.Or(c.binary, r.binary), Environment: c.environment, Pulsar: j.pulsar}
 	if j.pulsar == nil {
 		config.Kafka = strings.Join(r.brokerAddrs(j.network), ",")
 	} else {

@@ -125,9 +125,9 @@ func (r *rig) newContestant(t *testing.T, name string) contestant {
 		return cdcd{environment: []string{"GOMAXPROCS=1"}}
 	case before:
 		if *other != "" {
-			return cdcd{binary: *other}
+			return cdcd{binary: install(t, *other)}
 		}
-		return cdcd{binary: daemontest.Released(t, released.Last)}
+		return cdcd{binary: install(t, daemontest.Released(t, released.Last))}
 	case debezium:
 		return newConnect(t, r, nil)
 	case tuned:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/proxy"
 	"cdcd/internal/test/env/registrytest"
@@ -24,15 +25,20 @@ type rig struct {
 	serverProxy *proxy.Proxy
 	kafka       *cluster
 	registry    *registrytest.Registry
-	serverID    int // the last database.server.id assigned
-	names       int // the number of calls of newName
+	binary      string // a copy of cdcd, built from this tree
+	serverID    int    // the last database.server.id assigned
+	names       int    // the number of calls of newName
 }
 
 // newRig starts the servers. MySQL does not sync its logs, so that disk writes do not affect
 // the measurements.
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	r := &rig{serverID: 7000}
+	built, err := daemontest.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &rig{serverID: 7000, binary: install(t, built)}
 	version := mysqltest.MySQL97
 	if *mariadb {
 		version = mysqltest.MariaDB1011
@@ -44,7 +50,6 @@ func newRig(t *testing.T) *rig {
 	r.registry = registrytest.Start(t)
 	r.db = r.server.DB(t)
 	r.db.SetMaxIdleConns(generators)
-	var err error
 	if r.conn, err = r.db.Conn(t.Context()); err != nil {
 		t.Fatal(err)
 	}
