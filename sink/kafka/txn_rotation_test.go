@@ -2,41 +2,50 @@ package kafka
 
 import (
 	"context"
+	"math"
 	"os"
-	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/sink/format"
 )
 
-// TestTxnRotation commits until Kafka has no epoch left for our producer id and
-// gives a new one, as it does in the middle of a stream every few minutes: each
-// transaction is written by whom the commit before said, and all are there, once
-// and in order.
+// TestTxnRotation commits until the producer's epochs are exhausted and Kafka assigns a new producer
+// ID. On several brokers, the sink also adds the partitions itself.
 func TestTxnRotation(t *testing.T) {
 	if os.Getenv("CDCD_TEST_ALL") == "" {
 		t.Skip("takes minutes; runs only with CDCD_TEST_ALL=1 (make test-all)")
 	}
-	c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: 2})
-	x, _ := owned(t, c.Brokers(), &raft{}, quietly)
-	w := &rotation{txnProtocol: x.protocol, t: t}
-	x.protocol = w
-	topic := unique(t)
-	var took []time.Duration
-	began := time.Now()
-	for n := 0; w.left() > 0; n++ {
-		start := time.Now()
-		one(t, x, topic, n)
-		took = append(took, time.Since(start)) //nolint:forbidigo // only logged
+	for _, brokers := range []int{1, 3} {
+		t.Run("brokers="+strconv.Itoa(brokers), func(t *testing.T) {
+			c := kafkatest.Start(t, kafkatest.Config{Brokers: brokers, TransactionVersion: 2})
+			x := openTxn(t, c.Brokers(), quietly)
+			skipEpochs(t, x, math.MaxInt16-100)
+			takeover(t, x, &raft{})
+			w := &rotation{txnProtocol: x.protocol, t: t}
+			x.protocol = w
+			topic := unique(t)
+			for n := 0; w.left() > 0; n++ {
+				one(t, x, topic, n)
+			}
+			w.verify(c.Brokers(), topic.Name)
+		})
 	}
-	at := slices.IndexFunc(w.owners, func(p producer) bool { return p.id != w.owners[0].id })
-	total := time.Since(began) //nolint:forbidigo // only logged
-	t.Logf("%d transactions in %s; the one that rotated took %s, the one after %s, the median is %s",
-		len(took), total, took[at-1], took[at], middle(took))
-	w.verify(c.Brokers(), topic.Name)
+}
+
+// skipEpochs raises the epoch with InitProducerId, which is faster than commits.
+func skipEpochs(t *testing.T, x *Transactional, until int16) {
+	t.Helper()
+	for {
+		owner, err := x.acquireProducer(t.Context(), context.Context.Err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if owner.epoch >= until {
+			return
+		}
+	}
 }
 
 // one commits a transaction with one record, whose value is its number.
@@ -51,11 +60,6 @@ func one(t *testing.T, x *Transactional, topic *format.Topic, n int) {
 		t.Fatal(err)
 	}
 	mustFlush(t, x)
-}
-
-func middle(d []time.Duration) time.Duration {
-	d = slices.Sorted(slices.Values(d))
-	return d[len(d)/2]
 }
 
 // rotation is a level that notes who commits. Its fields are the committer's
