@@ -3,6 +3,7 @@ package connector
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -20,7 +21,7 @@ import (
 
 // tableReplacer is a sink that can delete entries from its copy of the schema history.
 type tableReplacer interface {
-	ReplaceTables(ctx context.Context, upTo schema.Version, tables []target.TableRecord) error
+	ReplaceTables(ctx context.Context, tables []target.TableRecord) error
 	PruneTables(ctx context.Context, upTo schema.Version, tables []target.TableRecord) error
 	HasQueuedTables() bool
 }
@@ -74,14 +75,13 @@ func (o *output) rewriteSinkTables(ctx context.Context, history []*schema.Table,
 		if err != nil {
 			return err
 		}
-		return o.replacer.ReplaceTables(ctx, math.MaxInt64, records)
+		return o.replacer.ReplaceTables(ctx, records)
 	}
 	if o.sinkVersion > v { // raft may have been restored from before the upgrade
 		// A damaged topic must not block the reset that repairs it.
-		if tables, err := o.readSinkTables(ctx); err == nil {
-			if err := o.checkPrunedLevel(tables); err != nil {
-				return err
-			}
+		tables, err := o.readSinkTables(ctx)
+		if err = cmp.Or(err, o.checkPrunedLevel(tables)); err != nil && !errors.Is(err, target.ErrDamagedTable) {
+			return err
 		}
 	}
 	return putSinkTables(o.sink, history)
@@ -103,7 +103,7 @@ func (s *session) loadStartHistory(ctx context.Context) ([]*schema.Table, error)
 		}
 	}
 	if rebuilds || slices.ContainsFunc(history, func(t *schema.Table) bool { return t.Version > v }) {
-		history, err = s.out.loadHistory(ctx, v)
+		history, err = s.out.loadHistory(ctx, s.plan.History)
 	}
 	s.out.pruned = prune.Floor(history) > 0
 	return history, err
@@ -114,34 +114,32 @@ func (s *session) loadStartHistory(ctx context.Context) ([]*schema.Table, error)
 func (o *output) rebuildHistory(ctx context.Context, p *plan.Plan, prunedInRaft bool) error {
 	tables, err := o.readSinkTables(ctx)
 	if err != nil {
-		return fmt.Errorf("read the schema history from the state topic: %w", err)
+		return err
 	}
-	after := p.InRaft
-	if prunedInRaft || prune.Floor(tables) > after {
-		if err := o.checkReplacement(tables, p); err != nil {
-			return err
-		}
-		if _, err := o.loadHistory(ctx, 0); err != nil { // deletes all entries
-			return err
-		}
-		after = 0
+	if prunedInRaft || prune.Floor(tables) > p.InRaft {
+		return o.replaceHistory(ctx, p, tables)
 	}
-	if tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return t.Version <= after }); len(tables) == 0 {
-		return nil
-	}
-	return o.store.PutTables(ctx, tables)
+	return o.store.PutTables(ctx, slices.DeleteFunc(tables, func(t *schema.Table) bool { return t.Version <= p.InRaft }))
 }
 
-// checkReplacement returns an error if the state topic's history must not replace raft's.
-func (o *output) checkReplacement(tables []*schema.Table, p *plan.Plan) error {
-	resumes := p.Action == plan.Resume || p.Action == plan.ResumeSnapshot
+// replaceHistory replaces raft's history with the state topic's, if that can serve the plan. For a plan
+// that loads the definitions, it raises p.History to the topic's floor, which a mirror's state may precede.
+func (o *output) replaceHistory(ctx context.Context, p *plan.Plan, tables []*schema.Table) error {
 	if err := o.checkPrunedLevel(tables); err != nil {
 		return err
 	}
-	if resumes && schema.New().Restore(tables, p.History) != nil {
-		return fmt.Errorf(`version %d of the schema history was pruned, and the state topic cannot restore it; reset the offsets to "now", and start the connector`, p.History)
+	needed, fix := p.History, `reset the offsets to "now"`
+	if p.Action != plan.Resume && p.Action != plan.ResumeSnapshot {
+		needed, fix = prune.Floor(tables), "delete the state topic, "+fix
 	}
-	return nil
+	if schema.New().Restore(tables, needed) != nil {
+		return fmt.Errorf("version %d of the schema history was pruned, and the state topic cannot restore it; %s, and start the connector", needed, fix)
+	}
+	p.History = max(p.History, needed)
+	if _, err := o.loadHistory(ctx, 0); err != nil { // deletes all entries
+		return err
+	}
+	return o.store.PutTables(ctx, tables)
 }
 
 // checkPrunedLevel rejects a pruned state topic below level 4, because release 0.3 ignores the floor.
@@ -162,7 +160,12 @@ func (o *output) readSinkTables(ctx context.Context) ([]*schema.Table, error) {
 	slices.SortStableFunc(records, func(a, b target.TableRecord) int { return cmp.Compare(a.Version, b.Version) })
 	tables := make([]*schema.Table, len(records))
 	for i := 0; err == nil && i < len(records); i++ {
-		tables[i], err = DecodeTable(records[i].Version, records[i].Data)
+		if tables[i], err = DecodeTable(records[i].Version, records[i].Data); err != nil {
+			err = fmt.Errorf("%w: %w", target.ErrDamagedTable, err)
+		}
 	}
-	return tables, err
+	if err != nil {
+		return nil, fmt.Errorf("read the schema history from the state topic: %w", err)
+	}
+	return tables, nil
 }

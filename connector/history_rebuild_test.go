@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cdcd/connector/internal/plan"
+	"cdcd/internal/prune"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -24,6 +25,8 @@ func (s historySink) Tables(context.Context) ([]target.TableRecord, error) {
 	records, err := encodeRecords(s.tables)
 	return records, errors.Join(err, s.err)
 }
+
+func (historySink) PutTables([]target.TableRecord) {}
 
 func TestLoadStartHistory_KeepsRaftIfTopicIsUnusable(t *testing.T) {
 	history := []*schema.Table{{Version: 1, Pruned: 300}, {Version: 300}}
@@ -63,5 +66,32 @@ func TestRewriteSinkTables_PrunedTopicWaitsForFinalize(t *testing.T) {
 	out := &output{store: &restoredStore{Memory: &Memory{}, level: offsets.Level3}, sink: sink, sinkVersion: 300}
 	if err := out.rewriteSinkTables(t.Context(), []*schema.Table{{Version: 5}}, 5); !errors.Is(err, offsets.ErrLevel) {
 		t.Errorf("got %v, want ErrLevel", err)
+	}
+}
+
+func TestRewriteSinkTables_StopsAtReadError(t *testing.T) {
+	out := &output{store: &restoredStore{Memory: &Memory{}, level: offsets.Level3}, sink: historySink{err: io.EOF}, sinkVersion: 300}
+	if err := out.rewriteSinkTables(t.Context(), nil, 5); !errors.Is(err, io.EOF) {
+		t.Errorf("got %v, want the read error", err)
+	}
+	out.sink = historySink{err: target.ErrDamagedTable}
+	if err := out.rewriteSinkTables(t.Context(), nil, 5); err != nil {
+		t.Errorf("a damaged topic blocks its repair: %v", err)
+	}
+}
+
+func TestLoadStartHistory_LoadContinuesAfterTopicFloor(t *testing.T) {
+	store := &Memory{tables: []*schema.Table{{Version: 5}}}
+	load := func(topic ...*schema.Table) ([]*schema.Table, error) {
+		s := session{plan: plan.Plan{Action: plan.ReloadTables, History: 200, InRaft: 5}, out: &output{store: store, sink: historySink{tables: topic}}}
+		return s.loadStartHistory(t.Context())
+	}
+	marker := &schema.Table{Version: 1, Pruned: 300}
+	if _, err := load(marker); err == nil || prune.Floor(store.tables) != 0 {
+		t.Errorf("a topic without its floor: got %v, and raft has %v", err, store.tables)
+	}
+	history, err := load(marker, &schema.Table{Version: 300})
+	if err = errors.Join(err, schema.New().Restore(history, 300)); err != nil {
+		t.Error(err)
 	}
 }

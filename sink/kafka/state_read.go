@@ -13,14 +13,16 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/retry"
 	"cdcd/sink/target"
 )
 
 const (
 	// readStep is the number of offsets in the first step of the backward search for the last
 	// state record.
-	readStep  = 64
-	readBytes = 8 << 20
+	readStep     = 64
+	readBytes    = 8 << 20
+	minReadBytes = 64 << 10
 )
 
 // Isolation levels and special timestamps of ListOffsets and Fetch.
@@ -100,7 +102,9 @@ func (l *partitionReader) readTables(ctx context.Context) ([]target.TableRecord,
 	keys := slices.SortedFunc(maps.Keys(live), func(a, b string) int { return cmp.Compare(live[a].offset, live[b].offset) })
 	all := make([]target.TableRecord, len(keys))
 	for i := 0; err == nil && i < len(keys); i++ {
-		all[i], err = parseTable(keys[i], live[keys[i]].value)
+		if all[i], err = parseTable(keys[i], live[keys[i]].value); err != nil {
+			err = fmt.Errorf("%w: %w", target.ErrDamagedTable, err)
+		}
 	}
 	return all, err
 }
@@ -156,7 +160,7 @@ func (c *client) listOffsets(ctx context.Context, leader int32, topic string, pa
 // read calls f for each committed record in the offset range [from, to).
 func (l *partitionReader) read(ctx context.Context, from, to int64, f func(record) error) error {
 	for emptyFetches := 0; from < to; {
-		part, err := l.fetch(ctx, from, stateWait, committed)
+		part, err := l.fetchWithinQuota(ctx, from)
 		if err != nil {
 			return err
 		}
@@ -171,6 +175,21 @@ func (l *partitionReader) read(ctx context.Context, from, to int64, f func(recor
 		}
 	}
 	return nil
+}
+
+// errEmptyFetch reports a Fetch response without the requested partition.
+var errEmptyFetch = fmt.Errorf("the broker returned an empty response, as it does if the client exceeds its quota: %w", kafkago.NetworkException)
+
+// fetchWithinQuota repeats a throttled fetch with smaller sizes. An error would restart the whole read,
+// which would never finish if the topic exceeds one window of the quota.
+func (l *partitionReader) fetchWithinQuota(ctx context.Context, from int64) (*kmsg.FetchResponseTopicPartition, error) {
+	for began := time.Now(); ; {
+		part, err := l.fetch(ctx, from, stateWait, committed) // waits for the throttle time
+		if !errors.Is(err, errEmptyFetch) || time.Since(began) > 2*quotaWindow || retry.Sleep(ctx, stateWait) != nil {
+			return part, err
+		}
+		l.maxBytes = max(cmp.Or(l.maxBytes, readBytes)/2, minReadBytes)
+	}
 }
 
 // stateWait is the maximum wait time for Fetch requests on the state topic.
@@ -200,7 +219,7 @@ func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Durat
 		return nil, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, fmt.Errorf("the broker returned an empty response, as it does if the client exceeds its quota: %w", kafkago.NetworkException)
+		return nil, errEmptyFetch
 	}
 	part := &resp.Topics[0].Partitions[0]
 	return part, annotateMissingACL(codeError(part.ErrorCode), "Read", l.topic)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,41 +17,56 @@ import (
 // tablePrefix begins the key of a table definition in the state topic.
 const tablePrefix = "table/"
 
-// maxTombstones limits the tombstones of PruneTables in one transaction, which must fit into a quota.
-const maxTombstones = 2000
+// These limit the records of PruneTables in one transaction, which must fit into a quota.
+const (
+	maxDeferred      = 2000
+	maxDeferredBytes = 256 << 10
+)
 
-// ReplaceTables makes the next commit replace the committed table definitions up to a version. It reads
-// the state topic, and writes only the differences. It may run concurrently with commits.
-func (t *Transactional) ReplaceTables(ctx context.Context, upTo event.TableVersion, tables []target.TableRecord) error {
-	missing, tombstones, err := t.diffTables(ctx, upTo, tables)
-	t.PutTables(append(missing, tombstones...))
+// ReplaceTables makes the next commit replace the committed table definitions. It reads the state
+// topic, and writes only the differences.
+func (t *Transactional) ReplaceTables(ctx context.Context, tables []target.TableRecord) error {
+	changes, err := t.diffTables(ctx, math.MaxInt64, tables)
+	t.PutTables(changes)
 	return err
 }
 
-// PruneTables is like ReplaceTables, but spreads the tombstones over several commits. The topic must be
-// valid without them, and the session must not reuse their versions.
+// PruneTables replaces the definitions up to a version, over several commits. The topic must be valid
+// without the change, and the session must not reuse those versions. It may run concurrently with commits.
 func (t *Transactional) PruneTables(ctx context.Context, upTo event.TableVersion, tables []target.TableRecord) error {
-	missing, tombstones, err := t.diffTables(ctx, upTo, tables)
+	changes, err := t.diffTables(ctx, upTo, tables)
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	t.batcher.tables, t.batcher.tombstones = append(t.batcher.tables, missing...), tombstones
+	t.batcher.deferred = changes
 	return err
+}
+
+// takeTables removes and returns the definitions and tombstones for the next commit.
+func (g *txnBatcher) takeTables() []target.TableRecord {
+	n := 0
+	for size := 0; n < min(len(g.deferred), maxDeferred) && size < maxDeferredBytes; n++ {
+		size += len(g.deferred[n].Data)
+	}
+	next := slices.Concat(g.tables, g.deferred[:n])
+	g.tables, g.deferred = nil, append([]target.TableRecord(nil), g.deferred[n:]...) // frees the written ones
+	return next
 }
 
 // HasQueuedTables reports whether definitions or tombstones need another commit.
 func (t *Transactional) HasQueuedTables() bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	return len(t.batcher.tables)+len(t.batcher.tombstones) > 0
+	return len(t.batcher.tables)+len(t.batcher.deferred) > 0
 }
 
 // diffTables returns the missing definitions, newest first, and the tombstones, oldest first. A mirror
 // that has only a prefix of them therefore has no table without the entry that drops it.
-func (t *Transactional) diffTables(ctx context.Context, upTo event.TableVersion, tables []target.TableRecord) (missing, tombstones []target.TableRecord, _ error) {
+func (t *Transactional) diffTables(ctx context.Context, upTo event.TableVersion, tables []target.TableRecord) ([]target.TableRecord, error) {
 	obsolete, err := t.listTableKeys(ctx, upTo)
 	if err != nil {
-		return nil, nil, &ResolveError{Op: "read state", Err: err}
+		return nil, &ResolveError{Op: "read state", Err: err}
 	}
+	var missing, tombstones []target.TableRecord
 	for _, table := range tables {
 		key := tableKey(table)
 		if intact := obsolete[key]; !intact {
@@ -65,7 +81,7 @@ func (t *Transactional) diffTables(ctx context.Context, upTo event.TableVersion,
 	}
 	slices.SortStableFunc(missing, func(a, b target.TableRecord) int { return cmp.Compare(b.Version, a.Version) })
 	slices.SortStableFunc(tombstones, func(a, b target.TableRecord) int { return cmp.Compare(a.Version, b.Version) })
-	return missing, tombstones, nil
+	return append(missing, tombstones...), nil
 }
 
 // listTableKeys returns the keys of the definitions up to a version, and whether each is intact.

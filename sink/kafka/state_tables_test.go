@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"cdcd/event"
 	"cdcd/sink/target"
 )
@@ -31,7 +33,7 @@ func TestReplaceTables_IgnoresUncommittedRecords(t *testing.T) {
 	brokers, r := fakeCluster(t).ListenAddrs(), &raft{}
 	x, _ := owned(t, brokers, r, nil)
 	replace := func() {
-		if err := x.ReplaceTables(t.Context(), 4, tableRecords(2, 3, 4)); err != nil {
+		if err := x.ReplaceTables(t.Context(), tableRecords(2, 3, 4, 5)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -61,7 +63,7 @@ func TestReplaceTables_IgnoresUncommittedRecords(t *testing.T) {
 
 func TestPruneTables_DeletesOldestFirstInBoundedCommits(t *testing.T) {
 	x, _ := owned(t, fakeCluster(t).ListenAddrs(), &raft{}, nil)
-	const last = maxTombstones + 2
+	const last = maxDeferred + 2
 	for v := range event.TableVersion(last) {
 		x.PutTables(tableRecords(v + 1))
 	}
@@ -75,4 +77,37 @@ func TestPruneTables_DeletesOldestFirstInBoundedCommits(t *testing.T) {
 			t.Errorf("commit %d: HasQueuedTables is %t", i, x.HasQueuedTables())
 		}
 	}
+}
+
+func TestPruneTables_AddsNewestFirstInBoundedCommits(t *testing.T) {
+	x, _ := owned(t, fakeCluster(t).ListenAddrs(), &raft{}, nil)
+	x.PutTables(tableRecords(1, 4))
+	mustTransact(t, x, shop, 0, 1)
+	missing := tableRecords(2, 3)
+	missing[1].Data = make([]byte, maxDeferredBytes)
+	if err := x.PruneTables(t.Context(), 3, missing); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range [][]event.TableVersion{{1, 4, 3}, {4, 3, 2}} {
+		mustTransact(t, x, shop, i+1, i+2)
+		expectVersions(t, x, want...)
+	}
+}
+
+func TestPruneTables_ContinuesAfterThrottledFetch(t *testing.T) {
+	cluster := fakeCluster(t)
+	x, _ := owned(t, cluster.ListenAddrs(), &raft{}, nil)
+	x.PutTables(tableRecords(1, 2))
+	mustTransact(t, x, shop, 0, 1)
+	cluster.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		resp := req.ResponseKind().(*kmsg.FetchResponse)
+		resp.ThrottleMillis = 10
+		return resp, nil, req.(*kmsg.FetchRequest).MaxBytes >= 1<<20
+	})
+	if err := x.PruneTables(t.Context(), 2, tableRecords(2)); err != nil {
+		t.Fatal(err)
+	}
+	mustTransact(t, x, shop, 1, 2)
+	expectVersions(t, x, 2)
 }

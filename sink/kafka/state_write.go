@@ -20,15 +20,13 @@ func (g *txnBatcher) writeState(in *interval) {
 			b = g.stateBatch()
 		}
 	}
-	n := min(len(g.tombstones), maxTombstones)
-	for _, t := range append(g.tables, g.tombstones[:n]...) {
+	for _, t := range g.takeTables() {
 		if t.Tombstone != "" {
 			add([]byte(t.Tombstone), nil)
 		} else {
 			add([]byte(tableKey(t)), compressTable(t))
 		}
 	}
-	g.tables, g.tombstones = nil, append([]target.TableRecord(nil), g.tombstones[n:]...) // frees the written ones
 	g.writeMarks(add)
 	g.k.watch.writeManifest(in, add)
 	key, value := g.encode(*in.state)

@@ -94,7 +94,7 @@ type Transactional struct {
 	batcher     *txnBatcher
 	cfg         TxnConfig
 	protocol    txnProtocol
-	markerWait  markerWait     // accessed only by the Transactional.run goroutine
+	markerWait  markerWait     // other goroutines than Transactional.run use only its atomic fields
 	addTimes    roundTripMeter // the durations of AddPartitionsToTxn
 	coordinator coordinatorCache
 	id          string

@@ -30,7 +30,7 @@ type txnBatcher struct {
 	tables []target.TableRecord
 	n      uint64 // sequence number of the last fully assembled Kafka transaction
 
-	tombstones []target.TableRecord // see PruneTables
+	deferred []target.TableRecord // see PruneTables
 
 	markPages map[int][]byte // the pages that the next state record follows
 	markStamp string
@@ -155,7 +155,7 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 		return 0
 	case in.bytes > l.tail && g.more:
 		return max(g.since.Add(g.limits.age).Sub(now), g.nextStart.Sub(now))
-	case in.bytes > l.tail, len(g.tables) > 0, len(g.tombstones) > 0, g.markPages != nil:
+	case in.bytes > l.tail, len(g.tables) > 0, len(g.deferred) > 0, g.markPages != nil:
 		return g.nextStart.Sub(now)
 	}
 	return g.committed.Add(g.limits.quiet).Sub(now)

@@ -41,6 +41,8 @@ type TopicError interface {
 var (
 	// ErrNotOwner means that this node could not confirm that the connector is assigned to it.
 	ErrNotOwner = Retryable("owner", errors.New("cannot confirm that the connector is assigned to this node"))
+	// ErrDamagedTable means that [Transactional.Tables] has found an entry that it cannot decode.
+	ErrDamagedTable = Permanent(errors.New("damaged table definition"))
 	// ErrMax means that a sink has written the requested number of records. The connector stops
 	// without failing.
 	ErrMax = errors.New("sink: printed the requested number of records")
