@@ -46,7 +46,11 @@ func (y *year) compareMedians() {
 	for _, cost := range slices.Sorted(maps.Keys(y.series)) {
 		values := y.series[cost]
 		y.t.Logf("%-28s %.2f", cost, values)
-		if spring, end := median(values[2:5]), median(values[9:]); cost != startTime && end > 1.2*spring {
+		spring, end := median(values[2:5]), median(values[9:])
+		if cost == archiveSize {
+			spring, end = slices.Max(values[:5]), slices.Min(values[9:])
+		}
+		if cost != startTime && end > 1.2*spring {
 			y.t.Errorf("%s grew from %.2f to %.2f", cost, spring, end)
 		}
 	}
@@ -106,6 +110,10 @@ func (y *year) failOver() {
 	y.moveTo(y.Nodes[0])
 }
 
+// archiveSize varies with the time since the last deletion. Without retention, it would double from the
+// fifth month to the tenth.
+const archiveSize = "archive, KB"
+
 // startTime is only printed. The allocations of a start measure its work on a busy machine too.
 const startTime = "start of the connector, s"
 
@@ -114,7 +122,7 @@ func (y *year) restartAndMeasure() {
 	y.record("heap goal, MB", y.metric(n.Daemon, heapGoal)/megabyte)
 	y.record("goroutines", y.metric(n.Daemon, "go_goroutines"))
 	y.record("data directory, MB", measureDirectory(filepath.Join(n.Dir, "data")))
-	y.record("archive, MB", measureDirectory(y.archive))
+	y.record(archiveSize, 1000*measureDirectory(y.archive))
 	y.record("state topic, MB", float64(y.measureState())/megabyte)
 
 	countStarts := func() int { return strings.Count(n.Log.String(), "streaming") }
