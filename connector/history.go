@@ -78,7 +78,7 @@ func (o *output) rewriteSinkTables(ctx context.Context, history []*schema.Table,
 		return o.replacer.ReplaceTables(ctx, records)
 	}
 	if o.sinkVersion > v { // raft may have been restored from before the upgrade
-		// A damaged topic must not block the reset that repairs it.
+		// A damaged entry must not block the reset that repairs it.
 		tables, err := o.readSinkTables(ctx)
 		if err = cmp.Or(err, o.checkPrunedLevel(tables)); err != nil && !errors.Is(err, target.ErrDamagedTable) {
 			return err

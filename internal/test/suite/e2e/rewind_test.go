@@ -240,6 +240,7 @@ func TestRewind_XA(t *testing.T) {
 		prepare(3)
 		r.server.Exec(t, "FLUSH LOGS")
 		r.commitAt(10, "INSERT INTO r.t VALUES (4, 0)")
+		file, offset := r.binlogEnd()
 		r.commitAt(20, "XA COMMIT 'x1'")
 		r.commitAt(30, "XA START 'y'", "INSERT INTO r.t VALUES (5, 0)", "XA END 'y'", "XA COMMIT 'y' ONE PHASE")
 		r.commitAt(40, "XA ROLLBACK 'x2'")
@@ -255,6 +256,10 @@ func TestRewind_XA(t *testing.T) {
 		r.patchTime(30, "successfully")
 		r.resume()
 		r.expect(first[2:3])
+
+		r.patch(fmt.Sprintf(`{"file": %q, "pos": %s}`, file, offset), "successfully", "will omit XA branches")
+		r.resume()
+		r.Logs("prepared before reading began")
 	})
 }
 
