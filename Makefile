@@ -132,10 +132,10 @@ fmt: ## format the Go and Python files
 
 # Extra flags for the benchmark test; see internal/test/suite/bench.
 BENCH ?=
-contest = cd internal/test/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=2h -args $1 $(BENCH)
+contest = cd internal/test/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=4h -args $1 $(BENCH)
 
-bench: fetch ## benchmark cdcd against Debezium and a baseline program, in an hour (BENCH=-scale=0.01 for a trial)
-	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Network|Steady|Start|Idle|Archive|Replicated|count=500')
+bench: fetch ## benchmark cdcd against Debezium and a baseline program, in two hours (BENCH=-scale=0.01 for a trial)
+	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Verify|Network|Steady|Start|Idle|Archive|Replicated|count=500')
 
 bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes
 	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \
