@@ -73,6 +73,7 @@ type Manager struct {
 
 	mu     sync.Mutex // guards the fields below
 	slots  map[string]*slot
+	pacer  startPacer
 	closed bool
 	wg     sync.WaitGroup
 }
@@ -108,6 +109,7 @@ func (m *Manager) Assign(jobs []Job, granted bool) {
 	cause := errReplaced
 	if !granted {
 		jobs, cause = nil, ErrRevoked
+		m.pacer.recordRevocation(time.Now())
 	}
 	wanted := map[string]Job{}
 	for _, j := range jobs {
@@ -177,8 +179,10 @@ func (m *Manager) startLocked(j Job) {
 		s.done = true
 		return
 	}
+	delay := m.pacer.reserve(time.Now())
 	m.wg.Go(func() {
 		if !deferred || m.retryBuild(ctx, s, later) {
+			_ = retry.Sleep(ctx, delay) // Run reports a cancellation
 			s.connector.serverIDs = &m.serverIDs
 			_ = s.connector.Run(ctx) // Run logs the error and records it in the status
 			m.serverIDs.release(s.connector.Name())
