@@ -10,18 +10,18 @@ func TestStartPacer(t *testing.T) {
 	now := time.Now()
 	expect := func(name string, interval time.Duration) {
 		t.Helper()
-		for n := range time.Duration(200) {
-			if got, want := p.reserve(now), max(n+1-unpacedStarts, 0)*interval; got != want {
+		for n := range 200 {
+			if got, want := p.reserve(now), time.Duration(max(n+1-unpacedStarts, 0))*interval; got != want {
 				t.Fatalf("%s: start %d waits %s, want %s", name, n, got, want)
 			}
 		}
 	}
 	expect("first start", 0)
-	for _, millis := range []time.Duration{0, 50, 100, 200, 200} {
+	for _, millis := range []int{0, 50, 100, 200, 200} {
 		now = now.Add(time.Second)
 		p.recordRevocation(now)
 		p.recordRevocation(now) // the same lapse
-		expect("repeated revocations", millis*time.Millisecond)
+		expect("repeated revocations", time.Duration(millis)*time.Millisecond)
 	}
 	now = now.Add(revocationMemory)
 	expect("recovered node", 0)
