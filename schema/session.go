@@ -21,6 +21,7 @@ type Session struct {
 	variables                 map[string]string // known values, by lower-case name; a user variable starts with @
 	temporary                 map[ID]bool
 	texts                     texts
+	loading                   bool // the statement is from a dump
 }
 
 // catalog holds the objects other than tables. The sessions of a tracker share it.
@@ -143,7 +144,8 @@ func (s *Session) Load(statement string) error {
 	case classify(first) == createTable:
 		s.databases[s.tracker.normalizeID(subjectOf(first, s.database)).Database] = true
 	}
-	s.variables[foreignKeysVariable] = "0"
+	s.variables[foreignKeysVariable], s.loading = "0", true
+	defer func() { s.loading = false }()
 	out, err := s.Run(statement)
 	if out.Hidden == sourceCommand {
 		return errors.New("SOURCE is not supported in a schema dump; concatenate the files")

@@ -52,7 +52,8 @@ func (s *Session) defineProgram(d DDL, statement []token) error {
 			return errRunOn
 		}
 	}
-	if on := indexKeywords(tokens, "ON"); object.is("TRIGGER") && on >= 0 {
+	// An ANSI dump puts the table's name in double quotes, even if the trigger's sql_mode lacks ANSI_QUOTES.
+	if on := indexKeywords(tokens, "ON"); object.is("TRIGGER") && on >= 0 && !s.loading {
 		return s.checkTable(tableID(tokens[on+1:], s.database))
 	}
 	return nil

@@ -59,9 +59,8 @@ func (p *parser) parseArchive(w Worker) *archive.Config {
 	return a
 }
 
-// parseArchiveKeys reads keys that commas or white space separate, so a file may have one per line.
 func (p *parser) parseArchiveKeys(name string) []string {
-	keys := strings.Fields(strings.ReplaceAll(p.v.Secret(name).Reveal(), ",", " "))
+	keys := archive.SplitKeys(p.v.Secret(name).Reveal())
 	for i, key := range keys {
 		if _, err := archive.KeyID(key); err != nil {
 			p.fail(name, "key %d %v", i+1, err)
@@ -70,6 +69,8 @@ func (p *parser) parseArchiveKeys(name string) []string {
 	}
 	if len(keys) == 0 && p.v.Reference(name) != "" {
 		p.fail(name, "the reference contains no key")
+	} else if len(keys) == 0 && strings.Contains(p.v.Secret(name).Reveal(), "#") {
+		p.fail(name, "contains only a comment")
 	}
 	return keys
 }

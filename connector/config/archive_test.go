@@ -22,6 +22,7 @@ func archiveProps(settings string) map[string]string {
 
 func TestArchive_ClusterValidation(t *testing.T) {
 	t.Setenv("BLANK", " ,")
+	t.Setenv("COMMENTED", "# current, since May\r\n"+archiveKey+" # new\n#old")
 	w := Worker{Cluster: "prod", DataDir: "/data", HasPeers: true}
 	const valid = "store.url=file:///data2 keys=KEY "
 	for settings, want := range map[string]string{
@@ -32,6 +33,8 @@ func TestArchive_ClusterValidation(t *testing.T) {
 		valid + "store.url=file:///data/a": "inside node.data",
 		valid + "keys=KEY,KEYx":            "key 2 must be 32 random bytes",
 		valid + "keys=${env:BLANK}":        "contains no key",
+		valid + "keys=${env:COMMENTED}":    "[] <nil>",
+		valid + "keys=#KEY":                "only a comment",
 		valid + "key=KEY":                  "wrong store, key or retention",
 		valid + "server.id=1":              "must differ",
 		valid + "retention.bytes=0":        "must be -1, or at least",

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"cdcd/textfile"
@@ -33,6 +34,13 @@ func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 func KeyID(text string) (string, error) {
 	k, err := parseKey(text)
 	return k.id.String(), err
+}
+
+var keyComment = regexp.MustCompile(`#[^\r\n]*`)
+
+// SplitKeys returns the keys in text, which commas or white space separate. A # starts a comment.
+func SplitKeys(text string) []string {
+	return strings.Fields(strings.ReplaceAll(keyComment.ReplaceAllString(text, ""), ",", " "))
 }
 
 func parseKey(text string) (key, error) {
@@ -61,7 +69,7 @@ func (c Config) loadKeys() ([]key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cdcd.archive.keys is not set, or the generated key is unreadable: %w", err)
 	}
-	generated, err := parseKey(string(text))
+	generated, err := parseKey(keyComment.ReplaceAllString(string(text), ""))
 	if err != nil {
 		return nil, fmt.Errorf("the archive key file %s is damaged; restore it from a backup", c.KeyFile)
 	}

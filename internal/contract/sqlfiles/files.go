@@ -32,6 +32,7 @@ type file struct {
 	description string // orders repeatable migrations and callbacks
 	numbered    bool   // the name starts with the version, so the tool is not Flyway
 	sections    bool   // annotations may divide the file into up and down sections
+	directory   string // the name of a Prisma migration
 	program     bool   // the file is not SQL
 	data        bool   // the file is XML, YAML or JSON, which implies program
 }
@@ -63,6 +64,7 @@ func classify(path string, named bool) file {
 	f.program = f.data || slices.Contains(programExtensions, extension)
 	prefix, description, _ := strings.Cut(stem, "__")
 	f.description = strings.ReplaceAll(description, "_", " ")
+	parent := filepath.Base(filepath.Dir(path))
 	switch flyway := flywayName.FindStringSubmatch(stem); {
 	case strings.HasSuffix(f.name, "_test.go"), drizzleSnapshot.MatchString(f.name), slices.Contains(companionExtensions, extension):
 		f.role = unused
@@ -72,6 +74,11 @@ func classify(path string, named bool) file {
 		if f.sections = true; !named {
 			f.role = unused
 		}
+	case strings.EqualFold(f.name, "down.sql") && hasPrismaSibling(path):
+		f.role = unused
+	case strings.EqualFold(f.name, prismaFile) && numberedName.MatchString(parent):
+		f.role, f.version = versioned, parseVersion(numberedName.FindString(parent))
+		f.numbered, f.sections, f.directory = true, true, parent
 	case flyway != nil:
 		f.role = map[string]role{"V": versioned, "B": baseline, "U": unused}[strings.ToUpper(flyway[1])]
 		f.version = parseVersion(flyway[2])
@@ -88,6 +95,14 @@ func classify(path string, named bool) file {
 		f.sections = true
 	}
 	return f
+}
+
+// prismaFile is the name of each of Prisma's migrations. Their directories have the versions.
+const prismaFile = "migration.sql"
+
+func hasPrismaSibling(path string) bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(path), prismaFile))
+	return err == nil
 }
 
 // lister collects migration files.

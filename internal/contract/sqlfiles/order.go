@@ -32,11 +32,22 @@ func (v version) compare(other version) int {
 // orderFiles returns the files that build the schema of version after, and those that run
 // next. Files without versions keep their order.
 func orderFiles(files []file, after string) (applied, pending []file, err error) {
+	if after == "" && slices.ContainsFunc(files, func(f file) bool { return f.role == unversioned }) {
+		for i, f := range files {
+			if f.directory != "" { // Prisma does not require numbers
+				files[i].role = unversioned
+			}
+		}
+	}
+	return orderVersions(files, after)
+}
+
+func orderVersions(files []file, after string) (applied, pending []file, err error) {
 	slices.SortStableFunc(files, func(a, b file) int {
 		if a.role != b.role || a.role == unversioned {
 			return cmp.Compare(a.role, b.role)
 		}
-		return cmp.Or(a.version.compare(b.version), cmp.Compare(a.description, b.description))
+		return cmp.Or(cmp.Compare(a.directory, b.directory), a.version.compare(b.version), cmp.Compare(a.description, b.description))
 	})
 	byRole := map[role][]file{}
 	for _, f := range files {
@@ -44,7 +55,7 @@ func orderFiles(files []file, after string) (applied, pending []file, err error)
 	}
 	pending = byRole[versioned]
 	for i := 1; i < len(pending); i++ {
-		if pending[i-1].version.compare(pending[i].version) == 0 {
+		if pending[i-1].version.compare(pending[i].version) == 0 && pending[i].directory == "" {
 			return nil, nil, fmt.Errorf("%s and %s have the same version; rename one, or exclude it with --ignore", pending[i-1].path, pending[i].path)
 		}
 	}
@@ -78,8 +89,11 @@ func isDbmate(f file) bool {
 // migrations that it covers. The version must exist or precede all migrations, because a
 // mistyped one could exclude every migration from the check.
 func cutAfter(files, baselines []file, after string) (applied, pending []file, err error) {
+	if n := 1 + slices.IndexFunc(files, func(f file) bool { return f.directory == after }); n > 0 {
+		return files[:n], files[n:], nil
+	}
 	if !versionSyntax.MatchString(after) {
-		return nil, nil, fmt.Errorf("--after %q: must be a version, such as 42 or 1.10", after)
+		return nil, nil, fmt.Errorf("--after %q: must be a version, such as 42 or 1.10, or the name of a Prisma migration", after)
 	}
 	last := parseVersion(after)
 	for _, b := range slices.Backward(baselines) {

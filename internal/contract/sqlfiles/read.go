@@ -62,21 +62,6 @@ func (o Options) Read(paths ...string) (applied, pending []Statement, err error)
 	return applied, pending, err
 }
 
-// ReadDump returns the statements of a schema dump. Its name, annotations and placeholders have
-// no special meaning.
-func ReadDump(path string, stdin io.Reader) ([]Statement, error) {
-	r := reader{Options: Options{Stdin: stdin}}
-	s, err := r.open(path)
-	if err != nil {
-		return nil, err
-	}
-	err = s.splitUntil(len(s.text), false)
-	if err == nil && len(s.statements) == 0 {
-		err = fmt.Errorf("%s: the dump contains no statements", s.file)
-	}
-	return s.statements, err
-}
-
 // reader applies the limits to a series of files.
 type reader struct {
 	Options

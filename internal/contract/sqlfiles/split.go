@@ -13,6 +13,7 @@ type splitter struct {
 	offset     int
 	limit      int                     // the maximum number of statements
 	expand     func(sql string) string // replaces placeholders; nil if they have no meaning
+	dump       bool                    // the text may contain a client's messages
 	statements []Statement
 
 	delimiter   string
@@ -76,6 +77,11 @@ var (
 func (s *splitter) scan(rest string) (int, error) {
 	if n := len(rest) - len(strings.TrimLeft(rest, " \t\r\n\v\f\ufeff")); n > 0 {
 		return n, nil
+	}
+	if s.dump {
+		if n, err := s.scanClientOutput(rest); n > 0 || err != nil {
+			return n, err
+		}
 	}
 	switch {
 	case s.delimiter != ";" && strings.HasPrefix(rest, s.delimiter):
