@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"slices"
 	"time"
@@ -28,17 +27,20 @@ changes nothing. With --apply it stops each connector and continues it on the ot
 side, at the same offset and on the same topics. If a step fails before the new side
 can publish, the old side is resumed. After an interruption, run it again.
 
+With --write it saves each connector that has moved to cdcd as DIR/CONNECTOR.json,
+and its secrets in DIR/CONNECTOR.secrets. It overwrites no file.
+
 The exit code is 0 if all connectors can move or have moved, 1 if one is blocked or
 a step failed, and 2 if the command line is invalid.`
 
 func migrateCommand() *cobra.Command {
 	var f migrateFlags
 	cmd := &cobra.Command{
-		Use:   "migrate [NAME...]",
+		Use:   "migrate [CONNECTOR...]",
 		Short: "Move connectors from Debezium, or back",
 		Long:  migrateHelp,
 		Example: `  cdcd migrate --from http://connect.example:8083
-  cdcd migrate --from http://connect.example:8083 --worker connect-distributed.properties --apply shop
+  cdcd migrate --from http://connect.example:8083 --worker connect-distributed.properties --apply --write connectors.d shop
   cdcd migrate --to http://connect.example:8083 --apply shop`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -46,7 +48,15 @@ func migrateCommand() *cobra.Command {
 			if err != nil {
 				return usageError{err}
 			}
-			return markInterrupted(cmd.Context(), m.Run(cmd.Context(), names))
+			report := migrationReport{cmd.OutOrStdout(), []migrationResult{}}
+			if f.asJSON {
+				report.text = cmd.ErrOrStderr()
+			}
+			m.Report = report.add
+			if err = m.Run(cmd.Context(), names); f.asJSON {
+				err = errors.Join(err, printJSON(cmd.OutOrStdout(), report.connectors))
+			}
+			return markInterrupted(cmd.Context(), err)
 		},
 	}
 	cmd.SetFlagErrorFunc(wrapFlagError)
@@ -54,6 +64,8 @@ func migrateCommand() *cobra.Command {
 	flags.StringVar(&f.from, "from", "", "URL of the Kafka Connect cluster to move from")
 	flags.StringVar(&f.to, "to", "", "URL of the Kafka Connect cluster to move to")
 	flags.BoolVar(&f.apply, "apply", false, "move the connectors")
+	flags.StringVar(&f.write, "write", "", "directory in which to save the file of each moved connector")
+	jsonFlags(cmd, &f.asJSON, "print the report as JSON, and the progress on stderr")
 	flags.StringVar(&f.worker, "worker", "", "properties file of the Kafka Connect worker, for connectors that name no converters")
 	flags.StringArrayVar(&f.set, "set", nil, "set a property on the new side, as NAME=VALUE; NAME= removes it; repeatable")
 	flags.BoolVar(&f.references, "allow-references", false, "resolve references such as ${file:...} from Kafka Connect's configurations on this machine")
@@ -68,7 +80,7 @@ func migrateCommand() *cobra.Command {
 }
 
 func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, error) {
-	m := &migrate.Migration{ToDebezium: f.to != "", Apply: f.apply, AllowReferences: f.references, AllowRecordChanges: f.recordChanges, Timeout: f.timeout, Report: newMigrationReport(cmd.OutOrStdout())}
+	m := &migrate.Migration{ToDebezium: f.to != "", Apply: f.apply, AllowReferences: f.references, AllowRecordChanges: f.recordChanges, Timeout: f.timeout, WriteDir: f.write}
 	if err := f.parse(m); err != nil {
 		return nil, err
 	}
@@ -147,20 +159,4 @@ func checkForMigration(ctx context.Context, m *migrate.Migration, s daemon.Setti
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// newMigrationReport prints each distinct line once, below the name of its connector.
-func newMigrationReport(w io.Writer) func(name string, kind migrate.Kind, text string) {
-	printf, current, printed := printfTo(w), "", map[string]bool{}
-	return func(name string, kind migrate.Kind, text string) {
-		if name != current {
-			current = name
-			clear(printed)
-			printf("%s\n", name)
-		}
-		if !printed[text] {
-			printed[text] = true
-			printf("  %-10s  %s\n", kind, text)
-		}
-	}
 }

@@ -23,11 +23,11 @@ type migrateFlags struct {
 	node           nodeFlags
 	from, to       string
 	auth, ca, cert string // for Kafka Connect
-	worker         string
+	worker, write  string
 	set            []string
 	references     bool
 	recordChanges  bool
-	apply          bool
+	apply, asJSON  bool
 	timeout        time.Duration
 }
 
@@ -36,6 +36,8 @@ func (f *migrateFlags) parse(m *migrate.Migration) (err error) {
 	switch {
 	case (f.from == "") == (f.to == ""):
 		return errors.New("migrate requires either --from URL or --to URL")
+	case f.write != "" && f.to != "":
+		return errors.New("--write saves a file for cdcd, so it requires --from")
 	case f.timeout <= 0:
 		return errors.New("--timeout must be positive")
 	}

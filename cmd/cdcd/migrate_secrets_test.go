@@ -35,4 +35,11 @@ func TestMigrate_HidesCredentialsOfBothSides(t *testing.T) {
 	if got := out.String(); strings.Count(got, "403 Forbidden") != 2 || strings.Contains(got, "hunter2") || strings.Contains(got, "dTpodW50ZXIy") || strings.Contains(got, "aHVudGVyMjo") {
 		t.Error(got)
 	}
+
+	var stdout strings.Builder
+	var results []migrationResult
+	err = run(t.Context(), []string{"migrate", "--json", "--from", server.URL, "--node", node, "--config", config, "shop"}, &stdout, &out)
+	if err == nil || json.Unmarshal([]byte(stdout.String()), &results) != nil || len(results) != 1 || results[0].Findings[0].Kind != "blocks" || strings.Contains(stdout.String(), "aHVudGVyMjo") {
+		t.Error(&stdout, err)
+	}
 }

@@ -19,6 +19,7 @@ func TestMigrate_InvalidCommandLine(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                                      "either --from",
 		"--to http://u:hunter2@connect.invalid": "--connect-auth",
+		"--to http://127.0.0.1:1 --write .":     "requires --from",
 		from + "--set hunter2":                  "NAME=VALUE",
 		from + "--connect-auth hunter2":         "USER:PASSWORD",
 		from + "--worker doc.go":                "does not set key.converter",

@@ -28,7 +28,11 @@ func (m *move) apply(ctx context.Context, next stage) error {
 		return fmt.Errorf("%w\n%s may have published records, so do not resume the connector on %s. Fix the cause and run this command again, or move back with:\n  %s",
 			err, m.target.label, m.source.label, m.reverseCommand())
 	}
-	m.note(Warning, "update your connector file from %s on %s; applying the old file would undo the differences above, which can corrupt keys and values", m.target.path("config"), m.target.label)
+	if m.ToDebezium {
+		m.note(Warning, "update your connector file from %s on %s; applying the old file would undo the differences above, which can corrupt keys and values", m.target.path("config"), m.target.label)
+	} else if m.WriteDir == "" {
+		m.note(Warning, "to save the connector's file, run this command again with --write DIR; applying the old file would undo the differences above, which can corrupt keys and values")
+	}
 	m.note(Result, "runs on %s, and is stopped on %s. To move back: %s", m.target.label, m.source.label, m.reverseCommand())
 	return nil
 }

@@ -37,6 +37,8 @@ type Migration struct {
 	Timeout       time.Duration // limits each request and each wait
 	Set           property.Map  // overrides the target's properties; an empty value removes one
 	ConnectWorker property.Map  // the Kafka Connect worker's properties, or nil if unknown
+	// WriteDir, if set, receives the file of each connector that has moved to cdcd.
+	WriteDir string
 	// AllowReferences permits ${provider:…} in a configuration that comes from Kafka Connect.
 	AllowReferences bool
 	// AllowRecordChanges permits a move that changes keys or values.
@@ -151,6 +153,10 @@ func (m *move) run(ctx context.Context) (blocked bool, err error) {
 	if m.db != nil {
 		defer m.db.Close()
 	}
+	var file *connectorFile
+	if err == nil {
+		file, err = m.planFile(next)
+	}
 	switch {
 	case err != nil:
 		for line := range strings.Lines(err.Error()) {
@@ -161,11 +167,17 @@ func (m *move) run(ctx context.Context) (blocked bool, err error) {
 		}
 		return true, ctx.Err()
 	case m.Apply:
-		return false, m.apply(ctx, next)
+		if err := m.apply(ctx, next); err != nil {
+			return false, err
+		}
 	case next == catchUpStage:
 		m.note(Result, "already moved to %s", m.target.label)
 	default:
+		if file != nil {
+			m.note(Warning, "%s is written only with --apply, because a node would start the connector from it", file.path)
+		}
 		m.note(Result, "can move to %s; add --apply to move it", m.target.label)
+		return false, nil
 	}
-	return false, nil
+	return false, m.writeFile(file)
 }

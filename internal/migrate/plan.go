@@ -138,10 +138,8 @@ func (m *move) convertConfig(context.Context) error {
 	if property.TopicPrefix(m.config) != m.prefix {
 		return errors.New("--set cannot change topic.prefix, because the offset belongs to it")
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.config)) {
-		if value := m.config[name]; len(value) >= len(mask) && strings.Trim(value, "*") == "" && !strings.HasSuffix(name, ".replacement") || value == "[hidden]" {
-			return fmt.Errorf("%s masks %s; use an administrator's credentials, or pass the value with --set", m.source.label, property.PublicName(name))
-		}
+	if name := findMasked(m.config); name != "" {
+		return fmt.Errorf("%s masks %s; use an administrator's credentials, or pass the value with --set", m.source.label, name)
 	}
 	if strings.Contains(strings.ToLower(m.config[snapshotMode]), "recovery") {
 		m.config[snapshotMode] = "no_data" // recovery would reload the definitions at every start

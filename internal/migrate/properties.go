@@ -76,6 +76,17 @@ func namesWithReferences(props property.Map) []string {
 	})
 }
 
+// findMasked returns the public name of a property that a REST API has masked, or "".
+func findMasked(props property.Map) string {
+	for _, name := range slices.Sorted(maps.Keys(props)) {
+		value := props[name]
+		if len(value) >= len(mask) && strings.Trim(value, "*") == "" && !strings.HasSuffix(name, ".replacement") || value == "[hidden]" || strings.Contains(name, mask) {
+			return property.PublicName(name)
+		}
+	}
+	return ""
+}
+
 func deletePrefixes(props property.Map, prefixes ...string) {
 	for _, name := range namesWithPrefix(props, prefixes...) {
 		delete(props, name)

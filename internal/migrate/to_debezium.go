@@ -72,6 +72,7 @@ func (m toDebezium) checkSupported(props property.Map) error {
 		{strings.EqualFold(m.source.config["cdcd.sink.type"], "pulsar"), "the connector writes to Pulsar, but Kafka Connect writes only to Kafka"},
 		{props[property.Contracts] != "", "Debezium would not publish the topics of contracts; to accept that, pass --set cdcd.contracts="},
 		{differs("cdcd.large.values", "fail"), "Debezium would fail at a large value; to accept that, pass --set cdcd.large.values="},
+		{referenceStart.MatchString(strings.Join(namesWithPrefix(props, "column.mask.hash."), " ")), "Kafka Connect does not resolve a reference in the salt of column.mask.hash, so the hashes would change; replace that property with --set"},
 		{strings.Contains(props[hostname], ","), "Debezium does not support a list of servers; pass --set database.hostname=HOST"},
 		{differs("schema.history.internal", "KafkaSchemaHistory"), "the new schema history must be in Kafka; pass --set schema.history.internal="},
 	} {

@@ -79,8 +79,10 @@ func (c checker) program(name string) func([]string) error {
 		return c.kafkaTool("consumer.ConsoleConsumer")
 	case "kafka-console-producer.sh":
 		return c.kafkaTool("ConsoleProducer")
-	case "kubectl":
-		return c.kubectl
+	case "kubectl", "systemd-run":
+		return c.wrappedCommand
+	case "pulsar-admin", "pulsar-client":
+		return syntaxOnly
 	case "jq":
 		return c.jq
 	case "pip", "mvn":
@@ -168,8 +170,8 @@ func (c checker) docker(args []string) error {
 	return nil
 }
 
-// kubectl checks the command that kubectl exec runs.
-func (c checker) kubectl(args []string) error {
+// wrappedCommand checks the command that follows "--".
+func (c checker) wrappedCommand(args []string) error {
 	if i := slices.Index(args, "--"); i >= 0 && i+1 < len(args) {
 		return c.command(Command{Args: args[i+1:]})
 	}

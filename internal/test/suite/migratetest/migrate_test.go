@@ -3,6 +3,7 @@ package migratetest
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -79,7 +80,22 @@ func respond(code int) fault { return func(change) int { return code } }
 
 func testShort(p *pipeline) {
 	p.server.Exec(p.t, "REVOKE RELOAD, FLUSH_TABLES, LOCK TABLES ON *.* FROM mover")
-	p.move(toCdcd)
+	dir := p.t.TempDir()
+	file := filepath.Join(dir, p.name+".json")
+	out, _ := p.migrate(toCdcd, nil, "--write", dir)
+	if _, err := os.Stat(file); err == nil {
+		p.t.Fatalf("the dry run wrote the file:\n%s", out)
+	}
+	p.move(toCdcd, "--write", dir)
+	if text, err := os.ReadFile(file); err != nil || strings.Contains(string(text), password) {
+		p.t.Errorf("got %s, %v; want a file without the password", text, err)
+	}
+	if out, err := p.command(p.t.Context(), "connectors", "validate", file).CombinedOutput(); err != nil {
+		p.t.Errorf("the node rejects the file: %s", out)
+	}
+	if out, err := p.migrate(toCdcd, nil, "--write", dir); err != nil || !strings.Contains(out, "saved in") {
+		p.t.Errorf("the file differs from the running connector: %v\n%s", err, out)
+	}
 	if !strings.Contains(p.output, "read_uncommitted") {
 		p.t.Error("the move did not warn about consumers")
 	}
