@@ -98,11 +98,12 @@ func (r *runner) onCommit(o *output, state event.State) {
 	}
 	r.deps.Metrics.recordCommit(state)
 	r.status.stability.RecordCommit(time.Now(), state, o.guarantee.MayRepeat() || r.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce)
-	r.connector.inbox.Durable(state.Signals)
 	if run := r.status.snapshot.Load(); run != nil {
 		run.markDurable(state)
 	}
 	r.status.update(func(st *Status) { st.State = state })
+	r.status.signals.Store(state.Signals)
+	r.connector.inbox.Durable(state.Signals) // last, so that the sender of a signal finds it in the status
 }
 
 // hasLevel reports whether the store accepts the fields of a level.

@@ -84,6 +84,9 @@ type statusBoard struct {
 	// throttled is the sum of the sink's pauses, until none has occurred for throttleMemory.
 	throttled      time.Duration
 	throttledUntil time.Time
+
+	// signals has the receipts of the last durable state. After setRunning, Status.State can be ahead of it.
+	signals atomic.Pointer[event.Signals]
 }
 
 func (b *statusBoard) get() Status {

@@ -1,11 +1,13 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
@@ -73,6 +75,10 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 		return repair.BarrierResponse{}, err
 	}
 	response, err := c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
+	if r.Receipt != "" {
+		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)
+		c.Status().addLiveProgress(response.Request)
+	}
 	if err != nil || !response.Reached || !r.Checkpoint {
 		return response, err
 	}
@@ -81,6 +87,22 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	}
 	response.Checkpoint, err = c.marks.Checkpoint(ctx)
 	return response, err
+}
+
+// addLiveProgress adds the details that the committed state lacks.
+func (s Status) addLiveProgress(r *repair.SnapshotRequest) {
+	r.Delay = s.LockWait
+	if err := cmp.Or(s.Err, s.Source, s.Sink); err != nil {
+		r.Delay = err.Error()
+	}
+	if s.Copy == nil || !s.Copy.Ended.IsZero() {
+		return
+	}
+	for _, t := range s.Copy.Of {
+		if t.ID == r.Table {
+			r.TableRows, r.TableExpected = t.Rows, t.Expected
+		}
+	}
 }
 
 func (c *Connector) recordResults(ctx context.Context, r repair.BarrierRequest) error {

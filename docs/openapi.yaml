@@ -117,7 +117,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Get the connector's server and snapshots, and wait until it has committed a position
-      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
       responses:
         "200": {description: The state after the wait, content: {application/json: {schema: {$ref: "#/components/schemas/Barrier"}}}}
         "400": {$ref: "#/components/responses/Error"}
@@ -245,6 +245,7 @@ components:
         reached: {type: boolean}
         checkpoint: {type: integer, description: Every later cause of a mark has a higher serial}
         position: {type: object}
+        request: {type: object, description: The progress for a receipt; its format may change between releases}
         streaming: {type: boolean}
         server: {type: string, description: "host:port"}
         snapshots: {type: array, items: {type: object, properties: {table: {$ref: "#/components/schemas/Table"}, contract: {type: string}}}}

@@ -31,6 +31,8 @@ type Signals struct {
 	Backfill []Backfill `json:"backfill,omitempty"`
 	// Suspended lists the snapshots that wait for a table to take their name, oldest first.
 	Suspended []Suspended `json:"suspended,omitempty"`
+	// Receipts lists the outcomes that clients wait for, the least recently changed first.
+	Receipts []Receipt `json:"receipts,omitempty"`
 	// Conditions is the encrypted list of the queued tables' conditions. It is set only in raft.
 	Conditions string `json:"conditions,omitempty"`
 }
@@ -96,6 +98,15 @@ type Suspended struct {
 	Blocking  bool      `json:"blocking,omitempty"`
 	Surrogate string    `json:"surrogate,omitempty"` // see [Incremental.Surrogate]
 	Contract  string    `json:"contract,omitempty"`  // see [Incremental.Contract]
+}
+
+// Receipt records the outcome of a signal's snapshots. Only a completion removes a table from
+// Remaining, so a snapshot that leaves the queue in any other way is known to be incomplete.
+type Receipt struct {
+	Signal    string      `json:"signal"`
+	Remaining []schema.ID `json:"remaining,omitempty"`
+	Rows      int64       `json:"rows,omitempty"`    // read from the complete tables
+	Failure   string      `json:"failure,omitempty"` // why a table has ended early, if that is known
 }
 
 // Needs reports whether b has yet to read rows of a table.

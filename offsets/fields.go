@@ -69,6 +69,7 @@ var rules = map[string]map[string]rule{
 		"Backfill":   {level: Level3},
 		"Conditions": {level: Level3, required: true},
 		"Suspended":  {level: Level4},
+		"Receipts":   {level: Level4},
 	},
 	"Incremental": {
 		"ID": {}, "Signal": {}, "Surrogate": {}, "Rows": {}, "Expected": {},
@@ -84,6 +85,7 @@ var rules = map[string]map[string]rule{
 		"Contract": {level: Level3, required: true},
 	},
 	"BlockingTable": {"ID": {}, "Select": {rowData: true}, "Condition": {level: Level3, required: true}},
+	"Receipt":       {"Signal": {}, "Remaining": {}, "Rows": {}, "Failure": {}},
 	"Backfill":      {"Table": {}, "Contract": {}},
 	"Suspended":     {"ID": {}, "Signal": {}, "Blocking": {}, "Surrogate": {}, "Contract": {}},
 }

@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 
@@ -126,7 +127,10 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Execute:
 		tables, unmatched, err := e.matchTables(a)
 		if err != nil {
-			return e.rejectPatterns(s.ID, err)
+			return e.rejectSignal(s.ID, err)
+		}
+		if strings.HasPrefix(s.ID, repair.ReceiptPrefix) {
+			return e.executeWithReceipt(s.ID, a, tables, unmatched)
 		}
 		e.executeSnapshot(s.ID, a, tables)
 		if len(unmatched) > 0 {
@@ -135,7 +139,7 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Stop:
 		named, err := e.matchQueued(a)
 		if err != nil {
-			return e.rejectPatterns(s.ID, err)
+			return e.rejectSignal(s.ID, err)
 		}
 		e.stopSnapshot(s.ID, named)
 	case signal.Pause:
@@ -158,9 +162,9 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	return nil
 }
 
-// rejectPatterns reports a signal whose table patterns cannot be matched. The signal is ignored,
+// rejectSignal reports a signal that cannot be applied. The signal is ignored,
 // because a failed connector would read it again after every restart.
-func (e *Stream) rejectPatterns(id string, cause error) error {
+func (e *Stream) rejectSignal(id string, cause error) error {
 	if e.ended() != nil {
 		return errNotApplied
 	}

@@ -56,6 +56,9 @@ func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed 
 		response.Server = net.JoinHostPort(h.login.Host, strconv.Itoa(int(h.login.Port)))
 	}
 	response.Snapshots = unfinishedSnapshots(committed())
+	if r.Release != "" && sameStream {
+		h.releaseReceipt(ctx, r.Release)
+	}
 	return response, err
 }
 

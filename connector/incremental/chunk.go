@@ -107,6 +107,7 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	if err != nil {
 		e.log.Warn("a table has no usable key for an incremental snapshot; set surrogate-key in the signal, or request a blocking snapshot", zap.Error(err))
 		e.reportNotStarted(err)
+		e.queue.RecordFailure(t.Signal, err.Error())
 		if j := jobs.OfChunks(t); t.Rows > 0 && !e.queue.Retries(j) {
 			e.queue.Mark("the table lost its key during an incremental snapshot", j)
 		}
@@ -236,6 +237,7 @@ func (e *Stream) finishChunk(c *pendingChunk) {
 // failTable logs err and removes a table from the queue.
 func (e *Stream) failTable(t *event.Incremental, err error) {
 	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", jobs.OfChunks(t)), zap.Error(err))
+	e.queue.RecordFailure(t.Signal, err.Error())
 	e.queue.Mark("an incremental snapshot failed", jobs.OfChunks(t))
 	if e.queue.Retries(jobs.OfChunks(t)) {
 		e.cfg.Backfill.Fail(t.ID, err)

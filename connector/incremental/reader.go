@@ -261,7 +261,7 @@ func checkBinlogEnd(end, read event.Position) error {
 }
 
 // errCondition means that the server rejected a signal's filter.
-var errCondition = errors.New("the server rejected the signal's condition for the table; correct its filter in additional-conditions")
+var errCondition = errors.New("the server rejected the signal's condition for the table; correct --where, or its filter in additional-conditions")
 
 // asConditionError converts an SQL syntax or unknown-name error to errCondition. The caller
 // must already have queried the table without the signal's filter, so that only the filter can

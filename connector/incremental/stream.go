@@ -318,7 +318,7 @@ func (e *Stream) forwardItem(item event.Item) (event.Item, error) {
 const pauseWarningDelay = 10 * time.Second
 
 var errPausedForChunk = errors.New("streaming is paused until a slow incremental snapshot query returns, because its table changes quickly; " +
-	"to continue now, send stop-snapshot through HTTP, Kafka or the signal file")
+	"to continue now, run cdcd snapshot with --cancel")
 
 // awaitTask waits for a callback from postTask and runs it.
 func (e *Stream) awaitTask(ctx context.Context) error {

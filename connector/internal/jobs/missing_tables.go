@@ -21,6 +21,7 @@ func (q Queue) Suspend(j Job, captured bool) {
 	q.Log.Warn("the snapshot of a table is incomplete, because the table was dropped, renamed or excluded, or its definition is unknown",
 		zap.Stringer("table", j), zap.String("signal", TruncateForLog(j.Signal)), zap.Bool("restarts_on_rename", restarts))
 	q.Mark("the table was dropped or renamed during its snapshot, or its definition was unknown", j)
+	q.RecordFailure(j.Signal, "table "+j.Table.String()+" was dropped, renamed or excluded, or its definition is unknown")
 	entry := event.Suspended{ID: j.Table, Signal: j.Signal, Blocking: j.Method == View, Surrogate: j.Surrogate, Contract: j.Contract}
 	if !restarts || *q.state != nil && slices.Contains((*q.state).Suspended, entry) {
 		return

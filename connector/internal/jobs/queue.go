@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/schema"
 )
 
 // Queue changes the jobs of one connector state. Call [Queue.In] first. UpdateView and AdvanceView
@@ -125,7 +126,9 @@ func (q Queue) EndChunks(t *event.Incremental, status string, rows int64) (succe
 	})
 	q.Log.Info("incremental snapshot of a table finished", zap.Stringer("table", OfChunks(t)), zap.String("status", status), zap.Int64("rows", rows))
 	succeeded = status == "SUCCEEDED" || status == "EMPTY"
-	if j := OfChunks(t); !succeeded && q.Retries(j) {
+	if j := OfChunks(t); succeeded {
+		q.recordCompletion(t.Signal, rows, t.ID)
+	} else if q.Retries(j) {
 		q.AddBackfills(j.Output())
 	}
 	return succeeded
@@ -142,17 +145,23 @@ func (q Queue) UpdateView(request event.Blocking, p *event.Progress) {
 
 // AdvanceView is like UpdateView, but ends the snapshot if its reader reports no remaining rows.
 func (q Queue) AdvanceView(request event.Blocking, p *event.Progress) {
-	if p.IsComplete() {
-		q.removeView()
-	} else {
+	if !p.IsComplete() {
 		q.UpdateView(request, p)
+		return
 	}
+	q.removeView()
+	var tables []schema.ID
+	for _, t := range request.Tables {
+		tables = append(tables, t.ID)
+	}
+	q.recordCompletion(request.Signal, cmp.Or(p, &event.Progress{}).Rows, tables...)
 }
 
 // AbortView ends the next blocking snapshot, which has failed. It returns the backfill that waits again, if any.
 func (q Queue) AbortView(cause error) (_ event.Backfill, waits bool) {
 	request := (*q.state).NextBlocking()
 	q.Log.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(cause))
+	q.RecordFailure(request.Signal, cause.Error())
 	q.Mark("a blocking snapshot was aborted", OfView(request)...)
 	q.removeView()
 	b, isBackfill := request.Backfills()
@@ -183,6 +192,9 @@ func (q Queue) Cancel(why Reason, match func(Job) bool, details ...zap.Field) []
 	cancelled := q.remove(match)
 	for part := range slices.Chunk(cancelled, perLine) {
 		q.Log.With(details...).Info(string(why), zap.Int("count", len(cancelled)), zap.Stringers("tables", part))
+	}
+	for _, j := range cancelled {
+		q.RecordFailure(j.Signal, "it was cancelled")
 	}
 	if why == Stopped || why == Reconfigured { // otherwise the table is gone, or Suspend has marked it
 		q.Mark(string(why), cancelled...)

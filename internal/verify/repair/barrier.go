@@ -22,6 +22,10 @@ type BarrierRequest struct {
 	Differences []Difference `json:"differences,omitempty"`
 	// Verified records results for the connector's status.
 	Verified []Verified `json:"verified,omitempty"`
+	// Receipt requests BarrierResponse.Request for the signal with this ID.
+	Receipt string `json:"receipt,omitempty"`
+	// Release removes the receipt of the signal with this ID, if the connector is streaming.
+	Release string `json:"release,omitempty"`
 }
 
 // Difference counts the keys of an output that a verification has confirmed to differ.
@@ -39,7 +43,8 @@ type BarrierResponse struct {
 	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
 	Snapshots []Snapshot     `json:"snapshots,omitempty"`
 	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
-	Checkpoint mark.Serial `json:"checkpoint,omitempty"`
+	Checkpoint mark.Serial      `json:"checkpoint,omitempty"`
+	Request    *SnapshotRequest `json:"request,omitempty"`
 }
 
 // IsSnapshotting reports whether a snapshot of an output is pending or running.

@@ -1,0 +1,33 @@
+package repair
+
+import "cdcd/schema"
+
+// ReceiptPrefix starts the ID of an execute-snapshot signal that gets an [event.Receipt]. A connector
+// accepts such a signal for all its tables or for none, and ignores a repetition while it has the receipt.
+const ReceiptPrefix = "cdcd.request."
+
+// SnapshotState is the state of a [SnapshotRequest].
+type SnapshotState string
+
+// The states of a [SnapshotRequest].
+const (
+	SnapshotUnknown    SnapshotState = "unknown" // the connector has no receipt, or has not loaded its state
+	SnapshotRunning    SnapshotState = "running"
+	SnapshotComplete   SnapshotState = "complete"
+	SnapshotIncomplete SnapshotState = "incomplete"
+)
+
+// SnapshotRequest is the committed progress of a signal with a receipt.
+type SnapshotRequest struct {
+	State     SnapshotState `json:"state"`
+	Paused    bool          `json:"paused,omitempty"`
+	Rows      int64         `json:"rows"`
+	Remaining []schema.ID   `json:"remaining,omitempty"`
+	Failure   string        `json:"failure,omitempty"`
+
+	Table         schema.ID `json:"table,omitzero"` // the first unfinished table
+	TableRows     int64     `json:"tableRows,omitempty"`
+	TableExpected int64     `json:"tableExpected,omitempty"` // the server's estimate, or 0
+	// Delay is the error or the lock that currently holds up the connector.
+	Delay string `json:"delay,omitempty"`
+}
