@@ -15,24 +15,23 @@ const archiveFileHelp = `
 With --file, the command needs no running node, Kafka or database.`
 
 func archiveCommand() *cobra.Command {
-	cmd := newCommandGroup("archive", "Inspect a connector's binlog archive", "  cdcd archive ls --connector shop")
+	cmd := newCommandGroup("archive", "Inspect a connector's binlog archive", "  cdcd archive ls shop")
 	cmd.AddCommand(archiveListCommand(), archiveVerifyCommand(), archiveCatCommand())
 	return cmd
 }
 
-// archiveFlags selects a connector's archive.
-type archiveFlags struct {
-	offsetsFlags
-	file string
-}
+// connectorSource selects a connector's configuration, for the commands that open its stores.
+type connectorSource struct{ config, connector, file string }
 
-func (f *archiveFlags) register(cmd *cobra.Command) {
-	f.offsetsFlags.register(cmd)
+// register must follow the assignments to cmd.Args and cmd.RunE.
+func (f *connectorSource) register(cmd *cobra.Command) {
+	addConfigFlag(cmd.Flags(), &f.config)
+	addConnectorArg(cmd, &f.connector)
 	cmd.Flags().StringVar(&f.file, "file", "", "read the connector from this file instead of the running cluster")
 }
 
 // withArchive opens the archive, passes it to the callback, and closes it.
-func withArchive(cmd *cobra.Command, f archiveFlags, do func(*archive.Archive, config.Config) error) error {
+func withArchive(cmd *cobra.Command, f connectorSource, do func(*archive.Archive, config.Config) error) error {
 	ctx := cmd.Context()
 	cfg, _, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
 	if err == nil && cfg.Archive == nil {

@@ -29,18 +29,18 @@ rows only for captured tables, so it does not replace a backup. Its offsets
 differ from the server's.`
 
 type archiveCatFlags struct {
-	archiveFlags
+	connectorSource
 	from, to, resultFile string
 }
 
 func archiveCatCommand() *cobra.Command {
 	var f archiveCatFlags
 	cmd := &cobra.Command{
-		Use:   "cat --connector NAME",
+		Use:   "cat CONNECTOR",
 		Short: "Export the archive as a binlog file",
 		Long:  archiveCatHelp + archiveFileHelp,
-		Example: `  cdcd archive cat --connector shop --result-file shop.binlog
-  cdcd archive cat --connector shop --from 2026-12-24T10:00:00Z --to 2026-12-24T10:05:00Z --result-file shop.binlog`,
+		Example: `  cdcd archive cat shop --result-file shop.binlog
+  cdcd archive cat shop --from 2026-12-24T10:00:00Z --to 2026-12-24T10:05:00Z --result-file shop.binlog`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runArchiveCat(cmd, f) },
 	}
@@ -55,7 +55,7 @@ func runArchiveCat(cmd *cobra.Command, f archiveCatFlags) error {
 	if f.resultFile == "" && screenOf(cmd.OutOrStdout()) != nil {
 		return errors.New("cannot write a binlog to a terminal; use a pipe or --result-file")
 	}
-	return withArchive(cmd, f.archiveFlags, func(a *archive.Archive, cfg config.Config) error {
+	return withArchive(cmd, f.connectorSource, func(a *archive.Archive, cfg config.Config) error {
 		from, err := parseArchiveLimit(cfg.Flavor, f.from)
 		if err != nil {
 			return fmt.Errorf("--from %s: %w", f.from, err)
@@ -70,7 +70,11 @@ func runArchiveCat(cmd *cobra.Command, f archiveCatFlags) error {
 		if f.resultFile == "" {
 			return export(cmd.OutOrStdout())
 		}
-		return createPrivateFile(f.resultFile, export)
+		if err := createPrivateFile(f.resultFile, export); err != nil {
+			return err
+		}
+		printfTo(cmd.ErrOrStderr())("Wrote %s.\n", f.resultFile)
+		return nil
 	})
 }
 

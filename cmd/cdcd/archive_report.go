@@ -19,41 +19,41 @@ import (
 
 func archiveListCommand() *cobra.Command {
 	return archiveReportCommand(&cobra.Command{
-		Use:   "ls --connector NAME",
+		Use:   "ls CONNECTOR",
 		Short: "List the archived ranges and gaps",
 		Long: `List the ranges of the binlog that a connector's archive contains, and the gaps
 between them. The command reads only a few segment headers. Use "cdcd archive
 verify" to find damaged segments.` + archiveFileHelp,
-		Example: "  cdcd archive ls --connector shop\n  cdcd archive ls --connector shop --file shop.json --json",
+		Example: "  cdcd archive ls shop\n  cdcd archive ls shop --file shop.json --json",
 	}, listArchive)
 }
 
 func archiveVerifyCommand() *cobra.Command {
 	return archiveReportCommand(&cobra.Command{
-		Use:   "verify --connector NAME",
+		Use:   "verify CONNECTOR",
 		Short: "Check every archived segment",
 		Long: `Download, authenticate and decode every segment of a connector's archive. The
 exit status is 1 if a segment is unreadable, or if the archive has a gap or is
 empty. Without --file, it is also 1 if the connector's stored position precedes
 the archive. Segments that were deleted from either end of the archive leave no
 gap, so check the printed range too.` + archiveFileHelp,
-		Example: "  cdcd archive verify --connector shop\n  cdcd archive verify --connector shop --file shop.json --json",
+		Example: "  cdcd archive verify shop\n  cdcd archive verify shop --file shop.json --json",
 	}, verifyArchive)
 }
 
-func archiveReportCommand(cmd *cobra.Command, report func(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSON bool) error) *cobra.Command {
-	var f archiveFlags
+func archiveReportCommand(cmd *cobra.Command, report func(cmd *cobra.Command, f connectorSource, a *archive.Archive, asJSON bool) error) *cobra.Command {
+	var f connectorSource
 	var asJSON bool
-	f.register(cmd)
 	jsonFlags(cmd, &asJSON, "print JSON")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withArchive(cmd, f, func(a *archive.Archive, _ config.Config) error { return report(cmd, f, a, asJSON) })
 	}
+	f.register(cmd)
 	return cmd
 }
 
-func listArchive(cmd *cobra.Command, _ archiveFlags, a *archive.Archive, asJSON bool) error {
+func listArchive(cmd *cobra.Command, _ connectorSource, a *archive.Archive, asJSON bool) error {
 	c, err := a.List(cmd.Context())
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func listArchive(cmd *cobra.Command, _ archiveFlags, a *archive.Archive, asJSON 
 	return newArchiveListing(a, c).print(cmd.OutOrStdout(), asJSON)
 }
 
-func verifyArchive(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSON bool) error {
+func verifyArchive(cmd *cobra.Command, f connectorSource, a *archive.Archive, asJSON bool) error {
 	progress := newStepProgress(cmd.ErrOrStderr())
 	c, unreadable, err := a.Verify(cmd.Context(), func(done, total int64) { progress.report("verifying segments", done, total) })
 	progress.erase()
@@ -92,7 +92,7 @@ func verifyArchive(cmd *cobra.Command, f archiveFlags, a *archive.Archive, asJSO
 
 // verifyStoredPosition fails if the connector needs changes from before the archive. It reads the
 // position after the listing, because retention may delete the segments of an older position.
-func verifyStoredPosition(ctx context.Context, f archiveFlags, c *archive.Catalog) error {
+func verifyStoredPosition(ctx context.Context, f connectorSource, c *archive.Catalog) error {
 	stored, err := daemon.FetchPosition(ctx, f.config, f.connector)
 	if err != nil || stored.IsZero() {
 		return err

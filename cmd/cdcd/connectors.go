@@ -2,14 +2,14 @@ package main
 
 import (
 	"context"
-	"io"
+	"errors"
 	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"cdcd/cluster"
-	"cdcd/daemon"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 )
 
@@ -24,53 +24,74 @@ func connectorsCommand() *cobra.Command {
 	var config string
 	cmd := newCommandGroup("connectors", "Manage connectors", "  cdcd connectors apply shop.json")
 	addConfigFlag(cmd.PersistentFlags(), &config)
-	target := func(t offsets.Target) func(daemon.Admin, context.Context, string) error {
-		return func(g daemon.Admin, ctx context.Context, name string) error { return g.SetTarget(ctx, name, t) }
-	}
 	cmd.AddCommand(connectorsListCommand(&config),
 		connectorCommand(&config, &cobra.Command{
-			Use:     "delete NAME",
+			Use:     "delete CONNECTOR",
 			Short:   "Delete a connector",
 			Long:    deleteHelp,
 			Example: "  cdcd connectors delete shop",
-		}, daemon.Admin.Delete),
+		}, deleteAction),
 		connectorCommand(&config, &cobra.Command{
-			Use:   "pause NAME",
+			Use:   "pause CONNECTOR",
 			Short: "Pause a connector",
 			Long: `Pause a connector until "cdcd connectors resume". It keeps its position. To change
 the position, use "cdcd connectors stop" instead.`,
 			Example: "  cdcd connectors pause shop",
-		}, target(offsets.Paused)),
+		}, targetAction(offsets.Paused, "Paused")),
 		connectorCommand(&config, &cobra.Command{
-			Use:     "resume NAME",
+			Use:     "resume CONNECTOR",
 			Short:   "Resume a paused, stopped or failed connector",
 			Example: "  cdcd connectors resume shop",
-		}, target(offsets.Running)),
+		}, targetAction(offsets.Running, "Resumed")),
 		connectorCommand(&config, &cobra.Command{
-			Use:   "restart NAME",
+			Use:   "restart CONNECTOR",
 			Short: "Restart a connector",
 			Long: `Restart a connector from its last committed position. For a paused or stopped
 connector, use "cdcd connectors resume".`,
 			Example: "  cdcd connectors restart shop",
-		}, daemon.Admin.Restart),
+		}, restartAction),
 		connectorCommand(&config, &cobra.Command{
-			Use:   "stop NAME",
+			Use:   "stop CONNECTOR",
 			Short: "Stop a connector",
 			Long: `Stop a connector until "cdcd connectors resume". This is like "cdcd connectors pause",
 but also allows "cdcd connectors offsets --set" to change the position.`,
 			Example: "  cdcd connectors stop shop",
-		}, target(offsets.Stopped)),
+		}, targetAction(offsets.Stopped, "Stopped")),
 		connectorsSignalCommand(&config),
 		connectorsApplyCommand(&config), connectorsShowCommand(&config), connectorsValidateCommand(&config), connectorsOffsetsCommand(&config))
 	return cmd
 }
 
-func connectorCommand(config *string, cmd *cobra.Command, do func(g daemon.Admin, ctx context.Context, name string) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), connectorNames(config)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return do(daemon.NewAdmin(c), ctx, args[0]) })
+// connectorAction changes a connector. Its confirmation is valid only without an error.
+type connectorAction func(ctx context.Context, c connectorControl, name string) (confirmation string, err error)
+
+func targetAction(t offsets.Target, verb string) connectorAction {
+	return func(ctx context.Context, c connectorControl, name string) (string, error) {
+		return verb + " connector " + name + ".", c.setTarget(ctx, name, t)
 	}
-	return cmd
+}
+
+func deleteAction(ctx context.Context, c connectorControl, name string) (string, error) {
+	return "Deleted connector " + name + ". Its position is kept.", c.deleteConnector(ctx, name)
+}
+
+func restartAction(ctx context.Context, c connectorControl, name string) (string, error) {
+	target, err := c.restart(ctx, name)
+	if target != offsets.Running.String() {
+		return "Connector " + name + " remains " + target + ". Start it with cdcd connectors resume " + message.ShellWord(name) + ".", err
+	}
+	return "Restarted connector " + name + ".", err
+}
+
+func connectorCommand(config *string, cmd *cobra.Command, do connectorAction) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), connectorNames(config)
+	return controlCommand(config, cmd, func(cmd *cobra.Command, c connectorControl, args []string) error {
+		confirmation, err := do(cmd.Context(), c, args[0])
+		if err == nil {
+			printfTo(cmd.OutOrStdout())("%s\n", confirmation)
+		}
+		return err
+	})
 }
 
 // connectorNames completes the name of a connector in a shell.
@@ -92,13 +113,26 @@ func connectorNames(config *string) cobra.CompletionFunc {
 }
 
 func connectorsListCommand(config *string) *cobra.Command {
-	return viewCommand(config, &cobra.Command{
-		Use:   "list",
-		Short: "List the connectors",
-		Long: `List the connectors with their node, phase and lag. Run the command on a node.
-For more detail, or from another machine, use "cdcd status".`,
+	var asJSON bool
+	cmd := controlCommand(config, &cobra.Command{
+		Use:     "list",
+		Short:   "List the connectors",
+		Long:    `List the connectors with their node, phase and lag. For more detail, use "cdcd status".`,
 		Example: "  cdcd connectors list --json",
-	}, func(v cluster.View) any { return v.Connectors }, func(t io.Writer, _ *cluster.Client, v cluster.View) {
+		Args:    cobra.NoArgs,
+	}, func(cmd *cobra.Command, c connectorControl, _ []string) error {
+		v, err := c.fetchView(cmd.Context())
+		if err != nil {
+			return err
+		}
+		if asJSON {
+			return errors.Join(printJSON(cmd.OutOrStdout(), v.Connectors), staleViewError(v))
+		}
+		t := newTabWriter(cmd.OutOrStdout())
+		printStaleNotice(t, v)
 		printConnectors(t, v)
+		return errors.Join(t.Flush(), staleViewError(v))
 	})
+	jsonFlags(cmd, &asJSON, "print JSON")
+	return cmd
 }

@@ -36,30 +36,71 @@ func restCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Command,
 	return cmd
 }
 
-// forEachConnector runs the callback for every connector in the given files and directories. It
-// prints the outcome that the callback returns, followed by one line for each returned note.
-func forEachConnector(cmd *cobra.Command, paths []string, do func(configfile.Connector) (done string, notes []string, err error)) error {
-	printf := printfTo(cmd.OutOrStdout())
+// fileResult is the output of cdcd connectors apply and validate for one connector, or for one
+// unreadable file.
+type fileResult struct {
+	Connector string   `json:"connector,omitempty"`
+	File      string   `json:"file"`
+	Outcome   string   `json:"outcome"`           // created, changed, unchanged, valid or failed
+	Changes   []string `json:"changes,omitempty"` // names of properties
+	Stopped   bool     `json:"stopped,omitempty"`
+	DryRun    bool     `json:"dryRun,omitempty"`
+	Notes     []string `json:"notes,omitempty"`
+	Warnings  []string `json:"warnings,omitempty"`
+	Error     string   `json:"error,omitempty"`
+}
+
+func (r fileResult) print(cmd *cobra.Command) {
+	printf, outcome := printfTo(cmd.OutOrStdout()), r.Outcome
+	if r.DryRun && outcome != "unchanged" {
+		outcome = "would be " + outcome
+	}
+	if r.Stopped {
+		outcome += ", stopped"
+	}
+	if len(r.Changes) > 0 {
+		outcome += ": " + strings.Join(r.Changes, ", ")
+	}
+	printf("%s: %s\n", r.Connector, outcome)
+	for _, note := range r.Notes {
+		printf("  %s\n", note)
+	}
+	for _, warning := range r.Warnings {
+		printfTo(cmd.ErrOrStderr())("warning: %s: %s\n", r.Connector, warning)
+	}
+}
+
+// forEachConnector runs the callback for every connector in the given files and directories, and
+// prints the results.
+func forEachConnector(cmd *cobra.Command, paths []string, asJSON bool, do func(configfile.Connector) (fileResult, error)) error {
+	results := []fileResult{}
 	var errs []error
+	fail := func(name, path string, err error) {
+		results, errs = append(results, fileResult{Connector: name, File: path, Outcome: "failed", Error: err.Error()}), append(errs, err)
+	}
 	for _, path := range paths {
 		files, err := readConnectors(path, "")
-		errs = append(errs, err)
+		if err != nil {
+			fail("", path, err)
+		}
 		for _, f := range files {
 			if f.Err != nil {
-				errs = append(errs, f.Err)
+				fail(f.Name, f.Path, f.Err)
 				continue
 			}
-			done, notes, err := do(f)
+			r, err := do(f)
 			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", f.Name, f.LocateContractErrors(err)))
+				fail(f.Name, f.Path, fmt.Errorf("%s: %w", f.Name, f.LocateContractErrors(err)))
 				continue
 			}
-			printf("%s: %s\n", f.Name, done)
-			for _, note := range slices.Concat(notes, f.Warnings) {
-				printf("  %s\n", note)
+			r.Connector, r.File, r.Notes, r.Warnings = f.Name, f.Path, slices.Concat(r.Notes, f.Warnings), listPropertyWarnings(cmd, f)
+			if results = append(results, r); !asJSON {
+				r.print(cmd)
 			}
-			printPropertyWarnings(cmd, f)
 		}
+	}
+	if asJSON {
+		errs = append(errs, printJSON(cmd.OutOrStdout(), results))
 	}
 	return errors.Join(errs...)
 }
@@ -70,7 +111,7 @@ func connectorPath(connector string, below ...string) string {
 }
 
 func connectorsApplyCommand(config *string) *cobra.Command {
-	var dry, stopped bool
+	var dry, stopped, asJSON bool
 	cmd := restCommand(config, &cobra.Command{
 		Use:   "apply FILE...",
 		Short: "Create or update connectors from files",
@@ -84,10 +125,11 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 		if cmd.Flags().Changed("config") {
 			given = *config
 		}
-		return forEachConnector(cmd, args, func(f configfile.Connector) (string, []string, error) {
+		return forEachConnector(cmd, args, asJSON, func(f configfile.Connector) (fileResult, error) {
 			return n.applyConnector(cmd.Context(), f, dry, stopped, given)
 		})
 	})
+	jsonFlags(cmd, &asJSON, "print the results as JSON")
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the changes without applying them")
 	cmd.Flags().BoolVar(&stopped, "stopped", false, "create new connectors stopped, so that their offsets can be set first")
 	return cmd
@@ -95,45 +137,44 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 
 // applyConnector creates or updates a connector, and describes the change. config is the
 // value of --config, if the flag was given.
-func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry, stopped bool, config string) (outcome string, notes []string, err error) {
+func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry, stopped bool, config string) (r fileResult, err error) {
 	known := property.Map{}
 	err = n.doJSON(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil, &known)
 	missing := isNotFound(err)
 	if err != nil && !missing {
-		return "", nil, err
+		return r, err
 	}
 	f.Config = withStoredDestination(f.Config, known)
 	wanted := maps.Clone(f.Config)
 	wanted["name"] = f.Name // the stored configuration always includes "name"
-	outcome, mayAddTables := "created", true
-	if stopped {
-		outcome = "created, stopped"
-	}
+	r = fileResult{Outcome: "created", Stopped: missing && stopped, DryRun: dry}
+	mayAddTables := true
 	if !missing {
 		names := property.Changes(known, wanted)
 		if len(names) == 0 {
-			return "unchanged", nil, nil
+			r.Outcome = "unchanged"
+			return r, nil
 		}
-		outcome = "changed: " + strings.Join(names, ", ")
+		r.Outcome, r.Changes = "changed", names
 		mayAddTables = slices.ContainsFunc(names, func(name string) bool {
 			return strings.HasSuffix(name, "list") || connectorconfig.IsRoutingProperty(name)
 		})
 	}
 	if mayAddTables {
-		notes = n.addedTablesWarning(ctx, f, config)
+		r.Notes = n.addedTablesWarning(ctx, f, config)
 	}
 	if dry {
 		if wanted[property.Contracts] != "" {
-			return "would be " + outcome, notes, n.validateConnector(ctx, f) // the edit may be incompatible
+			return r, n.validateConnector(ctx, f) // the edit may be incompatible
 		}
-		return "would be " + outcome, notes, nil
+		return r, nil
 	}
-	if missing && stopped {
+	if r.Stopped {
 		_, err = n.do(ctx, http.MethodPost, "/connectors", map[string]any{"name": f.Name, "config": f.Config, "initial_state": "STOPPED"})
-		return outcome, notes, err
+		return r, err
 	}
 	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)
-	return outcome, notes, err
+	return r, err
 }
 
 // withStoredDestination adds the properties that a node adds to a Pulsar connector. Without them,
@@ -147,7 +188,8 @@ func withStoredDestination(file, stored property.Map) property.Map {
 }
 
 func connectorsValidateCommand(config *string) *cobra.Command {
-	return restCommand(config, &cobra.Command{
+	var asJSON bool
+	cmd := restCommand(config, &cobra.Command{
 		Use:   "validate FILE...",
 		Short: "Validate connector files on a node",
 		Long: `Validate connector files on a running node, which resolves their references and
@@ -156,10 +198,12 @@ settings, Kafka and the schema registry, use "cdcd check --connect".`,
 		Example: "  cdcd connectors validate shop.json",
 		Args:    cobra.MinimumNArgs(1),
 	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
-		return forEachConnector(cmd, args, func(f configfile.Connector) (string, []string, error) {
-			return "valid", nil, n.validateConnector(cmd.Context(), f)
+		return forEachConnector(cmd, args, asJSON, func(f configfile.Connector) (fileResult, error) {
+			return fileResult{Outcome: "valid"}, n.validateConnector(cmd.Context(), f)
 		})
 	})
+	jsonFlags(cmd, &asJSON, "print the results as JSON")
+	return cmd
 }
 
 // validateConnector returns the validation errors that the node reports.
@@ -198,14 +242,14 @@ func (n nodeClient) validateConnector(ctx context.Context, f configfile.Connecto
 func connectorsOffsetsCommand(config *string) *cobra.Command {
 	var from string
 	cmd := restCommand(config, &cobra.Command{
-		Use:   "offsets NAME",
+		Use:   "offsets CONNECTOR",
 		Short: "Show or set a connector's offsets in Debezium's format",
 		Long: `Show a connector's offsets in Debezium's format, or set those of a stopped connector.
 Use this command to move a connector between Kafka Connect and cdcd. To diagnose or
 repair a position, use "cdcd offsets show" and "cdcd offsets reset".`,
 		Example: `  cdcd connectors offsets shop
   cdcd connectors offsets shop --set offsets.json`,
-		Args: cobra.ExactArgs(1),
+		Args: cobra.ExactArgs(1), ValidArgsFunction: connectorNames(config),
 	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
 		method, body := http.MethodGet, any(nil)
 		if from != "" {
@@ -224,6 +268,7 @@ repair a position, use "cdcd offsets show" and "cdcd offsets reset".`,
 		}
 		return printJSON(cmd.OutOrStdout(), json.RawMessage(text))
 	})
+	cmd.Flags().Bool("json", false, "print JSON, which is the only format of this command")
 	cmd.Flags().StringVar(&from, "set", "", "file with the new offsets, as printed by this command or by Kafka Connect")
 	return cmd
 }

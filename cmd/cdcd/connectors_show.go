@@ -15,10 +15,10 @@ import (
 func connectorsShowCommand(config *string) *cobra.Command {
 	var asJSON, showSecrets bool
 	cmd := restCommand(config, &cobra.Command{
-		Use:     "show NAME",
+		Use:     "show CONNECTOR",
 		Short:   "Show a connector's state, topics and configuration",
 		Example: "  cdcd connectors show shop",
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: connectorNames(config),
 	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
 		var c shownConnector
 		for path, into := range map[string]any{"": &c, "status": &c.Status, "topics": &c.topics} {
@@ -27,16 +27,16 @@ func connectorsShowCommand(config *string) *cobra.Command {
 			}
 		}
 		c.Topics = c.topics[args[0]].Topics
+		if !showSecrets && (!asJSON || cmd.Flags().Changed("show-secrets")) {
+			c.Config = property.Mask(c.Config)
+		}
 		if asJSON {
 			return printJSON(cmd.OutOrStdout(), c)
-		}
-		if !showSecrets {
-			c.Config = property.Mask(c.Config)
 		}
 		c.print(cmd.OutOrStdout())
 		return nil
 	})
-	jsonFlags(cmd, &asJSON, "print JSON; implies --show-secrets")
+	jsonFlags(cmd, &asJSON, "print JSON, with the secrets unless --show-secrets=false is given")
 	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "do not mask passwords and other values that may be secret, such as transform options")
 	return cmd
 }

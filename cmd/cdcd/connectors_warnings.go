@@ -40,15 +40,16 @@ func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connect
 	return lines
 }
 
-// printPropertyWarnings prints the property warnings of cdcd check for a connector to stderr. With
+// listPropertyWarnings returns the property warnings of cdcd check for a connector. With
 // --node, the worker's defaults are known only if --config is given too.
-func printPropertyWarnings(cmd *cobra.Command, f configfile.Connector) {
+func listPropertyWarnings(cmd *cobra.Command, f configfile.Connector) (lines []string) {
 	var node daemon.Config
 	if flags := cmd.Flags(); flags.Changed("config") || !flags.Changed("node") {
 		node, _ = daemon.LoadConfig(flags.Lookup("config").Value.String()) // the node has accepted the connector
 	}
 	warnings, _ := node.ConnectorWorker().Inspect(f.Name, node.PinDestination(f.Config))
 	for _, w := range warnings {
-		printfTo(cmd.ErrOrStderr())("warning: %s: %s\n", f.Name, f.LocateProperties(w.String()))
+		lines = append(lines, f.LocateProperties(w.String()))
 	}
+	return lines
 }

@@ -26,7 +26,7 @@ func deadLettersCommand() *cobra.Command {
 	var config string
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:   "dead-letters NAME",
+		Use:   "dead-letters CONNECTOR",
 		Short: "List a connector's dead letters",
 		Long:  deadLettersHelp,
 		Example: `  cdcd dead-letters shop

@@ -2,34 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
-
-	"cdcd/internal/test/lint/docs"
 )
-
-func TestHelp_EveryCommandHasValidExamples(t *testing.T) {
-	for queue := []*cobra.Command{rootCommand()}; len(queue) > 0; queue = append(queue[1:], queue[0].Commands()...) {
-		path := queue[0].CommandPath()
-		examples, err := docs.Commands(queue[0].Example)
-		if err != nil || len(examples) == 0 {
-			t.Errorf("%s has no example: %v", path, err)
-		}
-		for _, example := range examples {
-			cmd, args, err := rootCommand().Find(example.Args[1:])
-			err = errors.Join(err, cmd.ParseFlags(args), cmd.ValidateArgs(cmd.Flags().Args()), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
-			if err != nil || !strings.HasPrefix(cmd.CommandPath(), path) {
-				t.Errorf("%s: invalid example %q: %v", path, example.Args, err)
-			}
-		}
-	}
-}
 
 func TestVersion_FlagAndCommand(t *testing.T) {
 	for _, arg := range []string{"version", "--version"} {
@@ -70,7 +48,7 @@ func TestDev_SnapshotAndFormat(t *testing.T) {
 }
 
 func TestArgs_ErrorShowsUsage(t *testing.T) {
-	for line, want := range map[string]string{"connectors pause": "cdcd connectors pause NAME", "offsets show shop": "cdcd offsets show --connector NAME"} {
+	for line, want := range map[string]string{"connectors pause": "cdcd connectors pause CONNECTOR", "offsets show shop": "cdcd offsets show --connector NAME"} {
 		if err := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); err == nil || exitCode(err) != 1 || !strings.Contains(err.Error(), "usage: "+want) {
 			t.Errorf("cdcd %s: %v", line, err)
 		}

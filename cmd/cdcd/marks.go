@@ -26,7 +26,7 @@ func marksCommand() *cobra.Command {
 func marksListCommand(config *string) *cobra.Command {
 	var asJSON, verifications bool
 	cmd := restCommand(config, &cobra.Command{
-		Use:   "list NAME",
+		Use:   "list CONNECTOR",
 		Short: "List a connector's marks",
 		Long: `List the topics that may differ from their tables, with the newest cause and the
 command that repairs each. The connector need not be running.
@@ -56,7 +56,7 @@ With --verifications, list the last verification of every topic instead.`,
 func fetchMarks(cmd *cobra.Command, n nodeClient, name string) (list status.MarkList, _ error) {
 	err := n.doJSON(cmd.Context(), http.MethodGet, connectorPath(name, "marks"), nil, &list)
 	if isUnknownRoute(err) {
-		return list, fmt.Errorf("%w; marks need cdcd 0.4, so upgrade the node or check --node", err)
+		return list, fmt.Errorf("%w (marks need cdcd 0.4)", err)
 	}
 	if list.Volatile {
 		printfTo(cmd.ErrOrStderr())("warning: a connector loses its marks when it restarts, until you run cdcd cluster finalize\n")
@@ -74,7 +74,7 @@ type dismissFlags struct {
 func marksDismissCommand(config *string) *cobra.Command {
 	var f dismissFlags
 	cmd := restCommand(config, &cobra.Command{
-		Use:   "dismiss NAME",
+		Use:   "dismiss CONNECTOR",
 		Short: "Remove marks without a repair",
 		Long: `Remove the marks that match all given flags. The topics stay as they are, so prefer
 the repair that "cdcd marks list" prints. A later cause marks a topic again.

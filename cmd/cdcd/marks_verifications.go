@@ -23,7 +23,7 @@ import (
 func fetchVerifications(cmd *cobra.Command, n nodeClient, name string) (list status.VerificationList, _ error) {
 	err := n.doJSON(cmd.Context(), http.MethodGet, connectorPath(name, "verifications"), nil, &list)
 	if isUnknownRoute(err) {
-		err = fmt.Errorf("%w; verifications in the daemon need cdcd 0.4, so upgrade the node or check --node", err)
+		err = fmt.Errorf("%w (verifications in the daemon need cdcd 0.4)", err)
 	}
 	return list, err
 }
@@ -113,7 +113,7 @@ type approveFlags struct {
 func marksApproveCommand(config *string) *cobra.Command {
 	var f approveFlags
 	cmd := restCommand(config, &cobra.Command{
-		Use:   "approve NAME",
+		Use:   "approve CONNECTOR",
 		Short: "Approve the repairs that wait for an operator",
 		Long: `List the repairs that exceed the limits of an automatic repair, and queue them after
 a confirmation. Check first that the connector reads the right database. A repair

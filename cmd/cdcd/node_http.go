@@ -178,6 +178,9 @@ func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]by
 	if err := json.Unmarshal(answer, problem); err != nil || problem.Message == "" || problem.Code == 0 {
 		return nil, fmt.Errorf("%s returned %s", req.URL.Redacted(), resp.Status)
 	}
+	if isUnknownRoute(problem) {
+		return nil, fmt.Errorf("%s returned %w; check the URL, or upgrade the node if it runs an older release", req.URL.Redacted(), problem)
+	}
 	return nil, fmt.Errorf("%s returned %s: %w", req.URL.Redacted(), resp.Status, problem)
 }
 

@@ -32,10 +32,11 @@ func printText(w io.Writer, text string) error {
 	return err
 }
 
-// jsonFlags adds the --json and --output flags. "--output json" is equivalent to --json.
+// jsonFlags adds --json, and its hidden spelling "--output json".
 func jsonFlags(cmd *cobra.Command, asJSON *bool, usage string) {
 	cmd.Flags().BoolVar(asJSON, "json", false, usage)
 	cmd.Flags().Var(outputFormat{asJSON}, "output", "output format: text, or json (same as --json)")
+	hideFlags(cmd, "output")
 }
 
 // outputFormat is the value of --output.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -23,11 +24,14 @@ type statusFlags struct {
 func statusCommand() *cobra.Command {
 	var f statusFlags
 	cmd := &cobra.Command{
-		Use:   "status",
+		Use:   "status [CONNECTOR]",
 		Short: "Show connector health, lag and snapshot progress",
 		Long: `Show the health, lag, position and marks of every connector in the cluster, and
-the progress of snapshots on the queried node. Use this command first when you
-troubleshoot. For members and leadership, use "cdcd cluster status".
+the progress of snapshots. Use this command first when you troubleshoot.
+For members and leadership, use "cdcd cluster status".
+
+With CONNECTOR, it shows only that connector, and exits with 1 if the connector
+has failed or the cluster has no leader.
 
 With --watch, it shows the overview of the status page, with failing connectors
 first. Run it without --watch to read the complete errors.
@@ -35,9 +39,10 @@ first. Run it without --watch to read the complete errors.
 The command uses HTTP, so it also works remotely. It needs a token only if
 http.guests is none.`,
 		Example: `  cdcd status --watch
+  cdcd status shop
   cdcd status --node http://cdc1.example:8083 --json`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return showStatus(cmd, f) },
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: connectorNames(&f.config),
+		RunE: func(cmd *cobra.Command, args []string) error { return showStatus(cmd, f, args) },
 	}
 	f.register(cmd)
 	addConfigFlag(cmd.Flags(), &f.config)
@@ -48,7 +53,7 @@ http.guests is none.`,
 	return cmd
 }
 
-func showStatus(cmd *cobra.Command, f statusFlags) error {
+func showStatus(cmd *cobra.Command, f statusFlags, args []string) error {
 	node, err := f.newClient()
 	if err != nil {
 		return err
@@ -62,16 +67,29 @@ func showStatus(cmd *cobra.Command, f statusFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.asJSON {
+	if f.asJSON && len(args) == 0 {
 		_, err := out.Write(body)
 		return err
 	}
 	s, err := parseStatus(body)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	var name string
+	var failure error
+	if len(args) > 0 {
+		name = args[0]
+		if _, known := s.Cluster.Connectors[name]; !known && s.Parts[status.ConnectorPrefix+name] == nil {
+			return unknownConnectorError(s.Cluster, name)
+		}
+		s.keepConnector(name)
+		failure = s.checkConnector(name)
+	}
+	switch {
+	case f.asJSON:
+		return errors.Join(printJSON(out, s), failure)
 	case f.watch:
-		return watchStatus(ctx, terminal, node, s)
+		return watchStatus(ctx, terminal, node, s, name)
 	}
 	columns := 100
 	if terminal != nil {
@@ -79,7 +97,7 @@ func showStatus(cmd *cobra.Command, f statusFlags) error {
 		s.shortenPositions()
 	}
 	_, err = io.WriteString(out, strings.Join(s.renderLines(columns), "\n")+"\n")
-	return err
+	return errors.Join(err, failure)
 }
 
 // shortenPositions abbreviates the GTID sets of many servers, which would fill a terminal.
@@ -91,6 +109,14 @@ func (s nodeStatus) shortenPositions() {
 			s.Cluster.Connectors[name] = c
 		}
 	}
+}
+
+func (n nodeClient) fetchStatus(ctx context.Context) (nodeStatus, error) {
+	body, err := n.do(ctx, http.MethodGet, "/status", nil)
+	if err != nil {
+		return nodeStatus{}, err
+	}
+	return parseStatus(body)
 }
 
 func parseStatus(body []byte) (nodeStatus, error) {

@@ -12,6 +12,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/daemon"
 	"cdcd/event"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
 )
 
@@ -83,8 +84,11 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 	printf := printfTo(t)
 	printf("CONNECTOR\tTARGET\tNODE\tPHASE\tLAG\tCOMMIT LAG\tPOSITION\n")
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
-		c := s.Cluster.Connectors[name]
-		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.describePhase(name, c), formatLag(c.LagSeconds), formatCommitLag(c), c.Position)
+		c, commitLag := s.Cluster.Connectors[name], ""
+		if c.LagSeconds >= 0 || c.CommitLagSeconds > 0 {
+			commitLag = humanizeLag(c.CommitLagSeconds)
+		}
+		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.describePhase(name, c), humanizeLag(c.LagSeconds), commitLag, c.Position)
 	}
 	for _, part := range slices.Sorted(maps.Keys(s.Parts)) {
 		name, ok := strings.CutPrefix(part, status.ConnectorPrefix)
@@ -92,6 +96,14 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 			printf("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.connectorStatus(name).Phase)
 		}
 	}
+}
+
+// humanizeLag formats a lag as the status page does. It returns "" for an unknown, negative one.
+func humanizeLag(seconds float64) string {
+	if seconds < 0 {
+		return ""
+	}
+	return humanize.Lag(&seconds)
 }
 
 // printSources prints a table with the replication state of each connector's database server.
@@ -105,10 +117,10 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 		}
 		replicaLag, purge := "", "unknown"
 		if source.ReplicaLagSeconds != nil {
-			replicaLag = formatLag(*source.ReplicaLagSeconds)
+			replicaLag = humanizeLag(*source.ReplicaLagSeconds)
 		}
 		if source.SecondsUntilPurge != nil {
-			purge = formatLag(*source.SecondsUntilPurge)
+			purge = humanize.UntilLoss(source.SecondsUntilPurge)
 		} else if source.NeverPurged {
 			purge = "never"
 		}
@@ -161,11 +173,13 @@ func (s nodeStatus) connectorStatus(name string) (c daemon.ConnectorStatus) {
 }
 
 func (s nodeStatus) snapshotLines(name string, columns int) []string {
-	p := s.connectorStatus(name).Snapshot
+	p, title := s.connectorStatus(name).Snapshot, "snapshot of "+event.Printable(name)
+	if c := s.Cluster.Connectors[name]; c.Node != s.Cluster.Node && c.Run != nil && c.Run.Snapshot != nil {
+		return []string{title + ": " + humanize.Plural(int(c.Run.Snapshot.Rows), "row") + " read on node " + event.Printable(c.Node)}
+	}
 	if p == nil {
 		return nil
 	}
-	title := "snapshot of " + event.Printable(name)
 	if !p.Running {
 		return []string{title + ": " + snapshotSummary(p)}
 	}

@@ -63,10 +63,7 @@ func (s nodeStatus) buildOverview(now time.Time) status.Overview {
 		return o
 	}
 	for _, part := range slices.Sorted(maps.Keys(s.Reasons)) {
-		name, ok := strings.CutPrefix(part, status.ConnectorPrefix)
-		if !ok {
-			name, ok = strings.CutPrefix(part, status.ReplicationPrefix)
-		}
+		name, ok := connectorOfPart(part)
 		if _, listed := s.Cluster.Connectors[name]; !ok || !listed {
 			node.Health, node.Problems = status.Warning, append(node.Problems, part+": "+s.Reasons[part])
 		}

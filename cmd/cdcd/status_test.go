@@ -64,10 +64,10 @@ func (broken) Status() any  { return nil }
 
 const shown = `node n1 of cluster c: not ready
 CONNECTOR  TARGET   NODE  PHASE              LAG   COMMIT LAG  POSITION
-far        running  n2    failed             1.5s  1m30s       bin.000001:4
+far        running  n2    failed             1.5s  1m 30s      bin.000001:4
 idle       paused
-old        running  n1    running            1.5s  1m30s       bin.000001:4
-shop       running  n1    running, snapshot  1.5s  1m30s       bin.000001:4
+old        running  n1    running            1.5s  1m 30s      bin.000001:4
+shop       running  n1    running, snapshot  1.5s  1m 30s      bin.000001:4
 connector far: no binlog
 disk: no room
 snapshot of old: read 1,000 rows from 1 table, 10.0 kB, in 4s (250 rows/s)
@@ -227,4 +227,21 @@ func TestStatus_Refused(t *testing.T) {
 	f("--watch --json --node http://"+closed, "watch", "json")
 	f("--node "+other.URL, "not a cdcd /status document")
 	f("--node "+other.URL+"/none", "404", "/none/status")
+}
+
+func TestStatus_OneConnector(t *testing.T) {
+	s, _ := answering(t)
+	for _, c := range []struct{ args, want, other, err string }{
+		{"shop", "snapshot of shop", "old", "<nil>"},
+		{"shop --json", `"connector shop"`, "far", "<nil>"},
+		{"far", "no binlog", "shop", "far has failed"},
+		{"far --json", "no binlog", "shop", "far has failed"},
+		{"sho", "", "node", "available connectors: far, idle"},
+	} {
+		var out strings.Builder
+		err := run(t.Context(), strings.Fields("status --node "+s.URL+" "+c.args), &out, &out)
+		if text := out.String(); !strings.Contains(text, c.want) || strings.Contains(text, c.other) || !strings.Contains(fmt.Sprint(err), c.err) {
+			t.Errorf("%s: %v\n%s", c.args, err, text)
+		}
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -24,9 +23,10 @@ const (
 
 // polledStatus is the last status that the node returned.
 type polledStatus struct {
-	status   nodeStatus
-	received time.Time
-	err      error // the error of a later request
+	connector string // the only connector to show, or "" for all
+	status    nodeStatus
+	received  time.Time
+	err       error // the error of a later request
 }
 
 // staleReason returns the age of an outdated status and the cause, or "".
@@ -45,8 +45,8 @@ func (p polledStatus) staleReason(now time.Time) string {
 
 // watchStatus redraws the overview until ctx is done, and then returns nil. While the node is
 // unreachable, for example during a restart, it keeps showing the last status.
-func watchStatus(ctx context.Context, terminal screen, node nodeClient, first nodeStatus) error {
-	updates, initial := make(chan polledStatus), polledStatus{status: first, received: time.Now()}
+func watchStatus(ctx context.Context, terminal screen, node nodeClient, first nodeStatus, connector string) error {
+	updates, initial := make(chan polledStatus), polledStatus{connector: connector, status: first, received: time.Now()}
 	stop := panics.Go(ctx, func(ctx context.Context) { pollStatus(ctx, node, initial, updates) })
 	defer stop()
 	// Move the terminal's earlier content to its scrollback, so that it is not overwritten.
@@ -86,10 +86,9 @@ func drawScreen(terminal io.Writer, lines []string) error {
 // pollStatus sends an update after each request, until ctx is done.
 func pollStatus(ctx context.Context, node nodeClient, last polledStatus, updates chan<- polledStatus) {
 	for retry.Sleep(ctx, watchInterval) == nil {
-		var s nodeStatus
-		body, err := node.do(ctx, http.MethodGet, "/status", nil)
-		if err == nil {
-			s, err = parseStatus(body)
+		s, err := node.fetchStatus(ctx)
+		if last.connector != "" {
+			s.keepConnector(last.connector)
 		}
 		if last.err = err; err == nil {
 			last.status, last.received = s, time.Now()

@@ -125,7 +125,7 @@ func TestWatch_RedrawsWhileTheNodeHangs(t *testing.T) {
 		defer cancel()
 		ended := make(chan error, 1)
 		go func() {
-			ended <- watchStatus(ctx, p, nodeClient{url: "http://127.0.0.1", client: &http.Client{Transport: node}}, oldStatus(2))
+			ended <- watchStatus(ctx, p, nodeClient{url: "http://127.0.0.1", client: &http.Client{Transport: node}}, oldStatus(2), "")
 		}()
 		p.shows(t, "All 2 connectors are healthy")
 		_, _ = io.WriteString(p, "\n") // the echo of the Enter key

@@ -26,32 +26,41 @@ Do not run the command if another cluster uses the same URL and connector name.
 Objects that were written for Pulsar are never deleted.`
 
 func storeCommand() *cobra.Command {
-	cmd := newCommandGroup("store", "Manage the object store for large values", "  cdcd store gc --connector shop --dry-run")
+	cmd := newCommandGroup("store", "Manage the object store for large values", "  cdcd store gc shop --dry-run")
 	cmd.AddCommand(storeGCCommand())
 	return cmd
 }
 
 type storeGCFlags struct {
-	offsetsFlags
-	file, grace string
-	options     storegc.Options
+	connectorSource
+	grace   string
+	asJSON  bool
+	options storegc.Options
+}
+
+// gcReport is the JSON output of cdcd store gc.
+type gcReport struct {
+	storegc.Summary
+	Store   string   `json:"store"`
+	Brokers []string `json:"brokers"`
+	DryRun  bool     `json:"dryRun"`
 }
 
 func storeGCCommand() *cobra.Command {
 	var f storeGCFlags
 	cmd := &cobra.Command{
-		Use:   "gc --connector NAME",
+		Use:   "gc CONNECTOR",
 		Short: "Delete unreferenced large values",
 		Long:  storeGCHelp,
-		Example: `  cdcd store gc --connector shop --dry-run
-  cdcd store gc --connector shop --grace 30d --extra-topic orders.retry
-  cdcd store gc --connector old --file old.json --deleted-topic old.shop.orders`,
+		Example: `  cdcd store gc shop --dry-run
+  cdcd store gc shop --grace 30d --extra-topic orders.retry
+  cdcd store gc old --file old.json --deleted-topic old.shop.orders`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runStoreGC(cmd, f) },
 	}
 	f.register(cmd)
 	flags, o := cmd.Flags(), &f.options
-	flags.StringVar(&f.file, "file", "", "read the connector from this file instead of the running cluster")
+	jsonFlags(cmd, &f.asJSON, "print the summary as JSON")
 	flags.StringVar(&f.grace, "grace", "7d", "keep objects newer than this `duration`, such as 30d or 36h; at least 1d")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "print the summary without deleting anything")
 	flags.StringSliceVar(&o.ExtraTopics, "extra-topic", nil, "also scan this `topic` for copied references (repeatable)")
@@ -85,8 +94,9 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 		return err
 	}
 	defer store.Close()
-	if err := printText(cmd.OutOrStdout(), fmt.Sprintf("store: %s\nKafka: %s\n", store.URL(largevalue.Prefix(cfg.Name)), strings.Join(target.Brokers, ","))); err != nil {
-		return err
+	location := store.URL(largevalue.Prefix(cfg.Name))
+	if !f.asJSON {
+		printfTo(cmd.OutOrStdout())("store: %s\nKafka: %s\n", location, strings.Join(target.Brokers, ","))
 	}
 	progress := newStepProgress(cmd.ErrOrStderr())
 	o.Now, o.Progress = time.Now(), progress.report
@@ -94,6 +104,9 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	progress.erase()
 	if err != nil {
 		return markInterrupted(ctx, err)
+	}
+	if f.asJSON {
+		return printJSON(cmd.OutOrStdout(), gcReport{summary, location, target.Brokers, o.DryRun})
 	}
 	return printText(cmd.OutOrStdout(), formatGCSummary(summary, o.DryRun))
 }

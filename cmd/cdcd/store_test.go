@@ -78,6 +78,7 @@ func TestStoreGC_FindsConnector(t *testing.T) {
 		line := "store gc --connector " + name + flags
 		says(t, line, does(t, path, line+" --grace 9d"), "kept, recent:       1 object")
 		says(t, line, does(t, path, line+" --dry-run"), "would delete:       1 object, 2 B", "scanning topic 1 of 1, a\n")
+		says(t, line, does(t, path, "store gc "+name+flags+" --dry-run --json"), "\"garbage\": {\n    \"objects\": 1,", `"dryRun": true`)
 		says(t, line, does(t, path, line), "1 record in 1 topic", "deleted:            1 object, 2 B")
 		if _, err := os.Stat(object); err == nil {
 			t.Errorf("%s kept the object", line)

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -73,7 +72,7 @@ func verifyCommand() *cobra.Command {
   cdcd verify shop shop.orders --repair
   cdcd verify shop --marked --repair
   cdcd verify --rows-per-second 20000 --json`,
-		Args: cobra.ArbitraryArgs,
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: connectorNames(&v.config),
 		RunE: v.run,
 	}
 	cmd.SetFlagErrorFunc(wrapFlagError)
@@ -188,7 +187,7 @@ func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client,
 	case len(args) == 0:
 		return names, nil
 	case !slices.Contains(names, args[0]):
-		return nil, fmt.Errorf("unknown connector %q; available connectors: %s", args[0], strings.Join(names, ", "))
+		return nil, unknownConnectorError(v.view, args[0])
 	}
 	v.options.Tables = args[1:]
 	return args[:1], nil

@@ -75,6 +75,12 @@ func TestConnectorsApply_CommandKeepsUnprintableName(t *testing.T) {
 	if err := run(t.Context(), []string{"connectors", "apply", "--node", node.URL, connector}, &out, &out); err != nil {
 		t.Fatal(err)
 	}
+	var report strings.Builder
+	var results []fileResult
+	err := run(t.Context(), []string{"connectors", "apply", "--json", "--node", node.URL, connector, connector + ".missing"}, &report, new(strings.Builder))
+	if json.Unmarshal([]byte(report.String()), &results) != nil || err == nil || len(results) != 2 || results[0].Outcome != "changed" || results[1].Outcome != "failed" {
+		t.Errorf("--json: %v\n%s", err, &report)
+	}
 	_, arguments, _ := strings.Cut(out.String(), "cdcd connectors signal ")
 	word, _, _ := strings.Cut(arguments, " --type")
 	if got, err := exec.Command("bash", "-c", "printf %s "+word).Output(); err != nil || string(got) != name {

@@ -55,17 +55,21 @@ func (o Options) Validate() error {
 }
 
 // Count is a number of objects and their total size.
-type Count struct{ Objects, Bytes int64 }
+type Count struct {
+	Objects int64 `json:"objects"`
+	Bytes   int64 `json:"bytes"`
+}
 
 func (c *Count) add(size int64) { c.Objects, c.Bytes = c.Objects+1, c.Bytes+size }
 
 // Summary is the result of a run.
 type Summary struct {
-	Topics, Records int64 // scanned
-	Recent          Count // kept because of the grace period
-	Referenced      Count
-	Unrecognized    Count // kept because the key has another form
-	Garbage         Count // unreferenced objects and stale temporary files
+	Topics       int64 `json:"topics"`  // scanned
+	Records      int64 `json:"records"` // scanned
+	Recent       Count `json:"recent"`  // kept because of the grace period
+	Referenced   Count `json:"referenced"`
+	Unrecognized Count `json:"unrecognized"` // kept because the key has another form
+	Garbage      Count `json:"garbage"`      // unreferenced objects and stale temporary files
 }
 
 // candidate is an object that is older than the grace period.

@@ -45,8 +45,25 @@ func TestDocuments_Flags(t *testing.T) {
 	all := flags(t, path, "cdcd")
 	forEachRelease(t, func(t *testing.T, release released.Release) {
 		t.Helper()
-		has(t, release, "flags.txt", func() []string { return all })
+		accepted := slices.Concat(all, hiddenFlags(t, path, release, all))
+		has(t, release, "flags.txt", func() []string { return accepted })
 	})
+}
+
+// hiddenFlags returns the release's flags that the help omits, but that still accept a value.
+func hiddenFlags(t *testing.T, path string, release released.Release, shown []string) (hidden []string) {
+	t.Helper()
+	text, _ := os.ReadFile(fixturePath(release, "docs/flags.txt")) // missing until the release is recorded
+	for _, m := range regexp.MustCompile(`(?m)^(cdcd .*?--\S+) \w.*$`).FindAllStringSubmatch(string(text), -1) {
+		if slices.ContainsFunc(shown, func(line string) bool { return strings.HasPrefix(line+" ", m[1]+" ") }) {
+			continue
+		}
+		out, _ := exec.CommandContext(t.Context(), path, strings.Fields(m[1])[1:]...).CombinedOutput()
+		if strings.Contains(string(out), "flag needs an argument") {
+			hidden = append(hidden, m[0])
+		}
+	}
+	return hidden
 }
 
 var (

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"cdcd/cluster"
+	"cdcd/connector"
+	"cdcd/internal/base/message"
+	"cdcd/internal/health/status"
+)
+
+// keepConnector removes all other connectors from the status. The node's own problems remain.
+func (s nodeStatus) keepConnector(name string) {
+	isOther := func(part string) bool {
+		other, ok := connectorOfPart(part)
+		return ok && other != name
+	}
+	maps.DeleteFunc(s.Cluster.Connectors, func(other string, _ cluster.ConnectorView) bool { return other != name })
+	maps.DeleteFunc(s.Parts, func(part string, _ json.RawMessage) bool { return isOther(part) })
+	maps.DeleteFunc(s.Reasons, func(part, _ string) bool { return isOther(part) })
+}
+
+// connectorOfPart returns the connector that a component of a node belongs to.
+func connectorOfPart(part string) (name string, ok bool) {
+	if name, ok = strings.CutPrefix(part, status.ConnectorPrefix); ok {
+		return name, true
+	}
+	return strings.CutPrefix(part, status.ReplicationPrefix)
+}
+
+// checkConnector returns an error if a connector has failed, or if its state may be outdated.
+func (s nodeStatus) checkConnector(name string) error {
+	if cmp.Or(s.Cluster.Connectors[name].Phase, string(s.connectorStatus(name).Phase)) == string(connector.Failed) {
+		return fmt.Errorf("connector %s has failed", name)
+	}
+	return staleViewError(s.Cluster)
+}
+
+func unknownConnectorError(v cluster.View, name string) error {
+	const maxNamed = 20
+	names := message.List(slices.Sorted(maps.Keys(v.Connectors)), maxNamed)
+	return fmt.Errorf("unknown connector %q; available connectors: %s", name, cmp.Or(names, "none"))
+}
