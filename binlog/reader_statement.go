@@ -306,7 +306,7 @@ func (r *reader) adviseSkip(err error) error {
 	if r.gtids != nil && r.pendingGTID != nil {
 		to = "'" + r.gtids.Add(r.pendingGTID).String() + "'"
 	}
-	return skippableError{fmt.Errorf("%w. Skip the transaction with cdcd offsets reset --connector NAME --to %s, %s", err, to, repairAdvice)}
+	return skippableError{fmt.Errorf("%w. Skip the transaction with cdcd offsets reset NAME --to %s, %s", err, to, repairAdvice)}
 }
 
 // statementDMLError returns the error for a change to t that was logged in statement format.

@@ -13,7 +13,7 @@ import (
 // The last steps of the runbook's recovery procedures. This package does not know the connector's name.
 const (
 	repairAdvice    = "then run cdcd verify NAME --repair"
-	startOverAdvice = "start over with cdcd offsets reset --connector NAME --to now, " + repairAdvice
+	startOverAdvice = "start over with cdcd offsets reset NAME --to now, " + repairAdvice
 )
 
 // ErrBranchLost means that the rows of a prepared XA branch cannot be read again, because the

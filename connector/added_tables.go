@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/plan"
@@ -13,6 +14,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/internal/base/message"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -99,21 +101,38 @@ func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schem
 	if cfg.Signals.ReadOnlyFor(info) {
 		hasWatermarks = info.TracksSnapshots()
 	}
-	var incremental, blocking []string
+	var incremental, blocking []schema.ID
 	for _, t := range tables {
 		switch _, err := snapshot.NewIncrement(t, "", ""); {
 		case cfg.Snapshot.Select(t.ID) != "":
 		case err == nil && hasWatermarks:
-			incremental = append(incremental, collectionPattern(t.ID))
+			incremental = append(incremental, t.ID)
 		default:
-			blocking = append(blocking, collectionPattern(t.ID))
+			blocking = append(blocking, t.ID)
 		}
 	}
-	for names := range slices.Chunk(incremental, perCommand) {
-		commands = append(commands, signal.SnapshotCommand(cfg.Name, names...))
+	for ids := range slices.Chunk(incremental, perCommand) {
+		commands = append(commands, snapshotCommand(cfg.Name, false, ids...))
 	}
-	for names := range slices.Chunk(blocking, perCommand) {
-		commands = append(commands, signal.BlockingSnapshotCommand(cfg.Name, names...))
+	for ids := range slices.Chunk(blocking, perCommand) {
+		commands = append(commands, snapshotCommand(cfg.Name, true, ids...))
 	}
 	return commands
+}
+
+// snapshotCommand returns a command that every POSIX shell can run, also with further flags. Only a
+// signal's patterns can express a name with an unprintable character or a leading hyphen in that way.
+func snapshotCommand(connector string, blocking bool, tables ...schema.ID) string {
+	command := message.SnapshotCommand(connector, blocking, tableNames(tables)...)
+	if !strings.Contains(command, "$'") && !strings.Contains(command, " -- ") {
+		return command
+	}
+	var patterns []string
+	for _, id := range tables {
+		patterns = append(patterns, collectionPattern(id))
+	}
+	if blocking {
+		return signal.BlockingSnapshotCommand(connector, patterns...)
+	}
+	return signal.SnapshotCommand(connector, patterns...)
 }

@@ -218,7 +218,7 @@ func explainUnlogged(ch schema.UnloggedChange, canTruncate bool) (consequence, f
 	case ch.Removes && ch.Adds:
 		return stale + " and do not receive the added rows", "take a blocking snapshot of the table, then delete the stale rows in the consumers"
 	case ch.Adds:
-		return missing, "snapshot the table with an execute-snapshot signal"
+		return missing, "snapshot the table with cdcd snapshot"
 	case ch.Operation == "RENAME TABLE":
 		return "consumers keep the rows that were published under the old table name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
 	case ch.Operation == "TRUNCATE TABLE" && canTruncate:

@@ -105,7 +105,7 @@ func TestDDLWarnings(t *testing.T) {
 				t.Errorf("counted %v changes, want %d", n, len(want)+1)
 			}
 			renamed := l.logs.FilterMessageSnippet("renamed to a captured name").All()
-			if len(renamed) != 1 || !strings.Contains(renamed[0].ContextMap()["command"].(string), `["`+db+`.joined"]`) {
+			if len(renamed) != 1 || !strings.Contains(renamed[0].ContextMap()["command"].(string), " "+db+".joined") {
 				t.Errorf("rename warnings: %v", renamed)
 			}
 

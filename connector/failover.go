@@ -231,4 +231,4 @@ func (t *translator) omitErrant(info source.ServerInfo, p *event.Progress) (*eve
 
 // ErrOtherServer means that a stored position belongs to another server and cannot be
 // translated.
-var ErrOtherServer = errors.New("the server was replaced; point database.hostname at the original server, or start over with cdcd offsets reset --connector NAME --to now, then run cdcd verify NAME --repair")
+var ErrOtherServer = errors.New("the server was replaced; point database.hostname at the original server, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")

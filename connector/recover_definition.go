@@ -11,7 +11,6 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
@@ -80,7 +79,7 @@ func (r *binlogReader) maySkip(id schema.ID, err error) bool {
 
 // schemaSetCommand returns the command line that sets a table definition.
 func schemaSetCommand(connector, table, group string) string {
-	return fmt.Sprintf("cdcd schema set --connector %s --table %s --from %s --file definition.sql",
+	return fmt.Sprintf("cdcd schema set %s --table %s --from %s --file definition.sql",
 		message.ShellWord(connector), message.ShellWord(table), message.ShellWord(group))
 }
 
@@ -175,7 +174,7 @@ func (r *binlogReader) warnNotSnapshotted(u *binlog.SchemaError) {
 	// schema history.
 	if r.cfg.Snapshot.EverCopies() && r.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
 		r.log.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
-			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(r.cfg.Name, collectionPattern(u.Table))))
+			zap.Stringer("table", u.Table), zap.String("command", snapshotCommand(r.cfg.Name, false, u.Table)))
 		r.marks.Add(mark.Of(mark.Incomplete, u.Table).At(u.Group), "the table was unknown during the initial snapshot")
 	}
 }

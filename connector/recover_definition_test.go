@@ -37,7 +37,7 @@ func TestDefine_NobodyAsked(t *testing.T) {
 	f("another error", plain(), source.ErrTimeout)
 	f("rows as text", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrRows})
 	f("a statement", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrDDL},
-		"binlog f.1:4", "Cannot determine which tables", "cdcd schema set --connector shop --table DB.TABLE --from g:7 --file definition.sql")
+		"binlog f.1:4", "Cannot determine which tables", "cdcd schema set shop --table DB.TABLE --from g:7 --file definition.sql")
 	given := plain()
 	given.memory.recovered = []*schema.Table{{ID: id, From: "g:7"}}
 	f("given already", given, rows, "definition was already read from the server for transaction g:7 and later")

@@ -166,7 +166,7 @@ func TestRun_UnknownTableWasDropped(t *testing.T) {
 	l.run(t, liveConfig(t, server, table), 1, "", func() {
 		server.Exec(t, "SET sql_log_bin=0", "CREATE TABLE "+table+" (id INT)", "SET sql_log_bin=1", "INSERT INTO "+table+" VALUES (1)", "DROP TABLE "+table)
 	})
-	if text := fmt.Sprint(err); !strings.Contains(text, "no longer exists on the server") || !strings.Contains(text, "cdcd schema set --connector shop --table "+table) {
+	if text := fmt.Sprint(err); !strings.Contains(text, "no longer exists on the server") || !strings.Contains(text, "cdcd schema set shop --table "+table) {
 		t.Errorf("got %v, want a failure with a remedy", err)
 	}
 }

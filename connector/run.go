@@ -215,7 +215,7 @@ type adviceError struct {
 
 func (e adviceError) Error() string {
 	name := message.ShellWord(e.connector)
-	return strings.NewReplacer("--connector NAME ", "--connector "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(e.err.Error())
+	return strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(e.err.Error())
 }
 
 func (e adviceError) Unwrap() error { return e.err }

@@ -102,7 +102,7 @@ func TestSignals_Actions(t *testing.T) {
 	if n := strings.Count(g.live.out.String(), read); n != 410 {
 		t.Errorf("%d rows were copied, want 410", n)
 	}
-	if refused := g.live.logged("incremental snapshot of a table failed"); len(refused) != 2 || !strings.Contains(refused[1], "correct its filter in additional-conditions (error 1054") || strings.Contains(refused[1], "was altered") {
+	if refused := g.live.logged("incremental snapshot of a table failed"); len(refused) != 2 || !strings.Contains(refused[1], "correct --where, or its filter in additional-conditions (error 1054") || strings.Contains(refused[1], "was altered") {
 		t.Errorf("for a column that is not there: %q", refused)
 	}
 	g.exec("INSERT INTO grow.empty VALUES (1,1)") // it is there

@@ -45,7 +45,7 @@ func TestCopy_Unseen(t *testing.T) {
 			l.run(t, cfg, 2, "", nil)
 			l.wrote(t, `{"id":1}`, `{"id":3}`)
 			told := l.logs.FilterMessageSnippet("were not snapshotted").All()
-			if want := `cdcd connectors signal shop --type execute-snapshot --data '{"data-collections":["` + db + `.t"]}'`; len(told) != 1 || told[0].ContextMap()["command"] != want {
+			if want := "cdcd snapshot shop " + db + ".t"; len(told) != 1 || told[0].ContextMap()["command"] != want {
 				t.Errorf("told %v, want %s", told, want)
 			}
 

@@ -88,7 +88,7 @@ func TestDecide_Halts(t *testing.T) {
 			}
 		}
 	}
-	const command = "cdcd offsets reset --connector shop --to "
+	const command = "cdcd offsets reset shop --to "
 	f("the topic was deleted", emptyTopic, mirrored(8), ErrStateLost, "commit 8 at binlog.000001:800", command+"last", command+"TIME")
 	f("restored from a copy", inTopic(4, 3), mirrored(8), ErrStateBehind, "commit 3 at", "commit 8 at", command+"kafka")
 	f("the end was cut off", inTopic(5, 7), mirrored(8), ErrStateBehind)

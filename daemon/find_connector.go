@@ -58,7 +58,7 @@ func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (config
 		return found, err
 	}
 	if stored.Config == nil {
-		return found, fmt.Errorf("--connector: unknown connector %q; for a deleted connector, use --file", name)
+		return found, fmt.Errorf("unknown connector %q; for a deleted connector, use --file", name)
 	}
 	return unsealConnector(cfg, name, stored.Config)
 }

@@ -52,7 +52,7 @@ func TestDeprecated_Helpers(t *testing.T) {
 	if c, err := ParseCompression("lz4"); c != LZ4 || err != nil {
 		t.Errorf("ParseCompression: %v, %v", c, err)
 	}
-	if got := ResetCommand("shop", "now"); got != "cdcd offsets reset --connector shop --to now" {
+	if got := ResetCommand("shop", "now"); got != "cdcd offsets reset shop --to now" {
 		t.Errorf("ResetCommand: %s", got)
 	}
 	one := &format.Batch{Records: []format.Record{{Topic: &format.Topic{}}}}

@@ -16,12 +16,12 @@ var (
 	// ErrReset reports that the server no longer has transactions that the connector has read
 	// from it.
 	ErrReset = errors.New("the server does not have transactions that were already read from it: its binlog was reset, or it was restored to an earlier state. " +
-		"If only a replica was restored, resume the connector once it has caught up; otherwise start over with cdcd offsets reset --connector NAME --to now, then run cdcd verify NAME --repair")
+		"If only a replica was restored, resume the connector once it has caught up; otherwise start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
 
 	// ErrGaleraNode reports that a Galera node cannot continue from a position, because the nodes
 	// assign GTIDs independently. A retry may reach the position's node.
 	ErrGaleraNode = errors.New("the position is from another Galera node, or this node's binlog was replaced, and GTIDs differ between nodes. " +
-		"Connect to the previous node, or start over with cdcd offsets reset --connector NAME --to now, then run cdcd verify NAME --repair")
+		"Connect to the previous node, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
 
 	// ErrLagging reports that, after a failover, the new server has not reached the stored
 	// position.

@@ -1,8 +1,6 @@
 package mark
 
 import (
-	"encoding/json"
-	"regexp"
 	"slices"
 
 	"cdcd/internal/base/message"
@@ -23,12 +21,7 @@ func (m Mark) FixCommand(connector string) string {
 	case m.Unverifiable == "":
 		return "cdcd verify " + name + " --marked --repair"
 	case m.IsRepairable():
-		signal := map[string]any{"data-collections": []string{regexp.QuoteMeta(table)}}
-		if m.Unverifiable == Keyless {
-			signal["type"] = "blocking"
-		}
-		data, _ := json.Marshal(signal) // cannot fail for strings
-		return "cdcd connectors signal " + name + " --type execute-snapshot --data " + message.ShellQuote(string(data))
+		return message.SnapshotCommand(connector, m.Unverifiable == Keyless, table)
 	}
 	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)
 	if m.Output.Contract != "" {

@@ -9,8 +9,8 @@ import (
 
 func TestFixCommand(t *testing.T) {
 	const (
-		snapshot = `cdcd connectors signal 'my shop' --type execute-snapshot --data '{"data-collections":["db\\.it'\''s \\$x"]`
-		dismiss  = `cdcd marks dismiss 'my shop' --table 'db.it'\''s $x' `
+		names   = `'my shop' 'db.it'\''s $x'`
+		dismiss = `cdcd marks dismiss 'my shop' --table 'db.it'\''s $x' `
 	)
 	output := Output{Table: schema.ID{Database: "db", Name: "it's $x"}}
 	values := Key{output, Values}
@@ -19,8 +19,8 @@ func TestFixCommand(t *testing.T) {
 		want string
 	}{
 		{Mark{Key: values}, `cdcd verify 'my shop' --marked --repair`},
-		{Mark{Key: values, Unverifiable: "Pulsar"}, snapshot + `}'`},
-		{Mark{Key: values, Unverifiable: Keyless}, snapshot + `,"type":"blocking"}'`},
+		{Mark{Key: values, Unverifiable: "Pulsar"}, "cdcd snapshot " + names},
+		{Mark{Key: values, Unverifiable: Keyless}, "cdcd snapshot --blocking " + names},
 		{Mark{Key: values, Unverifiable: Outbox}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "Pulsar", KeyChanged: true}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "dropped", Dropped: time.Now()}, dismiss + "--reason values"},

@@ -41,7 +41,7 @@ func TestPeek(t *testing.T) {
 	<-x.k.ctx.Done()
 	f("behind it an open transaction", 3, true, "")
 	cfg.Cluster = "other"
-	f("of another deployment", 3, true, "cdcd offsets reset --connector TestPeek --to kafka")
+	f("of another deployment", 3, true, "cdcd offsets reset TestPeek --to kafka")
 }
 
 // lateContext is a context that is not done when its deadline passes, as on a busy machine.

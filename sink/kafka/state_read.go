@@ -34,7 +34,7 @@ const (
 // errOpenTransaction means that another producer has an open transaction in the state topic. A
 // read_committed fetch stops there, so it could miss the latest position.
 var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; if it does not time out, do not abort it, because it may be committed. " +
-	"Delete the state topic, rewind to before it with cdcd offsets reset --connector NAME --to TIME, then run cdcd verify NAME --repair")
+	"Delete the state topic, rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
 
 // partitionReader reads one partition from its leader.
 type partitionReader struct {

@@ -43,5 +43,5 @@ func (p Peeked) Claim() Claim { return Claim{Last: p.Last, Foreign: p.Foreign} }
 
 // ResetCommand returns the command line that resets a connector's position.
 func ResetCommand(connector, to string) string {
-	return "cdcd offsets reset --connector " + message.ShellWord(connector) + " --to " + message.ShellWord(to)
+	return "cdcd offsets reset " + message.ShellWord(connector) + " --to " + message.ShellWord(to)
 }

@@ -253,7 +253,7 @@ func explainLabels(r *event.Rows, err error) error {
 		return fmt.Errorf("%w; before MySQL 8.0, add a row with each such label or choose other key columns, then restart the connector", err)
 	}
 	return fmt.Errorf("%w; supply the definition with the real labels: "+
-		"cdcd schema set --connector NAME --table %s --from %s --file definition.sql, then run cdcd verify NAME --repair", err,
+		"cdcd schema set NAME --table %s --from %s --file definition.sql, then run cdcd verify NAME --repair", err,
 		message.ShellWord(r.Table.ID.String()), message.ShellWord(txnIDOf(r)))
 }
 

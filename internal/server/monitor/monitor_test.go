@@ -36,7 +36,7 @@ func TestMonitor_UnreadableArchiveKeepsPosition(t *testing.T) {
 	f.cfg.Name = "my shop"
 	for _, f.archiveErr = range []error{errors.New("unknown archive key"), nil} {
 		text := f.expect("the server no longer has the binlog after").Problems[0].String()
-		if unreadable := f.archiveErr != nil; strings.Contains(text, "offsets reset --connector 'my shop'") == unreadable || strings.Contains(text, "archive key") != unreadable {
+		if unreadable := f.archiveErr != nil; strings.Contains(text, "offsets reset 'my shop'") == unreadable || strings.Contains(text, "archive key") != unreadable {
 			t.Errorf("archive error %v: got %s", f.archiveErr, text)
 		}
 	}

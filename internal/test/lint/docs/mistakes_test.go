@@ -40,7 +40,7 @@ func TestChecks_FindMistakes(t *testing.T) {
 	block("sh", "openssl rand -gone", "exit status")
 	block("sh", "cdcd connectors stop", "NAME is missing")
 	block("sh", "cdcd run --config a b", "extra argument")
-	block("sh", "cdcd offsets reset --connector shop", "--to is missing")
+	block("sh", "cdcd offsets reset shop", "--to is missing")
 	block("sh", "cdcd tail --mysql mysql://a@db.example:3306 --tables a.b --transform Gone", "did not connect")
 	block("sh", "make test NEVER_READ=1", "reads NEVER_READ")
 	block("sh", "go test ./sink/kafka -run TestGone", "no test")

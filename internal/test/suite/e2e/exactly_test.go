@@ -115,7 +115,7 @@ func TestExactly_TwoDeployments(t *testing.T) {
 		want[fmt.Sprint(id)] = 1
 		<-tick
 	}
-	loser.fails("it", "an unknown session has written to this connector's topics", "--to last", "cdcd offsets reset --connector it --to kafka")
+	loser.fails("it", "an unknown session has written to this connector's topics", "--to last", "cdcd offsets reset it --to kafka")
 	insert(t, server, table, 1000)
 	want["1000"] = 1
 	winner.delivers(kafka, topic, want)
@@ -156,7 +156,7 @@ func TestExactly_OldState(t *testing.T) {
 
 	restore(t, kafka, old)
 	d.Start()
-	d.fails("it", "is older than the one in raft", "in Kafka, commit", "--connector it --to kafka", "cdcd verify it --repair")
+	d.fails("it", "is older than the one in raft", "in Kafka, commit", "reset it --to kafka", "cdcd verify it --repair")
 	d.halt()
 	d.resets("last", "resumes after commit")
 	d.Start()
@@ -208,7 +208,7 @@ func TestExactly_StateDeleted(t *testing.T) {
 	d.delivers(kafka, topic, map[string]int{"1": 1})
 	kafka.DeleteTopics(t, stateTopic)
 	insert(t, server, table, 2)
-	d.fails("it", stateTopic+" was deleted while in use", "cdcd offsets reset --connector it --to last")
+	d.fails("it", stateTopic+" was deleted while in use", "cdcd offsets reset it --to last")
 	d.halt()
 	d.resets("last")
 	d.Start()

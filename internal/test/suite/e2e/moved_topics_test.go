@@ -56,7 +56,7 @@ func TestMovedTopicsAndArchive(t *testing.T) {
 	d.Logs("streaming")
 
 	run("connectors", "delete", name)
-	if out := apply("topic.prefix", "second"); !strings.Contains(out, "published: "+db+".t\n") || !strings.Contains(out, "cdcd connectors signal") {
+	if out := apply("topic.prefix", "second"); !strings.Contains(out, "published: "+db+".t\n") || !strings.Contains(out, "cdcd snapshot") {
 		t.Errorf("re-creating the connector printed:\n%s", out)
 	}
 	awaitStatus(warning, true)

@@ -103,7 +103,7 @@ func (u *unread) schema(verb string, args ...string) (code int, text string) {
 func (u *unread) asked() string {
 	u.t.Helper()
 	reason := u.AwaitFailure(30*time.Second, "it")
-	m := regexp.MustCompile(`--connector it --table \S+ --from (\S+) --file`).FindStringSubmatch(reason)
+	m := regexp.MustCompile(`schema set it --table \S+ --from (\S+) --file`).FindStringSubmatch(reason)
 	if m == nil {
 		u.t.Fatalf("no command in %s", reason)
 	}
@@ -183,7 +183,7 @@ func TestUnread_OperatorSaysWhatItIs(t *testing.T) {
 		u.sql(append(slices.Clone(unfolded), "INSERT INTO t VALUES (2,2,'y',2)", "ALTER TABLE t ADD late INT", "INSERT INTO t VALUES (3,3,'x',3,3)")...)
 		for range 2 {
 			u.Start()
-			u.fails("it", "table "+u.table, "binlog.0", "GTID", "ALTER TABLE "+u.table, "current definition cannot be used", "cdcd schema set --connector it --table "+u.table)
+			u.fails("it", "table "+u.table, "binlog.0", "GTID", "ALTER TABLE "+u.table, "current definition cannot be used", "cdcd schema set it --table "+u.table)
 			u.halt()
 		}
 		u.Start()

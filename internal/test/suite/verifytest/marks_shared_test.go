@@ -41,9 +41,9 @@ func TestMarks_TopicOfTwoConnectors(t *testing.T) {
 			}
 		}
 	}
-	wantFixes(other, map[string]string{name + "/topics/reset). Use a snapshot:": "connectors signal"})
+	wantFixes(other, map[string]string{name + "/topics/reset). Use a snapshot:": "snapshot"})
 	wantFixes(name, map[string]string{
-		"Repair it:": "verify", "Use a snapshot:": "connectors signal", "dismiss the mark:": "marks dismiss",
+		"Repair it:": "verify", "Use a snapshot:": "snapshot", "dismiss the mark:": "marks dismiss",
 	})
 
 	refusal := "connector " + other + " also writes to topic " + f.topic(name, "truncated")

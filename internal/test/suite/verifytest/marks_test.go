@@ -43,7 +43,7 @@ func (r *recovery) mustRun(line string) string {
 
 func (r *recovery) resetOffsets(to string) {
 	r.t.Helper()
-	r.mustRun("cdcd offsets reset --connector " + r.name + " --to " + to)
+	r.mustRun("cdcd offsets reset " + r.name + " --to " + to)
 }
 
 func TestMarks_SurviveKillUntilRepair(t *testing.T) {
