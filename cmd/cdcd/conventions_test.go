@@ -23,7 +23,7 @@ var exemptions = []struct{ rule, reason, commands string }{
 	{"--node", "contacts no node", "run, dev, tail, init, man, version, cluster recover"},
 	{"--node", "connects to the connector's systems with the secrets on a node's disk", "check, verify, dead-letters, store gc, archive ls, archive verify, archive cat"},
 	{"--json", "prints a log, records or a file", "run, dev, tail, man, archive cat, contract init, contract schema"},
-	{"--json", "explains a change and asks for consent", "marks approve, cluster recover, offsets reset, schema set"},
+	{"--json", "asks for consent; marks list --verifications has its data", "marks approve"},
 	{"--json", "prints only a confirmation", confirmingCommands},
 }
 
