@@ -55,7 +55,10 @@ type Config struct {
 // LoadConfig reads and validates cdcd.yaml. Relative paths are resolved against the file's
 // directory. If validation fails, it returns the values that it could read and an error that
 // lists every problem.
-func LoadConfig(path string) (Config, error) {
+func LoadConfig(path string) (Config, error) { return loadConfig(path, property.References{}) }
+
+// loadConfig resolves node.id with refs.
+func loadConfig(path string, refs property.References) (Config, error) {
 	var c Config
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -77,7 +80,7 @@ func LoadConfig(path string) (Config, error) {
 			*p = filepath.Join(dir, *p)
 		}
 	}
-	if c.Node.ID, err = property.Resolve(c.Node.ID); err != nil {
+	if c.Node.ID, err = refs.Resolve(c.Node.ID); err != nil {
 		return c, fmt.Errorf("%s: node.id: %w", path, err)
 	}
 	if err := errors.Join(simplifyYAMLError(text, unknown), c.validate()); err != nil {
@@ -120,7 +123,7 @@ func (c Config) validate() error {
 	if slices.ContainsFunc(slices.Collect(maps.Values(c.Cluster.Peers)), mayHaveCredentials) {
 		errs = append(errs, errors.New("cluster.peers has an address that is not host:port"))
 	}
-	if _, ok := c.Cluster.Peers[c.Node.ID]; len(c.Cluster.Peers) > 0 && !ok {
+	if _, ok := c.Cluster.Peers[c.Node.ID]; len(c.Cluster.Peers) > 0 && !ok && !hasReference(c.Node.ID) {
 		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q", c.Node.ID))
 	}
 	if t := c.Cluster.Timing; t != "" && !strings.EqualFold(t, "lan") && !strings.EqualFold(t, "wan") {

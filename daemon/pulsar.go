@@ -68,7 +68,7 @@ func (t pulsarTarget) scan(ctx context.Context, topic string, visit func(time.Ti
 
 func (t pulsarTarget) resolve() (pulsar.Target, error) {
 	props := t.node.mergePulsar(t.connector)
-	if err := t.node.resolvePulsar(props, t.connector.SinkOptions); err != nil {
+	if err := resolvePulsar(t.node.references(), props, t.connector.SinkOptions); err != nil {
 		return pulsar.Target{}, target.Retryable("sink", err)
 	}
 	cfg, err := pulsar.ParseProperties(pulsarPrefix, props)
@@ -91,12 +91,12 @@ func (c Config) mergePulsar(cfg config.Config) map[string]string {
 }
 
 // resolvePulsar replaces the references in props, except in the settings that are already resolved.
-func (c Config) resolvePulsar(props map[string]string, resolved map[string]property.Secret) error {
+func resolvePulsar(refs property.References, props map[string]string, resolved map[string]property.Secret) error {
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		if _, ok := resolved[name]; ok || props[name] == "" {
 			continue
 		}
-		value, err := c.references().Resolve(props[name])
+		value, err := refs.Resolve(props[name])
 		if err == nil && value == "" {
 			err = errors.New("the reference is empty")
 		}
@@ -109,17 +109,17 @@ func (c Config) resolvePulsar(props map[string]string, resolved map[string]prope
 }
 
 // checkNodePulsar validates the pulsar section of cdcd.yaml, including its references and files.
-func (c Config) checkNodePulsar(log *zap.Logger) error {
+func (c Config) checkNodePulsar(refs property.References, log *zap.Logger) error {
 	props := maps.Clone(c.Pulsar)
-	if err := c.resolvePulsar(props, nil); err != nil || len(props) == 0 {
+	if err := resolvePulsar(refs, props, nil); err != nil || len(props) == 0 {
 		return err
 	}
 	cfg, err := pulsar.ParseProperties(nodePulsarPrefix, props)
-	if err != nil {
-		return err
-	}
 	for _, w := range cfg.Warnings {
 		log.Warn("problem with a Pulsar setting", zap.String("warning", w.Error()))
+	}
+	if err != nil {
+		return err
 	}
 	return cfg.CheckFiles()
 }

@@ -89,7 +89,7 @@ func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Set
 		files[i].Config = cfg.PinDestination(files[i].Config)
 	}
 	s, err := parseSettings(cfg, cfg.ConnectorWorker(), files, log)
-	return s, errors.Join(err, cfg.checkNodePulsar(log))
+	return s, errors.Join(err, cfg.checkNodePulsar(cfg.references(), log))
 }
 
 // parseSettings is NewSettings for a command that does not connect to Pulsar, and whose

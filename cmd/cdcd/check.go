@@ -21,7 +21,8 @@ import (
 
 const checkHelp = `Check whether each connector in the files can run on cdcd. No daemon is needed.
 By default the check opens no connection and does not resolve references such as
-${file:/path}, so it works on any machine.
+${file:/path}, so it works on any machine. With --config it first checks cdcd.yaml
+as "cdcd run" does, and prints the warnings on stderr.
 
 With --connect it also checks the database server, Kafka or Pulsar in --config,
 and the schema registry, without changing them. It writes and deletes a test
@@ -41,7 +42,7 @@ FILE is one of these, or a directory of them:
   - a Strimzi KafkaConnector in YAML
 
 The exit code is 0 if all connectors can run, 1 if one is refused, and 2 if the
-command line is invalid or a file is missing.`
+command line or cdcd.yaml is invalid or a file is missing.`
 
 // The results of cdcd check. They are part of the JSON output and must not change.
 const (
@@ -93,11 +94,14 @@ func checkCommand() *cobra.Command {
 			if asJSON {
 				write = printResultsJSON
 			}
-			all, err := checkFiles(config, files)
+			node, err := checkNodeConfig(cmd, config, connect)
 			if err != nil {
 				return usageError{err}
 			}
-			warnWeakSecret(cmd.ErrOrStderr(), config, connect)
+			all, err := checkNodeFiles(node, config, files)
+			if err != nil {
+				return usageError{err}
+			}
 			if connect {
 				s, err := settingsFor(config)
 				if err != nil {
@@ -109,21 +113,40 @@ func checkCommand() *cobra.Command {
 		},
 	}
 	cmd.SetFlagErrorFunc(wrapFlagError)
-	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the brokers")
+	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml to check, with the worker defaults and the brokers")
 	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka or Pulsar, the schema registry and the object store")
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
+}
+
+// checkNodeConfig loads and checks cdcd.yaml, if there is one, and prints its warnings.
+func checkNodeConfig(cmd *cobra.Command, path string, resolve bool) (daemon.Config, error) {
+	if path == "" {
+		return daemon.Config{}, nil
+	}
+	node, warnings, err := daemon.CheckConfig(cmd.Context(), path, resolve)
+	for _, w := range warnings {
+		printfTo(cmd.ErrOrStderr())("warning: %s: %s\n", path, w)
+	}
+	return node, err
 }
 
 // checkFiles checks the connectors in files and directories. It returns an error if a path
 // cannot be read.
 func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
 	var node daemon.Config
-	var dir configfile.Folder // the connectors directory, as the daemon reads it
 	if yamlPath != "" {
 		if node, err = daemon.LoadConfig(yamlPath); err != nil {
 			return nil, err
 		}
+	}
+	return checkNodeFiles(node, yamlPath, paths)
+}
+
+// checkNodeFiles is checkFiles for a cdcd.yaml that is already loaded.
+func checkNodeFiles(node daemon.Config, yamlPath string, paths []string) (all []checkResult, err error) {
+	var dir configfile.Folder // the connectors directory, as the daemon reads it
+	if yamlPath != "" {
 		// Ignore the error: the directory may exist only on the machine that runs the daemon.
 		dir, _ = node.Connectors.Reader().Folder(node.Connectors.Directory, yamlPath)
 	}

@@ -31,7 +31,7 @@ func writeNodeFiles(t *testing.T, old, replacement string) (config, connector st
 }
 
 func TestCheck_WeakSecret(t *testing.T) {
-	for secret, want := range map[string]string{"aaaaaaaaaaaaaaaa": "easy to guess", "short": "too short", "9f3c07d1a45be268": "", "${file:/missing}": ""} {
+	for secret, want := range map[string]string{"aaaaaaaaaaaaaaaa": "easy to guess", "9f3c07d1a45be268": "", "${file:/missing}": ""} {
 		config, connector := writeNodeFiles(t, "name: test", "name: test, secret: '"+secret+"'")
 		var stdout, stderr strings.Builder
 		err := run(t.Context(), []string{"check", "--config", config, connector}, &stdout, &stderr)
@@ -50,9 +50,6 @@ func TestCheck_HidesInvalidAddresses(t *testing.T) {
 	} {
 		config, connector := writeNodeFiles(t, edit[0], edit[1])
 		args := []string{"check", "--config", config, connector}
-		if edit[0] == "127.0.0.1:1" { // only --connect reads the brokers, before it opens a connection
-			args = append(args, "--connect")
-		}
 		var out strings.Builder
 		if err := run(t.Context(), args, &out, &out); err == nil || strings.Contains(out.String()+err.Error(), "hunter2") {
 			t.Errorf("%s: got %v\n%s", edit[1], err, &out)

@@ -51,9 +51,13 @@ func (w Worker) Check() ([]property.Warning, error) {
 			warnings = append(warnings, property.Warning{Name: property.PublicName(name), Text: "has no effect: the worker section supports only converters, AWS config providers and debezium.version"})
 		}
 	}
-	p := parse("worker", w.mergeDefaults(map[string]string{ // a minimal valid connector
+	g := w.mergeDefaults(map[string]string{ // a minimal valid connector
 		"connector.class": "MySql", "topic.prefix": "p", "database.hostname": "h", "database.user": "u", "database.server.id": "1",
-	}), references.Parse)
+	})
+	if w.References.IsOffline() {
+		g.nodeLogin, references = nil, references.Offline()
+	}
+	p := parse("worker", g, references.Parse)
 	return append(warnings, p.warnings...), errors.Join(p.errs...)
 }
 

@@ -39,7 +39,7 @@ func Parse(props map[string]string) (Values, []Warning, error) { return Referenc
 
 // Parse is like the function [Parse], but may run the programs in r.Programs.
 func (r References) Parse(props map[string]string) (Values, []Warning, error) {
-	return parse(props, r, false)
+	return parse(props, r, r.offline)
 }
 
 // parse validates props. It resolves ${provider:…} references unless inspectOnly is set.

@@ -24,6 +24,7 @@ type References struct {
 	worker         Map               // contains the config.providers.* settings
 	awsCredentials *awsauth.Provider // may be nil
 	mustExist      bool              // overrides NotFoundStrategy=ignore
+	offline        bool              // see Offline
 }
 
 // Resolve replaces the ${provider:…} references in a value, as [Parse] does. It runs no
@@ -107,6 +108,9 @@ var providers = map[string]func(target string, read reader) (string, error){
 }
 
 func (r References) callProvider(provider, target string, read reader) (string, error) {
+	if r.offline && r.isWellFormed(provider, target) {
+		return formatReference(provider, target), nil
+	}
 	if provider == execProvider {
 		return runProgram(target, r.Programs)
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/sink/kafka"
 )
 
 // Fragments are checked as changes to these files.
@@ -150,22 +148,7 @@ func (c checker) yaml(text string) error {
 	if err := c.connector(c.read(sampleConnector), "--config", c.write("cdcd.yaml", text)); err != nil {
 		return fmt.Errorf("read as cdcd.yaml (for other YAML, extend yaml in internal/test/lint/docs/config_test.go): %w", err)
 	}
-	return kafkaSection(text)
-}
-
-// kafkaSection parses the section that cdcd check reads only with --connect. The files that it
-// names need not exist.
-func kafkaSection(text string) error {
-	var node struct{ Kafka map[string]string }
-	if err := yaml.Unmarshal([]byte(text), &node); err != nil {
-		return err
-	}
-	_, err := kafka.ReadProperties("kafka.", node.Kafka, func(value string) (string, error) { return value, nil })
-	var joined interface{ Unwrap() []error }
-	if errors.As(err, &joined) {
-		return errors.Join(slices.DeleteFunc(joined.Unwrap(), func(err error) bool { return errors.Is(err, fs.ErrNotExist) })...)
-	}
-	return err
+	return nil
 }
 
 var metricName = regexp.MustCompile(`\bcdcd_\w+`)

@@ -1,0 +1,179 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/api/access"
+	"cdcd/connector/configfile"
+	"cdcd/connector/property"
+)
+
+// CheckConfig loads cdcd.yaml, and returns the warnings and errors that a starting node reports about
+// it. It writes nothing. Unless resolve is set, it resolves no reference and uses no network.
+// An unavailable file, API token or cluster.secret is only a warning, because the node may have it.
+func CheckConfig(ctx context.Context, path string, resolve bool) (_ Config, warnings []string, _ error) {
+	var nodeID property.References
+	if !resolve {
+		nodeID = nodeID.Offline()
+	}
+	cfg, err := loadConfig(path, nodeID)
+	if err != nil {
+		return cfg, nil, err
+	}
+	core, logs := observer.New(zap.WarnLevel)
+	c := configCheck{Config: cfg, resolve: resolve}
+	c.checkAll(ctx, path, zap.New(core))
+	for _, entry := range logs.All() {
+		text, values := entry.Message, entry.ContextMap()
+		for _, field := range entry.Context {
+			text += fmt.Sprintf(", %s=%v", field.Key, values[field.Key])
+		}
+		c.warnings = append(c.warnings, strings.Replace(text, ", warning=", ": ", 1))
+	}
+	if err = errors.Join(c.errs...); err != nil {
+		err = fmt.Errorf("%s:\n%w", path, err)
+	}
+	return cfg, c.warnings, err
+}
+
+// configCheck collects the results of [CheckConfig].
+type configCheck struct {
+	Config
+
+	resolve  bool
+	warnings []string
+	errs     []error
+}
+
+func (c *configCheck) checkAll(ctx context.Context, path string, log *zap.Logger) {
+	worker := c.ConnectorWorker()
+	if !c.resolve {
+		worker.References = worker.References.Offline()
+	}
+	s, err := parseSettings(c.Config, worker, nil, log)
+	c.add("", err)
+	if _, invalid := s.Kafka.SASL.NewMechanism(); err == nil {
+		c.add("kafka.sasl.mechanism: ", invalid)
+	}
+	c.add("", c.checkNodePulsar(worker.References, log))
+
+	scan := scanConnectors(c.Config, path)
+	c.add("", scan.err)
+	c.Connectors.logSkipped(log, scan.skipped)
+	c.checkSecret(scan.files)
+
+	if _, err := c.HTTP.accessRules(worker.References.Offline()); err != nil {
+		c.add("", err)
+	} else if _, err := c.HTTP.accessRules(worker.References); err != nil {
+		c.warnUnavailable(err)
+	}
+	_, err = access.TLS(c.HTTP.TLS).Server(log)
+	c.add("http.tls: ", err)
+
+	// The certificate must name the node, whose id may be unresolved.
+	if node := c.ClusterConfig(); node.TLS.Cert == "" || !hasReference(node.NodeID) {
+		node.Logger = log
+		c.add("cluster: ", node.CheckSecurity(ctx))
+	}
+}
+
+func (c *configCheck) checkSecret(files []configfile.Connector) {
+	secret := c.Cluster.Secret
+	if secret == "" && len(c.Cluster.Peers) <= 1 {
+		return // secretKey would create the key file
+	}
+	if _, err := c.references().Offline().ResolveKey(secret); err != nil || hasReference(secret) && !c.resolve {
+		c.add("cluster.secret: ", err)
+		return
+	}
+	if _, err := c.references().ResolveKey(secret); err != nil {
+		c.warnUnavailable(fmt.Errorf("cluster.secret: %w", err))
+		return
+	}
+	key, err := secretKey(c.Config, files)
+	if c.add("", err); key.IsWeak() {
+		c.warnings = append(c.warnings, "cluster.secret is easy to guess; use a random string, such as the output of: openssl rand -base64 32")
+	}
+}
+
+// add classifies each of the joined errors.
+func (c *configCheck) add(prefix string, err error) {
+	if err == nil {
+		return
+	}
+	if inner := errors.Unwrap(err); inner != nil {
+		if heading, ok := strings.CutSuffix(err.Error(), "\n"+inner.Error()); ok {
+			c.add(prefix+heading+" ", inner)
+			return
+		}
+	}
+	// An error with two %w also has this method, but is one message.
+	if list, ok := err.(interface{ Unwrap() []error }); ok && errors.Join(list.Unwrap()...).Error() == err.Error() {
+		for _, one := range list.Unwrap() {
+			c.add(prefix, one)
+		}
+		return
+	}
+	switch err = fmt.Errorf("%s%w", prefix, err); {
+	case !c.resolve && c.isCausedByReference(err.Error()):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
+		c.warnUnavailable(err)
+	default:
+		c.errs = append(c.errs, err)
+	}
+}
+
+func (c *configCheck) warnUnavailable(err error) {
+	c.warnings = append(c.warnings, err.Error()+"; make sure that it is available to the node")
+}
+
+var (
+	referenceSyntax = regexp.MustCompile(`\$\{[A-Za-z][\w-]*:[^}]*\}`)
+	// sinkError matches the section and the property at the start of an error.
+	sinkError = regexp.MustCompile(`^(kafka|pulsar)\.([\w.-]+)`)
+	// nameError matches the errors that no value of a reference could fix.
+	nameError = regexp.MustCompile(`unknown property|unknown option|is also set as`)
+)
+
+func hasReference(value string) bool { return referenceSyntax.MatchString(value) }
+
+// sinkDependencies lists the other properties on which the validity of a property depends.
+var sinkDependencies = map[string][]string{
+	"ssl.truststore.location":              {"ssl.truststore.password"},
+	"ssl.keystore.location":                {"ssl.keystore.password", "ssl.key.password"},
+	"ssl.keystore.certificate.chain":       {"ssl.keystore.key"},
+	"security.protocol":                    {"sasl.mechanism"},
+	"sasl.jaas.config":                     {"sasl.mechanism"},
+	"sasl.oauthbearer.jwt.retriever.class": {"sasl.oauthbearer.token.endpoint.url"},
+	"client.serviceUrl":                    {"client.useTls"},
+	"client.tlsTrustStorePath":             {"client.tlsTrustStorePassword"},
+	"client.tlsKeyStorePath":               {"client.tlsKeyStorePassword"},
+	"client.tlsCertificateFilePath":        {"client.tlsKeyFilePath"},
+}
+
+// isCausedByReference reports whether an error about a Kafka or Pulsar property may only mean that
+// the parser received an unresolved reference.
+func (c *configCheck) isCausedByReference(message string) bool {
+	m := sinkError.FindStringSubmatch(message)
+	if m == nil {
+		return false
+	}
+	props := c.Kafka
+	if m[1] == pulsarType {
+		props = c.Pulsar
+	}
+	isUnresolved := func(name string) bool {
+		_, malformed := c.references().Offline().Resolve(props[name])
+		return malformed == nil && hasReference(props[name])
+	}
+	return isUnresolved(m[2]) && !nameError.MatchString(message) || slices.ContainsFunc(sinkDependencies[m[2]], isUnresolved)
+}
