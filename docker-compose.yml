@@ -140,7 +140,7 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes:
       - ./deploy/cluster/prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ./deploy/prometheus/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ./deploy/helm/cdcd/files/alerts.yaml:/etc/prometheus/alerts.yaml:ro
       - prometheus:/prometheus
 
   grafana:
@@ -152,7 +152,7 @@ services:
     volumes:
       - ./deploy/cluster/grafana/datasource.yaml:/etc/grafana/provisioning/datasources/cdcd.yaml:ro
       - ./deploy/cluster/grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/cdcd.yaml:ro
-      - ./deploy/grafana:/etc/grafana/dashboards:ro
+      - ./deploy/helm/cdcd/files/dashboard.json:/etc/grafana/dashboards/cdcd.json:ro
 
   kafka-ui:
     profiles: [cluster]

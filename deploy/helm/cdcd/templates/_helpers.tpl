@@ -15,13 +15,25 @@ app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end -}}
 
-{{/* The namespace and labels of every object. More labels may follow. */}}
+{{/* The namespace and labels of every object. */}}
 {{- define "cdcd.metadata" -}}
+{{- $own := dict "app.kubernetes.io/managed-by" .Release.Service "helm.sh/chart" (print .Chart.Name "-" (replace "+" "_" .Chart.Version)) -}}
 namespace: {{ quote .Release.Namespace }}
 labels:
-  {{- include "cdcd.selector" . | nindent 2 }}
-  app.kubernetes.io/managed-by: {{ .Release.Service }}
-  helm.sh/chart: {{ .Chart.Name }}-{{ replace "+" "_" .Chart.Version }}
+  {{- merge $own (include "cdcd.selector" . | fromYaml) (.Values.commonLabels | default dict) | toYaml | nindent 2 }}
+{{- end -}}
+
+{{/* Like cdcd.metadata. The argument lists the context and values with labels and annotations. */}}
+{{- define "cdcd.metadataWith" -}}
+{{- mustMergeOverwrite (include "cdcd.metadata" (first .) | fromYaml) (pick (last .) "labels" "annotations") | toYaml -}}
+{{- end -}}
+
+{{- define "cdcd.podLabels" -}}
+{{- merge (include "cdcd.selector" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toJson -}}
+{{- end -}}
+
+{{- define "cdcd.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}
 
 {{/* The host of each pod, by pod name. The pod name is also the node id. */}}

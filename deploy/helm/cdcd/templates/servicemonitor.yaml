@@ -3,7 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "cdcd.name" . }}
-  {{- mustMergeOverwrite (include "cdcd.metadata" . | fromYaml) (pick .Values.serviceMonitor "labels") | toYaml | nindent 2 }}
+  {{- include "cdcd.metadataWith" (list . .Values.serviceMonitor) | nindent 2 }}
 spec:
   selector:
     matchLabels:

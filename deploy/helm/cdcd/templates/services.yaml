@@ -17,8 +17,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "cdcd.name" . }}-headless
-  {{- include "cdcd.metadata" . | nindent 2 }}
-    app.kubernetes.io/component: peers
+  {{- include "cdcd.metadataWith" (list . (dict "labels" (dict "app.kubernetes.io/component" "peers"))) | nindent 2 }}
 spec:
   clusterIP: None
   # The nodes must find each other before any of them is ready.

@@ -14,7 +14,7 @@ spec:
     matchLabels: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{ merge dict $selector (.Values.podLabels | default dict) | toJson }}
+      labels: {{ include "cdcd.podLabels" . }}
       annotations:
         checksum/config: {{ include "cdcd.configFile" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
@@ -26,7 +26,7 @@ spec:
       # Otherwise ${env:MYSQL_PORT} or ${env:CDCD_PORT} could resolve to a Service's tcp:// URL.
       enableServiceLinks: false
       securityContext: {{ toJson .Values.podSecurityContext }}
-      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "priorityClassName" "terminationGracePeriodSeconds" "tolerations" "topologySpreadConstraints" }}
+      {{- range $key, $value := pick .Values "dnsConfig" "hostAliases" "imagePullSecrets" "initContainers" "nodeSelector" "priorityClassName" "terminationGracePeriodSeconds" "tolerations" "topologySpreadConstraints" }}
       {{- if $value }}
       {{ $key }}: {{ toJson $value }}
       {{- end }}
@@ -52,7 +52,7 @@ spec:
         {{- end }}
       containers:
         - name: cdcd
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "cdcd.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [run, --config, /etc/cdcd/cdcd.yaml]
           terminationMessagePolicy: FallbackToLogsOnError
@@ -102,6 +102,9 @@ spec:
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
+        {{- range .Values.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
         - name: config
           secret: {secretName: {{ $name }}-config}

@@ -18,6 +18,22 @@
   {{- fail "serviceAccount.name is required if serviceAccount.create is false" }}
 {{- end }}
 
+{{- $sections := dict "config" (pick .Values.config "kafka" "pulsar" "worker") "config.http.users" (.Values.config.http).users "connectors" .Values.connectors }}
+{{- $secretName := "(password|passwd|passphrase|secret|token|jaasconfig|userinfo|(keystore|private|secret|access|api)key|accesskeyid|archivekeys|authparams)$" }}
+{{- $unquoted := list }}
+{{- range $path, $section := $sections }}
+  {{- range $owner, $properties := $section }}
+    {{- range $key, $value := $properties }}
+      {{- if and (not (kindIs "string" $value)) (not (kindIs "invalid" $value)) (regexMatch $secretName (regexReplaceAll "[^a-z]" (lower $key) "")) }}
+        {{- $unquoted = append $unquoted (print $path "." $owner "." $key) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with $unquoted }}
+  {{- fail (printf "a password must be a string, because YAML changes values such as no and 0123; quote %s, or use --set-string" (join ", " .)) }}
+{{- end }}
+
 {{- /* The claims outlive an uninstall, so they also protect a new installation. */ -}}
 {{- $name := include "cdcd.name" . }}
 {{- $claims := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "volumeClaimTemplates" list }}

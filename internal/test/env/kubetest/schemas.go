@@ -27,6 +27,7 @@ func schemasItem() fetch.Item {
 		{"k8s.io/kubernetes@v" + kubernetesVersion, "api/openapi-spec/swagger.json", convertOpenAPI},
 		{"github.com/cert-manager/cert-manager@v1.19.1", "deploy/crds/cert-manager.io_certificates.yaml", convertCRD},
 		{"github.com/prometheus-operator/prometheus-operator@v0.86.1", "example/prometheus-operator-crd/monitoring.coreos.com_servicemonitors.yaml", convertCRD},
+		{"github.com/prometheus-operator/prometheus-operator@v0.86.1", "example/prometheus-operator-crd/monitoring.coreos.com_prometheusrules.yaml", convertCRD},
 	}
 	var files []string
 	for _, s := range sources {

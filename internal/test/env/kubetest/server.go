@@ -15,7 +15,7 @@ import (
 )
 
 // Start runs an API server on the loopback address until the test ends, and returns a client
-// for its administrator. The server knows the kinds Certificate and ServiceMonitor.
+// for its administrator. The server knows the kinds Certificate, PrometheusRule and ServiceMonitor.
 func Start(t testing.TB) *Client {
 	t.Helper()
 	c := NewClient(t)
@@ -45,7 +45,7 @@ func Start(t testing.TB) *Client {
 	_, err = c.Kubectl("", "create", "-f", crds)
 	must(t, err)
 	daemontest.Until(t, time.Minute, "the custom resources are served", server.Done(), func() bool {
-		_, err := c.Kubectl("", "get", "certificates,servicemonitors")
+		_, err := c.Kubectl("", "get", "certificates,prometheusrules,servicemonitors")
 		return err == nil
 	})
 	return c

@@ -26,7 +26,7 @@ func startAPIServer(t *testing.T) apiServer {
 
 func (s apiServer) helm(args ...string) {
 	s.t.Helper()
-	_, err := s.Helm("", args...)
+	_, err := s.Helm("", append(args, "--no-hooks")...) // no controller would run the Job
 	must(s.t, err)
 }
 

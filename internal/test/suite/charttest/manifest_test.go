@@ -51,12 +51,14 @@ type object struct {
 
 		SecretName string
 		DNSNames   []string
+
+		Groups any
 	}
 }
 
 type metadata struct {
-	Name, Namespace string
-	Labels          map[string]string
+	Name, Namespace     string
+	Labels, Annotations map[string]string
 }
 
 type podSpec struct {

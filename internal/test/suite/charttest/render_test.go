@@ -19,12 +19,12 @@ import (
 )
 
 func TestManifests_Valid(t *testing.T) {
-	const always = "Secret Service StatefulSet"
+	const always = "Job Secret Service StatefulSet"
 	for _, test := range []struct{ release, flag, kinds string }{
 		{"default", minimal, "PodDisruptionBudget ServiceAccount"},
 		{longRelease, "--set=replicaCount=1,affinity=null", "ServiceAccount"},
 		{"existing", existing, "PodDisruptionBudget"},
-		{"full", full, "Certificate PodDisruptionBudget Role RoleBinding ServiceAccount ServiceMonitor"},
+		{"full", full, "Certificate ConfigMap Ingress NetworkPolicy PrometheusRule PodDisruptionBudget Role RoleBinding ServiceAccount ServiceMonitor"},
 	} {
 		t.Run(test.release, func(t *testing.T) {
 			t.Parallel()
@@ -59,7 +59,7 @@ func TestKubeconform_FindsMistakes(t *testing.T) {
 	t.Parallel()
 	mistakes := []string{"imagePullPolicy", "pullPolicy", "dnsNames", "hostNames", "targetLabel", "toLabel", "PodDisruptionBudget", "PodBudget"}
 	_, err := kubetest.NewClient(t).Kubeconform(strings.NewReplacer(mistakes...).Replace(render(t, "cdcd", "", full).text))
-	wantError(t, err, "Invalid: 3, Errors: 1")
+	wantError(t, err, "Invalid: 4, Errors: 1")
 }
 
 func TestValues_Refused(t *testing.T) {
@@ -67,6 +67,7 @@ func TestValues_Refused(t *testing.T) {
 	c := kubetest.NewClient(t)
 	for values, want := range map[string]string{
 		"replicaCount: 2":                             "/replicaCount",
+		"ingress: {enabled: true}":                    "ingress.hosts is required",
 		"replicas: 1":                                 "'replicas' not allowed",
 		"image: {tag: 1.10}":                          "/image/tag",
 		"image: {repository: ''}":                     "image.repository is required",
@@ -101,8 +102,9 @@ func loadConfig(t *testing.T, m manifests) (daemon.Config, map[string]string) {
 	writeFiles(t, dir, m.secret("-config"))
 	writeFiles(t, filepath.Join(dir, "connectors.d"), m.secret("-connectors"))
 	for _, variable := range m.environment("cdcd-0") {
-		name, value, _ := strings.Cut(variable, "=")
-		t.Setenv(name, value)
+		if name, value, _ := strings.Cut(variable, "="); value != "" { // the caller sets those from Secrets
+			t.Setenv(name, value)
+		}
 	}
 	path := filepath.Join(dir, "cdcd.yaml")
 	cfg, err := daemon.LoadConfig(path)
@@ -155,7 +157,12 @@ func TestGuide_ValuesLoad(t *testing.T) {
 		flags = append(flags, "--values", filepath.Join(dir, "values.yaml"))
 	}
 	t.Setenv("MYSQL_PASSWORD", "secret")
-	if _, shop := loadConfig(t, render(t, "cdcd", "", flags...)); shop["cdcd.contracts"] == "" {
+	t.Setenv("ARCHIVE_KEYS", strings.Repeat("A", 43)+"=")
+	m := render(t, "cdcd", "", flags...)
+	if out, err := runCheck(t, m); err != nil {
+		t.Errorf("the hook fails: %s", out)
+	}
+	if _, shop := loadConfig(t, m); shop["cdcd.contracts"] == "" {
 		t.Error("the connector has no contract")
 	}
 }

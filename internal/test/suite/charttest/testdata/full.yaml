@@ -57,3 +57,13 @@ podLabels: {team: data}
 podSecurityContext: {runAsUser: 1000680000}
 readinessProbe: {periodSeconds: 3}
 clusterDomain: k8s.example
+commonLabels: {owner: data, app.kubernetes.io/name: other, app.kubernetes.io/component: cdc}
+initContainers:
+  - {name: prepare, image: registry.example/tool, securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}
+extraContainers: [{name: proxy, image: registry.example/tool, securityContext: *restricted}]
+extraObjects:
+  - "{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-extra', labels: {owner: data}}}"
+ingress: {enabled: true, className: web, hosts: [cdcd.example], tls: [{secretName: web}], annotations: {team: data}}
+networkPolicy: {enabled: true, httpFrom: [{podSelector: {}}], egress: [{ports: [{port: 3306}]}]}
+prometheusRule: {enabled: true, labels: {release: prometheus}}
+grafanaDashboard: {enabled: true}
