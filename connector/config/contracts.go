@@ -25,6 +25,14 @@ func Contracts(texts ...string) (all []*contract.Contract) {
 	return all
 }
 
+// checkContractLevel rejects contracts that the cluster's oldest nodes cannot parse.
+func checkContractLevel(text string, level int) error {
+	if level < 4 && slices.ContainsFunc(Contracts(text), func(c *contract.Contract) bool { return c.DecimalStrings }) {
+		return errors.Join(property.Error{Name: property.Contracts, Text: "decimals: string needs release 0.4 on all nodes; upgrade them, then run: cdcd cluster finalize"})
+	}
+	return nil
+}
+
 // contractErrorText writes each position as "line 4:7". configfile maps that form back to a file.
 func contractErrorText(err error) string {
 	return strings.ReplaceAll(err.Error(), property.Contracts+":", "line ")

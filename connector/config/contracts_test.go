@@ -133,3 +133,13 @@ func TestContracts_SharedTopic(t *testing.T) {
 		}
 	}
 }
+
+func TestContracts_DecimalStringsNeedLevel4(t *testing.T) {
+	const text = "topic: o\ntable: d.t\nkey: [id]\nfields: [{name: id, type: int64}]\n"
+	accepts := func(text string, level int) bool {
+		return Worker{}.CheckLevel(map[string]string{"cdcd.contracts": text}, level) == nil
+	}
+	if !accepts(text, 3) || accepts(text+"decimals: string", 3) || !accepts(text+"decimals: string", 4) {
+		t.Error("only a contract with decimals: string must be refused before level 4")
+	}
+}

@@ -177,5 +177,8 @@ func converterOf(name string) string {
 func (w Worker) CheckLevel(props map[string]string, level int) error {
 	g := w.mergeDefaults(props)
 	inherited := func(name string) bool { return g.isInherited(name) || g.props[name] != props[name] }
-	return w.References.CheckLevel(g.props, inherited, level)
+	if err := w.References.CheckLevel(g.props, inherited, level); err != nil {
+		return err
+	}
+	return checkContractLevel(props[property.Contracts], level)
 }

@@ -18,6 +18,8 @@ type Contract struct {
 	Stream   bool
 	Backfill bool // the existing rows are published when a source is added
 	Sources  []*Source
+	// DecimalStrings is true if decimal fields are published as strings. Conditions still read numbers.
+	DecimalStrings bool
 
 	node *node
 }

@@ -60,6 +60,8 @@ func (e editChecker) checkContract(old, next *Contract) (err error) {
 		e.reject(next.node.positionOf("key"), "the key changed")
 	case old.Stream != next.Stream:
 		e.reject(next.node.positionOf("kind"), "kind changed")
+	case old.DecimalStrings != next.DecimalStrings && slices.ContainsFunc(old.Sources, (*Source).publishesDecimal):
+		e.reject(next.node.positionOf("decimals"), "decimals changed")
 	}
 	for i, s := range old.Sources {
 		if i >= len(next.Sources) || next.Sources[i].Name != s.Name {
@@ -68,6 +70,10 @@ func (e editChecker) checkContract(old, next *Contract) (err error) {
 		e.checkSource(s, next.Sources[i])
 	}
 	return nil
+}
+
+func (s *Source) publishesDecimal() bool {
+	return slices.ContainsFunc(s.Fields, func(f Field) bool { return f.Type.Kind == Decimal && !f.Hidden })
 }
 
 func (e editChecker) checkSource(old, next *Source) {

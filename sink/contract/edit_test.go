@@ -25,6 +25,8 @@ func TestCheckEdit(t *testing.T) {
 		{"where:", "#", "where changed"},
 		{"before.", "after.", "events changed"},
 		{"OrderPaid", "Paid", "events changed"},
+		{"key:", "decimals: string\nkey:", "decimals changed"},
+		{"topic: events", "decimals: string\ntopic: events"}, // it has no decimal field
 		{"12,2", "13,2", "type of field total"},
 		{"boolean", "int32", "type of field deleted"},
 		{"name: total", "name: sum", "total was removed"},

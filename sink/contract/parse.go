@@ -81,7 +81,7 @@ func decodeText(text []byte, start position) string {
 }
 
 func (p *parser) parseContract(n *node) *Contract {
-	n.checkKeys("topic", "doc", "key", "kind", "backfill", "table", "fields", "where", "events", "tables")
+	n.checkKeys("topic", "doc", "key", "kind", "backfill", "decimals", "table", "fields", "where", "events", "tables")
 	topic, tables := n.require("topic", "shop.orders.v1"), n.get("tables")
 	c := &Contract{Topic: topic.scalar(), Doc: n.doc(), Stream: tables != nil, Backfill: n.flag("backfill", true), node: n}
 	if !topicname.Valid(c.Topic) {
@@ -91,6 +91,9 @@ func (p *parser) parseContract(n *node) *Contract {
 		if c.Stream = kind.choice("entity", "stream") == "stream"; !c.Stream && tables != nil {
 			kind.fail("a contract with tables is always a stream; remove kind")
 		}
+	}
+	if decimals := n.get("decimals"); decimals != nil {
+		c.DecimalStrings = decimals.choice("string") == "string"
 	}
 	if tables == nil {
 		c.Sources = []*Source{p.parseSource(n, map[schema.ID]bool{})}

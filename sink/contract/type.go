@@ -35,6 +35,9 @@ const (
 	Timestamp Kind = "timestamp" // microseconds since the Unix epoch
 )
 
+// DecimalStringName is the schema name of a decimal field if [Contract.DecimalStrings] is true.
+const DecimalStringName = "cdcd.data.DecimalString"
+
 // maxPrecision is the precision of the widest DECIMAL column.
 const maxPrecision = 65
 

@@ -146,7 +146,11 @@ func (c *contractPlan) rowNode(image shape.Image) *shape.Node {
 func selectFields(s *shape.Schema, row *shape.Node) *shape.Node {
 	n := &shape.Node{Schema: s}
 	for _, f := range s.Fields {
-		n.Parts = append(n.Parts, row.Field(f.Name))
+		part := row.Field(f.Name)
+		if f.Schema.Name == contract.DecimalStringName {
+			part = decimalStringNode(f.Schema, part)
+		}
+		n.Parts = append(n.Parts, part)
 	}
 	return n
 }

@@ -29,7 +29,7 @@ func (*Encoder) ContractSchemas(c *contract.Contract) (key, value *shape.Schema)
 		}
 		for i := range s.Fields {
 			if f := &s.Fields[i]; !f.Hidden {
-				row.Fields = append(row.Fields, shape.Field{Name: f.Name, Schema: f.Schema()})
+				row.Fields = append(row.Fields, shape.Field{Name: f.Name, Schema: publishedSchema(c, f)})
 			}
 		}
 	}

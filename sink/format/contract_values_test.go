@@ -82,3 +82,30 @@ func TestContract_NoSystemVersioningOnMySQL(t *testing.T) {
 	_, err := mustEncoder(t, publishValue(t, "timestamp")).Plan(table)
 	checkError(t, err, contract.CodeKeyNotUnique)
 }
+
+func TestContract_DecimalStrings(t *testing.T) {
+	config := onlyContracts(t, plainConfig(), `{topic: o, table: d.t, key: [id], decimals: string, where: c < 100,
+  events: [{type: Refund, on: insert, when: after.c < 0}],
+  fields: [{name: id, type: "decimal(11,1)"}, {name: c, type: "decimal(20,8)"}, {name: x, type: "decimal(5,2)", optional: true, from: [x, null]}]}`)
+	insert := func(cents int64) *event.Rows {
+		return insertValue(t, "DECIMAL(6,2) NOT NULL", event.Value{Kind: event.Decimal, Num: uint64(cents)})
+	}
+	checkPublished(t, config, insert(1990), "{id:1.0} Created null>{id:1.0,c:19.90000000,x:null}")
+	checkPublished(t, config, insert(0), "{id:1.0} Created null>{id:1.0,c:0.00000000,x:null}")
+	checkPublished(t, config, insert(-5), "{id:1.0} Refund null>{id:1.0,c:-0.05000000,x:null}")
+	checkPublished(t, config, insert(10000))
+
+	repair := orderRows(t, rowChange{before: []event.Value{integer(1), {Kind: event.Absent}}})
+	repair.Table = insert(0).Table
+	plan, err := mustEncoder(t, config).ContractDeletePlan(repair.Table, "o")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b format.Batch
+	if _, err := plan.Append(&b, repair); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(b.Value(0), []byte(`"previous":{"id":"1.0","c":"0.00000000","x":null}`)) {
+		t.Errorf("the delete of a repair is %s", b.Value(0))
+	}
+}

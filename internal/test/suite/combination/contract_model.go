@@ -70,7 +70,8 @@ func (m *contractModel) contractText() string {
 		names[sourceOf(table)] = append(names[sourceOf(table)], database+"."+table)
 	}
 	fields := "{name: number, type: int64, from: id}, {name: units, type: int32, from: qty, optional: true}, " +
-		"{name: placed, type: timestamp, from: created, optional: true, null_if_invalid: true}"
+		"{name: placed, type: timestamp, from: created, optional: true, null_if_invalid: true}, " +
+		`{name: weight, type: "decimal(12,2)", from: qty, optional: true}`
 	if m.label != nil {
 		fields += ", {name: label, type: string, from: name, optional: true}"
 	}
@@ -79,7 +80,7 @@ func (m *contractModel) contractText() string {
 			strings.Join(names[name], ", "), fields)
 	}
 	backfill := m.properties["snapshot.mode"] != "no_data"
-	return fmt.Sprintf("{topic: %s, key: [number], backfill: %t, %s}\n---\n{topic: %s, key: [number], backfill: %[2]t, tables: [{name: order, %[3]s}, {name: other, %[5]s}]}",
+	return fmt.Sprintf("{topic: %s, key: [number], decimals: string, backfill: %t, %s}\n---\n{topic: %s, key: [number], decimals: string, backfill: %[2]t, tables: [{name: order, %[3]s}, {name: other, %[5]s}]}",
 		entityTopic, backfill, source("order"), streamTopic, source("other"))
 }
 
@@ -122,7 +123,7 @@ func (m *contractModel) publishedFields(r row) map[string]any {
 	}
 	fields := map[string]any{"number": parseInt(r["id"])}
 	if r["qty"] != null {
-		fields["units"] = parseInt(r["qty"])
+		fields["units"], fields["weight"] = parseInt(r["qty"]), r["qty"]+".00"
 	}
 	if m.label != nil && (r["name"] != null || m.label("") != "") { // a mask also replaces NULL
 		fields["label"] = m.label(strings.Trim(r["name"], "'"))
