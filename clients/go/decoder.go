@@ -17,7 +17,7 @@ type Decoder struct {
 	Registry *Registry
 }
 
-// Change decodes a change event from a table's topic.
+// Change decodes a change event from a table's topic. For a contract's topic, use [Decoder.Event].
 func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
 	key, err := d.decodeRow(ctx, r, "key", r.Key)
 	if err != nil {

@@ -161,8 +161,22 @@ func (r *runner) inTransaction(ctx context.Context, tx *sql.Tx, s step) (any, er
 	return nil, fmt.Errorf("unknown step %s", s.Do)
 }
 
+// event sets only the field Change, unless the scenario is for a contract.
+func (r *runner) event(ctx context.Context, rec cdcd.Record) (cdcd.Event, error) {
+	if r.scenario.Contract {
+		return r.decoder.Event(ctx, rec)
+	}
+	c, err := r.decoder.Change(ctx, rec)
+	return cdcd.Event{Change: c}, err
+}
+
+func (r *runner) change(ctx context.Context, rec cdcd.Record) (cdcd.Change, error) {
+	e, err := r.event(ctx, rec)
+	return e.Change, err
+}
+
 func (r *runner) write(ctx context.Context, tx *sql.Tx, rec record) (bool, error) {
-	c, err := r.decoder.Change(ctx, rec.kafka())
+	c, err := r.change(ctx, rec.kafka())
 	if err != nil {
 		return false, err
 	}
@@ -180,7 +194,7 @@ func (r *runner) batch(ctx context.Context, tx *sql.Tx, s step) (any, error) {
 	}
 	changes := make([]cdcd.Change, len(records))
 	for i, rec := range records {
-		if changes[i], err = r.decoder.Change(ctx, rec); err != nil {
+		if changes[i], err = r.change(ctx, rec); err != nil {
 			return nil, err
 		}
 	}
@@ -255,15 +269,15 @@ func query(tx *sql.Tx, statement string) (any, error) {
 func sorted(lines []string) []any { return untyped(slices.Sorted(slices.Values(lines))) }
 
 func (r *runner) decode(ctx context.Context, s step) (any, error) {
-	c, err := r.decoder.Change(ctx, s.Record.kafka())
-	headers, got := cdcd.Row{}, cdcd.Row{}
+	e, err := r.event(ctx, s.Record.kafka())
+	c, headers, got := e.Change, cdcd.Row{}, cdcd.Row{}
 	for name, value := range c.Context {
 		headers[name] = value
 	}
 	all := cdcd.Row{
 		"op": string(c.Op), "key": c.Key, "before": c.Before, "after": c.After, "source": c.Source,
 		"revision": c.Revision, "stream": c.Stream, "transaction": c.Transaction, "seq": c.Seq, "context": headers,
-		"unavailable": untyped(c.Unavailable),
+		"unavailable": untyped(c.Unavailable), "type": e.Type, "time": e.Time,
 	}
 	want, _ := s.Want.(cdcd.Row)
 	for name := range want {
@@ -334,7 +348,7 @@ func (r *runner) add(ctx context.Context, a *cdcd.Assembler, rec cdcd.Record) ([
 		b, err := r.decoder.Boundary(ctx, rec)
 		return a.AddBoundary(b), err
 	}
-	c, err := r.decoder.Change(ctx, rec)
+	c, err := r.change(ctx, rec)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 // scenario and step are described in ../testdata/README.md.
 type scenario struct {
 	Name, Dialect, Driver string
+	Contract              bool
 	Registry              *string
 	Server                struct {
 		Host, User, Password, Database string
@@ -154,7 +155,8 @@ func FuzzDecoder(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		_, changeErr := d.Change(t.Context(), cdcd.Record{Value: value})
 		_, boundaryErr := d.Boundary(t.Context(), cdcd.Record{Value: value})
-		for _, err := range []error{changeErr, boundaryErr} {
+		_, eventErr := d.Event(t.Context(), cdcd.Record{Value: value})
+		for _, err := range []error{changeErr, eventErr, boundaryErr} {
 			if err != nil && !errors.Is(err, cdcd.ErrRecord) && !errors.Is(err, cdcd.ErrRegistry) {
 				t.Fatal(err)
 			}

@@ -137,12 +137,16 @@ class Runner:
             if not step.get("rollback"):
                 db.commit()
 
+    def change(self, record: cdcd.Record) -> cdcd.Change:
+        return self.decoder.event(record).change if "contract" in self.scenario else self.decoder.change(record)
+
     def write(self, cursor: cdcd.Cursor, r: Any) -> bool:
-        return self.tables[r["topic"]].apply(cursor, self.decoder.change(to_record(r)))
+        return self.tables[r["topic"]].apply(cursor, self.change(to_record(r)))
 
     def decode(self, step: Any) -> Any:
-        change = self.decoder.change(to_record(step["record"]))
-        return {name: describe(getattr(change, name)) for name in step.get("want", ())}
+        record = to_record(step["record"])
+        fields = vars(self.change(record)) | (vars(self.decoder.event(record)) if "contract" in self.scenario else {})
+        return {name: describe(fields[name]) for name in step.get("want", ())}
 
     def install(self, step: Any) -> None:
         with self.transaction(step) as cursor:
@@ -154,7 +158,7 @@ class Runner:
             return self.write(cursor, step["record"])
 
     def batch(self, step: Any) -> list[bool] | None:
-        changes = map(self.decoder.change, self.resolve_all(step))
+        changes = map(self.change, self.resolve_all(step))
         with self.transaction(step) as cursor:
             applied = self.tables[step.get("topic", "t")].apply_all(cursor, changes)
         return applied if "want" in step else None
@@ -228,7 +232,7 @@ class Runner:
         assembler = cdcd.Assembler(step["limit"], step.get("only", ()))
         done = []
         for record in self.resolve_all(step):
-            read = self.decoder.boundary if record.topic.endswith("transaction") else self.decoder.change
+            read = self.decoder.boundary if record.topic.endswith("transaction") else self.change
             done += assembler.add(read(record))
         done += assembler.expire(timedelta(hours=1))
         lines = [f"held {topic}[{part}]@{offset}" for (topic, part), offset in assembler.held_offsets().items()]

@@ -1,7 +1,7 @@
 """Reads cdcd's change records and applies each change once."""
 
 from .assembler import Assembler, Transaction
-from .change import Boundary, Change, Op, Record, Row
+from .change import Boundary, Change, Event, Op, Record, Row
 from .decoder import Decoder
 from .dialect import MYSQL, POSTGRES, SQLITE, Cursor, Dialect
 from .errors import (
@@ -32,6 +32,7 @@ __all__ = [
     "Cursor",
     "Decoder",
     "Dialect",
+    "Event",
     "IncompleteValueError",
     "Ledger",
     "MissingObjectError",

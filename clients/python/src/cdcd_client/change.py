@@ -86,6 +86,21 @@ class Change:
 
 
 @dataclass(frozen=True)
+class Event:
+    """A record of a topic that a contract defines."""
+
+    type: str
+    """The event type, such as OrderPaid. Empty for a tombstone."""
+    time: int
+    """The time of the commit or snapshot, in microseconds since 1970. 0 for a tombstone."""
+    change: Change
+    """The input for a Table or Ledger. Its after and before are the record's data and previous.
+
+    It has no source. It also has no transaction, because END records do not count it.
+    """
+
+
+@dataclass(frozen=True)
 class Boundary:
     """A BEGIN or an END from the transaction topic."""
 

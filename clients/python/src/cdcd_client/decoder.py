@@ -1,9 +1,10 @@
 """Decodes Kafka records into changes."""
 
 import re
+from dataclasses import replace
 from typing import Any
 
-from .change import Boundary, Change, Op, Record, Row
+from .change import Boundary, Change, Event, Op, Record, Row
 from .connect_json import read_json
 from .errors import RecordError
 from .large_headers import is_part, is_reference
@@ -39,6 +40,23 @@ class Decoder:
             context={name: text for name, text in headers.items() if not name.startswith(("cdcd.", "__", "apicurio."))},
             unavailable=headers["cdcd.unavailable"].split(",") if headers.get("cdcd.unavailable") else [],
         )
+
+    def event(self, record: Record) -> Event:
+        """Read a record of a contract's topic."""
+        whole = replace(self.change(record), transaction="")  # has the whole value as an unwrapped row
+        if record.value is None:
+            return Event("", 0, whole)
+        value = whole.after if whole.after and whole.source is None else {}
+        name, time = value.get("type"), value.get("time")
+        before, after = _row(value.get("previous")), _row(value.get("data"))
+        if not isinstance(name, str) or type(time) is not int or (before is None and after is None):
+            raise RecordError(f"{record}: not a contract's record in the format of JsonConverter or AvroConverter")
+        op = Op.UPDATE
+        if after is None:
+            op = Op.DELETE
+        elif before is None:
+            op = Op.READ if name == "Snapshot" else Op.CREATE
+        return Event(name, time, replace(whole, op=op, before=before, after=after))
 
     def boundary(self, record: Record) -> Boundary:
         """Read a record of the transaction topic."""

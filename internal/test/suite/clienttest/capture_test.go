@@ -26,8 +26,9 @@ type capture struct {
 	properties   map[string]string
 	registry     string
 	tables       []string
-	target       string // the dialect that the short form tries besides SQLite
-	replacesNull bool   // the converter writes a column's default for NULL, and has no setting against it
+	target       string   // the dialect that the short form tries besides SQLite
+	replacesNull bool     // the converter writes a column's default for NULL, and has no setting against it
+	published    *capture // the same connector's contract for orders
 
 	changes    []kafkatest.Record // by revision
 	boundaries []kafkatest.Record
@@ -112,8 +113,9 @@ func startDaemon(t *testing.T, s *shop, kafka *kafkatest.Cluster, captures []*ca
 		if c.registry != "" {
 			delete(p, "value.converter.replace.null.with.default") // an option of JsonConverter
 		}
+		p["cdcd.contracts"] = c.addContract(s)
 		connectors[c.name] = p
-		for _, topic := range []string{c.topic(s, "orders"), c.topic(s, "stock"), c.name + ".transaction"} {
+		for _, topic := range []string{c.topic(s, "orders"), c.topic(s, "stock"), c.published.topic(s, "orders"), c.name + ".transaction"} {
 			kafka.CreateTopic(t, topic, 3, nil)
 		}
 	}
@@ -128,6 +130,24 @@ func startDaemon(t *testing.T, s *shop, kafka *kafkatest.Cluster, captures []*ca
 	return d
 }
 
+// addContract sets c.published and returns its contract.
+func (c *capture) addContract(s *shop) string {
+	c.published = &capture{name: c.name + "-contract", registry: c.registry, tables: []string{"orders"}}
+	text := fmt.Sprintf(`topic: %s
+table: %s.orders
+key: [id]
+fields:
+  - {name: id, type: int64}
+  - {name: customer, type: string, optional: true}
+  - {name: status, type: string, optional: true}
+  - {name: amount, type: "decimal(30,2)", optional: true}
+`, c.published.topic(s, "orders"), s.name)
+	if c.properties["decimal.handling.mode"] == "string" {
+		text += "decimals: string"
+	}
+	return text
+}
+
 func (c *capture) topic(s *shop, table string) string { return c.name + "." + s.name + "." + table }
 
 // read waits for the shop's last change, and reads all records.
@@ -140,7 +160,10 @@ func (c *capture) read(t *testing.T, s *shop, kafka *kafkatest.Cluster, d *daemo
 		c.changes = append(c.changes, kafka.Consume(t, c.topic(s, table))...)
 	}
 	slices.SortStableFunc(c.changes, func(a, b kafkatest.Record) int { return cmp.Compare(revision(a), revision(b)) })
-	c.boundaries = kafka.Consume(t, c.name+".transaction")
+	if c.published != nil {
+		c.boundaries = kafka.Consume(t, c.name+".transaction")
+		c.published.read(t, s, kafka, d)
+	}
 }
 
 // revision is 0 where there is none, which the libraries refuse.

@@ -97,7 +97,9 @@ func scenariosFor(t *testing.T, s *shop, captures []*capture, language string, p
 	}
 	all := []scenario{largeBatch().on("sqlite", nil)}
 	for _, c := range captures {
-		all = append(all, c.transactions(s, rng), c.replay(t, s, rng, "sqlite").on("sqlite", nil))
+		events := c.published.replay(t, s, rng, "sqlite")
+		events.Contract = true
+		all = append(all, events, c.transactions(s, rng), c.replay(t, s, rng, "sqlite").on("sqlite", nil))
 	}
 	for _, dialect := range []string{"mysql", "postgres"} {
 		if servers[dialect] == nil {

@@ -21,6 +21,7 @@ type scenario struct {
 	Name     string   `json:"name"`
 	Dialect  string   `json:"dialect,omitempty"`
 	Driver   string   `json:"driver,omitempty"`
+	Contract bool     `json:"contract,omitempty"`
 	Server   object   `json:"server,omitempty"`
 	Registry string   `json:"registry,omitempty"`
 	Tables   object   `json:"tables,omitempty"`

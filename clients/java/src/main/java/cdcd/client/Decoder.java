@@ -54,6 +54,46 @@ public final class Decoder {
         context(record));
   }
 
+  /** Reads a record of a contract's topic. */
+  public Event event(KafkaRecord record) {
+    Change whole = change(record); // returns the whole value as an unwrapped row
+    if (record.value() == null) {
+      return new Event("", 0, withRows(whole, Op.DELETE, null, null));
+    }
+    Map<String, Object> value =
+        whole.after() == null || whole.source() != null ? Map.of() : whole.after();
+    var before = row(value.get("previous"));
+    var after = row(value.get("data"));
+    if (!(value.get("type") instanceof String type && value.get("time") instanceof Long time)
+        || (before == null && after == null)) {
+      throw new RecordException(
+          record, "not a contract's record in the format of JsonConverter or AvroConverter");
+    }
+    Op op = Op.UPDATE;
+    if (after == null) {
+      op = Op.DELETE;
+    } else if (before == null) {
+      op = type.equals("Snapshot") ? Op.READ : Op.CREATE;
+    }
+    return new Event(type, time, withRows(whole, op, before, after));
+  }
+
+  private static Change withRows(
+      Change c, Op op, Map<String, Object> before, Map<String, Object> after) {
+    return new Change(
+        c.record(),
+        op,
+        c.key(),
+        before,
+        after,
+        null,
+        c.revision(),
+        c.stream(),
+        "",
+        c.seq(),
+        c.context());
+  }
+
   /** Reads a record of the transaction topic. */
   public Boundary boundary(KafkaRecord record) {
     var value = read(record, "value", record.value());

@@ -167,12 +167,16 @@ final class Runner {
     return null;
   }
 
+  private Change change(KafkaRecord record) {
+    return scenario.has("contract") ? decoder.event(record).change() : decoder.change(record);
+  }
+
   private boolean write(Connection db, JsonNode r) throws SQLException {
-    return tables.get(r.get("topic").asText()).apply(db, decoder.change(toRecord(r)));
+    return tables.get(r.get("topic").asText()).apply(db, change(toRecord(r)));
   }
 
   private List<Boolean> batch(Connection db, Table table, JsonNode step) throws SQLException {
-    var changes = resolver.resolveAll(step).stream().map(decoder::change).toList();
+    var changes = resolver.resolveAll(step).stream().map(this::change).toList();
     var applied = table.applyAll(db, changes);
     return step.has("want") ? applied : null;
   }
@@ -227,10 +231,13 @@ final class Runner {
   }
 
   private Object decode(JsonNode step) throws ReflectiveOperationException {
-    Change change = decoder.change(toRecord(step.get("record")));
+    KafkaRecord record = toRecord(step.get("record"));
+    Change change = change(record);
     Map<String, Object> got = new HashMap<>();
     for (var field : step.path("want").properties()) {
-      got.put(field.getKey(), Change.class.getMethod(field.getKey()).invoke(change));
+      String name = field.getKey();
+      Object owner = List.of("type", "time").contains(name) ? decoder.event(record) : change;
+      got.put(name, owner.getClass().getMethod(name).invoke(owner));
     }
     return describe(got);
   }
@@ -261,7 +268,7 @@ final class Runner {
       done.addAll(
           record.topic().endsWith("transaction")
               ? assembler.add(decoder.boundary(record))
-              : assembler.add(decoder.change(record)));
+              : assembler.add(change(record)));
     }
     done.addAll(assembler.expire(Duration.ofHours(1)));
     List<String> lines = new ArrayList<>();
