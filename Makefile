@@ -122,7 +122,7 @@ lint-other:
 	@scripts=$$(git ls-files '*.py' ':!clients'); for check in 'ruff check --quiet' 'ruff format --quiet --diff' 'mypy --no-error-summary'; do \
 		$(PYTHON) -m $$check $$scripts || exit 1; done
 	$(GO) run ./internal/tools/jslint
-	shellcheck deploy/package/*.sh
+	shellcheck deploy/package/*.sh examples/shop/*.sh
 	$(MAKE) -C clients lint
 
 fmt: ## format the Go and Python files

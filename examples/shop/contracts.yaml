@@ -1,7 +1,7 @@
 topic: shop.payments.v1
 table: shop.payments
 key: [id]
-fields: # total_cents stays private
+fields: # total stays private
   - {name: id, type: int64}
   - {name: product_id, type: int64}
   - {name: quantity, type: int64}
@@ -10,10 +10,12 @@ events:
 ---
 topic: shop.products.v1
 table: shop.products
+decimals: string
 key: [id]
 fields:
   - {name: id, type: int64}
   - {name: name, type: string, from: [name, title]} # the column may have either name
+  - {name: price, type: "decimal(18,2)"}
 ---
 topic: shop.images.v1
 table: shop.images

@@ -1,21 +1,21 @@
 -- The payment service's database, which cdcd captures.
 CREATE DATABASE shop;
-CREATE TABLE shop.products (id BIGINT PRIMARY KEY, name VARCHAR(100) NOT NULL, price_cents INT NOT NULL);
+CREATE TABLE shop.products (id BIGINT PRIMARY KEY, name VARCHAR(100) NOT NULL, price DECIMAL(10,2) NOT NULL);
 CREATE TABLE shop.images (id BIGINT AUTO_INCREMENT PRIMARY KEY, product_id BIGINT NOT NULL, content LONGBLOB NOT NULL);
 CREATE TABLE shop.payments (
-  id BIGINT AUTO_INCREMENT PRIMARY KEY, product_id BIGINT NOT NULL, quantity INT NOT NULL, total_cents BIGINT NOT NULL);
+  id BIGINT AUTO_INCREMENT PRIMARY KEY, product_id BIGINT NOT NULL, quantity INT NOT NULL, total DECIMAL(12,2) NOT NULL);
 CREATE TABLE shop.orders (id BIGINT AUTO_INCREMENT PRIMARY KEY);
 CREATE TABLE shop.order_lines (
   id BIGINT AUTO_INCREMENT PRIMARY KEY, order_id BIGINT NOT NULL, product_id BIGINT NOT NULL,
   FOREIGN KEY (order_id) REFERENCES shop.orders (id) ON DELETE CASCADE);
-INSERT INTO shop.products VALUES (1, 'Mug', 900), (2, 'Teapot', 3400);
+INSERT INTO shop.products VALUES (1, 'Mug', 8.90), (2, 'Teapot', 34.00);
 INSERT INTO shop.orders VALUES (1);
 INSERT INTO shop.order_lines VALUES (1, 1, 1);
 
 -- The inventory service's database: its own stock, and three read models.
 CREATE DATABASE inventory;
 CREATE TABLE inventory.stock (product_id BIGINT PRIMARY KEY, available BIGINT NOT NULL);
-CREATE TABLE inventory.products (id BIGINT PRIMARY KEY, name TEXT, cdcd_revision BIGINT NOT NULL);
+CREATE TABLE inventory.products (id BIGINT PRIMARY KEY, name TEXT, price DECIMAL(18,2), cdcd_revision BIGINT NOT NULL);
 CREATE TABLE inventory.images (id BIGINT PRIMARY KEY, product_id BIGINT, content LONGBLOB, cdcd_revision BIGINT NOT NULL);
 CREATE TABLE inventory.order_lines (id BIGINT PRIMARY KEY, order_id BIGINT, product_id BIGINT, cdcd_revision BIGINT NOT NULL);
 INSERT INTO inventory.stock VALUES (1, 10000), (2, 10000);

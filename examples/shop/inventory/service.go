@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"database/sql"
+	"encoding/base64"
 	"errors"
 	"log"
 
@@ -32,13 +33,22 @@ func openService(ctx context.Context, db *sql.DB, storeURL string) (*service, er
 		db:       db,
 		resolver: cdcd.NewResolver(128<<20, store),
 		payments: cdcd.NewLedger(cdcd.MySQL, "payments"),
-		products: cdcd.NewTable(cdcd.MySQL, "products", []string{"id"}, []string{"name"}),
-		images:   cdcd.NewTable(cdcd.MySQL, "images", []string{"id"}, []string{"product_id", "content"}),
+		products: cdcd.NewTable(cdcd.MySQL, "products", []string{"id"}, []string{"name", "price"}),
+		images:   cdcd.NewTable(cdcd.MySQL, "images", []string{"id"}, []string{"product_id"}).WithColumn("content", "content", decodeBase64),
 		lines:    cdcd.NewTable(cdcd.MySQL, "order_lines", []string{"id"}, []string{"order_id", "product_id"}),
 	}
 	return s, s.inTransaction(ctx, func(tx *sql.Tx) error {
 		return errors.Join(s.payments.Install(ctx, tx), s.products.Install(ctx, tx), s.images.Install(ctx, tx), s.lines.Install(ctx, tx))
 	})
+}
+
+// decodeBase64 converts a field of type bytes, which is a string in plain JSON.
+func decodeBase64(value any) (any, error) {
+	text, ok := value.(string)
+	if !ok {
+		return nil, errors.New("not a string")
+	}
+	return base64.StdEncoding.DecodeString(text)
 }
 
 // handle applies a record and updates the ledger in one transaction, so a crash keeps both or neither.
@@ -49,18 +59,11 @@ func (s *service) handle(ctx context.Context, record cdcd.Record) error {
 	} else if !ok {
 		return errors.New("unexpected chunk; set cdcd.large.values=store") // poll could commit inside a value
 	}
-	change, err := cdcd.Decoder{}.Change(ctx, record)
+	event, err := cdcd.Decoder{}.Event(ctx, record)
 	if err != nil {
 		return err
 	}
-	// In a published topic, the row is in the field "data", which is null for a delete.
-	if _, found := change.After["data"]; change.After != nil && !found {
-		return errors.New("the record is not from a published topic")
-	}
-	event := change.After["type"]
-	if change.After, ok = change.After["data"].(cdcd.Row); !ok {
-		change.Op = cdcd.Delete
-	}
+	change := event.Change
 	var applied bool
 	err = s.inTransaction(ctx, func(tx *sql.Tx) (err error) {
 		switch {
@@ -70,7 +73,7 @@ func (s *service) handle(ctx context.Context, record cdcd.Record) error {
 			applied, err = s.images.Apply(ctx, tx, change)
 		case record.Topic == linesTopic:
 			applied, err = s.lines.Apply(ctx, tx, change)
-		case event == "PaymentReceived":
+		case event.Type == "PaymentReceived":
 			applied, err = s.reduceStock(ctx, tx, change)
 		}
 		return err
@@ -78,7 +81,7 @@ func (s *service) handle(ctx context.Context, record cdcd.Record) error {
 	if err != nil {
 		return err
 	}
-	log.Printf("%s id=%v applied=%t requestId=%q", record.Topic, change.Key["id"], applied, change.Context["requestId"])
+	log.Printf("%s id=%v type=%s applied=%t requestId=%q", record.Topic, change.Key["id"], event.Type, applied, change.Context["requestId"])
 	return nil
 }
 

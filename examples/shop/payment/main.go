@@ -36,8 +36,8 @@ func (s service) addPayment(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "quantity must be from 1 to 100", http.StatusBadRequest)
 		return
 	}
-	s.insert(w, r, `INSERT INTO payments (product_id, quantity, total_cents)
-		SELECT id, ?, ? * price_cents FROM products WHERE id = ?`, quantity, quantity)
+	s.insert(w, r, `INSERT INTO payments (product_id, quantity, total)
+		SELECT id, ?, ? * price FROM products WHERE id = ?`, quantity, quantity)
 }
 
 func (s service) addImage(w http.ResponseWriter, r *http.Request) {

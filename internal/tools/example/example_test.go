@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -16,6 +14,8 @@ import (
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/machine"
 )
+
+const connectorFile = "connectors.d/shop.json"
 
 // TestShop uses one shop for all steps, so it stops at the first failure.
 func TestShop(t *testing.T) {
@@ -50,18 +50,18 @@ func TestShop(t *testing.T) {
 		_, err := s.awaitEvent(t.Context(), productsTopic, 2, 3) // the snapshot row, the delete and its tombstone
 		check(t, err)
 		var ids string
-		check(t, s.db.QueryRow("SELECT GROUP_CONCAT(id) FROM inventory.products").Scan(&ids))
-		if ids != "1" {
-			t.Fatalf("the read model contains the products %s, want 1", ids)
+		check(t, s.db.QueryRow("SELECT GROUP_CONCAT(id, ' at ', price) FROM inventory.products").Scan(&ids))
+		if ids != "1 at 8.90" {
+			t.Fatalf("the read model contains the products %s, want 1 at 8.90", ids)
 		}
 	}))
 
 	must(t.Run("request-id without context headers", func(t *testing.T) {
-		editConnector(t, s, "connector.json", `"cdcd.context.headers": "requestId",`, "")
+		editConnector(t, s, connectorFile, `"cdcd.context.headers": "requestId",`, "")
 		wantFailure(t, s, "request-id", "the event arrived without the request's id")
 	}))
 	must(t.Run("cascade without automatic repair", func(t *testing.T) {
-		editConnector(t, s, "connector.json", `"cdcd.repair.mode": "auto",`, "")
+		editConnector(t, s, connectorFile, `"cdcd.repair.mode": "auto",`, "")
 		wantFailure(t, s, "cascade", "the read model keeps 2 lines")
 	}))
 	must(t.Run("redelivery without the ledger", func(t *testing.T) {
@@ -75,12 +75,12 @@ func TestShop(t *testing.T) {
 		wantFailure(t, s, "rename", "table shop.products has no column "+column)
 	}))
 	must(t.Run("image without large values", func(t *testing.T) {
-		editConnector(t, s, "connector.json", `"cdcd.large.values": "store",`, "", `"cdcd.large.store.url": "${env:STORE_URL}",`, "")
+		editConnector(t, s, connectorFile, `"cdcd.large.values": "store",`, "", `"cdcd.large.store.url": "${env:STORE_URL}",`, "")
 		wantFailure(t, s, "image", "max.message.bytes")
 	}))
 	// This step is last, because the connector cannot recover from it.
 	must(t.Run("outage without the archive", func(t *testing.T) {
-		editConnector(t, s, "connector.json", `"cdcd.archive.enabled": "true",`, "", `"cdcd.archive.segment.ms": "500",`, "")
+		editConnector(t, s, connectorFile, `"cdcd.archive.enabled": "true",`, "", `"cdcd.archive.segment.ms": "500",`, "")
 		wantFailure(t, s, "outage", "the server no longer has this part of its binlog")
 	}))
 }
@@ -102,8 +102,7 @@ func startShop(t *testing.T) *shop {
 	t.Helper()
 	source, err := filepath.Abs("../../../examples/shop")
 	check(t, err)
-	s := &shop{source: source, connectors: t.TempDir()}
-	copyConnector(t, s)
+	s := &shop{source: source}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("cdcd:\n%s\ninventory:\n%s", machine.LogTail(s.cdcd.log), machine.LogTail(s.inventory.log))
@@ -146,8 +145,7 @@ func wantFailure(t *testing.T, s *shop, scenario, reason string) {
 // events flow, so that a later failure is the scenario's own.
 func editConnector(t *testing.T, s *shop, file string, replacements ...string) {
 	t.Helper()
-	copyConnector(t, s)
-	copyFile(t, filepath.Join(s.source, file), filepath.Join(s.connectors, file), replacements...)
+	check(t, errors.Join(s.copyFile(connectorFile), s.copyFile("contracts.yaml"), s.copyFile(file, replacements...)))
 	check(t, s.cdcd.whileStopped(t.Context(), func() error { return nil }))
 	deliverPayment(t, s)
 }
@@ -162,40 +160,17 @@ func deliverPayment(t *testing.T, s *shop) int64 {
 	return payment
 }
 
-func copyConnector(t *testing.T, s *shop) {
-	t.Helper()
-	for _, file := range []string{"connector.json", "contracts.yaml"} {
-		copyFile(t, filepath.Join(s.source, file), filepath.Join(s.connectors, file))
-	}
-}
-
 // removeLedger replaces the inventory service with a build that treats every payment as new.
 func removeLedger(t *testing.T, s *shop) {
 	t.Helper()
-	original := filepath.Join(s.source, "inventory", "service.go")
-	edited, overlay := filepath.Join(s.dir, "service.go"), filepath.Join(s.dir, "overlay.json")
-	copyFile(t, original, edited, "s.payments.Admit(ctx, tx, payment)", "true, error(nil)")
-	check(t, os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, original, edited), 0o644))
+	check(t, s.copyFile("inventory/service.go", "s.payments.Admit(ctx, tx, payment)", "true, error(nil)"))
 	last, err := s.readLastRecord(t.Context(), paymentsTopic, deliverPayment(t, s))
 	check(t, err)
 	check(t, s.inventory.whileStopped(t.Context(), func() error {
 		// The service may have stopped before its last commit, and the new build would apply that record again.
 		return errors.Join(s.setInventoryOffset(t.Context(), last.Offset+1),
-			s.buildServices(t.Context(), "-overlay", overlay, "./inventory"))
+			s.buildServices(t.Context(), "./inventory"))
 	}))
-}
-
-// copyFile copies a file with replacements, which are pairs of old and new strings.
-func copyFile(t *testing.T, from, to string, replacements ...string) {
-	t.Helper()
-	content, err := os.ReadFile(from)
-	check(t, err)
-	for i := 0; i < len(replacements); i += 2 {
-		if !strings.Contains(string(content), replacements[i]) {
-			t.Fatalf("%s does not contain %s", from, replacements[i])
-		}
-	}
-	check(t, os.WriteFile(to, []byte(strings.NewReplacer(replacements...).Replace(string(content))), 0o644))
 }
 
 func check(t *testing.T, err error) {

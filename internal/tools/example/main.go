@@ -31,7 +31,7 @@ func run(args []string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	s := &shop{source: "examples/shop", connectors: "examples/shop"}
+	s := &shop{source: "examples/shop"}
 	err := launch(ctx, s)
 	if ctx.Err() != nil {
 		err = nil

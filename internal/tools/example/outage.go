@@ -32,7 +32,7 @@ func (s *shop) showOutage(ctx context.Context, logf fetch.Logf) error {
 	s.cdcd.kill()
 	// Delete the count of unclean exits. Otherwise cdcd treats three quick runs as a crash loop.
 	for _, file := range []string{"starts.json", "archiver-starts.json"} {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, "data", file)))
+		err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, "data", "node", file)))
 	}
 	logf("Killed cdcd too, so that no event survives in its memory. Starting Kafka and cdcd ...")
 	if err := errors.Join(err, s.kafka.Resume(ctx, 0), s.cdcd.start(ctx)); err != nil {

@@ -14,15 +14,15 @@ import (
 
 // program is cdcd or a service. It appends to one log file across restarts.
 type program struct {
-	name, log string
-	args, env []string
-	process   *machine.Process // nil while the program is stopped on purpose
+	name, dir, log string
+	args, env      []string
+	process        *machine.Process // nil while the program is stopped on purpose
 }
 
 // start starts the program; ctx does not limit its lifetime.
 func (p *program) start(ctx context.Context) (err error) {
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), p.args[0], p.args[1:]...)
-	cmd.Env = p.env
+	cmd.Dir, cmd.Env = p.dir, p.env
 	p.process, err = machine.StartLogged(cmd, p.log)
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,11 +58,11 @@ const nameColumnQuery = `SELECT column_name, IF(column_name = 'name', 'title', '
 	WHERE table_schema = 'shop' AND table_name = 'products' AND column_name IN ('name', 'title')`
 
 func (s *shop) showRename(ctx context.Context, logf fetch.Logf) error {
-	before, err := s.readProductEvent(ctx)
+	before, err := s.readLastRecord(ctx, productsTopic, mug)
 	if err != nil {
 		return err
 	}
-	logf("The last event in %s contains %s.", productsTopic, before.Payload.Data)
+	logf("The last event in %s is %s", productsTopic, before.Value)
 	var from, to string // each run reverses the previous rename
 	if err := s.db.QueryRowContext(ctx, nameColumnQuery).Scan(&from, &to); err != nil {
 		return err
@@ -84,29 +83,16 @@ func (s *shop) showRename(ctx context.Context, logf fetch.Logf) error {
 	}); err != nil {
 		return err
 	}
-	after, err := s.readProductEvent(ctx)
+	after, err := s.readLastRecord(ctx, productsTopic, mug)
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(before.Schema, after.Schema) {
-		return fmt.Errorf("the topic's schema changed from %s to %s", before.Schema, after.Schema)
+	logf("The next event is %s", after.Value)
+	if data := fmt.Appendf(nil, `"data":{"id":%d,"name":%q,"price":"8.90"}`, mug, name); !bytes.Contains(after.Value, data) {
+		return fmt.Errorf("the event does not contain %s", data)
 	}
-	logf("The next event has the same schema, and contains %s.", after.Payload.Data)
 	logf("In the read model, inventory.products.name is now %q.", name)
 	return nil
-}
-
-type publishedEvent struct {
-	Schema  json.RawMessage
-	Payload struct{ Data json.RawMessage }
-}
-
-func (s *shop) readProductEvent(ctx context.Context) (event publishedEvent, err error) {
-	record, err := s.readLastRecord(ctx, productsTopic, mug)
-	if err == nil {
-		err = json.Unmarshal(record.Value, &event)
-	}
-	return event, err
 }
 
 func (s *shop) showRequestID(ctx context.Context, logf fetch.Logf) error {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,10 +31,9 @@ const (
 
 // shop holds the example's servers and services. It is not safe for concurrent use.
 type shop struct {
-	source     string // the directory with the services and schema.sql
-	connectors string // the directory with the connector file and the contracts
+	source string // the example's directory in the repository
 
-	dir                      string // holds the binaries, logs and data
+	dir                      string // a copy of the example, with the binaries, logs and data
 	mysql                    *mysqltest.Server
 	db                       *sql.DB // logged in as root
 	kafka                    *kafkatest.Cluster
@@ -49,7 +49,10 @@ func (s *shop) start(ctx context.Context, logf fetch.Logf) error {
 	if err != nil {
 		return err
 	}
-	s.dir, s.cleanups = dir.Path, append(s.cleanups, dir.Remove)
+	s.dir, s.cleanups = filepath.Join(dir.Path, "shop"), append(s.cleanups, dir.Remove)
+	if err := runCommand(ctx, s.source, nil, "./copy.sh", s.dir); err != nil {
+		return err
+	}
 	logf("building cdcd and the services, and starting MySQL and Kafka (the first run takes a few minutes) ...")
 	var binary string
 	g, starting := errgroup.WithContext(ctx)
@@ -65,7 +68,7 @@ func (s *shop) start(ctx context.Context, logf fetch.Logf) error {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	if err := s.configure(binary); err != nil {
+	if err := s.setUp(ctx, binary); err != nil {
 		return err
 	}
 	if err := errors.Join(s.cdcd.start(ctx), s.payment.start(ctx), s.inventory.start(ctx)); err != nil {
@@ -77,22 +80,13 @@ func (s *shop) start(ctx context.Context, logf fetch.Logf) error {
 	return s.awaitReady(ctx)
 }
 
-func (s *shop) startMySQL(ctx context.Context, logf fetch.Logf) error {
-	schema, err := os.ReadFile(filepath.Join(s.source, "schema.sql"))
-	if err != nil {
-		return err
-	}
+func (s *shop) startMySQL(ctx context.Context, logf fetch.Logf) (err error) {
 	unloggedCascades := mysqltest.Flags("--innodb-native-foreign-keys=ON") // as before MySQL 9.6
 	if s.mysql, err = mysqltest.Open(ctx, mysqltest.MySQL97, logf, mysqltest.FullMetadata(), unloggedCascades); err != nil {
 		return err
 	}
-	if s.db, err = sql.Open("mysql", s.mysql.DSN()); err != nil {
-		return err
-	}
-	if _, err := s.db.ExecContext(ctx, string(schema)); err != nil {
-		return fmt.Errorf("run schema.sql: %w", err)
-	}
-	return nil
+	s.db, err = sql.Open("mysql", s.mysql.DSN())
+	return err
 }
 
 func (s *shop) startKafka(ctx context.Context, logf fetch.Logf) (err error) {
@@ -103,37 +97,25 @@ func (s *shop) startKafka(ctx context.Context, logf fetch.Logf) (err error) {
 		}
 		s.kafka, err = kafkatest.Open(ctx, config, logf)
 	}
-	if err != nil {
-		return err
-	}
-	// cdcd would create each topic at its first record, but a consumer is slow to notice a new topic.
-	for _, topic := range []string{paymentsTopic, productsTopic, imagesTopic, linesTopic} {
-		if err := s.kafka.Create(ctx, topic, 1, nil); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
-// buildServices runs go build with args in the example's module.
-func (s *shop) buildServices(ctx context.Context, args ...string) error {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-buildvcs=false", "-ldflags=-w", "-o", s.dir}, args...)...)
-	cmd.Dir = s.source
+// runCommand runs a command in dir. If env is nil, it inherits the environment.
+func runCommand(ctx context.Context, dir string, env []string, args ...string) error {
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Dir, cmd.Env = dir, env
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build the services: %w\n%s", err, out)
+		return fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
 	}
 	return nil
 }
 
-const nodeConfig = `node: {id: n1, data: data}
-http: {listen: %q}
-cluster: {name: example, listen: %q}
-kafka: {bootstrap.servers: %q}
-connectors: %q
-`
+func (s *shop) buildServices(ctx context.Context, packages string) error {
+	return runCommand(ctx, s.dir, nil, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", "bin/", packages)
+}
 
-// configure defines the three programs and writes cdcd.yaml.
-func (s *shop) configure(binary string) error {
+// setUp defines the three programs, moves them to free ports, and runs the example's setup command.
+func (s *shop) setUp(ctx context.Context, binary string) error {
 	var clusterAddr string
 	for _, addr := range []*string{&s.cdcdAddr, &s.paymentAddr, &clusterAddr} {
 		port, err := machine.ReservePort()
@@ -142,24 +124,33 @@ func (s *shop) configure(binary string) error {
 		}
 		*addr, s.cleanups = port.Addr(), append(s.cleanups, port.Release)
 	}
-	connectors, err := filepath.Abs(s.connectors)
+	if err := s.copyFile("cdcd.yaml", "127.0.0.1:8083", s.cdcdAddr, "127.0.0.1:7083", clusterAddr); err != nil {
+		return err
+	}
+	env := append(os.Environ(),
+		"MYSQL_HOST="+s.mysql.Host, "MYSQL_PORT="+strconv.Itoa(s.mysql.Port), "MYSQL_ADMIN="+s.mysql.User+":"+s.mysql.Password,
+		"KAFKA_BROKERS="+s.kafka.Bootstrap(), "PAYMENT_ADDR="+s.paymentAddr)
+	define := func(args ...string) program {
+		name := filepath.Base(args[0])
+		args = append([]string{"sh", "-c", `. ./env.sh && exec "$@"`, name}, args...)
+		return program{name: name, dir: s.dir, log: filepath.Join(s.dir, name+".log"), args: args, env: env}
+	}
+	s.cdcd, s.payment, s.inventory = define(binary, "run"), define("bin/payment"), define("bin/inventory")
+	return runCommand(ctx, s.dir, env, define("bin/setup").args...)
+}
+
+// copyFile copies a file of the example again. The replacements are pairs of old and new strings.
+func (s *shop) copyFile(name string, replacements ...string) error {
+	content, err := os.ReadFile(filepath.Join(s.source, name))
 	if err != nil {
 		return err
 	}
-	store, config := filepath.Join(s.dir, "values"), filepath.Join(s.dir, "cdcd.yaml")
-	env := append(os.Environ(),
-		"MYSQL_HOST="+s.mysql.Host, "MYSQL_PORT="+strconv.Itoa(s.mysql.Port), "MYSQL_PASSWORD=example",
-		"PAYMENT_DSN=payment:example@tcp("+s.mysql.Addr()+")/shop", "PAYMENT_ADDR="+s.paymentAddr,
-		"INVENTORY_DSN=inventory:example@tcp("+s.mysql.Addr()+")/inventory",
-		"KAFKA_BROKERS="+s.kafka.Bootstrap(), "STORE_URL=file://"+store)
-	define := func(args ...string) program {
-		name := filepath.Base(args[0])
-		return program{name: name, log: filepath.Join(s.dir, name+".log"), args: args, env: env}
+	for pair := range slices.Chunk(replacements, 2) {
+		if !strings.Contains(string(content), pair[0]) {
+			return fmt.Errorf("%s does not contain %s", name, pair[0])
+		}
 	}
-	s.cdcd = define(binary, "run", "--config", config)
-	s.payment, s.inventory = define(filepath.Join(s.dir, "payment")), define(filepath.Join(s.dir, "inventory"))
-	return errors.Join(os.Mkdir(store, 0o755),
-		os.WriteFile(config, fmt.Appendf(nil, nodeConfig, s.cdcdAddr, clusterAddr, s.kafka.Bootstrap(), connectors), 0o644))
+	return os.WriteFile(filepath.Join(s.dir, name), []byte(strings.NewReplacer(replacements...).Replace(string(content))), 0o644)
 }
 
 // awaitReady waits until the connector runs and the payment service accepts connections.
