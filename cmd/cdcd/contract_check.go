@@ -31,7 +31,7 @@ Table definitions come from the first of these that applies:
 
   - a dump (--schema) or a server (--mysql)
   - the cluster at --node
-  - the migrations up to --after, with --connector or --contract
+  - the migrations up to --after, with --connector-file or --contract
   - the cluster in --config
 
 A cluster also provides its connectors and contracts. Local files replace them, and
@@ -57,7 +57,7 @@ func contractCheckCommand() *cobra.Command {
 		Use:   "check [MIGRATION...]",
 		Short: "Check migrations against contracts and change topics",
 		Long:  contractCheckHelp,
-		Example: `  cdcd contract check V42__rename.sql --schema schema.sql --database shop --connector shop.json
+		Example: `  cdcd contract check V42__rename.sql --schema schema.sql --database shop --connector-file shop.json
   cdcd contract check migrations --after 41 --database shop --contract contracts --output github
   cdcd contract check V42__rename.sql --database shop --node https://cdcd.example.com --token '${env:TOKEN}'`,
 		Args: cobra.ArbitraryArgs,
@@ -115,7 +115,7 @@ func (f *contractCheckFlags) check(cmd *cobra.Command, paths []string, r *contra
 	}
 	var connectors []*offline.Connector
 	if !replay {
-		if connectors, err = f.fetchConnectors(cmd.Context()); err != nil {
+		if connectors, err = f.fetchConnectors(cmd.Context(), definitionsRequired); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (f *contractCheckFlags) readMigrations(cmd *cobra.Command, paths []string, 
 	return o.Read(paths...)
 }
 
-// applyLocalFiles applies --connector and --contract to the running connectors, and reports the
+// applyLocalFiles applies --connector-file and --contract to the running connectors, and reports the
 // edits that the cluster would reject.
 func (f *contractCheckFlags) applyLocalFiles(cmd *cobra.Command, running []*offline.Connector, r *contractReport) (all []*offline.Connector, err error) {
 	if all, err = f.addConnectorFiles(cmd, running); err != nil {
@@ -186,7 +186,7 @@ func (f *contractCheckFlags) applyLocalFiles(cmd *cobra.Command, running []*offl
 	}
 	if len(all) == 0 {
 		if len(f.contracts) == 0 {
-			return nil, errors.New("nothing to check: no connector or contract found; pass --connector or --contract")
+			return nil, errors.New("nothing to check: no connector or contract found; pass --connector-file or --contract")
 		}
 		all = append(all, defaultConnector())
 	}

@@ -56,6 +56,8 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 		"wide.yaml":   strings.ReplaceAll(checkedContract, "int32", "int64"),
 		"v2.yaml":     strings.Replace(checkedContract, "v1", "v2", 1),
 		"bad.yaml":    checkedContract + "colour: red\n",
+		"decimal.sql": "CREATE TABLE t (id DECIMAL(5,2) PRIMARY KEY);",
+		"plain.json":  `{"name": "plain", "config": {"connector.class": "MySql", "topic.prefix": "p", "decimal.handling.mode": "string"}}`,
 		"period.sql": `CREATE TABLE orders (id INT PRIMARY KEY, total INT NOT NULL, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,
 			PERIOD FOR SYSTEM_TIME(s, e)) WITH SYSTEM VERSIONING;`,
 		"shop.json": `{"name": "shop", "config": {"connector.class": "MySql", "topic.prefix": "p", "database.password": "${file:/missing}",
@@ -63,7 +65,8 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 	} {
 		folder{t: t, path: "."}.write(name, text)
 	}
-	flags := strings.NewReplacer("DUMP", "--schema m/V1__a.sql --database shop", "NODE", "--database shop --node "+serveCheckedCluster(t))
+	node := "--node " + serveCheckedCluster(t)
+	flags := strings.NewReplacer("DUMP", "--schema m/V1__a.sql --database shop", "NODE", "--database shop "+node, "URL", node)
 	for _, c := range []struct {
 		line string
 		code int
@@ -95,6 +98,19 @@ func TestContract_InputsAndExitCodes(t *testing.T) {
 		{"check --unknown", 2, "unknown flag"},
 		{"init shop.orders --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},
 		{"init shop.`orders` --schema m/V1__a.sql", 0, "topic: shop.orders.v1"},
+		{"check NODE --connector-file shop.json", 1, "wide.yaml:5:"},
+		{"check NODE --connector-file shop.json --connector shop.json", 2, "also defines"},
+		{"init shop shop.orders URL", 0, "shop.orders\nkey:"},
+		{"init shpo shop.orders URL", 1, "unknown connector shpo"},
+		{"init plain shop.t --schema decimal.sql --connector-file plain.json", 0, "\ndecimals: string"},
+		{"init shop.t --schema decimal.sql --connector plain.json --only plain", 0, "\n# decimals: string"},
+		{"init plain shop.t --schema decimal.sql --connector-file plain.json --decimal-strings=false", 0, "\n# decimals: string"},
+		{"init shop.t --schema decimal.sql --decimal-strings", 0, "\ndecimals: string"},
+		{"schema shop orders.v1 URL", 0, `"payload"`},
+		{"schema shop orders.v2 URL", 2, "must be one of: orders.v1"},
+		{"schema crm orders.v1 URL", 2, "no contract found"},
+		{"schema URL", 2, "found 2 connectors"},
+		{"schema shop", 1, "add its topic"},
 		{"init shop.order --schema m/V1__a.sql", 1, "not found"},
 	} {
 		var out strings.Builder

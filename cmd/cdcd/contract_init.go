@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -8,30 +9,44 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/sink/contract"
+	"cdcd/sink/format"
 )
 
+// contractInitFlags are the flags of cdcd contract init.
+type contractInitFlags struct {
+	contractInputs
+	topic          string
+	decimalStrings bool
+}
+
 func contractInitCommand() *cobra.Command {
-	var f contractInputs
-	var topic string
+	var f contractInitFlags
 	cmd := &cobra.Command{
-		Use:   "init DB.TABLE",
+		Use:   "init [CONNECTOR] DB.TABLE",
 		Short: "Print a first contract for a table",
 		Long: `Print a contract with one field for each column of a table. Remove the fields that
 other teams should not depend on before you publish it.
 
 The table's definition comes from --schema, --mysql or else the running cluster.
 Columns that the connector excludes are omitted.`,
-		Example: `  cdcd contract init shop.orders --schema schema.sql > orders.yaml
+		Example: `  cdcd contract init shop shop.orders > orders.yaml
+  cdcd contract init shop.orders --schema schema.sql --decimal-strings
   cdcd contract init shop.orders --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --topic orders.v1`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return runContractInit(cmd, &f, args[0], topic) },
+		Args: cobra.RangeArgs(1, 2),
+		RunE: f.run,
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&topic, "topic", "", "name of the published topic (default: DB.TABLE.v1)")
+	hideFlags(cmd, "only")
+	cmd.Flags().StringVar(&f.topic, "topic", "", "name of the published topic (default: DB.TABLE.v1)")
+	cmd.Flags().BoolVar(&f.decimalStrings, "decimal-strings", false, "publish decimals as text (default: true if CONNECTOR has decimal.handling.mode=string)")
 	return cmd
 }
 
-func runContractInit(cmd *cobra.Command, f *contractInputs, name, topic string) error {
+func (f *contractInitFlags) run(cmd *cobra.Command, args []string) error {
+	name, hasConnector := args[len(args)-1], len(args) == 2
+	if hasConnector {
+		f.only = append(f.only, args[0])
+	}
 	id, ok := contract.ParseTableName(name)
 	if !ok {
 		return fmt.Errorf("table %q must have the form database.table, with backticks around a name that contains a dot or space", name)
@@ -39,7 +54,7 @@ func runContractInit(cmd *cobra.Command, f *contractInputs, name, topic string) 
 	if err := f.validate(); err != nil {
 		return err
 	}
-	connectors, err := f.fetchConnectors(cmd.Context())
+	connectors, err := f.fetchConnectors(cmd.Context(), definitionsRequired)
 	if err != nil {
 		return err
 	}
@@ -55,16 +70,32 @@ func runContractInit(cmd *cobra.Command, f *contractInputs, name, topic string) 
 	}
 	g := groups[0]
 	if len(groups) > 1 || len(g.configs) > 1 {
-		return errors.New("several connectors could publish the table; select one with --only")
+		return errors.New("several connectors could publish the table; select one, as in: cdcd contract init CONNECTOR DB.TABLE")
 	}
 	table := g.tracker.Table(id)
 	if table == nil {
 		return fmt.Errorf("table %s: %s", id, cmp.Or(g.tracker.Unread()[g.tracker.Stored(id)], "not found in the table definitions, which omit views"))
 	}
-	text, err := contract.Generate(table, topic, func(column string) bool { return g.configs[0].Filter.Column(table.ID, column) })
+	text, err := contract.Generate(table, f.topic, func(column string) bool { return g.configs[0].Filter.Column(table.ID, column) })
 	if err != nil {
 		return err
 	}
-	_, err = cmd.OutOrStdout().Write(text)
+	if hasConnector && !cmd.Flags().Changed("decimal-strings") {
+		f.decimalStrings = g.configs[0].Format.DecimalMode == format.DecimalString
+	}
+	_, err = cmd.OutOrStdout().Write(addDecimalsKey(text, f.decimalStrings))
 	return err
+}
+
+// addDecimalsKey adds the key decimals to a generated contract. If enabled is false, it only
+// suggests the key in a comment, because scripts may regenerate a published contract.
+func addDecimalsKey(text []byte, enabled bool) []byte {
+	line := `decimals: string # publishes decimals as text, such as "19.90"`
+	if !enabled {
+		if !bytes.Contains(text, []byte(`type: "decimal(`)) {
+			return text
+		}
+		line = "# " + line
+	}
+	return bytes.Replace(text, []byte("\nkey: "), []byte("\n"+line+"\nkey: "), 1)
 }

@@ -33,10 +33,18 @@ func (f *contractInputs) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.dump, "schema", "", "read table definitions from this output of mysqldump --no-data; - is stdin")
 	flags.StringVar(&f.dsn, "mysql", "", "read table definitions from this server, given as for cdcd tail")
-	flags.StringArrayVar(&f.files, "connector", nil, "connector file or directory; repeatable")
 	flags.StringSliceVar(&f.only, "only", nil, "use only the connectors with these names")
 	flags.StringVar(&f.flavor, "flavor", "", "SQL dialect without --mysql: mysql or mariadb (default: from connector.class, or mysql)")
 	flags.BoolVar(&f.lowerCase, "lower-case-table-names", false, "the server has lower_case_table_names=1; --mysql detects this")
+	f.registerConnectorFlags(cmd)
+}
+
+// registerConnectorFlags registers the flags that locate connector files and the cluster.
+func (f *contractInputs) registerConnectorFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.files, "connector-file", nil, "connector file or directory; repeatable")
+	flags.Var(flags.Lookup("connector-file").Value, "connector", "same as --connector-file")
+	hideFlags(cmd, "connector")
 	addConfigFlag(flags, &f.config)
 	f.nodeFlags.register(cmd)
 }
@@ -58,15 +66,17 @@ func (f *contractInputs) isSelected(name string) bool {
 	return len(f.only) == 0 || slices.Contains(f.only, name)
 }
 
+const definitionsRequired = "table definitions require --schema, --mysql"
+
 // fetchConnectors returns the selected connectors of the cluster, or none if the flags require
-// no cluster.
-func (f *contractInputs) fetchConnectors(ctx context.Context) (all []*offline.Connector, err error) {
+// no cluster. If it cannot locate the cluster, the error starts with alternative.
+func (f *contractInputs) fetchConnectors(ctx context.Context, alternative string) (all []*offline.Connector, err error) {
 	if f.node == "" && f.hasDefinitions() {
 		return nil, nil
 	}
 	node, err := f.newClient()
 	if err != nil {
-		return nil, fmt.Errorf("table definitions require --schema, --mysql or a running cluster: %w", err)
+		return nil, fmt.Errorf("%s or a running cluster: %w", alternative, err)
 	}
 	get := func(path string, into any) error {
 		if err := node.doJSON(ctx, http.MethodGet, path, nil, into); err != nil {
@@ -92,7 +102,7 @@ func (f *contractInputs) fetchConnectors(ctx context.Context) (all []*offline.Co
 	return all, nil
 }
 
-// addConnectorFiles adds the connectors of --connector to the running ones. A file replaces the
+// addConnectorFiles adds the connectors of --connector-file to the running ones. A file replaces the
 // configuration of the running connector with its name.
 func (f *contractInputs) addConnectorFiles(cmd *cobra.Command, all []*offline.Connector) ([]*offline.Connector, error) {
 	var worker config.Worker
@@ -125,7 +135,7 @@ func (f *contractInputs) addConnectorFiles(cmd *cobra.Command, all []*offline.Co
 	}
 	for _, name := range f.only {
 		if index(name) < 0 {
-			return nil, fmt.Errorf("--only: unknown connector %s", name)
+			return nil, fmt.Errorf("unknown connector %s; check the name, or pass --connector-file or --node", name)
 		}
 	}
 	return all, nil
@@ -138,7 +148,7 @@ func (f *contractInputs) readConnectorFiles() (all []configfile.Connector, err e
 			return nil, err
 		}
 		if len(files) == 0 {
-			return nil, fmt.Errorf("--connector %s: the directory contains no connector", path)
+			return nil, fmt.Errorf("--connector-file %s: the directory contains no connector", path)
 		}
 		all = append(all, files...)
 	}

@@ -1,37 +1,36 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"io/fs"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/contract/describe"
 	"cdcd/internal/contract/offline"
 	"cdcd/sink/contract"
-	"cdcd/sink/format"
-	"cdcd/sink/registry"
 )
 
-const contractSchemaHelp = `Print the schema that a connector registers for a contract. The command needs no
-database and no registry.
+const contractSchemaHelp = `Print the schema of a published topic, as its connector writes it. That is the
+registered schema if the converter uses a registry, and otherwise a JSON Schema of
+the whole value. The command needs no database and no registry.
 
-FILE is a contract file or directory. --format selects Confluent's converter with
-its default options. --connector uses that connector's converter instead, and its
-contracts if FILE is omitted.
+The connector comes from the running cluster, or from --connector-file. If it
+writes JSON but registers another kind of schema, pass --format json-schema. For
+CloudEvents with Avro, the first line is the schema of the data attribute, and a
+second line is that of an Avro event.
+
+FILE is a contract file or directory, and replaces the contracts of
+--connector-file. Without a connector, --format selects Confluent's converter with
+its default options.
 
 A Protobuf decimal needs Confluent's .proto files, which are in the Maven artifact
 io.confluent:kafka-protobuf-types. --format protobuf adds the import of
-confluent/meta.proto, which protoc needs and the registered schema lacks. To
-register a schema yourself, print it with --connector.
-
-For CloudEvents, the first line is the schema of the data attribute. If the event
-is Avro too, its schema is the second line.`
+confluent/meta.proto, which protoc needs and the registered schema lacks.`
 
 // contractSchemaFlags are the flags of cdcd contract schema.
 type contractSchemaFlags struct {
@@ -43,31 +42,38 @@ type contractSchemaFlags struct {
 func contractSchemaCommand() *cobra.Command {
 	var f contractSchemaFlags
 	cmd := &cobra.Command{
-		Use:   "schema [FILE]",
+		Use:   "schema {CONNECTOR TOPIC | FILE}",
 		Short: "Print a contract's Avro, Protobuf or JSON Schema",
 		Long:  contractSchemaHelp,
-		Example: `  cdcd contract schema orders.yaml --format protobuf > orders.proto
-  cdcd contract schema --connector shop.json --topic shop.orders.v1 --key`,
-		Args: cobra.MaximumNArgs(1),
+		Example: `  cdcd contract schema shop shop.orders.v1 > orders.schema.json
+  cdcd contract schema shop shop.orders.v1 --connector-file shop.json --key
+  cdcd contract schema orders.yaml --format protobuf > orders.proto`,
+		Args: cobra.MaximumNArgs(2),
 		RunE: f.run,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.format, "format", "avro", "schema format: avro, protobuf or json-schema")
-	flags.StringArrayVar(&f.inputs.files, "connector", nil, "use the converter settings of this connector file")
-	flags.StringVar(&f.inputs.config, "config", "", "cdcd.yaml with the default converter settings for --connector")
-	flags.StringVar(&f.topic, "topic", "", "topic of the contract, if there are several")
+	flags.StringVar(&f.format, "format", "avro", "schema format without a connector: avro, protobuf or json-schema")
+	f.inputs.registerConnectorFlags(cmd)
+	flags.StringVar(&f.topic, "topic", "", "topic of the contract, if FILE contains several")
 	flags.BoolVar(&f.key, "key", false, "print the key's schema instead of the value's")
-	cmd.MarkFlagsMutuallyExclusive("format", "connector")
 	return cmd
 }
 
 func (f *contractSchemaFlags) run(cmd *cobra.Command, paths []string) error {
+	if len(paths) == 2 {
+		if f.topic != "" {
+			return errors.New("--topic cannot be combined with the arguments CONNECTOR and TOPIC")
+		}
+		f.inputs.only, f.topic, paths = paths[:1], paths[1], nil
+	}
 	connector, err := f.loadConnector(cmd)
 	if err != nil {
 		return err
 	}
 	if len(paths) > 0 {
-		if connector.Config[property.Contracts], _, err = configfile.ReadContracts(paths...); err != nil {
+		if connector.Config[property.Contracts], _, err = configfile.ReadContracts(paths...); errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%w; to name a connector, add its topic: cdcd contract schema CONNECTOR TOPIC", err)
+		} else if err != nil {
 			return err
 		}
 	}
@@ -79,28 +85,36 @@ func (f *contractSchemaFlags) run(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	schemas, err := f.collectSchemas(cmd.Context(), cfg.Format, c)
+	key, schemas, err := describe.Contract(cmd.Context(), cfg.Format, c)
 	if err != nil {
 		return err
 	}
-	if len(schemas) == 0 {
-		return fmt.Errorf("the converter of connector %s registers no schema; pass the contract file with --format instead of --connector", cfg.Name)
+	if f.key {
+		schemas = key
 	}
-	text := strings.Join(schemas, "\n")
-	if f.format == "protobuf" && strings.Contains(text, "(confluent.field_meta)") {
-		text = strings.Replace(text, "\nimport ", "\nimport \"confluent/meta.proto\";\nimport ", 1)
+	text, err := f.selectSchema(schemas)
+	if err != nil {
+		return err
 	}
 	_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err
 }
 
-// loadConnector returns the connector of --connector, or one with the converters for --format.
-func (f *contractSchemaFlags) loadConnector(cmd *cobra.Command) (*offline.Connector, error) {
-	switch all, err := f.inputs.addConnectorFiles(cmd, nil); {
+// loadConnector returns the selected connector, or one with the converters for --format.
+func (f *contractSchemaFlags) loadConnector(cmd *cobra.Command) (_ *offline.Connector, err error) {
+	var all []*offline.Connector
+	if f.inputs.node != "" || len(f.inputs.only) > 0 && len(f.inputs.files) == 0 {
+		if all, err = f.inputs.fetchConnectors(cmd.Context(), "a connector requires --connector-file"); err != nil {
+			return nil, err
+		}
+	}
+	switch all, err = f.inputs.addConnectorFiles(cmd, all); {
 	case err != nil:
 		return nil, err
-	case len(all) > 1:
-		return nil, usageError{fmt.Errorf("--connector names %d connectors; pass a file with only one", len(all))}
+	case len(all) > 1, len(all) == 0 && f.inputs.node != "":
+		return nil, usageError{fmt.Errorf("found %d connectors; select one, as in: cdcd contract schema CONNECTOR TOPIC", len(all))}
+	case len(all) == 1 && cmd.Flags().Changed("format") && f.format != "json-schema":
+		return nil, errors.New("the connector's converter determines the format; omit --format")
 	case len(all) == 1:
 		return all[0], nil
 	}
@@ -117,7 +131,7 @@ func (f *contractSchemaFlags) loadConnector(cmd *cobra.Command) (*offline.Connec
 
 func (f *contractSchemaFlags) selectContract(all []*contract.Contract) (*contract.Contract, error) {
 	if len(all) == 0 {
-		return nil, usageError{errors.New("no contract found; pass a contract file")}
+		return nil, usageError{errors.New("no contract found; pass a contract file, or a connector that has contracts")}
 	}
 	var topics []string
 	for _, c := range all {
@@ -126,37 +140,22 @@ func (f *contractSchemaFlags) selectContract(all []*contract.Contract) (*contrac
 		}
 		topics = append(topics, c.Topic)
 	}
-	return nil, usageError{fmt.Errorf("--topic must be one of: %s", strings.Join(topics, ", "))}
+	return nil, usageError{fmt.Errorf("TOPIC or --topic must be one of: %s", strings.Join(topics, ", "))}
 }
 
-// collectSchemas returns the schemas that the key or value converter registers for c.
-func (f *contractSchemaFlags) collectSchemas(ctx context.Context, cfg format.Config, c *contract.Contract) (_ []string, err error) {
-	var keys, values schemaCollector
-	if cfg.KeyPrinter, err = config.OpenRegistry(ctx, cfg.KeyPrinter, keys.open); err != nil {
-		return nil, err
+// selectSchema returns the text to print for a key or value.
+func (f *contractSchemaFlags) selectSchema(s describe.Schemas) (string, error) {
+	switch {
+	case f.format != "json-schema" && len(s.Registered) > 0:
+		text := strings.Join(s.Registered, "\n")
+		if f.format == "protobuf" && strings.Contains(text, "(confluent.field_meta)") {
+			text = strings.Replace(text, "\nimport ", "\nimport \"confluent/meta.proto\";\nimport ", 1)
+		}
+		return text, nil
+	case s.JSON != "":
+		return s.JSON, nil
+	case len(s.Registered) > 0:
+		return "", errors.New("the connector's converter does not write JSON; omit --format")
 	}
-	if cfg.ValuePrinter, err = config.OpenRegistry(ctx, cfg.ValuePrinter, values.open); err != nil {
-		return nil, err
-	}
-	enc, err := format.NewEncoder(cfg)
-	if err != nil {
-		return nil, err
-	}
-	if err = enc.RegisterContract(c); f.key {
-		return keys, err
-	}
-	return values, err
-}
-
-// schemaCollector replaces a schema registry, and stores each distinct schema.
-type schemaCollector []string
-
-func (c *schemaCollector) open(registry.Config) (config.SchemaIDs, error) { return c, nil }
-
-// ID implements [config.SchemaIDs].
-func (c *schemaCollector) ID(_ context.Context, s registry.Schema) (int64, error) {
-	if text := strings.TrimSuffix(s.Text, "\n"); !slices.Contains(*c, text) {
-		*c = append(*c, text)
-	}
-	return 1, nil
+	return "", errors.New("the connector's converter has no schema; use a JSON, Avro or Protobuf converter")
 }

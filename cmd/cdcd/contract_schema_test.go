@@ -24,7 +24,9 @@ func TestContractSchema(t *testing.T) {
 		"DIR/c.yaml --topic shop.orders.v1 --key --format protobuf": "message Key {\n  int64 id = 1;\n}\n",
 		"DIR/c.yaml --topic shop.orders.v1 --format json-schema":    `"additionalProperties":false`,
 		"DIR/c.yaml --topic shop.orders.v1 --format protobuf":       `import "confluent/meta.proto";`,
-		"--connector DIR/c.properties --topic shop.orders.v1":       "registers no schema",
+		"--connector DIR/c.properties --topic shop.orders.v1":       `"payload"`,
+		"c shop.orders.v1 --connector-file DIR --key":               `"title": "shop.orders.v1.Key"`,
+		"--connector DIR/c.properties --format avro":                "omit --format",
 
 		"DIR/c.yaml":              "--topic must be one of: shop.orders.v1, shop.orders.v2",
 		"DIR/c.yaml --format xml": "must be avro, protobuf or json-schema",

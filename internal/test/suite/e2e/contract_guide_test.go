@@ -1,14 +1,19 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
@@ -59,7 +64,7 @@ func TestContractGuide(t *testing.T) {
 		}
 	}
 	publish, check := blocks["publish-a-table"], blocks["check-migrations-in-ci"]
-	if commands, err := docs.Commands(publish + check); err != nil || len(commands) > 10 || len(blocks) != 6 {
+	if commands, err := docs.Commands(publish + check); err != nil || len(commands) > 10 || len(blocks) != 7 {
 		t.Fatalf("%d commands up to the check, and %d kinds of blocks: %v", len(commands), len(blocks), err)
 	}
 
@@ -78,7 +83,13 @@ func TestContractGuide(t *testing.T) {
 	}
 
 	sh(0, "mysql <<'EOF'\n"+blocks["sql"]+"EOF\n"+publish)
-	await("shop.orders.v1", `{"id":1,"total":`)
+	_, sample, _ := strings.Cut(strings.TrimSpace(blocks["json"]), `"data"`)
+	await("shop.orders.v1", `"data"`+sample)
+	schema := jsonschema.NewCompiler().MustCompile(filepath.Join(d.Dir, "orders.schema.json"))
+	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(kafka.Consume(t, "shop.orders.v1")[0].Value))
+	if err := errors.Join(err, schema.Validate(value)); err != nil {
+		t.Error(err)
+	}
 	const again = "cdcd contract check migrations --database shop"
 	fromServer := fmt.Sprintf(" --connector shop.json --mysql mysql://%s:%s@%s", server.User, server.Password, server.Addr())
 	for _, script := range []string{check, again, again + fromServer} {
@@ -91,10 +102,10 @@ func TestContractGuide(t *testing.T) {
 
 	sh(0, blocks["rename-a-column"])
 	server.Exec(t, "INSERT INTO shop.orders (id, amount) VALUES (2, 5)")
-	await("shop.orders.v1", `{"id":2,"total":`)
+	await("shop.orders.v1", `{"id":2,"total":"5.00"`)
 
 	sh(0, blocks["publish-a-new-version"])
-	await("shop.orders.v2", `{"id":1,"amount":`)
+	await("shop.orders.v2", `{"id":1,"amount":"19.90"`)
 	server.Exec(t, "INSERT INTO shop.orders (id, amount) VALUES (3, 5)")
 	await("shop.orders.v1", `{"id":3,"total":`)
 	await("shop.orders.v2", `{"id":3,"amount":`)

@@ -77,7 +77,7 @@ func (r *rig) contractFormats(t *testing.T) {
 		"apicurio": apicurio("AvroConverter"), "extjson": apicurio("ExtJsonConverter"), "eventjson": cloudEvents("json"), "eventavro": cloudEvents("avro"),
 	} {
 		// The upper-case names are the schema types of Confluent's converters.
-		if name != strings.ToUpper(name) && !daemontest.Everything() {
+		if name != strings.ToUpper(name) && name != "extjson" && !daemontest.Everything() {
 			continue
 		}
 		props := avro(r.connector(name, db), r.registry.URL())
@@ -100,6 +100,11 @@ func (r *rig) contractFormats(t *testing.T) {
 		records := r.awaitRecords(t, d, topic, 3)
 		if versions, err := r.registry.Ask(t.Context(), http.MethodGet, "/subjects/"+topic+"-value/versions", ""); versions != "[1]" {
 			t.Errorf("%s: got the schema versions %s, %v", name, versions, err)
+		}
+		if name == "extjson" {
+			validateRecords(t, records, func(flags ...string) string {
+				return printSchema(t, props, text, append(flags, "--format=json-schema")...)
+			})
 		}
 		if name != strings.ToUpper(name) {
 			mentions(t, printSchema(t, props, text), "OrderData")

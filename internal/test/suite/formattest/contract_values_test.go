@@ -89,6 +89,20 @@ func valueCases(server *mysqltest.Server) []valueCase {
 		valueCase{"JSON", "json", "JSON_ARRAY(REPEAT(x'ff', 57), REPEAT(x'ff', 120))", ""})
 }
 
+// valueSession configures the session that inserts the values of the cases.
+const valueSession = "SET NAMES utf8mb4, sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+05:30'"
+
+// joinValueCases returns lists in which a comma precedes each item.
+func joinValueCases(cases []valueCase) (columns, fields, values string) {
+	var lists [3]strings.Builder
+	for i, c := range cases {
+		fmt.Fprintf(&lists[0], ", c%d %s", i, c.column)
+		fmt.Fprintf(&lists[1], ", {name: c%d, type: %q, optional: true, null_if_invalid: %t}", i, c.field, c.want == "null" && c.value != "NULL")
+		lists[2].WriteString(", " + c.value)
+	}
+	return lists[0].String(), lists[1].String(), lists[2].String()
+}
+
 // awaitRecords returns the records of a topic once it has at least n.
 func (r *rig) awaitRecords(t *testing.T, d *daemontest.Daemon, topic string, n int) (records []kafkatest.Record) {
 	t.Helper()
@@ -105,26 +119,21 @@ func (r *rig) contractValues(t *testing.T, version mysqltest.Version) {
 	t.Helper()
 	r = &rig{kafka: r.kafka, mysql: mysqltest.Shared(t, version)}
 	db, cases := r.mysql.Database(t), valueCases(r.mysql)
-	var columns, fields, values strings.Builder
-	for i, c := range cases {
-		fmt.Fprintf(&columns, ", c%d %s", i, c.column)
-		fmt.Fprintf(&fields, ", {name: c%d, type: %q, optional: true, null_if_invalid: %t}", i, c.field, c.want == "null" && c.value != "NULL")
-		values.WriteString(", " + c.value)
-	}
-	session, options := "USE "+db+"; SET NAMES utf8mb4, sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+05:30'", ""
+	columns, fields, values := joinValueCases(cases)
+	session, options := "USE "+db+"; "+valueSession, ""
 	if r.mysql.Flavor == mysqltest.MariaDB {
 		options = " WITH SYSTEM VERSIONING"
 	} else {
 		session += ", binlog_row_value_options = PARTIAL_JSON"
 	}
 	insert := func(id int) string {
-		return fmt.Sprintf(`INSERT INTO t VALUES (%d, 0, '{"a": 1, "b": "unchanged text"}'%s)`, id, &values)
+		return fmt.Sprintf(`INSERT INTO t VALUES (%d, 0, '{"a": 1, "b": "unchanged text"}'%s)`, id, values)
 	}
-	r.mysql.Exec(t, session, "CREATE TABLE t (id INT PRIMARY KEY, private INT, doc JSON"+columns.String()+") CHARSET utf8mb4"+options, insert(1))
+	r.mysql.Exec(t, session, "CREATE TABLE t (id INT PRIMARY KEY, private INT, doc JSON"+columns+") CHARSET utf8mb4"+options, insert(1))
 	topic := fmt.Sprint("values.", r.mysql.Port)
 	props := r.connector(topic, db)
 	props["snapshot.mode"], props["value.converter.decimal.format"], props["database.server.id"] = "initial", "NUMERIC", "7299"
-	props["cdcd.contracts"] = fmt.Sprintf("{topic: %s.v1, table: %s.t, key: [id], fields: [{name: id, type: int32}, {name: doc, type: json, optional: true}%s]}", topic, db, &fields)
+	props["cdcd.contracts"] = fmt.Sprintf("{topic: %s.v1, table: %s.t, key: [id], fields: [{name: id, type: int32}, {name: doc, type: json, optional: true}%s]}", topic, db, fields)
 	d := r.start(t, map[string]map[string]string{topic: props})
 	r.awaitRecords(t, d, topic+".v1", 1)
 	r.mysql.Exec(t, session, insert(2), "UPDATE t SET private = 1, doc = JSON_SET(doc, '$.a', 1)",
