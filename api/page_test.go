@@ -36,6 +36,8 @@ type pageNode struct {
 	restarts int
 	overview status.Overview
 	detail   status.Detail
+	tables   []string
+	listErr  error
 	logs     *observer.ObservedLogs
 }
 
@@ -64,6 +66,10 @@ func (n *pageNode) Detail(_ context.Context, name string) (status.Detail, bool) 
 	d := n.detail
 	d.Name, d.Target, d.Marks = name, c.Target.String(), status.SummarizeMarks(name, &n.marks, nil)
 	return d, found
+}
+
+func (n *pageNode) CapturedTables(context.Context, string) ([]string, error) {
+	return n.tables, n.listErr
 }
 
 func (n *pageNode) Restart(_ context.Context, name string) error {
@@ -134,6 +140,7 @@ func TestPage_Headers(t *testing.T) {
 	b.header = http.Header{"Origin": {"https://ui.example"}}
 	for path, code := range map[string]int{
 		"/ui": 200, "/ui?page=-9&q=%ff": 200, "/ui?page=99999999999999999999": 200, "/ui/": 303, "/ui/login": 200, "/ui/runbook": 200,
+		"/ui/setup?name=shop": 200, "/ui/setup?name=gone": 404, "/ui/docs/guides/archive.md": 200, "/ui/docs/guides/gone.md": 404, "/ui/docs/guides": 404,
 		"/ui/connector?name=shop": 200, "/ui/connector?name=gone": 404, "/ui/action?name=gone&action=stop": 404,
 		"/ui/action?name=shop&action=delete": 404, "/ui/logout": 404, "/ui/static/gone.js": 404, "/ui/static/style.css?v=other": 200,
 	} {

@@ -55,6 +55,8 @@ type Status struct {
 	Notifications []Notification
 	// Copy is the snapshot progress, or nil if this process has taken no snapshot.
 	Copy *snapshot.Status
+	// CopyIsInitial is set if Copy describes the initial snapshot, and not a blocking one.
+	CopyIsInitial bool
 }
 
 // Status returns the connector's current status.
@@ -64,7 +66,7 @@ func (c *Connector) Status() Status {
 	s.Throttled = c.status.describeThrottle()
 	s.Notifications = c.status.notifications.list()
 	if r := c.status.snapshot.Load(); r != nil {
-		s.Copy = new(r.Status())
+		s.Copy, s.CopyIsInitial = new(r.Status()), r.signal == nil || *r.signal == event.InitialSignal
 	}
 	return s
 }

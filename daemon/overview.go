@@ -18,6 +18,13 @@ type statusWorker struct {
 	*overview.Board
 }
 
+// Detail returns the status of a connector, with the brokers that it inherits from cdcd.yaml.
+func (w statusWorker) Detail(ctx context.Context, name string) (d status.Detail, found bool) {
+	d, found = w.Board.Detail(ctx, name)
+	d.Setup.NodeBrokers = overview.FindNodeBrokers(d.Setup, w.settings.Config.Kafka, w.settings.Config.Pulsar)
+	return d, found
+}
+
 // SetTarget sets a connector's target state, which the next page then shows.
 func (w statusWorker) SetTarget(ctx context.Context, name string, t offsets.Target) error {
 	defer w.Invalidate()
@@ -74,7 +81,9 @@ func (s boardSource) Definition(name string) (d overview.Definition, revision ui
 	s.node.Read(func(state *offsets.State) {
 		sealed, revision, file = state.Config(name), state.Revision(name), state.File(name).Name
 	})
-	d = overview.ParseDefinition(openPublicConfig(s.key, name, sealed), s.worker.Properties)
+	props := openPublicConfig(s.key, name, sealed)
+	d = overview.ParseDefinition(props, s.worker.Properties)
+	d.Setup = overview.DescribeSetup(props)
 	d.File, d.HasArchive = file, mayArchive(s.node, s.key, name)
 	return d, revision
 }
@@ -82,6 +91,11 @@ func (s boardSource) Definition(name string) (d overview.Definition, revision ui
 func (s boardSource) Signals(name string) (signals *event.Signals) {
 	s.node.Read(func(state *offsets.State) { signals = state.Offset(name).Signals })
 	return signals
+}
+
+func (s boardSource) Topics(name string) (topics []string) {
+	s.node.Read(func(state *offsets.State) { topics = state.Topics(name) })
+	return topics
 }
 
 // NodeReport returns the node's own part of its heartbeats.

@@ -5,10 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/contract/offline"
 	"cdcd/internal/health/status"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
+	"cdcd/schema"
 )
 
 func TestOverview_ConnectorLifecycle(t *testing.T) {
@@ -54,5 +57,23 @@ func TestOverview_ConnectorLifecycle(t *testing.T) {
 	}
 	if got := awaitState("failed"); !got.Since.IsZero() || len(got.Errors) != 1 || !strings.Contains(got.Errors[0].Message, "database.port") {
 		t.Errorf("recreated with an invalid configuration: %+v", got)
+	}
+}
+
+func TestOverview_CapturedTables(t *testing.T) {
+	t.Setenv("CDCD_TEST_LIST", "shop.b")
+	tables := []*schema.Table{{ID: schema.ID{Database: "other", Name: "a"}}}
+	for _, name := range []string{"", "b", "a", "signals", "dropped"} {
+		tables = append(tables, &schema.Table{ID: schema.ID{Database: "shop", Name: name}, Dropped: name == "dropped"})
+	}
+	for want, props := range map[string]property.Map{
+		"shop.a shop.b": {"table.include.list": "shop.*", "signal.data.collection": "shop.signals", "database.password": "${env:CDCD_TEST_UNSET}"},
+		"shop.b":        {"table.include.list": "${env:CDCD_TEST_LIST}"},
+		"":              {"table.include.list": "${env:CDCD_TEST_UNSET}"},
+	} {
+		got, err := listCaptured(offline.Connector{Name: "shop", Config: shopWith(props), Tables: tables}, config.Worker{})
+		if strings.Join(got, " ") != want || (err != nil) != (want == "") {
+			t.Errorf("got %q and %v, want %q", got, err, want)
+		}
 	}
 }

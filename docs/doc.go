@@ -2,10 +2,21 @@
 // outside internal only because go:embed cannot read a parent directory.
 package docs
 
-import _ "embed" // for go:embed
+import (
+	"embed"
+	"io/fs"
+)
 
-//go:embed guides/runbook.md
-var runbook string
+// A page in internals is embedded only if the runbook links to it.
+//
+//go:embed guides/*.md reference/*.md internals/exactly-once.md
+var pages embed.FS
+
+// Pages returns the Markdown sources.
+func Pages() fs.FS { return pages }
 
 // Runbook returns the Markdown source of the runbook.
-func Runbook() string { return runbook }
+func Runbook() string {
+	source, _ := pages.ReadFile("guides/runbook.md") // reading an embedded file cannot fail
+	return string(source)
+}

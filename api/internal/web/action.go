@@ -11,33 +11,50 @@ import (
 
 	"cdcd/api/connect"
 	"cdcd/api/internal/web/view"
+	"cdcd/connector/signal"
 )
 
 // serveConfirmation shows an action's form, or the reason why the action failed.
 func (h *handler) serveConfirmation(w http.ResponseWriter, r *http.Request) {
+	res := h.readResult(r)
+	if res.Error == "" && parameter(r, "result") != "" { // the cookie has expired or was replaced
+		res.Error = "The previous request failed, and its error is no longer available. Check the connector before you retry."
+	}
+	h.writeActionForm(w, r, res)
+}
+
+// writeActionForm shows an action's form with the fields and the error of res.
+func (h *handler) writeActionForm(w http.ResponseWriter, r *http.Request, res result) {
 	name, action := parameter(r, "name"), view.Action(parameter(r, "action"))
-	if _, found := h.Cluster.Detail(r.Context(), name); !found {
+	detail, found := h.Cluster.Detail(r.Context(), name)
+	if !found {
 		h.serveUnknownConnector(w, r)
 		return
 	}
+	form := view.ActionForm{Name: name, Action: action, Tables: res.Tables, Type: res.Type, Error: res.Error}
 	switch action {
-	case view.Pause, view.Resume, view.Restart, view.Stop, view.Snapshot:
-		res := h.readResult(r)
-		if res.Error == "" && parameter(r, "result") != "" { // the cookie has expired or was replaced
-			res.Error = "The previous request failed, and its error is no longer available. Check the connector before you retry."
-		}
-		form := view.ActionForm{Name: name, Action: action, Tables: res.Tables, Type: res.Type, Error: res.Error}
-		writeHTML(w, cmp.Or(res.Status, http.StatusOK), h.view.Confirm(h.newPage(r), form))
+	case view.Pause, view.Resume, view.Restart, view.Stop:
+	case view.CancelSnapshot:
+		form.Snapshots = detail.Snapshots
+	case view.Snapshot:
+		form.Selection = *cmp.Or(res.Selection, &view.Selection{})
+		form.Captured, form.ListError = h.listTables(r, name)
 	default:
 		h.serveNotFound(w, r)
+		return
 	}
+	writeHTML(w, cmp.Or(res.Status, http.StatusOK), h.view.Confirm(h.newPage(r), form))
 }
 
 // serveAction redirects after a failure too, because a failed action may have had an effect.
 func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	name, action := parameter(r, "name"), view.Action(parameter(r, "action"))
-	tables, kind := r.PostForm.Get("tables"), r.PostForm.Get("type")
-	accepted := result{Done: action, Requested: time.Now(), Type: kind}
+	form := result{Selection: new(view.ParseSelection(r.PostForm)), Tables: r.PostForm.Get("tables"), Type: r.PostForm.Get("type")}
+	if r.PostForm.Has("page") { // a button of the table picker
+		h.writeActionForm(w, r, form)
+		return
+	}
+	accepted := result{Done: action, Requested: time.Now(), Type: form.Type}
 	var problem *connect.Problem
 	switch action {
 	case view.Pause, view.Resume, view.Stop:
@@ -45,7 +62,9 @@ func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	case view.Restart:
 		problem = h.restart(r, name)
 	case view.Snapshot:
-		problem = h.startSnapshot(r, name, tables, kind)
+		problem = h.startSnapshot(r, name, form)
+	case view.CancelSnapshot:
+		problem = h.sendSignal(r, name, signal.Message{Type: "stop-snapshot", Data: "{}"})
 	default:
 		h.serveNotFound(w, r)
 		return
@@ -54,8 +73,8 @@ func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 		h.redirectWithResult(w, r, view.ConnectorURL(name), accepted, successLifetime)
 		return
 	}
-	failed := result{Status: problem.Code, Error: problem.Message, Tables: tables, Type: kind}
-	h.redirectWithResult(w, r, view.ActionURL(name, action), explainUnmatched(failed), failureLifetime)
+	form.Status, form.Error = problem.Code, problem.Message
+	h.redirectWithResult(w, r, view.ActionURL(name, action), explainUnmatched(form), failureLifetime)
 }
 
 // restart fails for a paused or stopped connector, which the REST API accepts but does not

@@ -13,12 +13,14 @@ import (
 const (
 	rootPath      = "/ui"
 	connectorPath = "/ui/connector"
+	setupPath     = "/ui/setup"
 	actionPath    = "/ui/action"
 	dismissPath   = "/ui/dismiss"
 	verifyPath    = "/ui/verify"
 	approvePath   = "/ui/approve"
 	loginPath     = "/ui/login"
 	runbookPath   = "/ui/runbook"
+	manualPath    = "/ui/docs/"
 )
 
 // maxFormBytes limits a request body.
@@ -31,6 +33,8 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 type Cluster interface {
 	Overview(ctx context.Context) status.Overview
 	Detail(ctx context.Context, name string) (d status.Detail, found bool)
+	// CapturedTables returns sorted names. It is too costly for a page that refreshes.
+	CapturedTables(ctx context.Context, name string) ([]string, error)
 	// CookieKey returns the secret key that signs cookies.
 	CookieKey() []byte
 }
@@ -63,6 +67,7 @@ func New(cfg Config) http.Handler {
 	h.routes.HandleFunc("GET "+rootPath, h.require(access.Read, h.serveOverview))
 	h.routes.Handle("GET /ui/{$}", http.RedirectHandler(rootPath, http.StatusSeeOther))
 	h.routes.HandleFunc("GET "+connectorPath, h.require(access.Read, h.serveConnector))
+	h.routes.HandleFunc("GET "+setupPath, h.require(access.Read, h.serveSetup))
 	h.routes.HandleFunc("GET "+actionPath, h.require(access.Operate, h.serveConfirmation))
 	h.routes.HandleFunc("POST "+actionPath, h.withForm(h.require(access.Operate, h.serveAction)))
 	h.routes.HandleFunc("GET "+dismissPath, h.require(access.Operate, h.serveDismissal))
@@ -74,7 +79,8 @@ func New(cfg Config) http.Handler {
 	h.routes.HandleFunc("GET "+loginPath, h.serveLoginForm)
 	h.routes.HandleFunc("POST "+loginPath, h.withForm(h.serveLogin))
 	h.routes.HandleFunc("POST /ui/logout", h.serveLogout)
-	h.routes.HandleFunc("GET "+runbookPath, h.serveRunbook)
+	h.routes.HandleFunc("GET "+runbookPath, h.serveManual)
+	h.routes.HandleFunc("GET "+manualPath+"{directory}/{file}", h.serveManual)
 	h.routes.HandleFunc("GET /ui/static/{file}", h.serveAsset)
 	h.routes.HandleFunc("/", h.serveNotFound)
 	return h

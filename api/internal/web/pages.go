@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"cdcd/api/access"
 	"cdcd/api/internal/web/view"
+	"cdcd/internal/health/manual"
 	"cdcd/internal/health/status"
 )
 
@@ -30,8 +32,26 @@ func (h *handler) serveConnector(w http.ResponseWriter, r *http.Request) {
 	writeHTML(w, http.StatusOK, h.cache.load(page, state, func() []byte { return h.view.Connector(page, detail, outcome) }))
 }
 
-func (h *handler) serveRunbook(w http.ResponseWriter, r *http.Request) {
-	writeHTML(w, http.StatusOK, h.view.Runbook(h.newPublicPage(r)))
+func (h *handler) serveSetup(w http.ResponseWriter, r *http.Request) {
+	detail, found := h.Cluster.Detail(r.Context(), parameter(r, "name"))
+	if !found {
+		h.serveUnknownConnector(w, r)
+		return
+	}
+	writeHTML(w, http.StatusOK, h.view.Setup(h.newPage(r), detail))
+}
+
+func (h *handler) serveManual(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(r.URL.Path, manualPath)
+	if name == runbookPath {
+		name = manual.Runbook
+	}
+	document, found := h.view.Manual(h.newPublicPage(r), name)
+	if !found {
+		h.serveNotFound(w, r)
+		return
+	}
+	writeHTML(w, http.StatusOK, document)
 }
 
 // serveAsset allows caching only if the URL names this node's version of the file. During an

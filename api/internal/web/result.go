@@ -29,9 +29,10 @@ type result struct {
 	Queued    int         `json:"queued,omitempty"`    // the number of verifications
 	Status    int         `json:"status,omitempty"`
 	Error     string      `json:"error,omitempty"`
-	// Tables and Type are the fields of the snapshot form.
-	Tables string `json:"tables,omitempty"`
-	Type   string `json:"type,omitempty"`
+	// These are the fields of the snapshot form.
+	Selection *view.Selection `json:"selection,omitempty"`
+	Tables    string          `json:"tables,omitempty"`
+	Type      string          `json:"type,omitempty"`
 }
 
 // encode returns at most maxResultBytes. If necessary, it omits the form's fields and then
@@ -42,6 +43,8 @@ func (res result) encode() []byte {
 		switch {
 		case len(text) <= maxResultBytes:
 			return text
+		case res.Selection != nil:
+			res.Selection = nil
 		case res.Tables != "" || res.Type != "":
 			res.Tables, res.Type = "", ""
 		default:

@@ -101,7 +101,7 @@ func (h *handler) serveLogout(w http.ResponseWriter, r *http.Request) {
 // or a host.
 func localURL(next string) string {
 	u, err := url.Parse(next)
-	if err != nil || !slices.Contains([]string{rootPath, connectorPath, actionPath, runbookPath}, u.Path) {
+	if err != nil || !slices.Contains([]string{rootPath, connectorPath, setupPath, actionPath, runbookPath}, u.Path) {
 		return rootPath
 	}
 	return (&url.URL{Path: u.Path, RawQuery: u.Query().Encode()}).String()

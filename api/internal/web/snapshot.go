@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -19,14 +20,54 @@ import (
 // maxClockSkew is how far the clock of a connector's node may be behind this node's.
 const maxClockSkew = 5 * time.Second
 
-// startSnapshot sends an execute-snapshot signal for tables, which has one name per line.
-func (h *handler) startSnapshot(r *http.Request, name, tables, kind string) *connect.Problem {
-	patterns, problem := parseTables(tables)
+const noneCaptured = "No snapshot was started, because the connector does not capture these tables: "
+
+// listTimeout limits the listing of a connector's tables, including a leader election.
+const listTimeout = 10 * time.Second
+
+func (h *handler) listTables(r *http.Request, name string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
+	defer cancel()
+	return h.Cluster.CapturedTables(ctx, name)
+}
+
+// startSnapshot sends an execute-snapshot signal for the tables that were picked or typed.
+func (h *handler) startSnapshot(r *http.Request, name string, form result) (problem *connect.Problem) {
+	var patterns []string
+	if form.Tables != "" {
+		patterns, problem = parseTables(form.Tables)
+	} else {
+		patterns, problem = h.resolveSelection(r, name, *form.Selection)
+	}
 	if problem != nil {
 		return problem
 	}
-	data, _ := json.Marshal(map[string]any{"data-collections": patterns, "type": kind}) // cannot fail for strings
-	_, problem = h.callREST(r, http.MethodPost, name, "signals", signal.Message{Type: "execute-snapshot", Data: string(data)}.Text())
+	data, _ := json.Marshal(map[string]any{"data-collections": patterns, "type": form.Type}) // cannot fail for strings
+	return h.sendSignal(r, name, signal.Message{Type: "execute-snapshot", Data: string(data)})
+}
+
+// resolveSelection returns one case-sensitive pattern for the picked tables. With a pattern for each,
+// the connector would need quadratic time to match them.
+func (h *handler) resolveSelection(r *http.Request, name string, s view.Selection) ([]string, *connect.Problem) {
+	captured, err := h.listTables(r, name)
+	if err != nil {
+		return nil, &connect.Problem{Code: http.StatusServiceUnavailable, Message: "No snapshot was started, because this node cannot list the tables: " + err.Error()}
+	}
+	selected, missing := s.Resolve(captured)
+	switch {
+	case len(missing) > 0:
+		return nil, &connect.Problem{Code: http.StatusConflict, Message: noneCaptured + strings.Join(missing, ", ")}
+	case len(selected) == 0:
+		return nil, &connect.Problem{Code: http.StatusBadRequest, Message: "Select at least one table."}
+	}
+	for i, table := range selected {
+		selected[i] = regexp.QuoteMeta(table)
+	}
+	return []string{"(?-i:" + strings.Join(selected, "|") + ")"}, nil
+}
+
+func (h *handler) sendSignal(r *http.Request, name string, m signal.Message) *connect.Problem {
+	_, problem := h.callREST(r, http.MethodPost, name, "signals", m.Text())
 	if problem != nil && strings.HasSuffix(problem.Message, incremental.ErrNotStreaming.Error()) {
 		problem.Message += "; retry when it is running and any initial or blocking snapshot is complete"
 	}
@@ -72,13 +113,17 @@ func explainUnmatched(res result) result {
 	if !found {
 		return res
 	}
+	if res.Tables == "" {
+		res.Error = "No snapshot was started, because the connector no longer captures the selected tables."
+		return res
+	}
 	patterns, _ := parseTables(res.Tables) // startSnapshot has validated them
 	rejected := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return !strings.Contains(", "+unmatched+", ", ", "+p+", ") })
 	unquote := strings.NewReplacer(`\\`, `\`, `\`, "").Replace
 	res.Tables = unquote(strings.Join(rejected, "\n"))
 	res.Error = "The snapshot was requested only for the captured tables. These tables are not captured: "
 	if len(rejected) == len(patterns) {
-		res.Error = "No snapshot was started, because the connector does not capture these tables: "
+		res.Error = noneCaptured
 	}
 	res.Error += unquote(unmatched)
 	return res

@@ -1,3 +1,3 @@
-// Package markdown parses the manual's pages as GitHub does, for the embedded runbook and for the
+// Package markdown parses the manual's pages as GitHub does, for the status page and for the
 // checks of the manual.
 package markdown

@@ -35,6 +35,8 @@ type Cluster interface { //nolint:interfacebloat // one method for each kind of 
 	Definition(connector string) (d Definition, revision uint64)
 	// Signals reads the queued snapshots from the local raft state. It may return nil.
 	Signals(connector string) *event.Signals
+	// Topics reads the sorted topics from the local raft state.
+	Topics(connector string) []string
 }
 
 // Board provides the status of the cluster to any number of concurrent readers, which must not

@@ -61,6 +61,7 @@ func (f *fakeCluster) Histories(context.Context, string) (map[string]History, er
 	return f.histories, nil
 }
 func (*fakeCluster) Definition(string) (Definition, uint64) { return Definition{}, 0 }
+func (*fakeCluster) Topics(string) []string                 { return nil }
 func (*fakeCluster) Signals(string) *event.Signals          { return nil }
 
 func TestBoard_ReadersShareRequests(t *testing.T) {

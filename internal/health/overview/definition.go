@@ -15,6 +15,7 @@ import (
 type Definition struct {
 	File                    string
 	HasRegistry, HasArchive bool
+	Setup                   status.Setup
 
 	contracts           []*contract.Contract
 	hasInvalidContracts bool

@@ -118,7 +118,7 @@ func (r *Reporter) Activity(name string, recorded status.Activity) NodeActivity 
 	}
 	a.Generation = m.run.Generation
 	if m.run.Copy != nil {
-		a.Snapshots = append(a.Snapshots, describeBlocking(m.run.Copy))
+		a.Snapshots = append(a.Snapshots, describeBlocking(m.run.Copy, m.run.CopyIsInitial))
 	}
 	if s := describeIncremental(m.run.State.Signals, m.baselines, m.seen); s != nil {
 		a.Snapshots = append(a.Snapshots, *s)

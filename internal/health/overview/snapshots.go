@@ -46,8 +46,11 @@ func countProgress(c snapshot.Count) status.Progress {
 }
 
 // describeBlocking describes an initial or blocking snapshot.
-func describeBlocking(s *snapshot.Status) status.Snapshot {
-	out := status.Snapshot{Progress: countProgress(s.Count)}
+func describeBlocking(s *snapshot.Status, isInitial bool) status.Snapshot {
+	out := status.Snapshot{Progress: countProgress(s.Count), Kind: status.BlockingSnapshot}
+	if isInitial {
+		out.Kind = status.InitialSnapshot
+	}
 	for _, state := range []string{stateRunning, stateInterrupted, stateWaiting, stateComplete} {
 		for i := 0; i < len(s.Of) && len(out.Tables) < maxSnapshotTables; i++ {
 			if t := &s.Of[i]; countState(t.Count) == state {

@@ -1,5 +1,4 @@
-// Package runbook renders docs/guides/runbook.md for the status page, and finds the remedy for an
-// error in its tables.
+// Package runbook finds the remedy for an error in the tables of docs/guides/runbook.md.
 //
 // A table whose first column is headed "message" quotes fragments of messages in that column, with
 // … for a variable part. Its second column contains the remedy. A fragment starts with a whole

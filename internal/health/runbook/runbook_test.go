@@ -81,16 +81,10 @@ func TestRemedy_Markup(t *testing.T) {
 	}
 }
 
-func TestHTML_LinksOnlyToItsHeadings(t *testing.T) {
-	html := Load().HTML()
-	for _, m := range regexp.MustCompile(`(?:href|src)="([^"]*)"`).FindAllStringSubmatch(html, -1) {
-		if anchor, ok := strings.CutPrefix(m[1], "/ui/runbook#"); !ok || !strings.Contains(html, ` id="`+anchor+`"`) {
-			t.Errorf("the link %s leads to no heading", m[1])
-		}
-	}
-	for _, want := range []string{`<h3 id="kafka-registry-and-cluster">`, "glossary (docs/reference/glossary.md)", "&lt;connector&gt;", "<table>"} {
-		if !strings.Contains(html, want) {
-			t.Errorf("the page lacks %s", want)
+func TestRemedy_CitesOnlyEmbeddedPages(t *testing.T) {
+	for _, row := range Load().Rows() {
+		if strings.Contains(row.Text, ".md)") {
+			t.Errorf("a link became text; embed its page in package docs: %s", row.Text)
 		}
 	}
 }

@@ -14,6 +14,10 @@ type Detail struct {
 	Links    []Link   // in the order of the data flow, without those that are not configured
 	History  []Sample // the last hour, oldest first
 
+	Setup   Setup
+	Topics  []string      // the topics that the connector has written to, sorted
+	Archive *ArchiveRange // nil if there is no archive, or its range is unknown
+
 	Marks       *MarkSummary // nil if there are none
 	DeadLetters int64
 
@@ -72,10 +76,17 @@ type TableCounts struct {
 type Snapshot struct {
 	Progress
 
+	Kind        string          `json:"kind,omitempty"` // "" if Incremental is set, or the node runs an earlier release
 	Incremental bool            `json:"incremental,omitempty"`
 	Tables      []TableProgress `json:"tables"`            // tables in progress come first
 	Omitted     int             `json:"omitted,omitempty"` // tables that are not listed
 }
+
+// The values of [Snapshot.Kind].
+const (
+	InitialSnapshot  = "initial"
+	BlockingSnapshot = "blocking"
+)
 
 // TableProgress is the snapshot progress of one table.
 type TableProgress struct {

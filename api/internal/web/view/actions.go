@@ -16,11 +16,12 @@ type Action string
 
 // The values of the query parameter action.
 const (
-	Pause    Action = "pause"
-	Resume   Action = "resume"
-	Restart  Action = "restart"
-	Stop     Action = "stop"
-	Snapshot Action = "snapshot"
+	Pause          Action = "pause"
+	Resume         Action = "resume"
+	Restart        Action = "restart"
+	Stop           Action = "stop"
+	Snapshot       Action = "snapshot"
+	CancelSnapshot Action = "cancel-snapshot"
 )
 
 // label returns "" for an unknown action.
@@ -28,6 +29,8 @@ func (a Action) label() string {
 	switch a {
 	case Pause, Resume, Restart, Stop, Snapshot:
 		return strings.ToUpper(string(a[:1])) + string(a[1:])
+	case CancelSnapshot:
+		return "Cancel snapshot"
 	}
 	return ""
 }
@@ -46,6 +49,9 @@ func (a Action) consequence() string {
 			"Unlike pausing, stopping also ends binlog archiving. If the server purges the binlog before you resume, changes are lost."
 	case Snapshot:
 		return "A snapshot publishes the existing rows of these tables again. It adds load to the database and to consumers."
+	case CancelSnapshot:
+		return "This cancels all running and waiting incremental snapshots, including backfills. Streaming continues, and published rows stay. " +
+			"Unless a snapshot has a row filter, its topics are marked as incomplete."
 	}
 	return ""
 }
@@ -61,8 +67,6 @@ func availableActions(c status.Summary) []Action {
 		return []Action{Resume}
 	case c.Target == "paused":
 		return []Action{Resume, Stop}
-	case c.State == "failed": // Resuming restarts it.
-		return []Action{Resume, Pause, Restart, Stop}
 	case c.State == "running" || c.State == "snapshot":
 		return []Action{Pause, Restart, Snapshot, Stop}
 	}
@@ -108,6 +112,10 @@ func (r *Renderer) notice(o Outcome, c status.Summary) g.Node {
 	if o.Queued > 0 {
 		return h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("Queued %s.", humanize.Plural(o.Queued, "topic")))
 	}
+	request := string(o.Action)
+	if o.Action == CancelSnapshot {
+		request = "cancellation"
+	}
 	superseded := (o.Action == Pause) != (c.Target == "paused") || (o.Action == Stop) != (c.Target == "stopped")
-	return g.If(o.Action.label() != "" && !superseded, h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", o.Action)))
+	return g.If(o.Action.label() != "" && !superseded, h.P(h.ID("notice"), h.Class("callout"), h.Role("status"), g.Textf("The %s request was accepted.", request)))
 }

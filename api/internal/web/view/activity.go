@@ -25,15 +25,39 @@ func collapsedTable[T any](items []T, name func(T) string, columns []column[T]) 
 	return collapse(items, visibleRows, func(items []T) g.Node { return table(items, name, columns) })
 }
 
-func snapshots(list []status.Snapshot) g.Node {
-	return g.If(len(list) > 0, card("snapshots", "Snapshots", g.Map(list, snapshot)))
+func snapshots(p Page, d status.Detail) g.Node {
+	list := urgentFirst(d.Snapshots, func(s status.Snapshot) bool { return s.State != "complete" })
+	return g.If(len(list) > 0, card("snapshots", "Snapshots", g.Map(list, func(s status.Snapshot) g.Node {
+		return snapshot(s, g.If(p.CanOperate && s.State != "complete", cancelControl(d, s)))
+	})))
 }
 
-func snapshot(s status.Snapshot) g.Node {
-	kind := "Initial or blocking snapshot"
-	if s.Incremental {
-		kind = "Incremental snapshot"
+// cancelControl renders the link that cancels a snapshot, or the reason why there is none.
+func cancelControl(d status.Detail, s status.Snapshot) g.Node {
+	isBlocked := slices.ContainsFunc(d.Snapshots, func(s status.Snapshot) bool { return !s.Incremental && s.State == "running" })
+	switch {
+	case !s.Incremental:
+		return hint("Only an incremental snapshot can be cancelled. Pausing the connector interrupts this one.")
+	case isBlocked || !slices.Contains(availableActions(d.Summary), Snapshot):
+		return hint("You can cancel this snapshot when the connector is streaming.")
 	}
+	return h.P(actionControl(d.Name, CancelSnapshot))
+}
+
+func snapshotTitle(s status.Snapshot) string {
+	switch {
+	case s.Incremental:
+		return "Incremental snapshot"
+	case s.Kind == status.InitialSnapshot:
+		return "Initial snapshot"
+	case s.Kind == status.BlockingSnapshot:
+		return "Blocking snapshot"
+	}
+	return "Snapshot"
+}
+
+func snapshot(s status.Snapshot, control g.Node) g.Node {
+	kind := snapshotTitle(s)
 	type row = status.TableProgress
 	return h.Div(key(kind),
 		h.Div(h.Class("line"), h.H3(g.Text(kind)), h.P(h.Class("facts"),
@@ -46,8 +70,13 @@ func snapshot(s status.Snapshot) g.Node {
 			{"Rows", true, func(t row) g.Node { return g.Text(rowsRead(t.Progress)) }},
 			{"Time left", true, func(t row) g.Node { return g.Text(cmp.Or(timeLeft(t.Progress), "–")) }},
 		}),
-		g.If(s.Omitted > 0, hint(humanize.Plural(s.Omitted, "more table")+" not listed.")),
+		omittedTables(s),
+		control,
 	)
+}
+
+func omittedTables(s status.Snapshot) g.Node {
+	return g.If(s.Omitted > 0, hint(humanize.Plural(s.Omitted, "more table")+" not listed."))
 }
 
 func progressLabel(p status.Progress) string {

@@ -52,7 +52,16 @@ func secondsCeiling(peak float64) float64 {
 			return numberCeiling(peak/unit) * unit
 		}
 	}
-	return 1
+	return numberCeiling(max(peak*1000, 20)) / 1000 // a smaller axis would magnify the jitter of the clocks
+}
+
+// timeSpan returns the length of the horizontal axis: the age of the oldest point, rounded up.
+func timeSpan(oldest time.Duration) time.Duration {
+	step := status.SampleInterval
+	if oldest > 3*time.Minute {
+		step = time.Minute
+	}
+	return max(step, (oldest + step - 1).Truncate(step))
 }
 
 // point is a known value of a chart.
@@ -85,19 +94,20 @@ func (c chart) render(history []status.Sample, now time.Time) g.Node {
 			peak = p
 		}
 	}
-	top := c.ceiling(peak.value)
+	top, span := c.ceiling(peak.value), timeSpan(points[0].age)
+	whole, half := humanize.Duration(span.Seconds()), humanize.Duration(span.Seconds()/2)
 	describe := func(p point) string { return c.format(&p.value) + " at " + now.Add(-p.age).UTC().Format("15:04 MST") }
-	alternative := fmt.Sprintf("%s in the last hour: first %s, peak %s, last %s",
-		c.title, describe(points[0]), describe(peak), describe(points[len(points)-1]))
+	alternative := fmt.Sprintf("%s in the last %s: first %s, peak %s, last %s",
+		c.title, whole, describe(points[0]), describe(peak), describe(points[len(points)-1]))
 	return card(c.id, c.title,
 		h.P(h.Class("facts"), fact("Average", c.format(new(sum/float64(len(points))))), fact("Peak", describe(peak))),
 		h.Div(h.Class("chart"), h.Role("img"), h.Aria("label", alternative),
 			axis("y-axis", c.format(&top), c.format(new(top/2)), "0"),
 			h.SVG(g.Attr("viewBox", fmt.Sprintf("0 0 %d %d", plotWidth, plotHeight)), g.Attr("preserveAspectRatio", "none"), h.Aria("hidden", "true"),
 				g.El("path", h.Class("grid"), g.Attr("d", fmt.Sprintf("M0 0H%[1]dM0 %[2]dH%[1]dM0 %[3]dH%[1]d", plotWidth, plotHeight/2, plotHeight))),
-				g.El("path", h.Class("series"), g.Attr("d", linePath(points, top))),
+				g.El("path", h.Class("series"), g.Attr("d", linePath(points, top, span))),
 			),
-			axis("x-axis", "1h ago", "30m ago", "now"),
+			axis("x-axis", whole+" ago", half+" ago", "now"),
 		),
 	)
 }
@@ -107,14 +117,14 @@ func axis(class string, labels ...string) g.Node {
 }
 
 // linePath returns SVG path data that is interrupted where samples are missing.
-func linePath(points []point, top float64) string {
+func linePath(points []point, top float64, span time.Duration) string {
 	path := make([]byte, 0, 10*len(points))
 	for i, p := range points {
 		command, suffix := byte('L'), ""
 		if i == 0 || points[i-1].age-p.age > maxSampleGap {
 			command, suffix = 'M', "h0" // An empty segment draws an isolated sample as a dot.
 		}
-		path = strconv.AppendInt(append(path, command), plotWidth-int64(p.age*plotWidth/status.HistoryLength), 10)
+		path = strconv.AppendInt(append(path, command), plotWidth-int64(p.age*plotWidth/span), 10)
 		path = strconv.AppendInt(append(path, ' '), plotHeight-int64(math.Round(p.value/top*plotHeight)), 10)
 		path = append(path, suffix...)
 	}

@@ -23,7 +23,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 	} else if d.Health == status.Warning {
 		title += " (warning)"
 	}
-	progress := snapshots(d.Snapshots)
+	progress := snapshots(p, d)
 	unfinished := slices.ContainsFunc(d.Snapshots, func(s status.Snapshot) bool { return s.State != "complete" })
 	verified := verifications(p, d)
 	isWaiting := d.Verifications != nil && d.Verifications.Summary.Waiting > 0
@@ -44,6 +44,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 		r.linkChain(d),
 		g.If(unfinished, progress),
 		h.Div(h.Class("charts"), rateChart().render(d.History, d.Time), lagChart().render(d.History, d.Time)),
+		setup(p, d),
 		g.If(!unfinished, progress),
 		g.If(!isWaiting, verified),
 		deadLetters(d),
@@ -61,7 +62,7 @@ func (r *Renderer) currentProblem(c status.Summary) g.Node {
 	return h.Section(h.Class("callout diagnosis"), healthAttr(c.Health),
 		h.Div(h.ID("problem"), h.H2(g.Text("Problem")), message(c.Problem)),
 		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Problem, c.Node, fallbackSection(c)),
-			g.If(c.State == "failed", hint("A failed connector does not retry. Resume it after the fix."))),
+			g.If(c.State == "failed", r.failureHint(c.Problem))),
 	)
 }
 

@@ -16,7 +16,7 @@ func text(s string) g.Node { return g.Text(event.Printable(s)) }
 // message renders a complete error. The end of a long one is collapsed, so that the remedy below
 // it stays visible.
 func message(s string) g.Node {
-	return abbreviate(s, 600, func(s string) g.Node { return h.P(h.Class("message"), g.Text(event.PrintableLines(s))) })
+	return abbreviate(s, 600, func(s string) g.Node { return h.P(h.Class("message"), linkManualPaths(event.PrintableLines(s))) })
 }
 
 // abbreviate renders up to limit characters of s, and all of a longer string in a disclosure.
@@ -43,7 +43,7 @@ func key(name string) g.Node { return g.Attr("data-key", url.QueryEscape(name)) 
 
 func link(target, label string) g.Node { return h.A(h.Href(target), text(label)) }
 
-func hint(s string) g.Node { return h.P(h.Class("hint"), text(s)) }
+func hint(s string) g.Node { return h.P(h.Class("hint"), linkManualPaths(event.Printable(s))) }
 
 func code(s string) g.Node { return h.Code(text(s)) }
 

@@ -40,6 +40,8 @@ func failedDetail() status.Detail {
 			LagSeconds: new(412.0), SecondsUntilLoss: new(0.0),
 		},
 		Time: now, Position: "mysql-bin.004211:88213", File: "billing.json",
+		Topics: []string{"invoices.v2"},
+		Setup:  status.Setup{Database: "db2.example:3306", Sink: "Kafka", Properties: []status.Property{{Name: "topic.prefix", Value: "billing"}}},
 		Links: []status.Link{
 			{Name: "Replica", Health: status.Healthy, Text: "1s behind its source"},
 			{Name: "Binlog", Health: status.Failing, Text: purgedError},
@@ -92,6 +94,9 @@ func pagesWithText(s string) map[string][]byte {
 		"overview":  r.Overview(p, o, s, 1),
 		"connector": r.Connector(p, d, Outcome{Action: Snapshot, Error: s}),
 		"confirm":   r.Confirm(p, ActionForm{Name: s, Action: Snapshot, Tables: s, Type: s, Error: s}),
+		"picker":    r.Confirm(p, ActionForm{Action: Snapshot, Captured: []string{s, s + s}, Selection: Selection{Tables: []string{"a" + s}, Groups: []string{s}, Filter: s}}),
+		"cancel":    r.Confirm(p, ActionForm{Action: CancelSnapshot, Snapshots: d.Snapshots}),
+		"setup":     r.Setup(p, d),
 		"login":     r.Login(p, s, s),
 		"error":     r.Error(p, Failure{Status: 403, Message: s}),
 	}

@@ -16,9 +16,14 @@ import (
 type ActionForm struct {
 	Name   string // the connector
 	Action Action
-	Tables string // the tables of a snapshot, one per line
+	Tables string // the typed tables of a snapshot, one per line
 	Type   string // the type of a snapshot: incremental (the default) or blocking
 	Error  string // why the previous submission was rejected
+
+	Captured  []string // the sorted tables to pick from
+	ListError error    // why Captured is empty, or nil
+	Selection Selection
+	Snapshots []status.Snapshot // the snapshots before a cancellation
 }
 
 // Confirm renders the confirmation of an action, with the options of a snapshot.
@@ -27,12 +32,16 @@ func (r *Renderer) Confirm(p Page, f ActionForm) []byte {
 	if f.Action == Snapshot {
 		title, submit = "Start a snapshot of "+f.Name+"?", "Start snapshot"
 	}
+	if f.Action == CancelSnapshot {
+		title, submit, class = "Cancel the snapshot of "+f.Name+"?", f.Action.label(), "danger"
+	}
 	if f.Action == Stop {
 		class = "danger"
 	}
 	return r.renderPage(p, formLayout, title,
 		h.H1(text(title)),
 		h.P(g.Text(f.Action.consequence())),
+		g.If(f.Action == CancelSnapshot, pendingTables(f.Snapshots)),
 		errorCallout(f.Error),
 		postForm(ActionURL(f.Name, f.Action),
 			g.If(f.Action == Snapshot, snapshotFields(f)),
@@ -44,7 +53,7 @@ func (r *Renderer) Confirm(p Page, f ActionForm) []byte {
 func confirmButtons(name, class, submit string) g.Node {
 	return h.Div(h.Class("line"),
 		h.Button(h.ID("confirm"), h.Class(class), g.Text(submit)),
-		h.A(h.ID("cancel"), h.Class("button"), h.Href(ConnectorURL(name)), g.Text("Cancel")),
+		h.A(h.ID("cancel"), h.Class("button"), h.Href(ConnectorURL(name)), g.Text("Back")),
 	)
 }
 
@@ -57,13 +66,44 @@ func snapshotFields(f ActionForm) g.Node {
 		)
 	}
 	return g.Group{
-		field("tables", "Tables", g.Text("One per line, as database.table, without quotes. Case is ignored."),
-			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
+		tableFields(f),
 		h.FieldSet(h.Legend(g.Text("Type")),
 			option("incremental", "Incremental.", "Streaming continues. It needs GTIDs or a signal table, and skips tables without a key."),
 			option("blocking", "Blocking.", "Streaming waits until the snapshot is complete. You cannot cancel it."),
 		),
 	}
+}
+
+// tableFields asks for typed names if there is no list to pick from.
+func tableFields(f ActionForm) g.Node {
+	var reason string
+	switch {
+	case f.ListError != nil:
+		reason = "This node cannot list the tables: " + f.ListError.Error()
+	case len(f.Captured) == 0:
+		reason = "The connector has not stored the definition of a captured table yet."
+	case f.Tables == "":
+		return tablePicker(f.Captured, f.Selection)
+	}
+	return g.Group{
+		g.If(reason != "", h.P(h.Class("callout warning"), text(reason))),
+		field("tables", "Tables", g.Text("One per line, as database.table, without quotes. Case is ignored."),
+			h.Textarea, h.Rows("4"), g.Text(event.PrintableLines(strings.ReplaceAll(f.Tables, "\r\n", "\n")))),
+	}
+}
+
+func pendingTables(snapshots []status.Snapshot) g.Node {
+	for _, s := range snapshots {
+		if s.Incremental {
+			return h.Div(h.ID("pending"),
+				entries(s.Tables, visibleRows, func(t status.TableProgress) g.Node {
+					return h.Li(h.Class("line"), h.B(text(t.Table)), h.Span(text(progressLabel(t.Progress))))
+				}),
+				omittedTables(s),
+			)
+		}
+	}
+	return hint("The connector reports no incremental snapshot now.")
 }
 
 // field renders a required form control with its label and description.

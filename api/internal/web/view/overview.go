@@ -13,7 +13,6 @@ import (
 )
 
 const (
-	pageSize      = 50
 	visibleNodes  = 6
 	problemLength = 200 // characters of an error in a list
 )
@@ -84,16 +83,12 @@ func connectorList(o status.Overview, query string, page int) g.Node {
 	if len(matches) == 0 {
 		return h.P(h.ID("empty"), explainEmptyList(o))
 	}
-	pages := (len(matches) + pageSize - 1) / pageSize
-	page = min(max(page, 1), pages)
-	start, end := (page-1)*pageSize, min(page*pageSize, len(matches))
+	p := paginate(len(matches), page)
 	return g.Group{
-		connectorTable(matches[start:end]),
-		g.If(pages > 1, h.Nav(h.ID("pages"), h.Aria("label", "Pages"),
-			h.Span(g.Textf("%s–%s of %s", formatCount(start+1), formatCount(end), formatCount(len(matches)))),
-			g.If(page > 1, h.A(h.Class("button"), h.Rel("prev"), h.Href(overviewURL(query, page-1)), g.Text("Previous"))),
-			g.If(page < pages, h.A(h.Class("button"), h.Rel("next"), h.Href(overviewURL(query, page+1)), g.Text("Next"))),
-		)),
+		connectorTable(matches[p.start:p.end]),
+		p.render(func(relation, label string, page int) g.Node {
+			return h.A(h.Class("button"), h.Rel(relation), h.Href(overviewURL(query, page)), g.Text(label))
+		}),
 	}
 }
 

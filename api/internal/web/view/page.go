@@ -17,12 +17,13 @@ import (
 // its arguments.
 type Renderer struct {
 	assets  map[string]Asset
+	manual  manualPages
 	runbook func() *runbook.Runbook
 }
 
-// New returns a Renderer that parses the runbook on first use.
+// New returns a Renderer that parses each page of the manual on first use.
 func New() *Renderer {
-	return &Renderer{assets: loadAssets(), runbook: sync.OnceValue(runbook.Load)}
+	return &Renderer{assets: loadAssets(), manual: newManualPages(), runbook: sync.OnceValue(runbook.Load)}
 }
 
 // Page describes a request and its user.
@@ -46,9 +47,10 @@ func postForm(target string, children ...g.Node) g.Node {
 type layout string
 
 const (
-	liveLayout  layout = "live" // refreshed by the script
-	formLayout  layout = "form"
-	proseLayout layout = "prose"
+	liveLayout   layout = "live" // refreshed by the script
+	staticLayout layout = "static"
+	formLayout   layout = "form"
+	proseLayout  layout = "prose"
 )
 
 func (r *Renderer) renderPage(p Page, l layout, title string, content ...g.Node) []byte {

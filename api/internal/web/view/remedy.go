@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"strings"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -21,11 +22,6 @@ const (
 
 func runbookURL(anchor string) string { return runbookPath + "#" + anchor }
 
-// Runbook renders the embedded runbook.
-func (r *Renderer) Runbook(p Page) []byte {
-	return r.renderPage(p, proseLayout, "Runbook", g.Raw(r.runbook().HTML()))
-}
-
 // remedy renders the runbook's entry for a problem, or general advice and a link to the fallback
 // section. The node is the one that reported the problem, if known.
 func (r *Renderer) remedy(problem, node, fallback string) g.Node {
@@ -40,6 +36,14 @@ func (r *Renderer) remedy(problem, node, fallback string) g.Node {
 		h.P(text("The runbook has no entry for this message. If the message includes no fix, check " + log + ".")),
 		h.P(link(runbookURL(fallback), "Runbook: similar problems")),
 	}
+}
+
+// failureHint names no action if the error or its remedy resumes the connector, as after an offset reset.
+func (r *Renderer) failureHint(problem string) g.Node {
+	if found, _ := r.runbook().Find(problem); strings.Contains(strings.ToLower(problem+found.Text), "resume") {
+		return hint("A failed connector does not retry.")
+	}
+	return hint("A failed connector does not retry. Restart it after the fix.")
 }
 
 func (r *Renderer) remedyLink(problem, fallback string) g.Node {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/health/manual"
 	"cdcd/internal/health/status"
 )
 
@@ -74,8 +75,8 @@ func TestConnector_Content(t *testing.T) {
 	remedy, _ := r.runbook().Find(purgedError)
 	requireText(t, r.Connector(operator(), d, Outcome{Action: Resume}),
 		"resume request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
-		"Time left 12m 34s", "2 more tables not listed. Rows per second", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
-		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times", "Resume it after the fix", "now from a binlog purge")
+		"Time left 12m 34s", "2 more tables not listed. You can cancel this snapshot when the connector is streaming. Rows per second", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
+		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times", "does not retry", "now from a binlog purge")
 	requireText(t, r.Connector(Page{}, status.Detail{Summary: healthyOverview(1).Connectors[0]}, Outcome{}), "if it stops now")
 	if r.notice(Outcome{Action: Pause}, d.Summary) != nil {
 		t.Error("a resumed connector still acknowledges the pause")
@@ -93,7 +94,7 @@ func TestActions_FitStateAndRole(t *testing.T) {
 		state, target, want string
 	}{
 		{operator(), "running", "running", "Pause Restart… Snapshot… Stop…"},
-		{operator(), "failed", "running", "Resume Pause Restart… Stop…"},
+		{operator(), "failed", "running", "Pause Restart… Stop…"},
 		{operator(), "retrying", "running", "Pause Restart… Stop…"},
 		{operator(), "running", "paused", "Resume Stop…"},
 		{operator(), "stopped", "stopped", "Resume"},
@@ -107,7 +108,7 @@ func TestActions_FitStateAndRole(t *testing.T) {
 }
 
 func TestRunbook_FallbackSectionsExist(t *testing.T) {
-	page := New().Runbook(Page{})
+	page, _ := New().Manual(Page{}, manual.Runbook)
 	for _, anchor := range []string{failuresSection, retriesSection, warningsSection, clusterSection} {
 		if !bytes.Contains(page, []byte(`id="`+anchor+`"`)) {
 			t.Errorf("the runbook has no section %s", anchor)
@@ -121,13 +122,45 @@ func TestChart_Gaps(t *testing.T) {
 		return status.Sample{Time: now.Add(-time.Duration(age) * time.Second), LagSeconds: lag}
 	}
 	history := []status.Sample{sample(3610, 9), sample(50, 0), sample(40, 2), sample(30, math.NaN()), sample(20, 1), sample(0, 1)}
-	if got, want := linePath(lagChart().points(history, now), 2), "M710 200h0L712 0M716 100h0M720 100h0"; got != want {
+	if got, want := linePath(lagChart().points(history, now), 2, time.Hour), "M710 200h0L712 0M716 100h0M720 100h0"; got != want {
 		t.Errorf("path = %s, want %s", got, want)
 	}
 }
 
+func TestChart_FitsHistory(t *testing.T) {
+	d := failedDetail()
+	for samples, want := range map[int]string{1: "10s ago 5s ago", 5: "40s ago 20s ago", 58: "10m ago 5m ago", 360: "1h ago 30m ago"} {
+		chart := fmt.Append(nil, rateChart().render(d.History[360-samples:], d.Time))
+		requireText(t, chart, want)
+		if samples > 1 && !regexp.MustCompile(`"series" d="M\d\d? `).Match(chart) {
+			t.Errorf("%d samples do not start at the left: %s", samples, chart)
+		}
+	}
+}
+
+func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
+	f := func(problem, unwanted, want string) {
+		t.Helper()
+		panel := fmt.Sprint(New().currentProblem(status.Summary{State: "failed", Problem: problem}))
+		if strings.Contains(strings.ToLower(panel), unwanted) || !strings.Contains(panel, want) {
+			t.Errorf("want %q without %q in %s", want, unwanted, panel)
+		}
+	}
+	f("a record is larger than max.message.bytes", "resume", `href="/ui/docs/guides/large-values.md"`)
+	f("run cdcd connectors resume shop", "restart", "does not retry")
+	f("see docs/guides/gone.md or docs/guides/marks.md.", "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
+}
+
+func TestSetup_ArchiveRange(t *testing.T) {
+	d := failedDetail()
+	requireText(t, fmt.Append(nil, archiveRange(status.Detail{})), "Not enabled")
+	requireText(t, fmt.Append(nil, archiveRange(d)), "Unknown")
+	d.Archive = &status.ArchiveRange{From: "b.1:4", To: "b.2:9", Oldest: d.Since, Newest: d.Time, Bytes: 9e6, Segments: 3, Gaps: 1}
+	requireText(t, fmt.Append(nil, archiveRange(d)), "2026-03-08 08:30:05 UTC to 2026-03-09 14:30:05 UTC 9.0 MB in 3 segments 1 gap before this range From b.1:4 To b.2:9")
+}
+
 func TestChart_Ceiling(t *testing.T) {
-	for peak, want := range map[float64]float64{0: 1, 1.1: 2, 45: 60, 412: 480, 3601: 7200} {
+	for peak, want := range map[float64]float64{0: 0.02, 0.25: 0.4, 1.1: 2, 45: 60, 412: 480, 3601: 7200} {
 		if got := secondsCeiling(peak); got != want {
 			t.Errorf("secondsCeiling(%v) = %v, want %v", peak, got, want)
 		}

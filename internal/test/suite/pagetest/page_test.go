@@ -27,6 +27,7 @@ func TestPage(t *testing.T) {
 		t.Run("WithoutUsers", s.testWithoutUsers)
 		t.Run("Forms", s.testFormViews)
 		t.Run("Runbook", s.testRunbookView)
+		t.Run("Manual", s.testManualViews)
 	})
 	// The order keeps markup and a dead node out of the main screenshots.
 	t.Run("Views", s.testStatusViews)
@@ -34,7 +35,10 @@ func TestPage(t *testing.T) {
 		t.Run("Marks", s.testMarks)
 		t.Run("Verifications", s.testVerifications)
 	}
-	t.Run("Markup", s.testMarkup)
+	t.Run("OddNames", func(t *testing.T) {
+		t.Run("Markup", s.testMarkup)
+		t.Run("Snapshots", s.testSnapshots)
+	})
 	t.Run("LeaderKilled", s.testLeaderKilled)
 }
 
@@ -102,7 +106,7 @@ func (s *suite) testConfirmations(t *testing.T) {
 	s.waitFor(t, name, "restarted", func(p daemontest.Placement) bool { return isRunning(p) && p.Session > before.Session })
 
 	u.follow("#snapshot")
-	u.Fill("#tables", "community.reviews")
+	u.pickTable("community.reviews")
 	u.follow("#confirm")
 	s.expectRecords(t, "community.community.reviews", 3)
 
@@ -163,6 +167,7 @@ func (s *suite) testMarkup(t *testing.T) {
 	)
 	s.createTable(t, table, 1)
 	s.addConnector(t, name, "markup", map[string]string{"snapshot.mode": "initial", "cdcd.contracts": formatContract("markup.v1", table)})
+	t.Parallel() // addConnector is not safe for concurrent use
 	s.expectRecords(t, "markup.v1", 1)
 	s.primary.Exec(t, "ALTER TABLE "+table+" ADD `<b id=injected>` INT", formatInsert(table, 1))
 	s.expectRecords(t, "markup.v1", 2)
@@ -189,6 +194,11 @@ func (s *suite) testMarkup(t *testing.T) {
 		t.Errorf("the title is %q, want the connector's name", title)
 	}
 	u.auditView("markup-connector")
+
+	failed := s.View().Connectors[name]
+	u.follow("#restart")
+	u.follow("#confirm")
+	s.waitFor(t, name, "restarted", func(p daemontest.Placement) bool { return p.Session > failed.Session })
 
 	u.follow("#stop")
 	expectText("main", name)

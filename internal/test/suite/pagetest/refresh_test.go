@@ -29,7 +29,7 @@ func (s *suite) testRefresh(t *testing.T) {
 
 	u.WaitText("#state", "running")
 	u.follow("#snapshot")
-	u.Fill("#tables", "community.reviews")
+	u.pickTable("community.reviews")
 	// A synthetic event does not submit the form. dispatchEvent returns false if it is canceled.
 	const submit = "document.getElementById('confirm').form.dispatchEvent(new Event('submit', {bubbles: true, cancelable: true}))"
 	if !browsertest.Evaluate[bool](u.Tab, "%[1]s && !%[1]s && dispatchEvent(new Event('pagehide'))", submit) {

@@ -54,11 +54,12 @@ func startShop(t *testing.T) *shop {
 	s.Ready()
 
 	s.addConnector(t, "orders", "shop", map[string]string{
-		"database.port":          fmt.Sprint(s.replica.Port),
-		"cdcd.contracts":         formatContract("shop.orders.v1", "shop.orders"),
-		"cdcd.archive.enabled":   "true",
-		"cdcd.archive.keys":      archiveKey,
-		"cdcd.archive.store.url": "file://" + t.TempDir(),
+		"database.port":           fmt.Sprint(s.replica.Port),
+		"cdcd.contracts":          formatContract("shop.orders.v1", "shop.orders"),
+		"cdcd.archive.enabled":    "true",
+		"cdcd.archive.segment.ms": "2000",
+		"cdcd.archive.keys":       archiveKey,
+		"cdcd.archive.store.url":  "file://" + t.TempDir(),
 	})
 	s.addConnector(t, "payments", "billing", map[string]string{"cdcd.contracts": formatContract("billing.payments.v1", "billing.payments")})
 	s.addConnector(t, "catalog", "catalog", map[string]string{"snapshot.mode": "initial", "cdcd.snapshot.max.rows.per.second": "40"})

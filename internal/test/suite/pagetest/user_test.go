@@ -66,6 +66,18 @@ func (u *user) follow(selector string) {
 	u.expectStatus(u.Follow(selector), http.StatusOK)
 }
 
+// click clicks an element that does not navigate.
+func (u *user) click(selector string) {
+	u.t.Helper()
+	u.WaitText(selector, "")
+	browsertest.Evaluate[bool](u.Tab, "document.querySelector(%q).click(), true", selector)
+}
+
+func (u *user) pickTable(name string) {
+	u.t.Helper()
+	u.click(`[name="table"][value="` + url.QueryEscape(name) + `"]`)
+}
+
 func (u *user) expectStatus(got, want int) {
 	u.t.Helper()
 	if got != want {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/health/manual"
 	"cdcd/internal/test/env/browsertest"
 	"cdcd/internal/test/env/daemontest"
 )
@@ -54,7 +55,7 @@ func (u *user) saveScreenshot(name string) {
 func (s *suite) testStatusViews(t *testing.T) {
 	time.Sleep(time.Duration(daemontest.Setting(t, "CDCD_SCREENSHOTS_DELAY", 0)) * time.Second) //nolint:forbidigo // fills the charts for screenshots; 0 by default
 	u := s.newUser(t, s.Others(s.Owner("orders"))[0].Daemon)                                    // the details must come from another node
-	u.logIn(operatorToken, "/ui")
+	u.logIn(adminToken, "/ui")
 	u.WaitText(rowSelector("payments")+":first-child .problem", "contract")
 	u.auditView("overview")
 
@@ -67,6 +68,13 @@ func (s *suite) testStatusViews(t *testing.T) {
 	u.WaitText("#tables", "shop.order_items")
 	u.WaitText("#schema-changes", "coupon")
 	u.WaitText("#contracts", "shop.orders.v1")
+	u.WaitText("#database", fmt.Sprint(s.replica.Host, ":", s.replica.Port))
+	u.WaitText("#brokers", "127.0.0.1:") // each node has its own proxy
+	u.WaitText("#topics", "shop.orders.v1")
+	u.WaitText("#archive", " UTC to ")
+	u.click("#configuration summary")
+	u.waitForRefresh()
+	u.WaitText(`#configuration[open] [data-key="database.password"]`, "********")
 	u.auditView("connector")
 
 	u.open(connectorPath("payments"))
@@ -75,6 +83,7 @@ func (s *suite) testStatusViews(t *testing.T) {
 
 	u.open(connectorPath("catalog"))
 	u.WaitText("#snapshots", "catalog.products")
+	u.WaitText("#snapshots h3", "Initial snapshot")
 	u.auditView("connector-snapshot")
 }
 
@@ -88,7 +97,7 @@ func (s *suite) testFormViews(t *testing.T) {
 	u.auditView("login")
 
 	u.logIn(operatorToken, "/ui")
-	for _, action := range []string{"stop", "restart", "snapshot"} {
+	for _, action := range []string{"stop", "restart"} {
 		u.open(actionPath("orders", action))
 		u.auditView("confirm-" + action)
 	}
@@ -104,4 +113,26 @@ func (s *suite) testRunbookView(t *testing.T) {
 		browsertest.Evaluate[bool](u.Tab, "document.querySelectorAll('tbody tr + tr').forEach((row) => row.remove()), true")
 	}
 	u.auditView("runbook")
+}
+
+func (s *suite) testManualViews(t *testing.T) {
+	t.Parallel()
+	u := s.newUser(t, s.Nodes[0].Daemon)
+	u.open("/ui/runbook")
+	u.follow(`a[href="/ui/docs/guides/large-values.md"]`)
+	u.WaitText("h1", "Large values")
+	u.auditView("manual")
+	if os.Getenv("CDCD_TEST_ALL") == "" {
+		return
+	}
+	u.Emulate(phoneWidth, "light")
+	for _, name := range manual.Names() {
+		if name == manual.Runbook { // see testRunbookView
+			continue
+		}
+		u.open(manual.URL(name))
+		if findings := u.Audit(); len(findings) > 0 {
+			t.Errorf("%s: %.1500s", name, strings.Join(findings, "\n"))
+		}
+	}
 }

@@ -73,16 +73,9 @@ func parseSteps(t *testing.T, section string) (steps []step) {
 	return steps
 }
 
-// linksTo reports whether a remedy links to a procedure. It searches the Markdown source, because
-// the rendered remedy omits the anchors of other pages.
+// linksTo reports whether a remedy links to a procedure.
 func linksTo(remedy runbook.Remedy, procedure string) bool {
-	if !strings.HasPrefix(procedure, disasters) || !strings.Contains(remedy.Text, "disasters.md") {
-		return strings.Contains(remedy.HTML, procedure+`"`)
-	}
-	links := regexp.MustCompile(`\[([^]]+)]\(` + regexp.QuoteMeta(procedure) + `\)`)
-	return slices.ContainsFunc(links.FindAllStringSubmatch(docs.Runbook(), -1), func(link []string) bool {
-		return strings.Contains(remedy.Text, link[1]+" (docs/guides/disasters.md)")
-	})
+	return strings.Contains(remedy.HTML, procedure+`"`)
 }
 
 // resetKind returns a value of --to, or the placeholder that errors print for such a value.
