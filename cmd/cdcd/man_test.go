@@ -13,7 +13,7 @@ func TestMan(t *testing.T) {
 	}
 	for _, want := range []string{
 		".TH CDCD 1 ",
-		".SS \"cdcd connectors pause NAME\"\n",
+		".SS \"cdcd connectors pause CONNECTOR\"\n",
 		".TP\n.B \"\\-\\-yes\"\nskip the confirmation\n",
 		".nf\n  last ",
 	} {

@@ -34,8 +34,9 @@ func connectorOfPart(part string) (name string, ok bool) {
 }
 
 // checkConnector returns an error if a connector has failed, or if its state may be outdated.
+// The report of the connector's own node is newer than the leader's.
 func (s nodeStatus) checkConnector(name string) error {
-	if cmp.Or(s.Cluster.Connectors[name].Phase, string(s.connectorStatus(name).Phase)) == string(connector.Failed) {
+	if cmp.Or(string(s.connectorStatus(name).Phase), s.Cluster.Connectors[name].Phase) == string(connector.Failed) {
 		return fmt.Errorf("connector %s has failed", name)
 	}
 	return staleViewError(s.Cluster)
