@@ -171,7 +171,7 @@ func TestArchivers_TablesFollowHistory(t *testing.T) {
 	for i, want := range []string{"[d.a]", "[d.a]", "[d.a d.c]"} {
 		table := &schema.Table{ID: schema.ID{Database: "d", Name: "abc"[i : i+1]}, Version: schema.Version(i + 1), Columns: []schema.Column{{Name: "id", Type: schema.TypeInt}}}
 		sc := StoredConnector{store: connectWorker{node: d.node}.offsetStore("shop"), level: offsets.Newest}
-		if err := sc.DefineTable(ctx, table, event.State{N: 1, Schema: table.Version}); err != nil {
+		if err := errors.Join(sc.loadRaftState(ctx), sc.DefineTable(ctx, table, event.State{N: 1, Schema: table.Version})); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := tables(ctx); err != nil || fmt.Sprint(got) != want {

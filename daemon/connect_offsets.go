@@ -125,15 +125,19 @@ const editTimeout = 2 * raftTimeout
 func (c connectWorker) openStopped(ctx context.Context, name string) (*StoredConnector, error) {
 	ctx, cancel := context.WithTimeout(ctx, editTimeout)
 	defer cancel()
-	cfg, err := c.loadConfig(ctx, name)
+	h, err := c.newStored(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.awaitEnded(ctx, name); err != nil {
-		return nil, wrapUnavailable(err)
-	}
-	h := &StoredConnector{store: c.offsetStore(name), config: cfg, settings: c.settings}
-	return h, wrapUnavailable(h.loadOffsets(ctx))
+	err = h.loadStopped(ctx, c.Admin)
+	h.store = c.node.Store(name, h.generation) // raft rejects its session once the connector is assigned again
+	return h, wrapUnavailable(err)
+}
+
+// newStored returns a connector whose offsets are not loaded yet.
+func (c connectWorker) newStored(ctx context.Context, name string) (*StoredConnector, error) {
+	cfg, err := c.loadConfig(ctx, name)
+	return &StoredConnector{store: c.offsetStore(name), config: cfg, settings: c.settings}, err
 }
 
 // offsetStore returns a store for the connector's offsets in raft. The store is bound to the

@@ -40,6 +40,10 @@ type StoredConnector struct {
 	level    offsets.Level     // the cluster's storage format level; set by loadOffsets
 	sealed   []byte            // the configuration in raft; set by loadOffsets
 	client   *cluster.Client   // nil unless connected to a running cluster
+
+	// The connector's assignment; set by loadOffsets.
+	owner      string
+	generation offsets.Generation
 }
 
 // offsetStore lets an operator's command read and reset a connector's offsets in raft.
@@ -84,10 +88,8 @@ func (sc *StoredConnector) Online() bool { return sc.client != nil }
 // Close releases the data directory or the connection to the cluster.
 func (sc *StoredConnector) Close() error { return sc.close() }
 
-// openStored opens a connector's stored state. For a single node it opens the data directory,
-// so the daemon must be stopped. Otherwise it connects to the running cluster. It resolves only
-// this connector's ${...} references, because the operator's shell may lack environment
-// variables that other connectors need.
+// openStored opens a connector's stored state. It resolves only this connector's ${...}
+// references, because the operator's shell may lack environment variables that other connectors need.
 func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.Logger) (*StoredConnector, error) {
 	cfg, err1 := LoadConfig(path)
 	scan := scanConnectors(cfg, path)
@@ -103,12 +105,7 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		noFile = errors.Join(noFile, rejected.joinErrors())
 	}
 	sc := &StoredConnector{config: config.Config{Name: name}}
-	var err error
-	if len(cfg.Cluster.Peers) > 1 {
-		err = sc.dial(ctx, cfg)
-	} else {
-		err = sc.openDataDir(ctx, cfg, log)
-	}
+	err := sc.openStore(ctx, cfg, log)
 	parse := func() (err error) {
 		if readOnly { // reading needs no database connection
 			delete(file.Config, "database.password")
@@ -129,11 +126,10 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 		return nil, errors.Join(err, sc.Close())
 	}
 	sc.config, sc.settings.Kafka.Logger = sc.settings.connectors[0], log
-	if !readOnly {
-		err = sc.waitStopped(ctx)
-	}
-	if err == nil {
+	if readOnly || !sc.Online() { // the lock on the data directory excludes a daemon
 		err = sc.loadOffsets(ctx)
+	} else {
+		err = sc.loadStopped(ctx, Admin{sc.client})
 	}
 	if err != nil {
 		return nil, errors.Join(err, sc.Close())
@@ -172,6 +168,24 @@ func (sc *StoredConnector) chooseConfig(ctx context.Context, cfg Config, file co
 	return configfile.Connector{Name: sc.Name(), Path: "the stored configuration", Config: props}, nil
 }
 
+// openStore opens the data directory of a stopped single node, or else connects to the cluster.
+func (sc *StoredConnector) openStore(ctx context.Context, c Config, log *zap.Logger) error {
+	if len(c.Cluster.Peers) > 1 {
+		return sc.dial(ctx, c)
+	}
+	openErr := sc.openDataDir(ctx, c, log)
+	if !errors.Is(openErr, cluster.ErrLocked) {
+		return openErr
+	}
+	if err := sc.dial(ctx, c); err != nil {
+		return err
+	}
+	if _, err := sc.loadFromRaft(ctx); err != nil {
+		return errors.Join(fmt.Errorf("%w, but the cluster port does not respond: %w; check cluster.listen, or pass --node URL", openErr, err), sc.Close())
+	}
+	return nil
+}
+
 // dial connects to the running cluster.
 func (sc *StoredConnector) dial(ctx context.Context, c Config) error {
 	client, err := cluster.Dial(ctx, c.ClusterConfig())
@@ -202,7 +216,7 @@ func findConnectorFile(all []configfile.Connector, name string) (configfile.Conn
 		}
 		names = append(names, c.Name)
 	}
-	return configfile.Connector{}, fmt.Errorf("--connector: unknown connector %q; available connectors: %s", name, strings.Join(names, ", "))
+	return configfile.Connector{}, fmt.Errorf("unknown connector %q; available connectors: %s", name, strings.Join(names, ", "))
 }
 
 // openNode starts raft on the data directory of a single node. It does not initialize a
@@ -214,9 +228,6 @@ func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, er
 	cfg := c.ClusterConfig()
 	cfg.Logger = log.Named("cluster")
 	node, err := cluster.Open(ctx, cfg)
-	if errors.Is(err, cluster.ErrLocked) {
-		return nil, fmt.Errorf("%w. Stop the daemon first; while it runs, /status shows the connectors' positions", err)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -231,15 +242,36 @@ func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, er
 // loadOffsets reads the connector's positions from raft and Kafka. If Kafka cannot be read, the
 // error is stored in sc.offsets.Unread instead of being returned.
 func (sc *StoredConnector) loadOffsets(ctx context.Context) error {
+	if err := sc.loadRaftState(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
+	defer cancel()
+	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.sinkTarget(sc.config).Peek(ctx)
+	return nil
+}
+
+// loadStopped is like loadOffsets, but fails if the connector is running on any node. If the
+// connector is still stopping, it waits.
+func (sc *StoredConnector) loadStopped(ctx context.Context, a Admin) error {
+	waitCtx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	if err := a.awaitEnded(waitCtx, sc.Name()); err != nil {
+		return err
+	}
+	if err := sc.loadOffsets(ctx); err != nil || sc.owner == "" {
+		return err
+	}
+	return explainOutdated(sc.Name())
+}
+
+func (sc *StoredConnector) loadRaftState(ctx context.Context) error {
 	stored, err := sc.loadFromRaft(ctx)
 	if err != nil {
 		return err
 	}
-	sc.level, sc.sealed = stored.Level, stored.Config
+	sc.level, sc.sealed, sc.owner, sc.generation = stored.Level, stored.Config, stored.Node, stored.Generation
 	sc.offsets = connector.Offsets{Connector: sc.config.Name, SinkType: sc.config.SinkType, Delivery: sc.config.Delivery, Raft: convertStored(stored)}
-	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
-	defer cancel()
-	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.sinkTarget(sc.config).Peek(ctx)
 	return nil
 }
 
@@ -247,17 +279,6 @@ func (sc *StoredConnector) loadFromRaft(ctx context.Context) (cluster.Stored, er
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
 	return sc.store.Load(ctx)
-}
-
-// waitStopped returns an error if the connector is running on any node. If the connector is
-// still stopping, it waits.
-func (sc *StoredConnector) waitStopped(ctx context.Context) error {
-	if sc.client == nil {
-		return nil // no daemon runs: we hold the data directory's lock
-	}
-	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
-	defer cancel()
-	return Admin{sc.client}.awaitEnded(ctx, sc.config.Name)
 }
 
 // PlanReset returns the connector state that resetting the offsets would store, without storing

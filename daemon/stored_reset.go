@@ -48,10 +48,24 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 	if err != nil {
 		return err
 	}
-	if uint64(now.Session.ID) != sc.offsets.Raft.Session || !bytes.Equal(now.Config, sc.sealed) {
-		return fmt.Errorf("%w: connector %s was started, reconfigured or reset meanwhile; stop it and repeat the reset", connector.ErrNoReset, sc.Name())
+	if uint64(now.Session.ID) != sc.offsets.Raft.Session || now.Generation != sc.generation || !bytes.Equal(now.Config, sc.sealed) {
+		return explainOutdated(sc.Name())
 	}
-	return sc.storePlan(ctx, plan)
+	if err := sc.storePlan(ctx, plan); err != nil {
+		return err
+	}
+	// A starting connector loads its state before it fences this session, so it may have missed the plan.
+	if now, err = sc.loadFromRaft(ctx); err != nil {
+		return fmt.Errorf("the change is stored, but the connector may have been resumed without it: %w", err)
+	}
+	if now.Generation != sc.generation {
+		return fmt.Errorf("%w: connector %s was resumed during the change, and may not use it; stop it and repeat the command", connector.ErrNoReset, sc.Name())
+	}
+	return nil
+}
+
+func explainOutdated(name string) error {
+	return fmt.Errorf("%w: connector %s was started, reconfigured or reset meanwhile; stop it and repeat the command", connector.ErrNoReset, name)
 }
 
 // storePlan writes a plan to raft, in a new session without a Kafka producer.

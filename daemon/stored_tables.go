@@ -47,5 +47,5 @@ func (sc *StoredConnector) DefineWarning(state event.State) string {
 // discards the unreferenced definition when it starts. Unfinished snapshots restart their current
 // table, because raft stores no row keys.
 func (sc *StoredConnector) DefineTable(ctx context.Context, table *schema.Table, state event.State) error {
-	return sc.storePlan(ctx, connector.ResetPlan{State: state, Tables: []*schema.Table{table}, Committed: state.Schema - 1})
+	return sc.Apply(ctx, connector.ResetPlan{State: state, Tables: []*schema.Table{table}, Committed: state.Schema - 1})
 }

@@ -17,6 +17,9 @@ func TestDefineTable_StoresNoRowValues(t *testing.T) {
 	node := singleNode(t)
 	sc := StoredConnector{store: connectWorker{node: node}.offsetStore("shop"), config: config.Config{Name: "shop"}, level: offsets.Newest}
 	sc.settings.Config.Node.Data = t.TempDir()
+	if err := sc.loadRaftState(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	state := event.State{
 		N: 1, Position: event.Position{File: "binlog.000001", Offset: 4}, Schema: 1,
 		Snapshot: &event.Progress{Tables: []*event.TableProgress{{Parts: []event.Part{{To: []string{value}}, {View: event.Unread}}}}},

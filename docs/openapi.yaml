@@ -10,6 +10,18 @@ paths:
     get: {summary: Get the implemented Kafka Connect version, responses: {"200": {$ref: "#/components/responses/Done"}}}
   /health:
     get: {summary: Check that the leader is reachable, responses: {"200": {$ref: "#/components/responses/Done"}, "503": {$ref: "#/components/responses/Done"}}}
+  /cluster:
+    post:
+      summary: Change the members or the leader, drain a node, or finalize an upgrade
+      security: [{token: []}, {password: []}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterChange"}}}}
+      responses:
+        "204": {description: Done}
+        "400": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
 
   /connectors:
     get:
@@ -192,6 +204,47 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
         "504": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/positions:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      summary: Get the positions in raft and Kafka
+      responses:
+        "200": {description: Done, content: {application/json: {schema: {$ref: "#/components/schemas/Positions"}}}}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+    post:
+      summary: Plan or apply an offset reset
+      parameters: [{$ref: "#/components/parameters/confirm"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Reset"}}}}
+      responses:
+        "200": {description: The plan, content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/schema:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      summary: List the latest table definitions, or the versions of one table
+      parameters: [{name: table, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/TableVersion"}}}}}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+    post:
+      summary: Plan or apply a manual table definition
+      parameters: [{$ref: "#/components/parameters/confirm"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SetTable"}}}}
+      responses:
+        "200": {description: The plan, content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
   /connectors/{name}/added-tables:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -227,6 +280,7 @@ components:
     name: {name: name, in: path, required: true, schema: {type: string}}
     task: {name: task, in: path, required: true, schema: {type: integer}}
     plugin: {name: plugin, in: path, required: true, description: "A class, with or without its package", schema: {type: string}}
+    confirm: {name: confirm, in: query, description: "The digest of the plan to apply, or yes for any plan. Nothing is stored without it", schema: {type: string}}
   requestBodies:
     Config: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Config"}}}}
   responses:
@@ -239,6 +293,42 @@ components:
   schemas:
     Config: {type: object, additionalProperties: {type: [string, number, boolean, "null"]}}
     Table: {type: object, required: [db, name], properties: {db: {type: string}, name: {type: string}}}
+    ClusterChange:
+      type: object
+      required: [action]
+      properties: {action: {enum: [join, remove, transfer, drain, undrain, finalize]}, node: {type: string}, address: {type: string}}
+    Position:
+      type: object
+      required: [description]
+      properties: {description: {type: string}, commit: {type: integer}, file: {type: string}, pos: {type: integer}, gtids: {type: string}, tableVersion: {type: integer}}
+    Positions:
+      type: object
+      properties:
+        connector: {type: string}
+        sink: {type: string, description: Omitted for Kafka}
+        raft: {$ref: "#/components/schemas/Position"}
+        kafka: {$ref: "#/components/schemas/Position"}
+        next: {$ref: "#/components/schemas/Position"}
+    TableVersion:
+      type: object
+      properties:
+        table: {type: string}
+        version: {type: integer}
+        sql: {type: string}
+        from: {type: string, description: The first transaction of a manual definition}
+        unknown: {type: string, description: The reason why there is no definition}
+        dropped: {type: boolean}
+    Reset: {type: object, required: [to], properties: {to: {type: string, description: "last, kafka, now, a time, a GTID set or file:offset"}}}
+    SetTable: {type: object, required: [table, from, sql], properties: {table: {type: string}, from: {type: string}, sql: {type: string}}}
+    Change:
+      type: object
+      properties:
+        before: {$ref: "#/components/schemas/Positions"}
+        after: {$ref: "#/components/schemas/Position"}
+        description: {type: string}
+        warnings: {type: array, items: {type: string}}
+        digest: {type: string}
+        applied: {type: boolean}
     Barrier:
       type: object
       properties:

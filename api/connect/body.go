@@ -45,6 +45,17 @@ func readObject(r *http.Request, fields ...string) (map[string]json.RawMessage, 
 	return all, nil
 }
 
+// readStrings parses a request body whose fields are optional strings.
+func readStrings(r *http.Request, fields map[string]*string) error {
+	body, err := readObject(r, slices.Sorted(maps.Keys(fields))...)
+	for name, value := range body {
+		if json.Unmarshal(value, fields[name]) != nil {
+			return badRequest("%s: must be a string", name)
+		}
+	}
+	return err
+}
+
 // syntaxErrorOffset returns a message suffix with the offset of a JSON syntax error, or "".
 func syntaxErrorOffset(err error) string {
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {

@@ -82,6 +82,13 @@ func Register(t *Router, cfg Config) {
 	read("/admin/loggers/{logger}", c.getLogger)
 	t.add(http.MethodPut, "/admin/loggers/{logger}", true, c.Access.Require(access.Operate, c.newHandler(clusterTimeout, c.setLogger)))
 
+	if editor, supported := c.Worker.(stateEditor); supported {
+		editRoutes{c, editor}.register(t)
+	}
+	if changer, supported := c.Worker.(clusterChanger); supported {
+		t.add(http.MethodPost, "/cluster", true, c.Access.Require(access.Administer, c.newHandler(clusterTimeout, c.changeCluster(changer))))
+	}
+
 	// Kafka Connect uses these two routes only between its workers.
 	t.add(http.MethodPost, "/connectors/{name}/tasks", true, c.readHandler(rejectInternal))
 	t.add(http.MethodPut, "/connectors/{name}/fence", true, c.readHandler(rejectInternal))
@@ -163,3 +170,6 @@ func (c rest) canReadSecrets(r *http.Request) bool {
 	post.Method = http.MethodPost
 	return c.Access.Check(post, access.Administer) == nil
 }
+
+// isGuest reports whether the caller is anonymous and has only read access.
+func (c rest) isGuest(r *http.Request) bool { return c.Access.Name(r) == "" && !c.canReadSecrets(r) }

@@ -22,7 +22,7 @@ func (c rest) getDefinitions(r *http.Request) (reply, error) {
 	if !supported {
 		return reply{}, statusProblem(http.StatusNotFound)
 	}
-	if c.Access.Name(r) == "" && !c.canReadSecrets(r) {
+	if c.isGuest(r) {
 		return reply{}, newProblem(http.StatusForbidden, "reading table definitions requires authentication; send http.token or a user's token")
 	}
 	name := r.PathValue("name")

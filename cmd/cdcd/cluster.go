@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,93 +25,45 @@ func clusterCommand() *cobra.Command {
 	cmd := newCommandGroup("cluster", "Manage the nodes of a cluster", "  cdcd cluster status")
 	addConfigFlag(cmd.PersistentFlags(), &config)
 	cmd.AddCommand(clusterStatusCommand(&config), clusterJoinCommand(&config),
-		nodeCommand(&config, &cobra.Command{
+		clusterChangeCommand(&config, &cobra.Command{
 			Use:   "remove NODE",
 			Short: "Remove a node from the cluster",
 			Long: `Remove a node from the cluster. For temporary maintenance, use "cdcd cluster drain".
 If the cluster has lost its quorum, use "cdcd cluster recover".`,
 			Example: "  cdcd cluster remove n3",
 			Args:    cobra.ExactArgs(1),
-		}, (*cluster.Client).Remove),
-		nodeCommand(&config, &cobra.Command{
+		}),
+		clusterChangeCommand(&config, &cobra.Command{
 			Use:     "transfer [NODE]",
 			Short:   "Transfer leadership to another node",
 			Long:    `Transfer raft leadership to NODE, or to any other voter if NODE is omitted.`,
 			Example: "  cdcd cluster transfer n2",
 			Args:    cobra.MaximumNArgs(1),
-		}, (*cluster.Client).Transfer),
-		nodeCommand(&config, &cobra.Command{
+		}),
+		clusterChangeCommand(&config, &cobra.Command{
 			Use:   "drain NODE",
 			Short: "Move all connectors off a node",
 			Long: `Move all connectors off a node, and assign none to it until "cdcd cluster undrain".
 The node remains a member of the cluster.`,
 			Example: "  cdcd cluster drain n2",
 			Args:    cobra.ExactArgs(1),
-		}, drainAction(true)),
-		nodeCommand(&config, &cobra.Command{
+		}),
+		clusterChangeCommand(&config, &cobra.Command{
 			Use:     "undrain NODE",
 			Short:   "Allow a drained node to run connectors",
 			Example: "  cdcd cluster undrain n2",
 			Args:    cobra.ExactArgs(1),
-		}, drainAction(false)),
-		clusterFinalizeCommand(&config), clusterRecoverCommand(&config))
-	return cmd
-}
-
-// nodeAction is a cluster operation on one node.
-type nodeAction func(c *cluster.Client, ctx context.Context, node string) error
-
-func drainAction(on bool) nodeAction {
-	return func(c *cluster.Client, ctx context.Context, node string) error { return c.Drain(ctx, node, on) }
-}
-
-func nodeCommand(config *string, cmd *cobra.Command, do nodeAction) *cobra.Command {
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		node := ""
-		if len(args) > 0 {
-			node = args[0]
-		}
-		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return do(c, ctx, node) })
-	}
-	return cmd
-}
-
-func clusterJoinCommand(config *string) *cobra.Command {
-	var node, address string
-	cmd := &cobra.Command{
-		Use:   "join --node ID --address host:port",
-		Short: "Add a node to the cluster",
-		Long: `Add a running node to the cluster. It becomes a voter once it has caught up.
-
-If the node is already a member, the command updates its stored address. Other
-nodes use that address only if their own cluster.peers does not list the node.`,
-		Example: "  cdcd cluster join --node n4 --address cdc4.example:7083",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if strings.ContainsAny(address, "@?=") { // the status would show any credentials
-				return errors.New("--address is not host:port")
-			}
-			return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return c.Join(ctx, node, address) })
-		},
-	}
-	cmd.Flags().StringVar(&node, "node", "", "node.id of the new node")
-	cmd.Flags().StringVar(&address, "address", "", "host:port at which the other nodes reach the new node")
-	markRequired(cmd, "node", "address")
-	return cmd
-}
-
-func clusterFinalizeCommand(config *string) *cobra.Command {
-	return &cobra.Command{
-		Use:   "finalize",
-		Short: "Finalize an upgrade",
-		Long: `Enable the storage formats and properties of the new release, once every node runs
+		}),
+		clusterChangeCommand(&config, &cobra.Command{
+			Use:   "finalize",
+			Short: "Finalize an upgrade",
+			Long: `Enable the storage formats and properties of the new release, once every node runs
 it. You cannot downgrade afterwards.`,
-		Example: "  cdcd cluster finalize",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return c.Finalize(ctx) })
-		},
-	}
+			Example: "  cdcd cluster finalize",
+			Args:    cobra.NoArgs,
+		}),
+		clusterRecoverCommand(&config))
+	return cmd
 }
 
 func clusterStatusCommand(config *string) *cobra.Command {
@@ -123,23 +75,24 @@ runs. For connector health and snapshot progress, use "cdcd status".`,
 		Example: "  cdcd cluster status --config /etc/cdcd/cdcd.yaml",
 	}, func(v cluster.View) any { return v }, func(t io.Writer, c *cluster.Client, v cluster.View) {
 		printView(t, v)
-		if until := c.CertificateValidUntil(); !until.IsZero() {
-			printfTo(t)("\nThe certificate of this node is valid until %s.\n", until.UTC().Format(time.RFC3339))
+		if c != nil && !c.CertificateValidUntil().IsZero() {
+			printfTo(t)("\nThe certificate of this node is valid until %s.\n", c.CertificateValidUntil().UTC().Format(time.RFC3339))
 		}
 	})
 }
 
+// selectsHTTP reports whether a command that can also use the cluster port must use the REST API.
+func (f *nodeFlags) selectsHTTP() bool { return f.node != "" || f.token != "" || f.ca != "" }
+
 // viewCommand makes cmd fetch the cluster status and print it. For JSON output, it prints the
-// result of part(). For text output, it calls tables().
+// result of part(). For text output, it calls tables(), whose client is nil with --node.
 func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any, tables func(t io.Writer, c *cluster.Client, v cluster.View)) *cobra.Command {
 	var asJSON bool
+	var f nodeFlags
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error {
-			v, err := c.View(ctx)
-			if err != nil {
-				return err
-			}
+		f.config = *config
+		return withView(cmd.Context(), f, func(c *cluster.Client, v cluster.View) error {
 			if asJSON {
 				return errors.Join(printJSON(cmd.OutOrStdout(), part(v)), staleViewError(v))
 			}
@@ -149,8 +102,34 @@ func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any
 			return errors.Join(t.Flush(), staleViewError(v))
 		})
 	}
+	f.register(cmd)
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
+}
+
+// withView passes the cluster status to show.
+func withView(ctx context.Context, f nodeFlags, show func(*cluster.Client, cluster.View) error) error {
+	if !f.selectsHTTP() {
+		return withCluster(ctx, f.config, func(ctx context.Context, c *cluster.Client) error {
+			v, err := c.View(ctx)
+			if err != nil {
+				return err
+			}
+			return show(c, v)
+		})
+	}
+	node, err := f.newClient()
+	if err != nil {
+		return err
+	}
+	var response struct{ Cluster *cluster.View }
+	if err := node.doJSON(ctx, http.MethodGet, "/status", nil, &response); err != nil {
+		return err
+	}
+	if response.Cluster == nil {
+		return errors.New("the response contains no cluster status; check --node")
+	}
+	return show(nil, *response.Cluster)
 }
 
 // staleViewError returns an error if the cluster status did not come from the leader, so that a

@@ -36,9 +36,14 @@ form a majority of the old cluster, and two clusters run the same connectors. Ka
 fences the earlier owner of each connector, but connectors with
 exactly.once.support=disabled write duplicates.`
 
+type recoverFlags struct {
+	keep   []string
+	yes    bool
+	asJSON bool
+}
+
 func clusterRecoverCommand(config *string) *cobra.Command {
-	var keep []string
-	var yes bool
+	var f recoverFlags
 	cmd := &cobra.Command{
 		Use:   "recover [--keep ID,ID] [--yes]",
 		Short: "Recover a cluster that has lost its quorum",
@@ -47,39 +52,44 @@ func clusterRecoverCommand(config *string) *cobra.Command {
   cdcd cluster recover --keep n1,n2 --yes`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return recoverCluster(cmd.OutOrStdout(), *config, keep, yes)
+			return recoverCluster(cmd.OutOrStdout(), *config, f)
 		},
 	}
-	cmd.Flags().StringSliceVar(&keep, "keep", nil, "nodes that remain members, including this one (default: only this node)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "apply the recovery")
+	cmd.Flags().StringSliceVar(&f.keep, "keep", nil, "nodes that remain members, including this one (default: only this node)")
+	cmd.Flags().BoolVar(&f.yes, "yes", false, "apply the recovery")
+	jsonFlags(cmd, &f.asJSON, "print the plan as JSON")
 	return cmd
 }
 
-func recoverCluster(out io.Writer, config string, keep []string, yes bool) error {
+func recoverCluster(out io.Writer, config string, f recoverFlags) error {
 	cfg, err := daemon.LoadConfig(config)
 	if err != nil {
 		return err
 	}
-	r, err := cluster.OpenRecovery(cfg.ClusterConfig(), keep...)
+	r, err := cluster.OpenRecovery(cfg.ClusterConfig(), f.keep...)
 	if err != nil {
 		return err
 	}
-	return errors.Join(applyRecovery(out, cfg, r, yes), r.Close())
+	return errors.Join(applyRecovery(out, cfg, r, f), r.Close())
 }
 
 // applyRecovery prints how the recovery would change the cluster's members, and applies the
 // change if --yes was given.
-func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bool) error {
-	if err := printRecovery(out, cfg, r); err != nil {
+func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, f recoverFlags) error {
+	printPlan := printRecovery
+	if f.asJSON {
+		printPlan = printRecoveryJSON
+	}
+	if err := printPlan(out, cfg, r); err != nil {
 		return err
 	}
-	if !yes {
+	if !f.yes {
 		return errors.New("nothing was changed: pass --yes to apply the recovery")
 	}
 	if err := r.Commit(); err != nil {
 		return err
 	}
-	if err := daemon.ForgetSubmitted(cfg.Node.Data); err != nil {
+	if err := daemon.ForgetSubmitted(cfg.Node.Data); err != nil || f.asJSON {
 		return err
 	}
 	_, err := fmt.Fprintln(out, "Done. Start the node.")
@@ -104,4 +114,14 @@ func printRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error 
 	}
 	printf("\n")
 	return t.Flush()
+}
+
+func printRecoveryJSON(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error {
+	list := func(members []cluster.Member) (all []map[string]any) {
+		for _, m := range members { // the other fields need a running cluster
+			all = append(all, map[string]any{"id": m.ID, "address": m.Address, "voter": m.Voter})
+		}
+		return all
+	}
+	return printJSON(out, map[string]any{"cluster": cfg.Cluster.Name, "node": r.Node, "term": r.Term, "index": r.Index, "before": list(r.Before), "after": list(r.After)})
 }

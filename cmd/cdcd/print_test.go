@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 
 	"cdcd/cluster"
-	"cdcd/schema"
+	"cdcd/internal/reset/edit"
 )
 
 // TestPrint_NamesSayNothingToTheTerminal: who may create a table does not write on an
@@ -24,7 +24,7 @@ func TestPrint_NamesSayNothingToTheTerminal(t *testing.T) {
 	if text := out.String(); strings.Contains(text, "\x1b") || strings.Count(text, "\n") != 6 || strings.Count(text, "esc?[31mred DROP") != 2 {
 		t.Errorf("printed %q", text)
 	}
-	if head, _, _ := strings.Cut(formatTable(&schema.Table{ID: schema.ID{Database: "shop", Name: "a\nDROP"}, Dropped: true}), "\n"); head != "-- shop.a DROP, version 0: dropped" {
+	if head, _, _ := strings.Cut(edit.Table{Name: "shop.a\nDROP", Dropped: true}.String(), "\n"); head != "-- shop.a DROP, version 0: dropped" {
 		t.Errorf("%q", head)
 	}
 }

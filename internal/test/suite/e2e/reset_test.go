@@ -104,10 +104,10 @@ func TestReset(t *testing.T) {
 			d.Start()
 			d.fails("it", "the state topic holds no position", "cdcd offsets reset it --to last")
 			code, text := d.offsets("show", "--connector", "it")
-			if code != 1 {
+			if code != 0 {
 				t.Errorf("while the daemon runs: code %d", code)
 			}
-			mentions(t, "while the daemon runs", text, "Stop the daemon first")
+			mentions(t, "while the daemon runs", text, "next start: fails")
 			d.halt()
 
 			d.resets("last", "raft:  commit ", "Kafka: nothing in __cdcd-state-it", "resumes after commit", "written again")
@@ -182,7 +182,7 @@ func TestReset_Refused(t *testing.T) {
 	d.Ready()
 	insert(t, server, db+".t", 1)
 	d.delivers(kafka, "it."+db+".t", map[string]int{"1": 1})
-	refuses("last", "in use by another process", "Stop the daemon first")
+	refuses("last", "stop it first, with cdcd connectors stop it")
 	d.halt()
 	code, text := d.offsets("reset", "--connector", "shop", "--to", "last")
 	if code != 1 {

@@ -190,10 +190,10 @@ func TestUnread_OperatorSaysWhatItIs(t *testing.T) {
 		u.fails("it", "current definition cannot be used")
 		from := u.asked()
 		code, text := u.schema("show")
-		if code != 1 {
+		if code != 0 {
 			t.Errorf("while the daemon runs: code %d", code)
 		}
-		mentions(t, "while the daemon runs", text, "Stop the daemon first")
+		mentions(t, "while the daemon runs", text, "definition unknown")
 		u.halt()
 		u.refuses(from)
 		u.sets(from, "id INT PRIMARY KEY, a INT, e ENUM('x','y'), extra BIGINT", "Start the daemon.")

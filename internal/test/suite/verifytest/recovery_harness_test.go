@@ -136,7 +136,7 @@ func (r *recovery) awaitMirrored() {
 	r.t.Helper()
 	commit := regexp.MustCompile(`(?:raft|Kafka): +commit (\d+)`)
 	wait.Until(r.t, "raft has the last commit", func() bool {
-		found := commit.FindAllStringSubmatch(r.mustRun("cdcd offsets show --connector "+r.name), -1)
+		found := commit.FindAllStringSubmatch(r.mustRun("cdcd offsets show "+r.name), -1)
 		return len(found) == 2 && found[0][1] == found[1][1]
 	})
 }
@@ -289,7 +289,7 @@ func (r *recovery) awaitError(text string) (message string) {
 	return message
 }
 
-var advisedReset = regexp.MustCompile(`cdcd offsets reset --connector \S+ --to (?:'([^']+)'|(\w+))`)
+var advisedReset = regexp.MustCompile(`cdcd offsets reset (?:--connector )?\S+ --to (?:'([^']+)'|(\w+))`)
 
 // checkAdvice checks that the runbook's entry for an error links to the procedure. If the error
 // has its own advice, that must include the procedure's commands, and no reset that the entry lacks.
@@ -354,12 +354,6 @@ func (r *recovery) runStep(s step) (code int, out string) {
 	case line == "cdcd cluster status":
 		awaitVoters(d)
 		return r.runOn(d, words)
-	case words[1] == "offsets" && r.nodes == nil:
-		r.stop()
-		code, out = r.run(words)
-		r.Start()
-		awaitVoters(d)
-		return code, out
 	default:
 		return r.runOn(d, words)
 	}

@@ -1,4 +1,4 @@
-package main
+package edit
 
 import (
 	"strings"
@@ -35,8 +35,8 @@ func TestNewest(t *testing.T) {
 	}
 	history = append(history, schema.Given(said, "g:6", tr.Version()+1))
 	var text strings.Builder
-	for _, tb := range latestVersions(history) {
-		text.WriteString(formatTable(tb))
+	for _, tb := range ListTables(history, "") {
+		text.WriteString(tb.String())
 	}
 	const want = "-- d.a, version 2\n" +
 		"CREATE TABLE `d`.`a` (\n  `x` INT NULL,\n  `y` INT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n\n" +

@@ -1,10 +1,8 @@
-package main
+package edit
 
 import (
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
 
 	"cdcd/schema"
 )
@@ -15,11 +13,7 @@ func TestWarnOfQuestionMarks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var cmd cobra.Command
-	var out strings.Builder
-	cmd.SetErr(&out)
-	warnOfQuestionMarks(&cmd, schema.Given(table, "g:1", 1))
-	if got := out.String(); strings.Count(got, "Warning") != 2 || !strings.Contains(got, `column "mood"`) || !strings.Contains(got, `column "tags"`) {
+	if got := strings.Join(warnOfQuestionMarks(schema.Given(table, "g:1", 1)), "\n"); strings.Count(got, "Warning") != 2 || !strings.Contains(got, `column "mood"`) || !strings.Contains(got, `column "tags"`) {
 		t.Errorf("got %q, want warnings for only mood and tags", got)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package edit
 
 import (
 	"os"
@@ -13,7 +13,7 @@ func TestResetToNow_WarnsThatDeletesAreLost(t *testing.T) {
 	if text := resetWarning(connector.ToNow, false); !strings.Contains(text, "no deletes") || !strings.Contains(text, section) {
 		t.Errorf("the message does not explain that deleted rows stay: %s", text)
 	}
-	page, err := os.ReadFile("../../docs/guides/libraries.md")
+	page, err := os.ReadFile("../../../docs/guides/libraries.md")
 	if err != nil || !strings.Contains(string(page), "# "+section+"\n") {
 		t.Errorf("docs/guides/libraries.md has no section %q: %v", section, err)
 	}
