@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -67,69 +66,41 @@ it. You cannot downgrade afterwards.`,
 }
 
 func clusterStatusCommand(config *string) *cobra.Command {
-	return viewCommand(config, &cobra.Command{
+	var asJSON bool
+	cmd := controlCommand(config, &cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes and their connectors",
 		Long: `Show the members of the cluster, their roles and releases, and where each connector
 runs. For connector health and snapshot progress, use "cdcd status".`,
 		Example: "  cdcd cluster status --config /etc/cdcd/cdcd.yaml",
-	}, func(v cluster.View) any { return v }, func(t io.Writer, c *cluster.Client, v cluster.View) {
-		printView(t, v)
-		if c != nil && !c.CertificateValidUntil().IsZero() {
-			printfTo(t)("\nThe certificate of this node is valid until %s.\n", c.CertificateValidUntil().UTC().Format(time.RFC3339))
+		Args:    cobra.NoArgs,
+	}, func(cmd *cobra.Command, c connectorControl, _ []string) error {
+		v, err := c.fetchView(cmd.Context())
+		if err != nil {
+			return err
 		}
+		if asJSON {
+			return errors.Join(printJSON(cmd.OutOrStdout(), v), staleViewError(v))
+		}
+		t := newTabWriter(cmd.OutOrStdout())
+		printStaleNotice(t, v)
+		printView(t, v)
+		if c.local != nil {
+			err = printCertificateExpiry(cmd.Context(), t, *c.local)
+		}
+		return errors.Join(err, t.Flush(), staleViewError(v))
 	})
-}
-
-// selectsHTTP reports whether a command that can also use the cluster port must use the REST API.
-func (f *nodeFlags) selectsHTTP() bool { return f.node != "" || f.token != "" || f.ca != "" }
-
-// viewCommand makes cmd fetch the cluster status and print it. For JSON output, it prints the
-// result of part(). For text output, it calls tables(), whose client is nil with --node.
-func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any, tables func(t io.Writer, c *cluster.Client, v cluster.View)) *cobra.Command {
-	var asJSON bool
-	var f nodeFlags
-	cmd.Args = cobra.NoArgs
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		f.config = *config
-		return withView(cmd.Context(), f, func(c *cluster.Client, v cluster.View) error {
-			if asJSON {
-				return errors.Join(printJSON(cmd.OutOrStdout(), part(v)), staleViewError(v))
-			}
-			t := newTabWriter(cmd.OutOrStdout())
-			printStaleNotice(t, v)
-			tables(t, c, v)
-			return errors.Join(t.Flush(), staleViewError(v))
-		})
-	}
-	f.register(cmd)
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
 }
 
-// withView passes the cluster status to show.
-func withView(ctx context.Context, f nodeFlags, show func(*cluster.Client, cluster.View) error) error {
-	if !f.selectsHTTP() {
-		return withCluster(ctx, f.config, func(ctx context.Context, c *cluster.Client) error {
-			v, err := c.View(ctx)
-			if err != nil {
-				return err
-			}
-			return show(c, v)
-		})
-	}
-	node, err := f.newClient()
-	if err != nil {
-		return err
-	}
-	var response struct{ Cluster *cluster.View }
-	if err := node.doJSON(ctx, http.MethodGet, "/status", nil, &response); err != nil {
-		return err
-	}
-	if response.Cluster == nil {
-		return errors.New("the response contains no cluster status; check --node")
-	}
-	return show(nil, *response.Cluster)
+func printCertificateExpiry(ctx context.Context, t io.Writer, cfg daemon.Config) error {
+	return callCluster(ctx, cfg, func(_ context.Context, c *cluster.Client) error {
+		if until := c.CertificateValidUntil(); !until.IsZero() {
+			printfTo(t)("\nThe certificate of this node is valid until %s.\n", until.UTC().Format(time.RFC3339))
+		}
+		return nil
+	})
 }
 
 // staleViewError returns an error if the cluster status did not come from the leader, so that a

@@ -23,6 +23,7 @@ type stateFlags struct {
 func (f *stateFlags) register(cmd *cobra.Command) {
 	addConfigFlag(cmd.Flags(), &f.config)
 	f.nodeFlags.register(cmd)
+	cmd.Flag("node").Usage = "URL of a node, such as http://127.0.0.1:8083 (default: the cluster in --config)"
 	jsonFlags(cmd, &f.asJSON, "print JSON")
 	addConnectorArg(cmd, &f.connector)
 }
@@ -43,13 +44,16 @@ type opener func(ctx context.Context, config, connector string, log *zap.Logger)
 
 // withState passes the connector's state to do. It calls open unless the flags select HTTP.
 func (f *stateFlags) withState(cmd *cobra.Command, open opener, do func(stateAccess) error) error {
-	if f.selectsHTTP() {
+	if _, err := nodeURL(f.node); err != nil && cmd.Flags().Changed("node") {
+		return err // an unset shell variable must not select the local cluster
+	}
+	if f.node != "" || f.token != "" {
 		node, err := f.newClient()
 		if err != nil {
 			return err
 		}
 		node.noTimeout = true
-		return markInterrupted(cmd.Context(), do(remoteState{node, "/connectors/" + url.PathEscape(f.connector)}))
+		return markInterrupted(cmd.Context(), do(remoteState{node, connectorPath(f.connector)}))
 	}
 	stored, err := open(cmd.Context(), f.config, f.connector, newLogger(cmd.ErrOrStderr(), quiet))
 	if err != nil {

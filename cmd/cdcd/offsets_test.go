@@ -36,6 +36,7 @@ func TestOffsets_NeedNoOtherSecrets(t *testing.T) {
 	const none = "no daemon has run on it"
 	f(none, "offsets", "show", "--connector", "a")
 	f(none, "schema", "show", "--connector", "a")
+	f("--node must look like", "offsets", "reset", "a", "--to", "now", "--node", "")
 	f("refused.json: needs", "offsets", "show", "--connector", "refused")
 	f("database.user: ${env:CDCD_NONE}: ", "offsets", "show", "--connector", "b")
 	f("database.password: ${env:CDCD_NONE}: ", "offsets", "reset", "--to", "last", "--connector", "a")
