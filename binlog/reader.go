@@ -45,13 +45,14 @@ type Tables interface {
 
 // readerConfig holds the settings that are fixed for the lifetime of a reader.
 type readerConfig struct {
-	flavor  event.Flavor
-	server  string // server_uuid or server_id to record in positions
-	tables  Tables
-	capture func(schema.ID) bool
-	sources func(string) bool // filters transactions by originating server; nil accepts all
-	queries bool              // attach the original SQL to rows (event.Meta.Query)
-	parts   bool              // list the objects that DDL affects (event.DDL.Parts)
+	flavor    event.Flavor
+	server    string // server_uuid or server_id to record in positions
+	tables    Tables
+	capture   func(schema.ID) bool
+	sources   func(string) bool // filters transactions by originating server; nil accepts all
+	queries   bool              // attach the original SQL to rows (event.Meta.Query)
+	exactJSON bool
+	parts     bool // list the objects that DDL affects (event.DDL.Parts)
 	// skipRows reports whether to skip rows that cannot be decoded. If it is nil, such rows
 	// stop the stream.
 	skipRows func(*event.Rows, error) bool

@@ -97,6 +97,7 @@ func (r *reader) bindTable(b *tableBinding, body []byte) error {
 	if b.plan, err = compileRows(m, b.table); err != nil {
 		return err
 	}
+	b.plan.exactJSON = r.cfg.exactJSON
 	b.plan.mismatch = SchemaError{Table: b.id, Map: m, Before: event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server}}
 	b.mayLackImages = !slices.ContainsFunc(b.table.Columns, func(c schema.Column) bool { return !c.Generated })
 	if times, ok := b.table.RowTimes(); ok && r.cfg.flavor == event.MariaDB {

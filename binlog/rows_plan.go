@@ -19,7 +19,8 @@ type rowsPlan struct {
 	scratch sync.Pool        // reusable decoding buffers (*column.Workspace)
 	// notNull holds the indexes of the NOT NULL columns that the table map marks as nullable; see
 	// [schema.Tracker.Resolve].
-	notNull []int
+	notNull   []int
+	exactJSON bool // see Config.ExactJSON
 
 	// mismatch is the template of the error for a value that the definition does not allow.
 	mismatch SchemaError
@@ -60,7 +61,7 @@ func (p *rowsPlan) initReader(r *rowsReader) error {
 	if all := len(p.columns) + p.hidden; h.columns != all {
 		return fmt.Errorf("%w: column count is %d in the rows event but %d in its table map", event.ErrDamaged, h.columns, all)
 	}
-	r.plan, r.cursor.Data = p, h.images
+	r.plan, r.cursor.Data, r.cursor.Exact = p, h.images, p.exactJSON
 	if h.op == event.Create {
 		r.missing = event.Default
 	}

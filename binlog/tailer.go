@@ -60,6 +60,8 @@ type Config struct {
 	Sources func(source string) bool
 	Queries bool     // attach the original SQL to rows (event.Meta.Query)
 	Tags    []string // sqlcommenter tags to extract into event.Meta.Tags
+	// ExactJSON prints the values of JSON columns as SELECT does, and not as Debezium does.
+	ExactJSON bool
 	// Parts makes the Tailer fill in event.DDL.Parts, which is needed for schema change
 	// records. The Tailer then also emits DDL statements that change no table.
 	Parts bool
@@ -200,7 +202,7 @@ func newTailer(cfg Config) *Tailer {
 func (t *Tailer) readerConfig() readerConfig {
 	c := &t.cfg
 	return readerConfig{
-		flavor: c.Flavor, server: c.Server, instance: c.Instance, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, parts: c.Parts,
+		flavor: c.Flavor, server: c.Server, instance: c.Instance, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, exactJSON: c.ExactJSON, parts: c.Parts,
 		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger,
 		marks: c.Marks, cascades: c.Cascades,
 	}

@@ -198,7 +198,7 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 		default:
 			w.count(f.Operation)
 			if count++; count <= advice.MaxLoggedNames {
-				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate)
+				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate) && w.s.cfg.Topics.Compacts == nil
 				consequence, fix := explainUnlogged(f.UnloggedChange, canTruncate)
 				log.Warn("a statement changed rows without row events", table, operation, position, zap.String("consequence", consequence), zap.String("fix", fix))
 			}

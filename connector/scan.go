@@ -43,7 +43,7 @@ func (r *binlogReader) binlogConfig(b *startPoint) binlog.Config {
 		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: r.archive.Opened(), Fallback: options,
 		Tables: b.tables, Capture: r.cfg.Filter.Table, Sources: r.cfg.Sources.Published(), Queries: r.cfg.Format.Query, Tags: r.cfg.Format.Tags, Logger: r.log, Health: r.status.setSourceHealth,
 		Undone: r.memory.rolledBack, SpillDir: r.deps.SpillDir, Heartbeat: r.cfg.Heartbeat.ServerPeriod(),
-		Parts:    r.cfg.SchemaChanges.Publish,
+		Parts: r.cfg.SchemaChanges.Publish, ExactJSON: r.cfg.Format.ExactValues,
 		LeaveOut: r.skipFunc(), Named: r.inspectStatementTable,
 	}
 }

@@ -91,11 +91,11 @@ func (c *textColumn) compileFloat(def *schema.Column) {
 }
 
 // withFloats adds t's FLOAT columns to a copy of the list of columns that are read at full
-// precision.
+// precision. A REAL is a FLOAT in the SQL mode REAL_AS_FLOAT.
 func withFloats(t *schema.Table, exact []int) []int {
 	exact = slices.Clone(exact)
 	for i := range t.Columns {
-		if t.Columns[i].Type == schema.TypeFloat && !slices.Contains(exact, i) {
+		if c := &t.Columns[i]; (c.Type == schema.TypeFloat || c.Type == schema.TypeReal && c.Scale < 0) && !slices.Contains(exact, i) {
 			exact = append(exact, i)
 		}
 	}

@@ -171,6 +171,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	p.parseDeadLetters(&c)
 	p.parseContracts(&c)
 	c.Large = p.parseLarge(&c)
+	p.parseCompaction(&c)
 	p.parseSinkType(&c)
 	c.Repair = p.parseRepair(&c)
 	p.reportDeferred()

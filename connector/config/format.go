@@ -11,6 +11,7 @@ import (
 func (p *parser) parseFormat(c *Config) format.Config {
 	v := p.v
 	release := format.Release(v.Choice(releaseProperty))
+	exact := p.parseExactValues()
 	f := format.Config{
 		TopicPrefix:        v.Text("topic.prefix"),
 		TopicDelimiter:     v.Text("topic.delimiter"),
@@ -39,7 +40,8 @@ func (p *parser) parseFormat(c *Config) format.Config {
 		Skip:               p.skippedOperations(),
 		SkipUnchanged:      v.Bool("skip.messages.without.change"),
 		KeyColumns:         p.keyColumns(),
-		KeysAsStreamed:     v.Bool("cdcd.snapshot.keys.as.streamed"),
+		KeysAsStreamed:     v.Bool("cdcd.snapshot.keys.as.streamed") || exact,
+		ExactValues:        exact,
 		LegacyKeys:         p.legacy,
 		DecodeText:         binlog.DecodeText,
 		Mappers:            p.parseMappers(),
@@ -59,6 +61,27 @@ func (p *parser) parseFormat(c *Config) format.Config {
 		p.warn("include.query", "source.query contains the original statements, including values of masked, truncated or excluded columns")
 	}
 	return f
+}
+
+// parseExactValues parses cdcd.exact.values, and refuses the settings that contradict it.
+func (p *parser) parseExactValues() bool {
+	const name = "cdcd.exact.values"
+	if !p.v.Bool(name) {
+		return false
+	}
+	refuse := func(other string, conflicts bool) {
+		if conflicts && p.v.Set(other) {
+			p.fail(other, "this value conflicts with %s=true; remove one of the two properties", name)
+		}
+	}
+	refuse("time.precision.mode", true)
+	refuse("enable.time.adjuster", p.v.Bool("enable.time.adjuster"))
+	refuse("decimal.handling.mode", p.v.Choice("decimal.handling.mode") == "double")
+	refuse("bigint.unsigned.handling.mode", p.v.Choice("bigint.unsigned.handling.mode") == "long")
+	if p.countTransforms("TimezoneConverter") > 0 {
+		p.fail(name, "publishes times as plain strings, which TimezoneConverter would ignore; remove one of the two")
+	}
+	return true
 }
 
 // releaseProperty names the property that selects which Debezium release's record format cdcd

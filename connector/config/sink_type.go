@@ -81,6 +81,7 @@ var kafkaSettings = []struct {
 	{"cdcd.transaction.", "", "remove it: cdcd uses no transactions on Pulsar"},
 	{"cdcd.snapshot.keyless", "exactly-once", "remove it: an unfinished table is published again after a restart"},
 	{"cdcd.large.values", LargeChunk, "use store, or replace it with " + pulsarPrefix + "producer.chunkingEnabled=true"},
+	{"cdcd.topic.compaction", "true", "remove it, and run pulsar-admin namespaces set-compaction-threshold"},
 	{"topic.creation.", "", "remove it, and create the topics or run pulsar-admin namespaces set-auto-topic-creation"},
 	{"producer.override.bootstrap.servers", "", "use " + pulsarPrefix + "client.serviceUrl"},
 	{"producer.override.compression.type", "", "use " + pulsarPrefix + "producer.compressionType"},

@@ -312,7 +312,8 @@ func (p *parser) parseMultipliers() map[schema.ID]int {
 }
 
 // WholeFloats reports whether snapshots read every FLOAT column at full precision, and not only
-// those in the table's key. It is true in two cases:
+// those in the table's key. It is true in three cases:
+//   - cdcd.exact.values is set.
 //   - snapshot.fetch.size is positive on MySQL. Debezium's driver then uses a cursor and the
 //     binary protocol, which does not round.
 //   - cdcd.snapshot.keys.as.streamed is set, and the record key may contain columns outside the
@@ -321,5 +322,5 @@ func (p *parser) parseMultipliers() map[schema.ID]int {
 // Source: BinlogConnectorConfig.useCursorFetch.
 func (c Config) WholeFloats() bool {
 	customKeys := c.Format.KeyColumns != nil || c.Format.Transforms.KeysFromValues()
-	return c.Snapshot.FetchSize > 0 && c.Flavor == event.MySQL || c.Format.KeysAsStreamed && customKeys
+	return c.Format.ExactValues || c.Snapshot.FetchSize > 0 && c.Flavor == event.MySQL || c.Format.KeysAsStreamed && customKeys
 }

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 	"strings"
 
+	"cdcd/event"
 	"cdcd/internal/base/java"
 	"cdcd/sink/kafka"
 )
@@ -38,6 +40,29 @@ func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
 		}
 	}
 	return t
+}
+
+// parseCompaction parses cdcd.topic.compaction. It refuses the features whose records compaction would
+// reject or lose, and exempts the topics in which a key does not identify a row.
+func (p *parser) parseCompaction(c *Config) {
+	const name = "cdcd.topic.compaction"
+	switch {
+	case !p.v.Bool(name):
+		return
+	case !slices.Contains(c.Format.Skip, event.Truncate) && !p.v.Wrong("skipped.operations"):
+		p.fail(name, "a compacted topic rejects truncate events, which have no key; add t to skipped.operations")
+	case c.Large.Mode == LargeChunk:
+		p.fail(name, "compaction would keep only the last part of a large value; set cdcd.large.values=store")
+	case p.countTransforms("EventRouter") > 0:
+		p.fail(name, "compaction would keep only the last outbox event of each aggregate; select the compacted topics with topic.creation.groups instead")
+	case !c.Format.Tombstones:
+		p.warn(name, "compaction will never remove deleted rows, because tombstones.on.delete is off")
+	}
+	if c.Format.KeyColumns != nil || p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ContentBasedRouter") > 0 {
+		p.warn(name, "keys or topics are customized; if two rows have the same key in one topic, compaction keeps only one")
+	}
+	exempt := append(c.metadataTopics(), c.Format.DeadLetterTopic)
+	c.Topics.Compacts = func(topic string) bool { return !slices.Contains(exempt, topic) }
 }
 
 // parseTopicGroup parses the settings with which a group creates topics. If groups contains both a

@@ -49,3 +49,33 @@ func TestTopicGroups_NestedNames(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestCompaction_ExemptsOtherTopics(t *testing.T) {
+	c, _, err := Parse("shop", shop("cdcd.topic.compaction", "true", "topic.prefix", "p", "provide.transaction.metadata", "true", "cdcd.dead.letter.topic", "letters"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for topic, want := range map[string]bool{"p.shop.orders": true, "p": false, "p.transaction": false, "letters": false} {
+		if got := c.Topics.Compacts(topic); got != want {
+			t.Errorf("Compacts(%q) = %t, want %t", topic, got, want)
+		}
+	}
+}
+
+func TestCompactionAndExactValues_Conflicts(t *testing.T) {
+	for pairs, want := range map[string]string{
+		"skipped.operations none": "rejects truncate events",
+		"cdcd.large.values chunk": "last part",
+		"transforms t transforms.t.type io.debezium.transforms.outbox.EventRouter":                                    "last outbox event",
+		"transforms t transforms.t.type io.debezium.transforms.TimezoneConverter transforms.t.converted.timezone UTC": "would ignore",
+		"time.precision.mode connect":        "conflicts with cdcd.exact.values",
+		"decimal.handling.mode double":       "conflicts with cdcd.exact.values",
+		"bigint.unsigned.handling.mode long": "conflicts with cdcd.exact.values",
+		"enable.time.adjuster true":          "conflicts with cdcd.exact.values",
+	} {
+		_, _, err := Parse("shop", shop(strings.Fields("cdcd.topic.compaction true cdcd.exact.values true "+pairs)...))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", pairs, err, want)
+		}
+	}
+}

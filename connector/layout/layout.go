@@ -30,11 +30,12 @@ type Converter struct {
 
 	printer shape.Printer
 	ids     SchemaIDs
+	exact   bool // see format.Config.ExactValues
 }
 
 // New returns a Describer for a connector's record format.
 func New(ctx context.Context, cfg format.Config) (*Describer, error) {
-	d := &Describer{transforms: cfg.Transforms}
+	d := &Describer{transforms: cfg.Transforms, Key: Converter{exact: cfg.ExactValues}}
 	err := errors.Join(d.Key.open(ctx, cfg.KeyPrinter), d.Value.open(ctx, cfg.ValuePrinter))
 	if err != nil {
 		return nil, err
@@ -83,7 +84,7 @@ func (c *Converter) Sample(topic string, of *shape.Schema) (sample []byte, s reg
 	if n := len(c.ids.requested); n > 0 {
 		s = c.ids.requested[n-1]
 	}
-	return write(nil, new(sampleValue(of))), s, nil
+	return write(nil, new(c.sampleValue(of))), s, nil
 }
 
 // Records describes all records of a table's change topic.

@@ -45,9 +45,10 @@ func SampleRow(t *schema.Table, r transform.Record) *shape.Row {
 // sampleValue returns a dummy value of schema s, for checking whether two schemas serialize
 // identically. Numbers are derived from the logical type, so that a change from milliseconds to
 // microseconds, for example, changes the result.
-func sampleValue(s *shape.Schema) shape.Value {
+func (c *Converter) sampleValue(s *shape.Schema) shape.Value {
 	n := int64(1)
-	if s.Name != "" {
+	isPlainInteger := c.exact && (s.Name == shape.DecimalName && s.Scale() == 0 || s.Name == "io.debezium.time.Year")
+	if s.Name != "" && !isPlainInteger {
 		meaning := fnv.New32a()
 		_, _ = fmt.Fprint(meaning, s.Name, s.Scale())
 		n = int64(meaning.Sum32() % 100)
@@ -56,13 +57,13 @@ func sampleValue(s *shape.Schema) shape.Value {
 	case shape.Struct:
 		v := shape.Value{Kind: shape.Struct}
 		for _, f := range s.Fields {
-			v.Items = append(v.Items, sampleValue(f.Schema))
+			v.Items = append(v.Items, c.sampleValue(f.Schema))
 		}
 		return v
 	case shape.Array:
-		return shape.List(sampleValue(s.Items))
+		return shape.List(c.sampleValue(s.Items))
 	case shape.Map:
-		return shape.Value{Kind: shape.Map, Items: []shape.Value{sampleValue(s.Keys), sampleValue(s.Items)}}
+		return shape.Value{Kind: shape.Map, Items: []shape.Value{c.sampleValue(s.Keys), c.sampleValue(s.Items)}}
 	case shape.Float32, shape.Float64:
 		return shape.Real(s.Kind, float64(n))
 	case shape.Boolean:

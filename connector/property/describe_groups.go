@@ -44,7 +44,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 		{"Topic Creation", "MEDIUM", `
 			topic.creation.enable topic.creation.default.replication.factor topic.creation.default.partitions`},
 		{"Topic Creation", "LOW", `
-			topic.creation.groups`},
+			topic.creation.groups cdcd.topic.compaction`},
 		{"Exactly Once Support", "MEDIUM", `
 			exactly.once.support transaction.boundary`},
 		{"Exactly Once Support", "LOW", `
@@ -84,7 +84,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			time.precision.mode gtid.source.filter.dml.events gtid.source.excludes debezium.version
 			cdcd.tinyint.int16.columns cdcd.key.compatibility`},
 		{"CONNECTOR", "LOW", `
-			binary.handling.mode schema.name.adjustment.mode field.name.adjustment.mode enable.time.adjuster
+			binary.handling.mode schema.name.adjustment.mode field.name.adjustment.mode enable.time.adjuster cdcd.exact.values
 			sourceinfo.struct.maker topic.delimiter topic.transaction topic.regex topic.replacement
 			topic.key.enforce.uniqueness topic.key.field.name topic.key.field.regex topic.key.field.replacement`},
 		{"CONNECTOR_ADVANCED", "HIGH", `

@@ -34,6 +34,7 @@ func valueRows() []Definition {
 			withChoices("adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds", "structured"),
 		supported("binary.handling.mode", Choice, "bytes").withChoices("bytes", "base64", "base64-url-safe", "hex"),
 		supported("enable.time.adjuster", Bool, "true"),
+		supported("cdcd.exact.values", Bool, "false").since(4).note("cdcd only: `true` publishes [the values that `SELECT` returns](../guides/init.md#values), in snapshots and in the stream. Set it before the first start, because it changes keys"),
 		supported("unavailable.value.placeholder", Text, "__debezium_unavailable_value"),
 		ignored("event.converting.failure.handling.mode", Choice, "warn", "a conversion failure always stops the connector").withChoices("fail", "warn", "skip"),
 		supported("converters", List, "").note("supports only `TinyIntOneToBooleanConverter`, `JdbcSinkDataTypesConverter` and `ZeroDateFallbackConverter` in `io.debezium.connector.binlog.converters`, with all options. The first two are also accepted in `…connector.mysql.converters`"),

@@ -107,6 +107,7 @@ func converterRows() []Definition {
 func topicCreationRows() []Definition {
 	return []Definition{
 		supported("topic.creation.enable", Bool, "true").note("if `false`, topics must already exist"),
+		supported("cdcd.topic.compaction", Bool, "false").since(4).note("cdcd only: `true` creates [compacted topics](../guides/init.md#topics) for tables with a key, unless their group sets `cleanup.policy`"),
 		supported("topic.creation.default.replication.factor", Int, "").checked(between(-1, 32767)).note("-1 or unset for the broker's default"),
 		supported("topic.creation.default.partitions", Int, "").checked(between(-1, 100_000)).note("-1 or unset for the broker's default"),
 		ignored("topic.creation.default.include", Patterns, ".*", "Kafka Connect also ignores it"),

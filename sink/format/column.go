@@ -146,6 +146,11 @@ func (enc *Encoder) columnForType(id schema.ID, c *schema.Column) (column, error
 			return conversion.column(enc, c)
 		}
 	}
+	if enc.cfg.ExactValues {
+		if col, ok := enc.exactColumn(id, c); ok {
+			return col, nil
+		}
+	}
 	switch c.Type {
 	case schema.TypeBool:
 		return booleanColumn(), nil

@@ -74,6 +74,9 @@ type Config struct {
 	// KeysAsStreamed encodes the key columns of snapshot rows in the same way as those of
 	// binlog rows (cdcd.snapshot.keys.as.streamed).
 	KeysAsStreamed bool
+	// ExactValues publishes the values that SELECT returns instead of Debezium's (cdcd.exact.values).
+	// The rows must have unrounded FLOAT values, and JSON in the format of SELECT.
+	ExactValues bool
 	// LegacyKeys encodes record keys exactly as cdcd 0.2 did (cdcd.key.compatibility).
 	LegacyKeys bool
 	// DecodeText converts text from the given character set to UTF-8. It is used for column

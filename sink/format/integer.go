@@ -26,7 +26,7 @@ func (enc *Encoder) integerColumn(id schema.ID, c *schema.Column) column {
 		zero:     shape.Integer(kind, 0),
 	}
 	if c.Type == schema.TypeBigInt && (c.Unsigned || c.Zerofill) {
-		if enc.cfg.BigintUnsignedMode == BigintUnsignedPrecise {
+		if enc.cfg.BigintUnsignedMode == BigintUnsignedPrecise || enc.cfg.ExactValues {
 			return preciseUnsigned()
 		}
 		col.literal, col.exactLiteral = clampedLiteral, integerLiteral

@@ -87,6 +87,7 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		// key (t.Key).
 		rounded := (c.Type == schema.TypeFloat || c.Type == schema.TypeDouble || c.Type == schema.TypeReal) && !slices.Contains(t.Key, i)
 		switch {
+		case enc.cfg.ExactValues:
 		case c.Type == schema.TypeJSON && enc.cfg.Connector != "mariadb", rounded && c.Type != schema.TypeFloat && c.Scale >= 0:
 			h.Text = append(h.Text, i)
 		case enc.cfg.KeysAsStreamed:

@@ -10,11 +10,12 @@ import (
 
 // withTextDefault returns column i of t, with a hex default decoded to text. MySQL shows the
 // default of a text column in hex if utf8mb3 cannot represent it, as with an emoji. The labels
-// of a key column lose their trailing spaces, which only DDL from the binlog contains. The table
+// of a key column, or of any column with [Config.ExactValues], lose their trailing spaces, which only
+// DDL from the binlog contains. The table
 // is not modified, because a connector with [Config.LegacyKeys] may still publish it as written.
 func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	d, decoded := enc.decodeDefault(&t.Columns[i])
-	trim := hasPaddedLabel(&t.Columns[i]) && enc.mayBeKey(t, i)
+	trim := hasPaddedLabel(&t.Columns[i]) && (enc.cfg.ExactValues || enc.mayBeKey(t, i))
 	if !decoded && !trim || enc.keepsLegacyBytes(t, i) {
 		return &t.Columns[i]
 	}

@@ -61,11 +61,11 @@ func appendISOTime(dst []byte, v *event.Value) ([]byte, bool) {
 }
 
 func appendISODuration(dst []byte, v *event.Value) ([]byte, bool) {
-	us := v.Int64()
-	if isTimeOfDay(us) {
+	if isTimeOfDay(v.Int64()) {
 		return appendISOTime(dst, v)
 	}
-	return append(shape.AppendDuration(dst, us, event.Civil{Us: int(max(us, -us) % 1e6)}.FractionDigits()), 'Z'), true
+	dst, _ = appendExactTime(dst, v)
+	return append(dst, 'Z'), true
 }
 
 // timeLiteral parses a TIME literal as the server does: [-][d ]hh[:mm[:ss]][.ffffff], digits that

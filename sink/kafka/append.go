@@ -55,7 +55,7 @@ func (k *Kafka) aheadOfBrokers() bool {
 
 func (k *Kafka) addRecord(ctx context.Context, b *format.Batch, i int) error {
 	r := &b.Records[i]
-	t, err := k.topicFor(ctx, r.Topic)
+	t, err := k.topicFor(ctx, r)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -68,6 +69,10 @@ type TopicDefaults struct {
 	// Streams lists the topics of stream contracts. The sink refuses to write to them, or to
 	// create them, with compaction.
 	Streams []string
+	// Compacts, if set, chooses the cleanup.policy of a topic whose group has none. It is compact
+	// if the function returns true, the topic's first record has a key, and the topic is not one of
+	// Streams. Otherwise it is delete.
+	Compacts func(topic string) bool
 }
 
 // TopicGroup holds the complete settings for creating some of the topics. Its fields have the
@@ -93,7 +98,7 @@ func (d TopicDefaults) findGroup(topic string) (TopicGroup, error) {
 }
 
 // creationGroup returns the group with which to create a data topic.
-func (d TopicDefaults) creationGroup(topic string) (TopicGroup, error) {
+func (d TopicDefaults) creationGroup(topic string, keyless bool) (TopicGroup, error) {
 	g, err := d.findGroup(topic)
 	if err != nil {
 		return g, err
@@ -101,7 +106,22 @@ func (d TopicDefaults) creationGroup(topic string) (TopicGroup, error) {
 	if d.compactsStream(topic, g.Configs["cleanup.policy"]) {
 		return g, fmt.Errorf("%w; put the topic in another group, or change topic.creation.%s.cleanup.policy", errCompactedStream, g.Name)
 	}
-	return g, nil
+	return d.withPolicy(g, topic, keyless), nil
+}
+
+// withPolicy applies d.Compacts to the settings of a topic.
+func (d TopicDefaults) withPolicy(g TopicGroup, topic string, keyless bool) TopicGroup {
+	if d.Compacts == nil || g.Configs["cleanup.policy"] != "" {
+		return g
+	}
+	configs := map[string]string{"cleanup.policy": "delete"}
+	if !keyless && d.Compacts(topic) && !slices.Contains(d.Streams, topic) {
+		// The rows must survive if a table loses its key, and the operator disables compaction.
+		configs = map[string]string{"cleanup.policy": "compact", "retention.ms": "-1"}
+	}
+	maps.Copy(configs, g.Configs)
+	g.Configs = configs
+	return g
 }
 
 func (d TopicDefaults) compactsStream(topic, policy string) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,6 +41,33 @@ func (t *Transactional) Examine(ctx context.Context, n target.Needs) target.Repo
 func (k *Kafka) Examine(ctx context.Context, n target.Needs) target.Report {
 	n.Plain = true
 	return (&checker{client: k.client, cfg: TxnConfig{Config: k.cfg}, needs: n}).buildReport(ctx)
+}
+
+// Survey describes a cluster for the choice of a new connector's settings.
+type Survey struct {
+	Brokers     int      // the running brokers
+	Replication int      // default.replication.factor; 0 if unknown
+	Used        []string // the given topics that have records
+}
+
+// SurveyCluster inspects a cluster without modifying it.
+func SurveyCluster(ctx context.Context, cfg Config, topics []string) (s Survey, err error) {
+	c := &checker{}
+	if c.cfg.Config, err = cfg.withDefaults(); err != nil {
+		return s, err
+	}
+	if c.client, err = newClient(c.cfg.Config); err != nil {
+		return s, err
+	}
+	defer c.client.close()
+	if err := c.describeBrokers(ctx); err != nil {
+		return s, err
+	}
+	s.Brokers, s.Replication = c.brokers, c.brokerSetting("default.replication.factor")
+	if len(topics) > 0 {
+		s.Used, err = c.client.filterUsed(ctx, slices.Compact(slices.Sorted(slices.Values(topics))), time.Time{}, false)
+	}
+	return s, err
 }
 
 // checker validates a Kafka cluster. It skips checks for which the brokers provide no

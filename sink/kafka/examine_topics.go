@@ -276,25 +276,29 @@ func (c *checker) checkMissingTopics(ctx context.Context, acls missingACLs, name
 
 // checkGroupCreation checks the missing topics of one topic creation group.
 func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g TopicGroup, names []string) error {
+	keyless := map[string]bool{}
+	for _, d := range c.needs.Topics {
+		keyless[d.Name] = d.Keyless != ""
+	}
 	var commands []string
-	for _, name := range names[:min(len(names), maxTopicsPerFix)] {
-		commands = append(commands, c.fix.createTopic(name, g))
+	var wanted []kmsg.CreateTopicsRequestTopic
+	for i, name := range names {
+		settings := c.cfg.Topics.withPolicy(g, name, keyless[name])
+		if wanted = append(wanted, settings.newTopic(name)); i < maxTopicsPerFix {
+			commands = append(commands, c.fix.createTopic(name, settings))
+		}
 	}
 	fix := strings.Join(commands, "; ")
 	if !c.cfg.Topics.AutoCreate {
 		c.addFatal(fix, "topic does not exist and topic.creation is off: %s", listTopics(names))
 		return nil
 	}
-	var wanted []kmsg.CreateTopicsRequestTopic
-	for _, name := range names {
-		wanted = append(wanted, g.newTopic(name))
-	}
 	findings := len(c.Found)
 	c.checkGroupCompaction(g, names)
 	if err := c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...); err != nil || len(c.Found) > findings {
 		return err // do not advise creating the topics with invalid settings
 	}
-	customized := len(g.Configs) > 0 || g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions)
+	customized := c.cfg.Topics.Compacts != nil || len(g.Configs) > 0 || g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions)
 	// Warn only before the connector starts, because a running connector soon creates the
 	// topics itself.
 	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" {
@@ -307,7 +311,7 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 func (c *checker) checkGroupCompaction(g TopicGroup, names []string) {
 	policy := g.Configs["cleanup.policy"]
 	for _, name := range names {
-		if c.cfg.Topics.compactsStream(name, cmp.Or(policy, c.brokerConfig["log.cleanup.policy"])) {
+		if c.cfg.Topics.compactsStream(name, cmp.Or(c.cfg.Topics.withPolicy(g, name, false).Configs["cleanup.policy"], c.brokerConfig["log.cleanup.policy"])) {
 			c.addFatal("", "topic %s would be created with compaction, but %v; put the topic in a topic.creation group with that policy", name, errCompactedStream)
 		}
 	}
@@ -371,6 +375,10 @@ func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg
 		c.addFatal("cdcd.large.values=store", "cdcd.large.values=chunk requires cleanup.policy=delete, but that of topic %s is %s", d.Name, cmp.Or(policy, "unknown"))
 	}
 	if !strings.Contains(values["cleanup.policy"], "compact") {
+		wanted := c.cfg.Topics.withPolicy(g, d.Name, d.Keyless != "").Configs["cleanup.policy"]
+		if c.cfg.Topics.Compacts != nil && wanted == "compact" && values["cleanup.policy"] != "" {
+			c.addWarning(c.fix.alterTopic(d.Name, "cleanup.policy=compact"), "topic %s is not compacted, because cdcd.topic.compaction applies only to new topics", d.Name)
+		}
 		return
 	}
 	if d.Keyless != "" {

@@ -34,6 +34,8 @@ type Kafka struct {
 	wakeControl chan struct{} // wakes controlLoop
 	wakeCommit  chan struct{} // wakes notifyLoop or Transactional.run
 
+	keyless sync.Map // the names of the topics whose first record has no key
+
 	mu          sync.Mutex // guards the following, and every topic, partition and sender
 	topics      map[string]*topic
 	topicsByRef map[*format.Topic]*topic

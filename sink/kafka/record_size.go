@@ -101,7 +101,7 @@ func (k *Kafka) wireSize(t *topic, b *format.Batch, i, stopAt int) int {
 func (k *Kafka) CheckSize(ctx context.Context, b *format.Batch, i int) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	t, err := k.topicFor(ctx, b.Records[i].Topic)
+	t, err := k.topicFor(ctx, &b.Records[i])
 	if err != nil {
 		return markRetryable(err)
 	}
@@ -123,7 +123,7 @@ func (k *Kafka) Measure(ctx context.Context, b *format.Batch, i int) (target.Mea
 	if k.topics[r.Topic.Name] == nil {
 		k.discoverTopics(ctx, b.Records[i:])
 	}
-	t, err := k.topicFor(ctx, r.Topic)
+	t, err := k.topicFor(ctx, r)
 	if err == nil && time.Since(t.described) > settingsMaxAge {
 		err = k.refreshSettings(ctx, t)
 	}

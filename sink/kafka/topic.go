@@ -38,9 +38,10 @@ type topic struct {
 	watched           *watchedTopic // nil if the topic is not watched
 }
 
-// topicFor returns the cached metadata of the topic that ref names. It releases k.mu while it
+// topicFor returns the cached metadata of a record's topic. It releases k.mu while it
 // looks up a new topic.
-func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error) {
+func (k *Kafka) topicFor(ctx context.Context, r *format.Record) (*topic, error) {
+	ref := r.Topic
 	if ref == k.lastRef {
 		return k.last, nil
 	}
@@ -50,6 +51,7 @@ func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error)
 	}
 	if t == nil {
 		var err error
+		k.noteFirstRecord(r)
 		k.withoutLock(func() { t, err = k.lookupTopic(ctx, ref.Name) })
 		if err != nil {
 			return nil, err
@@ -178,12 +180,24 @@ func leaderOf(m *kmsg.MetadataResponseTopic, index int32) int32 {
 	return anyBroker
 }
 
+// noteFirstRecord must precede the lookup of a record's topic, which may create it.
+func (k *Kafka) noteFirstRecord(r *format.Record) {
+	if r.KeyLen < 0 {
+		k.keyless.Store(r.Topic.Name, true)
+	}
+}
+
+func (k *Kafka) creationGroup(name string) (TopicGroup, error) {
+	_, keyless := k.keyless.Load(name)
+	return k.cfg.Topics.creationGroup(name, keyless)
+}
+
 // createDataTopic creates a topic with the settings in Config.Topics.
 func (k *Kafka) createDataTopic(ctx context.Context, controller int32, name string) error {
 	if !k.cfg.Topics.AutoCreate {
 		return ErrNoTopic
 	}
-	group, err := k.cfg.Topics.creationGroup(name)
+	group, err := k.creationGroup(name)
 	if err != nil {
 		return err
 	}

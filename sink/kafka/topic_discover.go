@@ -31,6 +31,7 @@ func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 		if ref := records[i].Topic; ref != last {
 			if last = ref; k.topicsByRef[ref] == nil && k.topics[ref.Name] == nil {
 				names = append(names, ref.Name)
+				k.noteFirstRecord(&records[i])
 			}
 		}
 	}
@@ -98,7 +99,7 @@ func (k *Kafka) bulkCreate(ctx context.Context, controller int32, names []string
 	}
 	topics := make([]kmsg.CreateTopicsRequestTopic, len(names))
 	for i, name := range names {
-		group, err := k.cfg.Topics.creationGroup(name)
+		group, err := k.creationGroup(name)
 		if err != nil {
 			return nil
 		}

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"time"
@@ -40,12 +41,25 @@ func guessDates(v *shape.Value) (dates []event.Civil) {
 				dates = append(dates, event.CivilAt(t.UnixMicro()))
 			}
 		}
+		if c, ok := parseExactDate(string(v.Bytes)); ok && len(dates) == 0 {
+			dates = append(dates, c)
+		}
 	default:
 		for _, us := range guessMicros(v.Int64()) {
 			dates = append(dates, event.CivilAt(us))
 		}
 	}
 	return dates
+}
+
+// parseExactDate parses a DATE or DATETIME of cdcd.exact.values, which need not be a calendar date.
+func parseExactDate(text string) (c event.Civil, ok bool) {
+	date, clock, _ := strings.Cut(text, "T")
+	if t, err := time.Parse(time.TimeOnly, clock); err == nil {
+		c = event.CivilAt(t.UnixMicro())
+	}
+	_, err := fmt.Sscanf(date, "%d-%d-%d", &c.Year, &c.Month, &c.Day)
+	return c, err == nil && uint(c.Month) <= 12 && uint(c.Day) <= 31
 }
 
 func (g *guesses) addDates(c *schema.Column, v *shape.Value) {

@@ -180,7 +180,11 @@ func (d *generator) drawChain() (chain []setting) {
 
 // corruptSetting sets one property of a setting to a value that is probably invalid.
 func (d *generator) corruptSetting(s setting) {
-	s.properties[pick(d, slices.Sorted(maps.Keys(s.properties)))] = pick(d, []string{"", "x", "-1", ",", ":", ".", "(", "$9", "a:b:c:d"})
+	name, value := pick(d, slices.Sorted(maps.Keys(s.properties))), pick(d, []string{"", "x", "-1", ",", ":", ".", "(", "$9", "a:b:c:d"})
+	if s.properties[name] == deadLetterTopic {
+		value += "/" // keep it invalid, because the checks recognize dead letters by their topic
+	}
+	s.properties[name] = value
 }
 
 // drawSetting generates random connector properties from a template in options.go. If the

@@ -40,6 +40,8 @@ func optionTemplates() []option {
 		{25, "decimal.handling.mode=<double|string>"},
 		{15, "bigint.unsigned.handling.mode=precise"},
 		{25, "time.precision.mode=connect"},
+		{12, "cdcd.exact.values=true; time.precision.mode="},
+		{4, "cdcd.topic.compaction=true"},
 		{20, "binary.handling.mode=<base64|base64-url-safe|hex>"},
 		{5, "enable.time.adjuster=false"},
 		{5, "unavailable.value.placeholder=<?|hex:00ff>"},

@@ -189,6 +189,7 @@ func handlingModes() map[string]map[string]string {
 			"time.precision.mode": "nanoseconds", "key.converter.decimal.format": "NUMERIC", "value.converter.decimal.format": "NUMERIC",
 			"transforms": "unwrap", "transforms.unwrap.type": "io.debezium.transforms.ExtractNewRecordState",
 		},
+		"exact":      {"cdcd.exact.values": "true", "key.converter.schemas.enable": "true", "value.converter.schemas.enable": "true"},
 		"structured": {"time.precision.mode": "structured", "debezium.version": "3.7"},
 		"converters": {
 			"converters": "flag,zero", "flag.type": converters + "TinyIntOneToBooleanConverter", "flag.length.checker": "false", "flag.selector": `.*\.loaded\.c2[3-7]`,
