@@ -73,13 +73,13 @@ func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cdcd",
 		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka or Pulsar",
-		Example: `  cdcd check shop.json
-  cdcd run --config cdcd.yaml
+		Example: `  cdcd init --mysql mysql://cdcd@db.example/shop --kafka kafka.example:9092
+  cdcd run
   cdcd status`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), snapshotCommand(), offsetsCommand(), schemaCommand(), contractCommand(), verifyCommand(), marksCommand(), deadLettersCommand(), storeCommand(), archiveCommand(), migrateCommand(), versionCommand(), manCommand())
+	root.AddCommand(initCommand(), runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), snapshotCommand(), offsetsCommand(), schemaCommand(), contractCommand(), verifyCommand(), marksCommand(), deadLettersCommand(), storeCommand(), archiveCommand(), migrateCommand(), versionCommand(), manCommand())
 	// Cobra's own flag would need a template, which makes the linker keep every exported method.
 	version := root.Flags().BoolP("version", "v", false, "print the version")
 	root.RunE = func(cmd *cobra.Command, _ []string) error {

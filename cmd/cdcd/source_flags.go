@@ -86,9 +86,6 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 	id := cmp.Or(s.serverID, 1<<30+rand.Uint32N(1<<30)) //nolint:gosec // the id only has to be unlikely to collide
 	props := map[string]string{
 		"connector.class":                connectorClasses[u.Scheme],
-		"database.hostname":              u.Hostname(),
-		"database.port":                  cmp.Or(u.Port(), "3306"),
-		"database.user":                  cmp.Or(u.User.Username(), "root"),
 		"database.password":              password,
 		"database.server.id":             strconv.FormatUint(uint64(id), 10),
 		"topic.prefix":                   prefix,
@@ -113,10 +110,21 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 	if len(names) > 0 {
 		props["transforms"] = strings.Join(names, ",")
 	}
+	maps.Copy(props, loginProperties(u))
+	return props, nil
+}
+
+// loginProperties translates a result of parseURL into properties, except for its password.
+func loginProperties(u *url.URL) map[string]string {
+	props := map[string]string{
+		"database.hostname": u.Hostname(),
+		"database.port":     cmp.Or(u.Port(), "3306"),
+		"database.user":     cmp.Or(u.User.Username(), "root"),
+	}
 	for key, values := range u.Query() {
 		props[urlParameters[key]] = values[0]
 	}
-	return props, nil
+	return props
 }
 
 // propertiesWith is like properties, but also applies --snapshot and --format.

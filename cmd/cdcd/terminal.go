@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"sync"
+
+	"golang.org/x/term"
 )
 
 // screen is terminal output with a known size.
@@ -21,7 +23,7 @@ func screenOf(w io.Writer) screen {
 	case screen:
 		return w
 	case *os.File:
-		if _, _, ok := terminalSize(w); ok {
+		if term.IsTerminal(int(w.Fd())) {
 			return terminal{w}
 		}
 	}
@@ -34,7 +36,7 @@ type terminal struct{ *os.File }
 // Size implements [screen]. It returns 80 by 24 if the terminal reports no size, as on a serial
 // line.
 func (t terminal) Size() (columns, lines int) {
-	columns, lines, _ = terminalSize(t.File)
+	columns, lines, _ = term.GetSize(int(t.Fd()))
 	if columns <= 0 || lines <= 0 {
 		return 80, 24
 	}

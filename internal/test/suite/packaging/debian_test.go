@@ -3,6 +3,7 @@ package packaging
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,17 +11,34 @@ import (
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/machine"
+	"cdcd/internal/test/env/wait"
 	"cdcd/internal/test/lint/docs"
 )
 
-func TestReadme_AtMostTenCommands(t *testing.T) {
-	commands, err := docs.Commands(block(t, "README.md", "your-first-event", "sh"))
+func TestReadme_FirstEvent(t *testing.T) {
+	script := block(t, "README.md", "your-first-event", "sh")
+	if commands, err := docs.Commands(script); len(commands) != 2 {
+		t.Fatalf("the first event takes %d commands, want 2: %v", len(commands), err)
+	}
+	daemontest.SkipUnlessEverything(t)
+	program, err := daemontest.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(commands) + strings.Count(block(t, "README.md", "your-first-event", "sql"), ";"); n > 10 {
-		t.Errorf("the first event takes %d commands and SQL statements, want at most 10", n)
+	kafka := kafkatest.Start(t, kafkatest.Config{})
+	script = strings.NewReplacer("kafka.example:9092", kafka.Bootstrap(), "cdcd init", program+" init", "cdcd run", "exec "+program+" run").Replace(startDatabase(t).Replace(script))
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	cmd.Dir, cmd.Stderr = t.TempDir(), t.Output()
+	process, err := machine.Start(cmd)
+	if err != nil {
+		t.Fatal(err)
 	}
+	defer process.Kill()
+	wait.Until(t, "the first event", func() bool {
+		records, _ := kafka.Read(t.Context(), "cdc.shop.orders") // the topic may not exist yet
+		return len(records) > 0 && strings.Contains(string(records[0].Value), firstRow)
+	})
 }
 
 // whileRunning checks the service's user, and who can read its files.
@@ -46,7 +64,7 @@ test -L /etc/systemd/system/multi-user.target.wants/cdcd.service
 test ! -L /etc/systemd/system/multi-user.target.wants/cdcd.service
 test ! -e /usr/bin/cdcd
 test -s /var/lib/cdcd/raft.db
-test -s /etc/cdcd/connectors.d/shop.json
+test -s /etc/cdcd/connectors.d/shop.yaml
 `
 
 func TestPackages_FirstEventOnBareDebian(t *testing.T) {
@@ -55,7 +73,7 @@ func TestPackages_FirstEventOnBareDebian(t *testing.T) {
 	}
 	debian, dist := bareDebian(t), t.TempDir()
 	run(t, checkout, "make", "package", "BIN="+t.TempDir(), "DIST="+dist)
-	installDeb, firstEvent, _ := strings.Cut(block(t, "README.md", "your-first-event", "sh"), "\n")
+	firstEvent := block(t, "docs/guides/install.md", "start-the-service", "sh") + "until kcat -C -b kafka.example:9092 -t cdc.shop.orders -c 1; do sleep 1; done"
 	const apt = "apt-get update; apt-get install -y --no-install-recommends kcat "
 	// Debian's rpm database is empty, so it cannot know that useradd is installed.
 	const rpm = "rpm() { command rpm --nodeps \"$@\"; }\n"
@@ -63,7 +81,7 @@ func TestPackages_FirstEventOnBareDebian(t *testing.T) {
 	const linkUnit = "ln -s /usr/local/lib/systemd/system/cdcd.service /etc/systemd/system\n"
 
 	for _, p := range []struct{ format, prefix, install, upgrade, remove string }{
-		{"deb", "/usr", installDeb, "dpkg -i cdcd_*.deb", "dpkg --purge cdcd"},
+		{"deb", "/usr", apt + "\n" + block(t, "docs/guides/install.md", "deb", "sh"), "dpkg -i cdcd_*.deb", "dpkg --purge cdcd"},
 		{"rpm", "/usr", apt + "rpm\n" + rpm + block(t, "docs/guides/install.md", "rpm", "sh"), rpm + "rpm -U --force cdcd-*.rpm", "rpm -e cdcd"},
 		{"tar.gz", "/usr/local", apt + "systemd-standalone-sysusers\n" + block(t, "docs/guides/install.md", "tarball", "sh") + linkUnit, "", ""},
 	} {
@@ -81,7 +99,7 @@ func TestPackages_FirstEventOnBareDebian(t *testing.T) {
 			kafka := kafkatest.Start(t, kafkatest.Config{Own: true})
 			script := strings.ReplaceAll(startDatabase(t).Replace(firstEvent), "kafka.example:9092", kafka.Bootstrap())
 			if strings.Contains(script, ".example") {
-				t.Fatalf("the README has a sample address that this test does not replace:\n%s", script)
+				t.Fatalf("the guide has a sample address that this test does not replace:\n%s", script)
 			}
 			out := chroot(t, root, script+whileRunning)
 			t.Log(out)

@@ -1,0 +1,193 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/format"
+	"cdcd/source"
+)
+
+// database is the result of inspecting a server.
+type database struct {
+	source.ServerInfo
+
+	tlsMode  int // an index into tlsModes
+	freeID   uint32
+	patterns []string // for table.include.list
+	tables   []table
+}
+
+type table struct {
+	*schema.Table
+
+	rows, bytes int64
+}
+
+// tlsModes lists the equivalent values of database.ssl.mode for MySQL and MariaDB.
+var tlsModes = [][2]string{
+	tlsPreferred: {"preferred", "disable"},
+	tlsRequired:  {"required", "trust"},
+	{"disabled", "disable"}, {"verify_ca", "verify-ca"}, {"verify_identity", "verify-full"},
+}
+
+const tlsPreferred, tlsRequired = 0, 1
+
+// findTLSMode accepts the values of both connector classes. It returns -1 for other values.
+func findTLSMode(name string) int {
+	for i, names := range slices.Backward(tlsModes) {
+		if slices.Contains(names[:], strings.ToLower(cmp.Or(name, "preferred"))) {
+			return i
+		}
+	}
+	return -1
+}
+
+func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
+	if db.tlsMode = findTLSMode(p.req.Login["database.ssl.mode"]); db.tlsMode < 0 {
+		return db, errors.New("--mysql has an unknown ssl-mode; want disabled, preferred, required, verify_ca or verify_identity")
+	}
+	db.patterns = tablePatterns(p.req.Tables)
+	// The class for MySQL can log in to both flavors, and only it can fall back to plaintext.
+	props := maps.Clone(p.req.Login)
+	maps.Copy(props, map[string]string{
+		"connector.class": mysqlClass, "database.server.id": "1", "topic.prefix": defaultPrefix, "table.include.list": strings.Join(db.patterns, ","),
+	})
+	if props["database.ssl.mode"] != "" {
+		props["database.ssl.mode"] = tlsModes[db.tlsMode][0]
+	}
+	for name, value := range p.req.Set {
+		if strings.HasPrefix(name, "database.") || strings.HasPrefix(name, "driver.") {
+			props[name] = value
+		}
+	}
+	cfg, err := p.parseConnector(props)
+	if err != nil {
+		return db, fmt.Errorf("check --mysql and --tables: %w", err)
+	}
+	srv, err := source.Dial(ctx, cfg.Source())
+	if err != nil {
+		return db, fmt.Errorf("--mysql: %w", err)
+	}
+	defer func() { _ = srv.Close() }()
+	if db.ServerInfo, err = srv.Inspect(ctx); err != nil {
+		return db, err
+	}
+	if err := source.InspectReplicas(ctx, srv, &db.ServerInfo); err != nil {
+		return db, err
+	}
+	db.freeID = pickServerID(db.ServerInfo, 1<<30+rand.Uint32N(1<<30)) //nolint:gosec // the id is not a secret
+	cipher, err := srv.Query(ctx, "SHOW SESSION STATUS LIKE 'Ssl_cipher'")
+	if err != nil {
+		return db, err
+	}
+	if db.tlsMode == tlsPreferred && len(cipher) == 1 && cipher[0][1].String != "" {
+		db.tlsMode = tlsRequired
+	}
+	err = db.loadTables(ctx, srv, cfg.Filter)
+	return db, err
+}
+
+// pickServerID returns the first unused ID from id. The caller chooses id at random, because the
+// server does not list replicas that are stopped.
+func pickServerID(info source.ServerInfo, id uint32) uint32 {
+	for id == info.ReplicaID || slices.ContainsFunc(info.Replicas, func(r source.Replica) bool { return r.ID == id }) {
+		id++
+	}
+	return id
+}
+
+// tablePatterns converts --tables to regular expressions. Unlike in those, shop.* does not match
+// shop_test.orders. An entry with a backslash already is one.
+func tablePatterns(list string) (patterns []string) {
+	for entry := range strings.SplitSeq(list, ",") {
+		switch entry = strings.TrimSpace(entry); {
+		case entry == "":
+		case strings.Contains(entry, `\`):
+			patterns = append(patterns, entry)
+		default:
+			if !strings.Contains(entry, ".") {
+				entry += ".*"
+			}
+			patterns = append(patterns, strings.ReplaceAll(regexp.QuoteMeta(entry), `\*`, ".*"))
+		}
+	}
+	return patterns
+}
+
+// loadTables reads the definitions and sizes of the captured tables. If there are no patterns, it adds one
+// for each database, so that a later database is not published by accident.
+func (db *database) loadTables(ctx context.Context, srv *source.Server, filter *config.Filter) error {
+	tracker := schema.New(schema.WithFlavor(db.Flavor.Dialect()), schema.WithRelease(db.Release.Major, db.Release.Minor, db.Release.Patch), schema.WithFilter(filter.Table))
+	if err := schema.Load(ctx, srv, tracker); err != nil {
+		return err
+	}
+	byDatabase := map[string]map[string]*schema.Table{}
+	for _, t := range tracker.Tables() {
+		if byDatabase[t.ID.Database] == nil {
+			byDatabase[t.ID.Database] = map[string]*schema.Table{}
+		}
+		byDatabase[t.ID.Database][t.ID.Name] = t
+	}
+	for _, name := range slices.Sorted(maps.Keys(byDatabase)) {
+		if !filter.HasIncludeList() {
+			db.patterns = append(db.patterns, strings.ReplaceAll(regexp.QuoteMeta(name), ",", `\,`)+`\..*`)
+		}
+		sizes, err := srv.Query(ctx, "SELECT TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES WHERE TABLE_SCHEMA = "+schema.QuoteText(name)+" ORDER BY 1")
+		if err != nil {
+			return fmt.Errorf("estimate the size of database %s: %w", name, err)
+		}
+		for _, size := range sizes {
+			if t := byDatabase[name][size[0].String]; t != nil && !t.Sequence {
+				rows, _ := strconv.ParseInt(size[1].String, 10, 64) // NULL if the engine has no estimate
+				bytes, _ := strconv.ParseInt(size[2].String, 10, 64)
+				db.tables = append(db.tables, table{t, rows, bytes})
+			}
+		}
+	}
+	return nil
+}
+
+func (db *database) describe() string {
+	product := "MySQL"
+	if db.Flavor == event.MariaDB {
+		product = "MariaDB"
+	}
+	return fmt.Sprintf("%s %d.%d.%d", product, db.Release.Major, db.Release.Minor, db.Release.Patch)
+}
+
+// suggestName returns the first database, if that is a valid name for a connector and its files.
+func (db *database) suggestName() string {
+	if len(db.tables) > 0 && validName.MatchString(db.tables[0].ID.Database) {
+		return db.tables[0].ID.Database
+	}
+	return defaultPrefix
+}
+
+func listTopics(cfg format.Config, tables []table) ([]string, error) {
+	enc, err := format.NewEncoder(format.Config{TopicPrefix: cfg.TopicPrefix, TopicDelimiter: cfg.TopicDelimiter, Naming: cfg.Naming, Connector: "mysql"})
+	topics := make([]string, len(tables))
+	for i := 0; i < len(tables) && err == nil; i++ {
+		topics[i], err = enc.Topic(tables[i].Table)
+	}
+	return topics, err
+}
+
+// hasTopicCollision reports whether the default naming gives two tables one topic, because it replaces
+// characters such as non-ASCII letters with _.
+func (db *database) hasTopicCollision() bool {
+	topics, _ := listTopics(format.Config{TopicPrefix: defaultPrefix}, db.tables) // the check reports an error
+	slices.Sort(topics)
+	return len(slices.Compact(topics)) < len(db.tables)
+}
