@@ -106,6 +106,7 @@ func (e *Stream) handleRequest(s Request) {
 			n.Taken++
 		}
 	})
+	e.expediteCommit(s.ID)
 	switch {
 	case s.Done == nil:
 	case e.moved != previousMove:
@@ -347,6 +348,7 @@ func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) 
 	e.notify(t.Signal, event.ScanCompleted, data)
 	delete(e.attempts, t.ID)
 	e.cfg.Backfill.reexamine()
+	e.expediteCommit(t.Signal)
 	if e.queue.EndChunks(t, status, rows) {
 		if clearMarks := e.inbox.Marks.EndSnapshot(e.queue.Snapshot(jobs.OfChunks(t))); clearMarks != nil {
 			e.repaired = append(e.repaired, clearMarks)

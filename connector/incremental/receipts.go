@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/signal"
+	"cdcd/internal/verify/repair"
 	"cdcd/snapshot"
 )
 
@@ -39,6 +40,14 @@ func (e *Stream) checkMethod(a signal.Execute, tables []jobs.Job) error {
 		}
 	}
 	return e.cfg.Marks.checkSupported()
+}
+
+// expediteCommit makes the next commit immediate if cdcd snapshot waits for it. The sink otherwise
+// delays a commit without records for seconds.
+func (e *Stream) expediteCommit(id string) {
+	if strings.HasPrefix(id, repair.ReceiptPrefix) && len(e.repaired) == 0 {
+		e.repaired = append(e.repaired, func() {}) // each callback gets a barrier, which flushes the sink
+	}
 }
 
 // releaseReceipt removes a receipt with the stream's next commit.
