@@ -48,7 +48,7 @@ func TestDev_SnapshotAndFormat(t *testing.T) {
 }
 
 func TestArgs_ErrorShowsUsage(t *testing.T) {
-	for line, want := range map[string]string{"connectors pause": "cdcd connectors pause CONNECTOR", "offsets show shop": "cdcd offsets show --connector NAME"} {
+	for line, want := range map[string]string{"connectors pause": "cdcd connectors pause CONNECTOR", "offsets show": "cdcd offsets show CONNECTOR", "archive ls a --connector b": "cdcd archive ls CONNECTOR"} {
 		if err := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); err == nil || exitCode(err) != 1 || !strings.Contains(err.Error(), "usage: "+want) {
 			t.Errorf("cdcd %s: %v", line, err)
 		}

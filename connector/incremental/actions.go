@@ -351,7 +351,7 @@ func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) 
 	e.expediteCommit(t.Signal)
 	if e.queue.EndChunks(t, status, rows) {
 		if clearMarks := e.inbox.Marks.EndSnapshot(e.queue.Snapshot(jobs.OfChunks(t))); clearMarks != nil {
-			e.repaired = append(e.repaired, clearMarks)
+			e.afterCommit = append(e.afterCommit, clearMarks)
 		}
 	}
 	if len(e.signals.Tables) == 0 {

@@ -45,8 +45,8 @@ func (e *Stream) checkMethod(a signal.Execute, tables []jobs.Job) error {
 // expediteCommit makes the next commit immediate if cdcd snapshot waits for it. The sink otherwise
 // delays a commit without records for seconds.
 func (e *Stream) expediteCommit(id string) {
-	if strings.HasPrefix(id, repair.ReceiptPrefix) && len(e.repaired) == 0 {
-		e.repaired = append(e.repaired, func() {}) // each callback gets a barrier, which flushes the sink
+	if strings.HasPrefix(id, repair.ReceiptPrefix) && len(e.afterCommit) == 0 {
+		e.afterCommit = append(e.afterCommit, func() {}) // each callback gets a barrier, which flushes the sink
 	}
 }
 

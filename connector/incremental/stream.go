@@ -69,7 +69,7 @@ type Stream struct {
 	txnBegin        event.Begin     // the Begin of the open transaction
 	changes         []schema.Change // the table changes in the open transaction
 	moved           *MoveError      // a pending set-binlog-position signal, or nil
-	repaired        []func()        // clear the marks of finished snapshots, after the next Commit
+	afterCommit     []func()        // run once the next Commit is durable
 	// orders holds the definition with which each table's last chunk was read, to detect DDL
 	// that changes the key order.
 	orders map[schema.ID]*schema.Table
@@ -373,10 +373,10 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	}
 	e.cursor.lastCommit.Signals, e.emitted, e.settled = e.signals, e.signals, e.signals
 	e.ready = append(e.ready, e.cursor.lastCommit)
-	for _, clearMarks := range e.repaired {
-		e.ready = append(e.ready, &pipeline.Barrier{OnCommit: clearMarks, Done: make(chan struct{})})
+	for _, callback := range e.afterCommit {
+		e.ready = append(e.ready, &pipeline.Barrier{OnCommit: callback, Done: make(chan struct{})})
 	}
-	e.repaired = nil
+	e.afterCommit = nil
 	return nil
 }
 

@@ -38,7 +38,7 @@ func TestChecks_FindMistakes(t *testing.T) {
 	block("sh", "gone", "nothing checks")
 	block("sh", "echo 'a", "quote")
 	block("sh", "openssl rand -gone", "exit status")
-	block("sh", "cdcd connectors stop", "NAME is missing")
+	block("sh", "cdcd connectors stop", "CONNECTOR is missing")
 	block("sh", "cdcd run --config a b", "extra argument")
 	block("sh", "cdcd offsets reset shop", "--to is missing")
 	block("sh", "cdcd tail --mysql mysql://a@db.example:3306 --tables a.b --transform Gone", "did not connect")

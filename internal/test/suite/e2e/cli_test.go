@@ -45,7 +45,7 @@ func TestCLI_WrongFlags(t *testing.T) {
 	f("run --config /nowhere.yaml", "/nowhere.yaml", "no such file")
 	f("run --fast", "unknown flag: --fast")
 	f("offsets fly", "unknown command", "fly")
-	f("offsets show", "required flag", `"connector"`)
+	f("offsets show", "connector is required", "show CONNECTOR")
 	f("offsets reset --connector a", "required flag", `"to"`)
 	f("offsets reset --connector a --to last --config /nowhere.yaml", "/nowhere.yaml", "no such file")
 	f("tail", "required flag", `"mysql"`, `"tables"`)

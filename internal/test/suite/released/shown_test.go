@@ -43,6 +43,10 @@ func has(t *testing.T, release released.Release, name string, look func() []stri
 func TestDocuments_Flags(t *testing.T) {
 	path := binary(t)
 	all := flags(t, path, "cdcd")
+	// This flag had no default in 0.3. The default locates a node, and supplies no converter settings.
+	if flag := "cdcd contract schema --config string"; slices.Contains(all, flag+` (default "cdcd.yaml")`) {
+		all = append(all, flag)
+	}
 	forEachRelease(t, func(t *testing.T, release released.Release) {
 		t.Helper()
 		accepted := slices.Concat(all, hiddenFlags(t, path, release, all))
