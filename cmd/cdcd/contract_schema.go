@@ -42,7 +42,7 @@ type contractSchemaFlags struct {
 func contractSchemaCommand() *cobra.Command {
 	var f contractSchemaFlags
 	cmd := &cobra.Command{
-		Use:   "schema {CONNECTOR TOPIC | FILE}",
+		Use:   "schema [CONNECTOR TOPIC | FILE]",
 		Short: "Print a contract's Avro, Protobuf or JSON Schema",
 		Long:  contractSchemaHelp,
 		Example: `  cdcd contract schema shop shop.orders.v1 > orders.schema.json

@@ -50,7 +50,7 @@ func (c checker) json(text string) error {
 	switch {
 	case object["name"] != nil && object["config"] != nil:
 		return c.connector(text)
-	case object["type"] != nil && object["data"] != nil && object["specversion"] == nil:
+	case object["type"] != nil && object["data"] != nil && object["time"] == nil: // CloudEvents and contracts have a time
 		_, err := signal.ParseMessage([]byte(text))
 		return err
 	case slices.ContainsFunc(slices.Collect(maps.Keys(object)), func(key string) bool { return strings.Contains(key, ".") }):
