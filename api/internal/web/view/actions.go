@@ -67,6 +67,8 @@ func availableActions(c status.Summary) []Action {
 		return []Action{Resume}
 	case c.Target == "paused":
 		return []Action{Resume, Stop}
+	case c.State == "failed": // Resuming restarts it, and errors advise either.
+		return []Action{Resume, Pause, Restart, Stop}
 	case c.State == "running" || c.State == "snapshot":
 		return []Action{Pause, Restart, Snapshot, Stop}
 	}

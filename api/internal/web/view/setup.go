@@ -92,8 +92,8 @@ func archiveRange(d status.Detail) g.Node {
 		h.P(h.Class("facts"),
 			h.Span(g.Text(humanize.Bytes(a.Bytes)+" in "+humanize.Plural(a.Segments, "segment"))),
 			g.If(a.Gaps > 0, badge(status.Warning, humanize.Plural(a.Gaps, "gap")+" before this range")),
-			fact("From", shorten(a.From, problemLength)), fact("To", shorten(a.To, problemLength)),
 		),
+		h.P(h.Class("facts"), fact("From", shorten(a.From, problemLength)), fact("To", shorten(a.To, problemLength))),
 	}
 }
 

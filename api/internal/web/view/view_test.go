@@ -94,7 +94,7 @@ func TestActions_FitStateAndRole(t *testing.T) {
 		state, target, want string
 	}{
 		{operator(), "running", "running", "Pause Restart… Snapshot… Stop…"},
-		{operator(), "failed", "running", "Pause Restart… Stop…"},
+		{operator(), "failed", "running", "Resume Pause Restart… Stop…"},
 		{operator(), "retrying", "running", "Pause Restart… Stop…"},
 		{operator(), "running", "paused", "Resume Stop…"},
 		{operator(), "stopped", "stopped", "Resume"},
