@@ -80,22 +80,16 @@ func (f *contractInitFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if hasConnector && !cmd.Flags().Changed("decimal-strings") {
-		f.decimalStrings = g.configs[0].Format.DecimalMode == format.DecimalString
-	}
-	_, err = cmd.OutOrStdout().Write(addDecimalsKey(text, f.decimalStrings))
-	return err
-}
-
-// addDecimalsKey adds the key decimals to a generated contract. If enabled is false, it only
-// suggests the key in a comment, because scripts may regenerate a published contract.
-func addDecimalsKey(text []byte, enabled bool) []byte {
-	line := `decimals: string # publishes decimals as text, such as "19.90"`
-	if !enabled {
-		if !bytes.Contains(text, []byte(`type: "decimal(`)) {
-			return text
+	if cfg := &g.configs[0].Format; !cmd.Flags().Changed("decimal-strings") {
+		// A command and connector that release 0.3 accepts keep their output, which may be published.
+		f.decimalStrings = (hasConnector || cfg.ExactValues) && cfg.DecimalMode == format.DecimalString
+		if !f.decimalStrings && bytes.Contains(text, []byte(`type: "decimal(`)) {
+			cmd.PrintErrln(`note: for a JSON topic, pass --decimal-strings to publish decimals as text, such as "19.90"`)
 		}
-		line = "# " + line
 	}
-	return bytes.Replace(text, []byte("\nkey: "), []byte("\n"+line+"\nkey: "), 1)
+	if f.decimalStrings {
+		text = bytes.Replace(text, []byte("\nkey: "), []byte("\ndecimals: string\nkey: "), 1)
+	}
+	_, err = cmd.OutOrStdout().Write(text)
+	return err
 }

@@ -19,7 +19,8 @@ const contractSchemaHelp = `Print the schema of a published topic, as its connec
 registered schema if the converter uses a registry, and otherwise a JSON Schema of
 the whole value. The command needs no database and no registry.
 
-The connector comes from the running cluster, or from --connector-file. If it
+The connector comes from the running cluster, or from --connector-file. A file
+inherits the converters in cdcd.yaml only if you pass --config. If the connector
 writes JSON but registers another kind of schema, pass --format json-schema. For
 CloudEvents with Avro, the first line is the schema of the data attribute, and a
 second line is that of an Avro event.
@@ -97,7 +98,23 @@ func (f *contractSchemaFlags) run(cmd *cobra.Command, paths []string) error {
 		return err
 	}
 	_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+	f.printAssumption(cmd, connector)
 	return err
+}
+
+// printAssumption prints a note on stderr if the topic may have another converter than the schema.
+func (f *contractSchemaFlags) printAssumption(cmd *cobra.Command, c *offline.Connector) {
+	converter := "value.converter"
+	if f.key {
+		converter = "key.converter"
+	}
+	switch {
+	case !c.Local:
+	case len(f.inputs.files) == 0 && f.format == "json-schema":
+		cmd.PrintErrln("note: this schema is for Confluent's JsonSchemaConverter; for another converter, run: cdcd contract schema CONNECTOR TOPIC")
+	case c.Config[converter] == "" && f.inputs.node == "" && !cmd.Flags().Changed("config"):
+		cmd.PrintErrf("note: the connector sets no %s, so this schema is for the default; pass --config if cdcd.yaml sets one\n", converter)
+	}
 }
 
 // loadConnector returns the selected connector, or one with the converters for --format.
