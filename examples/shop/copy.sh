@@ -7,10 +7,12 @@ shop=$(dirname "$0")
 library=$target/third_party/cdcd
 
 mkdir "$target"
-for name in .gitignore README.md cdcd.yaml compose.yaml connectors.d contracts.yaml env.sh \
+for name in .gitignore cdcd.yaml compose.yaml connectors.d contracts.yaml env.sh \
   go.mod go.sum inventory payment schema.sql setup; do
   cp -R "$shop/$name" "$target"
 done
+# Replace links into the repository with the pages' paths.
+sed 's|\[\([^]]*\)\](\.\./\.\./\([^)]*\))|\1 (\2 in cdcd)|g' "$shop/README.md" >"$target/README.md"
 mkdir -p "$library"
 cp "$shop"/../../clients/go/*.go "$shop"/../../clients/go/go.* "$shop/../../LICENSE" "$library"
 rm "$library"/*_test.go
