@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -66,7 +68,7 @@ func (r *runner) newTables() {
 	for topic, t := range r.scenario.Tables {
 		table := cdcd.NewTable(r.dialect, t.Name, t.Key, t.Columns)
 		for _, c := range t.Mapped {
-			var convert func(any) (any, error)
+			convert := conversions[c.As]
 			if c.Double {
 				convert = double
 			}
@@ -77,6 +79,12 @@ func (r *runner) newTables() {
 		}
 		r.tables[topic] = table
 	}
+}
+
+var conversions = map[string]func(any) (any, error){
+	"bytes":   func(v any) (any, error) { return base64.StdEncoding.DecodeString(fmt.Sprint(v)) },
+	"float32": func(v any) (any, error) { return strconv.ParseFloat(fmt.Sprint(v), 32) },
+	"float64": func(v any) (any, error) { return strconv.ParseFloat(fmt.Sprint(v), 64) },
 }
 
 func double(value any) (any, error) {

@@ -34,8 +34,8 @@ type table struct {
 	Name, Schema string
 	Key, Columns []string
 	Mapped       []struct {
-		Name, Source string
-		Double       bool
+		Name, Source, As string
+		Double           bool
 	}
 }
 

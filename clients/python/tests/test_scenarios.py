@@ -1,6 +1,7 @@
 """Runs the scenarios that clients/testdata/README.md describes."""
 
 import base64
+import ctypes
 import io
 import json
 import os
@@ -8,7 +9,7 @@ import random
 import sqlite3
 import struct
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
@@ -28,6 +29,11 @@ TESTDATA = Path(__file__).parents[2] / "testdata"
 FOLDER = Path(os.environ.get("CDCD_SCENARIOS", TESTDATA / "scenarios"))
 SCENARIOS = [scenario for file in sorted(FOLDER.iterdir()) for scenario in json.loads(file.read_bytes())]
 DIALECTS = {"sqlite": cdcd.SQLITE, "mysql": cdcd.MYSQL, "postgres": cdcd.POSTGRES}
+CONVERSIONS: dict[str, Callable[[Any], Any]] = {
+    "bytes": base64.b64decode,
+    "float32": lambda n: ctypes.c_float(float(n)).value,
+    "float64": float,
+}
 ERRORS = {
     "record": cdcd.RecordError,
     "registry": cdcd.RegistryError,
@@ -109,7 +115,8 @@ class Runner:
     def new_table(self, t: Any) -> cdcd.Table:
         table = cdcd.Table(self.dialect, t["name"], key=t["key"], columns=t["columns"])
         for c in t.get("mapped", ()):
-            table = table.with_column(c["name"], c["source"], (lambda n: 2 * int(n)) if c.get("double") else None)
+            convert = (lambda n: 2 * int(n)) if c.get("double") else CONVERSIONS.get(c.get("as"))
+            table = table.with_column(c["name"], c["source"], convert)
         return table.with_schema(t["schema"]) if "schema" in t else table
 
     def connect(self) -> Any:

@@ -53,7 +53,32 @@ func ledgerScenarios(t *testing.T, dialect string) (all []scenario) {
 			{"do": "switch", "sql": level, "topic": "t", "stream": "a/b", "error": "use READ COMMITTED"},
 		}})
 	}
+	if dialect == "mysql" {
+		all = append(all, plainValues())
+	}
 	return append(all, oddNames(dialect))
+}
+
+// plainValues stores extreme values from JSON without a schema, with the conversions of the manual.
+func plainValues() scenario {
+	var mapped []object
+	for name, kind := range map[string]string{"id": "bytes", "f": "float32", "huge": "float64", "tiny": "float64"} {
+		mapped = append(mapped, object{"name": name, "source": name, "as": kind})
+	}
+	return scenario{
+		Name: "plain values", Tables: object{"t": object{"name": "items", "key": []string{"id"}, "columns": []string{"u"}, "mapped": mapped}},
+		Steps: []object{
+			{"do": "install", "sql": []string{"CREATE TABLE items (id BINARY(2) PRIMARY KEY, u BIGINT UNSIGNED, f FLOAT, huge DOUBLE, tiny DOUBLE, cdcd_revision BIGINT)"}},
+			{"do": "apply", "want": true, "record": object{
+				"topic": "t", "key": `{"id":"AP8="}`, "headers": object{"cdcd.revision": "1", "cdcd.stream": "a/b"},
+				"value": `{"u":18446744073709551615,"f":3.4028235E38,"huge":1.0E308,"tiny":1.0E-100}`,
+			}},
+			{
+				"do": "query", "query": "SELECT HEX(id), CONCAT(u), CONCAT(f + 0e0), CONCAT(huge), CONCAT(tiny) FROM items",
+				"want": []string{"00FF|18446744073709551615|3.4028234663852886e38|1e308|1e-100"},
+			},
+		},
+	}
 }
 
 // oddNames has a keyword for a binary key, a dot in the table's name, and quotes and

@@ -88,14 +88,22 @@ final class Runner {
     return task;
   }
 
+  private static UnaryOperator<Object> conversion(JsonNode column) {
+    return switch (column.path("as").asText()) {
+      case "bytes" -> text -> Base64.getDecoder().decode((String) text);
+      case "float32" -> n -> (double) ((Number) n).floatValue();
+      case "float64" -> n -> ((Number) n).doubleValue();
+      default -> column.has("double") ? n -> 2 * (Long) n : null;
+    };
+  }
+
   private void newTables() {
     for (var entry : scenario.path("tables").properties()) {
       JsonNode t = entry.getValue();
       String name = t.get("name").asText();
       var table = new Table(dialect, name, strings(t.get("key")), strings(t.get("columns")));
       for (JsonNode c : t.path("mapped")) {
-        UnaryOperator<Object> convert = c.has("double") ? n -> 2 * (Long) n : null;
-        table = table.withColumn(c.get("name").asText(), c.get("source").asText(), convert);
+        table = table.withColumn(c.get("name").asText(), c.get("source").asText(), conversion(c));
       }
       tables.put(
           entry.getKey(), t.has("schema") ? table.withSchema(t.get("schema").asText()) : table);
