@@ -67,6 +67,7 @@ func TestRun_Report(t *testing.T) {
 		{back: true, want: "sets value.converter.schemas.enable=false", props: property.Map{valueConverter: ""}, worker: property.Map{"value.converter.schemas.enable": "false"}},
 		{back: true, want: "sets topic.creation.default.replication.factor=-1", props: property.Map{"topic.creation.default.partitions": "3"}},
 		{back: true, want: "sets schema.history.internal.kafka.bootstrap.servers=a:1,b:1"},
+		{back: true, want: "--set cdcd.exact.values=", props: property.Map{"cdcd.exact.values": "true"}},
 		{back: true, want: "config.providers", props: property.Map{"database.password": "${env:MIGRATE_TEST_UNSET}"}},
 		{back: true, want: "format of Debezium 3.6 to that of 3.7"},
 		{back: true, want: "requires Kafka Connect 3.7", connect: "3.6.2"},
