@@ -49,6 +49,7 @@ func TestInit_NamesMissingFlag(t *testing.T) {
 	runInit(t, "--image is required", "--mysql=mysql://db", "--kafka=k", "--helm")
 	runInit(t, "--registry must look like", "--mysql=mysql://db", "--kafka=k", "--registry=http://u:1/"+initPassword+"@r")
 	runInit(t, "would write a secret", "--mysql=mysql://db", "--kafka=k", "--set=database.ssl.keystore.password="+initPassword)
+	runInit(t, "--image must look like", "--mysql=mysql://db", "--kafka=k", "--helm", "--image=r:5000/cdcd@sha256:00")
 	runInit(t, "name must start", "../shop", "--mysql=mysql://db", "--kafka=k")
 }
 

@@ -58,7 +58,7 @@ func (p *parser) parseCompaction(c *Config) {
 	case !c.Format.Tombstones:
 		p.warn(name, "compaction will never remove deleted rows, because tombstones.on.delete is off")
 	}
-	if c.Format.KeyColumns != nil || p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ContentBasedRouter") > 0 {
+	if c.Format.KeyColumns != nil || p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ByLogicalTableRouter", "ContentBasedRouter") > 0 {
 		p.warn(name, "keys or topics are customized; if two rows have the same key in one topic, compaction keeps only one")
 	}
 	exempt := append(c.metadataTopics(), c.Format.DeadLetterTopic)

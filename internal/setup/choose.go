@@ -113,7 +113,7 @@ func (p *plan) chooseRecords(registryLogin string) []setting {
 	return append(all, setting{"cdcd.revision.headers", "true", "The consumer libraries recognize repeated and late records by these headers."})
 }
 
-func (p *plan) prefix() string { return cmp.Or(p.req.Name, defaultPrefix) }
+func (p *plan) prefix() string { return cmp.Or(p.req.Set["topic.prefix"], p.req.Name, defaultPrefix) }
 
 func (p *plan) chooseTopics() []setting {
 	const creation = "topic.creation.default."

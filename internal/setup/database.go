@@ -72,7 +72,7 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 			props[name] = value
 		}
 	}
-	cfg, err := p.parseConnector(props)
+	cfg, _, err := p.parseConnector(props)
 	if err != nil {
 		return db, fmt.Errorf("check --mysql and --tables: %w", err)
 	}

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,10 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/daemon"
-	"cdcd/event"
-	"cdcd/internal/base/message"
 	"cdcd/internal/base/redact"
-	"cdcd/schema"
 	"cdcd/sink/kafka"
 )
 
@@ -57,36 +53,42 @@ type Result struct {
 	Next      []string  `json:"next"` // the commands that start the connector
 }
 
-func (r *Result) add(part string, f event.Finding) {
-	level := "warning"
-	if f.Fatal {
-		level = "error"
-	}
-	r.Findings = append(r.Findings, Finding{level, part, f.Text, f.Fix})
-}
-
 const (
 	kafkaTimeout = 15 * time.Second
 	checkTimeout = 10 * time.Minute // loading 10,000 tables needs as many round trips
 )
 
 var (
-	validName = regexp.MustCompile(`^[A-Za-z0-9][\w-]{0,62}$`)
-	reference = regexp.MustCompile(`^\$\{\w+:[^}]*\}$`)
+	validName  = regexp.MustCompile(`^[A-Za-z0-9][\w-]{0,62}$`)
+	validImage = regexp.MustCompile(`^[^@\s]+:\w[\w.-]*(@sha256:\w+)?$`)
+	reference  = regexp.MustCompile(`^\$\{\w+:[^}]*\}$`)
 )
 
-// Run writes all files, or none. If a check fails, it returns both the result and an error.
-func Run(ctx context.Context, req Request) (*Result, error) {
+func (req Request) validate() error {
 	if req.Name != "" && !validName.MatchString(req.Name) {
-		return nil, errors.New("the connector's name must start with a letter or digit, and have at most 63 letters, digits, _ and -")
+		return errors.New("the connector's name must start with a letter or digit, and have at most 63 letters, digits, _ and -")
 	}
-	for name, flag := range map[string]string{"database.password": "--mysql", "database.ssl.mode": "--mysql", "table.include.list": "--tables"} {
+	for name, flag := range map[string]string{"database.password": "--mysql", "database.ssl.mode": "--mysql", "table.include.list": "--tables", "producer.override.bootstrap.servers": "--kafka"} {
 		if _, ok := req.Set[name]; ok {
-			return nil, fmt.Errorf("--set cannot change %s; use %s", name, flag)
+			return fmt.Errorf("--set cannot change %s; use %s", name, flag)
 		}
 	}
 	if names := property.HasLiteralSecrets(req.Set); len(names) > 0 {
-		return nil, fmt.Errorf("--set %s would write a secret into the connector's file; use a reference such as ${file:/path}", names[0])
+		return fmt.Errorf("--set %s would write a secret into the connector's file; use a reference such as ${file:/path}", names[0])
+	}
+	if req.Set["transforms"] != "" {
+		return errors.New("--set cannot add transforms, which may change the topics to check; add them to the file afterwards")
+	}
+	if req.Image != "" && !validImage.MatchString(req.Image) {
+		return errors.New("--image must look like REPOSITORY:TAG or REPOSITORY:TAG@sha256:DIGEST")
+	}
+	return nil
+}
+
+// Run writes all files, or none. If a check fails, it returns both the result and an error.
+func Run(ctx context.Context, req Request) (*Result, error) {
+	if err := req.validate(); err != nil {
+		return nil, err
 	}
 	p, err := inspect(ctx, req)
 	if err != nil {
@@ -149,7 +151,7 @@ func inspect(ctx context.Context, req Request) (_ *plan, err error) {
 	if path := p.node.findConnector(p.name); path != "" {
 		return nil, fmt.Errorf("%s already defines connector %s; pass another name as in \"cdcd init NAME\", or another --dir", path, p.name)
 	}
-	cfg, err := p.parseChoices() // the names of the topics do not depend on the survey
+	cfg, _, err := p.parseChoices() // the names of the topics do not depend on the survey
 	if err != nil {
 		return nil, err
 	}
@@ -165,77 +167,15 @@ func inspect(ctx context.Context, req Request) (_ *plan, err error) {
 }
 
 // parseConnector parses properties, and adds the password, which may resemble a reference.
-func (p *plan) parseConnector(props map[string]string) (config.Config, error) {
+func (p *plan) parseConnector(props map[string]string) (config.Config, []property.Warning, error) {
 	if props = maps.Clone(props); p.password != "" {
 		props["database.password"] = "set"
 	}
-	cfg, _, err := p.node.ConnectorWorker().ParseConfig(cmp.Or(p.name, "init"), props)
+	cfg, warnings, err := p.node.ConnectorWorker().ParseConfig(cmp.Or(p.name, "init"), props)
 	cfg.Password = redact.NewSecret(p.password)
-	return cfg, err
+	return cfg, warnings, err
 }
 
-func (p *plan) parseChoices() (config.Config, error) {
+func (p *plan) parseChoices() (config.Config, []property.Warning, error) {
 	return p.parseConnector(toProperties(p.chooseSettings(secrets{registry: p.registry.login})))
-}
-
-// check adds the snapshot's size and the findings to r.
-func (p *plan) check(ctx context.Context, r *Result) error {
-	cfg, err := p.parseChoices()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	for _, part := range p.settings.Examine(ctx, cfg) {
-		for _, f := range part.Found {
-			// A running connector can lack the privileges for a snapshot, but a new one cannot.
-			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD")
-			if p.req.Image == "" || part.Part != "work directory" {
-				r.add(part.Part, f)
-			}
-		}
-	}
-	if cfg.Archive == nil && p.node.isCluster() {
-		r.add("archive", event.Finding{Text: "the binlog archive is off, because a cluster needs a shared store; see docs/guides/archive.md"})
-	}
-	p.checkKafka(r)
-	p.checkTables(cfg, r)
-	return ctx.Err()
-}
-
-func (p *plan) checkKafka(r *Result) {
-	if len(p.kafka.Used) > 0 {
-		r.add("kafka", event.Finding{
-			Fatal: true, Text: "these topics already have records, which the connector could replace: " + message.List(p.kafka.Used, 10),
-			Fix: `choose another topic prefix, as in "cdcd init NAME"`,
-		})
-	}
-	if n := p.kafka.Brokers; n == 2 || n < p.kafka.Replication {
-		r.add("kafka", event.Finding{Text: fmt.Sprintf("the running brokers allow a replication factor of only %d; if one is down, raise that and min.insync.replicas before the first start", n)})
-	}
-	for _, name := range slices.Sorted(maps.Keys(p.req.Kafka)) {
-		if p.req.Image != "" && (strings.HasSuffix(name, ".location") || localReference.MatchString(p.req.Kafka[name])) {
-			r.add("kafka", event.Finding{Text: name + " refers to this machine; provide the same file or variable with the chart's extraVolumeMounts or env"})
-		}
-	}
-}
-
-func (p *plan) checkTables(cfg config.Config, r *Result) {
-	var keyless []string
-	var ids []schema.ID
-	for _, t := range p.db.tables {
-		r.Rows, r.Bytes = r.Rows+t.rows, r.Bytes+t.bytes
-		if ids = append(ids, t.ID); len(t.Key) == 0 {
-			keyless = append(keyless, t.ID.String())
-		}
-	}
-	if unmatched := cfg.Filter.Idle(ids); len(unmatched) > 0 || len(ids) == 0 {
-		r.add("server", event.Finding{Fatal: true, Text: fmt.Sprintf("%s cannot read any table that matches %s; check --tables and the SELECT privilege", p.db.Account, cmp.Or(message.List(unmatched, 10), "*"))})
-	}
-	if len(keyless) > 0 {
-		r.add("server", event.Finding{
-			Text: "the topics of tables without a key expire, and cannot be compacted, verified or repaired: " + message.List(keyless, 10),
-			Fix:  "add a primary key before the first start",
-		})
-	}
 }

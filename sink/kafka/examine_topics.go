@@ -375,9 +375,13 @@ func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg
 		c.addFatal("cdcd.large.values=store", "cdcd.large.values=chunk requires cleanup.policy=delete, but that of topic %s is %s", d.Name, cmp.Or(policy, "unknown"))
 	}
 	if !strings.Contains(values["cleanup.policy"], "compact") {
-		wanted := c.cfg.Topics.withPolicy(g, d.Name, d.Keyless != "").Configs["cleanup.policy"]
-		if c.cfg.Topics.Compacts != nil && wanted == "compact" && values["cleanup.policy"] != "" {
-			c.addWarning(c.fix.alterTopic(d.Name, "cleanup.policy=compact"), "topic %s is not compacted, because cdcd.topic.compaction applies only to new topics", d.Name)
+		wanted := c.cfg.Topics.withPolicy(g, d.Name, d.Keyless != "").Configs
+		if c.cfg.Topics.Compacts != nil && wanted["cleanup.policy"] == "compact" && values["cleanup.policy"] != "" {
+			var settings []string // without min.compaction.lag.ms, for example, unread changes would be compacted
+			for _, name := range slices.Sorted(maps.Keys(wanted)) {
+				settings = append(settings, name+"="+wanted[name])
+			}
+			c.addWarning(c.fix.alterTopic(d.Name, settings...), "topic %s is not compacted, because cdcd.topic.compaction applies only to new topics", d.Name)
 		}
 		return
 	}

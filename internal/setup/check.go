@@ -1,0 +1,96 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/base/message"
+	"cdcd/schema"
+)
+
+func (r *Result) add(part string, f event.Finding) {
+	level := "warning"
+	if f.Fatal {
+		level = "error"
+	}
+	r.Findings = append(r.Findings, Finding{level, part, f.Text, f.Fix})
+}
+
+// check adds the snapshot's size and the findings to r.
+func (p *plan) check(ctx context.Context, r *Result) error {
+	cfg, warnings, err := p.parseChoices()
+	if err != nil {
+		return err
+	}
+	for _, w := range warnings {
+		if !w.Differs {
+			r.add("connector", event.Finding{Text: w.String()})
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	for _, part := range p.settings.Examine(ctx, cfg) {
+		for _, f := range part.Found {
+			// A running connector can lack the privileges for a snapshot, but a new one cannot.
+			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD")
+			if p.req.Image == "" || part.Part != "work directory" {
+				r.add(part.Part, f)
+			}
+		}
+	}
+	if cfg.Archive == nil && p.node.isCluster() {
+		r.add("archive", event.Finding{Text: "the binlog archive is off, because a cluster needs a shared store; see docs/guides/archive.md"})
+	}
+	if p.req.Image != "" {
+		p.checkChart(r)
+	}
+	p.checkKafka(r)
+	p.checkTables(cfg, r)
+	return ctx.Err()
+}
+
+func (p *plan) checkKafka(r *Result) {
+	if len(p.kafka.Used) > 0 {
+		r.add("kafka", event.Finding{
+			Fatal: true, Text: "these topics already have records, which the connector could replace: " + message.List(p.kafka.Used, 10),
+			Fix: `choose another topic prefix, as in "cdcd init NAME"`,
+		})
+	}
+	if n := p.kafka.Brokers; n == 2 || n < p.kafka.Replication {
+		r.add("kafka", event.Finding{Text: fmt.Sprintf("the running brokers allow a replication factor of only %d; if one is down, raise that and min.insync.replicas before the first start", n)})
+	}
+}
+
+// checkChart reports the settings that a pod cannot use.
+func (p *plan) checkChart(r *Result) {
+	for _, s := range slices.Concat(listSettings(p.req.Login), listSettings(p.req.Set), listSettings(p.req.Kafka)) {
+		if strings.HasSuffix(s.name, ".location") || strings.HasSuffix(s.name, "store") || localReference.MatchString(s.value) {
+			r.add("chart", event.Finding{Text: s.name + " refers to this machine; provide the same file or variable with the chart's extraVolumeMounts or env"})
+		}
+	}
+}
+
+func (p *plan) checkTables(cfg config.Config, r *Result) {
+	var keyless []string
+	var ids []schema.ID
+	for _, t := range p.db.tables {
+		r.Rows, r.Bytes = r.Rows+t.rows, r.Bytes+t.bytes
+		if ids = append(ids, t.ID); len(t.Key) == 0 {
+			keyless = append(keyless, t.ID.String())
+		}
+	}
+	if unmatched := cfg.Filter.Idle(ids); len(unmatched) > 0 || len(ids) == 0 {
+		r.add("server", event.Finding{Fatal: true, Text: fmt.Sprintf("%s cannot read any table that matches %s; check --tables and the SELECT privilege", p.db.Account, cmp.Or(message.List(unmatched, 10), "*"))})
+	}
+	if len(keyless) > 0 {
+		r.add("server", event.Finding{
+			Text: "the topics of tables without a key expire, and cannot be compacted, verified or repaired: " + message.List(keyless, 10),
+			Fix:  "add a primary key before the first start",
+		})
+	}
+}
