@@ -28,6 +28,8 @@ func (c *connectors) EditState(_ context.Context, _ string, r edit.Request, _ st
 	return &edit.Change{}, nil
 }
 
+func (*connectors) AllowsClusterChanges() bool { return true }
+
 func (c *connectors) ChangeCluster(_ context.Context, r membership.Request) error {
 	c.queued = append(c.queued, r)
 	return nil

@@ -68,6 +68,10 @@ func newRouter(cfg Config, g *access.Guard, refusals *refusalReporter) http.Hand
 		routes.Handle(http.MethodPost, "/connectors/{name}/verifications", g.Require(access.Operate, h.serveStart))
 		routes.Handle(http.MethodPost, "/connectors/{name}/verifications/approve", g.Require(access.Administer, h.serveApprove))
 	}
+	if cluster, ok := cfg.Connectors.(clusterChanger); ok {
+		h := clusterHandler{cluster, g, refusals, cfg.auditLogger()}
+		routes.Handle(http.MethodPost, "/cluster", g.Require(access.Administer, h.serveChange))
+	}
 	if worker, ok := cfg.Connectors.(connect.Worker); ok {
 		connect.Register(routes, connect.Config{
 			Worker: worker, Access: g, Loggers: cmp.Or(cfg.Loggers, &connect.Loggers{}), Commit: cfg.Version, Logger: cfg.auditLogger(),

@@ -76,8 +76,8 @@ func decodeRequest(w http.ResponseWriter, r *http.Request, request any) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return nil
 	}
-	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		return &connect.Problem{Code: http.StatusRequestEntityTooLarge, Message: fmt.Sprintf("the request exceeds the limit of %d bytes", repair.MaxBytes)}
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return &connect.Problem{Code: http.StatusRequestEntityTooLarge, Message: fmt.Sprintf("the request exceeds the limit of %d bytes", tooLarge.Limit)}
 	}
 	return &connect.Problem{Code: http.StatusBadRequest, Message: "cannot parse the request: invalid JSON, an unknown field or a wrong type"}
 }

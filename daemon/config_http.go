@@ -25,6 +25,8 @@ type httpConfig struct {
 	Users   map[string]httpUser `yaml:"users"`
 	Guests  string              `yaml:"guests"` // unauthenticated role: "read" or "none"
 	Origins []string            `yaml:"origins"`
+	// Membership lets administrators change the cluster over HTTP.
+	Membership bool `yaml:"membership"`
 }
 
 type httpUser struct {

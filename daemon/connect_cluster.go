@@ -17,3 +17,6 @@ func (c connectWorker) ChangeCluster(ctx context.Context, r membership.Request) 
 	defer client.Close()
 	return asProblem(wrapUnavailable(r.Send(ctx, client)), http.StatusConflict, cluster.ErrUnknownNode, cluster.ErrQuorum, cluster.ErrOldRelease)
 }
+
+// AllowsClusterChanges returns the setting http.membership.
+func (c connectWorker) AllowsClusterChanges() bool { return c.settings.Config.HTTP.Membership }

@@ -13,6 +13,7 @@ paths:
   /cluster:
     post:
       summary: Change the members or the leader, drain a node, or finalize an upgrade
+      description: Requires the setting http.membership.
       security: [{token: []}, {password: []}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterChange"}}}}
       responses:

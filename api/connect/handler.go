@@ -85,9 +85,6 @@ func Register(t *Router, cfg Config) {
 	if editor, supported := c.Worker.(stateEditor); supported {
 		editRoutes{c, editor}.register(t)
 	}
-	if changer, supported := c.Worker.(clusterChanger); supported {
-		t.add(http.MethodPost, "/cluster", true, c.Access.Require(access.Administer, c.newHandler(clusterTimeout, c.changeCluster(changer))))
-	}
 
 	// Kafka Connect uses these two routes only between its workers.
 	t.add(http.MethodPost, "/connectors/{name}/tasks", true, c.readHandler(rejectInternal))

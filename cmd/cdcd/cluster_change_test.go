@@ -21,7 +21,7 @@ func TestCluster_LocalAndRemote(t *testing.T) {
 		t.Fatal(err)
 	}
 	const token = "0123456789abcdef0123"
-	if err := os.WriteFile(path, []byte(strings.Replace(string(text), "http: {", "http: {token: "+token+", ", 1)), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(strings.Replace(string(text), "http: {", "http: {membership: true, token: "+token+", ", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	settings, err := daemon.LoadSettings(path, zap.NewNop())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
@@ -15,16 +16,20 @@ import (
 
 // stateFlags are the flags that the offsets and schema commands share.
 type stateFlags struct {
-	nodeFlags
+	config    string
+	control   connectorControl
 	connector string
 	asJSON    bool
 }
 
 func (f *stateFlags) register(cmd *cobra.Command) {
 	addConfigFlag(cmd.Flags(), &f.config)
-	f.nodeFlags.register(cmd)
-	cmd.Flag("node").Usage = "URL of a node, such as http://127.0.0.1:8083 (default: the cluster in --config)"
 	jsonFlags(cmd, &f.asJSON, "print JSON")
+	run := cmd.RunE
+	controlCommand(&f.config, cmd, func(cmd *cobra.Command, c connectorControl, args []string) error {
+		f.control = c
+		return run(cmd, args)
+	})
 	addConnectorArg(cmd, &f.connector)
 }
 
@@ -44,14 +49,7 @@ type opener func(ctx context.Context, config, connector string, log *zap.Logger)
 
 // withState passes the connector's state to do. It calls open unless the flags select HTTP.
 func (f *stateFlags) withState(cmd *cobra.Command, open opener, do func(stateAccess) error) error {
-	if _, err := nodeURL(f.node); err != nil && cmd.Flags().Changed("node") {
-		return err // an unset shell variable must not select the local cluster
-	}
-	if f.node != "" || f.token != "" {
-		node, err := f.newClient()
-		if err != nil {
-			return err
-		}
+	if node := f.control.node; f.control.local == nil {
 		node.noTimeout = true
 		return markInterrupted(cmd.Context(), do(remoteState{node, connectorPath(f.connector)}))
 	}
@@ -88,15 +86,27 @@ type remoteState struct {
 	path string
 }
 
+// The timeouts exceed the node's own, so they expire only if the node hangs.
+const (
+	stateTimeout = 30 * time.Second
+	resetTimeout = 6*time.Hour + stateTimeout
+)
+
+func (s remoteState) send(ctx context.Context, timeout time.Duration, method, path string, body, response any) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.node.doJSON(ctx, method, path, body, response)
+}
+
 func (remoteState) Online() bool { return true }
 
 func (s remoteState) listPositions(ctx context.Context) (p edit.Positions, err error) {
-	err = s.node.doJSON(ctx, http.MethodGet, s.path+"/positions", nil, &p)
+	err = s.send(ctx, stateTimeout, http.MethodGet, s.path+"/positions", nil, &p)
 	return p, err
 }
 
 func (s remoteState) listTables(ctx context.Context, table string) (tables []edit.Table, err error) {
-	err = s.node.doJSON(ctx, http.MethodGet, s.path+"/schema?table="+url.QueryEscape(table), nil, &tables)
+	err = s.send(ctx, stateTimeout, http.MethodGet, s.path+"/schema?table="+url.QueryEscape(table), nil, &tables)
 	return tables, err
 }
 
@@ -110,12 +120,12 @@ func (s remoteState) plan(ctx context.Context, r edit.Request, confirmed bool) (
 
 // apply replaces c with the node's response. Without a digest, the node only plans the change.
 func (s remoteState) apply(ctx context.Context, r edit.Request, c *edit.Change) error {
-	path := s.path + "/schema"
+	path, timeout := s.path+"/schema", 2*stateTimeout
 	if _, isReset := r.(edit.Reset); isReset {
-		path = s.path + "/positions"
+		path, timeout = s.path+"/positions", resetTimeout
 	}
 	if c.Digest != "" {
 		path += "?confirm=" + url.QueryEscape(c.Digest)
 	}
-	return s.node.doJSON(ctx, http.MethodPost, path, r, c)
+	return s.send(ctx, timeout, http.MethodPost, path, r, c)
 }
