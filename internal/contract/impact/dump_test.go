@@ -2,7 +2,6 @@ package impact
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -10,32 +9,34 @@ import (
 	"cdcd/schema"
 )
 
-// The files are the output of the clients of MySQL 9.7 and MariaDB 10.11.
-func TestLoadDump_ClientOutput(t *testing.T) {
-	const loaded = "map[audit:2 orders:3] <nil>"
-	for name, want := range map[string]string{
-		"mysql-ansi": loaded, "mariadb-ansi": loaded, "mysql-stderr": loaded,
-		"mysql-vertical": loaded, "mariadb-vertical": loaded, "mysql-vvv": loaded,
-		"mariadb-failed": "1:1: this line is an error", "mysql-batch": `with \G`, "mysql-table": `with \G`,
-	} {
-		text, err := os.ReadFile("testdata/dumps/" + name + ".sql")
+// The dumps are the unedited output of the tools. The second has no USE statement, as with dbmate.
+func TestLoadDump(t *testing.T) {
+	for file, database := range map[string]string{"testdata/mysqldump.sql": "", "testdata/mariadb-dump.sql": "shop"} {
+		dump, err := sqlfiles.ReadDump(file, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, newline := range []string{"\n", "\r\n"} {
-			tracker, columns := schema.New(), map[string]int{}
-			statements, err := sqlfiles.ReadDump(sqlfiles.Stdin, strings.NewReader(strings.ReplaceAll(string(text), "\n", newline)))
-			if err == nil {
-				err = LoadDump(tracker, statements, "shop")
-			}
-			for _, table := range tracker.Versions() {
-				if len(table.Columns) > 0 {
-					columns[table.ID.Name] = len(table.Columns)
-				}
-			}
-			if got := fmt.Sprint(columns, err); !strings.Contains(got, want) {
-				t.Errorf("%s with %q: got %s, want %s", name, newline, got, want)
-			}
+		tracker := schema.New()
+		if err := LoadDump(tracker, dump, database); err != nil {
+			t.Fatal(err)
+		}
+		got := map[string]int{}
+		for _, table := range tracker.Tables() {
+			got[table.ID.String()] = len(table.Columns)
+		}
+		if want := "map[shop.items:1 shop.log:1 shop.orders:4]"; fmt.Sprint(got) != want {
+			t.Errorf("%s: got the column counts %v, want %s", file, got, want)
+		}
+	}
+}
+
+func TestLoadDump_Errors(t *testing.T) {
+	for dump, want := range map[string]string{
+		"BEGIN; CREATE TABLE t (id INT)": "m.sql:2:1: CREATE TABLE t: no database is selected",
+		"SOURCE tables.sql":              "m.sql:1:1: SOURCE is not supported",
+	} {
+		if err := LoadDump(schema.New(), statements(dump), ""); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }

@@ -32,10 +32,13 @@ var (
 		toolPrefix + `(?:\[Warning\]|Warning|Deprecated program name|Error: .* when trying to dump (?:tablespaces|masking policies)))`)
 	toolError = regexp.MustCompile(`(?i)^(?:` + toolPrefix + `|ERROR \d+ \()`)
 	// resultBoundary ends a value of a vertical result.
-	resultBoundary = regexp.MustCompile(`(?i)^(?:\*{27} \d+\. row \*{27}|\d+ rows? in set|character_set_client: |mysql>|(?:MariaDB|MySQL) \[.*\]>)`)
-	resultDetail   = regexp.MustCompile(`(?i)^(?:(?:Table|View|Database|collation_connection): |(?:Bye|ERROR:|(?:ERROR: )?No query specified)\s*$)`)
-	resultLabel    = regexp.MustCompile(`(?i)^Create (?:Table|View|Database): `)
-	tabularResult  = regexp.MustCompile(`(?i)^(?:\+-+\+-|\w+\tCreate Table\b)`)
+	resultBoundary = regexp.MustCompile(`(?i)^(?:\*{27} \d+\. row \*{27}|\d+ rows? in set|character_set_client: )`)
+	prompt         = regexp.MustCompile(`(?i)^(?:mysql|(?:MariaDB|MySQL) \[[^\]]*\])>`)
+	// plainCommand matches the commands that cannot select another database.
+	plainCommand  = regexp.MustCompile(`(?i)^[^>]*>\s*(?:SHOW\s+CREATE\s+\w+\s+[^.;\\]+(?:\\G;?|;)|exit;?|quit;?|\\q)?\s*$`)
+	resultDetail  = regexp.MustCompile(`(?i)^(?:(?:Table|View|Database|collation_connection): |(?:Bye|ERROR:|(?:ERROR: )?No query specified)\s*$)`)
+	resultLabel   = regexp.MustCompile(`(?i)^Create (?:Table|View|Database): `)
+	tabularResult = regexp.MustCompile(`(?i)^(?:\+-+\+-|\w+\tCreate Table\b)`)
 )
 
 // scanClientOutput returns the length of the text at the start of rest that is not SQL, or 0. The
@@ -52,7 +55,9 @@ func (s *splitter) scanClientOutput(rest string) (int, error) {
 		return len(line), s.finishStatement()
 	case toolError.MatchString(line):
 		return 0, s.errorAt(s.offset, "this line is an error from the client, so tables may be missing; fix its cause and create the dump again")
-	case resultBoundary.MatchString(line):
+	case prompt.MatchString(line) && !plainCommand.MatchString(line):
+		return 0, s.errorAt(s.offset, "this command may select another database; remove the line, and pass the database or add a USE statement")
+	case resultBoundary.MatchString(line), prompt.MatchString(line):
 		return len(line), s.finishStatement()
 	case s.start >= 0:
 		return 0, nil
