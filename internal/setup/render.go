@@ -117,6 +117,8 @@ image:
   tag: %s
 # Choose before the installation: 3 nodes fail over, but their archive needs a bucket and a key.
 replicaCount: 1
+# Runs "cdcd check" before each installation or upgrade.
+check: {enabled: true}
 config:
   cluster:
     # Identifies this deployment in Kafka; never change it.

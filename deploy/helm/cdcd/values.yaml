@@ -29,7 +29,7 @@ existingConfigMap: ""
 
 # A Job that runs "cdcd check" on the new configuration before an installation or upgrade.
 check:
-  enabled: true
+  enabled: false
   podAnnotations: {}
   resources:
     requests: {cpu: 100m, memory: 128Mi}

@@ -2,13 +2,13 @@
 Hooks run before Helm creates or updates the other objects. The Job therefore has its own copy of
 the files, and omits env, envFrom and extraVolumes, whose sources may belong to this release.
 */ -}}
-{{- if dig "enabled" true (.Values.check | default dict) }}
+{{- if (.Values.check).enabled }}
 {{- $name := print (include "cdcd.name" .) "-check" }}
 {{- $secrets := include "cdcd.secretFiles" . | fromYaml }}
 {{- range include "cdcd.uncheckedConnectors" . | splitList ", " | compact }}
   {{- $_ := unset ($secrets.connectors | default dict) (print . ".json") }}
 {{- end }}
-{{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation" }}
 {{- range $suffix, $files := $secrets }}
 ---
 apiVersion: v1
@@ -16,7 +16,7 @@ kind: Secret
 metadata:
   name: {{ $name }}-{{ $suffix }}
   {{- include "cdcd.metadata" $ | nindent 2 }}
-  annotations: {{ merge (dict "helm.sh/hook-weight" "-1") $hook | toJson }}
+  annotations: {{ merge (dict "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed") $hook | toJson }}
 data:
   {{- toYaml $files | nindent 2 }}
 {{- end }}
@@ -26,10 +26,12 @@ kind: Job
 metadata:
   name: {{ $name }}
   {{- include "cdcd.metadata" . | nindent 2 }}
-  annotations: {{ merge (dict "helm.sh/hook-output-log-policy" "hook-failed") $hook | toJson }}
+  annotations: {{ merge (dict "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed") $hook | toJson }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 600
+  # Keep the log, which may contain warnings.
+  ttlSecondsAfterFinished: 86400
   template:
     metadata:
       {{- /* The Services must not select this pod, and a mesh's sidecar would keep it running. */}}
@@ -39,8 +41,8 @@ spec:
     spec:
       restartPolicy: Never
       {{- /* An existing account may provide the image's pull secret. */}}
-      {{- with lookup "v1" "ServiceAccount" .Release.Namespace (include "cdcd.serviceAccount" .) }}
-      serviceAccountName: {{ quote .metadata.name }}
+      {{- if not .Values.serviceAccount.create }}
+      serviceAccountName: {{ include "cdcd.serviceAccount" . | quote }}
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false

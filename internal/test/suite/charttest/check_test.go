@@ -54,12 +54,12 @@ func TestCheckHook(t *testing.T) {
 		{full, "config: {kafka: {security.protocl: SSL}}", "security.protocl is an unknown property"},
 		{full, "connectors: {shop: {cdcd.archive.enabled: true}}", "store.url: is required in a cluster"},
 	} {
-		out, err := runCheck(t, render(t, "cdcd", c.values, c.flag))
+		out, err := runCheck(t, render(t, "cdcd", c.values, c.flag, "--set=check.enabled=true"))
 		if (err != nil) != (c.failure != "") || !strings.Contains(out, c.failure) || strings.Contains(out, "literal-password") {
 			t.Errorf("%s %s: got %v, want the failure %q\n%s", c.flag, c.values, err, c.failure, out)
 		}
 	}
-	if strings.Contains(render(t, "cdcd", "check: {enabled: false}", existing).text, "helm.sh/hook") {
-		t.Error("the disabled check has hooks")
+	if strings.Contains(render(t, "cdcd", "", existing).text, "helm.sh/hook") {
+		t.Error("the check runs by default")
 	}
 }

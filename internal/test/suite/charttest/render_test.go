@@ -19,12 +19,12 @@ import (
 )
 
 func TestManifests_Valid(t *testing.T) {
-	const always = "Job Secret Service StatefulSet"
+	const always = "Secret Service StatefulSet"
 	for _, test := range []struct{ release, flag, kinds string }{
 		{"default", minimal, "PodDisruptionBudget ServiceAccount"},
 		{longRelease, "--set=replicaCount=1,affinity=null", "ServiceAccount"},
 		{"existing", existing, "PodDisruptionBudget"},
-		{"full", full, "Certificate ConfigMap Ingress NetworkPolicy PrometheusRule PodDisruptionBudget Role RoleBinding ServiceAccount ServiceMonitor"},
+		{"full", full, "Certificate ConfigMap Ingress Job NetworkPolicy PrometheusRule PodDisruptionBudget Role RoleBinding ServiceAccount ServiceMonitor"},
 	} {
 		t.Run(test.release, func(t *testing.T) {
 			t.Parallel()

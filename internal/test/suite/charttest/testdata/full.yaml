@@ -67,3 +67,4 @@ ingress: {enabled: true, className: web, hosts: [cdcd.example], tls: [{secretNam
 networkPolicy: {enabled: true, httpFrom: [{podSelector: {}}], egress: [{ports: [{port: 3306}]}]}
 prometheusRule: {enabled: true, labels: {release: prometheus}}
 grafanaDashboard: {enabled: true}
+check: {enabled: true}
