@@ -98,7 +98,7 @@ func checkCommand() *cobra.Command {
 			if err != nil {
 				return usageError{err}
 			}
-			all, err := checkNodeFiles(node, config, files)
+			all, err := checkFiles(node, config, files)
 			if err != nil {
 				return usageError{err}
 			}
@@ -133,18 +133,7 @@ func checkNodeConfig(cmd *cobra.Command, path string, resolve bool) (daemon.Conf
 
 // checkFiles checks the connectors in files and directories. It returns an error if a path
 // cannot be read.
-func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
-	var node daemon.Config
-	if yamlPath != "" {
-		if node, err = daemon.LoadConfig(yamlPath); err != nil {
-			return nil, err
-		}
-	}
-	return checkNodeFiles(node, yamlPath, paths)
-}
-
-// checkNodeFiles is checkFiles for a cdcd.yaml that is already loaded.
-func checkNodeFiles(node daemon.Config, yamlPath string, paths []string) (all []checkResult, err error) {
+func checkFiles(node daemon.Config, yamlPath string, paths []string) (all []checkResult, err error) {
 	var dir configfile.Folder // the connectors directory, as the daemon reads it
 	if yamlPath != "" {
 		// Ignore the error: the directory may exist only on the machine that runs the daemon.

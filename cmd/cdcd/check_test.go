@@ -105,7 +105,10 @@ func TestCheck_WatchedFileWithOneDuplicate(t *testing.T) {
 	f.write("cdcd.yaml", `{node: {id: n1, data: d}, http: {listen: "127.0.0.1:0"}, cluster: {name: c, listen: "127.0.0.1:0"},
   kafka: {bootstrap.servers: "127.0.0.1:1"}, connectors: {directory: ., formats: all, watch: true}}`)
 	for _, path := range []string{f.path, filepath.Join(f.path, "b.yaml")} {
-		all, err := checkFiles(filepath.Join(f.path, "cdcd.yaml"), []string{path})
+		var out, stderr strings.Builder
+		var all []checkResult
+		_ = run(t.Context(), []string{"check", "--json", "--config", filepath.Join(f.path, "cdcd.yaml"), path}, &out, &stderr)
+		err := json.Unmarshal([]byte(out.String()), &all)
 		if n := len(all); err != nil || n < 2 || all[n-2].Result != resultRefused || all[n-1].Result == resultRefused {
 			t.Errorf("%s: %+v, %v", path, all, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"os"
 	"slices"
 	"time"
 
@@ -91,6 +92,9 @@ func (f *migrateFlags) newMigration(cmd *cobra.Command) (*migrate.Migration, err
 	m.ReverseCommand = f.reverseCommand(cmd.Flags(), publicURL)
 	settings, err := settingsFor(f.node.config)
 	if err != nil {
+		return nil, err
+	}
+	if m.NodeConfig, err = os.Stat(f.node.config); err != nil {
 		return nil, err
 	}
 	node, err := f.node.newClient()

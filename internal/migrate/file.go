@@ -9,11 +9,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/base/newfile"
 )
 
 // connectorFile is the file of a moved connector, with the files that hold its secrets.
@@ -21,6 +23,7 @@ type connectorFile struct {
 	name, path, text string
 	secretDir        string
 	secrets          map[string]string // the contents by path
+	config           fs.FileInfo       // cdcd.yaml, or nil
 }
 
 // escapeFileName returns a distinct name that is valid as a file and inside a reference.
@@ -95,34 +98,39 @@ func hasContent(path, text string) (bool, error) {
 
 // write creates the connector's file last, because a watching node reads it at once.
 func (f *connectorFile) write() error {
-	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
-		return err
-	}
 	for path, secret := range f.secrets {
-		if err := os.MkdirAll(f.secretDir, 0o700); err != nil {
-			return err
-		}
-		if err := createFile(path, secret, 0o600); err != nil {
+		if err := f.create(path, secret, 0o700); err != nil {
 			return err
 		}
 	}
-	return createFile(f.path, f.text, 0o644)
+	return f.create(f.path, f.text, 0o755)
 }
 
-// createFile publishes a complete file with a link, which never replaces another file.
-func createFile(path, text string, mode fs.FileMode) error {
+func (f *connectorFile) create(path, text string, dirMode fs.FileMode) error {
 	if done, err := hasContent(path, text); done || err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(filepath.Dir(path), ".migrate-")
-	if err != nil {
+	if err := newfile.MkdirAll(filepath.Dir(path), dirMode, f.config); err != nil {
 		return err
 	}
-	_, err = temp.WriteString(text)
-	if err = errors.Join(err, temp.Chmod(mode), temp.Sync(), temp.Close()); err == nil {
-		err = os.Link(temp.Name(), path)
+	return newfile.Create(path, text, dirMode&^0o111, f.config)
+}
+
+// inlineSecrets replaces the references that addSecret has created for a connector, because Kafka
+// Connect does not have their files.
+func inlineSecrets(connector string, props property.Map) (err error) {
+	own := regexp.MustCompile(`\$\{directory:[^:}]*/` + regexp.QuoteMeta(escapeFileName(connector)) + `\.secrets:[^}]+\}`)
+	read := func(reference string) string {
+		secret, failed := property.Resolve(reference)
+		err = errors.Join(err, failed)
+		return secret
 	}
-	return errors.Join(err, os.Remove(temp.Name()))
+	for _, name := range namesWithReferences(props) {
+		value := own.ReplaceAllStringFunc(props[name], read)
+		delete(props, name)
+		props[own.ReplaceAllStringFunc(name, read)] = value
+	}
+	return err
 }
 
 // planFile returns the file for --write, or nil without that flag.
@@ -141,6 +149,7 @@ func (m *move) planFile(next stage) (*connectorFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.config = m.NodeConfig
 	return f, f.checkConflicts()
 }
 
@@ -155,7 +164,7 @@ func (m *move) writeFile(f *connectorFile) error {
 	}
 	m.note(Result, "saved in %s", f.path)
 	if len(f.secrets) > 0 {
-		m.note(Warning, "the file refers to secrets in %s, which only this user can read; the daemon needs them at that path on every node", f.secretDir)
+		m.note(Warning, "the file refers to secrets in %s; the daemon must be able to read them at that path on every node", f.secretDir)
 	}
 	return nil
 }

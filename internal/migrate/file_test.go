@@ -57,6 +57,18 @@ func TestConnectorFile_KeepsValuesWithoutSecrets(t *testing.T) {
 	if err := (toDebezium{new(Migration).newMove(name)}).checkSupported(written); !strings.Contains(err.Error(), "salt") {
 		t.Errorf("a move back would change the hashes: %v", err)
 	}
+
+	var report string
+	back := (&Migration{ToDebezium: true, Report: func(_ string, _ Kind, text string) { report += text }}).newMove(name)
+	back.source.config, back.prefix, back.connectRelease, back.debezium = written, "p", release{4}, release{3, 6}
+	if err := back.convertConfig(t.Context()); err != nil || strings.Contains(report, "hunter2") {
+		t.Fatal(err, report)
+	}
+	for name, want := range props {
+		if got := back.config[name]; got != want {
+			t.Errorf("after the move back, %s is %q, want %q", name, got, want)
+		}
+	}
 }
 
 func TestConnectorFile_OverwritesNothing(t *testing.T) {

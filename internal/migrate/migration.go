@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -39,6 +40,8 @@ type Migration struct {
 	ConnectWorker property.Map  // the Kafka Connect worker's properties, or nil if unknown
 	// WriteDir, if set, receives the file of each connector that has moved to cdcd.
 	WriteDir string
+	// NodeConfig describes cdcd.yaml, whose owner gets the files that root writes.
+	NodeConfig fs.FileInfo
 	// AllowReferences permits ${provider:…} in a configuration that comes from Kafka Connect.
 	AllowReferences bool
 	// AllowRecordChanges permits a move that changes keys or values.

@@ -29,7 +29,7 @@ var historySuffix = regexp.MustCompile(`\.moved-\d+$`)
 type toDebezium struct{ *move }
 
 func (m toDebezium) convert(props property.Map) error {
-	if err := m.checkSupported(props); err != nil {
+	if err := errors.Join(inlineSecrets(m.source.name, props), m.checkSupported(props)); err != nil {
 		return err
 	}
 	if format := cmp.Or(props[debeziumVersion], m.Worker.Properties[debeziumVersion], "3.6"); format != m.debezium.recordFormat() {

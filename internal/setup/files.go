@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"cdcd/internal/base/newfile"
 )
 
 type file struct {
@@ -49,20 +50,5 @@ func (f file) create(config fs.FileInfo) error {
 	if f.secret {
 		mode = 0o600
 	}
-	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	if config != nil && os.Geteuid() == 0 {
-		// The daemon is not root. With a package, it reads its files through their group.
-		owner := config.Sys().(*syscall.Stat_t)
-		err = errors.Join(out.Chown(int(owner.Uid), int(owner.Gid)), out.Chmod(mode|config.Mode()&0o040))
-	}
-	if err == nil {
-		_, err = out.WriteString(f.text)
-	}
-	if err := errors.Join(err, out.Close()); err != nil {
-		return errors.Join(err, os.Remove(f.path))
-	}
-	return nil
+	return newfile.Create(f.path, f.text, mode, config)
 }

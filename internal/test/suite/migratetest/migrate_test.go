@@ -90,11 +90,12 @@ func testShort(p *pipeline) {
 	if text, err := os.ReadFile(file); err != nil || strings.Contains(string(text), password) {
 		p.t.Errorf("got %s, %v; want a file without the password", text, err)
 	}
-	if out, err := p.command(p.t.Context(), "connectors", "validate", file).CombinedOutput(); err != nil {
-		p.t.Errorf("the node rejects the file: %s", out)
-	}
 	if out, err := p.migrate(toCdcd, nil, "--write", dir); err != nil || !strings.Contains(out, "saved in") {
 		p.t.Errorf("the file differs from the running connector: %v\n%s", err, out)
+	}
+	// The move back must undo the file's references.
+	if out, err := p.command(p.t.Context(), "connectors", "apply", file).CombinedOutput(); err != nil {
+		p.t.Errorf("the node rejects the file: %s", out)
 	}
 	if !strings.Contains(p.output, "read_uncommitted") {
 		p.t.Error("the move did not warn about consumers")
