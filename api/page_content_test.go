@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/status"
@@ -82,9 +83,14 @@ func TestPicker_SnapshotsExactlyTheSelection(t *testing.T) {
 		if err != nil || len(n.sent) != 1 {
 			t.Fatalf("%d signals: %v", len(n.sent), err)
 		}
-		pattern := s.Action.(signal.Execute).Collections[0]
-		if got := slices.DeleteFunc(slices.Clone(n.tables), func(name string) bool { return !pattern.Match(name) }); !slices.Equal(got, want) {
-			t.Errorf("%.200s matches %d tables, want %d", pattern.Text, len(got), len(want))
+		patterns := s.Action.(signal.Execute).Collections
+		if len(patterns) != len(want) {
+			t.Fatalf("%d patterns, want %d", len(patterns), len(want))
+		}
+		for i, p := range patterns {
+			if !p.Match(want[i]) || slices.ContainsFunc(n.tables[:10], func(name string) bool { return name != want[i] && p.Match(name) }) {
+				t.Errorf("%q does not match exactly %q", p.Text, want[i])
+			}
 		}
 	}
 	form := url.Values{"all": {"TENANT-000"}}
@@ -108,6 +114,10 @@ func TestPicker_FailureStartsNothing(t *testing.T) {
 	f("type=blocking", 400, "Select at least one table")
 	f("table=shop.a&table=shop.gone", 409, `these tables: shop.gone.*"shop.a" checked`)
 	f("table="+strings.Join(numberedNames(500), "&table="), 409, "these tables: tenant-0000")
+	b.send(http.MethodPost, snapshotShop, "page=1&all="+strings.Join(numberedNames(21), "&all="), 400)
+	b.send(http.MethodPost, snapshotShop, "page=1&q="+strings.Repeat("a", 401), 400)
+	n.err = fmt.Errorf(`%w: shop\.a, (?-i:shop\.\(B\))`, incremental.ErrNotCaptured)
+	f("table=shop.a", 400, `These are not: shop\.a, shop\.\(B\)<`)
 	n.listErr = errors.New("no leader")
 	f("table=shop.a", 503, "no leader.*<textarea")
 }

@@ -50,6 +50,10 @@ func (h *handler) writeActionForm(w http.ResponseWriter, r *http.Request, res re
 func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 	name, action := parameter(r, "name"), view.Action(parameter(r, "action"))
 	form := result{Selection: new(view.ParseSelection(r.PostForm)), Tables: r.PostForm.Get("tables"), Type: r.PostForm.Get("type")}
+	if problem := form.Selection.CheckLimits(); problem != "" {
+		h.writeFailure(w, r, view.Failure{Status: http.StatusBadRequest, Message: problem})
+		return
+	}
 	if r.PostForm.Has("page") { // a button of the table picker
 		h.writeActionForm(w, r, form)
 		return

@@ -46,8 +46,7 @@ func (h *handler) startSnapshot(r *http.Request, name string, form result) (prob
 	return h.sendSignal(r, name, signal.Message{Type: "execute-snapshot", Data: string(data)})
 }
 
-// resolveSelection returns one case-sensitive pattern for the picked tables. With a pattern for each,
-// the connector would need quadratic time to match them.
+// resolveSelection returns a pattern for each picked table, so that the connector reports each one that it skips.
 func (h *handler) resolveSelection(r *http.Request, name string, s view.Selection) ([]string, *connect.Problem) {
 	captured, err := h.listTables(r, name)
 	if err != nil {
@@ -60,11 +59,21 @@ func (h *handler) resolveSelection(r *http.Request, name string, s view.Selectio
 	case len(selected) == 0:
 		return nil, &connect.Problem{Code: http.StatusBadRequest, Message: "Select at least one table."}
 	}
-	for i, table := range selected {
-		selected[i] = regexp.QuoteMeta(table)
+	spellings := map[string]int{}
+	for _, table := range captured {
+		spellings[foldCase(table)]++
 	}
-	return []string{"(?-i:" + strings.Join(selected, "|") + ")"}, nil
+	for i, table := range selected {
+		// The connector finds a plain name without a search, but trims it and ignores its case.
+		selected[i] = regexp.QuoteMeta(table)
+		if spellings[foldCase(table)] > 1 || table != strings.TrimSpace(table) {
+			selected[i] = "(?-i:" + selected[i] + ")"
+		}
+	}
+	return selected, nil
 }
+
+func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
 func (h *handler) sendSignal(r *http.Request, name string, m signal.Message) *connect.Problem {
 	_, problem := h.callREST(r, http.MethodPost, name, "signals", m.Text())
@@ -113,13 +122,14 @@ func explainUnmatched(res result) result {
 	if !found {
 		return res
 	}
+	unquote := strings.NewReplacer(`\\`, `\`, `\)`, ")", `\`, "", "(?-i:", "", ")", "").Replace
 	if res.Tables == "" {
-		res.Error = "No snapshot was started, because the connector no longer captures the selected tables."
+		res.Selection = nil // submitting it again would repeat the other tables
+		res.Error = "The snapshot was requested only for the selected tables that are captured. These are not: " + unquote(unmatched)
 		return res
 	}
 	patterns, _ := parseTables(res.Tables) // startSnapshot has validated them
 	rejected := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return !strings.Contains(", "+unmatched+", ", ", "+p+", ") })
-	unquote := strings.NewReplacer(`\\`, `\`, `\`, "").Replace
 	res.Tables = unquote(strings.Join(rejected, "\n"))
 	res.Error = "The snapshot was requested only for the captured tables. These tables are not captured: "
 	if len(rejected) == len(patterns) {

@@ -70,7 +70,7 @@ func (t Tables) CheckDDL(ctx context.Context, d *event.DDL) error {
 			return err
 		}
 	}
-	return stop(fmt.Errorf("%w%s. Edit the contract, replace it with a new topic, or revert the statement; then resume the connector", violations, t.describeColumns(violations)))
+	return stop(fmt.Errorf("%w%s. Edit the contract, replace it with a new topic, or revert the statement; then restart the connector", violations, t.describeColumns(violations)))
 }
 
 // ExplainRows adds the fix to an error from rows whose definition was accepted although it does not fit.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -38,14 +39,35 @@ func ParseSelection(form url.Values) Selection {
 	return Selection{Tables: decode("table"), Groups: decode("all"), Filter: strings.TrimSpace(form.Get("q")), Page: page}
 }
 
+// Each filter is matched against every table, so these limits bound the work of a request.
+const (
+	maxGroups      = 20
+	maxFilterBytes = 400 // more than the longest table name
+)
+
+// CheckLimits returns the reason why the selection is too large, or "".
+func (s Selection) CheckLimits() string {
+	isLong := func(filter string) bool { return len(filter) > maxFilterBytes }
+	if len(s.Groups) > maxGroups || isLong(s.Filter) || slices.ContainsFunc(s.Groups, isLong) {
+		return fmt.Sprintf("A selection may use at most %d filters of %d bytes each. Use fewer or shorter filters.", maxGroups, maxFilterBytes)
+	}
+	return ""
+}
+
 // Resolve returns the selected tables among the sorted captured ones, and those that are not captured.
 func (s Selection) Resolve(captured []string) (selected, missing []string) {
-	for _, name := range captured {
-		if containsSorted(s.Tables, name) || slices.ContainsFunc(s.Groups, func(filter string) bool { return matchesTable(name, filter) }) {
+	for _, name := range s.Tables {
+		if containsSorted(captured, name) {
 			selected = append(selected, name)
+		} else {
+			missing = append(missing, name)
 		}
 	}
-	return selected, slices.DeleteFunc(slices.Clone(s.Tables), func(name string) bool { return containsSorted(captured, name) })
+	for _, filter := range s.Groups {
+		selected = append(selected, filterTables(captured, filter)...)
+	}
+	slices.Sort(selected)
+	return slices.Compact(selected), missing
 }
 
 func containsSorted(names []string, name string) bool {
@@ -53,12 +75,9 @@ func containsSorted(names []string, name string) bool {
 	return found
 }
 
-func matchesTable(name, filter string) bool {
-	return strings.Contains(strings.ToLower(name), strings.ToLower(filter))
-}
-
 func filterTables(names []string, filter string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !matchesTable(name, filter) })
+	filter = strings.ToLower(filter)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.Contains(strings.ToLower(name), filter) })
 }
 
 // tablePicker renders one page of the matching tables, and the rest of the selection. Filter is the
@@ -112,7 +131,7 @@ func groupCheckbox(filter string, count int, checked bool) g.Node {
 	if filter != "" {
 		label += " matching “" + filter + "”"
 	}
-	return checkbox("all", filter, label, checked)
+	return checkbox("all", filter, label+", including unchecked ones", checked)
 }
 
 // checkbox encodes its value, because browsers rewrite line breaks.
