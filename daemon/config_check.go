@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -66,6 +67,7 @@ func (c *configCheck) checkAll(ctx context.Context, path string, log *zap.Logger
 	}
 	c.add("", c.checkNodePulsar(worker.References, log))
 
+	c.checkPorts(ctx)
 	scan := scanConnectors(c.Config, path)
 	c.add("", scan.err)
 	c.Connectors.logSkipped(log, scan.skipped)
@@ -83,6 +85,24 @@ func (c *configCheck) checkAll(ctx context.Context, path string, log *zap.Logger
 	if node := c.ClusterConfig(); node.TLS.Cert == "" || !hasReference(node.NodeID) {
 		node.Logger = log
 		c.add("cluster: ", node.CheckSecurity(ctx))
+	}
+}
+
+// checkPorts does not listen, because the node may be running.
+func (c *configCheck) checkPorts(ctx context.Context) {
+	parse := func(key, address string) (host string, port int) {
+		host, service, _ := net.SplitHostPort(address) // loadConfig has validated the address
+		port, err := net.DefaultResolver.LookupPort(ctx, "tcp", service)
+		c.add(key+": ", err)
+		if net.ParseIP(host).IsUnspecified() {
+			host = ""
+		}
+		return host, port
+	}
+	httpHost, httpPort := parse("http.listen", c.HTTP.Listen)
+	peerHost, peerPort := parse("cluster.listen", c.Cluster.Listen)
+	if httpPort != 0 && httpPort == peerPort && (httpHost == peerHost || httpHost == "" || peerHost == "") {
+		c.add("", errors.New("http.listen and cluster.listen need different ports"))
 	}
 }
 

@@ -51,6 +51,16 @@ func TestCheckConfig_FailsLikeRun(t *testing.T) {
 	}
 }
 
+func TestCheckConfig_Ports(t *testing.T) {
+	for listen, want := range map[string]string{"127.0.0.1:99999": "invalid port", ":7": "different ports"} {
+		f := folder{t: t, path: t.TempDir()}
+		f.write("cdcd.yaml", "node: {id: a, data: d}\nhttp: {listen: '"+listen+"'}\ncluster: {name: c, listen: '127.0.0.1:7'}\nkafka: {bootstrap.servers: 'k:1'}\nconnectors: .\n")
+		if got := f.runCommand("check " + f.path); !strings.Contains(got, want) {
+			t.Errorf("http.listen %s: got %s, want %s", listen, got, want)
+		}
+	}
+}
+
 func TestCheckConfig_UnsafeCluster(t *testing.T) {
 	config, connector := writeNodeFiles(t, "test, listen: '127.0.0.1:0'", "test, listen: ':0', peers: {n1: '127.0.0.1:1', n2: '127.0.0.1:2'}")
 	folder{t: t, path: filepath.Dir(connector)}.write("shop.json", strings.Replace(warningsConnector, `"u",`, `"u", "database.password": "p",`, 1))
