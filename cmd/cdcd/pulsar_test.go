@@ -37,7 +37,7 @@ connectors: .
 	check := func(what, text, want string) {
 		t.Helper()
 		says(t, what, text, want)
-		if line := kafkaTerms.FindString(strings.ReplaceAll(text, "--to kafka", "")); line != "" {
+		if line := kafkaTerms.FindString(strings.ReplaceAll(text, "reset to kafka:", "")); line != "" {
 			t.Errorf("%s: %s", what, line)
 		}
 	}
