@@ -200,6 +200,9 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 			if count++; count <= advice.MaxLoggedNames {
 				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate) && w.s.cfg.Topics.Compacts == nil
 				consequence, fix := explainUnlogged(f.UnloggedChange, canTruncate)
+				if w.s.cfg.Repair.Auto {
+					fix = "see whether cdcd marks list shows an automatic repair; otherwise, " + fix
+				}
 				log.Warn("a statement changed rows without row events", table, operation, position, zap.String("consequence", consequence), zap.String("fix", fix))
 			}
 		}

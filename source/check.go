@@ -110,6 +110,9 @@ func (c *checker) checkBinlog() {
 	i := c.info
 	if !i.LogBin {
 		fix := "set log_bin=binlog and server_id=1 in the server's option file, and restart the server"
+		if i.BinlogFormat != "ROW" {
+			fix = strings.Replace(fix, " and", ", binlog_format=ROW and", 1)
+		}
 		if i.RDS.Is {
 			fix = "on Aurora, use the writer endpoint and set binlog_format=ROW in the cluster parameter group; on RDS, enable automated backups"
 		}

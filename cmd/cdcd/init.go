@@ -55,7 +55,11 @@ func initCommand() *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.Name = strings.Join(args, "")
-			return markInterrupted(cmd.Context(), f.run(cmd))
+			err := f.run(cmd)
+			if err != nil && cmd.Context().Err() != nil {
+				return errors.New("interrupted; no file was written")
+			}
+			return err
 		},
 	}
 	cmd.SetFlagErrorFunc(wrapFlagError)
@@ -130,25 +134,12 @@ func (f *initFlags) completeLogin(p prompter) error {
 	if err != nil {
 		return err
 	}
-	f.Login = loginProperties(u)
-	database := strings.Trim(u.Path, "/")
-	f.Tables = qualifyTables(cmp.Or(f.Tables, database), database)
+	f.Login, f.Database = loginProperties(u), strings.Trim(u.Path, "/")
 	var hasPassword bool
 	if f.Password, hasPassword = u.User.Password(); !hasPassword && f.Login["driver.wrapperPlugins"] == "" {
 		f.Password, err = p.askPassword()
 	}
 	return err
-}
-
-// qualifyTables prefixes the bare table names in a list with the URL's database, if it has one.
-func qualifyTables(list, database string) string {
-	entries := strings.Split(list, ",")
-	for i, entry := range entries {
-		if entry = strings.TrimSpace(entry); database != "" && entry != "" && entry != database && !strings.Contains(entry, ".") {
-			entries[i] = database + "." + entry
-		}
-	}
-	return strings.Join(entries, ",")
 }
 
 // prompter asks questions if standard input is a terminal.

@@ -56,11 +56,12 @@ func TestInit_NamesMissingFlag(t *testing.T) {
 func TestInit_Files(t *testing.T) {
 	server, kafka := mysqltest.Start(t, mysqltest.MariaDB1011), kafkatest.Fake(t)
 	server.Exec(t, "CREATE DATABASE shop", "CREATE DATABASE shop_test", "CREATE TABLE shop.orders (id INT PRIMARY KEY)", "CREATE TABLE shop.log (n INT)",
-		"CREATE TABLE shop_test.`日本` (id INT PRIMARY KEY)", "CREATE TABLE shop_test.`中国` (id INT PRIMARY KEY)", "CREATE USER cdcd IDENTIFIED BY '"+initPassword+"'")
+		"CREATE TABLE shop_test.`日本` (id INT PRIMARY KEY)", "CREATE TABLE shop_test.`中国` (id INT PRIMARY KEY, `名前` INT, `住所` INT)", "CREATE USER cdcd IDENTIFIED BY '"+initPassword+"'")
 	dir := t.TempDir()
 	in := func(dir string, args ...string) []string {
 		return append(args, "--mysql=mysql://cdcd:"+initPassword+"@"+server.Addr(), "--kafka", kafka.Bootstrap(), "--dir", dir)
 	}
+	server.Exec(t, "GRANT SELECT ON shop.orders TO cdcd", "GRANT SELECT ON `shop\\_%`.* TO cdcd") // the printed fixes must add shop.log
 	for _, f := range runInit(t, "no file was written", in(dir)...).Findings {
 		if strings.HasPrefix(f.Fix, "GRANT") {
 			server.Exec(t, f.Fix)
@@ -98,7 +99,7 @@ func TestInit_Files(t *testing.T) {
 	}))
 	defer registry.Close()
 	r = runInit(t, "", in(dir, "no", "--tables=shop_test", "--registry=http://u:"+initPassword+"@"+registry.Listener.Addr().String())...)
-	wantGenerated(t, r, "value.converter", "io.confluent.connect.avro.AvroConverter", "key.converter.basic.auth.user.info", "u:"+initPassword)
+	wantGenerated(t, r, "value.converter", "io.confluent.connect.avro.AvroConverter", "field.name.adjustment.mode", "avro_unicode", "key.converter.basic.auth.user.info", "u:"+initPassword)
 	if filepath.Base(r.Files[2]) != "no.json" || r.Topics[0] == r.Topics[1] {
 		t.Errorf("got %+v, want a JSON file and distinct topics", r)
 	}

@@ -74,7 +74,7 @@ func (s *sourceFlags) parseURL() (*url.URL, error) {
 	return u, nil
 }
 
-const passwordEscapeHint = "; in a password write %2F for /, %3F for ?, %23 for #, %40 for @ and %25 for %"
+const passwordEscapeHint = "; percent-encode all special characters of a password, as in %2F for / and %40 for @, or use a reference such as ${env:NAME}"
 
 // properties translates the flags into a connector's properties.
 func (s *sourceFlags) properties(prefix string) (map[string]string, error) {

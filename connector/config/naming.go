@@ -13,6 +13,7 @@ func (p *parser) parseNaming() (n format.Naming) {
 	class := strings.ToLower(p.v.Text("topic.naming.strategy")) // property.Parse has validated the class
 	n.OnlyTable = strings.Contains(class, ".schematopic") || strings.Contains(class, ".schemaregex") || strings.Contains(class, ".schemaunicode")
 	n.Escape = strings.Contains(class, "unicode")
+	n.Distinct = p.v.Bool("cdcd.topic.escape.names")
 	if !strings.Contains(class, "regex") {
 		p.warnUnusedNaming()
 		return n

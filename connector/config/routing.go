@@ -13,7 +13,7 @@ import (
 )
 
 // namingProperties choose a table's topic before the transforms.
-var namingProperties = []string{"topic.prefix", "topic.delimiter", "topic.naming.strategy", "topic.regex", "topic.replacement"}
+var namingProperties = []string{"topic.prefix", "topic.delimiter", "topic.naming.strategy", "topic.regex", "topic.replacement", "cdcd.topic.escape.names"}
 
 // IsRoutingProperty reports whether a property can change the topic of a table's records.
 func IsRoutingProperty(name string) bool {

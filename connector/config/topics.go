@@ -58,8 +58,12 @@ func (p *parser) parseCompaction(c *Config) {
 	case !c.Format.Tombstones:
 		p.warn(name, "compaction will never remove deleted rows, because tombstones.on.delete is off")
 	}
-	if c.Format.KeyColumns != nil || p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ByLogicalTableRouter", "ContentBasedRouter") > 0 {
+	if c.Format.KeyColumns != nil || c.Format.Naming.OnlyTable || c.Format.Naming.Rename != nil ||
+		p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ByLogicalTableRouter", "ContentBasedRouter") > 0 {
 		p.warn(name, "keys or topics are customized; if two rows have the same key in one topic, compaction keeps only one")
+	}
+	if n := c.Format.Naming; !n.Distinct && !n.Escape {
+		p.warn(name, "tables whose names differ only in special characters share a topic, and replace each other's rows; set cdcd.topic.escape.names=true")
 	}
 	exempt := append(c.metadataTopics(), c.Format.DeadLetterTopic)
 	c.Topics.Compacts = func(topic string) bool { return !slices.Contains(exempt, topic) }

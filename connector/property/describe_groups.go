@@ -85,7 +85,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			cdcd.tinyint.int16.columns cdcd.key.compatibility`},
 		{"CONNECTOR", "LOW", `
 			binary.handling.mode schema.name.adjustment.mode field.name.adjustment.mode enable.time.adjuster cdcd.exact.values
-			sourceinfo.struct.maker topic.delimiter topic.transaction topic.regex topic.replacement
+			sourceinfo.struct.maker cdcd.topic.escape.names topic.delimiter topic.transaction topic.regex topic.replacement
 			topic.key.enforce.uniqueness topic.key.field.name topic.key.field.regex topic.key.field.replacement`},
 		{"CONNECTOR_ADVANCED", "HIGH", `
 			notification.sink.topic.name notification.http.url`},

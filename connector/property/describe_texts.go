@@ -68,6 +68,7 @@ func propertyPurposes() map[string]string { //nolint:funlen // the body is one d
 		"schema.name.adjustment.mode":                               "How to replace characters in schema names that Avro does not allow.",
 		"field.name.adjustment.mode":                                "How to replace characters in field names that Avro does not allow.",
 		"topic.naming.strategy":                                     "Class that determines the topic name for a table.",
+		"cdcd.topic.escape.names":                                   "Whether special characters in table names are escaped in topic names, instead of replaced.",
 		"topic.delimiter":                                           "Delimiter between the prefix, database and table in a topic name.",
 		"topic.transaction":                                         "Name suffix of the transaction metadata topic.",
 		"topic.regex":                                               "Regular expression that selects the topics to rename.",

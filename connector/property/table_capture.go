@@ -60,6 +60,7 @@ func namingRows() []Definition {
 		supported("schema.name.adjustment.mode", Choice, "none").withChoices("none", "avro", "avro_unicode"),
 		supported("field.name.adjustment.mode", Choice, "none").withChoices("none", "avro", "avro_unicode"),
 		supported("topic.naming.strategy", Class, "io.debezium.schema.DefaultTopicNamingStrategy").checked(checkNamingClass).note("also accepts `DefaultRegexTopicNamingStrategy` and `DefaultUnicodeTopicNamingStrategy` in `io.debezium.schema`. The variants with `Schema` instead of `Default` omit the database, so tables with equal names share a topic"),
+		supported("cdcd.topic.escape.names", Bool, "false").since(4).note("cdcd only: `true` gives each table its own topic, by writing dots and invalid characters in database and table names like `_u00e9`"),
 		supported("topic.delimiter", Text, "."),
 		ignored("topic.cache.size", Int, "10000", "cdcd computes topic names once per table definition"),
 		supported("topic.transaction", Text, "transaction"),

@@ -71,6 +71,7 @@ func (m toDebezium) checkSupported(props property.Map) error {
 		{!m.debezium.atLeast(2, 7), "the worker needs this connector class from Debezium 2.7 or later; install it"},
 		{strings.EqualFold(m.source.config["cdcd.sink.type"], "pulsar"), "the connector writes to Pulsar, but Kafka Connect writes only to Kafka"},
 		{props[property.Contracts] != "", "Debezium would not publish the topics of contracts; to accept that, pass --set cdcd.contracts="},
+		{differs("cdcd.topic.escape.names", "false"), "Debezium would choose other topics for names with special characters; to accept that, pass --set cdcd.topic.escape.names="},
 		{differs("cdcd.exact.values", "false"), "Debezium would write other keys and values; to accept that, pass --set cdcd.exact.values="},
 		{differs("cdcd.large.values", "fail"), "Debezium would fail at a large value; to accept that, pass --set cdcd.large.values="},
 		{referenceStart.MatchString(strings.Join(namesWithPrefix(props, "column.mask.hash."), " ")), "Kafka Connect does not resolve a reference in the salt of column.mask.hash, so the hashes would change; replace that property with --set"},

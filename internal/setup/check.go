@@ -85,7 +85,13 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 		}
 	}
 	if unmatched := cfg.Filter.Idle(ids); len(unmatched) > 0 || len(ids) == 0 {
-		r.add("server", event.Finding{Fatal: true, Text: fmt.Sprintf("%s cannot read any table that matches %s; check --tables and the SELECT privilege", p.db.Account, cmp.Or(message.List(unmatched, 10), "*"))})
+		r.add("server", event.Finding{Fatal: true, Text: fmt.Sprintf("%s cannot read any table that matches %s; check the names in --mysql and --tables, that the tables exist, and the SELECT privilege", p.db.Account, cmp.Or(message.List(unmatched, 10), "*"))})
+	}
+	for _, name := range p.db.partial {
+		r.add("server", event.Finding{
+			Fatal: true, Text: fmt.Sprintf("%s can read only some tables of database %s, and a change of another would stop the connector; name each table in --tables, or grant all", p.db.Account, name),
+			Fix: fmt.Sprintf("GRANT SELECT ON %s.* TO %s;", schema.QuoteName(name), p.db.Account),
+		})
 	}
 	if len(keyless) > 0 {
 		r.add("server", event.Finding{

@@ -105,6 +105,9 @@ func (p *plan) chooseRecords(registryLogin string) []setting {
 		converters(".schema.registry.url", p.registry.url, "The schemas are registered here.")
 		converters(".ignore.default.for.nullables", "true", keepNull)
 		all = append(all, setting{"schema.name.adjustment.mode", "avro", "Characters that Avro forbids in names become _."})
+		if p.db.hasFieldCollision() {
+			all = append(all, setting{"field.name.adjustment.mode", "avro_unicode", "Some column names differ only in such characters, so field names escape them."})
+		}
 	}
 	if registryLogin != "" {
 		converters(".basic.auth.credentials.source", "USER_INFO", "A reference keeps the registry's login out of this file.")
@@ -117,24 +120,22 @@ func (p *plan) prefix() string { return cmp.Or(p.req.Set["topic.prefix"], p.req.
 
 func (p *plan) chooseTopics() []setting {
 	const creation = "topic.creation.default."
-	all := []setting{{"topic.prefix", p.prefix(), "Each table has the topic PREFIX.DATABASE.TABLE."}}
-	if p.db.hasTopicCollision() {
-		all = append(all, setting{"topic.naming.strategy", "io.debezium.schema.DefaultUnicodeTopicNamingStrategy", "Otherwise, tables whose names differ only in special characters would share a topic."})
-	}
 	// The topics use at most about 1,000 partitions of each broker.
 	replicas := min(max(p.kafka.Brokers, 1), max(p.kafka.Replication, 3))
 	partitions := min(max(1000*p.kafka.Brokers/replicas/max(len(p.db.tables), 1), 1), 6)
-	return append(all,
-		setting{creation + "partitions", fmt.Sprint(partitions), "The most consumers that a group can use. A later change moves keys."},
-		setting{creation + "replication.factor", fmt.Sprint(replicas), "One replica for each broker, up to three or the brokers' default."},
-		setting{creation + "min.insync.replicas", fmt.Sprint(max(replicas-1, 1)), "Writes continue while one of several replicas is unavailable."},
-		setting{"cdcd.topic.compaction", "true", "The topic of a table with a key is compacted: it keeps each row's last state."},
-		setting{creation + "min.compaction.lag.ms", "604800000", "A consumer that lags by less than seven days sees every change."},
-		setting{creation + "max.compaction.lag.ms", "2592000000", "Deleted and overwritten values are compacted after at most 30 days."},
-		setting{creation + "max.message.bytes", "8388608", "A record can be up to 8 MiB after compression."},
-		setting{"producer.override.compression.type", "zstd", "Change events are repetitive, and compress well."},
-		setting{"include.schema.changes", "false", "A schema change topic would also expose the DDL of other tables."},
-	)
+	return []setting{
+		{"topic.prefix", p.prefix(), "Each table has the topic PREFIX.DATABASE.TABLE."},
+		{"cdcd.topic.escape.names", "true", "Tables whose names differ only in special characters get different topics."},
+		{creation + "partitions", fmt.Sprint(partitions), "The most consumers that a group can use. A later change moves keys."},
+		{creation + "replication.factor", fmt.Sprint(replicas), "One replica for each broker, up to three or the brokers' default."},
+		{creation + "min.insync.replicas", fmt.Sprint(max(replicas-1, 1)), "Writes continue while one of several replicas is unavailable."},
+		{"cdcd.topic.compaction", "true", "The topic of a table with a key is compacted: it keeps each row's last state."},
+		{creation + "min.compaction.lag.ms", "604800000", "A consumer that lags by less than seven days sees every change."},
+		{creation + "max.compaction.lag.ms", "2592000000", "Deleted and overwritten values are compacted after at most 30 days."},
+		{creation + "max.message.bytes", "8388608", "A record can be up to 8 MiB after compression."},
+		{"producer.override.compression.type", "zstd", "Change events are repetitive, and compress well."},
+		{"include.schema.changes", "false", "A schema change topic would also expose the DDL of other tables."},
+	}
 }
 
 // Larger keyless tables may not fit in one Kafka transaction.

@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
+	"cdcd/sink/shape"
 	"cdcd/source"
 )
 
@@ -27,6 +28,7 @@ type database struct {
 	freeID   uint32
 	patterns []string // for table.include.list
 	tables   []table
+	partial  []string // the databases in which a pattern may match tables that the account cannot read
 }
 
 type table struct {
@@ -58,7 +60,7 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 	if db.tlsMode = findTLSMode(p.req.Login["database.ssl.mode"]); db.tlsMode < 0 {
 		return db, errors.New("--mysql has an unknown ssl-mode; want disabled, preferred, required, verify_ca or verify_identity")
 	}
-	db.patterns = tablePatterns(p.req.Tables)
+	db.patterns = tablePatterns(p.req.Tables, p.req.Database)
 	// The class for MySQL can log in to both flavors, and only it can fall back to plaintext.
 	props := maps.Clone(p.req.Login)
 	maps.Copy(props, map[string]string{
@@ -95,8 +97,26 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 	if db.tlsMode == tlsPreferred && len(cipher) == 1 && cipher[0][1].String != "" {
 		db.tlsMode = tlsRequired
 	}
-	err = db.loadTables(ctx, srv, cfg.Filter)
+	if err = db.loadTables(ctx, srv, cfg.Filter); source.IsDenied(err) {
+		return db, fmt.Errorf("%w; grant %s SELECT on the whole table, because column privileges are not sufficient", err, db.Account)
+	} else if err == nil {
+		db.partial = db.findPartialGrants(ctx, srv)
+	}
 	return db, err
+}
+
+// findPartialGrants selects from a missing table, which is denied unless a privilege covers the whole
+// database. Unlike SHOW GRANTS, that accounts for wildcards and partial revokes.
+func (db *database) findPartialGrants(ctx context.Context, srv *source.Server) (databases []string) {
+	for _, t := range db.tables {
+		if !slices.ContainsFunc(db.patterns, func(pattern string) bool { return strings.EqualFold(pattern, regexp.QuoteMeta(t.ID.String())) }) {
+			databases = append(databases, t.ID.Database)
+		}
+	}
+	return slices.DeleteFunc(slices.Compact(databases), func(name string) bool {
+		_, err := srv.Query(ctx, "SELECT 1 FROM "+schema.QuoteName(name)+".cdcd_missing_table LIMIT 0")
+		return !source.IsDenied(err)
+	})
 }
 
 // pickServerID returns the first unused ID from id. The caller chooses id at random, because the
@@ -109,16 +129,19 @@ func pickServerID(info source.ServerInfo, id uint32) uint32 {
 }
 
 // tablePatterns converts --tables to regular expressions. Unlike in those, shop.* does not match
-// shop_test.orders. An entry with a backslash already is one.
-func tablePatterns(list string) (patterns []string) {
-	for entry := range strings.SplitSeq(list, ",") {
+// shop_test.orders. An entry with a backslash already is one. A name without a dot is a table of the
+// given database or, if there is none, a database.
+func tablePatterns(list, database string) (patterns []string) {
+	for entry := range strings.SplitSeq(cmp.Or(strings.Trim(list, ", "), database), ",") {
 		switch entry = strings.TrimSpace(entry); {
 		case entry == "":
 		case strings.Contains(entry, `\`):
 			patterns = append(patterns, entry)
 		default:
-			if !strings.Contains(entry, ".") {
+			if isBare := !strings.Contains(entry, "."); entry == database || isBare && database == "" {
 				entry += ".*"
+			} else if isBare {
+				entry = database + "." + entry
 			}
 			patterns = append(patterns, strings.ReplaceAll(regexp.QuoteMeta(entry), `\*`, ".*"))
 		}
@@ -184,10 +207,13 @@ func listTopics(cfg format.Config, tables []table) ([]string, error) {
 	return topics, err
 }
 
-// hasTopicCollision reports whether the default naming gives two tables one topic, because it replaces
-// characters such as non-ASCII letters with _.
-func (db *database) hasTopicCollision() bool {
-	topics, _ := listTopics(format.Config{TopicPrefix: defaultPrefix}, db.tables) // the check reports an error
-	slices.Sort(topics)
-	return len(slices.Compact(topics)) < len(db.tables)
+// hasFieldCollision reports whether two columns of a table would get the same name in Avro.
+func (db *database) hasFieldCollision() bool {
+	return slices.ContainsFunc(db.tables, func(t table) bool {
+		fields := map[string]bool{}
+		for _, c := range t.Columns {
+			fields[shape.AdjustFieldName(string(format.NamesAvro), c.Name)] = true
+		}
+		return len(fields) < len(t.Columns)
+	})
 }

@@ -42,7 +42,7 @@ func (p *plan) render(ctx context.Context) (files []file, next []string, err err
 		config, err := p.renderNode(ctx)
 		return append(files, config, connector), []string{"cdcd run" + flag}, err
 	case p.node.Connectors.Watch:
-		next = []string{"cdcd status " + p.name + flag}
+		next = []string{"cdcd status --watch" + flag + " # a running node adds the connector within seconds"}
 	default:
 		next = []string{"cdcd connectors apply " + message.ShellWord(connector.path) + flag + " # or start the node"}
 	}

@@ -24,6 +24,7 @@ type Request struct {
 	Name     string            // the connector's name and topic prefix; optional
 	Login    map[string]string // the database.* and driver.* properties, without the password
 	Password string            // a literal or a reference
+	Database string            // optional
 	Tables   string            // the value of --tables; empty for all
 	Kafka    map[string]string // the client properties; optional if Dir has a cdcd.yaml
 	Registry string            // the URL of a schema registry; optional

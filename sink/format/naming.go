@@ -2,8 +2,10 @@ package format
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"cdcd/schema"
 	"cdcd/sink/shape"
@@ -16,6 +18,9 @@ type Naming struct {
 	// does for MySQL.
 	OnlyTable bool
 	Escape    bool // escape invalid characters instead of replacing them with '_', so names stay distinct
+	// Distinct escapes the dots and invalid characters in database and table names, but unlike Escape
+	// keeps their underscores (cdcd.topic.escape.names).
+	Distinct bool
 	// Rename maps a table's default topic to another one (topic.regex). It may be nil.
 	Rename func(topic string) string
 	// KeyField is the name of an extra field in the record key (topic.key.field.name), or ""
@@ -33,6 +38,12 @@ const maxTopicLength = 249
 // tableTopic returns the data topic of a table.
 // Source: DefaultTopicNamingStrategy, AbstractRegexTopicNamingStrategy.
 func (c *Config) tableTopic(id schema.ID) (string, error) {
+	if c.Naming.Distinct {
+		id = schema.ID{Database: escapeName(id.Database), Name: escapeName(id.Name)}
+		if len(c.rawTopic(id)) > maxTopicLength {
+			return "", fmt.Errorf("with cdcd.topic.escape.names, the topic's name exceeds %d characters; rename or exclude the table", maxTopicLength)
+		}
+	}
 	name := c.Naming.sanitiseTopic(c.rawTopic(id))
 	if c.Naming.Rename == nil {
 		return name, nil
@@ -45,6 +56,16 @@ func (c *Config) tableTopic(id schema.ID) (string, error) {
 		return "", fmt.Errorf("topic.replacement produces the invalid name %q for topic %s: a name can have at most %d letters, digits, '.', '_' and '-'", renamed, name, maxTopicLength)
 	}
 	return renamed, nil
+}
+
+// ambiguousText matches a character that needs an escape, or text that resembles one.
+var ambiguousText = regexp.MustCompile(`[^\w-]|_u[0-9a-f]{4}`)
+
+func escapeName(name string) string {
+	return ambiguousText.ReplaceAllStringFunc(name, func(text string) string {
+		r, size := utf8.DecodeRuneInString(text) // MySQL's names have no character above U+FFFF
+		return fmt.Sprintf("_u%04x%s", r, text[size:])
+	})
 }
 
 // checkRoutedTopic returns an error if Kafka would reject the topic that transforms have chosen.
