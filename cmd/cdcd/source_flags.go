@@ -58,13 +58,13 @@ func (s *sourceFlags) parseURL() (*url.URL, error) {
 		return strings.ReplaceAll(url.QueryEscape(ref), "+", "%20")
 	}))
 	if err != nil {
-		return nil, errors.New("--mysql is not a URL of the form mysql://user:password@host:port" + passwordEscapeHint)
+		return nil, errors.New("--mysql is not a URL of the form mysql://user:password@host:port" + urlEscapeHint)
 	}
 	if _, ok := connectorClasses[u.Scheme]; !ok || u.Hostname() == "" {
 		return nil, errors.New("--mysql must look like mysql://user:password@host:port or mariadb://user:password@host:port")
 	}
 	if strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
-		return nil, errors.New("--mysql has an @ after its host" + passwordEscapeHint)
+		return nil, errors.New("--mysql has an @ after its host" + urlEscapeHint)
 	}
 	for key := range u.Query() {
 		if urlParameters[key] == "" {
@@ -74,7 +74,7 @@ func (s *sourceFlags) parseURL() (*url.URL, error) {
 	return u, nil
 }
 
-const passwordEscapeHint = "; percent-encode all special characters of a password, as in %2F for / and %40 for @, or use a reference such as ${env:NAME}"
+const urlEscapeHint = "; percent-encode all special characters of a password, as in %2F for / and %40 for @, or use a reference such as ${env:NAME}"
 
 // properties translates the flags into a connector's properties.
 func (s *sourceFlags) properties(prefix string) (map[string]string, error) {

@@ -41,7 +41,9 @@ type table struct {
 var tlsModes = [][2]string{
 	tlsPreferred: {"preferred", "disable"},
 	tlsRequired:  {"required", "trust"},
-	{"disabled", "disable"}, {"verify_ca", "verify-ca"}, {"verify_identity", "verify-full"},
+	{"disabled", "disable"},
+	{"verify_ca", "verify-ca"},
+	{"verify_identity", "verify-full"},
 }
 
 const tlsPreferred, tlsRequired = 0, 1

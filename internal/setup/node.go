@@ -16,8 +16,8 @@ import (
 type node struct {
 	daemon.Config
 
-	path     string      // of cdcd.yaml
-	existing fs.FileInfo // of cdcd.yaml; nil for a new node
+	path     string      // the path of cdcd.yaml
+	existing fs.FileInfo // describes that file; nil for a new node
 }
 
 // ConfigPath returns the path of cdcd.yaml in a directory.

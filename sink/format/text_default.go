@@ -9,9 +9,8 @@ import (
 )
 
 // withTextDefault returns column i of t, with a hex default decoded to text. MySQL shows the
-// default of a text column in hex if utf8mb3 cannot represent it, as with an emoji. The labels
-// of a key column, or of any column with [Config.ExactValues], lose their trailing spaces, which only
-// DDL from the binlog contains. The table
+// default of a text column in hex if utf8mb3 cannot represent it, as with an emoji. In a key column,
+// or with [Config.ExactValues], labels lose the trailing spaces of DDL from the binlog. The table
 // is not modified, because a connector with [Config.LegacyKeys] may still publish it as written.
 func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	d, decoded := enc.decodeDefault(&t.Columns[i])

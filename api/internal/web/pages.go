@@ -111,7 +111,7 @@ func writeHTML(w http.ResponseWriter, code int, document []byte) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Length", strconv.Itoa(len(document)))
 	w.WriteHeader(code)
-	_, _ = w.Write(document) // fails only if the client disconnected
+	_, _ = w.Write(document) //nolint:gosec // package view escapes all text; the write fails only if the client disconnected
 }
 
 func redirect(w http.ResponseWriter, r *http.Request, location string) {

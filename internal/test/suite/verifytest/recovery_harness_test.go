@@ -346,12 +346,12 @@ func (r *recovery) runStep(s step) (code int, out string) {
 	if r.nodes != nil {
 		d = r.nodes[s.node].Daemon
 	}
-	switch line := s.String(); {
-	case line == "systemctl start cdcd":
+	switch s.String() {
+	case "systemctl start cdcd":
 		d.Start()
-	case line == "systemctl stop cdcd":
+	case "systemctl stop cdcd":
 		d.Stop()
-	case line == "cdcd cluster status":
+	case "cdcd cluster status":
 		awaitVoters(d)
 		return r.runOn(d, words)
 	default:
