@@ -136,7 +136,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 		return err
 	}
 	s.memory.delayed = false
-	if s.queueIn(&s.at.state).HasReceipt(request.Signal) { // cdcd snapshot waits for the outcome
+	if jobs.HasReceipt(s.at.state.Signals, request.Signal) { // cdcd snapshot waits for the outcome
 		return s.out.storeState(ctx, s.at.state)
 	}
 	return s.out.commit(ctx, s.at.state)

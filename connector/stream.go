@@ -221,5 +221,6 @@ func (s *session) withIncremental(ctx context.Context, stream Source, info sourc
 		Inbox: s.inbox, Logger: s.log, Throttle: s.throttle,
 		Backfill: s.backfill, Encoder: s.encoder, OnError: func(err error) { s.deps.Metrics.activity.RecordError(err, time.Now()) },
 		CanSuspend: s.out.hasLevel(offsets.Level4), Connection: conn,
+		CanStoreReceipts: func() bool { return s.out.hasLevel(offsets.Level4) },
 	})
 }

@@ -71,6 +71,9 @@ func (c *Connector) rereadConfig() (config.Config, error) {
 
 // barrier adds the marks of a verification to the barrier of the stream.
 func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error) {
+	if r.Receipt != "" && !c.cfg.Snapshot.Streams() {
+		return repair.BarrierResponse{}, fmt.Errorf("%w: its snapshot.mode never streams, so it accepts no snapshot requests; set snapshot.mode=initial", repair.ErrRejected)
+	}
 	if err := c.recordResults(ctx, r); err != nil {
 		return repair.BarrierResponse{}, err
 	}
@@ -91,7 +94,7 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 
 // addLiveProgress adds the details that the committed state lacks.
 func (s Status) addLiveProgress(r *repair.SnapshotRequest) {
-	r.Delay = s.LockWait
+	r.LockWait = s.LockWait
 	if err := cmp.Or(s.Err, s.Source, s.Sink); err != nil {
 		r.Delay = err.Error()
 	}

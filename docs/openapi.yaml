@@ -338,6 +338,7 @@ components:
         position: {type: object}
         request: {type: object, description: The progress for a receipt; its format may change between releases}
         streaming: {type: boolean}
+        suspended: {type: array, items: {type: object}, description: The snapshots that wait for a missing table}
         server: {type: string, description: "host:port"}
         snapshots: {type: array, items: {type: object, properties: {table: {$ref: "#/components/schemas/Table"}, contract: {type: string}}}}
     Repair:

@@ -147,6 +147,10 @@ func (f *snapshotFlags) execute(cmd *cobra.Command, c connectorControl, r *snaps
 	if f.cancel {
 		return cancelSnapshots(ctx, c, m, r)
 	}
+	if v.Level < offsets.Level4 {
+		return fmt.Errorf("cdcd snapshot needs a finalized cluster; run cdcd cluster finalize, or start the snapshot with:\ncdcd connectors signal %s --type %s --data %s",
+			message.ShellWord(r.Connector), m.Type, message.ShellWord(m.Data))
+	}
 	w := snapshotWaiter{control: c, flags: f, signal: m, report: r, progress: newStepProgress(cmd.ErrOrStderr())}
 	return w.run(ctx)
 }
@@ -236,7 +240,7 @@ func cancelSnapshots(ctx context.Context, c connectorControl, stop signal.Messag
 }
 
 func listSnapshotTables(r repair.BarrierResponse) (tables []string) {
-	for _, s := range r.Snapshots {
+	for _, s := range slices.Concat(r.Snapshots, r.Suspended) {
 		tables = append(tables, s.Table.String())
 	}
 	slices.Sort(tables)

@@ -43,7 +43,7 @@ type snapshotWaiter struct {
 func (w *snapshotWaiter) run(ctx context.Context) error {
 	err := w.wait(ctx)
 	w.progress.erase()
-	if w.accepted {
+	if w.accepted || w.pending {
 		w.releaseReceipt(ctx)
 	}
 	if err == nil || !w.pending {
@@ -96,7 +96,7 @@ func (w *snapshotWaiter) poll(ctx context.Context) (done bool, _ error) {
 	case r.State != repair.SnapshotUnknown:
 		return w.handleReceipt(r)
 	case !response.Streaming:
-		return false, errors.New(cmp.Or(r.Delay, "the connector is starting, or is in an initial or blocking snapshot"))
+		return false, errors.New(cmp.Or(r.Delay, r.LockWait, "the connector is starting, or is in an initial or blocking snapshot"))
 	case w.accepted:
 		w.report.State = r.State
 		return true, errors.New("the outcome is unknown, because the connector has lost its record of the request, as after an offset reset")
@@ -117,7 +117,9 @@ func (w *snapshotWaiter) handleReceipt(r *repair.SnapshotRequest) (done bool, _ 
 	case !w.pending:
 		return true, w.explainIncomplete(r)
 	case r.Delay != "":
-		w.progress.report("waiting: "+event.Printable(r.Delay), 0, 0)
+		return false, errors.New(r.Delay)
+	case r.LockWait != "":
+		w.progress.report("waiting: "+event.Printable(r.LockWait), 0, 0)
 	case r.Paused:
 		w.progress.report("waiting for a resume-snapshot signal", 0, 0)
 	case r.TableRows == 0:
@@ -142,17 +144,11 @@ func (w *snapshotWaiter) explainIncomplete(r *repair.SnapshotRequest) error {
 	return fmt.Errorf("the snapshot of %s is incomplete: %s", message.List(tables, maxNamedTables), cmp.Or(r.Failure, "see the log of the connector's node"))
 }
 
-// releaseReceipt ignores errors, because the connector evicts old receipts. It retries briefly, because
-// only an open stream releases one, and a blocking snapshot has closed the stream.
+// releaseReceipt ignores errors, because the connector evicts old receipts.
 func (w *snapshotWaiter) releaseReceipt(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	for {
-		response, err := w.control.sendBarrier(ctx, w.report.Connector, repair.BarrierRequest{Release: w.signal.ID})
-		if err != nil || response.Streaming || w.pending || retry.Sleep(ctx, minSnapshotPoll) != nil {
-			return
-		}
-	}
+	_, _ = w.control.sendBarrier(ctx, w.report.Connector, repair.BarrierRequest{Release: w.signal.ID})
 }
 
 // isRejection reports whether a node has refused a request, so that a retry cannot succeed.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/verify/repair"
@@ -55,9 +56,15 @@ func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed 
 	if response.Streaming = response.Reached || sameStream; response.Streaming {
 		response.Server = net.JoinHostPort(h.login.Host, strconv.Itoa(int(h.login.Port)))
 	}
-	response.Snapshots = unfinishedSnapshots(committed())
-	if r.Release != "" && sameStream {
-		h.releaseReceipt(ctx, r.Release)
+	state := committed()
+	response.Snapshots = unfinishedSnapshots(state)
+	if state.Signals != nil {
+		for _, t := range state.Signals.Suspended {
+			response.Suspended = append(response.Suspended, repair.Snapshot{Table: t.ID, Contract: t.Contract})
+		}
+	}
+	if jobs.HasReceipt(state.Signals, r.Release) {
+		b.requestRelease(r.Release)
 	}
 	return response, err
 }

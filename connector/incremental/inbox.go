@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"cdcd/connector/internal/jobs"
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/mark"
@@ -49,8 +51,9 @@ type Inbox struct {
 
 	handler atomic.Pointer[requestHandler] // nil unless a stream is open
 
-	mu      sync.Mutex // guards pending
-	pending map[uint64]Request
+	mu       sync.Mutex // guards the fields below
+	pending  map[uint64]Request
+	releases []string // the signals whose receipts are released, but still stored
 }
 
 // NewInbox returns an empty inbox.
@@ -124,6 +127,7 @@ func (b *Inbox) Durable(s *event.Signals) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.releases = slices.DeleteFunc(b.releases, func(id string) bool { return !jobs.HasReceipt(s, id) })
 	for number, r := range b.pending {
 		if number <= s.Taken {
 			delete(b.pending, number)

@@ -1,20 +1,25 @@
 package incremental
 
 import (
-	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/signal"
+	"cdcd/event"
 	"cdcd/internal/verify/repair"
 	"cdcd/snapshot"
 )
 
 // executeWithReceipt queues all tables of a signal from cdcd snapshot, or none.
 func (e *Stream) executeWithReceipt(id string, a signal.Execute, tables []jobs.Job, unmatched []string) error {
-	if e.queue.HasReceipt(id) { // the client has retried after a timeout
+	if jobs.HasReceipt(e.signals, id) { // the client has retried after a timeout
 		return nil
+	}
+	if e.cfg.CanStoreReceipts == nil || !e.cfg.CanStoreReceipts() {
+		return e.rejectSignal(id, errors.New("cdcd snapshot needs a finalized cluster; run cdcd cluster finalize, or use cdcd connectors signal"))
 	}
 	if len(unmatched) > 0 {
 		return e.rejectSignal(id, fmt.Errorf("unknown or uncaptured table %s; check the letter case and table.include.list", strings.Join(unmatched, ", ")))
@@ -50,9 +55,26 @@ func (e *Stream) expediteCommit(id string) {
 	}
 }
 
-// releaseReceipt removes a receipt with the stream's next commit.
-func (h *requestHandler) releaseReceipt(ctx context.Context, id string) {
-	ctx, cancel := h.requestContext(ctx)
-	defer cancel()
-	h.stream.postTask(ctx, func() { h.stream.queue.ReleaseReceipt(id) })
+// requestRelease makes the open stream, or else the next one, remove a receipt.
+func (b *Inbox) requestRelease(id string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !slices.Contains(b.releases, id) {
+		b.releases = append(b.releases, id)
+	}
+	b.RequestCommit()
+}
+
+func (b *Inbox) listReleases() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.releases)
+}
+
+// prepareRequestedCommit removes the released receipts, and marks the state as changed.
+func (e *Stream) prepareRequestedCommit() {
+	for _, id := range e.inbox.listReleases() {
+		e.queue.ReleaseReceipt(id)
+	}
+	e.updateSignals(func(*event.Signals) {})
 }

@@ -120,6 +120,8 @@ type options struct {
 	Published   publishedColumnsFunc // may be nil
 	Connection  *Connection          // may be nil
 	PatternTime time.Duration        // 0 for maxPatternTime
+
+	CanStoreReceipts func() bool
 }
 
 // Session holds the dependencies that a [Stream] gets from the running connector.
@@ -138,6 +140,8 @@ type Session struct {
 	// CanSuspend is set if the cluster can store [event.Signals.Suspended].
 	CanSuspend bool
 	Connection *Connection // may be nil
+	// CanStoreReceipts reports whether the cluster can now store [event.Signals.Receipts]. Nil means never.
+	CanStoreReceipts func() bool
 }
 
 // Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
@@ -148,7 +152,7 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37, Throttle: s.Throttle,
 		Outputs: publish.NewOutputs(&cfg, s.Encoder), OnError: s.OnError, CanSuspend: s.CanSuspend,
-		Published: newPublishedColumns(ctx, &cfg), Connection: s.Connection,
+		Published: newPublishedColumns(ctx, &cfg), Connection: s.Connection, CanStoreReceipts: s.CanStoreReceipts,
 		InInitial: func(id schema.ID) bool {
 			return cfg.Filter.HasChangeTopic(id) && cfg.Snapshot.Table(id) && !cfg.Filter.Signals(id)
 		},
@@ -172,6 +176,9 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	e.settled = e.signals
 	e.queue = jobs.Queue{Log: log, Marks: in.Marks, Allows: cfg.Backfill.Selects, CanSuspend: cfg.CanSuspend}.In(&e.signals)
 	in.dropUnstored(e.signals.Taken)
+	if len(in.listReleases()) > 0 { // the previous stream may have consumed the request
+		in.RequestCommit()
+	}
 	cfg.Backfill.reexamine()
 	e.initialBlocking = len(e.signals.Blocking)
 	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
@@ -202,7 +209,7 @@ func (e *Stream) receiveRequests(ctx context.Context) {
 				}
 			})
 		case <-e.inbox.commits:
-			e.postTask(ctx, func() { e.updateSignals(func(*event.Signals) {}) })
+			e.postTask(ctx, e.prepareRequestedCommit)
 		case <-ctx.Done():
 			return
 		}

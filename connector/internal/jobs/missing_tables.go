@@ -21,7 +21,9 @@ func (q Queue) Suspend(j Job, captured bool) {
 	q.Log.Warn("the snapshot of a table is incomplete, because the table was dropped, renamed or excluded, or its definition is unknown",
 		zap.Stringer("table", j), zap.String("signal", TruncateForLog(j.Signal)), zap.Bool("restarts_on_rename", restarts))
 	q.Mark("the table was dropped or renamed during its snapshot, or its definition was unknown", j)
-	q.RecordFailure(j.Signal, "table "+j.Table.String()+" was dropped, renamed or excluded, or its definition is unknown")
+	if !restarts {
+		q.RecordFailure(j.Signal, explainMissing(j.Table))
+	}
 	entry := event.Suspended{ID: j.Table, Signal: j.Signal, Blocking: j.Method == View, Surrogate: j.Surrogate, Contract: j.Contract}
 	if !restarts || *q.state != nil && slices.Contains((*q.state).Suspended, entry) {
 		return
@@ -30,6 +32,10 @@ func (q Queue) Suspend(j Job, captured bool) {
 	if all := (*q.state).Suspended; len(all) > maxSuspended {
 		q.Cancel(evicted, func(other Job) bool { return other == ofSuspended(all[0]) })
 	}
+}
+
+func explainMissing(id schema.ID) string {
+	return "table " + id.String() + " was dropped, renamed or excluded, or its definition is unknown"
 }
 
 // Resume restarts the suspended jobs of a name that a table has taken.
@@ -100,9 +106,11 @@ func (q Queue) WarnReplaced(id schema.ID) {
 const maxLogBytes = 4096
 
 // TruncateForLog shortens text from a signal.
-func TruncateForLog(s string) string {
-	if len(s) <= maxLogBytes {
+func TruncateForLog(s string) string { return truncate(s, maxLogBytes) }
+
+func truncate(s string, limit int) string {
+	if len(s) <= limit {
 		return s
 	}
-	return strings.ToValidUTF8(s[:maxLogBytes], "") + " (truncated)"
+	return strings.ToValidUTF8(s[:limit], "") + " (truncated)"
 }

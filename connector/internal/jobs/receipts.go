@@ -12,6 +12,9 @@ import (
 // maxEndedReceipts limits the receipts that no client has released, because each commit stores them.
 const maxEndedReceipts = 32
 
+// maxFailureBytes limits [event.Receipt.Failure]. The log contains the whole error.
+const maxFailureBytes = 400
+
 // findReceipt returns the index of a signal's receipt in s, which may be nil, or -1.
 func findReceipt(s *event.Signals, signal string) int {
 	if s == nil {
@@ -20,8 +23,8 @@ func findReceipt(s *event.Signals, signal string) int {
 	return slices.IndexFunc(s.Receipts, func(r event.Receipt) bool { return r.Signal == signal })
 }
 
-// HasReceipt reports whether the outcome of a signal is recorded.
-func (q Queue) HasReceipt(signal string) bool { return findReceipt(*q.state, signal) >= 0 }
+// HasReceipt reports whether s, which may be nil, records the outcome of a signal.
+func HasReceipt(s *event.Signals, signal string) bool { return findReceipt(s, signal) >= 0 }
 
 // AddReceipt starts to record the outcome of a signal's jobs.
 func (q Queue) AddReceipt(signal string, jobs []Job) {
@@ -62,13 +65,16 @@ func (q Queue) updateReceipt(signal string, change func(*event.Receipt)) {
 // RecordFailure keeps the first reason why a job of a signal has ended early. The reason must not
 // contain row values.
 func (q Queue) RecordFailure(signal, reason string) {
-	q.updateReceipt(signal, func(r *event.Receipt) { r.Failure = cmp.Or(r.Failure, TruncateForLog(reason)) })
+	q.updateReceipt(signal, func(r *event.Receipt) { r.Failure = cmp.Or(r.Failure, truncate(reason, maxFailureBytes)) })
 }
 
+// recordCompletion skips a table that the signal has yet to read again, such as a suspended one.
 func (q Queue) recordCompletion(signal string, rows int64, tables ...schema.ID) {
 	q.updateReceipt(signal, func(r *event.Receipt) {
 		r.Rows += rows
-		r.Remaining = without(r.Remaining, func(id schema.ID) bool { return slices.Contains(tables, id) })
+		r.Remaining = without(r.Remaining, func(id schema.ID) bool {
+			return slices.Contains(tables, id) && !q.Contains(func(j Job) bool { return j.Signal == signal && j.Table == id })
+		})
 	})
 }
 
@@ -82,6 +88,11 @@ func DescribeRequest(s *event.Signals, signal string) *repair.SnapshotRequest {
 	r := &repair.SnapshotRequest{State: repair.SnapshotComplete, Rows: receipt.Rows, Remaining: receipt.Remaining, Failure: receipt.Failure}
 	if len(r.Remaining) > 0 || r.Failure != "" {
 		r.State = repair.SnapshotIncomplete
+	}
+	for _, t := range s.Suspended {
+		if t.Signal == signal && slices.Contains(r.Remaining, t.ID) {
+			r.Failure = cmp.Or(r.Failure, explainMissing(t.ID)+"; the snapshot restarts if a table is renamed to that name")
+		}
 	}
 	for _, t := range slices.Backward(s.Tables) {
 		if t.Signal != signal {

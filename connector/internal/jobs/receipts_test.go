@@ -3,6 +3,7 @@ package jobs
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -44,6 +45,35 @@ func TestReceipt_OnlyCompletionSucceeds(t *testing.T) {
 		c.change()
 		if got := DescribeRequest(s, "id"); got.State != c.want || len(s.Receipts) > maxEndedReceipts+2 {
 			t.Errorf("%s: got %+v and %d receipts, want %s", name, got, len(s.Receipts), c.want)
+		}
+	}
+}
+
+func TestReceipt_ResumedSnapshotCompletes(t *testing.T) {
+	for _, method := range []Method{Chunks, View} {
+		var s *event.Signals
+		q := Queue{Log: zap.NewNop(), CanSuspend: true}.In(&s)
+		j := Job{Table: schema.ID{Database: "d", Name: "a"}, Signal: "id", Method: method}
+		end := func(status string, want repair.SnapshotState, failure string) {
+			t.Helper()
+			if method == View {
+				q.AdvanceView(*s.Blocking[0], nil)
+			} else {
+				q.EndChunks(s.Tables[0], status, 1)
+			}
+			if got := DescribeRequest(s, "id"); got.State != want || !strings.Contains(got.Failure, failure) {
+				t.Errorf("method %v: got %+v, want %s", method, got, want)
+			}
+		}
+		q.AddReceipt("id", []Job{j})
+		q.Add(j)
+		q.Suspend(j, true)
+		end("UNKNOWN_SCHEMA", repair.SnapshotIncomplete, "d.a was dropped")
+		q.Resume(j.Table)
+		end("SUCCEEDED", repair.SnapshotComplete, "")
+
+		if q.RecordFailure("id", strings.Repeat("x", maxLogBytes)); len(s.Receipts[0].Failure) > 500 {
+			t.Errorf("the failure has %d bytes", len(s.Receipts[0].Failure))
 		}
 	}
 }

@@ -24,7 +24,7 @@ type BarrierRequest struct {
 	Verified []Verified `json:"verified,omitempty"`
 	// Receipt requests BarrierResponse.Request for the signal with this ID.
 	Receipt string `json:"receipt,omitempty"`
-	// Release removes the receipt of the signal with this ID, if the connector is streaming.
+	// Release removes the receipt of the signal with this ID, as soon as the connector streams.
 	Release string `json:"release,omitempty"`
 }
 
@@ -42,6 +42,8 @@ type BarrierResponse struct {
 	Streaming bool           `json:"streaming"`
 	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
 	Snapshots []Snapshot     `json:"snapshots,omitempty"`
+	// Suspended lists the snapshots that restart when a table is renamed to their name.
+	Suspended []Snapshot `json:"suspended,omitempty"`
 	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
 	Checkpoint mark.Serial      `json:"checkpoint,omitempty"`
 	Request    *SnapshotRequest `json:"request,omitempty"`

@@ -28,6 +28,8 @@ type SnapshotRequest struct {
 	Table         schema.ID `json:"table,omitzero"` // the first unfinished table
 	TableRows     int64     `json:"tableRows,omitempty"`
 	TableExpected int64     `json:"tableExpected,omitempty"` // the server's estimate, or 0
-	// Delay is the error or the lock that currently holds up the connector.
+	// Delay is the error that the connector is retrying.
 	Delay string `json:"delay,omitempty"`
+	// LockWait describes the database lock that a healthy connector waits for.
+	LockWait string `json:"lockWait,omitempty"`
 }

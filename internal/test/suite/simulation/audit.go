@@ -77,6 +77,9 @@ func auditRecords(w *world, topic string, id int64, c rowCheck) {
 
 func auditTopic(w *world, topic, table string) string {
 	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
+	for _, o := range obligations {
+		auditReceipt(w, o, checks)
+	}
 	verdict, marked := topicEqual, markedDefects(w, topic)
 	removed := w.ledger.wasTouched(table, markRules()[mark.Removed].causes)
 	if w.trace.occurred("effect", lostPosition) && removed {

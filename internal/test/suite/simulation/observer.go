@@ -20,6 +20,8 @@ type observer struct {
 
 	position atomic.Pointer[event.Position] // the last one that a session has stored in raft
 
+	completed sync.Map // maps a signal to the time at which its receipt was first stored as complete
+
 	mu       sync.Mutex
 	starts   []start
 	inserted map[string]obligation // the rows of the signal table, by id
@@ -194,6 +196,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	return func(state event.State) {
 		o.position.Store(&state.Position)
 		o.acceptSignals(state.Signals)
+		o.recordCompletions(state.Signals)
 		pending := state.Signals.Backfilling()
 		if !hasInitialSnapshot(state) {
 			o.ledger.endCommands(began)

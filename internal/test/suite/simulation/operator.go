@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/reset"
 	"cdcd/internal/test/env/simnet"
+	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -152,7 +153,11 @@ func (o *operator) nextSignalID() string {
 
 // signal sends a signal in the background. onAccepted, unless nil, is called once it is durable.
 func (o *operator) signal(kind, data string, onAccepted func(id string)) {
-	s := must(signal.ParseMessage(fmt.Appendf(nil, `{"id": %q, "type": %q, "data": %s}`, o.nextSignalID(), kind, data)))
+	id := o.nextSignalID()
+	if kind == "execute-snapshot" && o.signals%2 == 1 && o.cluster.raft.level() >= offsets.Level4 {
+		id = repair.ReceiptPrefix + id // as cdcd snapshot does
+	}
+	s := must(signal.ParseMessage(fmt.Appendf(nil, `{"id": %q, "type": %q, "data": %s}`, id, kind, data)))
 	owner := o.cluster.owner()
 	o.sending.Add(1)
 	go func() {
