@@ -41,7 +41,7 @@ func (s nodeStatus) printArchives(t *tabwriter.Writer) {
 			size, gaps = "unknown", "unknown"
 		}
 		oldest, newest := formatArchiveTimes(a.Oldest, a.Newest)
-		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, a.State, a.Node, humanizeLag(a.LagSeconds), size, gaps, oldest, newest, event.Printable(a.File))
+		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, a.State, a.Node, formatLag(a.LagSeconds), size, gaps, oldest, newest, event.Printable(a.File))
 	}
 }
 

@@ -84,11 +84,8 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 	printf := printfTo(t)
 	printf("CONNECTOR\tTARGET\tNODE\tPHASE\tLAG\tCOMMIT LAG\tPOSITION\n")
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
-		c, commitLag := s.Cluster.Connectors[name], ""
-		if c.LagSeconds >= 0 || c.CommitLagSeconds > 0 {
-			commitLag = humanizeLag(c.CommitLagSeconds)
-		}
-		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.describePhase(name, c), humanizeLag(c.LagSeconds), commitLag, c.Position)
+		c := s.Cluster.Connectors[name]
+		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.describePhase(name, c), formatLag(c.LagSeconds), formatCommitLag(c), c.Position)
 	}
 	for _, part := range slices.Sorted(maps.Keys(s.Parts)) {
 		name, ok := strings.CutPrefix(part, status.ConnectorPrefix)
@@ -96,14 +93,6 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 			printf("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.connectorStatus(name).Phase)
 		}
 	}
-}
-
-// humanizeLag formats a lag as the status page does. It returns "" for an unknown, negative one.
-func humanizeLag(seconds float64) string {
-	if seconds < 0 {
-		return ""
-	}
-	return humanize.Lag(&seconds)
 }
 
 // printSources prints a table with the replication state of each connector's database server.
@@ -117,10 +106,10 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 		}
 		replicaLag, purge := "", "unknown"
 		if source.ReplicaLagSeconds != nil {
-			replicaLag = humanizeLag(*source.ReplicaLagSeconds)
+			replicaLag = formatLag(*source.ReplicaLagSeconds)
 		}
 		if source.SecondsUntilPurge != nil {
-			purge = humanize.UntilLoss(source.SecondsUntilPurge)
+			purge = formatLag(*source.SecondsUntilPurge)
 		} else if source.NeverPurged {
 			purge = "never"
 		}

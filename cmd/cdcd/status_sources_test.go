@@ -56,7 +56,7 @@ c          running  n1    running  0s   0s
 d          running  n1    running  0s   0s
 
 CONNECTOR  REPLICATION  REPLICA LAG  TIME UNTIL BINLOG PURGE
-a          running      3s           1m 30s
+a          running      3s           1m30s
 b          stopped                   never
 c          unknown                   unknown
 replication of connector b: not running

@@ -62,12 +62,13 @@ type broken struct{}
 func (broken) Ready() error { return errors.New("no room") }
 func (broken) Status() any  { return nil }
 
+// Scripts split these columns at spaces, so a duration must be one word.
 const shown = `node n1 of cluster c: not ready
 CONNECTOR  TARGET   NODE  PHASE              LAG   COMMIT LAG  POSITION
-far        running  n2    failed             1.5s  1m 30s      bin.000001:4
+far        running  n2    failed             1.5s  1m30s       bin.000001:4
 idle       paused
-old        running  n1    running            1.5s  1m 30s      bin.000001:4
-shop       running  n1    running, snapshot  1.5s  1m 30s      bin.000001:4
+old        running  n1    running            1.5s  1m30s       bin.000001:4
+shop       running  n1    running, snapshot  1.5s  1m30s       bin.000001:4
 connector far: no binlog
 disk: no room
 snapshot of old: read 1,000 rows from 1 table, 10.0 kB, in 4s (250 rows/s)
