@@ -23,6 +23,10 @@ func (*connectors) ListTableVersions(context.Context, string, string) ([]edit.Ta
 	return nil, nil
 }
 
+func (*connectors) DescribeApplied(context.Context, string, bool) (any, error) {
+	return struct{}{}, nil
+}
+
 func (c *connectors) EditState(_ context.Context, _ string, r edit.Request, _ string) (*edit.Change, error) {
 	c.queued = append(c.queued, r)
 	return &edit.Change{}, nil
@@ -49,6 +53,10 @@ func TestEdit_RolesBodiesAndAudit(t *testing.T) {
 		{"", "GET /connectors/shop/schema", "", 403},
 		{"reader", "GET /connectors/shop/positions", "", 200},
 		{"reader", "GET /connectors/shop/schema", "", 200},
+		{"", "GET /connectors/shop/applied", "", 403},
+		{"reader", "GET /connectors/shop/applied", "", 403},
+		{"operator", "GET /connectors/shop/applied", "", 403},
+		{"admin", "GET /connectors/shop/applied", "", 200},
 		{"", reset, now, 401},
 		{"operator", reset, now, 403},
 		{"operator", set, table, 403},

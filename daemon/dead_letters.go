@@ -16,26 +16,17 @@ import (
 // letterFetchBytes limits a fetch from the dead letter topic.
 const letterFetchBytes = 1 << 20
 
-// ReadDeadLetters calls visit for each committed dead letter of a connector of the running cluster. The
-// path argument is the location of cdcd.yaml. A letter is JSON, and is valid only during the call.
-func ReadDeadLetters(ctx context.Context, path, name string, visit func(written time.Time, letter []byte) error) error {
-	node, err := LoadConfig(path)
+// ReadDeadLetters calls visit for each committed dead letter of a connector of the running cluster.
+// A letter is JSON, and is valid only during the call.
+func (f Finder) ReadDeadLetters(ctx context.Context, name string, visit func(written time.Time, letter []byte) error) error {
+	a, err := f.fetchApplied(ctx, name, "start the daemon")
 	if err != nil {
 		return err
 	}
-	stored, err := fetchStored(ctx, node, name, "start the daemon")
-	if err != nil {
-		return err
-	}
-	if stored.Config == nil {
+	if a.Stored.Config == nil {
 		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
 	}
-	found, err := unsealConnector(node, name, stored.Config)
-	if err != nil {
-		return err
-	}
-	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
-	cfg, target, err := resolveConnector(node, found)
+	cfg, target, err := f.resolve(name, a, false)
 	if err != nil {
 		return err
 	}
@@ -51,11 +42,11 @@ func ReadDeadLetters(ctx context.Context, path, name string, visit func(written 
 	case topic == "":
 		return fmt.Errorf("connector %s has no cdcd.dead.letter.topic", name)
 	case cfg.SinkType == pulsarType:
-		err = pulsarTarget{node, cfg, zap.NewNop()}.scan(ctx, topic, visitOwn)
+		err = pulsarTarget{f.Config, cfg, zap.NewNop()}.scan(ctx, topic, visitOwn)
 	default:
 		err = scanCommitted(ctx, target.Config, topic, visitOwn)
 	}
-	if err == nil || errors.Is(err, kafka.ErrMissingTopic) && stored.Offset.DeadLetterTotal == 0 { // the first letter creates the topic
+	if err == nil || errors.Is(err, kafka.ErrMissingTopic) && a.Stored.Offset.DeadLetterTotal == 0 { // the first letter creates the topic
 		return nil
 	}
 	return fmt.Errorf("read the dead letter topic %s: %w", topic, err)

@@ -15,86 +15,119 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// FindConnector returns a connector's configuration, without the database password, and its Kafka
-// settings. The path argument is the location of cdcd.yaml. The connector is read from file or, if
-// that is empty, from the running cluster. The Kafka settings are zero for another sink.
+// Finder loads a connector for a command that connects to its database, sink or stores.
+type Finder struct {
+	Config Config  // supplies the sink's login, and resolves references
+	Node   NodeAPI // nil for the cluster port
+}
+
+const startOrUseFile = "start the daemon, or use --file"
+
+// FindConnector calls [Finder.FindConnector] with the cdcd.yaml at path.
 func FindConnector(ctx context.Context, path, name, file string) (config.Config, kafka.Target, error) {
 	cfg, err := LoadConfig(path)
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
-	var found configfile.Connector
-	if file == "" {
-		found, err = fetchAppliedConnector(ctx, cfg, name)
-	} else {
-		found, err = readNamedConnector(file, name)
-		found.Config = cfg.PinDestination(found.Config)
-	}
+	return Finder{Config: cfg}.FindConnector(ctx, name, file)
+}
+
+// FindConnector returns a connector's configuration, without the database password, and its Kafka
+// settings. The connector is read from file or, if that is empty, from the running cluster. The Kafka
+// settings are zero for another sink.
+func (f Finder) FindConnector(ctx context.Context, name, file string) (config.Config, kafka.Target, error) {
+	a, err := f.find(ctx, name, file)
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
-	delete(found.Config, "database.password") // its reference may not resolve in the operator's shell
-	return resolveConnector(cfg, found)
+	return f.resolve(name, a, false)
 }
 
-func resolveConnector(cfg Config, found configfile.Connector) (config.Config, kafka.Target, error) {
-	s, err := parseSettings(cfg, cfg.ConnectorWorker(), []configfile.Connector{found}, zap.NewNop())
+// FindArchive is like FindConnector, but fails unless this machine can open the connector's archive.
+func (f Finder) FindArchive(ctx context.Context, name, file string) (config.Config, error) {
+	a, err := f.find(ctx, name, file)
 	if err != nil {
+		return config.Config{}, err
+	}
+	cfg, _, err := f.resolve(name, a, false)
+	switch {
+	case err != nil:
+	case cfg.Archive == nil:
+		err = fmt.Errorf("connector %s does not set cdcd.archive.enabled=true; for an archive that it used earlier, pass that configuration with --file", name)
+	case a.DataDir != "" && a.DataDir != locateDataDir(f.Config) && (cfg.Archive.LocalDir != "" || len(cfg.Archive.Keys) == 0):
+		err = fmt.Errorf("the archive of connector %s, or its key, is in %s; run the command on that node", name, a.DataDir)
+	}
+	return cfg, err
+}
+
+func (f Finder) find(ctx context.Context, name, file string) (appliedConnector, error) {
+	if file != "" {
+		found, err := readNamedConnector(file, name)
+		return appliedConnector{Config: f.Config.PinDestination(found.Config)}, err
+	}
+	a, err := f.fetchApplied(ctx, name, startOrUseFile)
+	if err == nil && a.Stored.Config == nil {
+		err = fmt.Errorf("unknown connector %q; for a deleted connector, use --file", name)
+	}
+	return a, err
+}
+
+// resolve decrypts and parses a configuration.
+func (f Finder) resolve(name string, a appliedConnector, needsDatabase bool) (_ config.Config, _ kafka.Target, err error) {
+	if a.Config == nil {
+		key, keyErr := secretKey(f.Config, nil) // needed only if the configuration contains secrets
+		if a.Config, err = openConfig(key, name, a.Stored.Config); err != nil {
+			return config.Config{}, kafka.Target{}, cmp.Or(keyErr, err)
+		}
+	}
+	if !needsDatabase {
+		delete(a.Config, "database.password") // its reference may not resolve in the operator's shell
+	}
+	s, err := parseSettings(f.Config, f.Config.ConnectorWorker(), []configfile.Connector{{Name: name, Config: a.Config}}, zap.NewNop())
+	if err != nil && needsDatabase {
+		err = fmt.Errorf("%w\nrun the command as the daemon's user and with its environment", err)
+	}
+	if err = cmp.Or(err, a.checkShared(s)); err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
 	if s.connectors[0].SinkType != "" {
 		return s.connectors[0], kafka.Target{}, nil
 	}
-	return s.connectors[0], s.connectors[0].KafkaTarget(s.Kafka, cfg.Cluster.Name, nil), nil
+	return s.connectors[0], s.connectors[0].KafkaTarget(s.Kafka, f.Config.Cluster.Name, nil), nil
 }
 
-// fetchAppliedConnector ignores the connectors directory, because an edited file may name a Kafka
-// cluster that the connector has never used. It does not open a stopped node's data directory,
-// because a scheduled command could then keep the daemon from starting.
-func fetchAppliedConnector(ctx context.Context, cfg Config, name string) (configfile.Connector, error) {
-	found := configfile.Connector{Name: name}
-	stored, err := fetchStored(ctx, cfg, name, "start the daemon, or use --file")
-	if err != nil {
-		return found, err
-	}
-	if stored.Config == nil {
-		return found, fmt.Errorf("unknown connector %q; for a deleted connector, use --file", name)
-	}
-	return unsealConnector(cfg, name, stored.Config)
-}
-
-func unsealConnector(cfg Config, name string, sealed []byte) (configfile.Connector, error) {
-	key, keyErr := secretKey(cfg, nil) // needed only if the configuration contains secrets
-	props, err := openConfig(key, name, sealed)
-	if err != nil {
-		return configfile.Connector{}, cmp.Or(keyErr, err)
-	}
-	return configfile.Connector{Name: name, Config: props}, nil
-}
-
-// FetchPosition returns a connector's stored position from the running cluster, or zero if it has
-// none. The path argument is the location of cdcd.yaml.
+// FetchPosition calls [Finder.FetchPosition] with the cdcd.yaml at path.
 func FetchPosition(ctx context.Context, path, name string) (event.Position, error) {
 	cfg, err := LoadConfig(path)
 	if err != nil {
 		return event.Position{}, err
 	}
-	stored, err := fetchStored(ctx, cfg, name, "start the daemon, or use --file")
-	return stored.Offset.Position, err
+	return Finder{Config: cfg}.FetchPosition(ctx, name)
 }
 
-// fetchStored appends fix to the error for an unavailable cluster.
-func fetchStored(ctx context.Context, cfg Config, name, fix string) (cluster.Stored, error) {
-	sc := &StoredConnector{config: config.Config{Name: name}}
-	if err := sc.dial(ctx, cfg); err != nil {
-		return cluster.Stored{}, err
+// FetchPosition returns a connector's stored position from the running cluster, or zero if it has none.
+func (f Finder) FetchPosition(ctx context.Context, name string) (event.Position, error) {
+	a, err := f.fetchApplied(ctx, name, startOrUseFile)
+	return a.Stored.Offset.Position, err
+}
+
+// fetchApplied ignores the connectors directory, because an edited file may name a Kafka cluster that
+// the connector has never used. It does not open a stopped node's data directory, because a scheduled
+// command could then keep the daemon from starting. It appends fix to an error of the cluster port.
+func (f Finder) fetchApplied(ctx context.Context, name, fix string) (appliedConnector, error) {
+	if f.Node != nil {
+		return httpAdmin{f.Node}.loadApplied(ctx, name)
 	}
-	defer sc.Close()
-	stored, err := sc.loadFromRaft(ctx)
+	client, err := cluster.Dial(ctx, f.Config.ClusterConfig())
 	if err != nil {
-		return stored, fmt.Errorf("load connector %s from the cluster: %w; %s", name, err, fix)
+		return appliedConnector{}, err
 	}
-	return stored, nil
+	defer client.Close()
+	a, err := portAdmin{NewAdmin(client), client}.loadApplied(ctx, name)
+	if err != nil {
+		return a, fmt.Errorf("load connector %s from the cluster: %w; %s", name, err, fix)
+	}
+	return a, nil
 }
 
 func readNamedConnector(file, name string) (configfile.Connector, error) {

@@ -26,33 +26,65 @@ type RemoteConnector struct {
 	// Identity is a hash that changes with the configuration and the version of cdcd.
 	Identity string
 
-	client *cluster.Client
+	admin  connectorAdmin
 	sealed []byte
+}
+
+// connectorAdmin sends the requests of a [RemoteConnector].
+type connectorAdmin interface {
+	loadApplied(ctx context.Context, name string) (appliedConnector, error)
+	loadHistory(ctx context.Context, name string) ([]*schema.Table, error)
+	Barrier(ctx context.Context, name string, r repair.BarrierRequest) (repair.BarrierResponse, error)
+	Repair(ctx context.Context, name string, r repair.Request) (repair.Response, error)
+	Marks(ctx context.Context, name string) (status.MarkList, error)
+	ClearMarks(ctx context.Context, name string, r status.ClearRequest) (status.ClearResponse, error)
+}
+
+// portAdmin implements connectorAdmin with the cluster port.
+type portAdmin struct {
+	Admin
+	client *cluster.Client
+}
+
+func (p portAdmin) loadApplied(ctx context.Context, name string) (appliedConnector, error) {
+	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
+	defer cancel()
+	stored, err := p.client.Store(name).Load(ctx)
+	return appliedConnector{Stored: stored}, err
+}
+
+func (p portAdmin) loadHistory(ctx context.Context, name string) ([]*schema.Table, error) {
+	return readHistory(ctx, p.client.Store(name))
 }
 
 // FetchConnector loads a connector's configuration from the cluster, and resolves its references in
 // this process.
 func FetchConnector(ctx context.Context, cfg Config, client *cluster.Client, name string) (*RemoteConnector, error) {
-	c := &RemoteConnector{Config: config.Config{Name: name}, client: client}
-	stored, err := c.load(ctx)
+	return Finder{Config: cfg}.FetchConnector(ctx, client, name)
+}
+
+// FetchConnector is like the function [FetchConnector]. It uses client only if f.Node is nil.
+func (f Finder) FetchConnector(ctx context.Context, client *cluster.Client, name string) (*RemoteConnector, error) {
+	c := &RemoteConnector{Config: config.Config{Name: name}, admin: httpAdmin{f.Node}}
+	if f.Node == nil {
+		c.admin = portAdmin{NewAdmin(client), client}
+	}
+	a, err := c.load(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found, err := unsealConnector(cfg, name, stored.Config)
+	parsed, target, err := f.resolve(name, a, true)
 	if err != nil {
 		return nil, err
 	}
-	parsed, target, err := resolveConnector(cfg, found)
-	if err != nil {
-		return nil, fmt.Errorf("%w\nrun the command as the daemon's user and with its environment", err)
-	}
+	stored := a.Stored
 	if usesLegacyKeys(parsed, stored) {
 		if parsed.Format, _, err = parsed.LegacyFormat(); err != nil {
 			return nil, err
 		}
 	}
 	c.Config, c.Kafka, c.sealed = parsed, target.Config, stored.Config
-	c.Identity = fmt.Sprint(identifyConfig(stored.Config, cfg.ConnectorWorker()), parsed.Format.LegacyKeys)
+	c.Identity = fmt.Sprint(identifyConfig(stored.Config, f.Config.ConnectorWorker()), parsed.Format.LegacyKeys)
 	return c, nil
 }
 
@@ -71,24 +103,22 @@ func usesLegacyKeys(cfg config.Config, stored cluster.Stored) bool {
 	return keys == event.LegacyKeys || keys == "" && stored.Offset.Schema != 0
 }
 
-func (c *RemoteConnector) load(ctx context.Context) (cluster.Stored, error) {
-	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
-	defer cancel()
-	stored, err := c.client.Store(c.Config.Name).Load(ctx)
-	switch {
+func (c *RemoteConnector) load(ctx context.Context) (appliedConnector, error) {
+	a, err := c.admin.loadApplied(ctx, c.Config.Name)
+	switch stored := a.Stored; {
 	case err != nil:
-		return stored, fmt.Errorf("load the configuration from the cluster: %w", err)
+		return a, fmt.Errorf("load the configuration from the cluster: %w", err)
 	case stored.Config == nil:
-		return stored, fmt.Errorf("%w: it was deleted, or the leader runs an older release", repair.ErrRejected)
+		return a, fmt.Errorf("%w: it was deleted, or the leader runs an older release", repair.ErrRejected)
 	case c.sealed != nil && !bytes.Equal(stored.Config, c.sealed):
-		return stored, fmt.Errorf("%w: its configuration has changed; run the command again", repair.ErrRejected)
+		return a, fmt.Errorf("%w: its configuration has changed; run the command again", repair.ErrRejected)
 	}
-	return stored, nil
+	return a, nil
 }
 
 // Tables returns the connector's current table definitions, and all stored versions.
 func (c *RemoteConnector) Tables(ctx context.Context) (current, history []*schema.Table, err error) {
-	if history, err = readHistory(ctx, c.client.Store(c.Config.Name)); err != nil || len(history) == 0 {
+	if history, err = c.admin.loadHistory(ctx, c.Config.Name); err != nil || len(history) == 0 {
 		return nil, nil, err
 	}
 	current, err = verify.CurrentTables(history)
@@ -100,7 +130,7 @@ func (c *RemoteConnector) Barrier(ctx context.Context, r repair.BarrierRequest) 
 	if _, err := c.load(ctx); err != nil {
 		return repair.BarrierResponse{}, err
 	}
-	return NewAdmin(c.client).Barrier(ctx, c.Config.Name, r)
+	return c.admin.Barrier(ctx, c.Config.Name, r)
 }
 
 // Repair calls [Admin.Repair].
@@ -108,14 +138,14 @@ func (c *RemoteConnector) Repair(ctx context.Context, r repair.Request) (repair.
 	if _, err := c.load(ctx); err != nil {
 		return repair.Response{}, err
 	}
-	return NewAdmin(c.client).Repair(ctx, c.Config.Name, r)
+	return c.admin.Repair(ctx, c.Config.Name, r)
 }
 
 // Marks calls [Admin.Marks].
 func (c *RemoteConnector) Marks(ctx context.Context) (status.MarkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	return NewAdmin(c.client).Marks(ctx, c.Config.Name)
+	return c.admin.Marks(ctx, c.Config.Name)
 }
 
 // ClearMarks calls [Admin.ClearMarks].
@@ -123,5 +153,5 @@ func (c *RemoteConnector) ClearMarks(ctx context.Context, r status.ClearRequest)
 	if _, err := c.load(ctx); err != nil {
 		return status.ClearResponse{}, err
 	}
-	return NewAdmin(c.client).ClearMarks(ctx, c.Config.Name, r)
+	return c.admin.ClearMarks(ctx, c.Config.Name, r)
 }

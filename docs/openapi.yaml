@@ -205,6 +205,16 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
         "504": {$ref: "#/components/responses/Error"}
+  /connectors/{name}/applied:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      summary: Get the configuration, with its passwords, and the state that cdcd's commands need
+      parameters: [{name: history, in: query, schema: {type: boolean}}]
+      responses:
+        "200": {description: The format may change between releases, content: {application/json: {schema: {type: object}}}}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
   /connectors/{name}/positions:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:

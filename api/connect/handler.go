@@ -82,6 +82,9 @@ func Register(t *Router, cfg Config) {
 	read("/admin/loggers/{logger}", c.getLogger)
 	t.add(http.MethodPut, "/admin/loggers/{logger}", true, c.Access.Require(access.Operate, c.newHandler(clusterTimeout, c.setLogger)))
 
+	if reader, supported := c.Worker.(appliedReader); supported {
+		read("/connectors/{name}/applied", c.getApplied(reader))
+	}
 	if editor, supported := c.Worker.(stateEditor); supported {
 		editRoutes{c, editor}.register(t)
 	}

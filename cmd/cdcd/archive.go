@@ -1,12 +1,9 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"cdcd/connector/config"
-	"cdcd/daemon"
 	"cdcd/internal/archive"
 )
 
@@ -21,22 +18,28 @@ func archiveCommand() *cobra.Command {
 }
 
 // connectorSource selects a connector's configuration, for the commands that open its stores.
-type connectorSource struct{ config, connector, file string }
+type connectorSource struct {
+	nodeFlags
+	connector, file string
+}
 
 // register must follow the assignments to cmd.Args and cmd.RunE.
 func (f *connectorSource) register(cmd *cobra.Command) {
 	addConfigFlag(cmd.Flags(), &f.config)
 	addConnectorArg(cmd, &f.connector)
 	cmd.Flags().StringVar(&f.file, "file", "", "read the connector from this file instead of the running cluster")
+	f.registerOptional(cmd)
+	cmd.MarkFlagsMutuallyExclusive("file", "node")
 }
 
 // withArchive opens the archive, passes it to the callback, and closes it.
 func withArchive(cmd *cobra.Command, f connectorSource, do func(*archive.Archive, config.Config) error) error {
 	ctx := cmd.Context()
-	cfg, _, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
-	if err == nil && cfg.Archive == nil {
-		err = fmt.Errorf("connector %s does not set cdcd.archive.enabled=true; for an archive that it used earlier, pass that configuration with --file", cfg.Name)
+	finder, err := f.newFinder(cmd)
+	if err != nil {
+		return err
 	}
+	cfg, err := finder.FindArchive(ctx, f.connector, f.file)
 	var a *archive.Archive
 	if err == nil {
 		a, err = archive.Open(ctx, *cfg.Archive)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/connector/config"
-	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/health/humanize"
@@ -80,7 +78,7 @@ func verifyArchive(cmd *cobra.Command, f connectorSource, a *archive.Archive, as
 	case len(l.Ranges) == 0:
 		return fmt.Errorf("the archive at %s is empty", l.Location)
 	case f.file == "":
-		if err := verifyStoredPosition(cmd.Context(), f, c); err != nil {
+		if err := verifyStoredPosition(cmd, f, c); err != nil {
 			return err
 		}
 	}
@@ -92,8 +90,13 @@ func verifyArchive(cmd *cobra.Command, f connectorSource, a *archive.Archive, as
 
 // verifyStoredPosition fails if the connector needs changes from before the archive. It reads the
 // position after the listing, because retention may delete the segments of an older position.
-func verifyStoredPosition(ctx context.Context, f connectorSource, c *archive.Catalog) error {
-	stored, err := daemon.FetchPosition(ctx, f.config, f.connector)
+func verifyStoredPosition(cmd *cobra.Command, f connectorSource, c *archive.Catalog) error {
+	ctx := cmd.Context()
+	finder, err := f.newFinder(cmd)
+	if err != nil {
+		return err
+	}
+	stored, err := finder.FetchPosition(ctx, f.connector)
 	if err != nil || stored.IsZero() {
 		return err
 	}

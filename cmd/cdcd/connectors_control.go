@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -25,16 +26,10 @@ type connectorControl struct {
 // which works even if the node's REST API accepts no changes.
 func controlCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Command, c connectorControl, args []string) error) *cobra.Command {
 	var f nodeFlags
-	f.register(cmd)
-	cmd.Flag("node").Usage = "URL of a node, such as http://127.0.0.1:8083 (default: the cluster in --config)"
+	f.registerOptional(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if cmd.Flags().Changed("node") { // an unset shell variable must not select the local cluster
-			if _, err := nodeURL(f.node); err != nil {
-				return err
-			}
-		}
 		f.config = *config
-		c, err := f.newControl()
+		c, err := f.newControl(cmd)
 		if err != nil {
 			return err
 		}
@@ -43,7 +38,32 @@ func controlCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Comma
 	return cmd
 }
 
-func (f *nodeFlags) newControl() (connectorControl, error) {
+// registerOptional is like register, for a command that uses the cluster port by default.
+func (f *nodeFlags) registerOptional(cmd *cobra.Command) {
+	f.register(cmd)
+	cmd.Flag("node").Usage = "URL of a node, such as http://127.0.0.1:8083 (default: the cluster in --config)"
+}
+
+// newFinder is like newControl, for a command that needs cdcd.yaml even with --node.
+func (f *nodeFlags) newFinder(cmd *cobra.Command) (daemon.Finder, error) {
+	c, err := f.newControl(cmd)
+	if err != nil {
+		return daemon.Finder{}, err
+	}
+	if c.local != nil {
+		return daemon.Finder{Config: *c.local}, nil
+	}
+	cfg, err := daemon.LoadConfig(f.config)
+	if err != nil {
+		return daemon.Finder{}, fmt.Errorf("this command needs a copy of the node's cdcd.yaml, also with --node: %w", err)
+	}
+	return daemon.Finder{Config: cfg, Node: c.node.doJSON}, nil
+}
+
+func (f *nodeFlags) newControl(cmd *cobra.Command) (connectorControl, error) {
+	if _, err := nodeURL(f.node); err != nil && cmd.Flags().Changed("node") {
+		return connectorControl{}, err // an unset shell variable must not select the local cluster
+	}
 	if f.node != "" || f.token != "" {
 		node, err := f.newClient()
 		return connectorControl{node: node}, err

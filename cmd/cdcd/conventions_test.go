@@ -21,7 +21,7 @@ import (
 // exemptions lists the commands that may break a rule. An unused entry fails the test.
 var exemptions = []struct{ rule, reason, commands string }{
 	{"--node", "contacts no node", "run, dev, tail, init, man, version, cluster recover"},
-	{"--node", "connects to the connector's systems with the secrets on a node's disk", "check, verify, dead-letters, store gc, archive ls, archive verify, archive cat"},
+	{"--node", "checks local files; connectors validate asks a node", "check"},
 	{"--json", "prints a log, records or a file", "run, dev, tail, man, archive cat, contract init, contract schema"},
 	{"--json", "asks for consent; marks list --verifications has its data", "marks approve"},
 	{"--json", "prints only a confirmation", confirmingCommands},
@@ -144,5 +144,13 @@ func TestConventions_Confirmations(t *testing.T) {
 				t.Errorf("cdcd %s, refused=%t: %q, %v", name, refused, &out, err)
 			}
 		}
+	}
+}
+
+func TestConventions_EmptyNodeIsRejected(t *testing.T) {
+	config, _ := configured(t)
+	for _, line := range []string{"verify", "dead-letters", "store gc", "archive ls", "offsets show", "connectors pause"} {
+		_, err := commands(t, config, line+" shop --node=")
+		says(t, line, fmt.Sprint(err), "--node must look like")
 	}
 }

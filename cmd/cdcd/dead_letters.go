@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
@@ -20,10 +19,11 @@ const deadLettersHelp = `List the committed letters that the connector's cdcd.de
 The letters of each table are in order. Those of a connector with another
 topic.prefix are omitted. The connector need not be running.
 
-Run the command on any node, as the daemon's user and with its environment.`
+Run the command on any node, as the daemon's user and with its environment.
+On another machine, pass --node and a copy of the node's cdcd.yaml.`
 
 func deadLettersCommand() *cobra.Command {
-	var config string
+	var f nodeFlags
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "dead-letters CONNECTOR",
@@ -31,10 +31,14 @@ func deadLettersCommand() *cobra.Command {
 		Long:  deadLettersHelp,
 		Example: `  cdcd dead-letters shop
   cdcd dead-letters shop --json`,
-		Args: cobra.ExactArgs(1), ValidArgsFunction: connectorNames(&config),
+		Args: cobra.ExactArgs(1), ValidArgsFunction: connectorNames(&f.config),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, count := cmd.OutOrStdout(), 0
-			err := daemon.ReadDeadLetters(cmd.Context(), config, args[0], func(written time.Time, value []byte) error {
+			finder, err := f.newFinder(cmd)
+			if err != nil {
+				return err
+			}
+			err = finder.ReadDeadLetters(cmd.Context(), args[0], func(written time.Time, value []byte) error {
 				if count++; asJSON {
 					return json.NewEncoder(out).Encode(json.RawMessage(value))
 				}
@@ -46,7 +50,8 @@ func deadLettersCommand() *cobra.Command {
 			return printText(out, "Found "+humanize.Plural(count, "dead letter")+".\n")
 		},
 	}
-	addConfigFlag(cmd.Flags(), &config)
+	addConfigFlag(cmd.Flags(), &f.config)
+	f.registerOptional(cmd)
 	jsonFlags(cmd, &asJSON, "print each letter as one line of JSON")
 	return cmd
 }

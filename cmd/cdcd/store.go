@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cdcd/daemon"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/cloud/s3store"
 	"cdcd/internal/health/humanize"
@@ -78,7 +77,11 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 	if err := o.Validate(); err != nil {
 		return err
 	}
-	cfg, target, err := daemon.FindConnector(ctx, f.config, f.connector, f.file)
+	finder, err := f.newFinder(cmd)
+	if err != nil {
+		return err
+	}
+	cfg, target, err := finder.FindConnector(ctx, f.connector, f.file)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -28,7 +29,8 @@ const verifyHelp = `Compare each table with the last committed record of each ke
 topics. The connector must be running, and the tables may keep changing. TABLE
 is database.table. Without arguments, all connectors are verified.
 
-Run the command on any node, as the daemon's user and with its environment. It
+Run the command on any node, as the daemon's user and with its environment. On
+another machine, pass --node and a copy of the node's cdcd.yaml. The command
 writes to Kafka only with --repair. After an interruption, run it again to resume.
 After an offset reset or a restore, pass --restart to read every row again.
 
@@ -48,7 +50,7 @@ const verifyMemoryLimit = 170 << 20
 
 // verifier holds the flags and the state of one cdcd verify.
 type verifier struct {
-	config              string
+	nodeFlags
 	asJSON, repair, yes bool
 	options             verify.Options
 	limits              throttle.Limits
@@ -78,6 +80,7 @@ func verifyCommand() *cobra.Command {
 	cmd.SetFlagErrorFunc(wrapFlagError)
 	flags, o := cmd.Flags(), &v.options
 	addConfigFlag(flags, &v.config)
+	v.registerOptional(cmd)
 	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
 	flags.BoolVar(&o.Marked, "marked", false, "compare only the topics that have a mark")
 	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ")
@@ -131,20 +134,22 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 	if err := v.validateFlags(ctx); err != nil {
 		return err
 	}
-	cfg, err := daemon.LoadConfig(v.config)
+	finder, err := v.newFinder(v.cmd)
 	if err != nil {
 		return err
 	}
-	client, err := cluster.Dial(ctx, cfg.ClusterConfig())
+	var client *cluster.Client
+	if finder.Node == nil {
+		if client, err = cluster.Dial(ctx, finder.Config.ClusterConfig()); err != nil {
+			return err
+		}
+		defer client.Close()
+	}
+	names, err := v.selectConnectors(ctx, finder.Node, client, args)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	names, err := v.selectConnectors(ctx, client, args)
-	if err != nil {
-		return err
-	}
-	if err := v.createWorkDir(cfg.Cluster.Name); err != nil {
+	if err := v.createWorkDir(finder.Config.Cluster.Name); err != nil {
 		return fmt.Errorf("create the work directory: %w; choose another with --work-dir", err)
 	}
 	if v.options.Marked && v.view.Level < offsets.Level4 {
@@ -153,7 +158,7 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 	var errs []error
 	for _, name := range names {
 		v.declined = false
-		report, err := v.verifyConnector(ctx, cfg, client, name)
+		report, err := v.verifyConnector(ctx, finder, client, name)
 		v.progress.erase()
 		report = v.document.add(name, report, err)
 		if err != nil {
@@ -173,11 +178,11 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 	return errors.Join(errs...)
 }
 
-func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client, args []string) ([]string, error) {
+func (v *verifier) selectConnectors(ctx context.Context, node daemon.NodeAPI, client *cluster.Client, args []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(clusterTimeout, v.options.Timeout))
 	defer cancel()
 	var err error
-	if v.view, err = client.LeaderView(ctx); err != nil {
+	if v.view, err = fetchLeaderView(ctx, node, client); err != nil {
 		return nil, fmt.Errorf("the daemon must be running: list the connectors: %w", err)
 	}
 	names := slices.Sorted(maps.Keys(v.view.Connectors))
@@ -193,6 +198,17 @@ func (v *verifier) selectConnectors(ctx context.Context, client *cluster.Client,
 	return args[:1], nil
 }
 
+func fetchLeaderView(ctx context.Context, node daemon.NodeAPI, client *cluster.Client) (cluster.View, error) {
+	if node == nil {
+		return client.LeaderView(ctx)
+	}
+	var s nodeStatus
+	if err := node(ctx, http.MethodGet, "/status", nil, &s); err != nil {
+		return s.Cluster, err
+	}
+	return s.Cluster, staleViewError(s.Cluster)
+}
+
 // createWorkDir does not default to the temporary directory, which is often in memory.
 func (v *verifier) createWorkDir(clusterName string) error {
 	if v.options.WorkDir == "" {
@@ -205,9 +221,9 @@ func (v *verifier) createWorkDir(clusterName string) error {
 	return os.MkdirAll(v.options.WorkDir, 0o700)
 }
 
-func (v *verifier) verifyConnector(ctx context.Context, cfg daemon.Config, client *cluster.Client, name string) (_ *verify.Report, err error) {
+func (v *verifier) verifyConnector(ctx context.Context, finder daemon.Finder, client *cluster.Client, name string) (_ *verify.Report, err error) {
 	defer panics.RecoverAbort(&err)
-	remote, err := daemon.FetchConnector(ctx, cfg, client, name)
+	remote, err := finder.FetchConnector(ctx, client, name)
 	if err != nil {
 		return nil, err
 	}
