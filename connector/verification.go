@@ -92,9 +92,9 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	return response, err
 }
 
-// addLiveProgress adds the details that the committed state lacks.
+// addLiveProgress adds the details that a receipt lacks.
 func (s Status) addLiveProgress(r *repair.SnapshotRequest) {
-	r.LockWait = s.LockWait
+	r.LockWait, r.SnapshotLetters = s.LockWait, s.State.SnapshotLetters
 	if err := cmp.Or(s.Err, s.Source, s.Sink); err != nil {
 		r.Delay = err.Error()
 	}

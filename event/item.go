@@ -158,6 +158,8 @@ type State struct {
 	DeadLetters []TableCount `json:"dead_letters,omitempty"`
 	// DeadLetterTotal counts all dead letters that the connector has committed.
 	DeadLetterTotal int64 `json:"dead_letter_total,omitempty"`
+	// SnapshotLetters is the part of DeadLetterTotal that is for snapshot rows.
+	SnapshotLetters int64 `json:"snapshot_letters,omitempty"`
 	// MessageEpoch is the prefix of the connector's message ids, or "" if its sink needs none. An
 	// offset reset clears it, and the next session stores a new one.
 	MessageEpoch string `json:"message_epoch,omitempty"`

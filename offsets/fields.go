@@ -45,6 +45,7 @@ var rules = map[string]map[string]rule{
 		"ContractRevision": {level: Level3},
 		"Keys":             {level: Level3},
 		"DeadLetters":      {level: Level3, clearedBy: newPosition | Reloaded},
+		"SnapshotLetters":  {level: Level4},
 		"DeadLetterTotal":  {level: Level4},
 		// A session starts a new epoch before it discards its position.
 		"MessageEpoch": {level: Level3, required: true, clearedBy: anyReset},

@@ -154,3 +154,15 @@ func TestConventions_EmptyNodeIsRejected(t *testing.T) {
 		says(t, line, fmt.Sprint(err), "--node must look like")
 	}
 }
+
+func TestConventions_RefusalNamesToken(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error_code": 401, "message": "denied"}`, http.StatusUnauthorized)
+	}))
+	defer node.Close()
+	config, _ := configured(t)
+	for line, want := range map[string]string{"schema show shop d.t": "/shop/schema?table=d.t", "snapshot shop d.t --json": `"state": "refused"`, "verify": "/status"} {
+		out, err := commands(t, config, line+" --node "+node.URL)
+		says(t, line, fmt.Sprint(out, err), want, "pass one with --token")
+	}
+}

@@ -35,7 +35,7 @@ type nodeFlags struct {
 
 func (f *nodeFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.node, "node", "", "URL of the node, such as http://127.0.0.1:8083 (default: http.listen in --config)")
-	cmd.Flags().StringVar(&f.token, "token", "", "API token, or a reference such as '${env:NAME}' (default: http.token in --config)")
+	cmd.Flags().StringVar(&f.token, "token", "", "API token, or a reference such as '${env:NAME}' (default: http.token in --config, unless --node is set)")
 	cmd.Flags().StringVar(&f.ca, "ca", "", "PEM file with the CA of the node's certificate (default: the system's CAs)")
 }
 
@@ -44,8 +44,9 @@ type nodeClient struct {
 	url       string
 	token     string // optional
 	client    *http.Client
-	noTimeout bool  // the node limits the duration of the request
-	maxBytes  int64 // limits a response; 0 for maxNodeResponse
+	authHint  string // appended to the error for status 401 or 403
+	noTimeout bool   // the node limits the duration of the request
+	maxBytes  int64  // limits a response; 0 for maxNodeResponse
 }
 
 // Limits of a response body. A node's is larger, because it may contain all table definitions.
@@ -78,6 +79,9 @@ func (f *nodeFlags) newClient() (n nodeClient, err error) {
 	}
 	if n.token, err = refs.Resolve(f.token); err != nil {
 		return n, fmt.Errorf("cannot resolve the node's API token: %w", err)
+	}
+	if n.token == "" {
+		n.authHint = "\nNo token was sent; pass one with --token"
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, ServerName: name}}
 	if trust != "" {
@@ -177,6 +181,9 @@ func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]by
 	problem := &connect.Problem{}
 	if err := json.Unmarshal(answer, problem); err != nil || problem.Message == "" || problem.Code == 0 {
 		return nil, fmt.Errorf("%s returned %s", req.URL.Redacted(), resp.Status)
+	}
+	if problem.Code == http.StatusUnauthorized || problem.Code == http.StatusForbidden {
+		problem.Message += n.authHint
 	}
 	if isUnknownRoute(problem) {
 		return nil, fmt.Errorf("%s returned %w; check the URL, or upgrade the node if it runs an older release", req.URL.Redacted(), problem)

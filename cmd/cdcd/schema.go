@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -24,12 +25,18 @@ type showFlags struct {
 func schemaShowCommand() *cobra.Command {
 	var f showFlags
 	cmd := &cobra.Command{
-		Use:     "show CONNECTOR [--table DB.TABLE]",
+		Use:     "show CONNECTOR [DB.TABLE]",
 		Short:   "Show a connector's table definitions",
 		Long:    `Show the latest definition of every table, or the stored versions of one table.`,
-		Example: "  cdcd schema show shop --table shop.orders",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: "  cdcd schema show shop shop.orders",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				if f.table != "" {
+					return usageError{errors.New("--table cannot be combined with the argument DB.TABLE")}
+				}
+				f.table = args[0]
+			}
 			return f.withState(cmd, daemon.Inspect, func(s stateAccess) error { return showTables(cmd, s, f) })
 		},
 	}

@@ -31,10 +31,14 @@ The command keeps waiting during a node restart or a failover. Ctrl-C ends only
 the command. To cancel incremental snapshots, pass --cancel with their tables, or
 with none for all. A blocking snapshot cannot be cancelled.
 
-The exit status is 0 only if every table is complete or, with --no-wait, queued.`
+The exit status is 0 only if every table is complete or, with --no-wait, queued.
+It is 1 if a snapshot row becomes a dead letter while the command waits.`
 
 // maxNamedTables limits the tables in one message.
 const maxNamedTables = 20
+
+// snapshotRefused is the reported state if the command has changed nothing.
+const snapshotRefused repair.SnapshotState = "refused"
 
 // snapshotFlags are the flags of cdcd snapshot.
 type snapshotFlags struct {
@@ -45,12 +49,13 @@ type snapshotFlags struct {
 
 // snapshotReport is the output of cdcd snapshot.
 type snapshotReport struct {
-	Connector string               `json:"connector"`
-	Signal    string               `json:"signal"`
-	Tables    []string             `json:"tables"`
-	State     repair.SnapshotState `json:"state"`
-	Rows      int64                `json:"rows"`
-	Error     string               `json:"error,omitempty"`
+	Connector   string               `json:"connector"`
+	Signal      string               `json:"signal"`
+	Tables      []string             `json:"tables"`
+	State       repair.SnapshotState `json:"state"`
+	Rows        int64                `json:"rows"`
+	DeadLetters int64                `json:"deadLetters"`
+	Error       string               `json:"error,omitempty"`
 }
 
 func snapshotCommand() *cobra.Command {
@@ -101,7 +106,7 @@ func (f *snapshotFlags) validate(cmd *cobra.Command, args []string) error {
 
 func (f *snapshotFlags) run(cmd *cobra.Command, c connectorControl, args []string) error {
 	ctx := cmd.Context()
-	r := snapshotReport{Connector: args[0], Signal: repair.ReceiptPrefix + uuid.NewString(), Tables: []string{}, State: repair.SnapshotUnknown}
+	r := snapshotReport{Connector: args[0], Signal: repair.ReceiptPrefix + uuid.NewString(), Tables: []string{}, State: snapshotRefused}
 	for _, table := range args[1:] {
 		if !slices.Contains(r.Tables, table) {
 			r.Tables = append(r.Tables, table)
@@ -223,6 +228,7 @@ func cancelSnapshots(ctx context.Context, c connectorControl, stop signal.Messag
 	if len(r.Tables) == 0 {
 		r.Tables = queued
 	}
+	r.State = repair.SnapshotUnknown
 	if err := c.sendSignal(ctx, r.Connector, stop); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -38,6 +39,8 @@ type snapshotWaiter struct {
 
 	pending  bool // the connector may have an unfinished snapshot for the signal
 	accepted bool // the connector has stored the signal
+
+	lettersBefore int64 // the connector's count before it received the signal
 }
 
 func (w *snapshotWaiter) run(ctx context.Context) error {
@@ -101,17 +104,26 @@ func (w *snapshotWaiter) poll(ctx context.Context) (done bool, _ error) {
 		w.report.State = r.State
 		return true, errors.New("the outcome is unknown, because the connector has lost its record of the request, as after an offset reset")
 	}
+	if !w.pending {
+		w.lettersBefore = r.SnapshotLetters
+	}
 	err = w.control.sendSignal(ctx, w.report.Connector, w.signal)
 	if w.accepted, w.pending = err == nil, !isRejection(err); !w.pending {
 		return true, restoreTableNames(err, w.report.Tables)
 	}
+	w.report.State = repair.SnapshotUnknown
 	return false, err
 }
 
 func (w *snapshotWaiter) handleReceipt(r *repair.SnapshotRequest) (done bool, _ error) {
 	w.accepted, w.pending = true, r.State == repair.SnapshotRunning
 	w.report.State, w.report.Rows = r.State, r.Rows
+	w.report.DeadLetters = max(0, r.SnapshotLetters-w.lettersBefore)
 	switch {
+	case r.State == repair.SnapshotComplete && w.report.DeadLetters > 0:
+		w.report.State = repair.SnapshotIncomplete
+		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one wrote %s instead of rows; run cdcd dead-letters %s",
+			humanize.Plural(int(w.report.DeadLetters), "dead letter"), message.ShellWord(w.report.Connector))
 	case r.State == repair.SnapshotComplete, w.pending && w.flags.noWait:
 		return true, nil
 	case !w.pending:

@@ -17,7 +17,7 @@ import (
 // keepConnector removes all other connectors from the status. The node's own problems remain.
 func (s nodeStatus) keepConnector(name string) {
 	isOther := func(part string) bool {
-		other, ok := connectorOfPart(part)
+		other, ok := connectorOfPart(strings.TrimPrefix(part, "file of "))
 		return ok && other != name
 	}
 	maps.DeleteFunc(s.Cluster.Connectors, func(other string, _ cluster.ConnectorView) bool { return other != name })

@@ -37,15 +37,16 @@ type letterRuns struct {
 
 	counts []event.TableCount // shared with committed states, so it is copied on write
 	total  int64
+	reads  int64 // the letters for snapshot rows
 	marks  *mark.Recorder
 	logged time.Time
 }
 
 func newLetterRuns(c *Config) letterRuns {
 	if c.DeadLetters == nil {
-		return letterRuns{total: c.State.DeadLetterTotal}
+		return letterRuns{total: c.State.DeadLetterTotal, reads: c.State.SnapshotLetters}
 	}
-	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters, total: c.State.DeadLetterTotal, marks: c.Marks}
+	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters, total: c.State.DeadLetterTotal, reads: c.State.SnapshotLetters, marks: c.Marks}
 }
 
 // checkChunk counts and reports the dead letters of c. It returns an error if they exceed the
@@ -115,6 +116,9 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 		l.Count(c.batch.Records[i].Rejection.String())
 		l.total++
 		rows := c.rowsOfRecord(i)
+		if rows.Op == event.Read {
+			l.reads++
+		}
 		output := mark.Output{Table: rows.Table.ID, Contract: parseLetter(c, i).Contract}
 		l.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{output}, Position: txnIDOf(rows), Recurs: true}, "a row became a dead letter; fix its cause before a repair")
 	}

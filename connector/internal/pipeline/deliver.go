@@ -111,7 +111,7 @@ func (p *pipeline) countDelivered(c *chunk) {
 // copyCounters sets the fields of s that depend on the delivered records.
 func (p *pipeline) copyCounters(s *event.State) {
 	s.Revision, s.ContractRevision = p.revisions.last, p.revisions.contracts.last
-	s.DeadLetters, s.DeadLetterTotal = p.letters.counts, p.letters.total
+	s.DeadLetters, s.DeadLetterTotal, s.SnapshotLetters = p.letters.counts, p.letters.total, p.letters.reads
 }
 
 // commit commits a connector state to the sink. If more is true, another commit follows

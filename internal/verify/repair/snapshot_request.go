@@ -28,6 +28,8 @@ type SnapshotRequest struct {
 	Table         schema.ID `json:"table,omitzero"` // the first unfinished table
 	TableRows     int64     `json:"tableRows,omitempty"`
 	TableExpected int64     `json:"tableExpected,omitempty"` // the server's estimate, or 0
+	// SnapshotLetters counts the dead letters of all snapshots that the connector has ever taken.
+	SnapshotLetters int64 `json:"snapshotLetters,omitempty"`
 	// Delay is the error that the connector is retrying.
 	Delay string `json:"delay,omitempty"`
 	// LockWait describes the database lock that a healthy connector waits for.

@@ -71,7 +71,10 @@ func testSnapshotCommand(t *testing.T, server *mysqltest.Server, exactlyOnce str
 		name := db + "." + schema.QuoteName(table)
 		server.Exec(t, "CREATE TABLE "+name+" (id INT "+key+")", "INSERT INTO "+name+" VALUES (1), (2), (3)")
 	}
-	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7761, map[string]string{"table.exclude.list": db + ".hidden", "exactly.once.support": exactlyOnce}))
+	server.Exec(t, "CREATE TABLE "+db+".large (id INT KEY, v LONGTEXT)", "INSERT INTO "+db+".large VALUES (1, ''), (2, REPEAT('x', 1100000))")
+	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7761, map[string]string{
+		"cdcd.dead.letter.topic": "letters", "table.exclude.list": db + ".hidden", "exactly.once.support": exactlyOnce,
+	}))
 	d.Start()
 	d.streams("it")
 	c := commandLine{t: t, dir: d.Dir, db: db}
@@ -90,6 +93,8 @@ func testSnapshotCommand(t *testing.T, server *mysqltest.Server, exactlyOnce str
 	c.run("snapshot it $d.a $d.keyless", 1, "--blocking")
 	c.run("snapshot it $d.a --where missing=1", 1, "$d.a is incomplete")
 	c.run("snapshot it $d.a --where missing=1 --blocking --json", 1, `"state": "incomplete"`)
+	c.run("snapshot it $d.large", 1, "wrote 1 dead letter")
+	c.run("snapshot it $d.large --blocking --json", 1, `"deadLetters": 1`)
 	c.run("snapshot it --cancel", 1, "nothing was cancelled")
 	_, expect := c.start("snapshot", "it", "$d.a", "$d."+odd, "--where", "id > 1")
 	expect(0, "4 rows read")
