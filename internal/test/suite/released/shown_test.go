@@ -43,7 +43,8 @@ func has(t *testing.T, release released.Release, name string, look func() []stri
 func TestDocuments_Flags(t *testing.T) {
 	path := binary(t)
 	all := flags(t, path, "cdcd")
-	// This flag had no default in 0.3. The default locates a node, and supplies no converter settings.
+	// This flag had no default in 0.3. The default locates a node, and supplies no converter settings;
+	// see TestReleasedFlags_ContractSchemaConfig in cmd/cdcd.
 	if flag := "cdcd contract schema --config string"; slices.Contains(all, flag+` (default "cdcd.yaml")`) {
 		all = append(all, flag)
 	}
@@ -55,6 +56,7 @@ func TestDocuments_Flags(t *testing.T) {
 }
 
 // hiddenFlags returns the release's flags that the help omits, but that still accept a value.
+// TestReleasedFlags_HiddenKeepTheirMeaning in cmd/cdcd checks their types, defaults and effects.
 func hiddenFlags(t *testing.T, path string, release released.Release, shown []string) (hidden []string) {
 	t.Helper()
 	text, _ := os.ReadFile(fixturePath(release, "docs/flags.txt")) // missing until the release is recorded
