@@ -102,6 +102,7 @@ func (r *runner) onCommit(o *output, state event.State) {
 		run.markDurable(state)
 	}
 	r.status.update(func(st *Status) { st.State = state })
+	r.status.snapshotLetters.Store(state.SnapshotLetters)
 	r.status.signals.Store(state.Signals)
 	r.connector.inbox.Durable(state.Signals) // last, so that the sender of a signal finds it in the status
 }

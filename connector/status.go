@@ -89,6 +89,8 @@ type statusBoard struct {
 
 	// signals has the receipts of the last durable state. After setRunning, Status.State can be ahead of it.
 	signals atomic.Pointer[event.Signals]
+	// snapshotLetters belongs to the same state. It is stored before signals, and loaded after it.
+	snapshotLetters atomic.Int64
 }
 
 func (b *statusBoard) get() Status {

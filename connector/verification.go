@@ -80,6 +80,7 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	response, err := c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
 	if r.Receipt != "" {
 		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)
+		response.Request.SnapshotLetters = c.status.snapshotLetters.Load()
 		c.Status().addLiveProgress(response.Request)
 	}
 	if err != nil || !response.Reached || !r.Checkpoint {
@@ -94,7 +95,7 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 
 // addLiveProgress adds the details that a receipt lacks.
 func (s Status) addLiveProgress(r *repair.SnapshotRequest) {
-	r.LockWait, r.SnapshotLetters = s.LockWait, s.State.SnapshotLetters
+	r.LockWait = s.LockWait
 	if err := cmp.Or(s.Err, s.Source, s.Sink); err != nil {
 		r.Delay = err.Error()
 	}

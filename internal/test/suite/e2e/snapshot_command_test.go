@@ -95,6 +95,9 @@ func testSnapshotCommand(t *testing.T, server *mysqltest.Server, exactlyOnce str
 	c.run("snapshot it $d.a --where missing=1 --blocking --json", 1, `"state": "incomplete"`)
 	c.run("snapshot it $d.large", 1, "wrote 1 dead letter")
 	c.run("snapshot it $d.large --blocking --json", 1, `"deadLetters": 1`)
+	d.Stop() // an idle connector must not count these letters for the next snapshot
+	d.Start()
+	d.streams("it")
 	c.run("snapshot it --cancel", 1, "nothing was cancelled")
 	_, expect := c.start("snapshot", "it", "$d.a", "$d."+odd, "--where", "id > 1")
 	expect(0, "4 rows read")
