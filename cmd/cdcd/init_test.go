@@ -70,7 +70,9 @@ func TestInit_Files(t *testing.T) {
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
 		t.Fatalf("a failed run left %v", entries)
 	}
-	runInit(t, "no file was written", in(dir, "--tables=shop.orders,shop.misspelt")...)
+	if found := fmt.Sprint(runInit(t, "no file was written", in(dir, "--tables=*.orders,shop.misspelt")...).Findings); !strings.Contains(found, "may match databases") {
+		t.Errorf("got %s, want a warning about hidden databases", found)
+	}
 
 	r := runInit(t, "", in(dir, "--tables=shop.*", "--set=cdcd.repair.mode=", "--set=decimal.handling.mode=precise")...)
 	if got := strings.Join(r.Topics, " "); got != "cdc.shop.log cdc.shop.orders" || r.Bytes == 0 || !strings.HasSuffix(r.Findings[len(r.Findings)-1].Text, ": shop.log") {

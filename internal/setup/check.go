@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/schema"
+	"cdcd/source"
 )
 
 func (r *Result) add(part string, f event.Finding) {
@@ -93,10 +94,21 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 			Fix: fmt.Sprintf("GRANT SELECT ON %s.* TO %s;", schema.QuoteName(name), p.db.Account),
 		})
 	}
+	if slices.ContainsFunc(p.db.patterns, matchesManyDatabases) && !p.db.Grants.Has(source.PrivilegeSelect) {
+		r.add("server", event.Finding{
+			Text: fmt.Sprintf("--tables may match databases that %s cannot see, and a change there would stop the connector", p.db.Account),
+			Fix:  fmt.Sprintf("GRANT SELECT ON *.* TO %s;", p.db.Account),
+		})
+	}
 	if len(keyless) > 0 {
 		r.add("server", event.Finding{
 			Text: "the topics of tables without a key expire, and cannot be compacted, verified or repaired: " + message.List(keyless, 10),
 			Fix:  "add a primary key before the first start",
 		})
 	}
+}
+
+func matchesManyDatabases(pattern string) bool {
+	database, _, _ := strings.Cut(pattern, `\.`)
+	return strings.ContainsAny(database, ".*+?[|")
 }

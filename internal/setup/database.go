@@ -102,23 +102,27 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 	if err = db.loadTables(ctx, srv, cfg.Filter); source.IsDenied(err) {
 		return db, fmt.Errorf("%w; grant %s SELECT on the whole table, because column privileges are not sufficient", err, db.Account)
 	} else if err == nil {
-		db.partial = db.findPartialGrants(ctx, srv)
+		db.partial, err = db.findPartialGrants(ctx, srv)
 	}
 	return db, err
 }
 
 // findPartialGrants selects from a missing table, which is denied unless a privilege covers the whole
 // database. Unlike SHOW GRANTS, that accounts for wildcards and partial revokes.
-func (db *database) findPartialGrants(ctx context.Context, srv *source.Server) (databases []string) {
+func (db *database) findPartialGrants(ctx context.Context, srv *source.Server) (databases []string, failed error) {
 	for _, t := range db.tables {
 		if !slices.ContainsFunc(db.patterns, func(pattern string) bool { return strings.EqualFold(pattern, regexp.QuoteMeta(t.ID.String())) }) {
 			databases = append(databases, t.ID.Database)
 		}
 	}
-	return slices.DeleteFunc(slices.Compact(databases), func(name string) bool {
+	databases = slices.DeleteFunc(slices.Compact(databases), func(name string) bool {
 		_, err := srv.Query(ctx, "SELECT 1 FROM "+schema.QuoteName(name)+".cdcd_missing_table LIMIT 0")
+		if !source.IsDenied(err) && !source.IsNoSuchTable(err) {
+			failed = cmp.Or(failed, err)
+		}
 		return !source.IsDenied(err)
 	})
+	return databases, failed
 }
 
 // pickServerID returns the first unused ID from id. The caller chooses id at random, because the

@@ -1,6 +1,7 @@
 package newfile
 
 import (
+	"crypto/rand"
 	"errors"
 	"io/fs"
 	"os"
@@ -10,15 +11,27 @@ import (
 
 // Create publishes a complete file, and fails if path exists. config describes cdcd.yaml, or is nil.
 func Create(path, text string, mode fs.FileMode, config fs.FileInfo) error {
-	temp, err := os.CreateTemp(filepath.Dir(path), ".cdcd-")
+	temp := filepath.Join(filepath.Dir(path), ".cdcd-"+rand.Text())
+	if err := write(temp, text, mode, config); err != nil {
+		return err
+	}
+	err := os.Link(temp, path) // unlike a rename, it replaces nothing
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
+		err = write(path, text, mode, config) // the file system has no hard links
+	}
+	return errors.Join(err, os.Remove(temp))
+}
+
+func write(path, text string, mode fs.FileMode, config fs.FileInfo) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
-	_, err = temp.WriteString(text)
-	if err = errors.Join(err, setAccess(temp, mode, config), temp.Sync(), temp.Close()); err == nil {
-		err = os.Link(temp.Name(), path) // unlike a rename, it replaces nothing
+	_, err = f.WriteString(text)
+	if err := errors.Join(err, setAccess(f, mode, config), f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
 	}
-	return errors.Join(err, os.Remove(temp.Name()))
+	return nil
 }
 
 // MkdirAll is like [Create] for a directory and its parents. It does not change existing ones.
@@ -41,7 +54,7 @@ func MkdirAll(path string, mode fs.FileMode, config fs.FileInfo) error {
 
 func setAccess(f *os.File, mode fs.FileMode, config fs.FileInfo) error {
 	if config == nil || os.Geteuid() != 0 {
-		return f.Chmod(mode)
+		return nil
 	}
 	group := config.Mode() & 0o040
 	if group != 0 && mode.IsDir() {
