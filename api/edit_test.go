@@ -23,7 +23,7 @@ func (*connectors) ListTableVersions(context.Context, string, string) ([]edit.Ta
 	return nil, nil
 }
 
-func (*connectors) DescribeApplied(context.Context, string, bool) (any, error) {
+func (*connectors) DescribeApplied(context.Context, string, string) (any, error) {
 	return struct{}{}, nil
 }
 

@@ -29,6 +29,7 @@ type appliedConnector struct {
 	// These fields are set only over HTTP.
 	Shared  map[string]string // see listSharedSettings
 	DataDir string            // see locateDataDir
+	Systems map[string]string `json:",omitempty"` // see identifySystems
 	History []versionedTable  `json:",omitempty"`
 }
 
@@ -39,7 +40,8 @@ type versionedTable struct {
 }
 
 // DescribeApplied returns a connector's configuration, including its passwords, for a [NodeAPI].
-func (c connectWorker) DescribeApplied(ctx context.Context, name string, withHistory bool) (any, error) {
+// with selects an expensive part: "history" or "systems".
+func (c connectWorker) DescribeApplied(ctx context.Context, name, with string) (any, error) {
 	store := c.offsetStore(name)
 	stored, err := store.Load(ctx)
 	if err != nil {
@@ -54,14 +56,24 @@ func (c connectWorker) DescribeApplied(ctx context.Context, name string, withHis
 		Shared: listSharedSettings(c.settings), DataDir: locateDataDir(c.settings.Config),
 	}
 	a.Stored.Offset = offsets.Offset{Position: o.Position, Keys: o.Keys, Schema: o.Schema, DeadLetterTotal: o.DeadLetterTotal}
-	if a.Config, err = openConfig(c.key, name, stored.Config); err != nil || !withHistory {
+	if a.Config, err = openConfig(c.key, name, stored.Config); err != nil {
 		return a, err
 	}
-	history, err := readHistory(ctx, store)
-	for _, t := range history {
-		a.History = append(a.History, versionedTable{t.Version, *t})
+	switch with {
+	case "history":
+		history, err := readHistory(ctx, store)
+		for _, t := range history {
+			a.History = append(a.History, versionedTable{t.Version, *t})
+		}
+		return a, wrapUnavailable(err)
+	case "systems":
+		cfg, target, err := Finder{Config: c.settings.Config}.resolve(name, a, false)
+		if err == nil {
+			a.Systems, err = identifySystems(ctx, cfg, target)
+		}
+		return a, err
 	}
-	return a, wrapUnavailable(err)
+	return a, nil
 }
 
 // listSharedSettings returns the settings of cdcd.yaml that determine where and how records are written,
@@ -126,7 +138,7 @@ func (h httpAdmin) loadApplied(ctx context.Context, name string) (a appliedConne
 
 func (h httpAdmin) loadHistory(ctx context.Context, name string) ([]*schema.Table, error) {
 	var a appliedConnector
-	err := h.call(ctx, http.MethodGet, name, "applied?history=true", nil, &a)
+	err := h.call(ctx, http.MethodGet, name, "applied?with=history", nil, &a)
 	history := make([]*schema.Table, len(a.History))
 	for i, t := range a.History {
 		t.Table.Version = t.Version

@@ -27,6 +27,9 @@ func (f Finder) ReadDeadLetters(ctx context.Context, name string, visit func(wri
 		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, name)
 	}
 	cfg, target, err := f.resolve(name, a, false)
+	if err == nil {
+		err = f.checkSystems(ctx, cfg, target, kafkaSystem)
+	}
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,11 @@ func (f Finder) FindConnector(ctx context.Context, name, file string) (config.Co
 	if err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
-	return f.resolve(name, a, false)
+	cfg, target, err := f.resolve(name, a, false)
+	if err == nil && file == "" {
+		err = f.checkSystems(ctx, cfg, target, kafkaSystem, storeSystem)
+	}
+	return cfg, target, err
 }
 
 // FindArchive is like FindConnector, but fails unless this machine can open the connector's archive.

@@ -74,6 +74,9 @@ func (f Finder) FetchConnector(ctx context.Context, client *cluster.Client, name
 		return nil, err
 	}
 	parsed, target, err := f.resolve(name, a, true)
+	if err == nil {
+		err = f.checkSystems(ctx, parsed, target, kafkaSystem, databaseSystem, storeSystem)
+	}
 	if err != nil {
 		return nil, err
 	}

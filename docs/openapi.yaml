@@ -209,7 +209,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: Get the configuration, with its passwords, and the state that cdcd's commands need
-      parameters: [{name: history, in: query, schema: {type: boolean}}]
+      parameters: [{name: with, in: query, schema: {type: string, enum: [history, systems]}}]
       responses:
         "200": {description: The format may change between releases, content: {application/json: {schema: {type: object}}}}
         "403": {$ref: "#/components/responses/Error"}

@@ -43,8 +43,9 @@ func (k *Kafka) Examine(ctx context.Context, n target.Needs) target.Report {
 	return (&checker{client: k.client, cfg: TxnConfig{Config: k.cfg}, needs: n}).buildReport(ctx)
 }
 
-// Survey describes a cluster for the choice of a new connector's settings.
+// Survey describes a cluster.
 type Survey struct {
+	ID          string
 	Brokers     int      // the running brokers
 	Replication int      // default.replication.factor; 0 if unknown
 	Used        []string // the given topics that have records
@@ -63,7 +64,7 @@ func SurveyCluster(ctx context.Context, cfg Config, topics []string) (s Survey, 
 	if err := c.describeBrokers(ctx); err != nil {
 		return s, err
 	}
-	s.Brokers, s.Replication = c.brokers, c.brokerSetting("default.replication.factor")
+	s.ID, s.Brokers, s.Replication = c.clusterID, c.brokers, c.brokerSetting("default.replication.factor")
 	if len(topics) > 0 {
 		s.Used, err = c.client.filterUsed(ctx, slices.Compact(slices.Sorted(slices.Values(topics))), time.Time{}, false)
 	}
@@ -83,6 +84,7 @@ type checker struct {
 	beforeStart  bool
 	fix          fixCommands
 	caps         capabilities
+	clusterID    string
 	brokers      int
 	controller   int32             // the controller's broker ID
 	brokerConfig map[string]string // one broker's configuration; empty without the ACL to describe it
@@ -140,6 +142,9 @@ func (c *checker) describeBrokers(ctx context.Context) error {
 		return err
 	}
 	c.brokers, c.controller = len(resp.Brokers), resp.ControllerID
+	if resp.ClusterID != nil {
+		c.clusterID = *resp.ClusterID
+	}
 	if c.brokers == 1 {
 		c.addFact("found 1 broker at %s", brokerList(c.cfg.Brokers))
 	} else {
