@@ -91,7 +91,7 @@ func (f Finder) resolve(name string, a appliedConnector, needsDatabase bool) (_ 
 	if err != nil && needsDatabase {
 		err = fmt.Errorf("%w\nrun the command as the daemon's user and with its environment", err)
 	}
-	if err = cmp.Or(err, a.checkShared(s)); err != nil {
+	if err := cmp.Or(err, a.checkShared(s)); err != nil {
 		return config.Config{}, kafka.Target{}, err
 	}
 	if s.connectors[0].SinkType != "" {

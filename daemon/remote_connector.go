@@ -32,12 +32,17 @@ type RemoteConnector struct {
 
 // connectorAdmin sends the requests of a [RemoteConnector].
 type connectorAdmin interface {
-	loadApplied(ctx context.Context, name string) (appliedConnector, error)
-	loadHistory(ctx context.Context, name string) ([]*schema.Table, error)
+	connectorLoader
 	Barrier(ctx context.Context, name string, r repair.BarrierRequest) (repair.BarrierResponse, error)
 	Repair(ctx context.Context, name string, r repair.Request) (repair.Response, error)
 	Marks(ctx context.Context, name string) (status.MarkList, error)
 	ClearMarks(ctx context.Context, name string, r status.ClearRequest) (status.ClearResponse, error)
+}
+
+// connectorLoader reads what the cluster stores about a connector.
+type connectorLoader interface {
+	loadApplied(ctx context.Context, name string) (appliedConnector, error)
+	loadHistory(ctx context.Context, name string) ([]*schema.Table, error)
 }
 
 // portAdmin implements connectorAdmin with the cluster port.
