@@ -2,7 +2,10 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -40,5 +43,11 @@ func TestLocalAddress(t *testing.T) {
 		if got := localAddress.MatchString(addresses); got != want {
 			t.Errorf("%s: got %t, want %t", addresses, got, want)
 		}
+	}
+}
+
+func TestFetchPosition_MissingConfig(t *testing.T) {
+	if _, err := FetchPosition(t.Context(), filepath.Join(t.TempDir(), "cdcd.yaml"), "shop"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v, want an error about the missing file", err)
 	}
 }
