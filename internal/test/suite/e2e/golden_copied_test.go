@@ -112,7 +112,9 @@ func (b *copiedBench) copy(t *testing.T, cases []*golden.Case) {
 		}
 	}
 	for _, c := range cases {
-		t.Run(c.Name, func(t *testing.T) { b.compare(t, d, c) })
+		if !t.Run(c.Name, func(t *testing.T) { b.compare(t, d, c) }) { // the log's tail is mostly about other connectors
+			t.Log(regexp.MustCompile(`.*"connector":"`+regexp.QuoteMeta(c.Name)+`".*\n`).FindAllString(d.Log.String(), -1))
+		}
 	}
 	d.Stop()
 	for maria, server := range b.servers {
