@@ -49,14 +49,15 @@ func authenticate(ctx context.Context, cl *client.Client, now time.Time) (reply 
 	switch reply, err = cl.ASExchange(c.Realm(), request, 0); {
 	case err == nil:
 		a.delay = 0
-	case strings.Contains(err.Error(), "KDC_ERR_PREAUTH_FAILED"), strings.Contains(err.Error(), "KDC_ERR_CLIENT_REVOKED"):
+		return reply, nil
+	case strings.Contains(err.Error(), "KDC_ERR_PREAUTH_FAILED"):
+		a.delay = min(max(2*a.delay, minRejectionDelay), maxRejectionDelay)
+		a.retryAt = now.Add(a.delay)
+	case strings.Contains(err.Error(), "KDC_ERR_CLIENT_REVOKED"): // only a wrong key counts towards a lock
 		a.retryAt = now.Add(minRejectionDelay)
-		if strings.Contains(err.Error(), "KDC_ERR_PREAUTH_FAILED") { // only a wrong key counts towards a lock
-			a.delay = min(max(2*a.delay, minRejectionDelay), maxRejectionDelay)
-			a.retryAt = now.Add(a.delay)
-		}
-		a.rejection = fmt.Errorf("%w (next attempt at %s, or with a new key)", explainError(err), a.retryAt.UTC().Format(time.RFC3339))
-		return reply, a.rejection
+	default:
+		return reply, err
 	}
-	return reply, err
+	a.rejection = fmt.Errorf("%w (next attempt at %s, or with a new key)", explainError(err), a.retryAt.UTC().Format(time.RFC3339))
+	return reply, a.rejection
 }
