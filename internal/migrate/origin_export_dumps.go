@@ -65,9 +65,12 @@ func (m *exportOrigin) describeUnknownDumps(ctx context.Context) (string, error)
 	}
 	// A connector that registered after the first list must not account for another connection.
 	current, err := m.db.listDumps(ctx, m.Export.OtherConnections)
-	isNew := func(dump string) bool { return !slices.Contains(dumps, dump) }
-	if err != nil || len(current) == 0 || !slices.ContainsFunc(current, isNew) && len(dumps) <= m.countCdcdDumps(connectors, info) {
+	if err != nil || len(current) == 0 {
 		return "", err
+	}
+	hasNew := slices.ContainsFunc(current, func(dump string) bool { return !slices.Contains(dumps, dump) })
+	if !hasNew && len(dumps) <= m.countCdcdDumps(connectors, info) {
+		return "", nil
 	}
 	reason := "its database account still reads the binlog on connection " + strings.Join(current, ", ") +
 		"; stop Debezium, or pass --ignore-connection ID for each connection of another client"
