@@ -135,7 +135,7 @@ func TestManual_EveryLinkWorksWithoutLogin(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{`href="/ui/docs/reference/glossary.md"`, "&lt;connector&gt;", "<table>"} {
+	for _, want := range []string{`href="/ui/docs/guides/disasters.md"`, "&lt;connector&gt;", "<table>"} {
 		if !strings.Contains(pages["/ui/runbook"], want) {
 			t.Errorf("the runbook lacks %s", want)
 		}

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 )
 
-// A page in internals is embedded only if the runbook links to it.
+// A page in internals is embedded only if the runbook or the message catalogue links to it.
 //
 //go:embed guides/*.md reference/*.md internals/exactly-once.md
 var pages embed.FS

@@ -35,6 +35,7 @@ for name in LICENSE ./*.md docs/*.* docs/*/*; do
   *) put "$doc/$name" cat "$name" ;;
   esac
 done
+put $doc/docs/messages.yaml cat internal/health/runbook/messages.yaml
 # These are not in share/doc, which minimal systems exclude, because other programs load them.
 for name in prometheus/alerts.yaml grafana/cdcd.json; do
   put share/cdcd/$name cat deploy/$name

@@ -1,14 +1,11 @@
 package runbook
 
 import (
-	"github.com/yuin/goldmark/ast"
-	tables "github.com/yuin/goldmark/extension/ast"
-
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/markdown"
 )
 
-// Runbook is the parsed runbook. It is safe for concurrent use.
+// Runbook is the parsed catalogue. It is safe for concurrent use.
 type Runbook struct {
 	rows     []Row
 	patterns []pattern // the preferred one first
@@ -22,52 +19,36 @@ type Remedy struct {
 	Anchor  string // the id of that heading
 }
 
-// Row is a row of a message table.
+// Row is an entry of the catalogue.
 type Row struct {
 	Remedy
 
 	Fragments []string
-	chapter   string // the anchor of the enclosing heading of level 1 or 2
+	chapter   string // the anchor of the enclosing chapter
 }
 
-// Load parses the embedded runbook. It takes milliseconds, so callers keep the result.
+// Load parses the embedded catalogue. It takes milliseconds, so callers keep the result.
 func Load() *Runbook {
-	rows := readRows(manual.Parse(manual.Runbook))
+	rows := renderRows(parseCatalogue())
 	return &Runbook{rows: rows, patterns: compilePatterns(rows)}
 }
 
-// Rows returns the rows of all message tables. The caller must not modify them.
+// Rows returns all entries. The caller must not modify them.
 func (r *Runbook) Rows() []Row { return r.rows }
 
-// readRows returns the rows of the message tables.
-func readRows(p manual.Page) (rows []Row) {
-	var section Row
+func renderRows(sections []section) (rows []Row) {
+	var chapter string
 	anchors := markdown.Anchors{}
-	markdown.Walk(p.Document, func(node ast.Node) {
-		switch n := node.(type) {
-		case *ast.Heading:
-			section.Section = p.Text(n)
-			section.Anchor = anchors.Add(section.Section)
-			if n.Level <= 2 {
-				section.chapter = section.Anchor
-			}
-		case *tables.TableRow:
-			if header := n.Parent().FirstChild(); p.Text(header.FirstChild()) == "message" {
-				row := section
-				row.Fragments = codeSpans(p, n.FirstChild())
-				row.HTML, row.Text = p.HTML(n.LastChild()), p.Text(n.LastChild())
-				rows = append(rows, row)
-			}
+	for _, s := range sections {
+		anchor := anchors.Add(s.Title)
+		if !s.Subsection {
+			chapter = anchor
 		}
-	})
+		for _, e := range s.Entries {
+			p := manual.ParseCatalogue(e.Remedy)
+			remedy := Remedy{HTML: p.HTML(p.Document.FirstChild()), Text: p.Text(p.Document), Section: s.Title, Anchor: anchor}
+			rows = append(rows, Row{Remedy: remedy, Fragments: e.Match, chapter: chapter})
+		}
+	}
 	return rows
-}
-
-func codeSpans(p manual.Page, cell ast.Node) (spans []string) {
-	markdown.Walk(cell, func(n ast.Node) {
-		if n.Kind() == ast.KindCodeSpan {
-			spans = append(spans, p.Text(n))
-		}
-	})
-	return spans
 }

@@ -55,7 +55,7 @@ func TestPriorities_NameExistingFragments(t *testing.T) {
 		}
 	}
 	for fragment := range unused {
-		t.Errorf("the runbook no longer quotes %q; update priority.go", fragment)
+		t.Errorf("messages.yaml no longer quotes %q; update priority.go", fragment)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestRemedy_LinksToOffsetReset(t *testing.T) {
 func TestRemedy_Markup(t *testing.T) {
 	got, _ := Load().Find("not authorized to describe <b>")
 	want := Remedy{
-		HTML: `Grant <a href="/ui/runbook#kafka-acls"><code>DescribeConfigs</code></a>.`, Text: "Grant DescribeConfigs.",
+		HTML: `Grant <a href="/ui/docs/guides/production.md#kafka-acls"><code>DescribeConfigs</code></a>.`, Text: "Grant DescribeConfigs.",
 		Section: "Tables and records", Anchor: "tables-and-records",
 	}
 	if got != want {

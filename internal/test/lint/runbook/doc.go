@@ -1,7 +1,7 @@
-// Package runbook contains only tests. They compare docs/guides/runbook.md with the messages in
+// Package runbook contains only tests. They compare the message catalogue with the messages in
 // the source code, and docs/reference/metrics.md with the metrics.
 //
-// The runbook must cover these messages:
+// The catalogue, internal/health/runbook/messages.yaml, must cover these messages:
 //
 //   - log messages at warning or error level;
 //   - named errors, which are package-level variables and error types (in packages that only

@@ -17,7 +17,7 @@ var unseen = []string{
 	"the stream ended before it applied the signal",
 }
 
-// TestRunbook: docs/guides/runbook.md explains each message that an operator may look up, once,
+// TestRunbook: the catalogue explains each message that an operator may look up, once,
 // and no message that cdcd does not have.
 func TestRunbook(t *testing.T) {
 	messages, rows := readMessages(t), runbook.Load().Rows()
@@ -33,16 +33,16 @@ func TestRunbook(t *testing.T) {
 		}
 		switch len(in) {
 		case 0:
-			t.Errorf("%s: not in docs/guides/runbook.md: %q", m.where, m.text)
+			t.Errorf("%s: not in internal/health/runbook/messages.yaml: %q", m.where, m.text)
 		case 1:
 		default:
-			t.Errorf("%s: %q is explained more than once in docs/guides/runbook.md:\n%s", m.where, m.text, strings.Join(in, "\n"))
+			t.Errorf("%s: %q is explained more than once in internal/health/runbook/messages.yaml:\n%s", m.where, m.text, strings.Join(in, "\n"))
 		}
 	}
 	for _, r := range rows {
 		for _, quote := range r.Fragments {
 			if !slices.ContainsFunc(messages, func(m message) bool { return strings.Contains(m.text, quote) }) {
-				t.Errorf("docs/guides/runbook.md explains %q, which is not in any message", quote)
+				t.Errorf("internal/health/runbook/messages.yaml explains %q, which is not in any message", quote)
 			}
 		}
 	}

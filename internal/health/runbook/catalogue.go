@@ -1,0 +1,53 @@
+package runbook
+
+import (
+	_ "embed"
+	"fmt"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+)
+
+//go:embed messages.yaml
+var catalogue []byte
+
+// section is a group of related messages.
+type section struct {
+	Title      string  `yaml:"title"`
+	Subsection bool    `yaml:"subsection"` // if false, the section starts a chapter
+	Note       string  `yaml:"note"`
+	Entries    []entry `yaml:"entries"`
+}
+
+type entry struct {
+	Match  []string `yaml:"match"`
+	Remedy string   `yaml:"remedy"`
+}
+
+func parseCatalogue() (sections []section) {
+	if err := yaml.UnmarshalWithOptions(catalogue, &sections, yaml.Strict()); err != nil {
+		panic("runbook: invalid messages.yaml: " + err.Error()) // the file is embedded, so tests detect this
+	}
+	return sections
+}
+
+// Markdown returns the catalogue as chapters that continue the runbook's page. Its links are
+// relative to the docs directory.
+func Markdown() string {
+	var page strings.Builder
+	escape := strings.NewReplacer("|", `\|`).Replace
+	for _, s := range parseCatalogue() {
+		level := "##"
+		if s.Subsection {
+			level = "###"
+		}
+		fmt.Fprintf(&page, "\n%s %s\n\n%s\n\n", level, s.Title, s.Note)
+		if len(s.Entries) > 0 {
+			page.WriteString("| message | remedy |\n|---|---|\n")
+		}
+		for _, e := range s.Entries {
+			fmt.Fprintf(&page, "| `%s` | %s |\n", escape(strings.Join(e.Match, "`; `")), escape(e.Remedy))
+		}
+	}
+	return page.String()
+}
