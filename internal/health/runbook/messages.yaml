@@ -428,18 +428,7 @@
   note: |-
     A panic fails only its connector or HTTP request. The log contains the stack and position, but no row values.
 
-    A process cannot recover from exhausted memory or stack, so run cdcd under a supervisor. The node then isolates the responsible connector:
-
-    1. It records each connector's start in `starts.json`.
-    2. It clears the entry when the connector stops gracefully, fails or becomes stable: one second after catching up, or after committing for ten seconds. Snapshot progress that [a restart discards](guides/snapshots.md#without-kafka-transactions) does not count.
-    3. After an unclean exit, connectors with an entry start one at a time, fewest attempts first. The next starts when the entry is cleared, or after five minutes. Other connectors start immediately.
-    4. After three uncleared attempts, the connector is `failed`, even across node restarts, until you resume, restart, pause, delete or reconfigure it.
-
-    A connector that reports waiting for the database, Kafka or the registry is not blamed for an exit, and delays the next by 15 seconds. Waiting for a table lock or `snapshot.delay.ms` counts as starting.
-
-    Each node counts separately and needs no quorum, so a connector that fails over gets three attempts per node. Failed connectors are not rebalanced.
-
-    [Archivers](#binlog-archive) are counted likewise. An archiver is stable once it has stored a transaction or caught up.
+    After an unclean exit, the node [isolates the responsible connector](guides/troubleshooting.md#the-process-keeps-crashing) or archiver. Those that were starting run one at a time, at most five minutes apart. Each node counts its own three attempts. A resume, restart, pause or new configuration resets the count; restarting the node does not.
   entries:
     - match:
         - "internal error: panic"
@@ -1865,6 +1854,26 @@
         - "the statement is too complex"
       remedy: >-
         It exceeds a [limit](reference/limits.md) of `cdcd contract check`. Split or simplify it.
+
+- title: Refused rewinds
+  subsection: true
+  entries:
+    - match:
+        - "is complete only from"
+      remedy: >-
+        Choose a later time. This one precedes the oldest binlog file, a file that was deleted from the disk, or the [archive](guides/archive.md#rewinding).
+    - match:
+        - "no transaction committed at or after"
+      remedy: >-
+        Check the time zone and the replication lag, or use the printed position.
+    - match:
+        - "cannot prove the table definitions of that time"
+      remedy: >-
+        Choose a later time, or [start over](guides/runbook.md#start-over). Either more than 64 MiB of DDL follows the time, or the schema history does not explain a later change to a captured table. The usable history begins at the last first start, `snapshot.mode=recovery`, or reset to `now` or to a position with unproven definitions. A definition that was set or recovered also cuts it, and so does [pruning](reference/limits.md#schema-history).
+    - match:
+        - "was prepared at that time"
+      remedy: >-
+        The XA branch's binlog file was purged. Choose a time after its commit. If the commit was purged too, grant `XA_RECOVER_ADMIN`.
 
 - title: Verify and repair
   subsection: true

@@ -1,5 +1,5 @@
 // Package runbook contains only tests. They compare the message catalogue with the messages in
-// the source code, and docs/reference/metrics.md with the metrics.
+// the source code.
 //
 // The catalogue, internal/health/runbook/messages.yaml, must cover these messages:
 //

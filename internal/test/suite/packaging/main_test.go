@@ -62,6 +62,7 @@ func checkFiles(t *testing.T, root, prefix string) {
 		"share/doc/cdcd/LICENSE":                         "Apache License",
 		"share/doc/cdcd/licences.txt":                    "github.com/hashicorp/raft ",
 		"share/doc/cdcd/docs/reference/configuration.md": "node.data",
+		"share/doc/cdcd/docs/messages.yaml":              "remedy:",
 		"share/doc/cdcd/examples/shop.json":              "connector.class",
 	} {
 		if !strings.Contains(run(t, root, "gzip", "-dcf", only(t, root, prefix, pattern)), want) {
