@@ -22,6 +22,18 @@ type TopicPartition struct {
 
 // Assembler buffers the changes of one connector until all changes of their source transaction
 // have arrived. It is not safe for concurrent use.
+//
+// The connector needs cdcd.event.headers and provide.transaction.metadata, and one consumer must
+// read all partitions of the table and transaction topics. Create a new Assembler after a seek or
+// rebalance, because the old one would discard the records as duplicates.
+//
+// Transactions may overtake each other; a Ledger keeps each row correct. Snapshot rows, truncates
+// and the changes of contracts are returned individually, even if repeated. A delete and its
+// tombstone are one change. The limit counts records, regardless of their size.
+//
+// Restarts, duplicates beyond the limit, filtering transforms and XA transactions, which have no
+// END, produce incomplete transactions. Apply them anyway, and call Expire even while no records
+// arrive.
 type Assembler struct {
 	limit, held int
 	tables      []string

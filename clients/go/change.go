@@ -33,6 +33,9 @@ const (
 )
 
 // Change is a change of one row, or a TRUNCATE. Fields that the record lacks are zero.
+//
+// The Context field contains all headers as written, except those that start with "cdcd.",
+// "apicurio." or "__".
 type Change struct {
 	Record                     Record
 	Op                         Op

@@ -13,6 +13,16 @@ import (
 
 // Decoder decodes cdcd's Kafka records from JSON or, if Registry is set, from Avro. It detects
 // the format of each record, and is safe for concurrent use.
+//
+// It accepts JSON with or without schemas, Confluent's Avro, and Apicurio's Avro with the id in
+// headers. Keys and values must be structs or null. For another format, such as AWS Glue's, build
+// the Change yourself, and fill its Unavailable list from the cdcd.unavailable header.
+//
+// Dates and times are not converted. Without a schema, fractions become decimals, and bytes and
+// binary DECIMAL values remain base64.
+//
+// With ExtractNewRecordState, delete.tombstone.handling.mode must not be drop. Inserts and
+// snapshot rows then appear as updates, unless the record has an __op field or header.
 type Decoder struct {
 	Registry *Registry
 }

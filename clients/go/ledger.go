@@ -16,6 +16,18 @@ import (
 //
 // Its methods run in the caller's transaction and never commit. Roll back after an error.
 // Goroutines and processes may share a ledger.
+//
+// Use one ledger name per source table and read model. A row is identified by a hash of its key's
+// names and values, so keyless rows are rejected. Rebuild the read model if the key's columns or
+// representation change; a new schema id or a wider integer is safe.
+//
+// Consumers in different languages can share a ledger. A change locks its key until the commit.
+// Truncates, Purge, DeleteStale, SwitchStream and a process's first changes lock the whole
+// ledger. After a deadlock, roll back and retry.
+//
+// On Postgres, use READ COMMITTED: truncates, DeleteStale and SwitchStream reject REPEATABLE
+// READ. The first key of the advisory locks is 1667523428. SQLite must be 3.35 or later, and
+// needs a busy timeout.
 type Ledger struct {
 	dialect Dialect
 	name    string
@@ -34,6 +46,8 @@ func NewLedger(dialect Dialect, name string) *Ledger {
 
 // Install creates the tables cdcd_ledgers and cdcd_revisions and this ledger's row, unless they
 // exist. Commit tx before you apply any change.
+//
+// Call it from one process, in its own transaction.
 func (l *Ledger) Install(ctx context.Context, tx *sql.Tx) error {
 	for _, statement := range l.dialect.schemaStatements() {
 		if err := l.dialect.exec(ctx, tx, statement); err != nil {
@@ -49,6 +63,13 @@ func (l *Ledger) Install(ctx context.Context, tx *sql.Tx) error {
 //
 // If it returns true, apply the change in the same transaction. For a [Truncate], delete only
 // rows with a smaller revision, because newer rows may have arrived first.
+//
+// Unlike a Table, a Ledger does not check the change's Unavailable list.
+//
+// To protect merged shards, it rejects a truncate once it has seen two source tables, and a
+// change that precedes another table's truncate. Skip that record, snapshot all shards and delete
+// the stale rows. If the table was only renamed, call DeleteStale with the change's revision
+// instead.
 func (l *Ledger) Admit(ctx context.Context, tx *sql.Tx, c Change) (bool, error) {
 	admitted, err := l.admitAll(ctx, tx, []entry{{Change: c}})
 	return err == nil && admitted[0], err
@@ -56,6 +77,10 @@ func (l *Ledger) Admit(ctx context.Context, tx *sql.Tx, c Change) (bool, error) 
 
 // Purge removes the stored revisions of rows that have been deleted for at least the retention
 // period. It returns how many it removed.
+//
+// Deleted keys are kept so that a late insert cannot restore a row, and are never purged
+// automatically. The retention is measured by the consumer's clock. It must exceed the delay of
+// any record, including one from a dead letter topic.
 func (l *Ledger) Purge(ctx context.Context, tx *sql.Tx, retention time.Duration) (int64, error) {
 	if _, err := l.lock(ctx, tx, true, "", ""); err != nil {
 		return 0, err

@@ -13,6 +13,16 @@ const valueOverhead = 1024
 // Resolver restores values that were too large for their topic: it fetches references and joins
 // parts. Pass it every record, in each partition's order, before the [Decoder]. It is not safe
 // for concurrent use.
+//
+// It verifies each value's size and SHA-256 checksum. Small records and tombstones pass through.
+//
+// A value reserves its memory at its first part, so the limit should be the largest value times
+// the number of assigned partitions. References are fetched one at a time. Returned records do
+// not count, and decoding needs several times a value's size.
+//
+// Seek back only to a committed offset or a record's ResumeOffset, because a poll can start
+// inside a value. Backward seeks are detected, and repeated parts of the latest value are
+// ignored. Remove the header cdcd.resume.offset if you republish a record.
 type Resolver struct {
 	limit, reserved int64
 	store           *Store
@@ -52,6 +62,13 @@ func NewResolver(limit int, store *Store) *Resolver {
 // After [ErrStore], [ErrMissingObject] or [ErrBufferFull], the partition's later records fail with
 // the same error until you pass the failed record again, or skip it with [Resolver.Forget]. After
 // other errors, passing the next record skips the failed value.
+//
+// If the buffer is full, raise the limit, or pause the partition until another value is finished.
+// If an object is missing, or its fetch always ends early, restore it or skip the record.
+// Snapshot the row of any skipped value. Such a value is reported once, or for each part if less
+// than 1 KiB of the limit is free.
+//
+// To retry decoding or applying a joined value, reuse the returned record.
 func (v *Resolver) Resolve(ctx context.Context, r Record) (whole Record, ok bool, err error) {
 	p, err := v.advanceTo(r)
 	if err != nil {
@@ -107,6 +124,10 @@ func (v *Resolver) Forget(topic string, partition int32) {
 // Expire discards the values that have received no part for at least age, such as those of
 // aborted transactions under read_uncommitted. It returns an [ErrIncompleteValue] for each one
 // that has not been reported yet.
+//
+// A value also remains unfinished if retention deletes its unread parts, and holds its memory and
+// offset until it expires. Choose a long age, because valid values expire too if the consumer
+// stalls.
 func (v *Resolver) Expire(age time.Duration) []error {
 	var errs []error
 	for name, p := range v.partitions {

@@ -23,6 +23,12 @@ var (
 type OpenObject func(ctx context.Context, bucket, key string) (io.ReadCloser, error)
 
 // Store reads the objects below one base address for a [Resolver].
+//
+// Append a connector's subdirectory to the URL to accept only its objects. Other addresses, and
+// symbolic links that leave the directory, are rejected.
+//
+// Grant s3:GetObject and s3:ListBucket. Without the latter, S3 reports a missing object as access
+// denied.
 type Store struct {
 	base, bucket, path string // base and path end with a slash
 	open               OpenObject

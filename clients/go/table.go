@@ -11,6 +11,13 @@ import (
 
 // Table writes changes to a table in the consumer's database. It skips duplicate and outdated
 // changes by using a [Ledger] that is named after the table.
+//
+// Different keys arrive in any order, so the table should have no other unique key and no foreign
+// key. On MySQL, a text key needs a binary collation.
+//
+// Shards can share a Table if their keys are distinct and they are never truncated. Otherwise use
+// one Table per shard and a UNION ALL view. Select it by the change's Source, and skip
+// tombstones, which have none.
 type Table struct {
 	dialect      Dialect
 	ledger       *Ledger
@@ -49,6 +56,9 @@ func NewTable(d Dialect, name string, key, columns []string) *Table {
 
 // WithSchema returns a copy of t that writes to the table of the same name in the given
 // database schema. The copy uses a separate [Ledger], named "schema.table".
+//
+// The ledger's own tables stay in the default schema. A dot in a table name does not select a
+// schema.
 func (t *Table) WithSchema(schema string) *Table {
 	table := *t
 	table.ledger = NewLedger(t.dialect, schema+"."+t.name)
@@ -59,6 +69,12 @@ func (t *Table) WithSchema(schema string) *Table {
 // WithColumn returns a copy of t that fills a target column (name) from a column of the source
 // table (source). The target column is added to t's column list if it is missing. If convert is
 // not nil, it is applied to values other than NULL.
+//
+// A conversion must keep keys distinct. Its errors are wrapped in ErrRecord.
+//
+// In JSON without schemas, decode binary columns from base64, and convert FLOAT and DOUBLE
+// columns with strconv.ParseFloat at 32 and 64 bits. A database may otherwise reject or round
+// extreme values.
 func (t *Table) WithColumn(name, source string, convert func(value any) (any, error)) *Table {
 	table := *t
 	table.columns = slices.Clone(t.columns)
@@ -77,6 +93,14 @@ func (t *Table) Install(ctx context.Context, tx *sql.Tx) error { return t.ledger
 // Apply writes c to the table and returns true. It returns false if c, or a newer change to the
 // same row, was already applied. After an [ErrRecord] the database is unchanged. Roll back
 // after any other error.
+//
+// A change that lacks one of the table's columns is rejected, unless it is outdated. If the
+// record is older than an ADD COLUMN, add a value to the change's After row.
+//
+// The same applies to a column in the change's Unavailable list. Set binlog_row_image=FULL, skip
+// the rejected records and snapshot the table. Alternatively, supply the value, remove its name
+// from the list and retry; your stored value is correct only if all earlier changes were applied.
+// The list contains source names, so rename columns with WithColumn instead of a transform.
 func (t *Table) Apply(ctx context.Context, tx *sql.Tx, c Change) (bool, error) {
 	applied, err := t.ApplyAll(ctx, tx, []Change{c})
 	return err == nil && applied[0], err
@@ -84,6 +108,9 @@ func (t *Table) Apply(ctx context.Context, tx *sql.Tx, c Change) (bool, error) {
 
 // ApplyAll is like calling [Table.Apply] for each change in order, but batches the SQL
 // statements. If it returns an [ErrRecord], none of the changes was applied.
+//
+// It writes only each row's last state, with about six statements per 250 changes instead of four
+// per change. On MySQL, pass fewer changes if 250 rows exceed max_allowed_packet.
 func (t *Table) ApplyAll(ctx context.Context, tx *sql.Tx, changes []Change) ([]bool, error) {
 	entries, rows := make([]entry, len(changes)), make([][]any, len(changes))
 	for i, c := range changes {
@@ -120,6 +147,11 @@ func (t *Table) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) (in
 // SwitchStream makes t accept changes with a different cdcd.stream header; see
 // [Ledger.SwitchStream]. Existing rows are kept, with cdcd_revision set to 0 until a change
 // from the new stream overwrites them.
+//
+// After renaming a connector or cluster, pass "CLUSTER/CONNECTOR". Consume the new stream from
+// its start, and skip old records by the change's Stream field. If the stream begins with a
+// snapshot, apply all of it, and then call DeleteStale with revision 0 to remove the rows that no
+// longer exist.
 func (t *Table) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (bool, error) {
 	if switched, err := t.ledger.SwitchStream(ctx, tx, stream); !switched {
 		return false, err

@@ -65,7 +65,12 @@ class Op(StrEnum):
 
 @dataclass(frozen=True)
 class Change:
-    """A change of one row, or a TRUNCATE. Missing headers leave 0 or an empty string."""
+    """A change of one row, or a TRUNCATE. Missing headers leave 0 or an empty string.
+
+    Integers, floats, decimals and binary values are int, float, Decimal and bytes.
+
+    The context field contains all headers as written, except those that start with "cdcd.", "apicurio." or "__".
+    """
 
     record: Record
     op: Op

@@ -12,7 +12,18 @@ from .registry import Registry
 
 
 class Decoder:
-    """Reads JSON, and Avro if it has a registry. It detects the format. It is thread-safe."""
+    """Reads JSON, and Avro if it has a registry. It detects the format. It is thread-safe.
+
+    It accepts JSON with or without schemas, Confluent's Avro, and Apicurio's Avro with the id in headers. Keys and
+    values must be structs or null. For another format, such as AWS Glue's, build the Change yourself, and fill its
+    unavailable list from the cdcd.unavailable header.
+
+    Dates and times are not converted. Without a schema, fractions become decimals, and bytes and binary DECIMAL
+    values remain base64.
+
+    With ExtractNewRecordState, delete.tombstone.handling.mode must not be drop. Inserts and snapshot rows then
+    appear as updates, unless the record has an __op field or header.
+    """
 
     def __init__(self, registry: Registry | None = None) -> None:
         self._registry = registry

@@ -24,6 +24,17 @@ class Ledger:
 
     Its methods run in the caller's transaction and never commit. Roll back after an error.
     Threads and processes may share a ledger.
+
+    Use one ledger name per source table and read model. A row is identified by a hash of its key's names and
+    values, so keyless rows are rejected. Rebuild the read model if the key's columns or representation change; a
+    new schema id or a wider integer is safe.
+
+    Consumers in different languages can share a ledger. A change locks its key until the commit. Truncates, purge,
+    delete_stale, switch_stream and a process's first changes lock the whole ledger. After a deadlock, roll back and
+    retry.
+
+    On Postgres, use READ COMMITTED: truncates, delete_stale and switch_stream reject REPEATABLE READ. The first key
+    of the advisory locks is 1667523428. SQLite must be 3.35 or later, and needs a busy timeout.
     """
 
     def __init__(self, dialect: Dialect, name: str) -> None:
@@ -35,7 +46,10 @@ class Ledger:
         self._has_stream = False
 
     def install(self, cursor: Cursor) -> None:
-        """Create the ledger unless it exists. Commit before consuming."""
+        """Create the ledger unless it exists. Commit before consuming.
+
+        Call it from one process, in its own transaction.
+        """
         for statement in self._dialect.schema:
             self._run(cursor, statement)
         self._run(
@@ -50,11 +64,22 @@ class Ledger:
 
         On True, apply the change in the same transaction. For a TRUNCATE, delete only rows with a
         smaller revision: later rows may have arrived first.
+
+        Unlike a Table, a Ledger does not check the change's unavailable list.
+
+        To protect merged shards, it rejects a truncate once it has seen two source tables, and a change that
+        precedes another table's truncate. Skip that record, snapshot all shards and delete the stale rows. If the
+        table was only renamed, call delete_stale with the change's revision instead.
         """
         return self._admit_all(cursor, [change], {})[0]
 
     def purge(self, cursor: Cursor, retention: timedelta) -> int:
-        """Forget keys whose delete was applied at least retention ago, and return their number."""
+        """Forget keys whose delete was applied at least retention ago, and return their number.
+
+        Deleted keys are kept so that a late insert cannot restore a row, and are never purged automatically. The
+        retention is measured by the consumer's clock. It must exceed the delay of any record, including one from a
+        dead letter topic.
+        """
         self._lock(cursor, exclusive=True)
         return self._keys.purge(cursor, retention)
 

@@ -63,6 +63,16 @@ class Resolver:
 
     Pass it every record, in each partition's order, before the Decoder. It buffers at most limit bytes over
     all partitions. A value needs its size plus 1 KiB. Without a store, a reference is an error.
+
+    It verifies each value's size and SHA-256 checksum. Small records and tombstones pass through.
+
+    A value reserves its memory at its first part, so the limit should be the largest value times the number of
+    assigned partitions. References are fetched one at a time. Returned records do not count, and decoding needs
+    several times a value's size.
+
+    Seek back only to a committed offset or a record's resume_offset, because a poll can start inside a value.
+    Backward seeks are detected, and repeated parts of the latest value are ignored. Remove the header
+    cdcd.resume.offset if you republish a record.
     """
 
     def __init__(self, limit: int, store: Store | None = None) -> None:
@@ -79,6 +89,12 @@ class Resolver:
         A joined record has the offset of its last part. After StoreError, MissingObjectError or BufferFullError,
         the partition's later records fail with the same error until you pass the failed record again, or skip it
         with forget. After other errors, passing the next record skips the failed value.
+
+        If the buffer is full, raise the limit, or pause the partition until another value is finished. If an object
+        is missing, or its fetch always ends early, restore it or skip the record. Snapshot the row of any skipped
+        value. Such a value is reported once, or for each part if less than 1 KiB of the limit is free.
+
+        To retry decoding or applying a joined value, reuse the returned record.
         """
         state, headers = self._advance_to(record), dict(record.headers)
         whole: Record | None = record
@@ -114,6 +130,9 @@ class Resolver:
         """Discard the values that have received no part for at least age, and return the unreported ones.
 
         Under read_uncommitted, aborted transactions leave such values.
+
+        A value also remains unfinished if retention deletes its unread parts, and holds its memory and offset until
+        it expires. Choose a long age, because valid values expire too if the consumer stalls.
         """
         errors, deadline = [], time.monotonic() - age.total_seconds()
         for name, state in self._partitions.items():

@@ -23,6 +23,11 @@ class Store:
 
     An s3:// URL requires open_object(bucket, key), which raises MissingObjectError for a missing object.
     A file:// URL ignores it.
+
+    Append a connector's subdirectory to the URL to accept only its objects. Other addresses, and symbolic links
+    that leave the directory, are rejected.
+
+    Grant s3:GetObject and s3:ListBucket. Without the latter, S3 reports a missing object as access denied.
     """
 
     def __init__(self, url: str, open_object: Callable[[str, str], IO[bytes]] | None = None) -> None:

@@ -30,6 +30,12 @@ class Table:
     """Writes changes to an application table, through a Ledger of the same name.
 
     The table has key as its primary key, the other columns, and cdcd_revision BIGINT NOT NULL.
+
+    Different keys arrive in any order, so the table should have no other unique key and no foreign key. On MySQL, a
+    text key needs a binary collation.
+
+    Shards can share a Table if their keys are distinct and they are never truncated. Otherwise use one Table per
+    shard and a UNION ALL view. Select it by the change's source, and skip tombstones, which have none.
     """
 
     def __init__(self, dialect: Dialect, name: str, *, key: Sequence[str], columns: Sequence[str]) -> None:
@@ -42,7 +48,10 @@ class Table:
         self._columns = {c: _Column(c) for c in columns}
 
     def with_schema(self, schema: str) -> Self:
-        """Return a copy for the table of this name in another schema. Its ledger is named schema.name."""
+        """Return a copy for the table of this name in another schema. Its ledger is named schema.name.
+
+        The ledger's own tables stay in the default schema. A dot in a table name does not select a schema.
+        """
         table = copy(self)
         table._ledger = Ledger(self._dialect, f"{schema}.{self._name}")
         table._quoted = f"{self._dialect.quote(schema)}.{self._dialect.quote(self._name)}"
@@ -52,6 +61,11 @@ class Table:
         """Return a copy that fills the column name from the source's column source.
 
         The column is added unless key or columns lists it. convert is applied to values other than NULL.
+
+        A conversion must keep keys distinct. Its errors are wrapped in RecordError.
+
+        In JSON without schemas, decode binary columns from base64, and convert FLOAT and DOUBLE columns with
+        ctypes.c_float(float(n)).value and float(n). A database may otherwise reject or round extreme values.
         """
         table = copy(self)
         if name in self._key:
@@ -68,11 +82,23 @@ class Table:
         """Write a change and return True, unless it or a later one was applied.
 
         A RecordError leaves the database unchanged. Roll back after any other error.
+
+        A change that lacks one of the table's columns is rejected, unless it is outdated. If the record is older
+        than an ADD COLUMN, add a value to the change's after row.
+
+        The same applies to a column in the change's unavailable list. Set binlog_row_image=FULL, skip the rejected
+        records and snapshot the table. Alternatively, supply the value, remove its name from the list and retry;
+        your stored value is correct only if all earlier changes were applied. The list contains source names, so
+        rename columns with with_column instead of a transform.
         """
         return self.apply_all(cursor, [change])[0]
 
     def apply_all(self, cursor: Cursor, changes: Iterable[Change]) -> list[bool]:
-        """Like apply for each change in order, but with few statements. A RecordError rejects all changes."""
+        """Like apply for each change in order, but with few statements. A RecordError rejects all changes.
+
+        It writes only each row's last state, with about six statements per 250 changes instead of four per change.
+        On MySQL, pass fewer changes if 250 rows exceed max_allowed_packet.
+        """
         changes = list(changes)
         rows, invalid = {}, {}
         for i, change in enumerate(changes):
@@ -106,7 +132,12 @@ class Table:
         return self._run(cursor, f"DELETE FROM {self._quoted} WHERE cdcd_revision <= ?", revision)
 
     def switch_stream(self, cursor: Cursor, stream: str) -> bool:
-        """See Ledger.switch_stream. Rows stay, with cdcd_revision 0 until the new stream writes them."""
+        """See Ledger.switch_stream. Rows stay, with cdcd_revision 0 until the new stream writes them.
+
+        After renaming a connector or cluster, pass "CLUSTER/CONNECTOR". Consume the new stream from its start, and
+        skip old records by the change's stream field. If the stream begins with a snapshot, apply all of it, and
+        then call delete_stale with revision 0 to remove the rows that no longer exist.
+        """
         switched = self._ledger.switch_stream(cursor, stream)
         if switched:
             self._run(cursor, f"UPDATE {self._quoted} SET cdcd_revision = 0")

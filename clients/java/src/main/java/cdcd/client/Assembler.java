@@ -11,7 +11,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Holds changes of one connector until their transaction is complete. It is not thread-safe. */
+/**
+ * Holds changes of one connector until their transaction is complete. It is not thread-safe.
+ *
+ * <p>The connector needs cdcd.event.headers and provide.transaction.metadata, and one consumer must
+ * read all partitions of the table and transaction topics. Create a new Assembler after a seek or
+ * rebalance, because the old one would discard the records as duplicates.
+ *
+ * <p>Transactions may overtake each other; a Ledger keeps each row correct. Snapshot rows,
+ * truncates and the changes of contracts are returned individually, even if repeated. A delete and
+ * its tombstone are one change. The limit counts records, regardless of their size.
+ *
+ * <p>Restarts, duplicates beyond the limit, filtering transforms and XA transactions, which have no
+ * END, produce incomplete transactions. Apply them anyway, and call expire even while no records
+ * arrive.
+ */
 public final class Assembler {
   /** A partition of a topic. */
   public record Partition(String topic, int partition) {}

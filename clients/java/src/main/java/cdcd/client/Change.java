@@ -9,6 +9,9 @@ import java.util.Map;
  * or an empty string. Values are null, Boolean, Long, Double, BigDecimal, String, byte[], List and
  * Map.
  *
+ * <p>The context field contains all headers as written, except those that start with "cdcd.",
+ * "apicurio." or "__".
+ *
  * @param transaction the header cdcd.gtid; empty outside of a transaction, as for a snapshot row
  * @param seq the index of the row in its transaction
  * @param context the application's headers, such as traceparent

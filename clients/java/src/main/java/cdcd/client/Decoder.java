@@ -12,6 +12,16 @@ import java.util.stream.Stream;
 /**
  * Reads records and detects their format. It is thread-safe. Its methods throw {@link
  * RecordException} and {@link RegistryException}.
+ *
+ * <p>It accepts JSON with or without schemas, Confluent's Avro, and Apicurio's Avro with the id in
+ * headers. Keys and values must be structs or null. For another format, such as AWS Glue's, build
+ * the Change yourself, and fill its unavailable list from the cdcd.unavailable header.
+ *
+ * <p>Dates and times are not converted. Without a schema, fractions become decimals, and bytes and
+ * binary DECIMAL values remain base64.
+ *
+ * <p>With ExtractNewRecordState, delete.tombstone.handling.mode must not be drop. Inserts and
+ * snapshot rows then appear as updates, unless the record has an __op field or header.
  */
 public final class Decoder {
   private static final Pattern DIGITS = Pattern.compile("[0-9]{1,19}");

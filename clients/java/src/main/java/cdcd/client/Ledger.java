@@ -13,6 +13,18 @@ import java.util.Map;
  *
  * <p>Its methods run in the caller's transaction and never commit. Roll back after an exception.
  * Threads and processes may share a ledger.
+ *
+ * <p>Use one ledger name per source table and read model. A row is identified by a hash of its
+ * key's names and values, so keyless rows are rejected. Rebuild the read model if the key's columns
+ * or representation change; a new schema id or a wider integer is safe.
+ *
+ * <p>Consumers in different languages can share a ledger. A change locks its key until the commit.
+ * Truncates, purge, deleteStale, switchStream and a process's first changes lock the whole ledger.
+ * After a deadlock, roll back and retry.
+ *
+ * <p>On Postgres, use READ COMMITTED: truncates, deleteStale and switchStream reject REPEATABLE
+ * READ. The first key of the advisory locks is 1667523428. SQLite must be 3.35 or later, and needs
+ * a busy timeout.
  */
 public final class Ledger {
   /** The ledger's row. Changes up to the revision truncated are skipped. */
@@ -31,7 +43,11 @@ public final class Ledger {
     this.keys = new Revisions(dialect, name);
   }
 
-  /** Creates the ledger unless it exists. Commit before consuming. */
+  /**
+   * Creates the ledger unless it exists. Commit before consuming.
+   *
+   * <p>Call it from one process, in its own transaction.
+   */
   public void install(Connection db) throws SQLException {
     for (String statement : dialect.schema()) {
       dialect.run(db, statement);
@@ -49,6 +65,13 @@ public final class Ledger {
    * <p>On true, apply the change in the same transaction. For a TRUNCATE, delete only rows with a
    * smaller revision: later rows may have arrived first.
    *
+   * <p>Unlike a Table, a Ledger does not check the change's unavailable list.
+   *
+   * <p>To protect merged shards, it rejects a truncate once it has seen two source tables, and a
+   * change that precedes another table's truncate. Skip that record, snapshot all shards and delete
+   * the stale rows. If the table was only renamed, call deleteStale with the change's revision
+   * instead.
+   *
    * @throws StreamMismatchException if the ledger follows another stream
    */
   public boolean admit(Connection db, Change change) throws SQLException {
@@ -57,7 +80,13 @@ public final class Ledger {
     return entry.admitted;
   }
 
-  /** Forgets keys whose delete was applied at least retention ago, and returns their number. */
+  /**
+   * Forgets keys whose delete was applied at least retention ago, and returns their number.
+   *
+   * <p>Deleted keys are kept so that a late insert cannot restore a row, and are never purged
+   * automatically. The retention is measured by the consumer's clock. It must exceed the delay of
+   * any record, including one from a dead letter topic.
+   */
   public int purge(Connection db, Duration retention) throws SQLException {
     lock(db, true, "", "");
     return keys.purge(db, retention);

@@ -13,6 +13,18 @@ import java.util.Optional;
 /**
  * Restores values that were too large for their topic: it fetches references and joins parts. Pass
  * it every record, in each partition's order, before the {@link Decoder}. It is not thread-safe.
+ *
+ * <p>It verifies each value's size and SHA-256 checksum. Small records and tombstones pass through.
+ *
+ * <p>A value reserves its memory at its first part, so the limit should be the largest value times
+ * the number of assigned partitions. References are fetched one at a time. Returned records do not
+ * count, and decoding needs several times a value's size.
+ *
+ * <p>Seek back only to a committed offset or a record's resumeOffset, because a poll can start
+ * inside a value. Backward seeks are detected, and repeated parts of the latest value are ignored.
+ * Remove the header cdcd.resume.offset if you republish a record.
+ *
+ * <p>A value must be smaller than 2 GiB.
  */
 public final class Resolver {
   // Charged for each value, so that the limit also bounds the number of values.
@@ -117,6 +129,13 @@ public final class Resolver {
    * <p>After {@link StoreException}, {@link MissingObjectException} or {@link BufferFullException},
    * the partition's later records fail in the same way until you pass the failed record again, or
    * skip it with {@link #forget}. After other exceptions, the next record skips the failed value.
+   *
+   * <p>If the buffer is full, raise the limit, or pause the partition until another value is
+   * finished. If an object is missing, or its fetch always ends early, restore it or skip the
+   * record. Snapshot the row of any skipped value. Such a value is reported once, or for each part
+   * if less than 1 KiB of the limit is free.
+   *
+   * <p>To retry decoding or applying a joined value, reuse the returned record.
    */
   public Optional<KafkaRecord> resolve(KafkaRecord record) {
     PartitionState state = advanceTo(record);
@@ -165,6 +184,10 @@ public final class Resolver {
   /**
    * Discards the values that have received no part for at least age, such as those of aborted
    * transactions under read_uncommitted. Returns those that have not been reported yet.
+   *
+   * <p>A value also remains unfinished if retention deletes its unread parts, and holds its memory
+   * and offset until it expires. Choose a long age, because valid values expire too if the consumer
+   * stalls.
    */
   public List<IncompleteValueException> expire(Duration age) {
     List<IncompleteValueException> errors = new ArrayList<>();

@@ -12,7 +12,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads the objects below a connector's cdcd.large.store.url for a {@link Resolver}. */
+/**
+ * Reads the objects below a connector's cdcd.large.store.url for a {@link Resolver}.
+ *
+ * <p>Append a connector's subdirectory to the URL to accept only its objects. Other addresses, and
+ * symbolic links that leave the directory, are rejected.
+ *
+ * <p>Grant s3:GetObject and s3:ListBucket. Without the latter, S3 reports a missing object as
+ * access denied.
+ */
 public final class Store {
   /** The adapter for an S3 client. */
   @FunctionalInterface

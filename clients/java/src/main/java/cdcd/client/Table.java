@@ -12,7 +12,16 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Writes changes to an application table, through a {@link Ledger} of the same name. */
+/**
+ * Writes changes to an application table, through a {@link Ledger} of the same name.
+ *
+ * <p>Different keys arrive in any order, so the table should have no other unique key and no
+ * foreign key. On MySQL, a text key needs a binary collation.
+ *
+ * <p>Shards can share a Table if their keys are distinct and they are never truncated. Otherwise
+ * use one Table per shard and a UNION ALL view. Select it by the change's source, and skip
+ * tombstones, which have none.
+ */
 public final class Table {
   private record Column(String name, String source, UnaryOperator<Object> convert) {
     Object read(Change change, Map<String, Object> row) {
@@ -56,7 +65,12 @@ public final class Table {
     this.keyLength = keyLength;
   }
 
-  /** Returns a copy for the table of this name in another schema. Its ledger is schema.name. */
+  /**
+   * Returns a copy for the table of this name in another schema. Its ledger is schema.name.
+   *
+   * <p>The ledger's own tables stay in the default schema. A dot in a table name does not select a
+   * schema.
+   */
   public Table withSchema(String schema) {
     return new Table(dialect, schema, name, columns, keyLength);
   }
@@ -64,6 +78,12 @@ public final class Table {
   /**
    * Returns a copy that fills the column name from the source's column source. The column is added
    * unless the table lists it. If convert is not null, it is applied to values other than NULL.
+   *
+   * <p>A conversion must keep keys distinct. Its errors are wrapped in RecordException.
+   *
+   * <p>In JSON without schemas, decode binary columns from base64, and convert FLOAT and DOUBLE
+   * columns with (double) n.floatValue() and n.doubleValue(). A database may otherwise reject or
+   * round extreme values.
    */
   public Table withColumn(String name, String source, UnaryOperator<Object> convert) {
     var copy = new ArrayList<>(columns);
@@ -84,6 +104,15 @@ public final class Table {
   /**
    * Writes a change and returns true, unless it or a later one was applied. A {@link
    * RecordException} leaves the database unchanged. Roll back after any other exception.
+   *
+   * <p>A change that lacks one of the table's columns is rejected, unless it is outdated. If the
+   * record is older than an ADD COLUMN, add a value to the change's after row.
+   *
+   * <p>The same applies to a column in the change's unavailable list. Set binlog_row_image=FULL,
+   * skip the rejected records and snapshot the table. Alternatively, supply the value, remove its
+   * name from the list and retry; your stored value is correct only if all earlier changes were
+   * applied. The list contains source names, so rename columns with withColumn instead of a
+   * transform.
    */
   public boolean apply(Connection db, Change change) throws SQLException {
     return applyAll(db, List.of(change)).get(0);
@@ -92,6 +121,9 @@ public final class Table {
   /**
    * Works like {@link #apply} for each change in order, but needs few statements. A {@link
    * RecordException} rejects all changes.
+   *
+   * <p>It writes only each row's last state, with about six statements per 250 changes instead of
+   * four per change. On MySQL, pass fewer changes if 250 rows exceed max_allowed_packet.
    */
   public List<Boolean> applyAll(Connection db, List<Change> changes) throws SQLException {
     var entries = changes.stream().map(Entry::new).toList();
@@ -136,6 +168,11 @@ public final class Table {
   /**
    * See {@link Ledger#switchStream}. Rows stay, with cdcd_revision 0 until the new stream writes
    * them.
+   *
+   * <p>After renaming a connector or cluster, pass "CLUSTER/CONNECTOR". Consume the new stream from
+   * its start, and skip old records by the change's stream field. If the stream begins with a
+   * snapshot, apply all of it, and then call deleteStale with revision 0 to remove the rows that no
+   * longer exist.
    */
   public boolean switchStream(Connection db, String stream) throws SQLException {
     boolean switched = ledger.switchStream(db, stream);
