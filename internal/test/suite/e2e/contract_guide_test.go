@@ -22,7 +22,7 @@ import (
 )
 
 // newGuideShell returns a function that runs a script in the daemon's directory, checks its exit
-// code and returns its output. The MySQL clients and the guide's connector log in to server.
+// code and returns its output. The MySQL clients log in to server.
 func newGuideShell(t *testing.T, d *daemontest.Daemon, server *mysqltest.Server) func(code int, script string) string {
 	t.Helper()
 	binary, err := daemontest.Binary()
@@ -33,12 +33,11 @@ func newGuideShell(t *testing.T, d *daemontest.Daemon, server *mysqltest.Server)
 	for _, client := range []string{"mysql", "mysqldump"} {
 		functions += fmt.Sprintf("%s() { MYSQL_PWD=%q '%s' \"$@\"; }\n", client, server.Password, strings.Join(server.ClientCommand(t, client), "' '"))
 	}
-	login := strings.NewReplacer(`"127.0.0.1"`, `"`+server.Host+`"`, `"3306"`, fmt.Sprintf(`"%d"`, server.Port), `"cdcd"`, `"`+server.User+`"`)
 	return func(code int, script string) string {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, "sh", "-ec", functions+login.Replace(script))
+		cmd := exec.CommandContext(ctx, "sh", "-ec", functions+script)
 		cmd.Dir, cmd.WaitDelay = d.Dir, time.Second
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState.ExitCode() != code {
@@ -64,15 +63,18 @@ func TestContractGuide(t *testing.T) {
 		}
 	}
 	publish, check := blocks["publish-a-table"], blocks["check-migrations-in-ci"]
-	if commands, err := docs.Commands(publish + check); err != nil || len(commands) > 10 || len(blocks) != 7 {
+	if commands, err := docs.Commands(publish + check); err != nil || len(commands) > 10 || len(blocks) != 8 {
 		t.Fatalf("%d commands up to the check, and %d kinds of blocks: %v", len(commands), len(blocks), err)
 	}
 
 	server, kafka := mysqltest.Start(t, mysqltest.MySQL97), kafkatest.Start(t, kafkatest.Config{})
-	d := daemontest.New(t, daemontest.Config{Kafka: kafka.Bootstrap(), Environment: []string{"MYSQL_PASSWORD=" + server.Password}})
+	d := daemontest.New(t, daemontest.Config{Kafka: kafka.Bootstrap()})
+	d.Write("cdcd.yaml", strings.Replace(d.Read("cdcd.yaml"), "./connectors.d", "{directory: connectors.d, formats: all, watch: true}", 1))
+	sh := newGuideShell(t, d, server)
+	url := fmt.Sprintf("mysql://%s:%s@%s", server.User, server.Password, server.Addr())
+	sh(0, "mysql <<'EOF'\n"+blocks["sql"]+"EOF\ncdcd init --mysql "+url+"/shop")
 	d.Start()
 	d.Ready()
-	sh := newGuideShell(t, d, server)
 	await := func(topic, data string) {
 		t.Helper()
 		tail := kafka.Tail(topic)
@@ -82,7 +84,11 @@ func TestContractGuide(t *testing.T) {
 		})
 	}
 
-	sh(0, "mysql <<'EOF'\n"+blocks["sql"]+"EOF\n"+publish)
+	await("cdc.shop.orders", `"op":"r"`)
+	sh(0, publish)
+	if got := sh(0, "grep -v '^#' contracts/orders.v1.yaml"); got != blocks["yaml"] {
+		t.Errorf("got the contract:\n%swant:\n%s", got, blocks["yaml"])
+	}
 	_, sample, _ := strings.Cut(strings.TrimSpace(blocks["json"]), `"data"`)
 	await("shop.orders.v1", `"data"`+sample)
 	schema := jsonschema.NewCompiler().MustCompile(filepath.Join(d.Dir, "orders.schema.json"))
@@ -91,7 +97,8 @@ func TestContractGuide(t *testing.T) {
 		t.Error(err)
 	}
 	const again = "cdcd contract check migrations --database shop"
-	fromServer := fmt.Sprintf(" --connector shop.json --mysql mysql://%s:%s@%s", server.User, server.Password, server.Addr())
+	fromServer := " --connector connectors.d --mysql " + url
+	check = strings.Replace(check, "> schema.sql", "> schema.sql 2> /dev/null", 1) // mysqldump warns about GTIDs
 	for _, script := range []string{check, again, again + fromServer} {
 		if got := sh(1, script); !strings.HasPrefix(got, blocks["text"]) {
 			t.Errorf("%s\ngot:\n%swant:\n%s", script, got, blocks["text"])
@@ -101,12 +108,12 @@ func TestContractGuide(t *testing.T) {
 	sh(0, "echo 'DELETE FROM recent' | cdcd contract check - --database shop"+fromServer)
 
 	sh(0, blocks["rename-a-column"])
-	server.Exec(t, "INSERT INTO shop.orders (id, amount) VALUES (2, 5)")
-	await("shop.orders.v1", `{"id":2,"total":"5.00"`)
+	server.Exec(t, "INSERT INTO shop.orders (id, customer, amount, status) VALUES (2, 'Ada', 5, 'new')")
+	await("shop.orders.v1", `{"id":2,"customer":"Ada","total":"5.00"`)
 
 	sh(0, blocks["publish-a-new-version"])
-	await("shop.orders.v2", `{"id":1,"amount":"19.90"`)
-	server.Exec(t, "INSERT INTO shop.orders (id, amount) VALUES (3, 5)")
-	await("shop.orders.v1", `{"id":3,"total":`)
-	await("shop.orders.v2", `{"id":3,"amount":`)
+	await("shop.orders.v2", `{"id":1,"customer":"Ada","amount":"19.90"`)
+	server.Exec(t, "INSERT INTO shop.orders (id, customer, amount, status) VALUES (3, 'Ada', 5, 'new')")
+	await("shop.orders.v1", `{"id":3,"customer":"Ada","total":`)
+	await("shop.orders.v2", `{"id":3,"customer":"Ada","amount":`)
 }

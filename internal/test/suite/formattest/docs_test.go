@@ -43,7 +43,7 @@ func (r *rig) documented(t *testing.T) {
 	r.start(t, map[string]map[string]string{c.Name: props})
 	r.mysql.Exec(t, "USE shop; "+insert[1])
 	topic := regexp.MustCompile(`--topic (\S+) --from-beginning\n`).FindStringSubmatch(page)[1]
-	script := strings.NewReplacer(registry, r.registry.URL(), "kafka:9092", r.kafka.Bootstrap(), "demo.shop.orders", topic).Replace(reader[1])
+	script := strings.NewReplacer(registry, r.registry.URL(), "kafka.example:9092", r.kafka.Bootstrap(), "cdc.shop.orders", topic).Replace(reader[1])
 
 	cmd := exec.CommandContext(t.Context(), python, "-u", "-c", script)
 	cmd.Stderr = os.Stderr
