@@ -30,6 +30,10 @@ const (
 
 // watcher implements connectors.watch. It repeats the submission of startup when the files
 // change, and deletes the connectors of removed files. One goroutine owns it.
+//
+// A change applies once two polls are equal, and a new value behind a reference is not a change. An
+// unrecognized file delays all deletions, because it may be a damaged connector. A change through
+// the REST API lasts until the file has a configuration that the connector has not had before.
 type watcher struct {
 	d          *Daemon
 	settings   Settings

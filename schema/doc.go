@@ -50,4 +50,22 @@
 // extends. MySQL prints them according to the session's sql_mode, omitting the character set in
 // ANSI mode, and in UTF-8 regardless of character_set_client. Its own replicas also misread
 // them. Rows that do not match the resulting definition are rejected.
+//
+// # Unknown definitions
+//
+// Unparsable CREATE or ALTER DATABASE makes the default character set unknown, and with it each
+// table that inherits it. An unparsable DROP DATABASE or TRUNCATE stops the connector if it may
+// affect a captured table. Unparsable DDL is published without tableChanges, or not at all if only
+// the DDL of captured tables is stored. These cases also make a table unknown:
+//   - MySQL logs CREATE TABLE IF NOT EXISTS for an untracked table, and nothing proves that the
+//     statement created it.
+//   - The table is renamed or copied from outside the history.
+//   - DDL under MariaDB's SET STATEMENT sql_mode contains a backslash. The server parses it in the
+//     session's mode, but logs the statement's.
+//   - Hexadecimal labels differ only in invalid bytes.
+//   - A foreign key's implicit index is dropped, and a prefix index starts with the same column.
+//
+// The server's definition replaces an unknown one if it matches the rows, and either the rows have
+// full metadata or no later statement names the table or alters its database. Rows between several
+// unlogged statements therefore get the current definition if their structure matches.
 package schema

@@ -11,4 +11,8 @@
 //	quarkus*.go    the profiles and ${NAME:default} expressions of that file
 //
 // It does not validate properties; package config does.
+//
+// Files may be UTF-8 or UTF-16. A connector without a name takes that of its file, and hidden files
+// are read only if they end in .json. A paused or stopped Strimzi resource is rejected, because the
+// node would start it.
 package configfile

@@ -12,4 +12,9 @@
 // value is outdated if the record fits an older version, and the ALTER would have converted that
 // value to the current one. A column that the record lacks must hold its default, or
 // the value of a former column.
+//
+// A change that precedes the connector's first start, or a new expression of a generated column,
+// can therefore appear as different. If the versions cannot distinguish a renamed column from a
+// replaced one, the outcome is unknown. StringConverter supports neither check, and the records of
+// an earlier converter class cannot be decoded.
 package compare
