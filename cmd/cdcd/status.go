@@ -96,7 +96,8 @@ func showStatus(cmd *cobra.Command, f statusFlags, args []string) error {
 		columns, _ = terminal.Size()
 		s.shortenPositions()
 	}
-	_, err = io.WriteString(out, strings.Join(s.renderLines(columns), "\n")+"\n")
+	lines := append(s.renderLines(columns), s.remedyLines(name)...)
+	_, err = io.WriteString(out, strings.Join(lines, "\n")+"\n")
 	return errors.Join(err, failure)
 }
 

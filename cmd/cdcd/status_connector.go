@@ -11,6 +11,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/internal/base/message"
+	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
 )
 
@@ -40,6 +41,20 @@ func (s nodeStatus) checkConnector(name string) error {
 		return fmt.Errorf("connector %s has failed", name)
 	}
 	return staleViewError(s.Cluster)
+}
+
+// remedyLines returns the catalogue's advice for a connector's error, or nil. It omits the node's
+// URL, which may contain a password.
+func (s nodeStatus) remedyLines(name string) []string {
+	problem := s.allReasons()[status.ConnectorPrefix+name]
+	if problem == "" {
+		return nil
+	}
+	remedy, found := runbook.Load().Find(problem)
+	if !found {
+		return nil
+	}
+	return []string{"", "What to do: " + remedy.Text, "See /ui/runbook#" + remedy.Anchor + " on the status page."}
 }
 
 func unknownConnectorError(v cluster.View, name string) error {

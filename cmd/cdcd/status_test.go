@@ -79,6 +79,17 @@ snapshot of shop:
 // passing is what depends on the time.
 var passing = regexp.MustCompile(`\d+(/s|s left)`)
 
+func TestStatus_Remedy(t *testing.T) {
+	s := nodeStatus{Cluster: cluster.View{Connectors: map[string]cluster.ConnectorView{
+		"known": {Error: "a record is larger than max.message.bytes"}, "unknown": {Error: "other"}, "healthy": {},
+	}}}
+	for name, want := range map[string]string{"known": `What to do: .*cdcd.large.values.*\nSee /ui/runbook#kafka-errors `, "unknown": "^$", "healthy": "^$", "": "^$"} {
+		if got := strings.Join(s.remedyLines(name), "\n"); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("connector %q: got %q, want %s", name, got, want)
+		}
+	}
+}
+
 func TestStatus_OfANode(t *testing.T) {
 	s, _ := answering(t)
 	var out bytes.Buffer
