@@ -87,7 +87,8 @@ func (p Page) HTML(n ast.Node) string {
 	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
 		_ = p.renderer.Render(&html, p.source, child) // writing to a strings.Builder cannot fail
 	}
-	return html.String()
+	// A text block scrolls instead of wrapping, so the keyboard must be able to focus it.
+	return strings.ReplaceAll(html.String(), `<pre><code class="language-text">`, `<pre tabindex="0"><code class="language-text">`)
 }
 
 // labelCells adds the column titles to a row of a wide table, because a narrow screen hides the header.

@@ -116,6 +116,14 @@ func TestRunbook_FallbackSectionsExist(t *testing.T) {
 	}
 }
 
+func TestManual_PagesStartWithTheirTitle(t *testing.T) {
+	for name, render := range newManualPages() {
+		if title, html := render(); title == "" || !strings.HasPrefix(html, "<h1") {
+			t.Errorf("%s has the title %q, and starts with %.80q", name, title, html)
+		}
+	}
+}
+
 func TestChart_Gaps(t *testing.T) {
 	now := fixtureTime()
 	sample := func(age int, lag float64) status.Sample {
@@ -147,6 +155,7 @@ func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
 		}
 	}
 	f("a record is larger than max.message.bytes", "resume", `href="/ui/docs/guides/large-values.md"`)
+	f("see docs/guides/runbook.md#start-over.", "</a>#", `href="/ui/runbook#start-over"`)
 	f("run cdcd connectors resume shop", "restart", "does not retry")
 	f("see docs/guides/gone.md or docs/guides/marks.md.", "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
 }
