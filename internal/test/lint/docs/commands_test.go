@@ -89,6 +89,10 @@ func (c checker) program(name string) func([]string) error {
 		return c.localPaths
 	case "apt-get", "install", "kcat", "rpm", "sed", "systemctl", "systemd-sysusers", "tar": // internal/test/suite/packaging runs them
 		return syntaxOnly
+	case "events": // a shell function of the tutorial, whose test runs it
+		return syntaxOnly
+	case "chmod", "cp", "grep", "head", "journalctl", "kill", "ls", "mv", "rm", "seq", "sha256sum", "sudo", "tail":
+		return syntaxOnly
 	case "kafka-topics": // internal/test/suite/verifytest runs it
 		return syntaxOnly
 	case "aws", "base64", "cat", "cd", "cut", "echo", "git", "helm", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":

@@ -59,6 +59,15 @@ func (c checker) json(text string) error {
 	return nil
 }
 
+func parseJSONLines(text string) error {
+	for line := range strings.Lines(text) {
+		if !json.Valid([]byte(line)) {
+			return fmt.Errorf("invalid JSON: %s", line)
+		}
+	}
+	return nil
+}
+
 // properties checks name=value lines. If the property table lists one of the names, they are
 // checked as part of a connector.
 func (c checker) properties(text string) error {
@@ -123,15 +132,22 @@ func (c checker) setting(name, value string) error {
 	return nil
 }
 
-// yaml checks a Prometheus file, a contract, or sections of cdcd.yaml.
+// yaml checks a Prometheus file, a contract, a connector or part of one, or sections of cdcd.yaml.
 func (c checker) yaml(text string) error {
 	var sections, node map[string]any
 	if err := yaml.Unmarshal([]byte(text), &sections); err != nil {
 		return err
 	}
+	properties, isConnector := sections["config"].(map[string]any)
 	switch {
 	case strings.HasPrefix(text, "# values.yaml\n"): // internal/test/suite/charttest renders them
 		return nil
+	case isConnector && sections["name"] != nil && properties["connector.class"] != nil:
+		whole, err := json.Marshal(sections)
+		c.must(err)
+		return c.connector(string(whole))
+	case isConnector:
+		return c.connector(c.sampleWith(properties))
 	case sections["scrape_configs"] != nil:
 		return c.prometheus("config", text)
 	case sections["groups"] != nil:
@@ -154,7 +170,7 @@ func (c checker) yaml(text string) error {
 var metricName = regexp.MustCompile(`\bcdcd_\w+`)
 
 // prometheus checks a file with promtool, and its metric names against docs/reference/metrics.md, which
-// internal/test/lint/runbook compares with the sources.
+// is generated from the sources.
 func (c checker) prometheus(kind, text string) error {
 	for _, name := range metricName.FindAllString(text, -1) {
 		if !strings.Contains(c.read("docs/reference/metrics.md"), "\n| `"+name+"`") {

@@ -50,7 +50,7 @@ func (c checker) page(name, source string) error {
 	page := Parse([]byte(source))
 	each(page.Blocks, func(s Snippet) error { return c.block(s.Language, s.Text) })
 	each(page.Spans, func(s Snippet) error { return c.span(s.Text) })
-	each(page.Links, func(s Snippet) error { return c.link(name, s.Text) })
+	each(page.Links, func(s Snippet) error { return c.link(name, page.Anchors, s.Text) })
 	each(page.Paragraphs, func(s Snippet) error {
 		if strings.HasPrefix(s.Text, "|") {
 			return errors.New("this row is not in a table: remove the blank line above it, or fix the header")
@@ -62,7 +62,7 @@ func (c checker) page(name, source string) error {
 
 func (c checker) block(language, text string) error {
 	check, ok := map[string]func(string) error{
-		"": c.output, "text": c.output, "sh": c.script, "json": c.json, "yaml": c.yaml, "sql": c.sql,
+		"": c.output, "text": c.output, "sh": c.script, "json": c.json, "jsonl": parseJSONLines, "yaml": c.yaml, "sql": c.sql,
 		"go": parseGo, "proto": parseProto, "xml": parseXML, "properties": c.properties,
 		"java": c.java, "python": c.python, "ruby": c.ruby, "php": c.php,
 		"imports": func(string) error { return nil }, // internal/test/lint/layers enforces it

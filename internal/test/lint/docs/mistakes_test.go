@@ -52,6 +52,8 @@ func TestChecks_FindMistakes(t *testing.T) {
 	block("json", `{"a": }`, "invalid JSON")
 	block("json", `"table.inclued.list": "a.b"`, "table.inclued.list")
 	block("json", `{"type": "execute-snapshot", "data": {"data-collections": 1}}`, "data-collections")
+	block("jsonl", "{}\n{", "invalid JSON")
+	block("yaml", "config: {snapshot.mode: gone}", "snapshot.mode")
 	block("yaml", "http: {gone: 1}", "unknown field")
 	block("yaml", "kafka: {bootstrap.servers: kafka.example:9092, acks: 0}", "kafka.acks")
 	block("yaml", "groups: [cdcd_gone]", "no metric")

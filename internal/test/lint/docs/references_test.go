@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"cdcd/internal/health/markdown"
 )
 
 var (
@@ -44,7 +46,8 @@ func (c checker) span(text string) error {
 }
 
 // link checks a link within the repository. Other links are parsed and never followed.
-func (c checker) link(from, destination string) error {
+// The anchors are those of the page that contains the link.
+func (c checker) link(from string, anchors markdown.Anchors, destination string) error {
 	u, err := url.Parse(destination)
 	if err != nil || u.IsAbs() {
 		return err
@@ -52,11 +55,14 @@ func (c checker) link(from, destination string) error {
 	target := from
 	if u.Path != "" {
 		target = path.Join(path.Dir(from), u.Path)
+		if _, err := os.Stat(filepath.Join(root, target)); err != nil {
+			return fmt.Errorf("the link %s leads to no file", destination)
+		}
+		if u.Fragment != "" {
+			anchors = Parse([]byte(c.read(target))).Anchors
+		}
 	}
-	if _, err := os.Stat(filepath.Join(root, target)); err != nil {
-		return fmt.Errorf("the link %s leads to no file", destination)
-	}
-	if u.Fragment != "" && !Parse([]byte(c.read(target))).Anchors[u.Fragment] {
+	if u.Fragment != "" && !anchors[u.Fragment] {
 		return fmt.Errorf("%s has no heading #%s: update the link", target, u.Fragment)
 	}
 	return nil
