@@ -21,8 +21,11 @@ var (
 )
 
 // FindChromium returns the path of the browser, or [fetch.ErrUnavailable] if none is configured
-// or installed.
+// or installed. The browser is an integration, so make test does not need it.
 func FindChromium() (string, error) {
+	if err := fetch.CheckIntegration("Chromium"); err != nil {
+		return "", err
+	}
 	if name := os.Getenv(chromiumVariable); name != "" {
 		path, err := exec.LookPath(name)
 		if err != nil {
