@@ -38,6 +38,9 @@ func FetchBakdata(ctx context.Context) (string, error) {
 
 func fetchProgram(ctx context.Context, class, source, pom, description string) (string, error) {
 	name := "java-" + strings.ToLower(class)
+	if err := fetch.CheckIntegration(name); err != nil {
+		return "", err
+	}
 	if _, err := exec.LookPath("javac"); err != nil {
 		return "", fmt.Errorf("javac, from default-jdk-headless: %w", fetch.ErrUnavailable)
 	}

@@ -26,6 +26,9 @@ func Interpreter(t testing.TB) string {
 
 // Fetch is like Interpreter, but returns [fetch.ErrUnavailable] instead of skipping a test.
 func Fetch(ctx context.Context, logf fetch.Logf) (string, error) {
+	if err := fetch.CheckIntegration("Python"); err != nil {
+		return "", err
+	}
 	// Include the Python installation in the cache key, because a virtual environment works
 	// only with the installation that created it.
 	id, err := exec.CommandContext(ctx, "python3", "-c", "import sys; print(sys.version, sys.base_prefix)").Output()
