@@ -30,7 +30,7 @@ runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
 # None needs DWARF, and the compiler and linker are faster with more memory.
 FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
-demo test test-race test-integrations test-all simulate fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
+demo tutorial docs test test-race test-integrations test-all simulate fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
 
 # No test may query the EC2 instance metadata service.
 export AWS_EC2_METADATA_DISABLED = true
@@ -44,6 +44,9 @@ demo example: export CDCD_TEST_DOCKER ?= pull
 
 demo: ## start MySQL and cdcd, change rows and print the events (DEMO_EXIT=1 exits after 20)
 	$(GO) run ./internal/tools/demo
+
+tutorial: ## start MySQL and Kafka, and open a shell for docs/guides/tutorial.md
+	@CDCD_TEST_DOCKER=0 $(GO) run ./internal/tools/tutorial
 
 example: ## start examples/shop: MySQL, Kafka, cdcd and two services; it prints its six scenarios
 	@$(GO) run ./internal/tools/example
@@ -125,6 +128,9 @@ lint-other:
 	shellcheck deploy/package/*.sh examples/shop/*.sh
 	$(MAKE) -C clients lint
 
+docs: ## write the generated pages of docs/reference
+	$(GO) test $$(git grep -l --untracked 'doctest\.Check(' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u) -run '^TestDocs$$' -count=1 -rewrite
+
 fmt: ## format the Go and Python files
 	$(TOOL) golangci-lint fmt
 	linter=$$($(TOOL) -n golangci-lint) && cd examples/shop && "$$linter" fmt
@@ -164,4 +170,4 @@ package release:
 fetch: ## download the servers and tools of all tiers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo example test test-race test-integrations test-all combinations simulate differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
+.PHONY: help demo tutorial docs example test test-race test-integrations test-all combinations simulate differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch

@@ -56,7 +56,7 @@ func listPackages(ctx context.Context, patterns []string) ([]testPackage, error)
 // cannot see.
 func (p testPackage) isSuite() bool {
 	return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/suite/") && p.ImportPath != "cdcd/internal/test/suite/combination" ||
-		p.ImportPath == "cdcd/internal/tools/example" || p.ImportPath == "cdcd/internal/test/lint/docs"
+		slices.Contains([]string{"cdcd/internal/tools/example", "cdcd/internal/tools/tutorial", "cdcd/internal/test/lint/docs"}, p.ImportPath)
 }
 
 // startsGoroutines reports whether a file has a go statement or calls a function that is known to

@@ -23,7 +23,22 @@ func InstallJava(ctx context.Context) error {
 	if requireCommands("", "java", "mvn") == nil {
 		return nil
 	}
-	packages := []string{"default-jre-headless", "maven"}
+	return installWithSudo(ctx, "default-jre-headless", "maven")
+}
+
+// InstallCommands is like [InstallJava], for commands that have the names of their packages. It
+// fails if one is still missing.
+func InstallCommands(ctx context.Context, names ...string) error {
+	if requireCommands("", names...) == nil {
+		return nil
+	}
+	if err := installWithSudo(ctx, names...); err != nil {
+		return err
+	}
+	return requireCommands(strings.Join(names, " "), names...)
+}
+
+func installWithSudo(ctx context.Context, packages ...string) error {
 	if os.Getuid() != 0 && requireCommands("", "sudo", "apt-get") == nil {
 		return aptInstall(ctx, []string{"sudo"}, packages)
 	}
