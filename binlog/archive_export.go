@@ -20,7 +20,7 @@ import (
 
 var (
 	errExportDone    = errors.New("reached the end of the exported range")
-	errReversedRange = errors.New("the end of the range is before its start")
+	errReversedRange = errors.New("the end of the range is before its start; swap the two limits")
 )
 
 // ExportArchive writes each archived transaction between two limits once, as one binlog file with

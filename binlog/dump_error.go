@@ -136,7 +136,11 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 		"not in the master's binlog", "not in the primary's binlog", "could not find gtid state", "is missing the gtid",
 	} {
 		if strings.Contains(text, purged) {
-			err := fmt.Errorf("%w: requested %s; server error: %s. %s", ErrPurged, plan.describeRequest(), serverErr.Message, plan.purgeAdvice())
+			request := plan.describeRequest()
+			if purged != "purged" { // the text for a purge is long, and its advice is for replicas
+				request += " (server error: " + serverErr.Message + ")"
+			}
+			err := fmt.Errorf("%w: requested %s; %s", ErrPurged, request, plan.purgeAdvice())
 			if purged == noSuchFile {
 				err = &missingFileError{err}
 			}
@@ -144,10 +148,10 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 		}
 	}
 	if strings.Contains(text, "anonymous transaction when auto_position") {
-		return fmt.Errorf("%w: %s. The server's gtid_mode was changed from ON; resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
+		return fmt.Errorf("%w: %s. Resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
 	}
 	if strings.Contains(text, "transaction when @@global.gtid_mode") {
-		return fmt.Errorf("%w: %s. Set it back by one step, to ON_PERMISSIVE or OFF_PERMISSIVE, until the connector has caught up", errGTIDMode, serverErr.Message)
+		return fmt.Errorf("%w: %s. Set gtid_mode back by one step, to ON_PERMISSIVE or OFF_PERMISSIVE, until the connector has caught up", errGTIDMode, serverErr.Message)
 	}
 	// MySQL 5.7 reports an unknown error if it reads past the end of a deleted file.
 	for _, reset := range []string{"i/o error reading log event", "unknown error reading log event", "could not find next log"} {

@@ -142,7 +142,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 	cfg.Logger.Info("failover: ignoring errant transactions that changed no captured row and no definition",
 		zap.Stringer("missing", removed), zap.Stringer("skipped", added))
 	if unverified := added.Intersect(purged); !unverified.Empty() {
-		cfg.Logger.Warn("skipping purged errant transactions; if the replica was rebuilt since they were classified, run cdcd verify NAME --repair",
+		cfg.Logger.Warn("skipping purged errant transactions; if the replica was rebuilt since cdcd read them, run cdcd verify NAME --repair",
 			zap.Stringer("gtids", unverified))
 	}
 	if unverified := cfg.Errant.SelectArchived(removed); !unverified.Empty() {

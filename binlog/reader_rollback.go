@@ -14,7 +14,7 @@ var (
 	ErrUndone = errors.New("a transaction that was rolled back when first read is now committed; " + startOverAdvice)
 	// ErrEngine means that a rolled-back transaction changed a table whose storage engine may
 	// or may not be transactional.
-	ErrEngine = errors.New("cannot determine whether a rollback undid the table's changes, because its storage engine is unknown; do not change such tables in transactions that are rolled back")
+	ErrEngine = errors.New("cannot determine whether a rollback undid the table's changes, because its storage engine is unknown")
 )
 
 // onRollback handles a transaction that ends in ROLLBACK. The server logs such a transaction if

@@ -12,8 +12,7 @@ import (
 
 // ErrSavepoint means that ROLLBACK TO SAVEPOINT undid rows that were already returned to the
 // caller.
-var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint and the binlog contains the rolled-back rows; " +
-	"make such transactions smaller, or do not mix storage engines or temporary tables in them")
+var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint, and the binlog contains the rolled-back rows")
 
 // savepoints buffers the items that follow a transaction's first savepoint, so that ROLLBACK TO
 // can discard them. XA branches do not use this buffer, because all their rows are buffered

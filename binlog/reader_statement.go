@@ -124,7 +124,7 @@ func (r *reader) warnShadowed(s dbSession, dropped []schema.ID) {
 	for _, id := range dropped {
 		if r.cfg.logger != nil && !r.tempTables.complete && !r.tempTables.contains(s, id) && r.cfg.tables.Table(id) != nil && !slices.Contains(r.tempTables.reported, id) {
 			r.tempTables.reported = append(r.tempTables.reported, id)
-			r.cfg.marks.Warn(r.cfg.logger, mark.Of(mark.Values, id), "a temporary table has shadowed a base table; cdcd may have applied its DDL to the base table or a copy",
+			r.cfg.marks.Warn(r.cfg.logger, mark.Of(mark.Values, id), "a temporary table has shadowed a base table, so cdcd may have applied DDL to the wrong one; run cdcd verify",
 				zap.Stringer("table", id), zap.String("file", r.file))
 		}
 	}
@@ -306,7 +306,7 @@ func (r *reader) adviseSkip(err error) error {
 	if r.gtids != nil && r.pendingGTID != nil {
 		to = "'" + r.gtids.Add(r.pendingGTID).String() + "'"
 	}
-	return skippableError{fmt.Errorf("%w. Skip the transaction with cdcd offsets reset NAME --to %s, %s", err, to, repairAdvice)}
+	return skippableError{fmt.Errorf("%w. To skip the transaction, run cdcd offsets reset NAME --to %s, %s", err, to, repairAdvice)}
 }
 
 // statementDMLError returns the error for a change to t that was logged in statement format.
@@ -316,7 +316,7 @@ func (r *reader) statementDMLError(t *schema.Table) error {
 	case r.cfg.flavor == event.MariaDB && t.NumbersTransactions():
 		return txnVersionedError{}
 	case r.cfg.flavor == event.MariaDB && versioned:
-		return fmt.Errorf("%w. If the format was ROW, the statement changed no row but added an AUTO history partition; add partitions manually to prevent that", ErrStatementDML)
+		return fmt.Errorf("%w (in ROW format, adding an AUTO history partition also causes this)", ErrStatementDML)
 	}
 	return ErrStatementDML
 }
@@ -326,8 +326,8 @@ func (r *reader) statementDMLError(t *schema.Table) error {
 type txnVersionedError struct{}
 
 func (txnVersionedError) Error() string {
-	return "the table is system-versioned by transaction id, so MariaDB logs its changes as statements regardless of binlog_format; " +
-		"exclude it with table.exclude.list, or version it by time (ALTER TABLE ... DROP SYSTEM VERSIONING together with the ROW START and ROW END columns, then ADD SYSTEM VERSIONING) and " + startOverAdvice
+	return "the table is system-versioned by transaction id, so MariaDB logs no rows for it; " +
+		"add it to table.exclude.list, or version it by time and " + startOverAdvice
 }
 
 func (txnVersionedError) Is(target error) bool { return target == ErrStatementDML }

@@ -156,7 +156,7 @@ func (r *reader) reportUnknownBranch(x xid) {
 		return
 	}
 	r.cfg.marks.Warn(r.cfg.logger, mark.OfAll(mark.Skipped).At(r.txn.ID()),
-		"XA COMMIT of a branch that was prepared before reading began: if it changed captured tables, these changes are not published",
+		"an XA branch that was prepared before reading began has committed, and its changes are not published; run cdcd verify --repair",
 		zap.String("xid", string(x)), zap.String("file", r.file), zap.Uint64("pos", r.txn.Pos), zap.String("gtid", r.txn.GTID))
 }
 

@@ -130,14 +130,10 @@ func hasRows(b event.Branch) bool { return b.File != "" }
 // purgeAdvice returns the recovery instructions for a purged binlog.
 func (r resumePlan) purgeAdvice() string {
 	if r.catchUp == nil {
-		return "The changes after that position can no longer be read: " + startOverAdvice + "; " +
-			"raise binlog_expire_logs_seconds (on RDS and Aurora, 'binlog retention hours') above the longest expected downtime"
+		return "use a server that has it, or " + startOverAdvice
 	}
 	b := r.catchUp.missing[0]
-	return fmt.Sprintf("The missing binlog contains XA branch %s, which was prepared at %s:%d (GTID %s) and was unresolved at the stored position. "+
-		"Its rows can no longer be read: %s. "+
-		"To prevent this, commit or roll back branches that stay prepared (XA RECOVER lists them) "+
-		"before binlog_expire_logs_seconds purges them", b.XID, b.File, b.Offset, b.GTID, startOverAdvice)
+	return fmt.Sprintf("it contains the prepared XA branch %s (%s:%d, GTID %s), so use a server that has it, or %s", b.XID, b.File, b.Offset, b.GTID, startOverAdvice)
 }
 
 // groupAction selects how the reader handles an event group: a transaction or standalone

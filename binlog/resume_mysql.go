@@ -96,7 +96,7 @@ var ErrReplaced = errors.New("its binlog was reset or replaced")
 // binlogResetError returns the error for a binlog that was reset, so that reading cannot resume
 // at p.
 func binlogResetError(p event.Position) error {
-	return fmt.Errorf("%w: %w, and new transactions cannot be distinguished from those before %s; %s", ErrPurged, ErrReplaced, p, startOverAdvice)
+	return fmt.Errorf("%w: %w after position %s; %s", ErrPurged, ErrReplaced, p, startOverAdvice)
 }
 
 // offsetResult is the outcome of verifying a file and offset.

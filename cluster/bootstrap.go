@@ -57,7 +57,7 @@ func (n *Node) compareMembers() error {
 	}
 	stored, configured := memberIDs(f.Configuration()), memberIDs(n.cfg.initialVoters(""))
 	if !slices.Equal(stored, configured) {
-		n.logger.Warn("the configured peers differ from the cluster's members; the membership is unchanged",
+		n.logger.Warn("the configured peers differ from the cluster's members, and are ignored; correct cluster.peers, or run cdcd cluster join or remove",
 			zap.Strings("configured", configured), zap.Strings("members", stored))
 	}
 	return nil

@@ -149,7 +149,7 @@ func openSnapshots(dir string, l hclog.Logger) (*raft.FileSnapshotStore, error) 
 		return nil, err
 	}
 	if err := os.Chmod(path, 0o700); err != nil {
-		l.Warn("other users on this machine may be able to read the raft snapshots", "folder", path, "error", err)
+		l.Warn("other users on this machine may be able to read the raft snapshots; run chmod 700 on the directory", "folder", path, "error", err)
 	}
 	return raft.NewFileSnapshotStoreWithLogger(dir, 2, l)
 }

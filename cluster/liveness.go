@@ -59,7 +59,7 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	n, known := l.nodes[h.Node]
 	switch {
 	case known && n.boot != h.Boot && !n.leaving && now.Sub(n.lastHeartbeat) < l.timing.Silence:
-		return fmt.Errorf("%w: another process sent a heartbeat as node %s (%s ago); node.id must be different on each node", ErrTwin, h.Node, now.Sub(n.lastHeartbeat).Round(time.Millisecond))
+		return fmt.Errorf("%w: another process sent a heartbeat as node %s (%s ago); set a different node.id on each node", ErrTwin, h.Node, now.Sub(n.lastHeartbeat).Round(time.Millisecond))
 	case !known, n.boot != h.Boot:
 		n = &nodeLiveness{boot: h.Boot, liveSince: now}
 		l.nodes[h.Node] = n

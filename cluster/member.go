@@ -133,7 +133,7 @@ func (n *Node) checkQuorumWithout(s raft.Server) error {
 	case unknown != nil:
 		return unknown
 	}
-	return fmt.Errorf("%w: without node %s there are too few live voters (voters: %d, live: %d)", ErrQuorum, s.ID, voters, live)
+	return fmt.Errorf("%w: without node %s there are too few live voters (voters: %d, live: %d); start another node first", ErrQuorum, s.ID, voters, live)
 }
 
 // isLive reports whether a node is live. This node must be the leader.
@@ -165,7 +165,7 @@ func (n *Node) serveTransfer(ctx context.Context, m member) (nothing, error) {
 		return nothing{}, err
 	}
 	if s.Suffrage != raft.Voter {
-		return nothing{}, fmt.Errorf("%w: node %s is not a voter yet", ErrQuorum, m.Node)
+		return nothing{}, fmt.Errorf("%w: node %s is not a voter yet; wait until it has caught up", ErrQuorum, m.Node)
 	}
 	return nothing{}, n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
 }
@@ -205,7 +205,7 @@ func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
 		return rejoinReply{}, err
 	}
 	if boot != "" && boot != m.Boot {
-		return rejoinReply{}, fmt.Errorf("%w: node %s is live, and another process with an empty data directory is using its id", ErrTwin, m.Node)
+		return rejoinReply{}, fmt.Errorf("%w: node %s is live, and another process with an empty data directory is using its id; give that process another node.id", ErrTwin, m.Node)
 	}
 	s, err := n.committedMember(ctx, m.Node)
 	switch {

@@ -52,7 +52,7 @@ func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 		return nil, err
 	}
 	if !known {
-		return nil, fmt.Errorf("there is nothing to recover in %s: no node has used this directory", cfg.DataDir)
+		return nil, fmt.Errorf("there is nothing to recover in %s: no node has used this directory; check node.data", cfg.DataDir)
 	}
 	bolt, err := openBolt(cfg.DataDir)
 	if err != nil {

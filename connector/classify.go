@@ -34,8 +34,8 @@ var (
 	ErrUndecided = pipeline.ErrUndecided
 	// ErrUndoneSplit means that the server rolled back a source transaction that was being
 	// published in several Kafka transactions, after the first of them was committed.
-	ErrUndoneSplit = errors.New("a source transaction was rolled back after part of it was published (cdcd had split it to avoid the Kafka transaction timeout); " +
-		"raise producer.override.transaction.timeout.ms, rewind to before the transaction with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
+	ErrUndoneSplit = errors.New("a split transaction was rolled back after part of it was published; " +
+		"raise producer.override.transaction.timeout.ms, rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
 )
 
 // isOwnershipLost reports whether err means that the connector is no longer assigned to this

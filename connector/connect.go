@@ -84,7 +84,7 @@ func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings
 		return err
 	}
 	if stored.State.Position.Server != db.info.ServerID {
-		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged; run cdcd verify NAME --repair afterwards", findings)}
+		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged, so run cdcd verify NAME --repair afterwards", findings)}
 	}
 	return fmt.Errorf("%w: %w", errUnloggedWrites, findings)
 }

@@ -125,7 +125,7 @@ func (w *warningTracker) warnChangedValues(d schema.DDL, before, after *schema.T
 	}
 	for i := range after.Columns {
 		if c := &after.Columns[i]; c.Type == schema.TypeJSON && !c.Nullable && c.Default.Kind == schema.DefaultNone && before.Column(c.Name) < 0 {
-			w.s.log.Warn("existing rows may have an empty string in a new JSON column, which is published as {}",
+			w.s.log.Warn("existing rows may have an empty string in a new JSON column, which is published as {}; update them to a valid document",
 				zap.Stringer("table", after.ID), zap.String("column", c.Name), zap.String("position", d.Group))
 		}
 	}
@@ -194,14 +194,14 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 		case f.From != schema.ID{}:
 			w.warnRenamed(f, position)
 		case !f.Adds && !f.Removes:
-			log.Warn("DDL may have changed existing values", table, operation, zap.Strings("columns", f.Columns), position)
+			log.Warn("DDL may have changed existing values; check them with cdcd verify --marked", table, operation, zap.Strings("columns", f.Columns), position)
 		default:
 			w.count(f.Operation)
 			if count++; count <= advice.MaxLoggedNames {
 				canTruncate := d.Doubt == "" && !w.s.cfg.Filter.HasContract(f.Table) && w.Table(f.Table) != nil && slices.Contains(w.s.cfg.Format.Skip, event.Truncate) && w.s.cfg.Topics.Compacts == nil
 				consequence, fix := explainUnlogged(f.UnloggedChange, canTruncate)
 				if w.s.cfg.Repair.Auto {
-					fix = "see whether cdcd marks list shows an automatic repair; otherwise, " + fix
+					fix = "unless cdcd marks list shows an automatic repair, " + fix
 				}
 				log.Warn("a statement changed rows without row events", table, operation, position, zap.String("consequence", consequence), zap.String("fix", fix))
 			}
@@ -236,7 +236,7 @@ func (w *warningTracker) warnRenamed(f unlogged.Finding, position zap.Field) {
 	if cfg.Filter.HasChangeTopic(f.From) || !cfg.Filter.HasChangeTopic(f.Table) || !snapshotsRows(cfg, f.Table) || cfg.Name == "" || cfg.Snapshot.NewTables {
 		return
 	}
-	w.s.log.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted (cdcd.snapshot.new.tables=true automates this for future renames)",
+	w.s.log.Warn("a table was renamed to a captured name, and its existing rows are not published; snapshot it with cdcd snapshot",
 		zap.Stringer("table", f.Table), zap.Stringer("from", f.From), position,
 		zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{cmp.Or(w.Table(f.Table), &schema.Table{ID: f.Table})}), "")))
 }

@@ -267,7 +267,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 			}
 		}
 		r.Found = append(r.Found, event.Finding{
-			Text: fmt.Sprintf("the schema registry at %s uses compatibility %s instead of BACKWARD; it is more likely to reject the new schema after an ALTER TABLE, which stops the connector", address, s.Compatibility),
+			Text: fmt.Sprintf("the schema registry at %s uses compatibility %s instead of BACKWARD, so an ALTER TABLE is more likely to stop the connector", address, s.Compatibility),
 			Fix:  put(path, body),
 		})
 	}

@@ -54,7 +54,7 @@ func (t *translator) explainPurged(ctx context.Context, err error) error {
 	defer func() { _ = srv.Close() }()
 	stored := ""
 	if t.foreignOffset != "" {
-		stored = "The position was read at " + t.foreignOffset + ", but that file and offset are not valid on this server. "
+		stored = "The position was read at " + t.foreignOffset + ", which is not valid on this server. "
 	}
 	return fmt.Errorf("%w. %s%s", err, stored, source.DescribeRetained(ctx, srv))
 }
@@ -134,7 +134,7 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	case queryErr != nil, info.Galera:
 		return errors.Join(err, queryErr)
 	case replicates:
-		return fmt.Errorf("%w. The server has reused the sequence numbers of the missing transactions; if it was promoted, run STOP ALL SLAVES on it to end the wait", err)
+		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused their sequence numbers", err)
 	}
 	return fmt.Errorf("%w: %w %s, which was read from the previous server", binlog.ErrPurged, errDiverged, v.Missing)
 }
@@ -168,7 +168,7 @@ func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInf
 }
 
 func (t *translator) warnUndetectedRestore(cause error) {
-	t.log.Warn("a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
+	t.log.Warn("a restored primary may go undetected until the connector has read one of its transactions; if it was restored, run cdcd verify --repair", zap.Error(cause))
 }
 
 // adaptGTIDs verifies a position without a valid offset, and adapts it to the harmless errant transactions

@@ -29,7 +29,7 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 	defer cancel()
 	tables, err := s.readAddedDatabases(limited, b)
 	if err != nil && ctx.Err() == nil {
-		s.log.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
+		s.log.Warn("cannot read the tables of newly captured databases, so snapshots cannot find them; restart the connector once it has caught up", zap.Error(err))
 	}
 	if len(tables) > 0 {
 		b.putTables(tables)

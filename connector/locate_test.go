@@ -85,7 +85,7 @@ func TestLocate_Purged(t *testing.T) {
 	set := p.end.GTIDs.String()
 	p.is(set, fmt.Sprintf("GTIDs (%s)", set))
 	server.Exec(t, "INSERT INTO d.t VALUES (2)", "FLUSH LOGS", "PURGE BINARY LOGS TO 'binlog.000002'")
-	p.refused(set, "the server has purged", "not in the set")
+	p.refused(set, "the server has purged", "add these GTIDs to the set")
 	p.refused("binlog.000001:4", "there is no binlog file")
 }
 

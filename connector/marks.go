@@ -34,7 +34,8 @@ func (c *Connector) describeUnstored() string {
 	if c.marks.IsDurable() || c.marks.Len() == 0 {
 		return ""
 	}
-	return "topics may differ from their tables, which a restart forgets until the cluster is finalized; run cdcd marks list " + message.ShellWord(c.cfg.Name)
+	return "topics may differ from their tables, and a restart loses these marks until the cluster is finalized; " +
+		"run cdcd marks list " + message.ShellWord(c.cfg.Name)
 }
 
 // loadMarks reads the marks after a takeover. last is the newest state record, or nil.

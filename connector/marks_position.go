@@ -154,7 +154,7 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 		if s.markUsed(limited, b.tracker) != nil && ctx.Err() == nil {
 			s.marks.SetNote(usedCheckNote, "due")
 			if !s.marks.IsDurable() {
-				s.log.Warn("cannot check the topics for older records yet, and a restart skips that check until the cluster is finalized; if they had records, run cdcd verify --repair")
+				s.log.Warn("cannot check the topics for older records yet; if they had records, run cdcd verify --repair after the snapshot")
 			}
 		}
 	}

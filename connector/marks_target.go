@@ -51,7 +51,7 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 		Repartitioned: func(cause string, names []string) { o.marks.Add(newCause(names, true), cause) },
 		Damaged: func(cause string, names []string) {
 			if c := newCause(names, false); len(c.Outputs) > 0 {
-				o.log.Warn("topics may lack committed records", zap.String("cause", cause), zap.Int("count", len(names)),
+				o.log.Warn("topics may lack committed records; repair them with cdcd verify --marked --repair", zap.String("cause", cause), zap.Int("count", len(names)),
 					zap.Strings("topics", names[:min(len(names), maxLoggedTopics)]))
 				o.markDamaged(c, cause)
 			}

@@ -61,7 +61,7 @@ func (r *reconfiguration) warnMoved(tables []*schema.Table) {
 		commands = []string{""}
 	}
 	for _, command := range commands {
-		r.log.Warn("the topics of tables have changed, and the new topics lack the existing rows; to snapshot them, run the given command or set cdcd.snapshot.new.tables=true",
+		r.log.Warn("the topics of tables have changed, and the new topics lack the existing rows; run the given command to snapshot them",
 			append(tableFields(routing.SelectIDs(tables, nil)), zap.String("command", command))...)
 	}
 }

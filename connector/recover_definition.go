@@ -41,8 +41,7 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows):
 		return outcome{}, err
 	case u.Map == nil:
-		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes. For each changed table, set the new definition with %s; "+
-			"if the statement changes no table, skip it: run that command with the current definition of any table", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))
+		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes, so set the new definition of each with %s (if it changes no table, pass the current definition of any table)", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))
 	case slices.ContainsFunc(r.memory.recovered, func(t *schema.Table) bool { return t.ID == u.Table && t.From == u.Group }):
 		return outcome{}, fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
@@ -59,12 +58,12 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 	case r.maySkip(u.Table, err):
 		r.memory.unrecoverable[u.Table] = true
 	case source.IsNoSuchTable(rejection):
-		return outcome{}, fmt.Errorf("%w. The table no longer exists on the server. Stop capturing it, or supply its definition at that binlog position with %s", err,
+		return outcome{}, fmt.Errorf("%w. The table no longer exists on the server, so stop capturing it, or supply its definition at that binlog position with %s", err,
 			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
 	case source.IsDenied(rejection):
 		return outcome{}, fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
 	default:
-		return outcome{}, fmt.Errorf("%w. The server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
+		return outcome{}, fmt.Errorf("%w, and the server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
 			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
 	}
 	return outcome{"schema", fmt.Errorf("%w: %s", errDefinitionRead, u.Table)}, nil

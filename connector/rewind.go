@@ -189,8 +189,8 @@ func describeArchived(found rewind.Result, tables []schema.ID) string {
 	case len(names) > maxNames:
 		names = append(names[:maxNames], fmt.Sprintf("%d more tables", len(names)-maxNames))
 	}
-	return text + " Warning: part of the archive was written with table lists that exclude " + strings.Join(names, ", ") +
-		"; their changes in that part are not published, unless other segments have them. Take a snapshot of these tables if you need their rows."
+	return text + " Warning: part of the archive was written with table lists that exclude " + strings.Join(names, ", ") + ", so their changes may be missing. " +
+		"Take a snapshot of these tables."
 }
 
 func summarizeRewind(found rewind.Result, pending *event.Signals) string {

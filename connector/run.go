@@ -184,7 +184,7 @@ func (r *runner) handleFailure(err error) (retryable bool) {
 	class, retryable := classifyError(err)
 	if r.cfg.Snapshot.StartsOver() && isPositionLost(err) && !r.memory.start.PositionLost {
 		r.memory.start.PositionLost, retryable = true, true
-		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes; run cdcd verify %s --repair afterwards", err, message.ShellWord(r.cfg.Name))
+		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes, so run cdcd verify %s --repair afterwards", err, message.ShellWord(r.cfg.Name))
 	}
 	if r.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
 		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)

@@ -27,7 +27,7 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
-			return fmt.Errorf("snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, the snapshot needs access to the whole database to detect that and skip the table: GRANT %s ON %s.* TO %s;",
+			return fmt.Errorf("snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, run GRANT %s ON %s.* TO %s;",
 				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
 		case err != nil && !source.IsNoSuchTable(err):
 			return err

@@ -16,11 +16,11 @@ import (
 // raft and Kafka. [Decide] appends the cdcd command that resolves each one.
 var (
 	// ErrStateLost means that raft has a position but Kafka has none.
-	ErrStateLost = errors.New("the state topic holds no position although the connector has written before: the topic was deleted, or this is another Kafka cluster")
+	ErrStateLost = errors.New("the state topic holds no position although the connector has written before")
 	// ErrStateBehind means that Kafka's position is older than the one in raft.
-	ErrStateBehind = errors.New("the position in the state topic is older than the one in raft: Kafka has lost committed records, or was restored from a backup")
+	ErrStateBehind = errors.New("the position in the state topic is older than the one in raft, so Kafka has lost committed records")
 	// ErrOtherDeployment means that another cdcd cluster has written to the state topic.
-	ErrOtherDeployment = errors.New("an unknown session has written to this connector's topics: another deployment has the same cluster.name and connector name, or this raft cluster was restored from a backup")
+	ErrOtherDeployment = errors.New("an unknown session has written to this connector's topics")
 	// ErrNoKafkaState means that "cdcd offsets reset --to kafka" was run for a connector that
 	// does not store its binlog position in Kafka.
 	ErrNoKafkaState = errors.New("the offsets were reset to the position in Kafka, but this connector writes without Kafka transactions")
@@ -158,16 +158,16 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case !c.Transactional():
 		return known.State, nil
 	case c.Last == nil && resetToKafka:
-		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start over with %s, %s", ErrStateLost, to("now"), repair)
+		return event.State{}, fmt.Errorf("%w, and the position in raft was cleared by a reset. Start over with %s, %s", ErrStateLost, to("now"), repair)
 	case c.Last == nil && known.Fenced && known.State.N > 0:
-		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s). Resume there with %s or, if the data topics may lack changes, as a mirror does, rewind to before them with %s or, if they are gone, start over with %s, %s",
+		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s). Run %s if the data topics are intact, %s if they are a mirror, or %s if they are gone, %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("TIME"), to("now"), repair)
 	case c.Last == nil, unfenced && !resetToKafka && raftIsLater:
 		return known.State, nil
 	case c.Foreign != nil && !adoptsKafka:
 		return event.State{}, c.Foreign
 	case known.Session > 0 && c.Last.Session > known.Session:
-		return event.State{}, fmt.Errorf("%w (the last state record is from session %d, but the latest session in raft is %d). Stop the other deployment and resume with %s or, if there is none, with %s, %s",
+		return event.State{}, fmt.Errorf("%w (session %d in Kafka, %d in raft). Stop the other deployment with these names and run %s or, if there is none, %s, %s",
 			ErrOtherDeployment, c.Last.Session, known.Session, to("last"), to("kafka"), repair)
 	case c.Last.State.N < known.State.N:
 		return event.State{}, fmt.Errorf("%w (commit %d at %s in Kafka, commit %d at %s in raft). Republish the lost changes with %s, %s",

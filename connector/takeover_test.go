@@ -92,7 +92,7 @@ func TestDecide_Halts(t *testing.T) {
 	f("the topic was deleted", emptyTopic, mirrored(8), ErrStateLost, "commit 8 at binlog.000001:800", command+"last", command+"TIME")
 	f("restored from a copy", inTopic(4, 3), mirrored(8), ErrStateBehind, "commit 3 at", "commit 8 at", command+"kafka")
 	f("the end was cut off", inTopic(5, 7), mirrored(8), ErrStateBehind)
-	f("another deployment", inTopic(6, 9), mirrored(8), ErrOtherDeployment, "session 6, but the latest session in raft is 5", command+"last", command+"kafka")
+	f("another deployment", inTopic(6, 9), mirrored(8), ErrOtherDeployment, "session 6 in Kafka, 5 in raft", command+"last", command+"kafka")
 	f("another cluster's topic", foreign(5, 9), mirrored(8), kafka.ErrForeignState)
 	f("another cluster's topic, raft is new", foreign(5, 9), Stored{}, kafka.ErrForeignState)
 	f("reset to kafka, and another deployment wrote since", inTopic(11, 9), plainly(10, event.State{}), ErrOtherDeployment)

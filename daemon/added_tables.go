@@ -149,7 +149,7 @@ func (c configChange) warnAddedTables(ctx context.Context, log *zap.Logger) {
 	log = log.With(zap.String("connector", c.name))
 	added, err1 := listWarningFields(ctx, c.addedTables)
 	for _, fields := range added {
-		log.Warn("the configuration adds tables whose existing rows are not published; to snapshot them, run the given command once the connector is streaming (cdcd.snapshot.new.tables=true automates this for future changes)", fields...)
+		log.Warn("the configuration adds tables whose existing rows are not published; to snapshot them, run the given command once the connector is streaming", fields...)
 	}
 	moved, err2 := listWarningFields(ctx, c.movedTables)
 	for _, fields := range moved {

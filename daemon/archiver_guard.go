@@ -18,9 +18,8 @@ import (
 const archiverStartsFile = "archiver-starts.json"
 
 var (
-	errArchiverCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this archiver was starting; "+
-		"check the system for an out-of-memory kill, because each binlog event must fit in memory, then run cdcd connectors restart", maxStartAttempts)
-	errArchiverQueued = errors.New("the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
+	errArchiverCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this archiver was starting; check for an out-of-memory kill, then run cdcd connectors restart", maxStartAttempts)
+	errArchiverQueued    = errors.New("the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
 )
 
 // archiverGuard applies a [crashGuard] to the archivers of a node. It is not safe for concurrent use.

@@ -108,7 +108,7 @@ func (c Config) validate() error {
 	if len(c.Kafka) > 0 {
 		required("kafka.bootstrap.servers", c.Kafka["bootstrap.servers"])
 	} else if !c.hasSink() {
-		errs = append(errs, errors.New("kafka.bootstrap.servers is required, or else pulsar.client.serviceUrl"))
+		errs = append(errs, errors.New("kafka.bootstrap.servers is required, unless pulsar.client.serviceUrl is set"))
 	}
 	required("connectors", c.Connectors.Directory)
 	errs = append(errs, c.Connectors.validate())
@@ -124,7 +124,7 @@ func (c Config) validate() error {
 		errs = append(errs, errors.New("cluster.peers has an address that is not host:port"))
 	}
 	if _, ok := c.Cluster.Peers[c.Node.ID]; len(c.Cluster.Peers) > 0 && !ok && !hasReference(c.Node.ID) {
-		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q", c.Node.ID))
+		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q; add it, or correct node.id", c.Node.ID))
 	}
 	if t := c.Cluster.Timing; t != "" && !strings.EqualFold(t, "lan") && !strings.EqualFold(t, "wan") {
 		errs = append(errs, fmt.Errorf("cluster.timing: %q: must be lan or wan", t))

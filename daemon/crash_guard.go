@@ -30,9 +30,9 @@ const (
 )
 
 var (
-	errCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this connector was starting, so the connector may be the cause; "+
+	errCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this connector was starting; "+
 		"check the log for a fatal error and the system for an out-of-memory kill, then run cdcd connectors resume", maxStartAttempts)
-	errSuspectQueued = errors.New("waiting for another connector to catch up: the process exited uncleanly during connector startup, so the affected connectors now start one at a time")
+	errSuspectQueued = errors.New("waiting for another connector to catch up, because connectors start one at a time after a crash")
 )
 
 // startNote counts the unclean process exits during a connector's startup. The count applies to

@@ -43,7 +43,7 @@ func (f Finder) ReadDeadLetters(ctx context.Context, name string, visit func(wri
 	topic := cfg.Format.DeadLetterTopic
 	switch {
 	case topic == "":
-		return fmt.Errorf("connector %s has no cdcd.dead.letter.topic", name)
+		return fmt.Errorf("connector %s has no cdcd.dead.letter.topic; set it to report rejected rows instead of stopping", name)
 	case cfg.SinkType == pulsarType:
 		err = pulsarTarget{f.Config, cfg, zap.NewNop()}.scan(ctx, topic, visitOwn)
 	default:

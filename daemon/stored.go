@@ -223,7 +223,7 @@ func findConnectorFile(all []configfile.Connector, name string) (configfile.Conn
 // directory that no daemon has used.
 func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, error) {
 	if _, err := os.Stat(filepath.Join(c.Node.Data, "node.json")); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("node.data %s is not a node's data directory: no daemon has run on it", c.Node.Data)
+		return nil, fmt.Errorf("node.data %s is not a node's data directory: no daemon has run on it; check node.data and the working directory", c.Node.Data)
 	}
 	cfg := c.ClusterConfig()
 	cfg.Logger = log.Named("cluster")

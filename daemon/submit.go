@@ -123,7 +123,7 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 }
 
 // errOtherSecret means that only other nodes can decrypt a stored configuration.
-var errOtherSecret = errors.New("this node cannot decrypt the connector's stored configuration: its cluster.secret differs from that of the other nodes")
+var errOtherSecret = errors.New("this node cannot decrypt the connector's stored configuration, because its cluster.secret differs from that of the other nodes; set the same one on all nodes")
 
 // matchesFile reports whether a stored configuration equals a file. It returns false if
 // decryption fails, which means that cluster.secret has changed.
@@ -184,7 +184,7 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 	}
 	log := s.log.With(zap.String("connector", f.Name), zap.Strings("properties", s.changedProperties(stored, f)))
 	if stored != nil && !rollback && s.isOutdated(f, stored, before) {
-		log.Warn("ignoring an outdated connector file: the cluster has replaced this configuration with a newer one; change the file to apply it")
+		log.Warn("ignoring an outdated connector file, because the cluster has a newer configuration; change the file to apply it")
 		return config, nil
 	}
 	if err := cmp.Or(s.checkDestination(f), s.checkFileLevel(f, stored)); err != nil {

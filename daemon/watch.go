@@ -230,7 +230,7 @@ func (w *watcher) deleteConnector(ctx context.Context, name string, submitted []
 	case stored == nil:
 		return nil
 	case origin == "" && (current != revision || !w.submission.equalConfigs(name, submitted, stored)):
-		log.Warn("keeping the connector of a removed file, because it was changed through the REST API")
+		log.Warn("keeping the connector of a removed file, because it was changed through the REST API; to delete it, run cdcd connectors delete")
 		return nil
 	}
 	if err := w.submission.peers.confirm(ctx, name, fileState{Watching: true, Absent: true}, true); err != nil {

@@ -23,7 +23,7 @@ import (
 // for every member.
 
 // errFilesDiffer means that a change waits for another node's connector file.
-var errFilesDiffer = errors.New("the nodes' connector files may differ")
+var errFilesDiffer = errors.New("the change waits until all nodes have the same connector file")
 
 // peerFileTimeout limits a request for another node's fileState.
 const peerFileTimeout = 2 * time.Second
@@ -71,7 +71,7 @@ func (p *filePeers) confirm(ctx context.Context, name string, want fileState, ev
 		case err != nil:
 			return err
 		case got.Watching && got != want:
-			return fmt.Errorf("%w: node %s has another version", errFilesDiffer, m.ID)
+			return fmt.Errorf("%w: node %s has another version; give every node the same file", errFilesDiffer, m.ID)
 		case !got.Watching && everyMember:
 			return fmt.Errorf("%w: node %s is down or does not set connectors.watch", errFilesDiffer, m.ID)
 		}

@@ -101,7 +101,7 @@ func (c *checker) checkBinlog() {
 			"the binlog is stored in %s, but cdcd requires binlog files with names and offsets", i.BinlogEngine)
 	}
 	if i.BinlogFormat != "ROW" {
-		c.fatal(i.Host().Set("binlog_format", "'ROW'"), "binlog_format is %s, but ROW is required; open sessions keep the old value after a change", i.BinlogFormat)
+		c.fatal(i.Host().Set("binlog_format", "'ROW'"), "binlog_format is %s, but ROW is required (open sessions keep the old value after a change)", i.BinlogFormat)
 	}
 }
 
@@ -128,7 +128,7 @@ const minRetention = 24 * time.Hour
 func (c *checker) checkRecommended() {
 	i := c.info
 	if i.RowImage != "FULL" && i.RowImage != "FULL_NODUP" && i.RowImage != "" {
-		c.warn(i.Host().Set("binlog_row_image", "'FULL'"), "binlog_row_image is %s: a column missing from the row images is published as unavailable.value.placeholder or null, and stops the connector if its type allows neither", i.RowImage)
+		c.warn(i.Host().Set("binlog_row_image", "'FULL'"), "binlog_row_image is %s, so a missing column is published as unavailable.value.placeholder or null, or stops the connector", i.RowImage)
 	}
 	if i.RowMetadata != "FULL" && i.RowMetadata != "" {
 		c.warn(i.Host().Set("binlog_row_metadata", "'FULL'"), "binlog_row_metadata is %s: the binlog does not contain column names", i.RowMetadata)

@@ -178,7 +178,7 @@ func TestFindings(t *testing.T) {
 		func(i *ServerInfo, _ *Config) { i.LogBin, i.RDS.Is, i.Retention = false, true, minRetention })
 	f(true, "the binlog is stored in InnoDB, but cdcd requires binlog files with names and offsets; fix: remove binlog_storage_engine from the server's option file and restart the server, which starts a new binlog",
 		func(i *ServerInfo, _ *Config) { i.BinlogEngine = "InnoDB" })
-	f(true, "binlog_format is MIXED, but ROW is required; open sessions keep the old value after a change; fix: SET PERSIST binlog_format = 'ROW';",
+	f(true, "binlog_format is MIXED, but ROW is required (open sessions keep the old value after a change); fix: SET PERSIST binlog_format = 'ROW';",
 		func(i *ServerInfo, _ *Config) { i.BinlogFormat = "MIXED" })
 	f(true, "'a'@'%' lacks REPLICATION SLAVE, which is required to read the binlog; fix: GRANT REPLICATION SLAVE ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT SELECT, REPLICATION CLIENT ON *.* TO `a`@`%`"})
@@ -186,7 +186,7 @@ func TestFindings(t *testing.T) {
 	f(true, "'a'@'%' lacks SELECT, which is required to read table definitions; fix: GRANT SELECT ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
-	f(false, "binlog_row_image is MINIMAL: a column missing from the row images is published as unavailable.value.placeholder or null, and stops the connector if its type allows neither; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",
+	f(false, "binlog_row_image is MINIMAL, so a missing column is published as unavailable.value.placeholder or null, or stops the connector; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",
 		func(i *ServerInfo, _ *Config) { i.RowImage, i.Release = "MINIMAL", Release{5, 7, 44} })
 	f(false, "binlog_row_metadata is MINIMAL: the binlog does not contain column names; fix: SET PERSIST binlog_row_metadata = 'FULL';",
 		func(i *ServerInfo, _ *Config) { i.RowMetadata = "MINIMAL" })

@@ -23,14 +23,15 @@ var (
 	// ErrTLS reports that the TLS settings of the server and the connector are incompatible.
 	ErrTLS = errors.New("no TLS connection")
 	// ErrInClear reports that logging in would expose the password on the network.
-	ErrInClear = errors.New("the login would expose the password on the network; set database.ssl.mode to use TLS (required, or preferably verify_ca or verify_identity; MariaDB: trust, verify-ca or verify-full), or set driver.allowPublicKeyRetrieval=true on a trusted network")
+	ErrInClear = errors.New("the login would expose the password on the network; " +
+		"set database.ssl.mode to required (MariaDB: trust) or a stricter mode, or set driver.allowPublicKeyRetrieval=true on a trusted network")
 
 	// ErrRefused reports that the server rejected the connection for a reason other than
 	// authentication or TLS.
 	ErrRefused = errors.New("the server rejected the connection")
 	// ErrTimeout reports that the login took longer than connect.timeout.ms.
 	ErrTimeout  = errors.New("timed out waiting for the server")
-	errNotMySQL = errors.New("cannot parse the server's response; is this the port of MySQL or MariaDB?")
+	errNotMySQL = errors.New("cannot parse the server's response; check that database.port is the port of MySQL or MariaDB")
 )
 
 // Server error codes of a failed connection that go-mysql does not define.
@@ -59,7 +60,7 @@ func explainDialError(err error) error {
 	case offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS; enable it, or set database.ssl.mode to preferred (MariaDB: disable)", ErrTLS)
 	case errors.Is(err, errNoHello):
-		return fmt.Errorf("%w: %w; a restart or a proxy may have cut the connection. If it happens every time, %s", ErrTLS, err, tlsMismatchHint)
+		return fmt.Errorf("%w: %w, possibly because of a restart or a proxy. If it happens every time, %s", ErrTLS, err, tlsMismatchHint)
 	case isTLSError(err) && isTLSMismatch(err):
 		return fmt.Errorf("%w: %w; %s", ErrTLS, rootCause(err), tlsMismatchHint)
 	case isTLSError(err):
@@ -67,7 +68,7 @@ func explainDialError(err error) error {
 	case strings.Contains(text, "invalid sequence"), strings.Contains(text, "invalid protocol version"): // go-mysql rejects the greeting
 		return errNotMySQL
 	case strings.Contains(text, "switch auth plugin more than once"):
-		return fmt.Errorf("%w: the account has several authentication plugins, and the password does not match the first; use ALTER USER to list the plugin that accepts this password first, or to remove the others", ErrAccess)
+		return fmt.Errorf("%w: the account has several authentication plugins, and the password does not match the first; reorder or remove them with ALTER USER", ErrAccess)
 	case strings.Contains(text, "auth plugin"):
 		return fmt.Errorf("%w: %w; switch the account to caching_sha2_password, mysql_native_password or ed25519", ErrAccess, rootCause(err))
 	}

@@ -15,12 +15,12 @@ import (
 var (
 	// ErrReset reports that the server no longer has transactions that the connector has read
 	// from it.
-	ErrReset = errors.New("the server does not have transactions that were already read from it: its binlog was reset, or it was restored to an earlier state. " +
-		"If only a replica was restored, resume the connector once it has caught up; otherwise start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
+	ErrReset = errors.New("the server does not have transactions that were already read: its binlog was reset or restored; " +
+		"resume once a replica catches up, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
 
 	// ErrGaleraNode reports that a Galera node cannot continue from a position, because the nodes
 	// assign GTIDs independently. A retry may reach the position's node.
-	ErrGaleraNode = errors.New("the position is from another Galera node, or this node's binlog was replaced, and GTIDs differ between nodes. " +
+	ErrGaleraNode = errors.New("the position is from another Galera node, or this node's binlog was replaced. " +
 		"Connect to the previous node, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
 
 	// ErrLagging reports that, after a failover, the new server has not reached the stored

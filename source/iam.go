@@ -46,8 +46,8 @@ func (c Config) withToken(ctx context.Context) (Config, error) {
 func (c Config) explainLoginError(err error) error {
 	switch {
 	case c.IAM != nil && HasCode(err, mysql.ER_ACCESS_DENIED_ERROR):
-		return fmt.Errorf("%w: the server rejected the IAM token; check that the account uses AWSAuthenticationPlugin, the IAM policy allows rds-db:connect, "+
-			"database.hostname or driver.iamHost is the RDS endpoint, and the region and system clock are correct: %w", ErrAccess, rootCause(err))
+		return fmt.Errorf("%w: the server rejected the IAM token; "+
+			"check the account's AWSAuthenticationPlugin, the policy's rds-db:connect, the RDS endpoint, the region and the clock: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)
 	case HasCode(err, mysql.ER_USER_LIMIT_REACHED, mysql.ER_TOO_MANY_USER_CONNECTIONS):

@@ -76,7 +76,7 @@ func verifyArchive(cmd *cobra.Command, f connectorSource, a *archive.Archive, as
 	case len(l.Unreadable)+len(l.Gaps) > 0:
 		return fmt.Errorf("the archive has %s and %s", humanize.Plural(len(l.Unreadable), "unreadable segment"), humanize.Plural(len(l.Gaps), "gap"))
 	case len(l.Ranges) == 0:
-		return fmt.Errorf("the archive at %s is empty", l.Location)
+		return fmt.Errorf("the archive at %s is empty; check the store's URL, cluster.name and the connector's name", l.Location)
 	case f.file == "":
 		if err := verifyStoredPosition(cmd, f, c); err != nil {
 			return err

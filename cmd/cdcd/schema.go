@@ -53,7 +53,7 @@ func showTables(cmd *cobra.Command, s stateAccess, f showFlags) error {
 	case err != nil:
 		return err
 	case len(tables) == 0:
-		return fmt.Errorf("connector %s has no matching table definition", f.connector)
+		return fmt.Errorf("connector %s has no matching table definition; check the name, and that the connector has started", f.connector)
 	case f.asJSON:
 		return printJSON(cmd.OutOrStdout(), tables)
 	}

@@ -102,7 +102,7 @@ func (w *snapshotWaiter) poll(ctx context.Context) (done bool, _ error) {
 		return false, errors.New(cmp.Or(r.Delay, r.LockWait, "the connector is starting, or is in an initial or blocking snapshot"))
 	case w.accepted:
 		w.report.State = r.State
-		return true, errors.New("the outcome is unknown, because the connector has lost its record of the request, as after an offset reset")
+		return true, errors.New("the outcome is unknown, because the connector has lost its record of the request, as after an offset reset; request the snapshot again")
 	}
 	if !w.pending {
 		w.lettersBefore = r.SnapshotLetters

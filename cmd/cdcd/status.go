@@ -123,7 +123,7 @@ func (n nodeClient) fetchStatus(ctx context.Context) (nodeStatus, error) {
 func parseStatus(body []byte) (nodeStatus, error) {
 	var s nodeStatus
 	if err := json.Unmarshal(body, &s); err != nil || s.Cluster.Name == "" {
-		return s, errors.Join(errors.New("the response is not a cdcd /status document"), err)
+		return s, errors.Join(errors.New("the response is not a cdcd /status document; check the node's address"), err)
 	}
 	return s, nil
 }

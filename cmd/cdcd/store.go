@@ -86,7 +86,8 @@ func runStoreGC(cmd *cobra.Command, f storeGCFlags) (err error) {
 		return err
 	}
 	if cfg.SinkType != "" {
-		return fmt.Errorf("nothing was deleted: connector %s writes to %s, whose references store gc cannot read; expire the objects under %s with a lifecycle rule that outlasts the topics' retention and backlog",
+		return fmt.Errorf("nothing was deleted: connector %s writes to %s, which store gc cannot read; "+
+			"expire the objects under %s with a lifecycle rule that outlasts the topics' retention and backlog",
 			cfg.Name, cfg.SinkType, largevalue.Prefix(cfg.Name)+cfg.Large.Directory)
 	}
 	if cfg.Large.Store.URL == "" {

@@ -153,7 +153,7 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 		return fmt.Errorf("create the work directory: %w; choose another with --work-dir", err)
 	}
 	if v.options.Marked && v.view.Level < offsets.Level4 {
-		v.cmd.PrintErrln("Until cdcd cluster finalize, a restart loses a connector's marks, so --marked can omit topics that differ.")
+		v.cmd.PrintErrln("--marked may omit topics, because a restart loses a connector's marks until you run cdcd cluster finalize.")
 	}
 	var errs []error
 	for _, name := range names {
@@ -188,7 +188,7 @@ func (v *verifier) selectConnectors(ctx context.Context, node daemon.NodeAPI, cl
 	names := slices.Sorted(maps.Keys(v.view.Connectors))
 	switch {
 	case len(names) == 0:
-		return nil, errors.New("the cluster has no connectors")
+		return nil, errors.New("the cluster has no connectors; add one with cdcd init")
 	case len(args) == 0:
 		return names, nil
 	case !slices.Contains(names, args[0]):

@@ -105,7 +105,7 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 	}
 	lines = appendMarkResults(lines, report)
 	if slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Resumed }) {
-		lines = append(lines, "  a resumed result can omit differences that arose after its time; run the command again for a current one")
+		lines = append(lines, "  a resumed result can omit recent differences; run the command again for a current one")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
 		lines = append(lines, "  --repair can fix "+humanize.Plural(n, "key"))

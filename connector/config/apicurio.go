@@ -78,8 +78,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 			return 3
 		}
 	case matters && !p.v.Set(name) && handler.release == 0:
-		p.warn(name, "is not set, so records have the format of release 2 of Apicurio's converter; "+
-			"release 3, which Debezium 3.6 uses, writes the schema id differently. Set it to 2 or 3")
+		p.warn(name, "is not set, so records have the format of release 2 of Apicurio's converter; set it to 2, or to 3 for the format of Debezium 3.6")
 	}
 	return 2
 }
@@ -93,8 +92,7 @@ func (p *parser) urlImpliesRelease3(prefix string) bool {
 		return false
 	}
 	if isApicurioAPI3(property.Mask(property.Map{url: p.merged.props[url]})[url]) {
-		p.warn(name, "is not set, so the URL selects the format of release 3 of Apicurio's converter. "+
-			"Set it to 3 or, if the topics have the format of release 2, to 2, so that keys keep their partitions")
+		p.warn(name, "is not set, so the URL selects the format of release 3 of Apicurio's converter; set it to 3, or to 2 if the topics have that format")
 		return true
 	}
 	if isApicurioAPI3(p.v.Text(url)) {

@@ -41,8 +41,8 @@ func (w Worker) CheckContractEdit(p Published, next property.Map) error {
 	if kept := sharedTopics(Contracts(p.Config[property.Contracts]), contracts); kept != "" {
 		for _, c := range w.changedConverters(p.Config, next, p.Keys) {
 			errs = append(errs, property.Error{Name: c.converter, Text: fmt.Sprintf(
-				"changing %s would alter the wire format or schema of %s; publish a new topic version from a second connector. "+
-					"If a topic has no records yet, you can instead remove its contract, apply that change, and add it again", message.List(c.properties, maxNamed), kept)})
+				"changing %s would alter the wire format or schema of %s; "+
+					"publish a new topic version from a second connector or, if the topic has no records yet, remove its contract first", message.List(c.properties, maxNamed), kept)})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Others)) {

@@ -54,8 +54,8 @@ func (p *parser) parseConverter(alias string) converter {
 	}
 	switch original := findOriginalDateClass(class); original {
 	case "":
-		p.fail(alias+".type", "unknown converter %q; cdcd does not run custom Java classes. Use TinyIntOneToBooleanConverter, JdbcSinkDataTypesConverter or "+
-			"ZeroDateFallbackConverter in io.debezium.connector.binlog.converters, a Cast transform, or for dates as strings %s", class, flinkDates)
+		p.fail(alias+".type", "unknown converter %q: cdcd does not run custom Java classes. "+
+			"Use TinyIntOneToBooleanConverter, JdbcSinkDataTypesConverter or ZeroDateFallbackConverter in io.debezium.connector.binlog.converters, a Cast transform, or for dates as strings %s", class, flinkDates)
 	case class:
 		return p.parseDateConverter(alias, class)
 	default: // unrelated classes share these names, and forks change the defaults

@@ -63,7 +63,7 @@ func TestIAM_Problems(t *testing.T) {
 		"driver.wrapperPlugins failover,iam":        "values other than iam have no effect",
 		"driver.wrapperPlugins efm driver.region r": "no effect without IAM",
 		"database.user u":                           "set driver.iamRegion or AWS_REGION",
-		"driver.region eu-west-1":                   "no AWS credentials found; set",
+		"driver.region eu-west-1":                   "no AWS credentials found (instance metadata: ",
 	} {
 		c, warnings, err := Parse("shop", iamProperties(props))
 		if c.IAM != nil {

@@ -61,7 +61,7 @@ func (p *parser) legacyVariant(c *Config) *legacyVariant {
 func legacyWarnings(condition string, differences []property.Warning) (all []property.Warning) {
 	for _, d := range differences {
 		d.Text = fmt.Sprintf("%sthe connector keeps the keys, partitions and framing of release 0.2, which differ from Debezium's: %s. "+
-			"To switch, set %s=%s; existing keys may then change or move to other partitions",
+			"To switch, set %s=%s, which may change keys or move them to other partitions",
 			condition, d.Text, keyCompatibilityProperty, event.DebeziumKeys)
 		all = append(all, d)
 	}

@@ -16,7 +16,7 @@ const (
 	sinkTypeName = "debezium.sink.type"
 
 	positionWarning = "Debezium Server's offsets and schema history are not imported, so a new connector starts according to snapshot.mode; " +
-		`to resume instead, create it with "cdcd connectors apply --stopped" and run "cdcd connectors offsets --set" (see docs/guides/debezium-server.md)`
+		"to resume instead, follow docs/guides/debezium-server.md"
 )
 
 // serverTranslation converts Debezium Server's properties to those of a connector.

@@ -27,7 +27,7 @@ func (t *serverTranslation) translateSink() bool {
 		t.fail(sinkTypeName, removeQuotes)
 		return false
 	default:
-		t.fail(sinkTypeName, "the sink %.40q is not supported; want kafka or pulsar; to reach another system, use a sink connector that copies the topics", t.sink)
+		t.fail(sinkTypeName, "the sink %.40q is not supported; use kafka or pulsar, and a sink connector to reach another system", t.sink)
 		return false
 	}
 	t.props["cdcd.sink.type"], t.sources["cdcd.sink.type"] = t.sink, sinkTypeName

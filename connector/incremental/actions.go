@@ -178,7 +178,7 @@ func (e *Stream) rejectSignal(id string, cause error) error {
 // executeSnapshot queues the tables of an execute-snapshot signal.
 func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []jobs.Job) {
 	if len(tables) == 0 {
-		e.log.Warn("ignoring a signal that names no captured table", zap.String("id", id))
+		e.log.Warn("ignoring a signal that names no captured table; use names of the form database.table", zap.String("id", id))
 		return
 	}
 	for i := range tables {
@@ -250,7 +250,7 @@ func (e *Stream) matchTables(a signal.Execute) (tables []jobs.Job, unmatched []s
 		return nil, nil, err
 	}
 	for _, text := range unmatched {
-		e.log.Warn("a signal names a table that is not captured", zap.String("name", text))
+		e.log.Warn("a signal names a table that is not captured; check its name and table.include.list", zap.String("name", text))
 	}
 	return tables, unmatched, nil
 }

@@ -81,7 +81,8 @@ func (e *Stream) emitMoves() {
 }
 
 func (e *Stream) restartSnapshots(id schema.ID) {
-	e.log.Warn("the snapshot of a table restarts, because the stream dropped key changes that are too many or have partial row images", zap.Stringer("table", id))
+	e.log.Warn("the snapshot of a table restarts, because the stream dropped key changes that cdcd cannot track; "+
+		"postpone bulk key updates, and set binlog_row_image=FULL", zap.Stringer("table", id))
 	e.restartTable(id)
 	if request := e.signals.NextBlocking(); request != nil && request.Progress.PartlyRead(id) {
 		e.queue.UpdateView(*request, request.Progress.Restarted(map[schema.ID]bool{id: true}))

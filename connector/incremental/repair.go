@@ -138,7 +138,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 	case r.Version != 0 && r.Version != table.Version:
 		return nil, errors.New("its definition has changed; run the command again")
 	case cfg.Snapshot.Select(r.Table) != "":
-		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides")
+		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides; use cdcd snapshot --blocking instead")
 	}
 	output, err := o.findOutput(r)
 	if err != nil {

@@ -324,8 +324,7 @@ func (e *Stream) forwardItem(item event.Item) (event.Item, error) {
 // pauseWarningDelay is how long streaming may wait for a chunk query without a warning.
 const pauseWarningDelay = 10 * time.Second
 
-var errPausedForChunk = errors.New("streaming is paused until a slow incremental snapshot query returns, because its table changes quickly; " +
-	"to continue now, run cdcd snapshot with --cancel")
+var errPausedForChunk = errors.New("streaming is paused until a slow incremental snapshot query returns; to continue now, run cdcd snapshot with --cancel")
 
 // awaitTask waits for a callback from postTask and runs it.
 func (e *Stream) awaitTask(ctx context.Context) error {

@@ -33,7 +33,8 @@ func newWatermarks(cfg config.Config, server source.ServerInfo) watermarks {
 }
 
 // errNoSignalTable means that watermarks are needed but no signal table is configured.
-var errNoSignalTable = errors.New("without GTIDs, or with read.only=false, an incremental snapshot writes watermarks to the signal table; set signal.data.collection, or read.only=true, which needs gtid_mode=ON on MySQL")
+var errNoSignalTable = errors.New("an incremental snapshot writes watermarks to a signal table if GTIDs or read.only are off; " +
+	"set signal.data.collection, or read.only=true and, on MySQL, gtid_mode=ON")
 
 // errReadOnlyNoGTIDs means that watermarks are needed but the connector must not write.
 var errReadOnlyNoGTIDs = errors.New("a read-only incremental snapshot requires GTIDs; set gtid_mode=ON, or read.only=false and signal.data.collection")

@@ -44,7 +44,7 @@ func (p *parser) translateOldNames() {
 func (p *parser) warnOldDefaults() {
 	const (
 		schemaNames = "schema.name.adjustment.mode"
-		keysDiffer  = "defaults to none, but to avro in Debezium 1.x, so keys that include their schema can differ; " +
+		keysDiffer  = "defaults to none, but to avro in Debezium 1.x, so keys can differ; " +
 			"set avro to continue Debezium's topics, or none to keep the keys that cdcd has written"
 		deleteMode = "delete.tombstone.handling.mode"
 	)

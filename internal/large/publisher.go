@@ -123,10 +123,10 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool, s
 	rejection, tooLarge := errors.AsType[*target.TooLargeError](err)
 	if w == nil {
 		if tooLarge && rejection.Setting != "" { // chunk requires Kafka
-			return fmt.Errorf("%w. Another remedy is setting cdcd.large.values to store", err)
+			return fmt.Errorf("%w, or set cdcd.large.values to store", err)
 		}
 		if tooLarge {
-			return fmt.Errorf("%w. Other remedies are compression, and setting cdcd.large.values to store or chunk", err)
+			return fmt.Errorf("%w, enable compression, or set cdcd.large.values to store or chunk", err)
 		}
 		return err
 	}
@@ -174,7 +174,7 @@ func (w *writer) timeoutError(err error, stored event.Position) error {
 	if errors.Is(err, kafka.ErrOversize) {
 		return fmt.Errorf("%w; the time includes that for large values, such as %s", err, value)
 	}
-	return target.Permanent(fmt.Errorf("%w: %s. Raise producer.override.transaction.timeout.ms or the client's Kafka quota, or exclude the column. The last error was: %s",
+	return target.Permanent(fmt.Errorf("%w: %s. Raise producer.override.transaction.timeout.ms or the client's Kafka quota, or exclude the column (last error: %s)",
 		errSlowValue, value, err.Error()))
 }
 

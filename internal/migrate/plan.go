@@ -199,7 +199,7 @@ func (m *move) checkStates(ctx context.Context) error {
 	case m.target.config != nil && property.TopicPrefix(m.target.config) != m.prefix:
 		return fmt.Errorf("%s has a connector with this name and another topic.prefix; delete or rename it", m.target.label)
 	case m.target.mayPublish() && m.source.mayPublish():
-		return errors.New("the connector is stopped on neither side, which can duplicate every change; stop one of them")
+		return errors.New("the connector is stopped on neither side, which can duplicate every change; stop it on Kafka Connect or on cdcd")
 	case m.target.mayPublish() && m.target.status.Connector.State == paused:
 		return fmt.Errorf("the connector is already on %s, but paused; resume it there", m.target.label)
 	}
@@ -260,7 +260,7 @@ func (m *move) readLaterOffset(ctx context.Context, at offset) (offset, error) {
 }
 
 const (
-	slowShutdownWarning = "if Debezium's task exceeds the worker's task.shutdown.graceful.timeout.ms when it stops, all records after its last offset commit are repeated"
+	slowShutdownWarning = "if Debezium takes longer than task.shutdown.graceful.timeout.ms to stop, all records after its last offset commit are repeated"
 	snapshotProblem     = "a snapshot is unfinished; let it finish, or stop an incremental one and request it again after the move"
 	xaProblem           = "an XA transaction is prepared; retry after its commit or rollback, and after the connector has published a later change"
 )
@@ -292,7 +292,8 @@ func (m *move) checkOffset(ctx context.Context, at offset) (b backlog, err error
 	case prepared > 0 || b.resolvesXA:
 		return b, errors.New(xaProblem)
 	case b.ddl != "":
-		return b, fmt.Errorf("%s follows the offset, and would be applied to definitions that already include it; retry after %s has committed a later offset, for which an idle Debezium needs a row change or heartbeat.interval.ms", b.ddl, m.source.label)
+		return b, fmt.Errorf("%s follows the offset, and would be applied twice; "+
+			"retry after %s has committed a later offset (an idle Debezium needs a row change or heartbeat.interval.ms)", b.ddl, m.source.label)
 	}
 	return b, nil
 }

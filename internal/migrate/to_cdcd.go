@@ -29,12 +29,12 @@ func (m toCdcd) convert(props property.Map) error {
 	}
 	delete(props, offsetProperty)
 	if !strings.EqualFold(props["exactly.once.support"], "disabled") {
-		m.note(Warning, "cdcd writes Kafka transactions; consumers with isolation.level=read_uncommitted, the Java default, also see aborted records. Set read_committed first")
+		m.note(Warning, "cdcd writes Kafka transactions, so consumers with isolation.level=read_uncommitted, the Java default, also see aborted records. Set read_committed first")
 	}
 	if props["producer.override.batch.size"] == "" {
 		m.note(Differs, "batches have up to 1 MiB instead of 16 KiB; if a consumer's quota is below 110 KB/s, pass --set producer.override.batch.size=16384")
 	}
-	m.note(Differs, "Prometheus must scrape cdcd, and only alerts on the debezium_metrics_ names of Debezium's example exporter keep working; see the migration guide")
+	m.note(Differs, "Prometheus must scrape cdcd, and only alerts on the debezium_metrics_ names of Debezium's example exporter keep working; see docs/guides/moving.md")
 	return nil
 }
 

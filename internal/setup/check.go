@@ -91,7 +91,8 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 	}
 	for _, name := range p.db.partial {
 		r.add("server", event.Finding{
-			Fatal: true, Text: fmt.Sprintf("%s can read only some tables of database %s, and a change of another would stop the connector; name each table in --tables, or grant all", p.db.Account, name),
+			Fatal: true, Text: fmt.Sprintf("%s can read only some tables of database %s, and a change of another would stop the connector; "+
+				"name each table in --tables, or grant SELECT on the database", p.db.Account, name),
 			Fix: fmt.Sprintf("GRANT SELECT ON %s.* TO %s;", schema.QuoteName(name), p.db.Account),
 		})
 	}

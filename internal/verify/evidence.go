@@ -40,7 +40,7 @@ func mayKeepKeys(m mark.Mark) bool {
 	return !m.SnapshotRepairs() && m.Reason != mark.Verify
 }
 
-const causeAfterScan = "its newest cause occurred after the verification began; run the command again"
+const causeAfterScan = "the topic was marked again after the verification began; run the command again"
 
 // runFlags holds the flags of a run that its advice must not repeat.
 type runFlags struct {
@@ -104,9 +104,9 @@ func (r *Result) explainKept(m mark.Mark) string {
 		if r.RepairRefused == "" {
 			remedy = r.flags.adviseRun(runFlags{marked: true, repair: true}) + " to publish them, or dismiss the mark"
 		}
-		return "the rows without a record may include lost ones; " + remedy
+		return "some rows have no record, which may have been lost; " + remedy
 	case n[filteredKey] > 0 && mayKeepKeys(m), n[unreadableKey] > 0 && m.KeyChanged:
-		return "the unknown keys may include stale ones; " + manual
+		return "the keys that cannot be compared may belong to deleted rows; " + manual
 	case m.Serial > r.evidence.through:
 		return causeAfterScan
 	}

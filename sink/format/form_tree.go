@@ -146,8 +146,7 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 }
 
 // errPayloadSchema replaces the converter's error, which contains names from the payload.
-var errPayloadSchema = rowerror.Mark(errors.New("value.converter: cannot build a schema for the expanded payload: " +
-	"a name in the row is not a valid field name or is repeated, or Protobuf does not support one of its arrays; " +
+var errPayloadSchema = rowerror.Mark(errors.New("value.converter: cannot build a schema for the expanded payload, which has an invalid or repeated field name, or an unsupported array; " +
 	"set field.name.adjustment.mode=avro_unicode on EventRouter, or disable table.expand.json.payload"))
 
 // payloadSchemaError wraps an error in a schema that is derived from a row, such as that of an

@@ -51,7 +51,7 @@ func (enc *Encoder) applyMapper(id schema.ID, c *schema.Column, col column) (col
 	case first == nil:
 		return col, nil
 	case first.Action.masks && !isText(c.Type):
-		return col, fmt.Errorf("column %s: %s would not mask it, because it is of type %s and only CHAR, VARCHAR, TEXT, ENUM and SET are masked; "+
+		return col, fmt.Errorf("column %s: %s would not mask it, because it is of type %s, not CHAR, VARCHAR, TEXT, ENUM or SET; "+
 			"remove the column from the property, or exclude the column", c.Name, first.Property, c.TypeText)
 	}
 	col.schema.Params = slices.Clip(col.schema.Params)

@@ -80,5 +80,5 @@ func TestPayload_ErrorOmitsKeys(t *testing.T) {
 	config := withChain(t, expandPayload)
 	config.ValuePrinter = avro.Converter{Register: func(avro.Schema) ([]byte, error) { return nil, nil }}
 	b, err := encodeChange(t, config, table, event.Create, row)
-	wantOutcome(t, b, err, "a name in the row is not a valid field name")
+	wantOutcome(t, b, err, "an invalid or repeated field name")
 }

@@ -72,7 +72,7 @@ func partitionError(r *kmsg.ProduceResponseTopicPartition) error {
 		if reason != "" && !strings.Contains(reason, "without key") {
 			return fmt.Errorf("%w%s", err, reason)
 		}
-		return fmt.Errorf("%w%s; a topic with cleanup.policy=compact rejects records without a key: set message.key.columns for the table, or change the topic's cleanup.policy",
+		return fmt.Errorf("%w%s: a topic with cleanup.policy=compact rejects records without a key; set message.key.columns for the table, or change the topic's cleanup.policy",
 			err, reason)
 	}
 	return err

@@ -165,5 +165,5 @@ func (c *Cursor) fetch(ctx context.Context, l topicLayout) error {
 	}
 	// An empty response does not prove that the rest was compacted. A new leader or a slow
 	// read from tiered storage causes one too.
-	return errors.New("fetch returned no records")
+	return errors.New("fetch returned no records before the end of the partition")
 }

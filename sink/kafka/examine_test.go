@@ -50,7 +50,7 @@ func TestExamine_Position(t *testing.T) {
 		}
 	}
 	if _, found := look("another"); !strings.HasPrefix(found, "the state topic belongs to another cluster") ||
-		!strings.Contains(found, "Connector names must be unique per Kafka cluster: rename this connector") {
+		!strings.Contains(found, "; rename this connector") {
 		t.Errorf("another deployment: %s", found)
 	}
 }

@@ -137,8 +137,7 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	last := c.checkPosition(ctx)
 	switch n := len(m.Partitions); {
 	case n > 1 && last != nil:
-		c.addFatal("", "invalid state topic: %s has %d partitions instead of one, and contains the connector's binlog position; "+
-			"if cdcd's data directory also has that position, delete the topic and resume with %s",
+		c.addFatal("", "invalid state topic: %s has %d partitions instead of one; if cdcd offsets show prints a position in raft, delete the topic and resume with %s",
 			name, n, resetAdvice(c.cfg.Connector, "last"))
 		return nil
 	case n > 1:
@@ -365,7 +364,7 @@ func (c *checker) validateCreation(ctx context.Context, acls missingACLs, operat
 func (c *checker) checkTopicSettings(d target.Destination, g TopicGroup, m *kmsg.MetadataResponseTopic, values map[string]string) {
 	if actual, wanted := len(m.Partitions), int(g.Partitions); actual < wanted {
 		c.addWarning(c.fix.commandLine("kafka-topics", "--alter", "--topic", d.Name, "--partitions", strconv.Itoa(wanted)),
-			"topic %s has a partition count of %d, not %d, because topic.creation.%s.partitions applies only to new topics; if you add partitions, later changes to a row may go to a different partition", d.Name, actual, wanted, g.Name)
+			"topic %s has a partition count of %d, not %d, because topic.creation.%s.partitions applies only to new topics (adding partitions moves keys)", d.Name, actual, wanted, g.Name)
 	}
 	c.checkReplicas(m, values)
 	if n, err := strconv.Atoi(values["max.message.bytes"]); err == nil && n < minMessageLimit && !c.needs.LargeValues {

@@ -67,7 +67,7 @@ func (gssapiMechanism) Name() string { return "GSSAPI" }
 func (m gssapiMechanism) Start(ctx context.Context) (sasl.StateMachine, []byte, error) {
 	session, first, err := m.login.Start(ctx, sasl.MetadataFromContext(ctx).Host, func(err error) {
 		if m.log != nil {
-			m.log.Warn("cannot renew the Kerberos ticket", zap.Error(err))
+			m.log.Warn("cannot renew the Kerberos ticket; check the KDC and the keytab", zap.Error(err))
 		}
 	})
 	if errors.Is(err, login.ErrRefused) {

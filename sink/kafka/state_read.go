@@ -33,8 +33,8 @@ const (
 
 // errOpenTransaction means that another producer has an open transaction in the state topic. A
 // read_committed fetch stops there, so it could miss the latest position.
-var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; if it does not time out, do not abort it, because it may be committed. " +
-	"Delete the state topic, rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
+var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; do not abort it. " +
+	"If it never times out, delete the topic, rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
 
 // partitionReader reads one partition from its leader.
 type partitionReader struct {
@@ -171,7 +171,7 @@ func (l *partitionReader) read(ctx context.Context, from, to int64, f func(recor
 		if next > from {
 			from, emptyFetches = next, 0
 		} else if emptyFetches++; emptyFetches > 3 {
-			return fmt.Errorf("sink: topic %s: fetch returned no records at offset %d, before the end offset %d: %w", l.topic, from, to, kafkago.NetworkException)
+			return fmt.Errorf("sink: topic %s: the broker repeatedly returned no records at offset %d, before the end offset %d: %w", l.topic, from, to, kafkago.NetworkException)
 		}
 	}
 	return nil

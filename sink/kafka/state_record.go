@@ -83,7 +83,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 		return r, fmt.Errorf("state record: %w", err)
 	}
 	if format.V != stateFormat {
-		return r, fmt.Errorf("state record: format %d is not supported; this cdcd release reads format %d: use the release that wrote it, or a later one", format.V, stateFormat)
+		return r, fmt.Errorf("state record: format %d is not supported, only format %d; use the cdcd release that wrote it, or a later one", format.V, stateFormat)
 	}
 	if err := json.Unmarshal(e.Data, &r); err != nil {
 		return r, fmt.Errorf("state record: %w", err)
@@ -143,12 +143,11 @@ var (
 func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	switch {
 	case r.Cluster != c.Cluster:
-		return fmt.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q. Connector names must be unique per Kafka cluster: "+
+		return fmt.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q; "+
 			"rename this connector or, if %q no longer exists, resume from its position with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, resetAdvice(c.Connector, "kafka"))
 	case r.Kafka != kafkaID:
-		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s: the copied topics may lack the latest changes. "+
-			"Rewind to a time before the copy's lag with %s",
+		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s, whose topics may lack the latest changes. Rewind to a time before the copy's lag with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, resetAdvice(c.Connector, "TIME"))
 	}
 	return nil

@@ -120,7 +120,7 @@ func newStateTopic(name string, d TopicDefaults) kmsg.CreateTopicsRequestTopic {
 func (t *Transactional) checkSettings(ctx context.Context) error {
 	values, err := t.k.client.topicConfigs(ctx, t.stateTopic)
 	if errors.Is(err, kafkago.TopicAuthorizationFailed) || errors.Is(err, kafkago.ClusterAuthorizationFailed) {
-		t.k.log.Warn("not authorized to describe the state topic's configuration; cannot verify that the topic retains the binlog position",
+		t.k.log.Warn("not authorized to describe the state topic's configuration, so its retention is not checked; grant the ACL DescribeConfigs",
 			zap.String("topic", t.stateTopic))
 		return nil
 	}

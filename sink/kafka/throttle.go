@@ -57,7 +57,7 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	}
 	if pause >= minReportedThrottle && now.Sub(t.lastLogged) >= throttleLogInterval {
 		t.lastLogged = now
-		t.log.Warn("Kafka is throttling this client because it exceeded its quota", zap.String("client", t.clientID), zap.Int32("broker", broker), zap.Duration("pause", pause))
+		t.log.Warn("Kafka is throttling this client because it exceeded its quota; raise the quota if the lag grows", zap.String("client", t.clientID), zap.Int32("broker", broker), zap.Duration("pause", pause))
 	}
 }
 
@@ -81,7 +81,7 @@ func (t *throttle) annotateTimeout(err error) error {
 	if t.longest(time.Now().Add(-quotaWindow)) == 0 || !needsTakeover(err) && !errors.Is(err, ErrOversize) {
 		return err
 	}
-	return fmt.Errorf("%w. Kafka was throttling this client, which can make a transaction time out; if this repeats, raise its producer_byte_rate", err)
+	return fmt.Errorf("%w. Kafka was throttling this client, so raise its producer_byte_rate if this repeats", err)
 }
 
 // wait blocks until the broker's throttle time has elapsed.

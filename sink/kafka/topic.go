@@ -278,7 +278,7 @@ func (k *Kafka) applyLimits(t *topic, r *kmsg.DescribeConfigsResponseResource) e
 	err := codeError(r.ErrorCode)
 	switch {
 	case errors.Is(err, kafkago.TopicAuthorizationFailed), errors.Is(err, kafkago.ClusterAuthorizationFailed):
-		k.log.Warn("not authorized to describe the topic's configuration; assuming the default max.message.bytes",
+		k.log.Warn("not authorized to describe the topic's configuration, so cdcd assumes the default max.message.bytes; grant the ACL DescribeConfigs",
 			zap.String("topic", t.name), zap.Int("limit", defaultLimit))
 	case err != nil:
 		return err

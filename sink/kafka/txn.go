@@ -75,7 +75,8 @@ var (
 	ErrTooOld = errors.New("sink: the brokers do not advertise the features required for exactly-once delivery (Kafka 3.6 or later)")
 	// ErrOversize means that a source transaction cannot be written within the Kafka
 	// transaction timeout.
-	ErrOversize  = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to let consumers see such transactions in parts")
+	ErrOversize = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; " +
+		"raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to publish it in parts")
 	errPaused    = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout")
 	errThrottled = errors.New("the Kafka transaction timed out during a quota's pause")
 	// ErrAborted is returned by calls after Abort.

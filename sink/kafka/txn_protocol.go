@@ -66,7 +66,7 @@ func (a capabilities) selectProtocol(classic bool) (txnProtocol, error) {
 	case classic:
 		return protocolV1{}, nil
 	case join < verifyingRequest && metadata < verifyingMetadata:
-		return nil, fmt.Errorf("%w: the highest AddPartitionsToTxn version is %d (need %d), and the feature metadata.version is %d (need %d); "+
+		return nil, fmt.Errorf("%w: AddPartitionsToTxn version is %d (need %d), metadata.version is %d (need %d); "+
 			"upgrade Kafka, set cdcd.transaction.protocol=classic for brokers that are not Apache Kafka, or set exactly.once.support=disabled",
 			ErrTooOld, join, verifyingRequest, metadata, verifyingMetadata)
 	case a.features["transaction.version"] >= 2:

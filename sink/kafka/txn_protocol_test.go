@@ -53,7 +53,7 @@ func TestTxnLevel_Shown(t *testing.T) {
 			}
 		}
 	}
-	f("Kafka 3.4", kversion.V3_4_0(), false, nil, "highest AddPartitionsToTxn version is 3", "upgrade Kafka")
+	f("Kafka 3.4", kversion.V3_4_0(), false, nil, "AddPartitionsToTxn version is 3", "upgrade Kafka")
 	f("Kafka 3.6", kversion.V3_6_0(), false, protocolV1{})
 	f("Kafka 4.3 that hides its versions", hidden(kversion.V4_3_0()), false, protocolV2{})
 	f("Redpanda", redpanda(), false, nil, "metadata.version is 0", "cdcd.transaction.protocol=classic")

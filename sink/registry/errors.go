@@ -71,7 +71,7 @@ var statusHints = map[int]string{
 	http.StatusUnauthorized: "check the credentials",
 	http.StatusForbidden:    "grant permission to register schemas, or register them yourself and disable auto-registration",
 	http.StatusNotFound:     "register the schema, enable auto-registration, or check the URL",
-	http.StatusConflict:     "the subject's compatibility level does not allow the schema change; temporarily relax the level in the registry",
+	http.StatusConflict:     "the subject's compatibility level does not allow the schema change, so temporarily relax the level in the registry",
 }
 
 // hintFor returns advice for the error_code in a registry response, or "". The HTTP status is

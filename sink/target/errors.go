@@ -83,7 +83,7 @@ func (e *TooLargeError) Error() string {
 		return fmt.Sprintf("sink: a record of %d bytes for topic %s is too large for %s=%d; raise that limit", e.Size, e.Topic, e.Setting, e.Limit)
 	}
 	if e.Index < 0 {
-		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes. Unless the topic's compression.type is producer, the limit applies after the broker recompresses the record",
+		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes",
 			e.Size, e.Topic)
 	}
 	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise the topic's limit", e.Size, e.Limit, e.Topic)

@@ -80,6 +80,6 @@ func unsupportedClassError(class, name string) error {
 	case "OpenLineage":
 		return fmt.Errorf("%q is not supported: cdcd does not send OpenLineage events; remove the transform, and derive lineage from GET /connectors/NAME/topics", class)
 	}
-	return fmt.Errorf("unknown transform %q; cdcd supports Kafka Connect's transforms and Debezium's MySQL transforms (see transforms.md). "+
-		"It does not run custom Java classes; use a built-in transform or a contract, or move the class to the sink connector", class)
+	return fmt.Errorf("unknown transform %q: cdcd does not run custom Java classes; "+
+		"use a built-in transform (see docs/reference/transforms.md) or a contract, or move the class to the sink connector", class)
 }

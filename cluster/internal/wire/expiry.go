@@ -54,9 +54,9 @@ func (w *Wire) WatchExpiry(ctx context.Context) {
 		until := c.currentKeys().until
 		switch days, due := e.daysLeft(until, time.Now()); {
 		case due && days < 0:
-			c.logger.Error("the node certificate has expired: other nodes reject new connections from this node", zap.String("cert", c.files.Cert), zap.Time("valid_until", until))
+			c.logger.Error("the node certificate has expired, so other nodes reject new connections from this node; replace the files of cluster.tls", zap.String("cert", c.files.Cert), zap.Time("valid_until", until))
 		case due:
-			c.logger.Warn("the node certificate expires soon", zap.String("cert", c.files.Cert), zap.Time("valid_until", until), zap.Int("days", days))
+			c.logger.Warn("the node certificate expires soon; replace the files of cluster.tls", zap.String("cert", c.files.Cert), zap.Time("valid_until", until), zap.Int("days", days))
 		}
 		if retry.Sleep(ctx, expiryCheckInterval) != nil {
 			return
@@ -75,7 +75,7 @@ func (w *Wire) ValidUntil() time.Time {
 // CheckCertificate returns an error if the certificate of this node or of its CA has expired.
 func (w *Wire) CheckCertificate() error {
 	if until := w.ValidUntil(); !until.IsZero() && time.Now().After(until) {
-		return fmt.Errorf("the certificate %s expired at %s: other nodes reject new connections from this node", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the certificate %s expired at %s, so other nodes reject new connections from this node; replace it", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 			zap.String("entry", entry))
 	}
 	if tables := a.Config.Filter.Unasked(known); len(tables) > 0 {
-		a.log.Warn("a whitelist or blacklist property is ignored, as in Debezium since 2.0; the tables that it would exclude are published",
+		a.log.Warn("a whitelist or blacklist property is ignored, so the tables that it would exclude are published; use the include.list or exclude.list property instead",
 			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), MaxLoggedNames)]))
 	}
 }

@@ -209,7 +209,7 @@ func replaceDefinition(t, server *schema.Table) {
 }
 
 func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string, err error) {
-	c.Marks.Warn(c.Logger, mark.Of(mark.Values, id).At(d.Group), "cannot confirm the result of an ambiguous statement; the table's records may be wrong",
+	c.Marks.Warn(c.Logger, mark.Of(mark.Values, id).At(d.Group), "cannot confirm the result of an ambiguous statement, so the table's records may be wrong; run cdcd verify",
 		zap.Stringer("table", id), zap.String("position", d.Group), zap.String("reason", reason), zap.Error(err))
 }
 

@@ -29,7 +29,7 @@ func (c *Checker) SkippedDML(ctx context.Context, id schema.ID, before event.Pos
 		})
 	}
 	if changed && ctx.Err() == nil {
-		c.Marks.Warn(c.Logger, mark.OfAll(mark.Skipped).At(before.String()), "DML is in statement format, and a trigger that no longer exists may have changed captured rows",
+		c.Marks.Warn(c.Logger, mark.OfAll(mark.Skipped).At(before.String()), "DML is in statement format, and a trigger that no longer exists may have changed captured rows; run cdcd verify --repair",
 			zap.Stringer("table", id), zap.Stringer("position", before), zap.Error(err))
 	}
 	return ctx.Err()

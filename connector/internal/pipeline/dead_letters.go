@@ -125,7 +125,7 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 	if len(letters) > 0 && time.Since(l.logged) >= letterLogInterval {
 		l.logged = time.Now()
 		first := letters[0]
-		l.Logger.Warn("row skipped and reported in the dead letter topic", zap.String("topic", c.batch.Records[first].Topic.Name),
+		l.Logger.Warn("row skipped and reported in the dead letter topic; list the rows with cdcd dead-letters", zap.String("topic", c.batch.Records[first].Topic.Name),
 			zap.String("at", describeRows(c.rowsOfRecord(first))), zap.String("reason", parseLetter(c, first).Reason))
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 // ErrSplitMismatch means that the connector stopped after publishing part of a source
 // transaction, and cannot find the rest of it in the binlog.
-var ErrSplitMismatch = errors.New("cannot resume a split transaction, which is only partly published to Kafka; " +
-	"restore the server and the table filter that it was read with, or rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
+var ErrSplitMismatch = errors.New("cannot resume a split transaction; " +
+	"restore the previous server and table filter, or rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
 
 // skipPublished advances r past the rows that an earlier session published as part of a split
 // transaction, and reports whether none are left. It counts rows rather than events, because

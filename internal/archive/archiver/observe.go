@@ -16,7 +16,7 @@ func (a *Archiver) Observe(ctx context.Context) {
 		if err := a.catchPanic(ctx, a.readFrontier); err != nil && ctx.Err() == nil {
 			delay = time.Minute
 			if a.tracker.shouldLog("observe", "") {
-				a.log.Warn("cannot list the binlog archive; the time until data loss may ignore it", zap.Error(err))
+				a.log.Warn("cannot list the binlog archive, so purge warnings may ignore it; check the archive's store", zap.Error(err))
 			}
 			a.tracker.update(func(t *tracker) { t.status.Err = err })
 		}

@@ -148,7 +148,7 @@ func (a *Archiver) reportExpiry(ctx context.Context, err error) {
 	}
 	a.tracker.update(func(t *tracker) { t.expiryErr = err })
 	if err != nil && a.tracker.shouldLog("expire", "") {
-		a.log.Warn("cannot delete expired segments of the binlog archive", zap.Error(err))
+		a.log.Warn("cannot delete expired segments of the binlog archive; check that the store allows deletions", zap.Error(err))
 	}
 }
 

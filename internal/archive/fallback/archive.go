@@ -117,8 +117,7 @@ func (a *Archive) Explain(ctx context.Context, login source.Config, reread func(
 	case lags:
 		return fmt.Errorf("%w: %w", source.ErrLagging, err)
 	}
-	return fmt.Errorf("%w. They were not published. To publish them, apply them to the server (see cdcd archive cat) and restart the connector; "+
-		"to continue without them, only restart it", err)
+	return fmt.Errorf("%w. To publish them, apply them to the server (see cdcd archive cat) and restart the connector, or only restart it to continue without them", err)
 }
 
 // isReplicating calls [server.IsReplicating] on a new connection.

@@ -103,7 +103,7 @@ func listCaptured(filter *config.Filter, tracker *schema.Tracker) []schema.ID {
 
 func (a *AddedTables) warnOmitted(log *zap.Logger, tables []schema.ID, at event.Position, fix string) {
 	if len(tables) > 0 {
-		a.Marks.Warn(log, mark.Of(mark.Skipped, tables...).At(at.String()), "the binlog archive has no rows of tables that the lists excluded at the time; any changes of them after this position are not published",
+		a.Marks.Warn(log, mark.Of(mark.Skipped, tables...).At(at.String()), "the binlog archive has no rows of tables that were excluded at the time, so their archived changes are not published",
 			append(logFields(tables, at), zap.String("fix", fix))...)
 	}
 }

@@ -332,7 +332,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	case p.inLookbehind && most == unbounded:
 		return body, errors.New("a lookbehind needs a maximum length; write {0,100} instead of *")
 	case least > 1 && body.nullable && body.earlyEmpty:
-		return body, errors.New("a minimum count above 1, such as {2}, is not supported on this group: the group can match the empty string, and contains an anchor, lookaround, back-reference, lazy or possessive quantifier, or empty alternative")
+		return body, errors.New("a minimum count above 1, such as {2}, is not supported on this group, which can match the empty string; write the group several times instead")
 	case most == unbounded:
 		p.emit(fmt.Sprintf("{%d,}", least))
 	default:

@@ -41,8 +41,8 @@ func describeError(err error) *Error {
 	status, code, cause := Cause(op)
 	switch {
 	case op.ServiceID == imds.ServiceID:
-		return &Error{message: "no AWS credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, select a profile, " +
-			"or attach a role to the instance or pod (a container needs a metadata hop limit of 2); instance metadata: " + cause}
+		return &Error{message: "no AWS credentials found (instance metadata: " + cause + "); " +
+			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, select a profile, or attach a role to the instance or pod"}
 	case op.ServiceID == sts.ServiceID && isRefusal(status, code):
 		return &Error{true, fmt.Sprintf("AWS STS denied %s: %s; check the role's trust policy and the source credentials", op.OperationName, cause)}
 	}

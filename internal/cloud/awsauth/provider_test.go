@@ -65,7 +65,7 @@ func TestProvider_MetadataTokenFails(t *testing.T) {
 	if n := requests.Load(); n != 1 {
 		t.Errorf("%d requests without a token, want 1", n)
 	}
-	if e, ok := errors.AsType[*Error](err); !ok || e.Refused || !strings.Contains(e.Error(), "hop limit of 2); instance metadata: http response error StatusCode: 401") {
+	if e, ok := errors.AsType[*Error](err); !ok || e.Refused || !strings.Contains(e.Error(), "credentials found (instance metadata: http response error StatusCode: 401") {
 		t.Errorf("error = %v", err)
 	}
 }

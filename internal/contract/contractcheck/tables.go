@@ -70,7 +70,7 @@ func (t Tables) CheckDDL(ctx context.Context, d *event.DDL) error {
 			return err
 		}
 	}
-	return stop(fmt.Errorf("%w%s. Edit the contract, replace it with a new topic, or revert the statement; then restart the connector", violations, t.describeColumns(violations)))
+	return stop(fmt.Errorf("%w%s. Edit the contract, replace it with a new topic, or revert the statement, then restart the connector", violations, t.describeColumns(violations)))
 }
 
 // ExplainRows adds the fix to an error from rows whose definition was accepted although it does not fit.
@@ -78,7 +78,8 @@ func (t Tables) ExplainRows(err error) error {
 	if _, ok := errors.AsType[*contract.Violation](err); !ok || errors.Is(err, ErrBroken) {
 		return err
 	}
-	return fmt.Errorf("%w as defined for the next rows: %w%s. If no edit fits these rows, remove the contract, let the connector catch up, and add it again; consumers keep the rows deleted meanwhile",
+	return fmt.Errorf("%w as defined for the next rows: %w%s. "+
+		"If no edit fits, remove the contract until the connector has caught up (consumers keep the rows deleted meanwhile)",
 		ErrBroken, err, t.describeColumns(err))
 }
 
@@ -116,7 +117,7 @@ func (t Tables) checkServer(ctx context.Context, changes []schema.Change, violat
 		return violations, nil
 	}
 	if remaining = t.Encoder.CheckContracts(changes, current.Table); remaining == nil {
-		t.Logger.Info("a contract fits its current table but not this earlier definition, so each row is checked", zap.Error(violations))
+		t.Logger.Info("replaying an earlier table definition that a contract does not fit; the connector stops only if a row does not fit", zap.Error(violations))
 	}
 	return remaining, nil
 }
@@ -163,7 +164,7 @@ func (t Tables) describeColumns(violations error) string {
 			for i := range table.Columns {
 				names = append(names, table.Columns[i].Name)
 			}
-			text = fmt.Appendf(text, ". At this position, %s has the columns %s", id, message.List(names, maxNames))
+			text = fmt.Appendf(text, " (at this position, %s has the columns %s)", id, message.List(names, maxNames))
 		}
 	}
 	return string(text)

@@ -67,9 +67,8 @@ func resetWarning(to connector.Target, provenDefinitions bool) string {
 		return "The position in raft is discarded, and changes after the new position are read again. None is lost, but\n" +
 			"those that are already in the data topics are duplicated."
 	case connector.ToNow:
-		return "Changes between the stored position and the next start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
-			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, repair the topics afterwards,\n" +
-			"or see \"Delete stale rows\" in docs/guides/libraries.md before you start the connector."
+		return "Changes between the stored position and the next start are skipped. A snapshot publishes no deletes, so consumers keep the rows\n" +
+			`that were deleted meanwhile until you repair the topics (or see "Delete stale rows" in docs/guides/libraries.md).`
 	}
 	if provenDefinitions {
 		return "Changes after the position are written even if they were published before. Unpublished changes before it are skipped."

@@ -54,7 +54,7 @@ func (c *checker) checkMember(ctx context.Context) error {
 		rows, err := c.server.Query(ctx, fmt.Sprintf(groupQuery, queue))
 		if source.IsDenied(err) {
 			const grant = "GRANT SELECT ON performance_schema.replication_group_%s TO %s;"
-			c.addProblem("privilege group", "cannot check replication in the server's group without the SELECT privilege; a member that has left would look like an idle server").
+			c.addProblem("privilege group", "cannot check replication in the server's group without the SELECT privilege, so a member that has left would look like an idle server").
 				withFix(fmt.Sprintf(grant+" "+grant, "members", c.info.Account, "member_stats", c.info.Account))
 			return nil
 		}
@@ -62,10 +62,10 @@ func (c *checker) checkMember(ctx context.Context) error {
 			return err
 		}
 		c.status.Member = parseGroupMember(rows)
-		fix = "restore the member's network, or run START GROUP_REPLICATION; if the server is no longer a member, remove group_replication_group_name"
+		fix = "restore the member's network, or run START GROUP_REPLICATION (on a former member, remove group_replication_group_name)"
 	}
 	if fault := c.status.MemberFault(); fault != "" {
-		c.addProblem("member "+fault, "the server does not receive the changes of its group: %s; changes made on other members are not published", fault).
+		c.addProblem("member "+fault, "the server does not receive the changes of its group: %s, so changes made on other members are not published", fault).
 			withFix(fix).markBlocking()
 	}
 	return nil
@@ -87,7 +87,7 @@ func parseGroupMember(rows [][]sql.NullString) *Member {
 	case state != "ONLINE":
 		m.Fault = "its Group Replication state is " + state
 	case 2*reachable <= len(rows):
-		m.Fault = fmt.Sprintf("it reaches only %d of %d members, which is no majority", reachable, len(rows))
+		m.Fault = fmt.Sprintf("it reaches only %d of %d members, which is not a majority", reachable, len(rows))
 	}
 	return m
 }

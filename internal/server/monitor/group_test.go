@@ -26,8 +26,8 @@ func TestParseGroupMember(t *testing.T) {
 	for rows, want := range map[string]Member{
 		"0,ONLINE,0;1,ONLINE,7;0,UNREACHABLE,0":      {"", 7},
 		"1,ONLINE,;0,RECOVERING,":                    {"", -1},
-		"1,ONLINE,0;0,UNREACHABLE,0":                 {"it reaches only 1 of 2 members, which is no majority", 0},
-		"0,UNREACHABLE,0;1,ONLINE,0;0,UNREACHABLE,0": {"it reaches only 1 of 3 members, which is no majority", 0},
+		"1,ONLINE,0;0,UNREACHABLE,0":                 {"it reaches only 1 of 2 members, which is not a majority", 0},
+		"0,UNREACHABLE,0;1,ONLINE,0;0,UNREACHABLE,0": {"it reaches only 1 of 3 members, which is not a majority", 0},
 		"0,ONLINE,0;1,RECOVERING,9":                  {"its Group Replication state is RECOVERING", 9},
 		"1,ERROR,":                                   {"its Group Replication state is ERROR", -1},
 		"0,OFFLINE,":                                 {"its Group Replication state is OFFLINE", -1},

@@ -439,7 +439,7 @@ func (c *checker) readVariables(ctx context.Context) error {
 func (c *checker) addStandbys(s *Standbys) {
 	if c.status.Standbys = s; s != nil && s.Candidates == 0 {
 		c.addProblem("standbys", "no other server in database.hostname could take over. %s", s.Reasons).
-			withFix("repair one of these servers before the current one fails; missing GTIDs can also be writes on the current replica")
+			withFix("repair one of these servers before the current one fails (missing GTIDs can also be writes on the current replica)")
 	}
 }
 

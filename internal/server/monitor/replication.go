@@ -134,12 +134,12 @@ func (c *checker) checkChannel(channel Channel) {
 		host := c.info.Host()
 		fix := "run " + host.StartReplica()
 		if host.Service == hosting.SelfManaged {
-			fix += "; if the server is no longer a replica, run RESET REPLICA ALL"
+			fix += " (if the server is no longer a replica, run RESET REPLICA ALL)"
 		}
 		if channel.IO.Connecting || channel.IO.ErrorCode != 0 || channel.SQL.ErrorCode != 0 {
-			fix = statusStatement(c.info) + " shows the error; correct its cause, then " + host.StartReplica()
+			fix = "correct the error that " + statusStatement(c.info) + " shows, then " + host.StartReplica()
 		}
-		c.addProblem("stopped "+channel.Name+reason, "replication is not running on %s: %s; changes made on the source are not published", channel, reason).
+		c.addProblem("stopped "+channel.Name+reason, "replication is not running on %s: %s, so changes made on the source are not published", channel, reason).
 			withFix(fix).markBlocking()
 	case channel.Lag > channel.Delay+maxReplicaLag:
 		c.addProblem("lag "+channel.Name, "replication lags on %s: the replica is %v behind its source, and changes are published that much later", channel, channel.Lag).
@@ -188,7 +188,7 @@ func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 			privilege = "REPLICATION SLAVE ADMIN"
 		}
 	}
-	c.addProblem("privilege", "cannot check replication without the %s privilege; a stopped replica would look like an idle server", privilege).
+	c.addProblem("privilege", "cannot check replication without the %s privilege, so a stopped replica would look like an idle server", privilege).
 		withFix(fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account))
 	return nil
 }

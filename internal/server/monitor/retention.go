@@ -191,7 +191,7 @@ func (c *checker) warnOfPurge(connector string, pos event.Position, archiveErr e
 			withFix("keep the connector's position, and restore the archive's store, key or segment")
 	case p.file == "":
 		name := message.ShellWord(connector)
-		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
+		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s", pos).
 			withFix("point database.hostname to a server that still has the binlog, or start over with cdcd offsets reset " + name +
 				" --to now, then run cdcd verify " + name + " --repair")
 	case left > p.Retention/2:

@@ -166,7 +166,7 @@ func TestMarks_CauseAfterScanKeepsItsMark(t *testing.T) {
 		"CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)", "INSERT INTO child SELECT id FROM parent")
 	name := f.addConnector("a", nil)
 	f.start()
-	const cascade, kept = "DELETE FROM parent ORDER BY id LIMIT 1", "child remains: its newest cause occurred after"
+	const cascade, kept = "DELETE FROM parent ORDER BY id LIMIT 1", "child remains: the topic was marked again after"
 
 	f.exec(cascade)
 	c, answer := f.startRepair(name, "--marked")
@@ -202,7 +202,7 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	f.AwaitMarks(name, "archive values", "rounded values", "swapped replaced", "dropped removed", "keyless removed")
 
 	f.verify(name, f.db+".archive", "--marked", "--repair", "--yes").want(0, "archive unknown id=1", "archive unknown id=2")
-	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "may include lost ones")
+	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "which may have been lost")
 	f.AwaitMarks(name, "swapped replaced", "dropped removed", "keyless removed")
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput(
 		"2 rows that the configuration may have omitted", "swapped: equal after repairing 2 keys",
@@ -229,7 +229,7 @@ func TestMarks_RepairOfDeletedTopicIsNoNewCause(t *testing.T) {
 	f.awaitCommit(name)
 	f.kafka.DeleteTopics(t, f.topic(name, "deleted"))
 	f.AwaitMarks(name, "deleted target")
-	f.verify(name, "--repair", "--yes").wantCode(4).wantOutput("may include lost ones")
+	f.verify(name, "--repair", "--yes").wantCode(4).wantOutput("which may have been lost")
 	f.verify(name, "--marked", "--repair", "--yes").want(0)
 	f.AwaitMarks(name)
 	f.verify(name).want(0)
