@@ -23,7 +23,7 @@ import (
 // for every member.
 
 // errFilesDiffer means that a change waits for another node's connector file.
-var errFilesDiffer = errors.New("the change waits until all nodes have the same connector file")
+var errFilesDiffer = errors.New("the change is not applied yet, because the nodes' connector files may differ")
 
 // peerFileTimeout limits a request for another node's fileState.
 const peerFileTimeout = 2 * time.Second

@@ -64,7 +64,7 @@ func (e *ProduceError) RejectedTopic() string {
 
 // aclHint points to the full list of ACLs, so that operators do not discover them one error at
 // a time.
-const aclHint = "; docs/guides/production.md lists all Kafka ACLs that cdcd needs"
+const aclHint = "; docs/guides/production.md#kafka-acls lists all Kafka ACLs that cdcd needs"
 
 // annotateMissingACL adds the required ACL to a topic authorization error. It returns other
 // errors unchanged.

@@ -39,11 +39,11 @@
     - match:
         - "an unknown session has written"
       remedy: >-
-        If another deployment has the same names, stop it, give its connector another name and `topic.prefix`, and [resume from raft](guides/runbook.md#resume-from-raft) here. If the data directory was restored instead, [resume from Kafka](guides/runbook.md#resume-from-kafka).
+        If another deployment has the same `cluster.name` and connector name, stop it, give its connector another name and `topic.prefix`, and [resume from raft](guides/runbook.md#resume-from-raft) here. If the data directory was restored instead, [resume from Kafka](guides/runbook.md#resume-from-kafka).
     - match:
         - "the state topic belongs to another cluster"
       remedy: >-
-        If it was copied from another Kafka cluster, [rewind to before the mirror's lag](guides/disasters.md#mirrored-kafka-cluster). If `cluster.name` changed, change it back. If another deployment uses this connector name, rename the connector or, if that deployment is retired, [resume from Kafka](guides/runbook.md#resume-from-kafka).
+        If it was copied from another Kafka cluster, [rewind to before the mirror's lag](guides/disasters.md#mirrored-kafka-cluster). If `cluster.name` changed, change it back. If another deployment uses this connector name, rename the connector or, if that deployment is retired, [resume from Kafka](guides/runbook.md#resume-from-kafka). Connector names must be unique per Kafka cluster.
     - match:
         - "invalid state topic"
       remedy: >-
@@ -60,19 +60,25 @@
     - match:
         - "cannot set the connector's state"
       remedy: >-
-        `snapshot.mode=recovery` lacks a completed snapshot, or `--to` has no position to use. Follow the message.
+        `snapshot.mode=recovery` needs a stored position and a completed snapshot, so set `snapshot.mode=initial`. If `cdcd offsets reset` failed, `cdcd offsets show` prints the positions that `--to` can use.
     - match:
         - "the server was replaced"
       remedy: >-
         Without GTIDs, a position is valid on only one server, so the connector waits for it. Return to that server, or [start over](guides/runbook.md#start-over).
     - match:
-        - "does not have transactions that were already read"
         - "no longer has this part of its binlog"
-        - "it has continued without"
-        - "its binlog was reset or replaced"
+      remedy: >-
+        Use a server that has this binlog, or [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. Prepared XA branches (`XA RECOVER`) must also end within that time.
+    - match:
         - "now identifies another transaction"
       remedy: >-
-        Use another server if one has this binlog, or wait for a reloaded replica to catch up. If the connector has an [archive](#binlog-archive), do not reset until you have checked it with `cdcd archive verify`. As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes; see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database). `when_needed` takes the snapshot automatically, but you must still [repair the topics](guides/disasters.md#the-last-step). `identifies another transaction` means that the server's primary was restored and has reused GTIDs. If the server certainly has the same transactions, such as a promoted replica that took the old primary's `server_id`, reset `--to` the GTID set in the error instead, and repair the topics.
+        The primary was [restored](guides/disasters.md#restored-database) and has reused GTIDs, so [start over](guides/runbook.md#start-over), which skips the missing changes. With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. If the server certainly has the same transactions, such as a promoted replica that took the old primary's `server_id`, reset `--to` the GTID set in the error instead, and [repair the topics](guides/runbook.md#repair-the-topics).
+    - match:
+        - "does not have transactions that were already read"
+        - "it has continued without"
+        - "its binlog was reset or replaced"
+      remedy: >-
+        Use a server that has these transactions, or wait for a restored replica to catch up. Otherwise [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
     - match:
         - "rolled back when first read is now committed"
         - "did not resend the rows of a prepared XA branch"
@@ -95,7 +101,7 @@
         - "is larger than max.message.bytes"
         - "Kafka rejected a record of"
       remedy: >-
-        Raise the topic's limit, set [`cdcd.large.values`](guides/large-values.md), or enable [dead letters](guides/dead-letters.md). Then restart the connector. No part of the transaction is visible. You can [find the row](guides/large-values.md#find-the-row). Kafka itself rejects the record if cdcd cannot read the limit, it was lowered, or the broker recompresses records.
+        Raise the topic's limit, enable compression, set [`cdcd.large.values`](guides/large-values.md), or enable [dead letters](guides/dead-letters.md). Then restart the connector. No part of the transaction is visible. You can [find the row](guides/large-values.md#find-the-row). Kafka itself rejects the record if cdcd cannot read the limit, it was lowered, or the broker recompresses records because the topic's `compression.type` is not `producer`.
     - match:
         - "waiting for the store of large values"
         - "the filesystem made no progress"
@@ -116,14 +122,20 @@
         Choose a `cdcd.dead.letter.topic` that receives no other records.
     - match:
         - "rejects records without a key"
-        - "exceeds the Kafka transaction timeout"
+      remedy: >-
+        Give the table a key in `message.key.columns`, or set the topic's `cleanup.policy` to `delete`.
+    - match:
         - "topic.creation is off"
       remedy: >-
-        Follow the message. A slow Kafka cluster can also cause the timeout.
+        Create the topic, or set `topic.creation.enable=true`.
+    - match:
+        - "exceeds the Kafka transaction timeout"
+      remedy: >-
+        Raise `producer.override.transaction.timeout.ms` and the brokers' `transaction.max.timeout.ms`. Or set `cdcd.transaction.oversize=split`, so that consumers see such transactions in parts. A slow Kafka cluster can also cause the timeout.
     - match:
         - "repeatedly timed out at a large value"
       remedy: >-
-        Kafka was available, but did not accept the row within the transaction timeout. Follow the message, and restart the connector. `cdcd.large.values=store` sends only a reference to Kafka.
+        Kafka was available, but did not accept the row within the transaction timeout. Raise `producer.override.transaction.timeout.ms` or the client's quota, or exclude the column. Then restart the connector. `cdcd.large.values=store` sends only a reference to Kafka.
     - match:
         - "the topic was deleted while in use"
       remedy: >-
@@ -146,7 +158,7 @@
         - "was logged in statement format"
         - "may have changed captured tables"
       remedy: >-
-        A session used [`STATEMENT` or `MIXED` format](guides/marks.md#changes-without-row-events). If you do not need the table, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW`, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough.
+        A session used [`STATEMENT` or `MIXED` format](guides/marks.md#changes-without-row-events). If you do not need the table, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW`, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
     - match:
         - "the server wrote an incident event"
       remedy: >-
@@ -159,7 +171,7 @@
     - match:
         - "because gtid_mode was changed"
       remedy: >-
-        Set the mode back by one step, and restart the connector. If the service forbids that, [start over](guides/runbook.md#start-over).
+        If the message asks for it, pass the file and offset to `cdcd offsets reset`. Otherwise set the mode back by one step, and restart the connector. If the service forbids that, [start over](guides/runbook.md#start-over).
     - match:
         - "the server cannot send its binlog"
       remedy: >-
@@ -172,7 +184,11 @@
         - "its storage engine is unknown"
         - "was rolled back to a savepoint"
       remedy: >-
-        The binlog does not show the outcome. [Skip the transaction](guides/runbook.md#skip-a-transaction), and change the application.
+        The binlog does not show the outcome. [Skip the transaction](guides/runbook.md#skip-a-transaction). To prevent this, do not mix storage engines or temporary tables in transactions that roll back, or make those with savepoints smaller.
+    - match:
+        - "is system-versioned by transaction id"
+      remedy: >-
+        Add the table to `table.exclude.list`. To capture it, run `ALTER TABLE … DROP SYSTEM VERSIONING` while dropping the `ROW START` and `ROW END` columns, then `ADD SYSTEM VERSIONING`, and [start over](guides/runbook.md#start-over).
     - match:
         - "cannot buffer the rows of an uncommitted XA"
       remedy: >-
@@ -204,17 +220,20 @@
     - match:
         - "cannot get a schema id"
       remedy: >-
-        The registry rejects or lacks the schema. After `409 Conflict`, relax the subject's [compatibility level](reference/formats.md#schema-evolution) if its consumers can read the new schema. Otherwise follow the message. Then restart the connector.
+        The registry rejects or lacks the schema. After `409 Conflict`, relax the subject's [compatibility level](reference/formats.md#schema-evolution) if its consumers can read the new schema. Otherwise check the registry's credentials and mode, and register the schema or enable auto-registration. Then restart the connector.
     - match:
         - "is not a valid name in Protobuf"
+      remedy: >-
+        Set `scrub.invalid.names=true` on the [Protobuf](reference/protobuf.md) converter, or `field.name.adjustment.mode=avro`.
+    - match:
         - "nested arrays are not supported"
         - "cannot be written in Protobuf"
       remedy: >-
-        [Protobuf](reference/protobuf.md) cannot represent a column. Follow the message.
+        [Protobuf](reference/protobuf.md) cannot represent a column. Exclude it or, for a `TIME`, choose another `time.precision.mode`.
     - match:
         - "is not in the row image"
       remedy: >-
-        A key or NOT NULL column is missing, because `binlog_row_image` is not `FULL`. Follow the message.
+        A key or NOT NULL column is missing, because `binlog_row_image` is not `FULL`. Set it to `FULL` for all sessions. MariaDB 11.8 and later log generated columns only for inserts, so keep them out of keys and contracts.
     - match:
         - "the state topic has a pruned schema history"
       remedy: >-
@@ -272,12 +291,15 @@
   subsection: true
   entries:
     - match:
+        - "cannot use the transaction block here"
+      remedy: >-
+        Copy the transaction block unchanged to a header or a field, because cdcd fills it in after the transforms.
+    - match:
         - "the record has no field"
         - "is null, but its schema is required"
         - "required field … is null"
-        - "cannot use the transaction block here"
       remedy: >-
-        Follow the message, and see the [rules for transforms](reference/transforms.md#errors-that-stop-a-connector).
+        Correct the field name or the order of the transforms, or filter out such records first. See the [rules for transforms](reference/transforms.md#errors-that-stop-a-connector).
     - match:
         - "the geometry is not valid WKB"
       remedy: >-
@@ -345,12 +367,12 @@
         - "grant it RELOAD"
         - "rows may take"
       remedy: >-
-        Follow the message, and see the [requirements](guides/snapshots.md#requirements) and [locks](guides/snapshots.md#locks).
+        If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See the [requirements](guides/snapshots.md#requirements) and [locks](guides/snapshots.md#locks).
     - match:
         - "cannot parse its definition"
         - "listed in table.include.list or a contract:"
       remedy: >-
-        Exclude the table, or run the `GRANT` in the message.
+        Exclude the table, or run the `GRANT` in the message. To detect and skip a table that does not exist, the snapshot needs `SELECT` on its whole database.
     - match:
         - "the table's definition differs from the connector's"
       remedy: >-
@@ -375,7 +397,7 @@
     - match:
         - "would expose the password on the network"
       remedy: >-
-        `caching_sha2_password` or `mysql_clear_password` is used without TLS. Follow the message.
+        `caching_sha2_password` or `mysql_clear_password` is used without TLS. Set `database.ssl.mode` to `required`, or preferably `verify_ca` or `verify_identity` (MariaDB: `trust`, `verify-ca` or `verify-full`). On a trusted network, `caching_sha2_password` also works with `driver.allowPublicKeyRetrieval=true`.
     - match:
         - "cannot parse the server's response"
         - "malformed result set"
@@ -474,12 +496,12 @@
     - match:
         - "neither TLS nor an RSA key"
       remedy: >-
-        `sha256_password` and `caching_sha2_password` need TLS or an RSA key. Follow the message.
+        `sha256_password` and `caching_sha2_password` need TLS or an RSA key. Enable TLS on the server, or switch the account to `mysql_native_password`.
     - match:
         - "cannot create an IAM token"
         - "the server rejected the IAM token"
       remedy: >-
-        Follow the message, and check the [IAM setup](guides/cloud.md#iam-logins).
+        Check the node's AWS credentials, region and clock. The account must use `AWSAuthenticationPlugin`, the policy must allow `rds-db:connect`, and `database.hostname` or `driver.iamHost` must be the RDS endpoint. See the [IAM setup](guides/cloud.md#iam-logins).
     - match:
         - "login refused"
         - "denied access to the account"
@@ -546,7 +568,7 @@
         - "cannot log in to a server of the list"
         - "a server of the list has a problem"
       remedy: >-
-        Correct that server's [settings](guides/replica.md#settings) or account, or remove it from the list. If the stored position has no GTIDs, follow the message.
+        Correct that server's [settings](guides/replica.md#settings) or account, or remove it from the list. If the stored position has no GTIDs, list only its server, and set a GTID position with `cdcd offsets reset`.
     - match:
         - "the binlog ends before the position that the server has reported"
       remedy: >-
@@ -576,7 +598,7 @@
     - match:
         - "sent a transaction that was already read"
       remedy: >-
-        A MariaDB session set `gtid_seq_no`. Follow the message.
+        A MariaDB session set `gtid_seq_no`. If the transaction is new, stop the connector, and pass its file and offset to `cdcd offsets reset`.
     - match:
         - "dropped or truncated during the snapshot"
         - "reached its maximum age"
@@ -635,13 +657,25 @@
         Grant the [ACLs](guides/production.md#kafka-acls).
     - match:
         - "transaction.timeout.ms exceeds"
+      remedy: >-
+        Lower `producer.override.transaction.timeout.ms`, or raise the brokers' `transaction.max.timeout.ms`.
+    - match:
         - "no AWS credentials found"
         - "cannot get AWS credentials"
+      remedy: >-
+        Set `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, select a profile, or attach a role to the instance or pod. A container needs a metadata hop limit of 2.
+    - match:
         - "cannot determine the AWS region"
+      remedy: >-
+        Set `AWS_REGION`, and restart the node.
+    - match:
         - "cannot read schema versions in"
+      remedy: >-
+        Allow `glue:GetSchemaVersion` with `"Resource": "*"` in the IAM policy.
+    - match:
         - "closed the connection without responding"
       remedy: >-
-        Follow the message.
+        Make `security.protocol` match the TLS and SASL settings of the broker's listener.
     - match:
         - "clock is ahead of Kafka's"
       remedy: >-
@@ -685,7 +719,7 @@
     - match:
         - "another producer has an open transaction"
       remedy: >-
-        The previous owner crashed; wait for its transaction timeout. If the error remains, [end the hanging transaction](guides/runbook.md#end-a-hanging-transaction).
+        The previous owner crashed; wait for its transaction timeout. If the error remains, [end the hanging transaction](guides/runbook.md#end-a-hanging-transaction). Do not abort it, because it may be committed.
     - match:
         - "is unavailable for subject"
       remedy: >-
@@ -983,7 +1017,7 @@
       remedy: >-
         The store failed while the connector read from it. Check the store and its credentials.
     - match:
-        - "the binlog archive has no rows of tables that the lists excluded at the time; any changes of them after this position are not published"
+        - "the binlog archive has no rows of tables that"
       remedy: >-
         The field `fix` states whether a backfill follows. Afterwards, [repair the marked topics](guides/marks.md#repair-a-marked-topic).
     - match:
@@ -1055,7 +1089,7 @@
       remedy: >-
         Wait for the archiver's turn.
     - match:
-        - "cannot list the binlog archive; the time until data loss may ignore it"
+        - "cannot list the binlog archive"
       remedy: >-
         The archiver is not running, and the store is unavailable. Repair the store before you act on a purge warning.
     - match:
@@ -1151,7 +1185,7 @@
     - match:
         - "cannot check the topics for older records yet"
       remedy: >-
-        Kafka was unavailable at the first start. If the topics already had records, run `cdcd verify CONNECTOR --repair` after the snapshot.
+        Kafka was unavailable at the first start. If the topics already had records, run `cdcd verify CONNECTOR --repair` after the snapshot. Until the cluster is finalized, a restart skips this check.
     - match:
         - "a whitelist or blacklist property is ignored"
       remedy: >-
@@ -1261,7 +1295,7 @@
         - "were not snapshotted"
         - "added tables lack any existing rows"
       remedy: >-
-        Run the logged `command`, or send the signal; see [adding tables](guides/snapshots.md#adding-tables).
+        Run the logged `command`, or `cdcd snapshot CONNECTOR TABLE`; see [adding tables](guides/snapshots.md#adding-tables). `cdcd.snapshot.new.tables=true` automates this for later changes.
     - match:
         - "cannot check whether the configuration adds tables"
       remedy: >-
@@ -1318,7 +1352,7 @@
     - match:
         - "cannot use cdcd.snapshot.new.tables"
       remedy: >-
-        Apply the fix in the message, or remove the property.
+        Backfills need GTIDs or a signal table. Table lists with a `${…}` reference need `cluster.secret`, and very long ones must be shortened with patterns. Otherwise remove the property.
     - match:
         - "the previous include and exclude lists are unknown"
         - "added tables are not backfilled"
@@ -1378,7 +1412,7 @@
     - match:
         - "records have the format of release 2"
       remedy: >-
-        Set [`cdcd.apicurio.version`](reference/formats.md#apicurios-wire-format) to the release that your consumers expect.
+        Set [`cdcd.apicurio.version`](reference/formats.md#apicurios-wire-format) to the release that your consumers expect. Another format moves keys to other partitions.
     - match:
         - "cannot copy the state to raft before a response"
       remedy: >-
@@ -1402,9 +1436,9 @@
       remedy: >-
         To avoid the blocking snapshot, enable GTIDs and remove `read.only=false`, or set `signal.data.collection`.
     - match:
-        - "the stream dropped key changes that are too many or have partial row images"
+        - "the stream dropped key changes"
       remedy: >-
-        Snapshot rows repeat. Postpone bulk updates of keys until the snapshot ends, and set `binlog_row_image=FULL`.
+        The changes were too many, or had partial row images. Snapshot rows repeat. Postpone bulk updates of keys until the snapshot ends, and set `binlog_row_image=FULL`.
     - match:
         - "a custom record key was freed between two views"
       remedy: >-
@@ -1473,12 +1507,12 @@
     - match:
         - "the signal's filter returned no row"
       remedy: >-
-        The snapshot has ended, and streaming continues. Follow the message, and send the signal again.
+        The snapshot has ended, and streaming continues. Check whether the filter waits for a lock or needs an index, or raise `database.query.timeout.ms`. Then send the signal again.
     - match:
         - "an incremental snapshot delays streaming"
         - "streaming is paused until a slow incremental snapshot query returns"
       remedy: >-
-        Wait, or stop the snapshot. Index its filter or surrogate key before you request it again.
+        The table changes quickly, so streaming waits for the query. Wait, or run `cdcd snapshot` with `--cancel`. Index its filter or surrogate key before you request it again.
     - match:
         - "a query is blocked by another session's lock"
       remedy: >-
@@ -1539,8 +1573,11 @@
       remedy: >-
         [Start all nodes](guides/cluster.md#the-first-start).
     - match:
-        - "must list the same nodes"
         - "the configured peers differ"
+      remedy: >-
+        `cluster.peers` does not change the members of an existing cluster. Correct the list, or run `cdcd cluster join` or `cdcd cluster remove`.
+    - match:
+        - "must list the same nodes"
         - "two nodes have the same id"
         - "heartbeats with this node's id"
         - "the address belongs to another"
@@ -1732,7 +1769,7 @@
     - match:
         - "incompatible change to a published topic"
       remedy: >-
-        The stored configuration remains in use. Revert the edit, add a contract with a new topic, and restart the node. For another converter, use a second connector.
+        The stored configuration remains in use. Revert the edit, add a contract with a new topic, and restart the node. For another converter, use a second connector. If the topic has no records yet, you can remove its contract, apply that change, and add it again.
     - match:
         - "this node does not run the stored configuration, because the connector's file selects other tables or columns"
       remedy: >-
