@@ -91,7 +91,7 @@ func (c checker) program(name string) func([]string) error {
 		return syntaxOnly
 	case "events": // a shell function of the tutorial, whose test runs it
 		return syntaxOnly
-	case "chmod", "cp", "grep", "head", "journalctl", "kill", "ls", "mv", "rm", "seq", "sha256sum", "sudo", "tail":
+	case "chmod", "chown", "cp", "grep", "head", "journalctl", "kill", "ls", "mv", "rm", "seq", "sha256sum", "sudo", "tail":
 		return syntaxOnly
 	case "kafka-topics": // internal/test/suite/verifytest runs it
 		return syntaxOnly
