@@ -50,6 +50,8 @@ func (p Plugin) Describe() (all []Described) {
 	return all
 }
 
+// option declares a plugin's option. The REST API serves its description, and
+// docs/reference/transform-options.md lists those of transforms and predicates.
 func option(name string, t Type, def, description string) Definition {
 	return supported(name, t, def).note(description)
 }
@@ -107,12 +109,13 @@ func keyValuePlugins(class string, options ...Definition) []Plugin {
 func connectTransforms() []Plugin {
 	const pkg = "org.apache.kafka.connect.transforms."
 	null := option("replace.null.with.default", Bool, "true", "whether to replace null with the field's default value")
-	syntax := option("field.syntax.version", Choice, "V1", "field path syntax; with V2, dots select nested fields").withChoices("V1", "V2")
+	syntax := option("field.syntax.version", Choice, "V1", "with `V2`, dots select nested fields, as in `after.id`; with `V1`, they are part of the name").withChoices("V1", "V2")
 	return slices.Concat(
 		keyValuePlugins("ReplaceField", option("exclude", List, "", "fields to remove"), option("include", List, "", "fields to keep; all others are removed"),
-			option("renames", List, "", "fields to rename, as old:new pairs"), null),
-		keyValuePlugins("InsertField", option("topic.field", Text, "", "name of the field to insert with the record's topic name"), option("partition.field", Text, "", "name of the field to insert with the record's partition number"),
-			option("timestamp.field", Text, "", "name of the field to insert with the record's timestamp"), option("static.field", Text, "", "name of the field to insert with the constant from static.value"),
+			option("renames", List, "", "fields to rename, as `old:new` pairs"), null),
+		keyValuePlugins("InsertField", option("topic.field", Text, "", "name of the field to insert with the record's topic name"), option("partition.field", Text, "", "name of the field to insert with the partition that an earlier transform has set"),
+			option("timestamp.field", Text, "", "name of the field to insert with the timestamp that an earlier transform has set"),
+			option("static.field", Text, "", "name of the field to insert with the constant from static.value"),
 			option("static.value", Text, "", "constant to insert into the field named by static.field"), null),
 		keyValuePlugins("HoistField", option("field", Text, "", "name of the single field of the new struct that wraps the record key or value").required()),
 		keyValuePlugins("ExtractField", option("field", Text, "", "field whose value replaces the entire record key or value").required(), syntax, null),
@@ -120,16 +123,17 @@ func connectTransforms() []Plugin {
 			option("operation", Choice, "", "whether to move or copy the fields into record headers").withChoices("move", "copy").required(), null),
 		keyValuePlugins("SetSchemaMetadata", option("schema.name", Text, "", "new name for the schema of the record key or value"), option("schema.version", Int, "", "new version number for the schema of the record key or value"), null),
 		keyValuePlugins("Flatten", option("delimiter", Text, ".", "delimiter between the names of nested fields")),
-		keyValuePlugins("MaskField", option("fields", List, "", "fields whose values are hidden by replacing them").required(), option("replacement", Text, "", "replacement for masked values"), null),
-		keyValuePlugins("Cast", option("spec", List, "", "casts to apply, as field:type pairs").required(), null),
-		keyValuePlugins("TimestampConverter", option("target.type", Choice, "", "type to convert the timestamp to").withChoices("string", "unix", "Date", "Time", "Timestamp").required(),
-			option("field", Text, "", "field that contains the timestamp; empty for the entire key or value"), option("format", Text, "", "`SimpleDateFormat` pattern for parsing or writing timestamps as strings"),
-			option("unix.precision", Choice, "milliseconds", "unit of Unix timestamps").withChoices("seconds", "milliseconds", "microseconds", "nanoseconds"), null),
+		keyValuePlugins("MaskField", option("fields", List, "", "fields whose values are hidden by replacing them").required(), option("replacement", Text, "", "replacement for masked strings and numbers; if unset, the type's empty value, such as 0"), null),
+		keyValuePlugins("Cast", option("spec", List, "", "`field:type` pairs, or one type for the entire key or value: `int8`, `int16`, `int32`, `int64`, `float32`, `float64`, `boolean` or `string`").required(), null),
+		keyValuePlugins("TimestampConverter", option("target.type", Choice, "", "`string` uses `format`, and `unix` counts from 1970 in `unix.precision`; `Date`, `Time` and `Timestamp` are Kafka Connect's logical types").withChoices("string", "unix", "Date", "Time", "Timestamp").required(),
+			option("field", Text, "", "field that contains the timestamp; empty for the entire key or value"),
+			option("format", Text, "", "[date pattern](transforms.md#date-patterns) for parsing or writing strings, such as `yyyy-MM-dd`"),
+			option("unix.precision", Choice, "milliseconds", "unit of the Unix timestamps that are read or written").withChoices("seconds", "milliseconds", "microseconds", "nanoseconds"), null),
 		[]Plugin{
-			{pkg + "RegexRouter", transformation, []Definition{option("regex", Text, "", "regular expression that must match the entire topic name").required(), option("replacement", Text, "", "new name for topics that match the regular expression").required()}},
-			{pkg + "TimestampRouter", transformation, []Definition{option("topic.format", Text, "${topic}-${timestamp}", "format of the new topic name"), option("timestamp.format", Text, "yyyyMMdd", "format of the timestamp in the topic name")}},
+			{pkg + "RegexRouter", transformation, []Definition{option("regex", Text, "", "regular expression that must match the entire topic name").required(), option("replacement", Text, "", "new name for matching topics; `$1` inserts the first group").required()}},
+			{pkg + "TimestampRouter", transformation, []Definition{option("topic.format", Text, "${topic}-${timestamp}", "new topic name; `${topic}` inserts the old name, and `${timestamp}` the record's timestamp"), option("timestamp.format", Text, "yyyyMMdd", "[date pattern](transforms.md#date-patterns) of the timestamp in the topic name")}},
 			{pkg + "ValueToKey", transformation, []Definition{option("fields", List, "", "fields of the record value that form the new record key").required(), null}},
-			{pkg + "InsertHeader", transformation, []Definition{option("header", Text, "", "name of the header to add to each record").required(), option("value.literal", Text, "", "constant value of the header to add to each record").required()}},
+			{pkg + "InsertHeader", transformation, []Definition{option("header", Text, "", "name of the header to add to each record").required(), option("value.literal", Text, "", "value of the header, whose type is inferred: `007` is the number 7, `12:30` is 12, and `null` is null").required()}},
 			{pkg + "DropHeaders", transformation, []Definition{option("headers", List, "", "headers to remove").required()}},
 			{pkg + "Filter", transformation, nil},
 		})
@@ -137,75 +141,96 @@ func connectTransforms() []Plugin {
 
 func debeziumTransforms() []Plugin {
 	const pkg = "io.debezium.transforms."
-	names := option("schema.name.adjustment.mode", Choice, "none", "how to replace characters that Avro does not allow in schema names").withChoices("none", "avro", "avro_unicode")
+	names := option("schema.name.adjustment.mode", Choice, "none", "replaces characters that Avro does not allow in schema names: `avro` with `_`, `avro_unicode` with `_uXXXX`").withChoices("none", "avro", "avro_unicode")
 	router := []Definition{
-		option("topic.regex", Text, "", "regular expression that must match the entire topic name").required(), option("topic.replacement", Text, "", "new name for topics that match topic.regex").required(),
-		option("key.enforce.uniqueness", Bool, "true", "whether to add a key field that identifies the original topic"), option("key.field.name", Text, "", "name of the key field that identifies the original topic"),
-		option("key.field.regex", Text, "", "regular expression for rewriting the original topic name before it is added to the record key"), option("key.field.replacement", Text, "", "replacement for values that match key.field.regex"), names,
+		option("topic.regex", Text, "", "regular expression that must match the entire topic name").required(),
+		option("topic.replacement", Text, "", "new name for matching topics; `$1` inserts the first group").required(),
+		option("key.enforce.uniqueness", Bool, "true", "whether to add a key field that identifies the original topic; without it, rows of different tables can share a key"),
+		option("key.field.name", Text, "", "name of the added key field; if unset, `__dbz__physicalTableIdentifier` in ByLogicalTableRouter and `__dbz__sourceIdentifier` in ToLogicalTopicRouter"),
+		option("key.field.regex", Text, "", "regular expression for rewriting the original topic name before it is added to the record key"),
+		option("key.field.replacement", Text, "", "value of the added key field if `key.field.regex` matches; `$1` inserts the first group"), names,
 	}
 	script := func(name, description string) []Definition {
 		return []Definition{
-			option("language", Text, "", "scripting language: jsr223.groovy, or another with the same expression syntax").required(), option(name, Text, "", description).required(),
-			option("topic.regex", Text, "", "regular expression for the topics to which the transform applies"),
-			option("null.handling.mode", Choice, "keep", "how to handle tombstones").withChoices("keep", "drop", "evaluate"),
+			option("language", Text, "", "`jsr223.groovy` for Groovy, or `jsr223.graal.js` for JavaScript").required(),
+			option(name, Text, "", description).required(),
+			option("topic.regex", Text, "", "regular expression for the topics to which the transform applies; other records pass unchanged"),
+			option("null.handling.mode", Choice, "keep", "whether a tombstone passes unchanged, is dropped, or is evaluated by the expression").withChoices("keep", "drop", "evaluate"),
 		}
 	}
 	return []Plugin{
-		{pkg + "ExtractNewRecordState", transformation, []Definition{
-			option("delete.tombstone.handling.mode", Choice, "tombstone", "how to handle deletes and tombstones").withChoices("drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"),
-			option("add.fields", List, "", "change event fields, such as op or source.ts_ms, to add to the flattened record value"), option("add.fields.prefix", Text, "__", "prefix for the names of the fields that add.fields adds"),
-			option("add.headers", List, "", "change event fields, such as op or source.ts_ms, to add as record headers"), option("add.headers.prefix", Text, "__", "prefix for the names of the headers that add.headers adds"),
-			option("route.by.field", Text, "", "column whose value is the name of the destination topic"), option("drop.fields.header.name", Text, "", "header that lists the fields to remove"),
-			option("drop.fields.from.key", Bool, "false", "whether the fields removed through drop.fields.header.name are also removed from the record key"), option("drop.fields.keep.schema.compatible", Bool, "true", "whether drop.fields.header.name removes only optional fields, so that the schema stays compatible"),
-		}},
+		{pkg + "ExtractNewRecordState", transformation, unwrapOptions()},
 		{pkg + "ByLogicalTableRouter", transformation, router},
 		{pkg + "ToLogicalTopicRouter", transformation, router},
-		{pkg + "Filter", transformation, script("condition", "expression that selects the records to keep")},
-		{pkg + "ContentBasedRouter", transformation, script("topic.expression", "expression that returns the topic name")},
+		{pkg + "Filter", transformation, script("condition", "[expression](transforms.md#expressions) that returns true to keep a record, and false to drop it")},
+		{pkg + "ContentBasedRouter", transformation, script("topic.expression", "[expression](transforms.md#expressions) that returns the topic name, or null to keep the topic")},
 		{pkg + "ExtractChangedRecordState", transformation, []Definition{
-			option("header.changed.name", Text, "", "header that lists the changed columns"), option("header.unchanged.name", Text, "", "header that lists the unchanged columns"),
+			option("header.changed.name", Text, "", "header that lists the changed columns"),
+			option("header.unchanged.name", Text, "", "header that lists the unchanged columns"),
 		}},
 		{pkg + "ExtractSchemaToNewRecord", transformation, []Definition{names}},
 		{pkg + "HeaderToValue", transformation, []Definition{
-			option("headers", List, "", "headers to move or copy into the record value").required(), option("fields", List, "", "names of the fields to create, one for each listed header").required(),
+			option("headers", List, "", "headers to move or copy into the record value").required(),
+			option("fields", List, "", "fields to create or overwrite, one for each listed header; dots select nested fields").required(),
 			option("operation", Choice, "", "whether to move or copy the headers into the record value").withChoices("move", "copy").required(),
 		}},
 		{pkg + "partitions.PartitionRouting", transformation, []Definition{
-			option("partition.payload.fields", List, "", "fields that determine the partition").required(), option("partition.topic.num", Int, "", "number of topic partitions across which records are distributed").required(),
-			option("partition.hash.function", Choice, "java", "hash function that selects the partition").withChoices("java", "murmur"),
+			option("partition.payload.fields", List, "", "fields to hash, such as `source.table` or `change.customer`; `change` means `after`, or `before` in a delete").required(),
+			option("partition.topic.num", Int, "", "number of topic partitions across which records are distributed").required(),
+			option("partition.hash.function", Choice, "java", "hash function that selects the partition: Java's `hashCode`, or MurmurHash3").withChoices("java", "murmur"),
 		}},
 		{pkg + "TimezoneConverter", transformation, []Definition{
-			option("converted.timezone", Text, "", "time zone to convert timestamps to").required(),
-			option("include.list", List, "", "tables, topics or fields whose timestamps are converted to the target time zone"), option("exclude.list", List, "", "tables, topics or fields whose timestamps keep their time zone"),
+			option("converted.timezone", Text, "", "time zone to convert timestamps to, such as `Europe/Paris` or `+08:00`").required(),
+			option("include.list", List, "", "what to convert: `source:TABLE` or `topic:TOPIC`, each with an optional `:FIELD`; if unset, every table"),
+			option("exclude.list", List, "", "what not to convert, written as in `include.list`; set only one of the two"),
 		}},
-		{pkg + "SchemaChangeEventFilter", transformation, []Definition{option("schema.change.event.exclude.list", List, "", "types of schema change events to drop").required()}},
-		{pkg + "SwapGeometryCoordinates", transformation, []Definition{option("srids", List, "", "spatial reference IDs (SRIDs) of the geometries whose X and Y coordinates are swapped")}},
-		{pkg + "GeometryFormatTransformer", transformation, []Definition{option("format", Choice, "wkb", "output format of geometries").withChoices("wkb", "ewkb")}},
+		{pkg + "SchemaChangeEventFilter", transformation, []Definition{option("schema.change.event.exclude.list", List, "", "types of schema change events to drop: `CREATE`, `ALTER`, `DROP`, `TRUNCATE` or `DATABASE`").required()}},
+		{pkg + "SwapGeometryCoordinates", transformation, []Definition{option("srids", List, "", "spatial reference IDs (SRIDs) of the geometries to change; if unset, 4326, 3857 and 4269")}},
+		{pkg + "GeometryFormatTransformer", transformation, []Definition{option("format", Choice, "wkb", "format of the output with `debezium.version=3.7`, but of the input with 3.6; only `ewkb` includes the SRID").withChoices("wkb", "ewkb")}},
 		{pkg + "VectorToJsonConverter", transformation, nil},
 		{pkg + "EnforceRecordSize", transformation, []Definition{
-			option("max.bytes", Int, "", "maximum record size in bytes").required(), option("min.field.size", Int, "25000", "size below which a field is never truncated to fit the record into max.bytes"),
+			option("max.bytes", Int, "", "maximum record size in bytes, estimated as in Java's memory; the serialized size differs").required(),
+			option("min.field.size", Int, "25000", "size below which a field is never truncated to fit the record into max.bytes"),
 			option("compression.ratio", Text, "1.0", "expected compression ratio, applied to a record's size before it is compared with max.bytes"),
 		}},
-		{pkg + "tracing.ActivateTracingSpan", transformation, []Definition{option("tracing.span.context.field", Text, "tracingspancontext", "column that contains the trace context")}},
+		{pkg + "tracing.ActivateTracingSpan", transformation, []Definition{option("tracing.span.context.field", Text, "tracingspancontext", "column that contains `traceparent` and `tracestate`, as `name=value` lines")}},
 		{"io.debezium.connector.mysql.transforms.ReadToInsertEvent", transformation, nil},
+	}
+}
+
+func unwrapOptions() []Definition {
+	return []Definition{
+		option("delete.tombstone.handling.mode", Choice, "tombstone", "what a delete becomes: nothing (`drop`), one null value (`tombstone`), the same without a schema (`delete-to-tombstone`), the old row with `__deleted` (`rewrite`), or that row and a tombstone (`rewrite-with-tombstone`)").withChoices("drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"),
+		option("add.fields", List, "", "change event fields to add to the value, such as `op,source.ts_ms`; `field:name` renames one"),
+		option("add.fields.prefix", Text, "__", "prefix for the names of the fields that add.fields adds"),
+		option("add.headers", List, "", "change event fields to add as headers, written as in `add.fields`"),
+		option("add.headers.prefix", Text, "__", "prefix for the names of the headers that add.headers adds"),
+		option("route.by.field", Text, "", "column whose value is the name of the destination topic"),
+		option("drop.fields.header.name", Text, "", "header that lists the fields to remove, such as one from ExtractChangedRecordState"),
+		option("drop.fields.from.key", Bool, "false", "whether the fields removed through drop.fields.header.name are also removed from the record key"),
+		option("drop.fields.keep.schema.compatible", Bool, "true", "whether drop.fields.header.name removes only optional fields, so that the schema stays compatible"),
 	}
 }
 
 func outboxPlugins() []Plugin {
 	return []Plugin{{"io.debezium.transforms.outbox.EventRouter", transformation, []Definition{
-		option("table.field.event.id", Text, "id", "column that contains the event ID"), option("table.field.event.key", Text, "aggregateid", "outbox table column that becomes the record key"),
-		option("table.field.event.type", Text, "type", "column that contains the event type"), option("table.field.event.payload", Text, "payload", "outbox table column that becomes the record value"),
-		option("table.field.event.timestamp", Text, "", "column that contains the event timestamp"), option("table.field.event.schema.version", Text, "", "column that contains the event's schema version"),
-		option("table.fields.additional.placement", List, "", "additional outbox table columns to publish, each as a header, a value field or the partition number"),
-		option("table.field.additional.missing", Choice, "error", "how to handle an outbox row that lacks a column listed in table.fields.additional.placement").withChoices("error", "ignore"),
-		option("table.op.invalid.behavior", Choice, "warn", "how to handle an update of the outbox table").withChoices("warn", "error", "fatal"),
-		option("table.expand.json.payload", Bool, "false", "whether to expand a JSON payload into fields"),
-		option("table.json.payload.null.behavior", Choice, "ignore", "how to handle null in a JSON payload").withChoices("ignore", "optional_bytes"),
-		option("table.json.payload.empty.array.behavior", Choice, "ignore", "how to handle an empty array in a JSON payload").withChoices("ignore", "optional_string"),
-		option("field.name.adjustment.mode", Choice, "none", "how to replace characters that Avro does not allow in the field names of a JSON payload").withChoices("none", "avro", "avro_unicode"),
-		option("route.by.field", Text, "aggregatetype", "outbox table column whose value determines the destination topic"), option("route.topic.regex", Text, "(?<routedByValue>.*)", "regular expression applied to the value of route.by.field"),
-		option("route.topic.replacement", Text, "outbox.event.${routedByValue}", "name of the destination topic"),
-		option("route.tombstone.on.empty.payload", Bool, "false", "whether an empty payload produces a tombstone"),
+		option("table.field.event.id", Text, "id", "column that becomes the header `id`"),
+		option("table.field.event.key", Text, "aggregateid", "column that becomes the record key; set it to an empty value for events without a key"),
+		option("table.field.event.type", Text, "type", "has no effect, as in Debezium; publish the type with `table.fields.additional.placement`"),
+		option("table.field.event.payload", Text, "payload", "column that becomes the record value"),
+		option("table.field.event.timestamp", Text, "", "column that becomes the record's timestamp; if unset, the change event's `ts_ms`"),
+		option("table.field.event.schema.version", Text, "", "column that contains the event's schema version"),
+		option("table.fields.additional.placement", List, "", "more columns to publish: `COLUMN:header`, `COLUMN:envelope` (a field beside `payload`) or `COLUMN:partition`, each with an optional `:NAME`"),
+		option("table.field.additional.missing", Choice, "error", "whether a missing column of `table.fields.additional.placement` stops the connector or is ignored").withChoices("error", "ignore"),
+		option("table.op.invalid.behavior", Choice, "warn", "`warn` and `error` skip updates of the outbox table, and log that once per table version; `fatal` stops the connector").withChoices("warn", "error", "fatal"),
+		option("table.expand.json.payload", Bool, "false", "whether to expand a JSON payload into fields; it stays a string if a field's type differs among an array's items (`10` and `10.5`), or an integer exceeds 64 bits"),
+		option("table.json.payload.null.behavior", Choice, "ignore", "whether a null in an expanded payload is omitted, or kept as an optional bytes field").withChoices("ignore", "optional_bytes"),
+		option("table.json.payload.empty.array.behavior", Choice, "ignore", "whether an empty array in an expanded payload is omitted, or kept as an array of optional strings").withChoices("ignore", "optional_string"),
+		option("field.name.adjustment.mode", Choice, "none", "replaces characters that Avro does not allow in an expanded payload's field names: `avro` with `_`, `avro_unicode` with `_uXXXX`").withChoices("none", "avro", "avro_unicode"),
+		option("route.by.field", Text, "aggregatetype", "outbox table column whose value determines the destination topic"),
+		option("route.topic.regex", Text, "(?<routedByValue>.*)", "regular expression applied to the value of route.by.field"),
+		option("route.topic.replacement", Text, "outbox.event.${routedByValue}", "name of the destination topic; `${routedByValue}` inserts that group of `route.topic.regex`"),
+		option("route.tombstone.on.empty.payload", Bool, "false", "whether an empty or NULL payload produces a tombstone"),
 	}}}
 }
 
