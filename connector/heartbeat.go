@@ -14,6 +14,11 @@ import (
 	"cdcd/source"
 )
 
+// Differences from Debezium:
+//   - A heartbeat waits for a transaction boundary, because it is written with the position.
+//   - heartbeat.action.query runs in the background, and is skipped while its last run is
+//     unfinished, so that a lock does not delay changes.
+
 // newHeartbeats returns the pipeline's heartbeat settings, or nil if heartbeats are off. At a
 // connector's first start, a heartbeat is written immediately, as Debezium does after its
 // snapshot.

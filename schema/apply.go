@@ -10,6 +10,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
+// Differences from Debezium:
+//   - CREATE OR REPLACE TABLE, a swap of two column names, ANSI_QUOTES and ALTER DATABASE without a
+//     name are applied as on the server. Debezium 3.6 fails for these.
+//   - MariaDB's sequences, and the hidden columns of its hashed unique keys, are not published;
+//     Debezium fails.
+
 // ErrDDL means that a statement cannot be parsed or is unsupported. If the statement can affect
 // only the tables that it names, [Tracker.Follow] marks their definitions as unknown instead of
 // returning this error.

@@ -11,7 +11,7 @@ import (
 const (
 	longStatement = 16 << 10 // the bytes above which a statement is condensed
 
-	// The limits of a condensed statement in a [Session]. docs/reference/limits.md lists them.
+	// The limits of a condensed statement in a [Session]. One at the token limit needs about 600 MB.
 	maxTokens = 1_000_000
 	maxDepth  = 32_000 // the size of a server's parser stack
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits for a YAML file, listed in docs/reference/limits.md. The YAML library has no limits of
+// Limits for a YAML file, summarized in docs/reference/limits.md. The YAML library has no limits of
 // its own, and a small file can be expensive to parse: the library stores the full path (such
 // as $.a.b[0]) of each node, and its running time grows quadratically with the number of
 // mapping keys and empty values.

@@ -14,6 +14,13 @@ import (
 	"cdcd/sink/format"
 )
 
+// Differences from Debezium:
+//   - A truncation that would override a mask, or column.propagate.source.type a hash, is an error;
+//     Debezium publishes the clear value.
+//   - If two properties of one kind match a column, the smaller number or first name wins, instead
+//     of Java's hash order.
+//   - A column that message.key.columns matches twice is in the key once; Debezium fails.
+
 // parseMappers returns the column mappers (truncate, mask, propagate type, hash) in Debezium's
 // order of precedence. Within one kind, Debezium uses hash map order; cdcd sorts by the length
 // <N> in the property name, then by name.

@@ -9,6 +9,12 @@ import (
 	"cdcd/sink/format"
 )
 
+// Differences from Debezium:
+//   - A selector of JdbcSinkDataTypesConverter that matches a column of the wrong type is an error;
+//     Debezium writes a wrong value.
+//   - selector.string decodes with the column's character set instead of UTF-8, and names utf8 as
+//     utf8mb3.
+
 // converter is a custom column converter. It returns the zero Conversion for a column that it
 // does not handle.
 type converter func(id schema.ID, c *schema.Column) (format.Conversion, error)

@@ -13,6 +13,16 @@ import (
 	"cdcd/sink/format"
 )
 
+// Differences from Debezium:
+//   - The references are Flink CDC 3.5.0, darcytech's commit 5271353 and oryanmoshe 1.2.4. Earlier
+//     oryanmoshe releases name their schemas.
+//   - A column's default is the same in every time.precision.mode. As in Java, enable.time.adjuster
+//     applies only to defaults, and Flink CDC's class shifts a DATETIME default to its zone.
+//   - Dates before 15 October 1582 keep their value. oryanmoshe converts them to the Julian
+//     calendar, and Flink CDC adds ten days to 5 to 14 October in snapshots.
+//   - A NOT NULL column that the before image omits is null, or the placeholder if a default could
+//     replace null.
+
 // The third-party converters that publish dates and times as strings.
 const (
 	darcytechDates  = "com.darcytech.debezium.converter.MySqlDateTimeConverter"

@@ -1,5 +1,11 @@
 package config
 
+// Differences from Debezium:
+//   - After a failover, an excluded source is not read again, which would apply its DDL twice. Its
+//     purged transactions count as read only if its rows are not published.
+//   - On MariaDB, a domain whose last transaction is from an excluded source is omitted only if the
+//     new server does not know it. Otherwise other sources' changes would repeat.
+
 // Sources filters transactions by GTID source (gtid.source.*): the server UUID on MySQL, or the
 // domain and server ID on MariaDB. The zero value includes all sources.
 type Sources struct {

@@ -11,6 +11,16 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - A redirect to another server is an error, so that credentials stay with the configured one.
+//   - After a mere lookup (auto.register.schemas=false), Java runs no data contract rules. cdcd
+//     then stops only for an encryption rule.
+//   - Different structs with one name are numbered, as in Value2; Java registers the first for
+//     both, or fails.
+//   - Apicurio's auto-register.if-exists always reuses or creates a version with the record's
+//     schema.
+//   - Glue's converter accepts a key or value that is not a struct.
+
 // The Avro converter classes. Debezium adjusts field names for Avro if the connector's
 // configuration sets one of these classes. A setting in the worker's configuration does not
 // count.

@@ -15,6 +15,14 @@ import (
 	"cdcd/source"
 )
 
+// Differences from Debezium:
+//   - A table in snapshot.select.statement.overrides without a statement is an error; Debezium
+//     publishes all rows.
+//   - Sessions override global variables that would omit rows, such as sql_select_limit. The user's
+//     own statements keep sql_mode and time_zone.
+//   - The rows of a blocking snapshot have the position after the signal's transaction, not inside
+//     it.
+
 // SnapshotConfig configures which existing rows a snapshot reads, and how. Its methods do not
 // modify it.
 type SnapshotConfig struct {

@@ -15,6 +15,10 @@ import (
 	"cdcd/sink/kafka"
 )
 
+// Differences from Debezium:
+//   - A file's signals are blanked after they run, and the signal topic's offset is part of the
+//     state, so that a crash loses none. Debezium discards or commits them first.
+
 // TopicOpener opens a signal topic.
 type TopicOpener func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error)
 

@@ -16,6 +16,14 @@ import (
 	"cdcd/snapshot"
 )
 
+// Differences from Debezium:
+//   - A read-only chunk ends when the stream reaches the position of the read, without waiting for
+//     another transaction. Watermark rows lack the correlationId and dataCollectionId of 3.7.
+//   - A chunk is read again if its table is altered, and a row if it changes with a partial image.
+//   - A keyless table with a surrogate-key is published completely; Debezium publishes one row per
+//     chunk.
+//   - Stopping a paused snapshot also ends the pause, so that the next one does not wait silently.
+
 // pendingChunk tracks a chunk from the start of its query until its rows are emitted.
 type pendingChunk struct {
 	table     *event.Incremental // the table's entry in the snapshot queue

@@ -15,6 +15,12 @@ import (
 	"cdcd/source"
 )
 
+// Differences from Debezium:
+//   - Chunk numbers describe cdcd's own reads. total_rows counts up to a million rows, and is an
+//     estimate above that, because the first chunk waits for it.
+//   - Keys are [redacted] if no topic receives those columns unchanged, or if a Filter or a
+//     contract omits rows.
+
 // totalRows is a notification field that Debezium 3.7 added.
 const totalRows = "total_rows"
 

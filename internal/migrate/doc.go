@@ -12,7 +12,9 @@
 // releaseChanges over, reports it, or refuses the move.
 //
 // Without Kafka Connect's REST API, an [Export] and the worker's topics describe the source. Step 2
-// then requires that the user has stopped it.
+// then requires that the user has stopped it. The evidence is the status topic, the absence of
+// Debezium's binlog connection, and an offset that does not change. The last two miss a Debezium
+// that is waiting to reconnect, or that idles on another server behind the same address.
 //
 // A failure restores the source, unless the last resume request may have been sent.
 //

@@ -176,22 +176,26 @@ func TestReleaseChanges_Documented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, rows := strings.ReplaceAll(string(page), "`", ""), releaseChanges()
-	for _, row := range rows {
-		since, result := "", map[impact]string{minorImpact: "reported", schemaImpact: "refused for keys", rowImpact: "refused"}[row.impact]
-		if row.since != (release{}) {
-			since = row.since.String()
+	_, text, _ := strings.Cut(strings.ReplaceAll(string(page), "`", ""), "## Changes that block a move")
+	always, forKeys, _ := strings.Cut(text, "These block only if")
+	for level, table := range map[impact]string{rowImpact: always, schemaImpact: forKeys} {
+		rows := 0
+		for _, row := range releaseChanges() {
+			if row.impact != level || row.carry != nil {
+				continue
+			}
+			rows++
+			since := "any"
+			if row.since != (release{}) {
+				since = row.since.String()
+			}
+			if want := fmt.Sprintf("| %s | %s |", since, strings.TrimSpace(row.class+" "+row.text)); !strings.Contains(table, want) {
+				t.Errorf("the page lacks %s", want)
+			}
 		}
-		if row.carry != nil {
-			result = "carried"
+		if n := strings.Count(table, "\n| ") - 1; n != rows {
+			t.Errorf("a table has %d rows, want %d", n, rows)
 		}
-		want := fmt.Sprintf("| %s | %s | %s | %s |", since, row.class, row.text, result)
-		if !strings.Contains(text, want) {
-			t.Errorf("the page lacks %s", want)
-		}
-	}
-	if n := strings.Count(text, "\n| ") - 1; n != len(rows) {
-		t.Errorf("the page has %d rows, want %d", n, len(rows))
 	}
 }
 

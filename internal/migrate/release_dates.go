@@ -23,7 +23,7 @@ type dateConverter struct {
 }
 
 // dateChanges returns the differences between cdcd and the Java class of the first date converter,
-// which leaves no columns for another. docs/reference/date-converters.md lists them for users.
+// which leaves no columns for another. docs/reference/date-converters.md lists the common ones.
 func (m *move) dateChanges() []releaseChange {
 	onDebezium := m.source.config
 	if m.ToDebezium {

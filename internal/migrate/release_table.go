@@ -58,7 +58,7 @@ const (
 var oldestCompared = release{1, 9}
 
 // releaseChanges returns every known change since oldestCompared, as read from the sources of each
-// release. The rows are applied in order. docs/reference/debezium-releases.md lists them for users.
+// release. The rows are applied in order. docs/reference/debezium-releases.md lists the blocking ones.
 func releaseChanges() []releaseChange {
 	return slices.Concat(addedOptions(), connectorChanges(), columnChanges(), transformChanges(), metadataChanges())
 }

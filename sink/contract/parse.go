@@ -14,7 +14,7 @@ import (
 	"cdcd/textfile"
 )
 
-// Limits of one text. docs/reference/limits.md lists them.
+// Limits of one text. docs/reference/limits.md lists the main ones.
 const (
 	maxBytes          = 256 << 10 // half of a stored connector configuration
 	maxContracts      = 1000

@@ -8,6 +8,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - A default that cannot be converted, such as an empty BIT literal or a date with
+//     time.precision.mode=structured, is omitted from the schema; Debezium fails.
+//   - In snapshots, a ZEROFILL value wider than its display width is written, and MariaDB's YEAR 0
+//     is 2000; Debezium fails. With structured, MariaDB's DATETIME keeps the year 0 instead of 1.
+//   - BINARY(0) on MySQL is empty, without padding.
+
 // column maps a table column to a Kafka Connect field. The constructor for each type family
 // sets the type-specific fields, and [Encoder.compileColumn] applies the nullability and the
 // DEFAULT clause.

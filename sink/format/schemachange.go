@@ -8,6 +8,16 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - source.row is 0 instead of the last change's row number, so that a replay writes the same
+//     record.
+//   - A statement that is entirely an executable comment includes its table change.
+//   - With snapshot.locking.mode=none, the initial records have the order of the other modes, not
+//     Java's hash order.
+//   - The definitions are read and published even with
+//     snapshot.mode.configuration.based.snapshot.schema=false, because rows cannot be decoded
+//     without them.
+
 // SchemaChange is the content of one record of the schema change topic.
 type SchemaChange struct {
 	Meta     *event.Meta // metadata of the DDL statement

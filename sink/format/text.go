@@ -6,6 +6,10 @@ import (
 	"cdcd/sink/shape"
 )
 
+// As in Debezium, an empty JSON NOT NULL value becomes {}. On MariaDB, where ADD COLUMN stores such
+// values, that includes snapshots, unless the definition came from the server, which prints
+// LONGTEXT. If the column has since become nullable, the stream has NULL.
+
 // textColumn returns the schema and value conversion for a character column, such as VARCHAR.
 // The values are already in UTF-8.
 // Source: JdbcValueConverters.convertString.

@@ -11,6 +11,11 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - With time.precision.mode=connect or isostring, a NOT NULL value outside a day is written, as
+//     -1000 or "108:00:00Z"; Debezium fails or writes the default. Above 596 hours, connect
+//     overflows and stops the connector. In a nullable column both write NULL.
+
 // timeColumn maps a TIME column. A MySQL TIME is a signed duration, but
 // time.precision.mode=connect and isostring support only a time of day. In those modes, a value
 // such as 25:00:00 becomes NULL. If the column is NOT NULL, cdcd publishes the value unchanged,

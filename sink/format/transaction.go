@@ -11,6 +11,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - On MariaDB and without GTIDs, BEGIN has its own event's time instead of the previous event's,
+//     so that a replay writes the same record.
+//   - DDL and XA transactions on MariaDB have no BEGIN, because no END would follow.
+//   - The hash order of data_collections depends on this transaction, not on the largest one so
+//     far. The orders match up to 12 tables.
+
 // Transactions writes transaction metadata: the records of the transaction topic, and the
 // "transaction" field of each change event. It is immutable.
 // Source: TransactionMonitor, AbstractTransactionStructMaker.

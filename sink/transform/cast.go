@@ -14,6 +14,11 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - Cast of a string with blanks around an integer ignores them. Java fails in all three cases.
+//   - Cast of a string whose default cannot be converted omits the default.
+//   - Cast of a whole DECIMAL, date or time omits the old type's name.
+
 // castTypes changes the type of fields, or of the whole key or value.
 // Source: org.apache.kafka.connect.transforms.Cast.
 type castTypes struct {

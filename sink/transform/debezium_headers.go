@@ -9,6 +9,17 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If HeaderToValue must create a struct below the top level, it creates the whole path;
+//     Debezium shortens it. A header that is listed twice fills both fields.
+//   - If HeaderToValue inserts into before or after, the struct stays optional; Debezium fails when
+//     it is null.
+//   - If HeaderToValue overwrites a field with a header of another type, the field gets that type.
+//   - If HeaderToValue puts a repeated header into a new struct, it writes the last value.
+//   - If HeaderToValue lists a header that only some records of a table have, those get the field.
+//   - If HeaderToValue gets the header of InsertHeader with the literal null, it adds no field.
+//   - ExtractChangedRecordState compares BIT values; Debezium 3.6 always reports them as changed.
+
 // headerToValue copies or moves headers into fields of the value, at any depth.
 // Source: io.debezium.transforms.HeaderToValue.
 type headerToValue struct {

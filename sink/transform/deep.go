@@ -8,6 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If VectorToJsonConverter gets a value that is not a struct, the value passes; Debezium fails.
+
 // fieldMapper is a transform that replaces fields of the record's value at any depth. The
 // function returns a field's replacement, or nil to keep the field.
 //

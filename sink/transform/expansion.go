@@ -13,6 +13,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - In an object where field.name.adjustment.mode renames a payload field, the value is kept;
+//     Debezium writes null. If two keys get one name, the payload stays a string, with a warning.
+//   - If the items of an array differ below their own fields, the nested fields are merged;
+//     Debezium keeps those of an arbitrary item. Conflicting types leave the payload a string.
+//   - table.json.payload.empty.array.behavior also applies with debezium.version=3.6.
+
 // expansion converts the JSON payload of an outbox row to a struct (table.expand.json.payload).
 // The schema is inferred from each payload, so a record template is compiled for each distinct
 // schema.

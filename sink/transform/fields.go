@@ -8,6 +8,14 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If a target of renames in ReplaceField is also the name of another field or target, each
+//     field keeps its own value; Java can read the wrong one, or fail.
+//   - If SetSchemaMetadata gets a key or value that is not a struct, it sets the name and version.
+//   - With an empty schema.name of SetSchemaMetadata, no name is written, because Avro forbids an
+//     empty one.
+//   - With an empty field name of InsertField, no field is added; Java fails.
+
 // Transforms of Kafka Connect that rename, drop, add or move fields.
 // Source: org.apache.kafka.connect.transforms.
 

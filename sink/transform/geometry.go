@@ -10,6 +10,9 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - GeometryFormatTransformer leaves a geometry without an SRID unchanged; Debezium 3.6 fails.
+
 // The flags in the type of an extended WKB geometry.
 const (
 	wkbHasZ    = 0x80000000

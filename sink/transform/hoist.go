@@ -2,6 +2,12 @@ package transform
 
 import "cdcd/sink/shape"
 
+// Differences from Debezium:
+//   - If HoistField gets a tombstone or a null key, and a later transform reads that side or the
+//     converter is neither JsonConverter nor StringConverter, the null is kept. Java's result is a
+//     map without a schema, which those cannot process.
+//   - An empty field name is used as given; Java fails.
+
 // hoistField wraps the key or the value in a struct.
 // Source: org.apache.kafka.connect.transforms.HoistField.
 type hoistField struct {

@@ -15,8 +15,12 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If a list or map in value.literal of InsertHeader is empty, mixes types or has keys that are
+//     not strings, it has no complete schema. It becomes the string that SimpleHeaderConverter
+//     would write.
+
 // maxLiteralDepth limits the nesting of lists and maps in InsertHeader's value.literal.
-// docs/reference/limits.md lists it.
 const maxLiteralDepth = 100
 
 var (

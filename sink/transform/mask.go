@@ -9,6 +9,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If a tombstone or a null key reaches MaskField, ValueToKey or HeaderFrom, it passes; Java
+//     fails.
+//   - MaskField on a DECIMAL writes the replacement with the column's scale, and fails if that
+//     would round it. Java fails for another scale, or keeps it with decimal.format=NUMERIC.
+//   - MaskField with a replacement on a date or time reads it as days or milliseconds; Java fails.
+
 // maskField replaces fields with the zero of their type, or with a replacement.
 // Source: org.apache.kafka.connect.transforms.MaskField.
 type maskField struct {

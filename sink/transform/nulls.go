@@ -2,6 +2,11 @@ package transform
 
 import "cdcd/sink/shape"
 
+// Differences from Debezium:
+//   - If a required field is null after a transform, and has a default or the converter writes no
+//     schema, the record gets null or that default; Java fails.
+//   - A field or record that a later transform drops is never converted, so it cannot fail.
+
 // prepareNulls adjusts r so that the transform handles nulls and tombstones as it would in
 // Kafka Connect. If the key or value is null in the current row, it becomes a constant null. If
 // this step stops a tombstone from sharing the headers of its delete event, r.Deleted is

@@ -14,6 +14,21 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If EventRouter gets a truncate event, it writes no record. Debezium fails in this and the
+//     next four cases.
+//   - If EventRouter gets a NULL in a route.by.field column that has a default, it routes by the
+//     default. If route.by.field names a binary column, its bytes are the name.
+//   - If EventRouter gets payloads with different schemas for one table.field.event.schema.version,
+//     each event keeps its own.
+//   - If table.field.event.schema.version names a TINYINT, SMALLINT or BIGINT, the number is used.
+//     An empty table.field.event.key means no key.
+//   - If table.fields.additional.placement puts the payload column into the envelope as payload, or
+//     repeats an item, the field is written once.
+//   - If table.field.event.timestamp of EventRouter is the epoch, the time of sending is used,
+//     because retention would treat the timestamp 0 as expired.
+//   - A skipped update is logged once per table version, and without the key, which is a row value.
+
 // outbox is EventRouter: it converts a row of an outbox table to the event in that row.
 // Source: io.debezium.transforms.outbox.EventRouterDelegate.
 type outbox struct {

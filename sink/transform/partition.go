@@ -7,6 +7,9 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - A field of a null struct, such as before.id of an insert, is skipped; Debezium 3.6 fails.
+
 // partitionRouting chooses the partition from fields of the envelope.
 // Source: io.debezium.transforms.partitions.PartitionRouting.
 type partitionRouting struct {

@@ -9,6 +9,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - An operation on an unusual type, such as a string plus a date, fails with "does not support
+//     this operation", so that no result is guessed.
+//   - If Groovy 4 fails internally, as for Boolean b = -1, the language's rules apply.
+//   - JavaScript reads value.op under every engine name, and accepts a key or value that is not a
+//     struct.
+
 // scriptLanguages maps the names of JSR 223 script engines to their languages.
 var scriptLanguages = map[string]expression.Language{
 	"groovy": expression.Groovy, "Groovy": expression.Groovy,

@@ -10,6 +10,14 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If EnforceRecordSize gets an oversized record with a DECIMAL or a BIT column, it truncates
+//     text and bytes, but no DECIMAL; Debezium fails.
+//   - Headers that a later transform adds to a truncated delete also reach its tombstone.
+//   - The estimate assumes the usual number of offset entries. Debezium's is 100 bytes lower in
+//     snapshots without GTIDs, and a few hundred higher with incremental snapshots or transaction
+//     metadata.
+
 // recordSize truncates the long columns of a record that is too large.
 // Source: io.debezium.transforms.EnforceRecordSize.
 type recordSize struct {

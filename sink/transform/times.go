@@ -14,6 +14,14 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - Patterns and StringConverter use the Gregorian calendar for dates before 15 October 1582, so
+//     that the text equals MySQL's. Java uses the Julian calendar.
+//   - A conversion from string to string always writes UTC. Java switches to the last zone name
+//     that it has parsed.
+//   - A rare zone name, a date from before the zone's current offset, an exponent, non-ASCII digits
+//     or a huge number is an error, because Java's result can depend on its version.
+
 const millisPerDay int64 = event.MicrosPerDay / 1000
 
 // timestampConverter converts a time to another representation.

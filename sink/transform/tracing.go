@@ -8,6 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - Debezium fails for ActivateTracingSpan without OpenTelemetry; cdcd needs no library.
+
 // tracing copies the trace context in a column to the headers. Unlike Debezium, it creates
 // no spans.
 // Source: io.debezium.transforms.tracing.ActivateTracingSpan.

@@ -9,6 +9,13 @@ import (
 	"cdcd/sink/shape"
 )
 
+// Differences from Debezium:
+//   - If add.fields or add.headers of ExtractNewRecordState names a struct, the struct is added
+//     with its fields; Debezium fails unless it is null. A repeated item of add.fields is added
+//     once.
+//   - If either option names a column that has a dot in its name, it is added; Debezium skips it.
+//   - drop.fields.header.name with delete-to-tombstone writes the tombstone; Debezium fails.
+
 // unwrap is ExtractNewRecordState: it replaces an envelope with its row.
 // Source: io.debezium.transforms.ExtractNewRecordState.
 type unwrap struct {

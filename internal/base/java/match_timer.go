@@ -7,7 +7,7 @@ import (
 )
 
 // A backtracking match may take matchAllowance, plus its share of a list's nameAllowance. An
-// ordinary match takes a few microseconds. docs/reference/limits.md lists these limits.
+// ordinary match takes a few microseconds. docs/reference/limits.md lists the main limits.
 const (
 	matchAllowance = 50 * time.Microsecond
 	nameAllowance  = 10 * time.Millisecond

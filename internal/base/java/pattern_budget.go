@@ -3,7 +3,7 @@ package java
 import "fmt"
 
 // Limits on the total size of all regular expressions compiled with one PatternBudget.
-// docs/reference/limits.md lists them.
+// docs/reference/limits.md lists the main ones.
 const (
 	maxPatterns     = 50_000
 	maxPatternBytes = 1 << 20

@@ -11,6 +11,14 @@ import (
 	"cdcd/internal/base/message"
 )
 
+// Differences from Debezium:
+//   - \b treats only ASCII letters as word characters, as Java does since release 19.
+//   - A group inside a repeated group captures its last repetition; Java can keep an abandoned one.
+//   - An empty match or a lookbehind never splits a character beyond U+FFFF.
+//   - (?P<name>…), \p{Greek}, a literal { and a repeated group in a lookbehind are accepted.
+//   - Lists of databases, tables and columns ignore the case of all letters, not only ASCII.
+//     Narrowing that would publish columns that are excluded or masked today.
+
 // Regexp is a compiled java.util.regex.Pattern. It is safe for concurrent use.
 //
 // It uses Go's linear-time regexp package if that gives the same result as Java for the pattern

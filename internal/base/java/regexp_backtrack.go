@@ -9,7 +9,7 @@ import (
 	"github.com/dlclark/regexp2/v2"
 )
 
-// Limits of one backtracking match. docs/reference/limits.md lists them.
+// Limits of one backtracking match. docs/reference/limits.md lists the main ones.
 const (
 	matchTimeout      = time.Second
 	maxBacktrackSlots = 4 << 20 // entries of regexp2's stack, 8 bytes each

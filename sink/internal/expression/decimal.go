@@ -15,7 +15,7 @@ import (
 	"cdcd/sink/internal/rowerror"
 )
 
-// maxDigits limits the precision and the scale of a BigDecimal. docs/reference/limits.md lists it.
+// maxDigits limits the precision and the scale of a BigDecimal.
 const maxDigits = 10_000
 
 // decimal adds Groovy's arithmetic to a BigDecimal. It is immutable.

@@ -9,7 +9,7 @@ import (
 	"cdcd/internal/base/panics"
 )
 
-// Limits of the source text. docs/reference/limits.md lists them.
+// Limits of the source text. docs/reference/limits.md lists the main ones.
 const (
 	maxDepth = 1000
 	// maxTokens limits the length of an expression. It thereby also limits the recursion depth

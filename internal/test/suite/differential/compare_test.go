@@ -3,6 +3,7 @@ package differential
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,7 +28,7 @@ type mismatch struct {
 
 // difference is an intended kind of mismatch.
 type difference struct {
-	doc     string // a quotation from docs/reference/differences.md
+	doc     string // a quotation from docs/reference/differences.md, or from a comment in sink/transform
 	matches func(m *mismatch) bool
 }
 
@@ -37,14 +38,29 @@ func differences() []difference {
 	}, kafkaDifferences(), timeDifferences(), debeziumDifferences(), expressionDifferences())
 }
 
+var differencesComment = regexp.MustCompile(`// Differences from Debezium:\n(//.*\n)+`)
+
 func TestDifferencesAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../../docs/reference/differences.md")
+	files, err := filepath.Glob("../../../../sink/transform/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
+	markup := strings.NewReplacer("`", "", "//", "")
+	var words []string
+	for _, file := range append(files, "../../../../docs/reference/differences.md") {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if filepath.Ext(file) == ".go" {
+			text = differencesComment.Find(text)
+		}
+		words = append(words, strings.Fields(markup.Replace(string(text)))...)
+	}
+	doc := strings.Join(words, " ")
 	for _, d := range differences() {
-		if !strings.Contains(string(doc), d.doc) {
-			t.Errorf("docs/reference/differences.md lacks %q", d.doc)
+		if !strings.Contains(doc, markup.Replace(d.doc)) {
+			t.Errorf("docs/reference/differences.md and the comments in sink/transform lack %q", d.doc)
 		}
 	}
 }

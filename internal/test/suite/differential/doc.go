@@ -8,7 +8,7 @@
 //
 //   - topics, partitions, timestamps, keys, values and headers are equal, or both sides fail;
 //   - cdcd refuses the configuration; or
-//   - the mismatch is a known difference, which quotes docs/reference/differences.md.
+//   - the mismatch is a known difference, which quotes its documentation.
 //
 // Usage:
 //
@@ -20,6 +20,7 @@
 // CDCD_CLASS selects generators by a part of their class name. A round of 10,000 or more cases
 // also requires that every option of every class has produced equal records.
 //
-// To add a class, write a generator, as in kafka_test.go. To accept a mismatch, add its row to
-// docs/reference/differences.md and a difference beside the generator.
+// To add a class, write a generator, as in kafka_test.go. To accept a mismatch, add a difference
+// beside the generator. Describe it in the transform's "Differences from Debezium" comment or, if
+// users will notice it, in docs/reference/differences.md.
 package differential

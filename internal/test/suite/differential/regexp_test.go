@@ -112,7 +112,7 @@ func regexpResults(re *java.Regexp, rewrite *java.Rewrite, text string, limit in
 	return strings.Join(results, "¦"), failure
 }
 
-// regexpGenerator draws a pattern. It avoids the differences that docs/reference/differences.md lists.
+// regexpGenerator draws a pattern. It avoids the differences that internal/base/java/regexp.go lists.
 type regexpGenerator struct {
 	*testCase
 

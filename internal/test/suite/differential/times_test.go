@@ -96,7 +96,7 @@ func timeDifferences() []difference {
 	}}}
 }
 
-// The script uses the Gregorian calendar for all dates, which docs/reference/differences.md lists. Each
+// The script uses the Gregorian calendar for all dates, which sink/transform/times.go lists. Each
 // text gets a new format, because parsing a zone name changes the format's zone.
 const dateFormatScript = `
 def create = {

@@ -62,7 +62,7 @@ func (r *run) written(t *testing.T) []golden.Record {
 var (
 	numbers   = regexp.MustCompile(`("(?:\w*ts_[mun]s|\w*pos|thread|connector_processing_time)":)\d+`)
 	places    = regexp.MustCompile(`"(?:[0-9a-f-]{36}:\d+|0-1-\d+|[\w-]+\.\d{6})"`)
-	statement = regexp.MustCompile(`"row":\d+(,"thread":[^}]*\},"ts_ms":0,"databaseName")`) // see docs/reference/differences.md
+	statement = regexp.MustCompile(`"row":\d+(,"thread":[^}]*\},"ts_ms":0,"databaseName")`) // see sink/format/schemachange.go
 )
 
 func masked(text *string) *string {
@@ -103,7 +103,7 @@ func (r *run) spread(record golden.Record) bool {
 }
 
 // definitionsByName sorts the CREATE TABLE statements of each database under
-// snapshot.locking.mode=none, where their order differs on purpose: see docs/reference/differences.md.
+// snapshot.locking.mode=none, where their order differs on purpose: see sink/format/schemachange.go.
 func (r *run) definitionsByName(records []golden.Record) []golden.Record {
 	if r.props["snapshot.locking.mode"] != "none" {
 		return records
