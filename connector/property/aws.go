@@ -52,7 +52,14 @@ func hasTTL(value string) bool {
 	})
 }
 
-// resolveAWS reads a value from Secrets Manager or Parameter Store.
+// resolveAWS reads a value from Secrets Manager or Parameter Store. A parameter is selected by
+// name or unencoded ARN, optionally with ":version", and a SecureString is decrypted.
+//
+// The region is the first of the provider's parameter, the ARN's, AWS_REGION, the profile's and
+// the EC2 instance's. AWS_ENDPOINT_URL and its _SECRETS_MANAGER and _SSM variants apply.
+//
+// NotFoundStrategy defaults to fail, unlike in AWS's providers, because an empty table filter
+// would publish every table. A salt and cluster.secret must exist under either strategy.
 func (r References) resolveAWS(provider, target string) (string, error) {
 	t, err := parseAWSTarget(target)
 	if err != nil {
