@@ -58,6 +58,8 @@ type Definition struct {
 	// supported property behaves.
 	Note string
 
+	purpose string // what a Warned or Refused property is for; unlike Note, it appears in no message
+
 	sql             bool // the value is SQL and may contain sensitive literals
 	debeziumIgnores bool // the property has no effect in Debezium either
 	conditional     bool // the property applies only if others select it; see [Values.Deferred]
@@ -136,6 +138,16 @@ func (d Definition) conflictsWith(other string) Definition {
 
 func (d Definition) note(text string) Definition {
 	d.Note = text
+	return d
+}
+
+// doc sets the description for the reference page and the REST API: Markdown sentences that explain
+// what the property does, and what each choice means.
+func (d Definition) doc(text string) Definition {
+	if d.Support == Supported {
+		return d.note(text)
+	}
+	d.purpose = text
 	return d
 }
 

@@ -19,18 +19,18 @@ type Described struct {
 // Describe returns the connector properties for a configuration UI, in display order. It omits
 // options nested under another property, such as those of a converter.
 func Describe() (all []Described) {
-	x, purpose, count := tableIndex(), propertyPurposes(), map[string]int{}
+	x, count := tableIndex(), map[string]int{}
 	for _, p := range groupedProperties() {
 		d := x.exact[p.name]
 		count[p.group]++
-		all = append(all, Described{d, p.group, count[p.group], p.importance, d.helpText(purpose[p.name])})
+		all = append(all, Described{d, p.group, count[p.group], p.importance, d.helpText(d.purpose)})
 	}
 	return all
 }
 
 // helpText returns purpose followed by the property's note, converted to plain text.
 func (d Definition) helpText(purpose string) string {
-	note := strings.ReplaceAll(markdownLink.ReplaceAllString(d.Note, "$1"), "`", "")
+	note := strings.TrimSuffix(d.Note, ".")
 	switch {
 	case d.Support == Ignored:
 		note = "This property has no effect: " + note
@@ -44,7 +44,8 @@ func (d Definition) helpText(purpose string) string {
 	if note != "" {
 		note += "."
 	}
-	return strings.TrimSpace(purpose + " " + note)
+	text := markdownLink.ReplaceAllString(purpose+" "+note, "$1")
+	return strings.TrimSpace(strings.ReplaceAll(text, "`", ""))
 }
 
 // Kind returns the property's ConfigDef type in Kafka Connect.

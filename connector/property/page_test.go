@@ -1,35 +1,16 @@
 package property
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"cdcd/internal/test/env/doctest"
 )
 
-var rewrite = flag.Bool("rewrite", false, "regenerate docs/reference/properties.md")
-
-const pagePath = "../../docs/reference/properties.md"
-
-// TestDocs compares docs/reference/properties.md with the table; -rewrite regenerates it.
-func TestDocs(t *testing.T) {
-	want := renderPage()
-	if *rewrite {
-		if err := os.WriteFile(pagePath, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(pagePath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != want {
-		t.Error("docs/reference/properties.md is out of date: go test ./connector/property -run TestDocs -rewrite")
-	}
-}
+func TestDocs(t *testing.T) { doctest.Check(t, "reference/properties.md", renderPage()) }
 
 // TestDocs_CoversTable checks that the page, with its prefixes expanded, lists exactly the
 // properties of the table, each with its default, values and note.
@@ -42,7 +23,10 @@ func TestDocs_CoversTable(t *testing.T) {
 			continue
 		}
 		delete(entries, name)
-		facts := append([]string{d.Note, code(d.Default), d.Excludes}, d.Choices...)
+		facts := append([]string{d.purpose, code(d.Default), d.Excludes}, d.Choices...)
+		if !isConverterClass(d) { // its note is the error for other classes
+			facts = append(facts, d.Note)
+		}
 		for _, value := range d.Works {
 			dot := strings.LastIndexByte(value, '.')
 			facts = append(facts, value[:max(dot, 0)], value[dot+1:])
@@ -97,22 +81,13 @@ func codeSpans(text string) (spans []string) {
 }
 
 const pageIntro = "# Connector properties\n\n" +
-	"This page lists every MySQL and MariaDB connector property of Debezium 3.6 and 3.7, Kafka Connect and cdcd. It is generated from `connector/property`.\n\n" +
-	"Entries read `name` (type, `default`). Properties without a type are strings, or booleans if the default is `true` or `false`. Among choices, the default is bold. " +
-	"A wildcard (`*`, `<option>`) covers the names not listed elsewhere. Properties are supported unless marked:\n\n" +
-	"- **Refused**: a non-default value prevents startup, because ignoring it would change the records.\n" +
-	"- **Warning**: a non-default value is ignored with a warning at startup.\n" +
-	"- **No effect**: accepted and ignored.\n" +
-	"- **since**: the release that added it. After upgrading, [finalize](../guides/cluster.md#upgrade-to-a-new-release) the cluster before setting it.\n\n" +
-	"Unknown names cause a warning, or an error if they resemble a masking, truncation or capture property. " +
-	"Any value may be a [reference](../guides/secrets.md), such as `${env:NAME}` or `${file:/path}`. " +
-	"Java regular expressions match whole database, table and column names, ignoring case; [a few constructs](transforms.md#regular-expressions) are refused.\n"
-
-var sectionIntros = map[string]string{
-	"Converters": "In prefixes and names, `<side>` is `key` or `value`, and `<converter>` is `key.converter`, `value.converter` or, for CloudEvents, `value.converter.avro`.",
-	"Old names": "In a Debezium 1.x configuration, which lacks `topic.prefix`, old names work with a warning. " +
-		"With `topic.prefix` they have no effect, as in Debezium since 2.0, and a warning describes what is published.",
-}
+	"These are the properties of a [connector file](../guides/connectors.md). They have Debezium's names; those with `cdcd.`, and `debezium.version`, are cdcd's own. " +
+	"Any value may be a [reference](../guides/secrets.md), such as `${env:NAME}`. " +
+	"An unknown name causes a warning, or an error if it resembles a masking, truncation or capture property.\n\n" +
+	"Entries read `name` (type, `default`); `cdcd init` overrides several defaults. Lists are comma-separated. " +
+	"A property with \"since\" needs a [finalized upgrade](../guides/upgrade.md#finalize) to that release. " +
+	"A regex list contains [Java regular expressions](transforms.md#regular-expressions) that match whole names, ignoring case. " +
+	"`<side>` is `key` or `value`, and `<converter>` is `key.converter`, `value.converter` or, for CloudEvents, `value.converter.avro`.\n"
 
 // optionGroup prints options once if they are identical under all of its prefixes.
 type optionGroup struct {
@@ -120,8 +95,6 @@ type optionGroup struct {
 	title    string // empty if the group needs no subheading
 	prefixes []string
 	contains string // selects only options whose names contain this string
-	intro    string
-	level    int // a level that intro documents because it varies by prefix
 	rows     []Definition
 }
 
@@ -132,7 +105,6 @@ func optionGroups() []*optionGroup {
 		{
 			section: "Converters", title: "JsonConverter",
 			prefixes: []string{"<side>.converter.", "<side>.converter.delegate.converter.type.", "header.converter."},
-			intro:    "As in Kafka Connect, these apply only if the converter is also set.",
 		},
 		{section: "Converters", title: "CloudEventsConverter", prefixes: []string{"value.converter."}},
 		{section: "Converters", title: "Schema registry", prefixes: converter},
@@ -140,13 +112,11 @@ func optionGroups() []*optionGroup {
 		{section: "Converters", title: "Apicurio", prefixes: converter, contains: "apicurio."},
 		{section: "Protobuf and JSON Schema", prefixes: side},
 		{
-			section: "Producer", title: "Kafka security", level: 2,
+			section: "Producer", title: "Kafka security",
 			prefixes: []string{"producer.override.", "signal.consumer."},
-			intro: "Release 0.2 added these options and Kafka's keystore options below. Under `signal.consumer.`, 0.1 already had `security.protocol`, " +
-				"`sasl.mechanism`, `sasl.jaas.config`, `ssl.endpoint.identification.algorithm` and both store locations.",
 		},
 		{
-			section: "Producer", title: "Keystores for Kafka and registries", level: 2,
+			section: "Producer", title: "Keystores for Kafka and registries",
 			prefixes: []string{"producer.override.ssl.", "signal.consumer.ssl.", "<converter>.schema.registry.ssl.", "<converter>.apicurio.registry.request.ssl."},
 		},
 	}
@@ -194,9 +164,7 @@ func (g *optionGroup) claim(d Definition, remaining map[string]Definition) {
 	}
 	d.Name, d.Note = keySide.ReplaceAllString(option, "<side>$1"), keySide.ReplaceAllString(d.Note, "<side>$1")
 	normalize := func(row Definition) Definition {
-		if row.Name = d.Name; row.level == g.level {
-			row.level = 0
-		}
+		row.Name = d.Name
 		return row
 	}
 	for _, prefix := range prefixes {
@@ -229,10 +197,10 @@ func groupOptions(groups []*optionGroup) map[string]Definition {
 func renderPage() string {
 	groups := optionGroups()
 	remaining := groupOptions(groups)
-	parts := []string{pageIntro}
+	parts := []string{pageIntro, renderContents()}
 	for _, s := range Table() {
 		rows := slices.DeleteFunc(s.Rows, func(d Definition) bool { return remaining[d.Name].Name == "" })
-		parts = append(parts, paragraph("## "+s.Title), paragraph(sectionIntros[s.Title]), renderRows(rows...))
+		parts = append(parts, paragraph("## "+s.Title), renderRows(rows...))
 		for _, g := range groups {
 			if g.section == s.Title {
 				parts = append(parts, g.render())
@@ -240,6 +208,14 @@ func renderPage() string {
 		}
 	}
 	return strings.Join(parts, "")
+}
+
+func renderContents() string {
+	var links []string
+	for _, s := range Table() {
+		links = append(links, "["+s.Title+"](#"+strings.ToLower(strings.ReplaceAll(s.Title, " ", "-"))+")")
+	}
+	return paragraph(strings.Join(links, " · "))
 }
 
 func (g *optionGroup) render() string {
@@ -250,7 +226,7 @@ func (g *optionGroup) render() string {
 	if len(g.prefixes) > 1 {
 		label = "Prefixes: "
 	}
-	return paragraph(heading) + paragraph(label+codeList(g.prefixes)) + paragraph(g.intro) + renderRows(g.rows...)
+	return paragraph(heading) + paragraph(label+codeList(g.prefixes)) + renderRows(g.rows...)
 }
 
 func paragraph(text string) string {
@@ -262,7 +238,10 @@ func paragraph(text string) string {
 
 // renderRows prints one list per degree of support. Rows with the same note share an entry.
 func renderRows(rows ...Definition) string {
-	labels := map[Support]string{Refused: "**Refused** if changed:", Warned: "**Warning** if changed:", Ignored: "**No effect**:"}
+	labels := map[Support]string{
+		Renamed: "**Accepted with a warning** if `topic.prefix` is unset, and otherwise ignored:",
+		Refused: "**Refused** if changed:", Warned: "**Ignored with a warning** if changed:", Ignored: "**No effect**:",
+	}
 	var b strings.Builder
 	for _, support := range []Support{Supported, Renamed, Refused, Warned, Ignored} {
 		var entries, notes []string
@@ -302,7 +281,8 @@ func displayedSupport(d Definition) Support {
 func renderName(d Definition) string {
 	var parts []string
 	switch {
-	case d.Name == "database.ssl.mode": // its note lists the choices by flavor
+	case d.Type == Choice && d.Support == Supported: // the description lists the choices
+		parts = append(parts, code(d.Default))
 	case d.Type == Choice:
 		choices := codeList(d.Choices)
 		if d.Default != "" {
@@ -317,7 +297,7 @@ func renderName(d Definition) string {
 	if d.Required {
 		parts = append(parts, "required")
 	}
-	if d.level > 0 {
+	if d.level > 2 { // the additions of 0.2 vary by prefix
 		parts = append(parts, fmt.Sprintf("since 0.%d", d.level))
 	}
 	if details := joinNonEmpty(parts, ", "); details != "" {
@@ -331,16 +311,22 @@ func renderNote(d Definition) string {
 		return "now " + code(d.Note)
 	}
 	if isConverterClass(d) {
-		return d.Note + renderClasses(d)
+		return d.purpose + renderClasses(d)
 	}
-	var parts []string
+	parts := []string{d.purpose, d.Note}
+	if d.Support != Supported {
+		parts[1] += "."
+		if d.purpose != "" {
+			parts[1] = "Not configurable: " + parts[1]
+		}
+	}
 	if d.Excludes != "" {
-		parts = append(parts, "conflicts with "+code(d.Excludes))
+		parts = append(parts, "Conflicts with "+code(d.Excludes)+".")
 	}
 	if others := slices.DeleteFunc(slices.Clone(d.Works), func(v string) bool { return v == d.Default }); len(others) > 0 {
-		parts = append(parts, codeList(others)+" also works")
+		parts = append(parts, codeList(others)+" also works.")
 	}
-	return joinNonEmpty(append(parts, d.Note), "; ")
+	return joinNonEmpty(parts, " ")
 }
 
 // renderClasses lists converter classes by package. Keys and values share one list.
@@ -368,7 +354,7 @@ func renderClasses(d Definition) string {
 		}
 		names[pkg] = append(names[pkg], name)
 	}
-	lines := []string{". The package name is optional."}
+	lines := []string{" The package name is optional."}
 	for _, pkg := range packages {
 		lines = append(lines, code(pkg)+": "+strings.Join(names[pkg], ", "))
 	}

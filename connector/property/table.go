@@ -31,6 +31,8 @@ func Table() []Section {
 		{"Binlog archive", archiveRows()},
 		{"Streaming", streamingRows()},
 		{"Heartbeats", heartbeatRows()},
+		{"Contracts", contractRows()},
+		{"Verification and repair", repairRows()},
 		{"Errors", errorRows()},
 		{"Snapshots", snapshotRows()},
 		{"Schema history", historyRows()},
@@ -58,30 +60,39 @@ var (
 
 func identityRows() []Definition {
 	return []Definition{
-		supported("name", Text, ""),
+		supported("name", Text, "").doc("Name of the connector, unique within the cluster. The binlog position is stored under this name."),
 		supported("connector.class", Class, "").required().
-			checked(checkConnectorClass).note("`io.debezium.connector.mysql.MySqlConnector` (`MySqlConnector`, `MySql`) or `io.debezium.connector.mariadb.MariaDbConnector` (`MariaDbConnector`, `MariaDb`)"),
-		supported("tasks.max", Int, "1").checked(between(1, 1)).note("must be 1, as in Debezium"),
-		supported("topic.prefix", Text, "").required().checked(matchesRegexp(prefixSyntax, "only letters, digits, '_', '.' and '-' are allowed")),
+			checked(checkConnectorClass).
+			doc("Selects the database: `io.debezium.connector.mysql.MySqlConnector` (`MySqlConnector`, `MySql`) or `io.debezium.connector.mariadb.MariaDbConnector` (`MariaDbConnector`, `MariaDb`)."),
+		supported("tasks.max", Int, "1").checked(between(1, 1)).doc("Number of tasks. It must be 1, because the binlog is one stream."),
+		supported("topic.prefix", Text, "").required().checked(matchesRegexp(prefixSyntax, "only letters, digits, '_', '.' and '-' are allowed")).
+			doc("First part of the topic names: `cdc` sends `shop.orders` to `cdc.shop.orders`. It also appears in schema names and in `source.name`."),
 	}
 }
 
 func connectionRows() []Definition {
 	return []Definition{
 		supported("database.hostname", Text, "").required().checked(matchesRegexp(hostSyntax, "want a host name or an address, or several separated by commas")).
-			note("cdcd also accepts a [list](../guides/replica.md#server-failover) of up to 16 `host:port` entries"),
-		supported("database.port", Int, "3306").checked(between(1, 65535)),
-		supported("database.user", Text, "").required(),
-		supported("database.password", Password, ""),
-		supported("database.server.id", Long, "").required().checked(checkServerID).note("must be unique among replicas"),
+			doc("Host name or address of the database server, or a [failover list](../guides/replica.md#server-failover) of up to 16 `host:port` entries."),
+		supported("database.port", Int, "3306").checked(between(1, 65535)).doc("Port of each server that has none in `database.hostname`."),
+		supported("database.user", Text, "").required().doc("User name for the database connection."),
+		supported("database.password", Password, "").doc("Password of the database user."),
+		supported("database.server.id", Long, "").required().checked(checkServerID).
+			doc("Server ID with which the connector registers as a replica. No other replica or connector of the server may use it."),
 		ignored("database.server.id.offset", Long, "10000", "cdcd uses one server ID"),
-		supported("cdcd.failover.timeout.ms", Millis, "5000").since(3).checked(between(100, 3600_000)).note("cdcd only: a server of a list is unreachable if it twice fails to respond within this time"),
-		supported("cdcd.failover.stall.ms", Millis, "30000").since(3).checked(between(1000, 86_400_000)).note("cdcd only: a server of a list has stalled if it applies nothing for this time while another is ahead"),
-		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)),
-		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).note("0 disables the timeout"),
-		supported("database.initial.statements", Text, "").note("statements are separated by `;` (`;;` is a literal semicolon) and run at the start of every connection except the binlog connection").containsSQL(),
-		supported("driver.allowPublicKeyRetrieval", Bool, "false").note("allows sending the password without TLS, encrypted with a server key that an attacker could replace; otherwise such logins work only over loopback"),
-		supported("database.allowPublicKeyRetrieval", Bool, "false").note("older name of `driver.allowPublicKeyRetrieval`"),
+		supported("cdcd.failover.timeout.ms", Millis, "5000").since(3).checked(between(100, 3600_000)).
+			doc("A server of a failover list is unreachable if it twice fails to respond within this time."),
+		supported("cdcd.failover.stall.ms", Millis, "30000").since(3).checked(between(1000, 86_400_000)).
+			doc("A server of a failover list has stalled if it applies nothing for this time while another is ahead. Set it above your longest transaction or DDL. Detection takes up to a third longer, and is off during initial and blocking snapshots."),
+		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)).
+			doc("Timeout for connecting and logging in to the database server."),
+		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).
+			doc("Timeout for an SQL statement. 0 disables the timeout."),
+		supported("database.initial.statements", Text, "").containsSQL().
+			doc("SQL to run at the start of every connection except the binlog connection. `;` separates statements, and `;;` is a literal semicolon."),
+		supported("driver.allowPublicKeyRetrieval", Bool, "false").
+			doc("Allows sending the password without TLS, encrypted with a server key that an attacker could replace. Otherwise such logins work only over loopback."),
+		supported("database.allowPublicKeyRetrieval", Bool, "false").doc("Older name of `driver.allowPublicKeyRetrieval`."),
 		ignored("database.jdbc.driver", Class, "com.mysql.cj.jdbc.Driver", noJDBC),
 		ignored("database.protocol", Text, "jdbc:mysql", noJDBC),
 		ignored("driver.connectionTimeZone", Text, "", "TIMESTAMPs are read in UTC"),
@@ -98,23 +109,27 @@ func connectionRows() []Definition {
 	}
 }
 
+// Descriptions that several TLS clients share.
 const (
-	trustFile     = "file of trusted certificates (PEM, PKCS #12 or JKS); defaults to the system CAs"
-	identityFile  = "client certificate and key (PEM, PKCS #12 or JKS)"
-	noPEMPassword = "PEM files need no password"                              //nolint:gosec // documentation, not a credential
-	keyPassword   = "password of a JKS key, if different from the keystore's" //nolint:gosec // documentation, not a credential
-	storeTypes    = "`PEM`, `PKCS12` or `JKS`; detected from the file if unset"
+	trustFile         = "File of trusted CA certificates (PEM, PKCS #12 or JKS); defaults to the system's."
+	identityFile      = "File with the client certificate and its key (PEM, PKCS #12 or JKS)."
+	storePassword     = "Password of the PKCS #12 or JKS file. PEM files need none." //nolint:gosec // documentation, not a credential
+	keyPassword       = "Password of a JKS key, if it differs from the keystore's."  //nolint:gosec // documentation, not a credential
+	storeTypes        = "Format of the file: `PEM`, `PKCS12` or `JKS`; detected if unset."
+	inlineTrust       = "Trusted CA certificates, as inline PEM."
+	inlineCertificate = "The client certificate, as inline PEM."
+	inlineKey         = "Private key of the client certificate, as inline PEM."
 )
 
 func tlsRows() []Definition {
 	return []Definition{
 		supported("database.ssl.mode", Choice, "").
 			withChoices("disabled", "preferred", "required", "verify_ca", "verify_identity", "disable", "trust", "verify-ca", "verify-full").
-			note("MySQL: `disabled`, `preferred` (default), `required`, `verify_ca`, `verify_identity`; MariaDB: `disable` (default), `trust`, `verify-ca`, `verify-full`. TLS 1.2 or later"),
-		supported("database.ssl.truststore", Text, "").note(trustFile),
-		supported("database.ssl.truststore.password", Password, "").note(noPEMPassword),
-		supported("database.ssl.keystore", Text, "").note(identityFile),
-		supported("database.ssl.keystore.password", Password, "").note(noPEMPassword),
+			doc("Use of TLS 1.2 or later. MySQL: `disabled` never encrypts, `preferred` (default) encrypts if the server can, `required` always encrypts but trusts any certificate, `verify_ca` checks the CA, and `verify_identity` also the host name. MariaDB: `disable` (default) never encrypts, `trust` trusts any certificate, `verify-ca` checks the CA, and `verify-full` also the host name."),
+		supported("database.ssl.truststore", Text, "").doc(trustFile),
+		supported("database.ssl.truststore.password", Password, "").doc(storePassword),
+		supported("database.ssl.keystore", Text, "").doc(identityFile),
+		supported("database.ssl.keystore.password", Password, "").doc(storePassword),
 		warned("database.*", Text, "", "unknown to cdcd and Debezium, and cdcd has no JDBC driver").ignoredByDebezium(),
 	}
 }

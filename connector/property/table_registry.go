@@ -4,7 +4,6 @@ import "slices"
 
 const (
 	ownRetries          = "cdcd has its own retry policy"
-	forAvro             = "applies only to `AvroConverter`"
 	deserializationOnly = "applies only to deserialization"
 	irrelevantToRecords = "does not affect MySQL or MariaDB records"
 
@@ -24,36 +23,47 @@ func registryConverters() []string {
 // prefix, such as "key.converter", and side is "key" or "value".
 func registryOptions(name, side string) []Definition {
 	rows := []Definition{
-		supported(name+".connect.meta.data", Bool, "true").note(forAvro),
-		supported(name+".scrub.invalid.names", Bool, "false").note(forAvro + " and `ProtobufConverter`"),
-		supported(name+".ignore.default.for.nullables", Bool, "false").note("if `true`, Confluent's converters write NULL instead of substituting the column default"),
-		supported(name+".discard.type.doc.default", Bool, "false").since(3).note("if `true`, Confluent's `AvroConverter` writes type descriptions and column comments to each Avro field's `doc`"),
+		supported(name+".connect.meta.data", Bool, "true").
+			doc("Adds Kafka Connect's type names, defaults and parameters to Avro schemas, as `connect.*` properties."),
+		supported(name+".scrub.invalid.names", Bool, "false").
+			doc("Replaces invalid characters in the names of Avro and Protobuf schemas and fields."),
+		supported(name+".ignore.default.for.nullables", Bool, "false").
+			doc("If `true`, Confluent's converters write NULL instead of substituting the column default."),
+		supported(name+".discard.type.doc.default", Bool, "false").since(3).
+			doc("If `true`, Confluent's `AvroConverter` writes type descriptions and column comments to each Avro field's `doc`."),
 		ignored(name+".enhanced.avro.schema.support", Bool, "false", irrelevantToRecords),
 		ignored(name+".generalized.sum.type.support", Bool, "false", irrelevantToRecords),
 		ignored(name+".allow.optional.map.keys", Bool, "false", irrelevantToRecords),
 		ignored(name+".schemas.cache.config", Int, "1000", "cdcd builds schemas once per table definition"),
 		ignored(name+".max.schemas.per.subject", Int, "1000", "cdcd caches every schema ID until the connector restarts"),
 
-		supported(name+".schema.registry.url", List, "").note("schema registry URLs for Confluent's converters; all must belong to the same registry"),
-		supported(name+".auto.register.schemas", Bool, "true").note("if `false`, schemas must already be registered"),
-		supported(name+".use.latest.version", Bool, "false").note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
-		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
+		supported(name+".schema.registry.url", List, "").
+			doc("Schema registry URLs for Confluent's converters; all must belong to the same registry."),
+		supported(name+".auto.register.schemas", Bool, "true").doc("Registers new schemas. If `false`, schemas must already be registered."),
+		supported(name+".use.latest.version", Bool, "false").
+			doc("With `auto.register.schemas=false`, writes with the subject's latest schema. Its fields, types and decimal scales must match the record's."),
+		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).
+			doc("Like `use.latest.version`, for the schema with this ID; -1 for none."),
 		warned(name+".use.schema.guid", Text, "", selectsSchema),
 		warned(name+".use.latest.with.metadata", Text, "", selectsSchema),
 		warned(name+".context.name.strategy", Class, "io.confluent.kafka.serializers.context.NullContextNameStrategy", "non-default values are refused with Confluent's converters"),
 		warned(name+".execution.environment", Text, "CLIENT", "non-default values are refused with Confluent's converters"),
 		warned(name+".rule.executors", List, "", noRules),
-		supported(name+".rule.executors.<rule>.disabled", Bool, "").since(3).note("`true` writes records without applying the named Schema Registry [rule](formats.md#the-registry), which cdcd cannot run"),
+		supported(name+".rule.executors.<rule>.disabled", Bool, "").since(3).
+			doc("`true` writes records without applying the named Schema Registry [rule](formats.md#the-registry), which cdcd cannot run."),
 		warned(name+".rule.executors.<option>", Text, "", noRules),
-		supported(name+".normalize.schemas", Bool, "false"),
+		supported(name+".normalize.schemas", Bool, "false").doc("Asks the registry to normalize schemas, so that equivalent ones share an ID."),
 		ignored(name+".latest.compatibility.strict", Bool, "true", "the latest registered schema's fields and types must always match the record's"),
 		supported(name+"."+side+".subject.name.strategy", Class, "io.confluent.kafka.serializers.subject.TopicNameStrategy").
 			adds(3, "AssociatedNameStrategy", "io.confluent.kafka.serializers.subject.AssociatedNameStrategy").
-			note("also accepts `RecordNameStrategy`, `TopicRecordNameStrategy` and [`AssociatedNameStrategy`](formats.md#associated-subjects)"),
-		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).deferErrors().withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").note("the strategy for a topic without an associated subject"),
-		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).deferErrors().note("limits associations to one Kafka cluster"),
-		supported(name+".cdcd.proxy.from.environment", Bool, "false").since(3).note("cdcd only: applies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` to registry requests"),
-		supported(name+".request.header.<name>", Password, "").note("HTTP header for registry requests"),
+			doc("How subjects are named. The default is the topic followed by `-key` or `-value`. `RecordNameStrategy` uses the record type's name, `TopicRecordNameStrategy` the topic and that name, and `AssociatedNameStrategy` asks the registry."),
+		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).deferErrors().withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").
+			doc("Subject of a topic for which `AssociatedNameStrategy` finds none: named after the `TOPIC`, the `RECORD` type, or both (`TOPIC_RECORD`). `NONE` stops the connector."),
+		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).deferErrors().
+			doc("Limits associations to one Kafka cluster."),
+		supported(name+".cdcd.proxy.from.environment", Bool, "false").since(3).
+			doc("Applies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` to registry requests."),
+		supported(name+".request.header.<name>", Password, "").doc("HTTP header for registry requests."),
 		ignored(name+".max.retries", Int, "3", ownRetries),
 		ignored(name+".retries.wait.ms", Millis, "1000", ownRetries),
 		ignored(name+".retries.max.wait.ms", Millis, "20000", ownRetries),
@@ -64,10 +74,11 @@ func registryOptions(name, side string) []Definition {
 	tls := name + ".schema.registry.ssl."
 	rows = append(rows, storeOptions(tls)...)
 	rows = append(rows,
-		supported(tls+"truststore.certificates", Text, "").note("trusted PEM certificates"),
-		supported(tls+"keystore.certificate.chain", Text, "").note("PEM client certificate"),
-		supported(tls+"keystore.key", Password, "").note("PEM client key"),
-		supported(tls+"endpoint.identification.algorithm", Text, "https").note("cdcd always verifies the host name; Confluent's converters do not by default"))
+		supported(tls+"truststore.certificates", Text, "").doc(inlineTrust),
+		supported(tls+"keystore.certificate.chain", Text, "").doc(inlineCertificate),
+		supported(tls+"keystore.key", Password, "").doc(inlineKey),
+		supported(tls+"endpoint.identification.algorithm", Text, "https").
+			doc("`https` verifies the registry's host name. Unlike in Confluent's converters, this cannot be turned off."))
 	return append(rows, apicurioOptions(name, side)...)
 }
 
@@ -80,24 +91,29 @@ func apicurioOptions(name, side string) []Definition {
 	)
 	option := name + ".apicurio.registry."
 	rows := slices.Concat(storeOptions(option+"request.ssl."), apicurioLoginOptions(name+".apicurio.auth.", 0), apicurioLoginOptions(option+"auth.", 3))
-	rows = append(rows, conditionalSince(4, supported(option+"canonicalize", Bool, "false").note("API 3 only: also reuses a registered schema with other formatting"))...)
+	rows = append(rows, conditionalSince(4, supported(option+"canonicalize", Bool, "false").doc("API 3 only: also reuses a registered schema with other formatting."))...)
 	return append(rows,
 		supported(name+".cdcd.apicurio.version", Choice, "").since(3).withChoices("2", "3").
-			note("cdcd only: the [Apicurio converter release](formats.md#apicurios-wire-format) whose wire format to write. Defaults to 3 with `/apis/registry/v3`, and otherwise to 2, with a warning if 3 would produce different records"),
-		supported(option+"url", Text, "").note("ends in `/apis/registry/v2` or `/apis/registry/v3`"),
-		supported(option+"auto-register", Bool, "false").note("if `false`, schemas must already be registered"),
+			doc("The [Apicurio converter release](formats.md#apicurios-wire-format) whose defaults to use: `2` writes the schema ID in a header, and `3` before the payload. Defaults to 3 with `/apis/registry/v3`, and otherwise to 2. Required if the URL is a reference or contains a password."),
+		supported(option+"url", Text, "").doc("URL of the Apicurio registry, which ends in `/apis/registry/v2` or `/apis/registry/v3`."),
+		supported(option+"auto-register", Bool, "false").doc("Registers new schemas. If `false`, schemas must already be registered."),
 		warned(option+"auto-register.if-exists", Text, "RETURN_OR_UPDATE", "cdcd reuses an identical schema version, or else registers a new one"),
-		supported(option+"find-latest", Bool, "false").note("selects the latest registered schema if `auto-register=false`; its fields and types must match the record's"),
-		supported(option+"headers.enabled", Bool, "true").note("writes the schema ID in a record header instead of before the payload. Apicurio 3 defaults to `false`"),
-		supported(option+"headers."+side+".globalId.name", Text, "").since(3).note("renames the header `apicurio."+side+".globalId`"),
-		supported(option+"headers."+side+".contentId.name", Text, "").since(3).note("renames the header `apicurio."+side+".contentId`"),
-		supported(option+"as-confluent", Bool, "false").note("Apicurio 2 only: writes a 4-byte schema ID before the payload, like Confluent; requires `headers.enabled=false`"),
-		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("selects a 4-byte or 8-byte schema ID before the payload; Apicurio's built-in handler classes only. Apicurio 3 defaults to `Default4ByteIdHandler`"),
-		supported(option+"use-id", Choice, "globalId").withChoices("globalId", "contentId").note("the kind of schema ID in records. Apicurio 3 defaults to `contentId`"),
+		supported(option+"find-latest", Bool, "false").
+			doc("Selects the latest registered schema if `auto-register=false`; its fields and types must match the record's."),
+		supported(option+"headers.enabled", Bool, "true").
+			doc("Writes the schema ID in a record header instead of before the payload. Apicurio 3 defaults to `false`."),
+		supported(option+"headers."+side+".globalId.name", Text, "").since(3).doc("Renames the header `apicurio."+side+".globalId`."),
+		supported(option+"headers."+side+".contentId.name", Text, "").since(3).doc("Renames the header `apicurio."+side+".contentId`."),
+		supported(option+"as-confluent", Bool, "false").
+			doc("Apicurio 2 only: writes a 4-byte schema ID before the payload, like Confluent; requires `headers.enabled=false`."),
+		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).
+			doc("Selects a 4-byte or 8-byte schema ID before the payload; Apicurio's built-in handler classes only. Apicurio 3 defaults to `Default4ByteIdHandler`."),
+		supported(option+"use-id", Choice, "globalId").withChoices("globalId", "contentId").
+			doc("The schema ID in records: `globalId` identifies an artifact version, and `contentId` the schema's text. Apicurio 3 defaults to `contentId`."),
 		supported(option+"artifact-resolver-strategy", Class, serde+"strategy.TopicIdStrategy").since(3).
-			note("also accepts `SimpleTopicIdStrategy` and, with Avro, `RecordIdStrategy`, `TopicRecordIdStrategy` and `QualifiedRecordIdStrategy`"),
-		supported(option+"artifact.group-id", Text, "default"),
-		supported(option+"artifact.artifact-id", Text, "").since(3),
+			doc("How artifacts are named. The default is the topic followed by `-key` or `-value`, and `SimpleTopicIdStrategy` the topic alone. With Avro, `RecordIdStrategy` uses the record type's name, `TopicRecordIdStrategy` the topic and that name, and `QualifiedRecordIdStrategy` the name with its namespace."),
+		supported(option+"artifact.group-id", Text, "default").doc("Group that contains the artifacts."),
+		supported(option+"artifact.artifact-id", Text, "").since(3).doc("One artifact for all schemas, instead of the strategy's."),
 		warned(option+"artifact.version", Text, "", "refused with Apicurio's converters, because cdcd cannot select schemas by version"),
 		warned(option+"dereference-schema", Bool, "true", "cdcd registers self-contained schemas, without schema references"),
 		ignored(option+"serializer.dereference-schema", Bool, "true", "cdcd registers self-contained schemas, without schema references"),
@@ -113,13 +129,13 @@ func apicurioOptions(name, side string) []Definition {
 // storeOptions returns the keystore and truststore options, named as in Kafka's clients.
 func storeOptions(prefix string) []Definition {
 	return []Definition{
-		supported(prefix+"truststore.location", Text, "").note(trustFile),
-		supported(prefix+"truststore.type", Text, "").note(storeTypes),
-		supported(prefix+"truststore.password", Password, "").note(noPEMPassword),
-		supported(prefix+"keystore.location", Text, "").note(identityFile),
-		supported(prefix+"keystore.type", Text, "").note(storeTypes),
-		supported(prefix+"keystore.password", Password, "").note(noPEMPassword),
-		supported(prefix+"key.password", Password, "").note(keyPassword),
+		supported(prefix+"truststore.location", Text, "").doc(trustFile),
+		supported(prefix+"truststore.type", Text, "").doc(storeTypes),
+		supported(prefix+"truststore.password", Password, "").doc(storePassword),
+		supported(prefix+"keystore.location", Text, "").doc(identityFile),
+		supported(prefix+"keystore.type", Text, "").doc(storeTypes),
+		supported(prefix+"keystore.password", Password, "").doc(storePassword),
+		supported(prefix+"key.password", Password, "").doc(keyPassword),
 	}
 }
 
@@ -138,8 +154,10 @@ const prefixID = "io.confluent.kafka.serializers.schema.id.PrefixSchemaIdSeriali
 
 func protobufOptions(name string) []Definition {
 	return []Definition{
-		supported(name+"optional.for.nullables", Bool, "false").note("`ProtobufConverter` uses `optional` fields to distinguish NULL from 0 and empty strings"),
-		supported(name+"wrapper.for.nullables", Bool, "false").note("`ProtobufConverter` represents nullable columns with wrapper types such as `google.protobuf.StringValue`"),
+		supported(name+"optional.for.nullables", Bool, "false").
+			doc("`ProtobufConverter` uses `optional` fields to distinguish NULL from 0 and empty strings."),
+		supported(name+"wrapper.for.nullables", Bool, "false").
+			doc("`ProtobufConverter` represents nullable columns with wrapper types such as `google.protobuf.StringValue`. This distinguishes NULL from 0 for readers without `optional`."),
 		refused(name+"skip.known.types", Bool, "true", "cdcd never registers Protobuf's well-known types").supportsOnly("true"),
 		ignored(name+"reference.lookup.only", Bool, "false", "cdcd's Protobuf schemas import only well-known types, which need no registration"),
 		ignored(name+"reference.subject.name.strategy", Class, "", "cdcd's Protobuf schemas import only well-known types, which need no registration"),
@@ -156,7 +174,8 @@ func protobufOptions(name string) []Definition {
 
 func jsonSchemaOptions(name string) []Definition {
 	return []Definition{
-		supported(name+"object.additional.properties", Bool, "true").note("with `false`, `JsonSchemaConverter` forbids additional fields, so the registry accepts added columns but rejects dropped ones"),
+		supported(name+"object.additional.properties", Bool, "true").
+			doc("With `false`, `JsonSchemaConverter` forbids additional fields, so the registry accepts added columns but rejects dropped ones."),
 		refused(name+"json.indent.output", Bool, "false", "cdcd writes compact JSON").supportsOnly("false"),
 		refused(name+"json.default.property.inclusion", Text, "", "cdcd cannot reproduce this option's undocumented effect on records"),
 		ignored(name+"json.fail.invalid.schema", Bool, "false", "cdcd's records always match their JSON Schema"),

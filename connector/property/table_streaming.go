@@ -8,91 +8,153 @@ import (
 
 func streamingRows() []Definition {
 	return []Definition{
-		supported("gtid.source.includes", Patterns, "").conflictsWith("gtid.source.excludes").note("matches server UUIDs (MariaDB: `<domain>-<server>`). After a failover, the new server need not have the transactions of excluded servers. DDL from excluded servers is still tracked"),
-		supported("gtid.source.excludes", Patterns, "").note("the inverse of `gtid.source.includes`"),
-		supported("gtid.source.filter.dml.events", Bool, "true").note("`true` skips rows from excluded GTID sources. `false` publishes them. With `false`, the connector stops after a failover if the new server has purged unread transactions from those sources"),
+		supported("gtid.source.includes", Patterns, "").conflictsWith("gtid.source.excludes").
+			doc("Captures only the transactions whose GTID has a matching server UUID (MariaDB: `<domain>-<server>`). After a failover, the new server need not have the others. Their DDL is still tracked."),
+		supported("gtid.source.excludes", Patterns, "").doc("Like `gtid.source.includes`, for the transactions that do not match."),
+		supported("gtid.source.filter.dml.events", Bool, "true").
+			doc("Skips rows from excluded GTID sources. `false` publishes them, and stops the connector after a failover if the new server has purged unread ones."),
 		ignored("gtid.ignore.on.recovery", Bool, "false", "unless the database server has changed, cdcd resumes by binlog file and offset"),
 		ignored("binlog.buffer.size", Int, "0", "cdcd needs no binlog look-ahead buffer"),
-		supported("max.queue.size.in.bytes", Long, "0").checked(atLeast(0)).note("limits how far binlog reading runs ahead of Kafka writes; 0 uses cdcd's default"),
+		supported("max.queue.size.in.bytes", Long, "0").checked(atLeast(0)).
+			doc("Maximum bytes of binlog that are read ahead of the producer; 0 selects 8 MiB."),
 		ignored("max.queue.size", Int, "8192", "cdcd limits queues and batches by bytes, not by record count"),
 		ignored("max.batch.size", Int, "2048", "cdcd limits queues and batches by bytes, not by record count"),
 		ignored("poll.interval.ms", Millis, "500", "cdcd does not poll"),
 		ignored("poll.dispatch.interval.ms", Millis, "0", "cdcd does not poll"),
-		supported("streaming.delay.ms", Millis, "0").checked(atLeast(0)).note("delays streaming only after a snapshot of table rows"),
+		supported("streaming.delay.ms", Millis, "0").checked(atLeast(0)).
+			doc("Delay between a snapshot of table rows and the start of streaming."),
 		ignored("resolve.create.table.like.schema", Bool, "false", "cdcd tracks uncaptured tables' definitions too, so it can resolve `CREATE TABLE … LIKE`"),
 		ignored("ddl.parser.type", Choice, "default", "cdcd has only one DDL parser").withChoices("default", "legacy"),
-		supported("custom.metric.tags", List, "").note("extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved. A tag named `table`, `operation` or `le` is omitted from metrics that have that label"),
+		supported("custom.metric.tags", List, "").
+			doc("Extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved. A tag named `table`, `operation` or `le` is omitted from metrics that have that label."),
 	}
 }
 
 func heartbeatRows() []Definition {
 	return []Definition{
-		supported("heartbeat.interval.ms", Millis, "0").checked(atLeast(0)).note("heartbeats are written at the first transaction boundary after each interval, even on an idle server"),
-		supported("heartbeat.action.query", Text, "").note("runs on the database with each heartbeat; `database.user` needs the privileges for this statement").containsSQL(),
-		supported("topic.heartbeat.prefix", Text, "__debezium-heartbeat"),
-		supported("topic.heartbeat.name", Text, ""),
+		supported("heartbeat.interval.ms", Millis, "0").checked(atLeast(0)).
+			doc("Interval between heartbeat records, which show consumers that the connector runs; 0 disables them. They are written between transactions, even on an idle server."),
+		supported("heartbeat.action.query", Text, "").containsSQL().doc("SQL statement that `database.user` runs with each heartbeat."),
+		supported("topic.heartbeat.prefix", Text, "__debezium-heartbeat").
+			doc("Start of the heartbeat topic's name, before the delimiter and `topic.prefix`."),
+		supported("topic.heartbeat.name", Text, "").doc("Full name of the heartbeat topic, instead of one from `topic.heartbeat.prefix`."),
 		ignored("heartbeat.topics.prefix", Text, "__debezium-heartbeat", "Debezium also ignores it; use `topic.heartbeat.prefix`"),
 	}
 }
 
 func largeValueRows() []Definition {
 	return slices.Concat([]Definition{
-		supported("cdcd.large.values", Choice, "fail").withChoices("fail", "store", "chunk").since(3).note("cdcd only: publishes a [value that exceeds its topic's limit](../guides/large-values.md) as a reference or in parts"),
-		supported("cdcd.large.threshold.bytes", Int, "").since(3).checked(atLeast(1024)).note("cdcd only: also treats values above this uncompressed size as large; at least 1024"),
+		supported("cdcd.large.values", Choice, "fail").withChoices("fail", "store", "chunk").since(3).
+			doc("Handling of a [value that exceeds its topic's limit](../guides/large-values.md). `fail` rejects the row, `store` uploads the value and publishes a reference, and `chunk` publishes it in parts. The last two also apply above 64 MiB uncompressed. Without the ACL DescribeConfigs, cdcd assumes a limit of 1 MiB."),
+		supported("cdcd.large.threshold.bytes", Int, "").since(3).checked(atLeast(1024)).
+			doc("Also treats values above this uncompressed size as large; at least 1024. Uploads are sequential, so a low value limits throughput."),
 	}, objectStoreRows("cdcd.large.store.", 3), sharedStoreRows())
 }
 
 func archiveRows() []Definition {
 	return append([]Definition{
-		supported("cdcd.archive.enabled", Bool, "false").since(3).note("cdcd only: [archives the binlog](../guides/archive.md), so that a purge loses no changes"),
-		supported("cdcd.archive.keys", Password, "").since(3).note("cdcd only: keys of 32 bytes in base64; the first encrypts, and all decrypt. Required in a cluster, as is the store's URL"),
-		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(-1, century)).note("cdcd only: the age at which a segment is deleted, unless the connector needs it; -1 for never"),
-		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).note("cdcd only: the size limit; -1 for none"),
-		supported("cdcd.archive.segment.ms", Millis, "10000").since(3).checked(between(50, 3_600_000)).note("cdcd only: how long a transaction may wait for its upload; 50 ms to an hour"),
-		supported("cdcd.archive.segment.bytes", Int, "8388608").since(3).checked(between(4<<10, 32<<20)).note("cdcd only: the compressed size of a full segment; 4 KiB to 32 MiB"),
-		supported("cdcd.archive.server.id", Long, "").since(3).checked(between(1, 1<<32-1)).note("cdcd only: must be unique among replicas; defaults to `database.server.id` XOR 0xCDCD0000"),
-	}, objectStoreRows("cdcd.archive.store.", 3)...)
+		supported("cdcd.archive.enabled", Bool, "false").since(3).
+			doc("[archives the binlog](../guides/archive.md), so that a purge loses no changes."),
+		supported("cdcd.archive.keys", Password, "").since(3).
+			doc("Encryption keys of the archive, each 32 bytes in Base64. The first encrypts, and all decrypt. Required in a cluster, as is the store's URL. Commas or white space separate keys, and `#` starts a comment. A single node's generated key also decrypts."),
+		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(-1, century)).
+			doc("The age at which a segment is deleted, unless the connector needs it; -1 for never. The age counts from the object's modification time."),
+		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).doc("Size limit of the archive; -1 for none. A larger transaction becomes a gap once it is published."),
+		supported("cdcd.archive.segment.ms", Millis, "10000").since(3).checked(between(50, 3_600_000)).
+			doc("How long a transaction may wait for its upload; 50 ms to an hour."),
+		supported("cdcd.archive.segment.bytes", Int, "8388608").since(3).checked(between(4<<10, 32<<20)).
+			doc("The compressed size of a full segment; 4 KiB to 32 MiB."),
+		supported("cdcd.archive.server.id", Long, "").since(3).checked(between(1, 1<<32-1)).
+			doc("The archiver's server ID as a replica. Must be unique among replicas; defaults to `database.server.id` XOR 0xCDCD0000."),
+	}, archiveStoreRows()...)
+}
+
+func archiveStoreRows() []Definition {
+	rows := objectStoreRows("cdcd.archive.store.", 3)
+	for i, row := range rows {
+		if row.Type != Choice {
+			rows[i] = row.doc("Like the same [`cdcd.large.store.`](#large-values) property, for the archive.")
+		}
+	}
+	rows[0] = rows[0].doc("Location of the archive, in the form of `cdcd.large.store.url`. A directory must be outside `node.data`, and shared by all nodes. If their user IDs differ, it and its subdirectories need a common group and the mode 2770.")
+	return rows
 }
 
 const century = 100 * 365 * 24 * 3_600_000 // in milliseconds
 
 func objectStoreRows(prefix string, level int) []Definition {
 	return []Definition{
-		supported(prefix+"url", Text, "").since(level).note("cdcd only: `s3://bucket/prefix` or `file:///directory`"),
-		supported(prefix+"endpoint", Text, "").since(level).note("cdcd only: the URL of an S3-compatible server"),
-		supported(prefix+"region", Text, "").since(level).note("cdcd only: overrides the region of the AWS environment"),
-		supported(prefix+"access.key.id", Text, "").since(level).note("cdcd only: overrides the AWS SDK's default credential chain"),
-		supported(prefix+"secret.access.key", Password, "").since(level).note("cdcd only: required with an access key ID"),
-		supported(prefix+"sse", Choice, "").withChoices("AES256", "aws:kms", "aws:kms:dsse").since(level).note("cdcd only: overrides the bucket's server-side encryption"),
-		supported(prefix+"sse.kms.key.id", Text, "").since(level).note("cdcd only: the key for `aws:kms` and `aws:kms:dsse`"),
-		supported(prefix+"addressing.style", Choice, "").withChoices("path", "virtual").since(4).note("cdcd only: `virtual` puts the bucket into the host name; the default is `path` with an endpoint"),
+		supported(prefix+"url", Text, "").since(level).
+			doc("Location of the store: `s3://bucket/prefix` (not S3 Express) or `file:///directory`. The path may contain only `A-Za-z0-9/._~=-`. A directory must exist, below a mount point and in the systemd unit's `ReadWritePaths`."),
+		supported(prefix+"endpoint", Text, "").since(level).
+			doc("URL of an S3-compatible server, without the bucket. Google: `https://storage.googleapis.com`, with the region `auto`, an HMAC key with `roles/storage.objectUser`, and no underscore in the bucket's name. Alibaba: `https://s3.oss-REGION.aliyuncs.com`. Tencent: `https://cos.REGION.myqcloud.com`."),
+		supported(prefix+"region", Text, "").since(level).doc("Region of the bucket; defaults to that of the AWS environment."),
+		supported(prefix+"access.key.id", Text, "").since(level).
+			doc("Access key for the bucket, instead of the [AWS credential chain](configuration.md#aws-credentials)."),
+		supported(prefix+"secret.access.key", Password, "").since(level).doc("Secret of the access key."),
+		supported(prefix+"sse", Choice, "").withChoices("AES256", "aws:kms", "aws:kms:dsse").since(level).
+			doc("Overrides the bucket's server-side encryption. `AES256` uses S3's keys, `aws:kms` a KMS key, and `aws:kms:dsse` two layers with a KMS key. With KMS, writers need `kms:GenerateDataKey`, and readers `kms:Decrypt`."),
+		supported(prefix+"sse.kms.key.id", Text, "").since(level).doc("The key for `aws:kms` and `aws:kms:dsse`."),
+		supported(prefix+"addressing.style", Choice, "").withChoices("path", "virtual").since(4).
+			doc("`path` names the bucket in the URL's path, which is the default with an endpoint. `virtual` names it in the host name, which Alibaba and Tencent require."),
 	}
 }
 
 func sharedStoreRows() []Definition {
 	rows := objectStoreRows("cdcd.store.", 4)
 	for i, row := range rows {
-		rows[i] = row.note("cdcd only: the [default](../guides/large-values.md#share-the-store-with-the-archive) for large values and the archive")
+		text := "Default for the same `cdcd.large.store.` and `cdcd.archive.store.` property."
+		if row.Type == Choice {
+			text += " " + row.Note
+		}
+		rows[i] = row.doc(text)
 	}
+	rows[0] = rows[0].doc("One store for large values and the archive. A store with its own endpoint or directory inherits no `cdcd.store.` property. The two access key properties are overridden together, as are the two for `sse`.")
 	return rows
 }
 
+func contractRows() []Definition {
+	return []Definition{
+		supported(Contracts, Text, "").since(3).
+			doc("The [contracts](contracts.md) of published topics, as YAML documents separated by `---`. It is stored in clear, and references are not resolved."),
+		supported(ContractFiles, List, "").since(3).
+			doc("Contract files or directories, relative to the connector file. Their text is appended to `cdcd.contracts` when that file is read; the REST API rejects this property. A directory contributes its own `*.yaml` and `*.yml` files."),
+	}
+}
+
+func repairRows() []Definition {
+	return []Definition{
+		supported("cdcd.repair.mode", Choice, "manual").withChoices("manual", "auto").since(4).
+			doc("`auto` [verifies and repairs](../guides/auto-repair.md) the topics that may differ from their tables. `manual` only marks them, and leaves the repair to you."),
+		supported("cdcd.repair.max.deletes", Text, repair.DefaultDeleteLimit).since(4).checked(checkDeleteLimit).
+			doc("The keys that the daemon's repairs may delete from a topic in 24 hours [without approval](../guides/auto-repair.md#approve-a-repair): a number, or a whole percentage of its live keys, which allows at least 10 unless it is 0%."),
+		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
+			doc("[verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
+		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
+			doc("Tables whose topics are meant to keep removed rows; they get no `removed` or `cascade` [mark](../guides/marks.md), and no automatic delete."),
+		supported("cdcd.source.logs.cascades", Bool, "false").since(4).
+			doc("On a replica, declares that every upstream server logs the rows that foreign keys cascade to. This silences the warning, and avoids [marks](../guides/marks.md) while the archive is read."),
+	}
+}
+
+const failureModes = "`fail` stops the connector. `warn` drops the rows with a warning, and `skip` or `ignore` with an info message."
+
 func errorRows() []Definition {
 	return []Definition{
-		supported("event.processing.failure.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to undecodable row events; skipped events are logged and counted"),
-		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 also ignores it; set event.processing.failure.handling.mode").withChoices("fail", "warn", "skip", "ignore").ignoredByDebezium(),
-		supported("inconsistent.schema.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to tables whose definition is unknown; skipped rows are logged and counted. Rows that do not match a known definition stop the connector, as in Debezium"),
-		warned("errors.tolerance", Choice, "none", stopsOnError).withChoices("none", "all"),
-		supported(Contracts, Text, "").since(3).note("cdcd only: the [contracts](contracts.md) of published topics, as YAML documents separated by `---`. References are not resolved in it"),
-		supported(ContractFiles, List, "").since(3).note("cdcd only: contract files or directories, relative to the connector file. Their text is appended to `cdcd.contracts` when that file is read; the REST API rejects this property"),
-		supported("cdcd.dead.letter.topic", Text, "").since(3).note("cdcd only: skips rows that a transform, a converter or the size limit rejects, and [reports them](../guides/dead-letters.md) in this topic"),
-		supported("cdcd.dead.letter.max.consecutive", Int, "100").since(3).checked(atLeast(1)).note("cdcd only: more consecutive dead letters from one table stop the connector"),
-		supported("cdcd.repair.mode", Choice, "manual").withChoices("manual", "auto").since(4).note("cdcd only: `auto` [verifies and repairs](../guides/auto-repair.md) marked topics"),
-		supported("cdcd.repair.max.deletes", Text, repair.DefaultDeleteLimit).since(4).checked(checkDeleteLimit).note("cdcd only: the keys that the daemon's repairs may delete from a topic in 24 hours [without approval](../guides/auto-repair.md#approve-a-repair): a number, or a whole percentage of its live keys, which allows at least 10 unless it is 0%"),
-		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).note("cdcd only: [verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule"),
-		supported("cdcd.repair.exclude.list", Patterns, "").since(4).note("cdcd only: tables whose topics are meant to keep removed rows; they get no `removed` or `cascade` [mark](../guides/marks.md), and no automatic delete"),
-		supported("cdcd.source.logs.cascades", Bool, "false").since(4).note("cdcd only: `true` declares that all sources of a replica [log cascades](../guides/runbook.md#cascading-foreign-keys), which silences the warning and avoids marks while the archive is read"),
-		warned("errors.max.retries", Int, "-1", "transient errors are retried indefinitely"),
+		supported("event.processing.failure.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").
+			doc("Action for a row event that cannot be decoded. " + failureModes),
+		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 also ignores it; set event.processing.failure.handling.mode").withChoices("fail", "warn", "skip", "ignore").ignoredByDebezium().
+			doc("How to handle a binlog event that cannot be deserialized."),
+		supported("inconsistent.schema.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").
+			doc("Action for the rows of a table whose definition is unknown, until the connector restarts. " + failureModes + " Rows that contradict a known definition always stop the connector."),
+		warned("errors.tolerance", Choice, "none", stopsOnError).withChoices("none", "all").
+			doc("Whether to skip records that cannot be converted."),
+		supported("cdcd.dead.letter.topic", Text, "").since(3).
+			doc("Skips rows that a transform, a converter or the size limit rejects, and [reports them](../guides/dead-letters.md) in this topic. It needs the ACLs of a table's topic. Connectors can share it, but it must receive no other records."),
+		supported("cdcd.dead.letter.max.consecutive", Int, "100").since(3).checked(atLeast(1)).
+			doc("The connector stops if one table exceeds this number of consecutive dead letters."),
+		warned("errors.max.retries", Int, "-1", "transient errors are retried indefinitely").
+			doc("Maximum number of retries after a transient error."),
 		ignored("retriable.restart.connector.wait.ms", Millis, "10000", "cdcd uses its own backoff"),
 		ignored("errors.retry.timeout", Millis, "0", "cdcd does not retry record conversion errors, which are permanent"),
 		ignored("errors.retry.delay.max.ms", Millis, "60000", "cdcd does not retry record conversion errors, which are permanent"),
@@ -114,7 +176,8 @@ func internalRows() []Definition {
 		ignored("memory.management.cache.size", Int, "1000", javaOnly),
 		ignored("memory.management.tables.rocksdb.<option>", Text, "", javaOnly),
 		ignored("memory.management.schemas.rocksdb.<option>", Text, "", javaOnly),
-		warned("openlineage.integration.enabled", Bool, "false", "cdcd does not send OpenLineage events; derive lineage from the connector's configuration and `GET /connectors/NAME/topics`"),
+		warned("openlineage.integration.enabled", Bool, "false", "cdcd does not send OpenLineage events; derive lineage from the connector's configuration and `GET /connectors/NAME/topics`").
+			doc("Whether to send lineage events to an OpenLineage server."),
 		ignored("openlineage.integration.config.file.path", Text, "./openlineage.yml", "lineage events are not sent"),
 		ignored("openlineage.integration.job.<option>", Text, "", "lineage events are not sent"),
 		ignored("openlineage.integration.dataset.kafka.bootstrap.servers", Text, "", "lineage events are not sent"),

@@ -19,7 +19,7 @@ func Check(t testing.TB, page, text string) {
 	t.Helper()
 	path, want := filepath.Join(Root(t), "docs", page), header+text
 	if *rewrite {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil { //nolint:gosec // the docs are public
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
