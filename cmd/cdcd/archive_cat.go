@@ -26,7 +26,9 @@ The values of --from and --to are:
 
 The output is not encrypted and includes masked and excluded columns. It has
 rows only for captured tables, so it does not replace a backup. Its offsets
-differ from the server's.`
+differ from the server's. It includes transactions that a failover lost, and
+omits XA branches prepared before --from. mysqlbinlog's message "Row event for
+unknown table #281474976710655" is harmless.`
 
 type archiveCatFlags struct {
 	connectorSource

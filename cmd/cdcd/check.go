@@ -32,6 +32,11 @@ this machine's work directory. Each finding is ok, a warning or an error,
 usually with the statement, command or setting that fixes it. To test only the
 database login, from a running node, use "cdcd connectors validate".
 
+--connect cannot check write access to the transactional ID, or topics that row
+values choose. Kafka commands in a fix expect an administrator's credentials in
+client.properties. --json prints a list with connector, file, result, errors,
+warnings, differences and, with --connect, findings (level, part, text, fix).
+
 FILE is one of these, or a directory of them:
 
   - the JSON body of Kafka Connect's POST /connectors or PUT /connectors/NAME/config

@@ -25,7 +25,8 @@ func contractInitCommand() *cobra.Command {
 		Use:   "init [CONNECTOR] DB.TABLE",
 		Short: "Print a first contract for a table",
 		Long: `Print a contract with one field for each column of a table. Remove the fields that
-other teams should not depend on before you publish it.
+other teams should not depend on before you publish it. The types leave room to
+widen columns: int64 for INT, float64 for FLOAT, and 18, 38 or 65 digits for DECIMAL.
 
 The table's definition comes from --schema, --mysql or else the running cluster.
 Columns that the connector excludes are omitted.`,

@@ -31,7 +31,9 @@ its default options.
 
 A Protobuf decimal needs Confluent's .proto files, which are in the Maven artifact
 io.confluent:kafka-protobuf-types. --format protobuf adds the import of
-confluent/meta.proto, which protoc needs and the registered schema lacks.`
+confluent/meta.proto, which protoc needs and the registered schema lacks.
+
+The exit code is 2 if --format is invalid, or the arguments do not select one contract.`
 
 // contractSchemaFlags are the flags of cdcd contract schema.
 type contractSchemaFlags struct {

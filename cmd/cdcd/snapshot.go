@@ -73,7 +73,7 @@ func snapshotCommand() *cobra.Command {
 	addConfigFlag(flags, &f.config)
 	flags.StringVar(&f.where, "where", "", "read only the rows that match this SQL `condition`")
 	flags.BoolVar(&f.blocking, "blocking", false, "pause streaming during the snapshot; works for tables without a key")
-	flags.StringVar(&f.surrogate, "surrogate-key", "", "read in the order of this `column` instead of the table's key")
+	flags.StringVar(&f.surrogate, "surrogate-key", "", "read in the order of this `column` instead of the table's key; if the table has none, it must be NOT NULL and not a string")
 	flags.BoolVar(&f.noWait, "no-wait", false, "return once the snapshot is queued")
 	flags.BoolVar(&f.cancel, "cancel", false, "cancel the tables' incremental snapshots and backfills")
 	flags.DurationVar(&f.timeout, "timeout", 5*time.Minute, "how long to retry while the connector is unavailable")

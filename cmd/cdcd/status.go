@@ -30,11 +30,13 @@ func statusCommand() *cobra.Command {
 the progress of snapshots. Use this command first when you troubleshoot.
 For members and leadership, use "cdcd cluster status".
 
-With CONNECTOR, it shows only that connector, and exits with 1 if the connector
-has failed or the cluster has no leader.
+With CONNECTOR, it shows only that connector and the remedy for its error. It exits
+with 1 if the connector has failed or the cluster has no leader.
 
 With --watch, it shows the overview of the status page, with failing connectors
-first. Run it without --watch to read the complete errors.
+first. X marks a failure, ! a warning, and ? an unknown state. STALE means that
+the node has no leader or does not respond. Run it without --watch to read the
+complete errors and the three newest marks of each reason.
 
 The command uses HTTP, so it also works remotely. It needs a token only if
 http.guests is none.`,

@@ -18,7 +18,8 @@ import (
 const storeGCHelp = `Delete a connector's stored large values that are older than the
 grace period and that no retained Kafka record refers to. The command reads the
 objects' topics completely, and deletes nothing if one cannot be read. The
-connector may keep running.
+connector may keep running, and an interrupted command is safe to repeat. Allow
+200 MB of memory per million old objects.
 
 References outside this Kafka cluster, such as in mirrored topics, are not seen.
 Do not run the command if another cluster uses the same URL and connector name.

@@ -38,9 +38,12 @@ file, and stores no state. To try out a Kafka consumer, use "cdcd dev".
 With --snapshot, every run first prints the existing rows (op r). If stdout is
 redirected, the snapshot's progress appears on stderr.
 
+For an IAM login, the URL also accepts iamRegion, iamHost and iamDefaultPort. On
+Linux, SSL_CERT_FILE can name a CA bundle.
+
 The formats avro, jsonschema and protobuf use an in-memory schema registry, unless
---registry is set. Avro records are decoded and printed as JSON. The format extjson
-needs the option apicurio.registry.url.`,
+--registry is set. Avro records are decoded and printed as JSON; Protobuf is not.
+The format extjson needs the option apicurio.registry.url.`,
 		Example: `  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders
   cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders --snapshot --format json`,
 		Args: cobra.NoArgs,

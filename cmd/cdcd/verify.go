@@ -31,8 +31,13 @@ is database.table. Without arguments, all connectors are verified.
 
 Run the command on any node, as the daemon's user and with its environment. On
 another machine, pass --node and a copy of the node's cdcd.yaml. The command
-writes to Kafka only with --repair. After an interruption, run it again to resume.
-After an offset reset or a restore, pass --restart to read every row again.
+writes to Kafka only with --repair. After an interruption, run it again within
+six hours to resume. After an offset reset or a restore, pass --restart to read
+every row again.
+
+It needs SELECT, the ACLs Read and DescribeConfigs, read access to the schema
+registry, and s3:GetObject and s3:ListBucket for large values. --json prints
+exit_code, error and connectors, each with its marks and results.
 
 A topic that matches its table loses its marks in cdcd status, and one that
 differs gets a mark.
@@ -43,7 +48,9 @@ Exit codes:
   2  the command failed, was refused or was interrupted
   3  the only findings are records written before an ALTER TABLE
   4  no difference was found, but some keys or tables cannot be compared,
-     or a mark remains after --marked`
+     or a mark remains after --marked
+
+If several codes apply, the first of 2, 1, 4 and 3 is returned.`
 
 // verifyMemoryLimit is the default for GOMEMLIMIT. It keeps the whole process below 256 MB.
 const verifyMemoryLimit = 170 << 20
@@ -83,7 +90,7 @@ func verifyCommand() *cobra.Command {
 	v.registerOptional(cmd)
 	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
 	flags.BoolVar(&o.Marked, "marked", false, "compare only the topics that have a mark")
-	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ")
+	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ; old records can show columns that are now masked")
 	flags.IntVar(&o.MaxFindings, "max-findings", 20, "findings to print for each topic and outcome; all are counted and repaired")
 	flags.Int64Var(&v.limits.Rows, "rows-per-second", 0, "limit the rows read from the database (default: unlimited)")
 	flags.Int64Var(&v.limits.Bytes, "bytes-per-second", 0, "limit the bytes read from the database, and separately from Kafka (default: unlimited)")
