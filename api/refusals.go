@@ -27,7 +27,7 @@ func newRefusalReporter(cfg Config) *refusalReporter {
 			return zapcore.NewSamplerWithOptions(c, time.Second, 5, 0)
 		})),
 		count: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: "cdcd", Subsystem: "http", Name: "refused_changes_total", Help: "HTTP write requests rejected as unauthorized, by status code.",
+			Namespace: "cdcd", Subsystem: "http", Name: "refused_changes_total", Help: "Rejected changes and failed logins to the status page, by code (401 or 403). Alert on it to detect token guessing.",
 		}, []string{"code"}),
 	}
 	for _, code := range []int{http.StatusUnauthorized, http.StatusForbidden} {

@@ -35,7 +35,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 		}, func() float64 { return float64(n.wire.ValidUntil().Unix()) }))
 	}
 	m.commit = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Namespace: "cdcd", Subsystem: "raft", Name: "commit_seconds", Help: "Time from proposing a raft command until it is applied on this node.",
+		Namespace: "cdcd", Subsystem: "raft", Name: "commit_seconds", Help: "Time from proposing a raft command until it is applied on this node. It reveals slow disks and networks.",
 		Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14),
 	})
 	m.mirrors = prometheus.NewCounter(prometheus.CounterOpts(opts("mirrors_total", "Raft commands sent to store connector offsets.")))

@@ -69,17 +69,17 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	desc := func(name, help string, fixed prometheus.Labels, variable ...string) *prometheus.Desc {
 		return prometheus.NewDesc("cdcd_"+name, help, variable, fixed)
 	}
-	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog.")
+	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog. One event can contain many rows.")
 	m.records = counter("records_total", "Records passed to the producer, tombstones included.")
-	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the producer.")
+	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the producer, before compression.")
 	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
 	m.failovers = counter("server_failovers_total", "Times that the running connector moved to another server in database.hostname.")
-	m.replayed = counter("records_deduplicated_total", "Replayed records that were skipped because their topic already contains them.")
-	m.throttled = counter("kafka_throttled_seconds_total", "Time for which a quota of any Kafka broker has paused the connector.")
-	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
+	m.replayed = counter("records_deduplicated_total", "Replayed records that were skipped because their Pulsar topic already contains them. Always 0 with Kafka.")
+	m.throttled = counter("kafka_throttled_seconds_total", "Time for which a quota of any Kafka broker has paused the connector. A pause is counted when it begins.")
+	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector. The class is source, sink, registry or store for a failed request; login for an account, TLS or a reference; takeover for a Kafka commit with an unknown outcome, which cdcd resolves; cluster for no leader or an unfinalized upgrade; owner for a move; schema, snapshot, signal or rollback for a planned restart; and panic or fatal if the connector has failed.")
 	m.skipped = vector("reason", "row_events_left_out_total",
-		"Unreadable row events of captured tables that were skipped as configured, by reason.")
-	m.deadLetters = vector("reason", "dead_letters_total", "Dead letters passed to the producer, by the step that rejected the row.")
+		"Row events skipped under inconsistent.schema.handling.mode (reason unknown_table) or event.processing.failure.handling.mode (reason damaged).")
+	m.deadLetters = vector("reason", "dead_letters_total", "Dead letters passed to the producer. The reason is transform, converter or size.")
 	for _, cause := range []string{"transform", "converter", "size"} {
 		m.deadLetters.WithLabelValues(cause)
 	}
@@ -87,34 +87,34 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		Values:        counter("large_values_total", "Values passed to the producer as a reference or in parts."),
 		Bytes:         counter("large_value_bytes_total", "Bytes of the values that were stored or split."),
 		Parts:         counter("large_value_parts_total", "Parts of large values passed to the producer."),
-		UploadSeconds: counter("large_value_upload_seconds_total", "Time spent uploading large values, including failed uploads."),
+		UploadSeconds: counter("large_value_upload_seconds_total", "Time spent uploading large values, including failed uploads. At a rate near 1, the store limits the throughput."),
 	}
 	m.verifications = auto.NewMetrics(
 		prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "cdcd", ConstLabels: omitLabels(labels, "outcome"),
-			Name: "verifications_total", Help: "Verifications of one output in the daemon, by outcome.",
+			Name: "verifications_total", Help: "Verifications of a topic in the daemon. The outcome is equal, repaired, different, outdated, unknown, skipped or failed.",
 		}, []string{"outcome"}),
 		prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "cdcd", ConstLabels: omitLabels(labels, "action"),
-			Name: "repaired_keys_total", Help: "Keys that the daemon's repairs have published or deleted.",
+			Name: "repaired_keys_total", Help: "Keys that the daemon has repaired. The action is published or deleted.",
 		}, []string{"action"}))
-	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL, such as DROP PARTITION, changed the rows of a captured table without row events, by operation.")
+	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL changed the rows of a captured table without row events. The reason is the operation, such as drop_partition.")
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
-	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
+	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes may not be logged; 0 once the connector stops.")))
 	m.lastEvent = prometheus.NewGauge(prometheus.GaugeOpts(opts("last_event_timestamp_seconds", "Unix time at which this node last read a captured row, 0 before the first.")))
-	m.tableDesc = desc("table_changes_total", "Rows of captured tables, by table and operation.", omitLabels(labels, "table", "operation"), "table", "operation")
-	m.latencyDesc = desc("end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement.", omitLabels(labels, "le"))
+	m.tableDesc = desc("table_changes_total", "Rows by binlog operation: create, update, delete, truncate, or read for snapshots. A row counts once, even if it is dropped or goes to several topics. Tables beyond 100 are summed as (other), or replace those that were idle for 15 minutes, so a connector has at most 505 series. A series appears with its first row, which rate() misses.", omitLabels(labels, "table", "operation"), "table", "operation")
+	m.latencyDesc = desc("end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement. It includes replication lag and clock skew. Except on MySQL 8.0 or later with GTIDs, it is too high by up to a second plus the committing statement's duration. A stalled connector observes nothing, so alert on cdcd_commit_lag_seconds. It replaces the quantiles of Debezium's MilliSecondsBehindSource.", omitLabels(labels, "le"))
 	m.collectors = []prometheus.Collector{
 		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.throttled, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
 		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds, m.lastEvent, m.verifications.Runs, m.verifications.Keys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
-		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
-		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in the sink, 0 while there is none.", m.commits.Seconds),
+		gauge("lag_seconds", "Age of the last change read from the binlog. It is 0 for snapshot rows and while the server is idle, which includes a replica whose replication has stopped.", m.lagSeconds),
+		gauge("commit_lag_seconds", "Age of the oldest change that was read but not committed to Kafka or Pulsar; a snapshot row's age starts when it is read. It is 0 if there is none, as after a stop or restart, or on a replica whose replication has stopped.", m.commits.Seconds),
 		gauge("position_offset", "Offset in the binlog file of the last stored position.", func() float64 { return float64(m.offset.Load()) }),
-		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the producer.", m.queuedBytes),
+		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the producer. A full queue means that the sink or the CPU is the bottleneck.", m.queuedBytes),
 	}
 	return m
 }

@@ -54,13 +54,13 @@ func newSnapshotMetrics(cfg config.Config, status func() snapshot.Status, locked
 	add("SnapshotRunning", "1 while a snapshot is running.", func(s snapshot.Status) float64 { return boolToFloat(isSnapshotRunning(s)) })
 	add("SnapshotPaused", "Always 0, because an initial snapshot cannot be paused.", never)
 	add("SnapshotCompleted", "1 if the snapshot has completed.", func(s snapshot.Status) float64 { return boolToFloat(s.Complete) })
-	add("SnapshotAborted", "1 if the snapshot was interrupted before it completed.", func(s snapshot.Status) float64 { return boolToFloat(!s.Ended.IsZero() && !s.Complete) })
+	add("SnapshotAborted", "1 if the snapshot was interrupted. It resumes at the next start.", func(s snapshot.Status) float64 { return boolToFloat(!s.Ended.IsZero() && !s.Complete) })
 	add("SnapshotSkipped", "1 if the connector started without a snapshot.", func(s snapshot.Status) float64 { return boolToFloat(s.Began.IsZero()) })
 	add("SnapshotDurationInSeconds", "Duration of the snapshot in seconds.", func(s snapshot.Status) float64 { return s.Took().Seconds() })
 	add("SnapshotPausedDurationInSeconds", "Always 0, because an initial snapshot cannot be paused.", never)
 	add("HoldingGlobalLock", "1 while the server is locked for the snapshot.", func(s snapshot.Status) float64 { return boolToFloat(locked && isSnapshotRunning(s)) })
 	m.tables = []tableGauge{
-		{desc("RowsScanned", "Rows read by the snapshot, by table.", "table"), func(t snapshot.TableStatus) float64 { return float64(t.Rows) }},
+		{desc("RowsScanned", "Rows read by the snapshot. Table names with control characters or a leading quote are quoted and escaped.", "table"), func(t snapshot.TableStatus) float64 { return float64(t.Rows) }},
 		{desc("TableChunkCounts", "Number of key ranges into which a table is split.", "table"), func(t snapshot.TableStatus) float64 { return float64(t.Parts) }},
 		{desc("TableChunksCompletedCounts", "Number of a table's key ranges that have been read completely.", "table"), func(t snapshot.TableStatus) float64 { return float64(t.Read) }},
 	}

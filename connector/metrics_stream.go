@@ -192,6 +192,16 @@ func debeziumLabels(cfg config.Config, context string) prometheus.Labels {
 // CollectStreaming sends Debezium's streaming metrics, and the related ones of its other MBeans.
 // [Metrics.Collect] omits them, because only the connector's owner may report them. cfg needs only
 // the fields that [config.ParseForMetrics] sets.
+//
+// These attributes of Debezium 3.7 are omitted:
+//   - The quantiles, mean and extremes of MilliSecondsBehindSource; see cdcd_end_to_end_latency_seconds.
+//   - The counts by table, CapturedTables and TotalNumberOfReadEventsSeen; see cdcd_table_changes_total.
+//   - NumberOfUnchangedEventsSkipped; compare cdcd_table_changes_total with cdcd_records_total.
+//   - Strings such as GtidSet, Status and LastAppliedChange, which the status shows, and LastEvent,
+//     which contains a row key.
+//   - Those of schema recovery, because cdcd replays no DDL.
+//   - A snapshot's filtered and erroneous events. Its dead letters count in the streaming context.
+//
 // Source: io.debezium.connector.binlog.metrics.BinlogStreamingChangeEventSourceMetrics.
 func (m *Metrics) CollectStreaming(cfg config.Config, to chan<- prometheus.Metric) {
 	type sender func(name, help string, value float64)
@@ -205,35 +215,35 @@ func (m *Metrics) CollectStreaming(cfg config.Config, to chan<- prometheus.Metri
 	s, rows := &m.stream, m.activity.Totals()
 	connected, lag := m.streamHealth()
 	send := inContext("streaming")
-	send("Connected", "1 while the connector streams, or waits only for its target.", boolToFloat(connected))
-	send("MilliSecondsBehindSource", "The larger of the read lag and the commit lag, -1 before streaming starts.", lag)
+	send("Connected", "1 while the connector streams, takes a blocking snapshot, reads the archive, or waits only for its target. It is 0 during the initial snapshot, if the database is down, and if the connector has failed or cannot start.", boolToFloat(connected))
+	send("MilliSecondsBehindSource", "Age of the last event when it was read, or the commit lag if larger; -1 before streaming starts. It grows while the target fails, but during a database outage only if changes are uncommitted. A cluster moves a stalled connector every 15 minutes, which resets it, so alert well below that, with max by (name).", lag)
 	send("TotalNumberOfCreateEventsSeen", "Inserted rows of captured tables.", float64(rows.Creates))
 	send("TotalNumberOfUpdateEventsSeen", "Updated rows of captured tables.", float64(rows.Updates))
 	send("TotalNumberOfDeleteEventsSeen", "Deleted rows of captured tables.", float64(rows.Deletes))
-	send("NumberOfEventsFiltered", "Transactions that changed no captured row.", float64(s.filtered.Load()))
+	send("NumberOfEventsFiltered", "Transactions that changed no captured row. Debezium counts events.", float64(s.filtered.Load()))
 	send("NumberOfSkippedEvents", "Unreadable row events that were skipped as configured.", float64(s.skipped.Load()))
 	send("NumberOfErroneousEvents", "Skipped row events and dead letters.", float64(s.skipped.Load()+s.deadLetters.Load()))
-	send("NumberOfCommittedTransactions", "Transactions read, captured or not.", float64(s.transactions.Load()))
+	send("NumberOfCommittedTransactions", "Transactions read, captured or not, including DDL and the commits of incremental snapshots.", float64(s.transactions.Load()))
 	send("NumberOfRolledBackTransactions", "Rollbacks in the binlog that restarted the session.", float64(s.rollbacks.Load()))
 	send("NumberOfNotWellFormedTransactions", "Always 0, because cdcd has no look-ahead buffer.", 0)
 	send("NumberOfLargeTransactions", "Always 0, because cdcd has no look-ahead buffer.", 0)
-	send("NumberOfDisconnects", "Times that an error ended the binlog connection.", float64(s.disconnects.Load()))
+	send("NumberOfDisconnects", "Times that an error ended the binlog connection, except for an unavailable target.", float64(s.disconnects.Load()))
 	send("BinlogPosition", "Offset in the binlog file after the last transaction read.", float64(s.offset.Load()))
 	send("IsGtidModeEnabled", "1 if the server uses GTIDs.", boolToFloat(s.hasGTIDs.Load()))
 
 	capacity, queued := float64(cmp.Or(cfg.QueueBytes, defaultQueueBytes)), m.queuedBytes()
 	sendCommon := func(send sender, events, silence float64) {
-		send("TotalNumberOfEventsSeen", "Captured row events, transactions and server heartbeats, or snapshot rows.", events)
-		send("MilliSecondsSinceLastEvent", "Time since the last event was read.", silence)
-		send("QueueTotalCapacity", "Capacity of the queue in bytes.", capacity)
-		send("QueueRemainingCapacity", "Free capacity of the queue in bytes.", max(0, capacity-queued))
-		send("MaxQueueSizeInBytes", "Capacity of the queue in bytes.", capacity)
+		send("TotalNumberOfEventsSeen", "Captured row events, transactions and server heartbeats; Debezium counts every binlog event. In the snapshot context, the rows of all snapshots.", events)
+		send("MilliSecondsSinceLastEvent", "Time since the last event was read; an idle server sends one at least every 5 seconds. It is 0 before streaming, and restarts when the connector moves. In the snapshot context, it starts at -1 and keeps growing after the snapshot, so alert only on the streaming context.", silence)
+		send("QueueTotalCapacity", "Capacity of the queue in bytes; Debezium counts records. The snapshot context also has the four queue metrics.", capacity)
+		send("QueueRemainingCapacity", "Free capacity of the queue in bytes. Alert on its ratio to the total.", max(0, capacity-queued))
+		send("MaxQueueSizeInBytes", "The value of max.queue.size.in.bytes, or its default.", capacity)
 		send("CurrentQueueSizeInBytes", "Bytes in the queue.", queued)
 	}
 	sendCommon(send, float64(s.events.Load()), max(0, s.lastEvent.ageMillis(), s.firstFailure.ageMillis(), s.targetFailure.ageMillis()))
 	sendCommon(inContext("snapshot"), float64(rows.Reads), s.lastSnapshotRow.ageMillis())
 
 	send = inContext("schema-history")
-	send("ChangesApplied", "DDL statements applied from the binlog.", float64(s.statements.Load()))
-	send("MilliSecondsSinceLastAppliedChange", "Time since the last DDL statement was applied, -1 before the first.", s.lastDDL.ageMillis())
+	send("ChangesApplied", "DDL statements applied from the binlog. The context is schema-history.", float64(s.statements.Load()))
+	send("MilliSecondsSinceLastAppliedChange", "Time since the last DDL statement was applied, -1 before the first. The context is schema-history.", s.lastDDL.ageMillis())
 }

@@ -27,16 +27,16 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 	ctx = context.WithoutCancel(ctx) // metrics are served until the node has stopped
 	return stateMetric{
 		view:        func() cluster.View { return node.View(ctx) },
-		desc:        prometheus.NewDesc("cdcd_connector_state", "1 for the connector's current state, 0 for the others.", []string{"connector", "state"}, nil),
+		desc:        prometheus.NewDesc("cdcd_connector_state", "1 for the current state of each connector in the cluster, and 0 for the others: running, starting (or retrying), failed, paused, stopped, unassigned (no node can run it) or unknown (the leader is unreachable).", []string{"connector", "state"}, nil),
 		fromArchive: prometheus.NewDesc("cdcd_connector_from_archive", "1 while the connector reads the binlog archive.", []string{"connector"}, nil),
-		repairs:     prometheus.NewDesc("cdcd_repairs_needed", "Outputs that may differ from their tables.", []string{"connector", "reason"}, nil),
+		repairs:     prometheus.NewDesc("cdcd_repairs_needed", "Topics with a mark, which may differ from their tables, even if the connector is paused. Absent until an upgrade from 0.3 is finalized.", []string{"connector", "reason"}, nil),
 
-		overdue:    prometheus.NewDesc("cdcd_verification_overdue_seconds", "Longest time for which a scheduled verification has been due.", []string{"connector"}, nil),
-		interval:   prometheus.NewDesc("cdcd_verification_interval_seconds", "Interval of scheduled verifications.", []string{"connector"}, nil),
-		verifying:  prometheus.NewDesc("cdcd_verification_running", "1 while the connector verifies or repairs an output.", []string{"connector"}, nil),
-		failing:    prometheus.NewDesc("cdcd_verifications_failing", "Outputs whose last verification attempt failed.", []string{"connector"}, nil),
-		waiting:    prometheus.NewDesc("cdcd_repairs_waiting", "Outputs whose repair waits for approval.", []string{"connector"}, nil),
-		autoRepair: prometheus.NewDesc("cdcd_auto_repair_active", "1 while automatic repair works on the marked outputs, and none waits or fails.", []string{"connector"}, nil),
+		overdue:    prometheus.NewDesc("cdcd_verification_overdue_seconds", "Longest time for which a scheduled verification has been due. Absent without a schedule.", []string{"connector"}, nil),
+		interval:   prometheus.NewDesc("cdcd_verification_interval_seconds", "Interval of scheduled verifications. Absent without a schedule.", []string{"connector"}, nil),
+		verifying:  prometheus.NewDesc("cdcd_verification_running", "1 while the connector verifies or repairs a topic.", []string{"connector"}, nil),
+		failing:    prometheus.NewDesc("cdcd_verifications_failing", "Topics whose last verification attempt failed.", []string{"connector"}, nil),
+		waiting:    prometheus.NewDesc("cdcd_repairs_waiting", "Topics whose repair waits for approval.", []string{"connector"}, nil),
+		autoRepair: prometheus.NewDesc("cdcd_auto_repair_active", "1 while automatic repair is expected to clear every mark: none waits, fails, was kept by its last run, or has been due for five minutes. It suppresses the alert CdcdRepairNeeded, unless most runs leave differences.", []string{"connector"}, nil),
 	}
 }
 
@@ -101,7 +101,7 @@ func newReadyMetric(components func() map[string]api.Component) readyMetric {
 	return readyMetric{
 		components: components,
 		node:       prometheus.NewDesc("cdcd_node_ready", "1 if the node passes /readyz, apart from its connectors and their replicas.", nil, nil),
-		connector:  prometheus.NewDesc("cdcd_connector_ready", "1 if the connector passes /readyz on this node.", []string{"connector"}, nil),
+		connector:  prometheus.NewDesc("cdcd_connector_ready", "1 if the connector passes /readyz on this node; 0 if it is starting, has failed, cannot reach its database or target, or its file was rejected.", []string{"connector"}, nil),
 	}
 }
 

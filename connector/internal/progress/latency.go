@@ -19,6 +19,10 @@ const (
 // Latency is a histogram of the time from the commit of a source transaction to the sink's commit.
 // Unlike a prometheus.Histogram, it observes many transactions in one step. Boundaries are those
 // of [CommitLag]. The methods are safe for concurrent use.
+//
+// One observation is one transaction with captured rows, whatever its size. Snapshot rows,
+// heartbeats, DDL, aborted attempts and commits whose response was lost are not observed. A replayed
+// transaction is observed again, and a negative latency counts as 0.
 type Latency struct {
 	mu      sync.Mutex                     // guards the fields below
 	pending []commitGroup                  // in binlog order

@@ -9,17 +9,17 @@ func (s *Status) Collect(connector string, to chan<- prometheus.Metric) {
 	}
 	number := map[bool]float64{true: 1}
 	for _, state := range []State{Starting, Archiving, Retrying, Full, Failed} {
-		gauge("archive_state", "1 for the current state of the binlog archiver.", number[state == s.State], prometheus.Labels{"state": string(state)})
+		gauge("archive_state", "1 for the archiver's current state: starting, archiving, retrying, full or failed.", number[state == s.State], prometheus.Labels{"state": string(state)})
 	}
 	if s.LagSeconds >= 0 {
-		gauge("archive_lag_seconds", "How far the archiver is behind the server.", s.LagSeconds, nil)
+		gauge("archive_lag_seconds", "Age of the last transaction that the archiver read; 0 while the server is idle. The upload follows within cdcd.archive.segment.ms.", s.LagSeconds, nil)
 	}
 	if !s.Listed {
 		return
 	}
 	gauge("archive_bytes", "Stored size of the binlog archive.", float64(s.Bytes), nil)
 	gauge("archive_segments", "Segments in the binlog archive.", float64(s.Segments), nil)
-	gauge("archive_gaps", "Gaps in the binlog archive.", float64(s.Gaps), nil)
+	gauge("archive_gaps", "Gaps in the binlog archive, including those before the connector's position. A missing segment is noticed within ten minutes.", float64(s.Gaps), nil)
 	gauge("archive_position_lost", "1 if neither the archive nor the server has a part of the binlog that the connector needs.", number[s.PositionLost], nil)
 	if !s.Oldest.IsZero() {
 		gauge("archive_oldest_timestamp_seconds", "Start of the archive's newest range without a gap.", float64(s.Oldest.Unix()), nil)
