@@ -3,17 +3,23 @@ openapi: 3.1.0
 info:
   title: cdcd
   version: "0.4"
-  description: The Kafka Connect REST API and cdcd's own routes. docs/reference/rest.md describes access control and the differences from Kafka Connect.
+  description: The Kafka Connect REST API and cdcd's own routes. docs/reference/rest.md describes access control and the differences from Kafka Connect. Routes that guests may read send no authentication challenge, so send credentials with the first request.
 security: [{}, {token: []}, {password: []}]
 paths:
   /:
     get: {summary: Get the implemented Kafka Connect version, responses: {"200": {$ref: "#/components/responses/Done"}}}
   /health:
-    get: {summary: Check that the leader is reachable, responses: {"200": {$ref: "#/components/responses/Done"}, "503": {$ref: "#/components/responses/Done"}}}
+    get:
+      summary: Check that the leader is reachable
+      description: >-
+        Succeeds if the cluster can commit changes.
+      responses: {"200": {$ref: "#/components/responses/Done"}, "503": {$ref: "#/components/responses/Done"}}
   /cluster:
     post:
       summary: Change the members or the leader, drain a node, or finalize an upgrade
-      description: Requires the setting http.membership.
+      description: >-
+        Requires the setting http.membership and an authenticated administrator, even on a loopback address.
+        The action join also needs an address.
       security: [{token: []}, {password: []}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterChange"}}}}
       responses:
@@ -42,6 +48,10 @@ paths:
     get: {summary: Get the configuration, responses: {"200": {$ref: "#/components/responses/Config"}, "404": {$ref: "#/components/responses/Error"}}}
     put:
       summary: Create a connector, or replace its configuration
+      description: >-
+        Unlike Kafka Connect, returns 400 for tasks.max above 1, an unresolvable reference, an unsupported
+        property, or a new release's property before the upgrade is finalized. Unknown properties are kept. A
+        password sent as ******** keeps its stored value.
       requestBody: {$ref: "#/components/requestBodies/Config"}
       responses: {"200": {$ref: "#/components/responses/Connector"}, "201": {$ref: "#/components/responses/Connector"}, "400": {$ref: "#/components/responses/Error"}}
     patch:
@@ -50,13 +60,22 @@ paths:
       responses: {"200": {$ref: "#/components/responses/Connector"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/status:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: Get the connector status, responses: {"200": {$ref: "#/components/responses/Status"}, "404": {$ref: "#/components/responses/Error"}}}
+    get:
+      summary: Get the connector status
+      description: >-
+        There is one task, whose worker_id is the node ID and whose trace is one line. A task that waits to
+        retry is FAILED. A paused connector has no node, so its status does not show how its task ended.
+      responses: {"200": {$ref: "#/components/responses/Status"}, "404": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/pause:
     parameters: [{$ref: "#/components/parameters/name"}]
     put: {summary: Pause a connector, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/resume:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: Resume a connector, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
+    put:
+      summary: Resume a connector
+      description: >-
+        Also restarts a task that has failed permanently.
+      responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/stop:
     parameters: [{$ref: "#/components/parameters/name"}]
     put: {summary: Stop a connector so that its offsets can be changed, responses: {"204": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
@@ -90,6 +109,9 @@ paths:
     get: {summary: Get the offsets in Debezium's format, responses: {"200": {$ref: "#/components/responses/Offsets"}, "404": {$ref: "#/components/responses/Error"}}}
     patch:
       summary: Set the offsets of a stopped connector
+      description: >-
+        Accepts gtids, file and pos, or time. Offsets have no ts_sec, and it is ignored here. An offset that
+        the server lacks gets 400.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
     delete: {summary: Reset the offsets of a stopped connector, responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}}
@@ -106,6 +128,10 @@ paths:
     parameters: [{$ref: "#/components/parameters/plugin"}]
     put:
       summary: Validate a configuration
+      description: >-
+        Returns a definition for every property in the request. A missing or unknown connector.class gets 400,
+        without an echo of the values. Below the administer role, nothing is validated, one error reports
+        that, and the request may have at most 1,000 properties and 64 KiB of names.
       requestBody: {$ref: "#/components/requestBodies/Config"}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}}
 
@@ -116,6 +142,9 @@ paths:
     get: {summary: Get a log level, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
     put:
       summary: Set the level of a logger and its descendants
+      description: >-
+        The loggers are root, cluster and http. scope=cluster sets the level on all nodes. cdcd logs nothing
+        below INFO.
       parameters: [{name: scope, in: query, schema: {enum: [worker, cluster], default: worker}}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {level: {enum: [TRACE, DEBUG, INFO, WARN, ERROR, FATAL, "OFF"]}}}}}}
       responses: {"200": {$ref: "#/components/responses/Done"}, "204": {description: Done}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
@@ -124,12 +153,29 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Send a Debezium signal
+      description: >-
+        202 means that the signal is durable; 400 that it is malformed, or names an uncaptured table while the
+        rest still runs; 409 that the connector is not streaming; 503 that nothing was done; and 504 that it
+        was accepted but may not be durable. The operate role may filter with a plain condition or, in a
+        blocking snapshot, with SELECT * from that table. Its signal applies only to the tables that were
+        checked. These need the administer role: set-binlog-position; a function, subquery, variable, comment
+        or backslash-escaped quote; a column list, join or other table; a column that is excluded, masked,
+        hashed, truncated, removed or converted, unless the key contains it unchanged; a column that no
+        contract publishes, if the table has no change topic; a column outside the primary key, if a Filter or
+        a contract omits rows; a table without a stored definition; and patterns whose matching names exceed 1
+        MiB. The column rules also apply to surrogate-key, because the order of rows reveals its values.
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [type], properties: {id: {type: string}, type: {type: string}, data: {type: object}}}}}}
       responses: {"202": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "403": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/barrier:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Get the connector's server and snapshots, and wait until it has committed a position
+      description: >-
+        With wait, waits up to 7 s until everything now in the server's binlog is committed. If reached is
+        false, retry with the returned position. A connector that is starting, or is in an initial or blocking
+        snapshot, responds immediately. checkpoint returns the value of through for clearing marks,
+        differences sets the mark verify, and verified updates the status. An equal result replaces the
+        approval of a repair only with the administer role.
       requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
       responses:
         "200": {description: The state after the wait, content: {application/json: {schema: {$ref: "#/components/schemas/Barrier"}}}}
@@ -142,6 +188,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Republish rows and delete extra keys, for cdcd verify
+      description: >-
+        Safe to retry. Use it only through cdcd verify --repair, which checks that each record belongs to its
+        row and that no other table shares the topic. The format may change between releases.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Repair"}}}}
       responses:
         "200": {description: The records are durable, content: {application/json: {schema: {$ref: "#/components/schemas/Repaired"}}}}
@@ -155,6 +204,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: List the outputs that may differ from their tables
+      description: >-
+        Until an upgrade from 0.3 is finalized, both marks routes return 409 unless the connector runs on an
+        upgraded node.
       responses:
         "200": {description: The marks, content: {application/json: {schema: {$ref: "#/components/schemas/Marks"}}}}
         "404": {$ref: "#/components/responses/Error"}
@@ -164,6 +216,10 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Dismiss marks, or clear them after a verification
+      description: >-
+        The connector need not be running. Pass the list's through to keep the marks that have had a cause
+        since; only a dismissal may omit it. The body is limited to 2 MiB. The user and the cleared marks are
+        logged.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClearMarks"}}}}
       responses:
         "200": {description: The removed marks, content: {application/json: {schema: {type: object, properties: {cleared: {type: array, items: {$ref: "#/components/schemas/MarkKey"}}}}}}}
@@ -176,6 +232,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: List the last verification of each output, and the progress
+      description: >-
+        Contains counts, but no keys or values. All verification routes return 409 until an upgrade from 0.3
+        is finalized.
       responses:
         "200": {description: The verifications, content: {application/json: {schema: {$ref: "#/components/schemas/Verifications"}}}}
         "404": {$ref: "#/components/responses/Error"}
@@ -183,6 +242,8 @@ paths:
         "503": {$ref: "#/components/responses/Error"}
     post:
       summary: Queue verifications or repairs
+      description: >-
+        Needs a running connector.
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/Verify"}}}}
       responses:
         "200": {description: The runs are queued durably, content: {application/json: {schema: {$ref: "#/components/schemas/Queued"}}}}
@@ -196,6 +257,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: Approve repairs that wait for an operator
+      description: >-
+        Needs a running connector and the administer role. Copy output, wait.deletes and wait.through from the
+        list. The request has no effect unless all of its repairs are waiting.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Approve"}}}}
       responses:
         "200": {description: The runs are queued durably, content: {application/json: {schema: {$ref: "#/components/schemas/Queued"}}}}
@@ -209,6 +273,8 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: Get the configuration, with its passwords, and the state that cdcd's commands need
+      description: >-
+        Requires the administer role.
       parameters: [{name: with, in: query, schema: {type: string, enum: [history, systems]}}]
       responses:
         "200": {description: The format may change between releases, content: {application/json: {schema: {type: object}}}}
@@ -219,6 +285,8 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: Get the positions in raft and Kafka
+      description: >-
+        Returns the output of cdcd offsets show --json. Rejects guests.
       responses:
         "200": {description: Done, content: {application/json: {schema: {$ref: "#/components/schemas/Positions"}}}}
         "403": {$ref: "#/components/responses/Error"}
@@ -226,6 +294,10 @@ paths:
         "503": {$ref: "#/components/responses/Error"}
     post:
       summary: Plan or apply an offset reset
+      description: >-
+        The connector must not be running. Returns a plan with a digest; repeat the request with confirm to
+        apply it. The node plans again, and returns 409 if the plan differs or the connector has run or
+        changed meanwhile. confirm=yes searches the binlog only once.
       parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Reset"}}}}
       responses:
@@ -239,6 +311,8 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       summary: List the latest table definitions, or the versions of one table
+      description: >-
+        Returns the output of cdcd schema show --json. Rejects guests.
       parameters: [{name: table, in: query, schema: {type: string}}]
       responses:
         "200": {description: Done, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/TableVersion"}}}}}
@@ -247,6 +321,8 @@ paths:
         "503": {$ref: "#/components/responses/Error"}
     post:
       summary: Plan or apply a manual table definition
+      description: >-
+        Confirmed like an offset reset. The connector must not be running, and the body is limited to 1 MiB.
       parameters: [{$ref: "#/components/parameters/confirm"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SetTable"}}}}
       responses:
@@ -260,11 +336,18 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       summary: List the tables that a configuration would add without their existing rows, and the commands that snapshot them
+      description: >-
+        Requires the administer role, and stores nothing. Returns tables, including those that would get other
+        topics, and commands.
       requestBody: {$ref: "#/components/requestBodies/Config"}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "500": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/definitions:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: Get the table definitions and record properties for cdcd contract check, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    get:
+      summary: Get the table definitions and record properties for cdcd contract check
+      description: >-
+        Requires the read role, and rejects guests. The format may change between releases.
+      responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/notifications:
     parameters: [{$ref: "#/components/parameters/name"}]
     get: {summary: List the recent notifications of a connector on this node, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
@@ -279,16 +362,29 @@ paths:
         - {name: exclude, in: query, description: Ignore stalled replicas, schema: {type: string, enum: [replication]}}
       responses: {"200": {description: Ready}, "503": {description: Not ready}}
   /readyz/node:
-    get: {summary: Check that the node is a caught-up voter with a leader, responses: {"200": {description: Ready}, "503": {description: Not ready}}}
+    get:
+      summary: Check that the node is a caught-up voter with a leader
+      description: >-
+        Needs no token. Also fails if the node certificate has expired or the node is shutting down; callers
+        that may read get the reason. It ignores connectors and their files. A drained node is ready, and one
+        that lost its data directory is ready once it votes again.
+      responses: {"200": {description: Ready}, "503": {description: Not ready}}
   /status:
-    get: {summary: Get the status of the node and all connectors, description: "In cluster.connectors, source.archive is an Archive, and fromArchive is true while the connector reads it.", responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get:
+      summary: Get the status of the node and all connectors
+      description: >-
+        In cluster.connectors, source.archive is an Archive, and fromArchive is true while the connector reads
+        it. snapshot has rows, expected, bytes, percent, rowsPerSecond, secondsLeft and ofTables.
+        incrementalSnapshot has paused and tables, each with table, signal, rows, expected and waiting.
+        expected is the server's estimate, which can be off by half. Counts restart with the process.
+      responses: {"200": {$ref: "#/components/responses/Done"}}
 
 components:
   securitySchemes:
     token: {type: http, scheme: bearer, description: The value of http.token}
     password: {type: http, scheme: basic, description: "The value of http.token as the password, with any user"}
   parameters:
-    name: {name: name, in: path, required: true, schema: {type: string}}
+    name: {name: name, in: path, required: true, description: "Percent-encode slashes, backslashes and percent signs", schema: {type: string}}
     task: {name: task, in: path, required: true, schema: {type: integer}}
     plugin: {name: plugin, in: path, required: true, description: "A class, with or without its package", schema: {type: string}}
     confirm: {name: confirm, in: query, description: "The digest of the plan to apply, or yes for any plan. Nothing is stored without it", schema: {type: string}}
