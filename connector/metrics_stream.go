@@ -215,7 +215,7 @@ func (m *Metrics) CollectStreaming(cfg config.Config, to chan<- prometheus.Metri
 	s, rows := &m.stream, m.activity.Totals()
 	connected, lag := m.streamHealth()
 	send := inContext("streaming")
-	send("Connected", "1 while the connector streams, takes a blocking snapshot, reads the archive, or waits only for its target. It is 0 during the initial snapshot, if the database is down, and if the connector has failed or cannot start.", boolToFloat(connected))
+	send("Connected", "1 while the connector streams, takes a blocking snapshot, reads the archive, or waits only for its target. It is 0 during the initial snapshot, if the database is down, and if the connector has failed or cannot start. All streaming metrics are absent while it is paused or stopped.", boolToFloat(connected))
 	send("MilliSecondsBehindSource", "Age of the last event when it was read, or the commit lag if larger; -1 before streaming starts. It grows while the target fails, but during a database outage only if changes are uncommitted. A cluster moves a stalled connector every 15 minutes, which resets it, so alert well below that, with max by (name).", lag)
 	send("TotalNumberOfCreateEventsSeen", "Inserted rows of captured tables.", float64(rows.Creates))
 	send("TotalNumberOfUpdateEventsSeen", "Updated rows of captured tables.", float64(rows.Updates))

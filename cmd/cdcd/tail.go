@@ -44,8 +44,8 @@ Linux, SSL_CERT_FILE can name a CA bundle.
 The formats avro, jsonschema and protobuf use an in-memory schema registry, unless
 --registry is set. Avro records are decoded and printed as JSON; Protobuf is not.
 The format extjson needs the option apicurio.registry.url.`,
-		Example: `  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders
-  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders --snapshot --format json`,
+		Example: `  cdcd tail --mysql 'mysql://cdcd:${env:CDCD_PASSWORD}@db.example:3306' --tables shop.orders
+  cdcd tail --mysql 'mysql://cdcd:${env:CDCD_PASSWORD}@db.example:3306' --tables shop.orders --snapshot --format json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runTail(cmd, f) },
 	}

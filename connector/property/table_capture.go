@@ -57,7 +57,7 @@ func valueRows() []Definition {
 		supported("cdcd.exact.values", Bool, "false").since(4).
 			doc("Publishes [the values that `SELECT` returns](types.md), with dates and times as strings, in snapshots and in the stream. Set it before the first start, because it changes keys."),
 		supported("unavailable.value.placeholder", Text, "__debezium_unavailable_value").
-			doc("Value to publish for a text or binary column that is missing from the binlog's row image."),
+			doc("Value to publish for a string or binary column that is missing from the binlog's row image."),
 		ignored("event.converting.failure.handling.mode", Choice, "warn", "a conversion failure always stops the connector").withChoices("fail", "warn", "skip"),
 		supported("converters", List, "").
 			doc("Aliases of [column converters](transform-options.md), which change a column's type, such as TINYINT(1) to boolean. `<alias>.type` sets the class, and `<alias>.<option>` its options."),

@@ -26,7 +26,7 @@ func streamingRows() []Definition {
 		ignored("resolve.create.table.like.schema", Bool, "false", "cdcd tracks uncaptured tables' definitions too, so it can resolve `CREATE TABLE … LIKE`"),
 		ignored("ddl.parser.type", Choice, "default", "cdcd has only one DDL parser").withChoices("default", "legacy"),
 		supported("custom.metric.tags", List, "").
-			doc("Extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved. A tag named `table`, `operation` or `le` is omitted from metrics that have that label."),
+			doc("Extra labels for the connector, streaming and snapshot [metrics](metrics.md), as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved. A tag named `table`, `operation` or `le` is omitted from metrics that have that label."),
 	}
 }
 
@@ -54,7 +54,7 @@ func largeValueRows() []Definition {
 func archiveRows() []Definition {
 	return append([]Definition{
 		supported("cdcd.archive.enabled", Bool, "false").since(3).
-			doc("[archives the binlog](../guides/archive.md), so that a purge loses no changes."),
+			doc("[Archives the binlog](../guides/archive.md), so that a purge loses no changes."),
 		supported("cdcd.archive.keys", Password, "").since(3).
 			doc("Encryption keys of the archive, each 32 bytes in Base64. The first encrypts, and all decrypt. Required in a cluster, as is the store's URL. Commas or white space separate keys, and `#` starts a comment. A single node's generated key also decrypts."),
 		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(-1, century)).
@@ -129,7 +129,7 @@ func repairRows() []Definition {
 		supported("cdcd.repair.max.deletes", Text, repair.DefaultDeleteLimit).since(4).checked(checkDeleteLimit).
 			doc("The keys that the daemon's repairs may delete from a topic in 24 hours [without approval](../guides/auto-repair.md#approve-a-repair): a number, or a whole percentage of its live keys, which allows at least 10 unless it is 0%."),
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
-			doc("[verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
+			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
 			doc("Tables whose topics are meant to keep removed rows; they get no `removed` or `cascade` [mark](../guides/marks.md), and no automatic delete."),
 		supported("cdcd.source.logs.cascades", Bool, "false").since(4).

@@ -18,7 +18,7 @@ groups:
 `
 
 // dashboardAttributes lists, by context, the attributes that the two dashboards of
-// debezium-examples query. metrics.md explains those that are missing.
+// debezium-examples query. Metrics.CollectStreaming lists the attributes that cdcd omits.
 var dashboardAttributes = map[string]string{
 	"streaming": `Connected BinlogPosition IsGtidModeEnabled MilliSecondsBehindSource MilliSecondsSinceLastEvent
 		NumberOfCommittedTransactions NumberOfRolledBackTransactions NumberOfNotWellFormedTransactions NumberOfLargeTransactions
