@@ -367,7 +367,7 @@
         - "grant it RELOAD"
         - "rows may take"
       remedy: >-
-        If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See the [requirements](guides/snapshots.md#requirements) and [locks](guides/snapshots.md#locks).
+        If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See the [requirements](guides/snapshots.md#initial-snapshots) and [locks](guides/snapshots.md#locks).
     - match:
         - "cannot parse its definition"
         - "listed in table.include.list or a contract:"
@@ -443,7 +443,7 @@
     - match:
         - "cannot keep the record key encoding of cdcd 0.2"
       remedy: >-
-        Undo the change, or [switch to Debezium's keys](guides/cluster.md#keys-after-an-upgrade).
+        Undo the change, or [switch to Debezium's keys](guides/upgrade.md#keys-after-an-upgrade).
 
 - title: Panics and crash loops
   subsection: true
@@ -1348,7 +1348,7 @@
     - match:
         - "cannot backfill a table"
       remedy: >-
-        Its changes are streamed, but existing rows are missing. Fix the logged error and restart the connector, or cancel the [backfill](guides/snapshots.md#automatic-backfill) with `cdcd snapshot CONNECTOR TABLE --cancel`.
+        Its changes are streamed, but existing rows are missing. Fix the logged error and restart the connector, or cancel the [backfill](guides/snapshots.md#adding-tables) with `cdcd snapshot CONNECTOR TABLE --cancel`.
     - match:
         - "cannot use cdcd.snapshot.new.tables"
       remedy: >-
@@ -1408,7 +1408,7 @@
     - match:
         - "encodes record keys as cdcd 0.2 did"
       remedy: >-
-        It first ran before the cluster was finalized to 0.3. Key column defaults stay in hex because they are part of the key's schema. [Switch](guides/cluster.md#keys-after-an-upgrade) unless consumers rely on the current keys.
+        It first ran before the cluster was finalized to 0.3. Key column defaults stay in hex because they are part of the key's schema. [Switch](guides/upgrade.md#keys-after-an-upgrade) unless consumers rely on the current keys.
     - match:
         - "records have the format of release 2"
       remedy: >-
@@ -1462,7 +1462,7 @@
         - "unknown signal type"
         - "malformed signal data"
       remedy: >-
-        Correct the [signal](guides/snapshots.md#signals), and send it with a new id.
+        Correct the [signal](reference/signals.md#signals), and send it with a new id.
     - match:
         - "cannot prove the table definitions at the signal's position"
       remedy: >-
@@ -1604,7 +1604,7 @@
         - "data directory is empty"
         - "lost its data directory"
       remedy: >-
-        The node [recovers](guides/cluster.md#node-failures) once there is a leader. Investigate the loss.
+        The node [recovers](guides/disasters.md#lost-node) once there is a leader. Investigate the loss.
     - match:
         - "recovered without this node"
       remedy: >-
@@ -1620,7 +1620,7 @@
         - "before the cluster is finalized"
         - "moves to a node of an older release"
       remedy: >-
-        Finish the [upgrade](guides/cluster.md#upgrade-to-a-new-release).
+        Finish the [upgrade](guides/upgrade.md).
 
 - title: Certificates
   subsection: true
@@ -1630,7 +1630,7 @@
         - "the certificate is not accepted"
         - "on both nodes or on neither"
       remedy: >-
-        Correct [`cluster.tls`](guides/cluster.md#configuration-errors).
+        Correct [`cluster.tls`](guides/cluster.md#certificates).
     - match:
         - "refused a connection"
         - "not a cdcd connection preamble"
@@ -1648,13 +1648,13 @@
 - title: Running nodes
   subsection: true
   note: |-
-    A connector whose node cannot reach Kafka or the database [moves to another node](guides/cluster.md#network-failures).
+    A connector whose node cannot reach Kafka or the database [moves to another node](guides/cluster.md#failures).
   entries:
     - match:
         - "the cluster has no leader"
         - "cannot reach the cluster's leader: …"
       remedy: >-
-        If one node reports this, it is [isolated](guides/cluster.md#network-failures). If all do, start a majority or, if it is permanently lost, [recover](guides/disasters.md#lost-quorum).
+        If one node reports this, it is [isolated](guides/cluster.md#failures). If all do, start a majority or, if it is permanently lost, [recover](guides/disasters.md#lost-quorum).
     - match:
         - "the connector's node is down"
         - "the connector's node has stopped reporting"
@@ -1667,7 +1667,7 @@
     - match:
         - "the lag is high"
       remedy: >-
-        This is expected while a connector catches up. If the lag grows, check the brokers and the replica, and find the [bottleneck](reference/performance.md#bottlenecks).
+        This is expected while a connector catches up. If the lag grows, check the brokers and the replica, and find the [bottleneck](guides/troubleshooting.md#lag-grows).
     - match:
         - "the new leader is not ready"
         - "has not read its raft log yet"
@@ -1689,7 +1689,7 @@
         - "cannot store offsets in the raft log"
         - "cannot accept connections"
       remedy: >-
-        cdcd retries. If this repeats, or connectors move unexpectedly, check for a [slow disk, network or CPU](guides/cluster.md#network-failures).
+        cdcd retries. If this repeats, or connectors move unexpectedly, check for a [slow disk, network or CPU](guides/cluster.md#failures).
     - match:
         - "not every connector was handed over"
       remedy: >-
@@ -1705,7 +1705,7 @@
         - "timed out after"
         - "corrupt"
       remedy: >-
-        Check the [disk](guides/cluster.md#disk-and-clock).
+        Check the [disk](guides/cluster.md#failures).
     - match:
         - "may be able to read the raft snapshots"
       remedy: >-
@@ -1815,7 +1815,7 @@
         - "the cluster leader is unavailable"
         - "was not sent"
       remedy: >-
-        The [majority is down](guides/cluster.md#node-failures), or this node is isolated. Fix that and retry.
+        The [majority is down](guides/cluster.md#failures), or this node is isolated. Fix that and retry.
     - match:
         - "was modified concurrently"
         - "did not accept the signal"
@@ -1848,7 +1848,7 @@
         - "cdcd snapshot needs release 0.4 on the nodes"
         - "cdcd snapshot needs a finalized cluster"
       remedy: >-
-        [Upgrade](guides/cluster.md#upgrade-to-a-new-release) the nodes and finalize, or send a [signal](guides/snapshots.md#signals) with `cdcd connectors signal`.
+        [Upgrade](guides/upgrade.md) the nodes and finalize, or send a [signal](reference/signals.md#signals) with `cdcd connectors signal`.
     - match:
         - "the connector is not streaming"
       remedy: >-
@@ -1886,7 +1886,7 @@
         - "has marks only while it runs on an upgraded node"
         - "marks need cdcd 0.4"
       remedy: >-
-        [Finish the upgrade](guides/cluster.md#upgrade-to-a-new-release). Until then, the log has the causes.
+        [Finish the upgrade](guides/upgrade.md). Until then, the log has the causes.
     - match:
         - "the statement is too complex"
       remedy: >-
