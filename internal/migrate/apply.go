@@ -44,7 +44,7 @@ func (m *move) apply(ctx context.Context, next stage) error {
 
 func (m *move) describeMoveBack() string {
 	if m.Export != nil {
-		return `the steps under "Back without the REST API" in the migration guide`
+		return `the steps under "Back without the REST API" in docs/guides/moving.md`
 	}
 	command := m.ReverseCommand(m.source.name)
 	if m.ToDebezium && len(namesWithReferences(m.config)) > 0 {
