@@ -193,14 +193,8 @@ func debeziumLabels(cfg config.Config, context string) prometheus.Labels {
 // [Metrics.Collect] omits them, because only the connector's owner may report them. cfg needs only
 // the fields that [config.ParseForMetrics] sets.
 //
-// These attributes of Debezium 3.7 are omitted:
-//   - The quantiles, mean and extremes of MilliSecondsBehindSource; see cdcd_end_to_end_latency_seconds.
-//   - The counts by table, CapturedTables and TotalNumberOfReadEventsSeen; see cdcd_table_changes_total.
-//   - NumberOfUnchangedEventsSkipped; compare cdcd_table_changes_total with cdcd_records_total.
-//   - Strings such as GtidSet, Status and LastAppliedChange, which the status shows, and LastEvent,
-//     which contains a row key.
-//   - Those of schema recovery, because cdcd replays no DDL.
-//   - A snapshot's filtered and erroneous events. Its dead letters count in the streaming context.
+// docs/reference/metrics.md lists the omitted attributes. LastEvent and the chunk bounds would
+// expose row keys.
 //
 // Source: io.debezium.connector.binlog.metrics.BinlogStreamingChangeEventSourceMetrics.
 func (m *Metrics) CollectStreaming(cfg config.Config, to chan<- prometheus.Metric) {

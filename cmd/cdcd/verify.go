@@ -35,9 +35,10 @@ writes to Kafka only with --repair. After an interruption, run it again within
 six hours to resume. After an offset reset or a restore, pass --restart to read
 every row again.
 
-It needs SELECT, the ACLs Read and DescribeConfigs, read access to the schema
-registry, and s3:GetObject and s3:ListBucket for large values. --json prints
-exit_code, error and connectors, each with its marks and results.
+It needs SELECT, the ACL Read, read access to the schema registry, and
+s3:GetObject and s3:ListBucket for large values. With DescribeConfigs, it can
+distinguish compaction from retention. --json prints exit_code, error and
+connectors, each with its marks and results (table, topic, counts, findings).
 
 A topic that matches its table loses its marks in cdcd status, and one that
 differs gets a mark.

@@ -87,7 +87,7 @@ func connectionRows() []Definition {
 		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)).
 			doc("Timeout for connecting and logging in to the database server."),
 		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).
-			doc("Timeout for an SQL statement. 0 disables the timeout."),
+			doc("Timeout for SQL statements, but not for a snapshot's scan; 0 disables it. If set explicitly, it also ends a snapshot whose signal's filter returns no row for that long."),
 		supported("database.initial.statements", Text, "").containsSQL().
 			doc("SQL to run at the start of every connection except the binlog connection. `;` separates statements, and `;;` is a literal semicolon."),
 		supported("driver.allowPublicKeyRetrieval", Bool, "false").

@@ -17,10 +17,10 @@ func captureRows() []Definition {
 			doc("Columns of the record key, as regular expressions: `shop.orders:customer,id;shop.items:sku`. Other tables use the primary key, or else the first non-nullable unique key."),
 		supported("skipped.operations", List, "t").checked(checkOperations).
 			doc("Operations that produce no records: `c` (inserts), `u` (updates), `d` (deletes), `t` (TRUNCATE), or `none`."),
-		supported("skip.messages.without.change", Bool, "false").doc("Skips an update that changes no published column."),
+		supported("skip.messages.without.change", Bool, "false").doc("Skips an update that changes no column of the record's value, even if it changes the key."),
 		supported("include.schema.changes", Bool, "true").
 			doc("Publishes DDL statements and the resulting table definitions to the topic named by `topic.prefix`."),
-		supported("include.schema.comments", Bool, "false").doc("Adds table and column comments to the published definitions."),
+		supported("include.schema.comments", Bool, "false").doc("Adds table and column comments to the published definitions. MariaDB always has them."),
 		supported("include.query", Bool, "false").
 			doc("Publishes the SQL statement of each change in `source.query`. Requires `binlog_rows_query_log_events=ON` (MariaDB: `binlog_annotate_row_events=ON`). Statements expose all their values, even for masked, truncated or excluded columns and other tables."),
 		supported("tombstones.on.delete", Bool, "true").
@@ -49,13 +49,13 @@ func valueRows() []Definition {
 			doc("Format of BIGINT UNSIGNED values. `long` is a signed 64-bit integer, so values from 2^63 become negative; `precise` is an exact decimal in bytes."),
 		supported("time.precision.mode", Choice, "adaptive_time_microseconds").adds(2, "structured").
 			withChoices("adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds", "structured").
-			doc("Format of dates and times. With `adaptive_time_microseconds`, DATE is days since 1970, TIME is microseconds, and DATETIME is milliseconds since 1970, or microseconds if it has over three fraction digits. `microseconds` and `nanoseconds` use that unit for TIME and DATETIME. `connect` uses Kafka Connect's types, which keep only milliseconds, and a TIME only within one day. `isostring` writes ISO 8601 strings. `structured` writes a field for each part, also for TIMESTAMP, which is otherwise an ISO 8601 string in UTC."),
+			doc("Format of dates and times. With `adaptive_time_microseconds`, DATE is days since 1970, TIME is microseconds, and DATETIME is milliseconds since 1970, or microseconds if it has over three fraction digits. `microseconds` and `nanoseconds` use that unit for TIME and DATETIME. `connect` uses Kafka Connect's types, which keep only milliseconds, and `isostring` ISO 8601 strings; with both, a nullable TIME that is negative or exceeds a day becomes null. `structured` writes a field for each part, also for TIMESTAMP, which is otherwise an ISO 8601 string in UTC."),
 		supported("binary.handling.mode", Choice, "bytes").withChoices("bytes", "base64", "base64-url-safe", "hex").
 			doc("Format of BINARY, VARBINARY and BLOB values. `bytes` is the converter's binary type (Base64 in JSON); `base64`, `base64-url-safe` and `hex` are strings in that encoding."),
 		supported("enable.time.adjuster", Bool, "true").
 			doc("Maps years below 100 to 1970 through 2069, so `0099-01-01` is published as `1999-01-01`."),
 		supported("cdcd.exact.values", Bool, "false").since(4).
-			doc("Publishes [the values that `SELECT` returns](types.md), with dates and times as strings, in snapshots and in the stream. Set it before the first start, because it changes keys."),
+			doc("Publishes [the values that `SELECT` returns](types.md), with dates and times as strings, in snapshots and in the stream. Set it before the first start, because it changes keys. It conflicts with `time.precision.mode` and `TimezoneConverter`."),
 		supported("unavailable.value.placeholder", Text, "__debezium_unavailable_value").
 			doc("Value to publish for a string or binary column that is missing from the binlog's row image."),
 		ignored("event.converting.failure.handling.mode", Choice, "warn", "a conversion failure always stops the connector").withChoices("fail", "warn", "skip"),
@@ -92,7 +92,7 @@ func namingRows() []Definition {
 		supported("schema.name.adjustment.mode", Choice, "none").withChoices("none", "avro", "avro_unicode").
 			doc("Handling of characters that Avro forbids in schema names: " + nameModes),
 		supported("field.name.adjustment.mode", Choice, "none").withChoices("none", "avro", "avro_unicode").
-			doc("Handling of characters that Avro forbids in field names: " + nameModes + " If the connector itself sets an `AvroConverter`, `none` acts as `avro`."),
+			doc("Handling of characters that Avro forbids in field names: " + nameModes + " If the connector itself sets Confluent's or Apicurio's `AvroConverter`, `none` acts as `avro`."),
 		supported("topic.naming.strategy", Class, "io.debezium.schema.DefaultTopicNamingStrategy").checked(checkNamingClass).
 			doc("How topics are named. The default is `<prefix>.<database>.<table>`, with `_` for invalid characters. In the same package, `DefaultUnicodeTopicNamingStrategy` escapes them instead, and `DefaultRegexTopicNamingStrategy` applies `topic.regex`. The variants with `Schema` instead of `Default` omit the database, so tables with equal names share a topic."),
 		supported("cdcd.topic.escape.names", Bool, "false").since(4).

@@ -163,7 +163,7 @@ func producerRows() []Definition {
 		supported("producer.override.batch.size", Int, "").checked(between(1, 1<<30)).
 			doc("Maximum bytes in a batch for one partition, after compression; 1 MiB by default."),
 		supported("producer.override.max.request.size", Int, "").checked(between(1024, 1<<30)).
-			doc("Maximum bytes in a request to a broker; 4 MiB by default."),
+			doc("Maximum bytes in a request to a broker; 4 MiB by default. It does not limit a record."),
 		supported("producer.override.buffer.memory", Long, "").checked(between(1, 1<<40)).
 			doc("Maximum bytes of records that wait for Kafka; 32 MiB by default, and at least 1 MiB."),
 		supported("producer.override.request.timeout.ms", Millis, "").checked(between(1000, 3600_000)).

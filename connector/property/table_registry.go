@@ -60,7 +60,7 @@ func registryOptions(name, side string) []Definition {
 		supported(name+".subject.name.strategy.fallback.type", Choice, "TOPIC").since(3).deferErrors().withChoices("TOPIC", "RECORD", "TOPIC_RECORD", "NONE").
 			doc("Subject of a topic for which `AssociatedNameStrategy` finds none: named after the `TOPIC`, the `RECORD` type, or both (`TOPIC_RECORD`). `NONE` stops the connector."),
 		supported(name+".subject.name.strategy.kafka.cluster.id", Text, "").since(3).deferErrors().
-			doc("Limits associations to one Kafka cluster."),
+			doc("Kafka cluster whose topics `AssociatedNameStrategy` looks up."),
 		supported(name+".cdcd.proxy.from.environment", Bool, "false").since(3).
 			doc("Applies `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` to registry requests."),
 		supported(name+".request.header.<name>", Password, "").doc("HTTP header for registry requests."),
@@ -94,7 +94,7 @@ func apicurioOptions(name, side string) []Definition {
 	rows = append(rows, conditionalSince(4, supported(option+"canonicalize", Bool, "false").doc("API 3 only: also reuses a registered schema with other formatting."))...)
 	return append(rows,
 		supported(name+".cdcd.apicurio.version", Choice, "").since(3).withChoices("2", "3").
-			doc("The [Apicurio converter release](formats.md#apicurios-wire-format) whose defaults to use: `2` writes the schema ID in a header, and `3` before the payload. Defaults to 3 with `/apis/registry/v3`, and otherwise to 2. Required if the URL is a reference or contains a password."),
+			doc("The [Apicurio converter release](formats.md#apicurios-wire-format) whose defaults to use: `2` writes the schema ID in a header, and `3` before the payload. Defaults to the release that `id-handler` implies, or else to the URL's API version. Required if a `v3` URL is a reference or contains a password."),
 		supported(option+"url", Text, "").doc("URL of the Apicurio registry, which ends in `/apis/registry/v2` or `/apis/registry/v3`."),
 		supported(option+"auto-register", Bool, "false").doc("Registers new schemas. If `false`, schemas must already be registered."),
 		warned(option+"auto-register.if-exists", Text, "RETURN_OR_UPDATE", "cdcd reuses an identical schema version, or else registers a new one"),

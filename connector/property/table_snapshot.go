@@ -14,7 +14,7 @@ func snapshotModeRows() []Definition {
 		supported("snapshot.mode", Choice, "initial").
 			withChoices("always", "initial", "initial_only", "no_data", "recovery", "when_needed", "configuration_based", "custom", "schema_only", "schema_only_recovery", "never").
 			checked(notCustom("choose another mode, or reproduce the class's behaviour with configuration_based")).
-			doc("When to publish existing rows before streaming. `initial`: if no position is stored. `initial_only`: the same, without streaming; a later switch to `initial` may repeat changes. `when_needed`: also if the position was purged. `always`: at every start. The last two miss the deletes in the skipped binlog. `no_data` (or `schema_only`, `never`): never; a new connector starts at the end of the binlog. `recovery` (or `schema_only_recovery`): never; reloads the table definitions and resumes. `configuration_based`: as `snapshot.mode.configuration.based.*` selects. `custom` is refused."),
+			doc("When to publish existing rows before streaming. `initial`: if no position is stored. `initial_only`: the same, without streaming; a later switch to `initial` may repeat changes. `when_needed`: also if the position was purged. `always`: at every start. The last two miss the deletes in the skipped binlog. `no_data` (or `schema_only`, `never`): never; a new connector starts at the end of the binlog. `recovery` (or `schema_only_recovery`): never; reloads the table definitions and resumes, but stops at rows that predate their table's last ALTER. `configuration_based`: as `snapshot.mode.configuration.based.*` selects. `custom` is refused."),
 		ignored("snapshot.mode.custom.name", Text, "", noClasses),
 		supported("snapshot.mode.configuration.based.snapshot.data", Bool, "false").
 			doc("With `configuration_based`, takes a snapshot at every start."),
@@ -78,7 +78,7 @@ func incrementalRows() []Definition {
 			doc("Rows that an incremental snapshot reads at once. A chunk also ends at 16 MiB."),
 		ignored("incremental.snapshot.allow.schema.changes", Bool, "false", "incremental snapshots always continue after a schema change"),
 		supported("incremental.snapshot.watermarking.strategy", Choice, "insert_insert").withChoices("insert_insert", "insert_delete").
-			doc("How a chunk is delimited in the signal table, if `read.only` selects that. `insert_insert` inserts a row before and after it. `insert_delete` deletes the first row instead, which keeps the table small and needs the DELETE privilege."),
+			doc("How a chunk is delimited in the signal table, if `read.only` is `false`. `insert_insert` inserts a row before and after it. `insert_delete` deletes the first row instead, which keeps the table small and needs the DELETE privilege."),
 		supported("read.only", Bool, "").
 			doc("`true` takes incremental snapshots without writing to the database; it needs GTIDs or MariaDB, and is then the default. `false` inserts watermark rows into `signal.data.collection`."),
 	}
@@ -88,7 +88,7 @@ func historyRows() []Definition {
 	return []Definition{
 		ignored("schema.history.internal", Class, "io.debezium.storage.kafka.history.KafkaSchemaHistory", ownHistory),
 		warned("schema.history.internal.skip.unparseable.ddl", Bool, "false", "cdcd skips unparseable DDL and reloads the affected table definitions if that is safe; otherwise the connector stops at those tables' next row change").
-			doc("Whether to skip DDL statements that cannot be parsed."),
+			doc("Whether to continue after unparseable DDL."),
 		supported("schema.history.internal.store.only.captured.tables.ddl", Bool, "false").
 			doc("Publishes schema changes only for captured tables. It also skips databases without captured tables, which speeds up a first start with thousands of tables."),
 		supported("schema.history.internal.store.only.captured.databases.ddl", Bool, "false").

@@ -59,7 +59,7 @@ func archiveRows() []Definition {
 			doc("Encryption keys of the archive, each 32 bytes in Base64. The first encrypts, and all decrypt. Required in a cluster, as is the store's URL. Commas or white space separate keys, and `#` starts a comment. A single node's generated key also decrypts."),
 		supported("cdcd.archive.retention.ms", Long, "604800000").since(3).checked(between(-1, century)).
 			doc("The age at which a segment is deleted, unless the connector needs it; -1 for never. The age counts from the object's modification time."),
-		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).doc("Size limit of the archive; -1 for none. A larger transaction becomes a gap once it is published."),
+		supported("cdcd.archive.retention.bytes", Long, "-1").since(3).doc("Size limit of the archive; -1 for none. The oldest segments are deleted, or archiving pauses if the connector needs them. A larger transaction becomes a gap once it is published."),
 		supported("cdcd.archive.segment.ms", Millis, "10000").since(3).checked(between(50, 3_600_000)).
 			doc("How long a transaction may wait for its upload; 50 ms to an hour."),
 		supported("cdcd.archive.segment.bytes", Int, "8388608").since(3).checked(between(4<<10, 32<<20)).
@@ -85,7 +85,7 @@ const century = 100 * 365 * 24 * 3_600_000 // in milliseconds
 func objectStoreRows(prefix string, level int) []Definition {
 	return []Definition{
 		supported(prefix+"url", Text, "").since(level).
-			doc("Location of the store: `s3://bucket/prefix` (not S3 Express) or `file:///directory`. The path may contain only `A-Za-z0-9/._~=-`. A directory must exist, below a mount point and in the systemd unit's `ReadWritePaths`."),
+			doc("Location of the store: `s3://bucket/prefix` (not S3 Express) or `file:///directory`. The path may contain only `A-Za-z0-9/._~=-`. A directory must exist, and be in the systemd unit's `ReadWritePaths`. Use one below the mount point, so that writes fail if the volume is unmounted. Files have mode 0640, so consumers need their group."),
 		supported(prefix+"endpoint", Text, "").since(level).
 			doc("URL of an S3-compatible server, without the bucket. Google: `https://storage.googleapis.com`, with the region `auto`, an HMAC key with `roles/storage.objectUser`, and no underscore in the bucket's name. Alibaba: `https://s3.oss-REGION.aliyuncs.com`. Tencent: `https://cos.REGION.myqcloud.com`."),
 		supported(prefix+"region", Text, "").since(level).doc("Region of the bucket; defaults to that of the AWS environment."),
@@ -137,7 +137,7 @@ func repairRows() []Definition {
 	}
 }
 
-const failureModes = "`fail` stops the connector. `warn` drops the rows with a warning, and `skip` or `ignore` with an info message."
+const failureModes = "`fail` stops the connector. `warn` drops the rows with a warning, and `skip` or `ignore` with an info message, unless the table has a contract."
 
 func errorRows() []Definition {
 	return []Definition{
@@ -146,7 +146,7 @@ func errorRows() []Definition {
 		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 also ignores it; set event.processing.failure.handling.mode").withChoices("fail", "warn", "skip", "ignore").ignoredByDebezium().
 			doc("How to handle a binlog event that cannot be deserialized."),
 		supported("inconsistent.schema.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").
-			doc("Action for the rows of a table whose definition is unknown, until the connector restarts. " + failureModes + " Rows that contradict a known definition always stop the connector."),
+			doc("Action for the rows of a table whose definition is unknown, and cannot be reloaded. " + failureModes + " Dropping lasts until the connector restarts. Rows that contradict a known definition always stop the connector."),
 		warned("errors.tolerance", Choice, "none", stopsOnError).withChoices("none", "all").
 			doc("Whether to skip records that cannot be converted."),
 		supported("cdcd.dead.letter.topic", Text, "").since(3).

@@ -19,10 +19,24 @@ import (
 const intro = "# Metrics\n\n" +
 	"Every node serves these Prometheus metrics, and the standard `go_…` and `process_…` ones, at `/metrics` on `http.listen`. " +
 	"[Monitoring](../guides/monitoring.md) sets up alerts and a dashboard.\n\n" +
-	"Every node reports the node metrics, so aggregate them with `max`. The others come from the connector's node, and count replayed rows again. " +
+	"Every node reports the node metrics; aggregate those about repairs and verifications with `max`. The other sections come from the connector's node, and count replayed rows again. " +
 	"Connector and snapshot metrics stay there after a move, pause or stop; to omit them, append `and on (instance, connector) cdcd_connector_ready == 1` to a `cdcd_…` query.\n\n" +
 	"Streaming and snapshot metrics have the names of Debezium's JMX exporter, whose camel case promtool reports but Prometheus accepts. " +
 	"Their `context` is `streaming` or `snapshot`, `name` is the `topic.prefix`, and `connector` is added if two series would collide.\n"
+
+const missingMetrics = "\n## Missing Debezium metrics\n\n" +
+	"cdcd lacks the Java worker's `jvm_…` and `kafka_connect_…` metrics, and these JMX attributes of Debezium 3.7:\n\n" +
+	"| attribute | use instead |\n|---|---|\n" +
+	"| `MilliSecondsBehindSourceP50`, `…P95`, `…P99`, `…AverageValue`, `…MinValue`, `…MaxValue` | `cdcd_end_to_end_latency_seconds`, which includes publishing |\n" +
+	"| `NumberOfCreateEventsSeen`, `NumberOfUpdateEventsSeen`, `NumberOfDeleteEventsSeen`, `NumberOfTruncateEventsSeen`, `TotalNumberOfReadEventsSeen`, `CapturedTables` (streaming) | `cdcd_table_changes_total` |\n" +
+	"| `NumberOfUnchangedEventsSkipped` | compare `cdcd_table_changes_total` with `cdcd_records_total` |\n" +
+	"| `BinlogFilename`, `GtidSet`, `SourceEventPosition`, `LastTransactionId` | `cdcd status` |\n" +
+	"| `LastEvent` | `cdcd tail` |\n" +
+	"| `Status` | `cdcd_connector_state` |\n" +
+	"| `LastAppliedChange` | the schema change topic |\n" +
+	"| `RecoveryStartTime`, `ChangesRecovered`, `LastRecoveredChange`, `MilliSecondsSinceLastRecoveredChange` | nothing; cdcd replays no DDL |\n" +
+	"| `NumberOfEventsFiltered`, `NumberOfErroneousEvents` (snapshot) | `cdcd_dead_letters_total` for errors |\n" +
+	"| `ChunkId`, `ChunkFrom`, `ChunkTo`, `TableFrom`, `TableTo` | the snapshot's progress on the status page |\n"
 
 // sections assigns source files to headings, with the labels that the files add to every metric.
 var sections = []struct{ title, files, labels string }{
@@ -65,7 +79,7 @@ func TestDocs(t *testing.T) {
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", m.name, m.kind, labels, name.ReplaceAllString(m.help, "`$0`"))
 		}
 	}
-	doctest.Check(t, "reference/metrics.md", b.String())
+	doctest.Check(t, "reference/metrics.md", b.String()+missingMetrics)
 }
 
 // TestDeclarations_MatchScrape checks the reader against the collectors that need no running node.

@@ -29,7 +29,7 @@ All sizes of ´TEXT´ and ´BLOB´ have the same form. In JSON, bytes are base64
 
 ## With cdcd init
 
-´cdcd.exact.values=true´ publishes what ´SELECT´ returns, in snapshots and in the stream. A ´TIMESTAMP´ is in UTC, and NULL is always ´null´.
+´cdcd.exact.values=true´ publishes what ´SELECT´ returns, in snapshots and in the stream. A ´TIMESTAMP´ is in UTC, fractions of seconds have no trailing zeros, and NULL is always ´null´.
 
 %s
 **JavaScript's ´JSON.parse´ and jq 1.6 round integers above 2^53**, so use a parser with 64-bit integers. Integers are not strings, so that widening an ´INT´ to ´BIGINT´ changes no key. A ´FLOAT´ has the shortest digits that identify it, and ´-0´ becomes ´0.0´. A class in ´converters´ takes precedence for its columns.

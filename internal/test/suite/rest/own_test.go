@@ -126,7 +126,7 @@ func ownMessage(text string) any {
 	return slices.Compact(wrong)
 }
 
-// otherDefaults are properties that have another default here: docs/reference/properties.md says why.
+// otherDefaults are properties that have another default here; see docs/reference/properties.md.
 // Key and value converters have one at all, which the worker's configuration gives them in
 // Kafka Connect.
 var otherDefaults = []string{
