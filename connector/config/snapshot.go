@@ -245,9 +245,21 @@ func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 		p.fail("cdcd.snapshot.new.tables", "requires a snapshot.mode that streams changes")
 	}
 	if !s.EverCopies() && !s.Streams() {
-		p.warn("snapshot.mode", "neither takes a snapshot nor streams changes; set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")
+		p.warnNothingPublished()
 	}
 	return s
+}
+
+// warnNothingPublished reports a snapshot.mode that neither snapshots nor streams. cdcd migrate
+// uses one on purpose, but an interrupted move leaves it in place, so it needs a warning too.
+func (p *parser) warnNothingPublished() {
+	const marker = "migrate.source.state" // set by internal/migrate
+	if p.merged.props[marker] == "" {
+		p.warn("snapshot.mode", "neither takes a snapshot nor streams changes; set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")
+		return
+	}
+	p.dropWarnings(marker)
+	p.warn(marker, "the connector publishes nothing until cdcd migrate has finished; if that command was interrupted, run it again")
 }
 
 // oldModes lists the snapshot modes that Debezium has renamed or removed.

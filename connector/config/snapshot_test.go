@@ -104,6 +104,8 @@ func TestParseConfig_SnapshotWarns(t *testing.T) {
 	f("snapshot.mode: schema_only_recovery is the old name of recovery", "snapshot.mode", "schema_only_recovery")
 	f("snapshot.mode: never was removed from Debezium", "snapshot.mode", "never")
 	f("snapshot.mode: neither takes a snapshot nor streams changes", "snapshot.mode", "configuration_based")
+	f("until cdcd migrate has finished", "snapshot.mode", "configuration_based", "migrate.source.state", "RUNNING")
+	f("migrate.source.state: unknown property", "migrate.source.state", "RUNNING")
 	f("snapshot.select.statement.overrides.shop.orders: has no effect: snapshot.select.statement.overrides does not list the table",
 		"snapshot.select.statement.overrides.shop.orders", "s3cret")
 }
