@@ -148,7 +148,7 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 		}
 	}
 	if strings.Contains(text, "anonymous transaction when auto_position") {
-		return fmt.Errorf("%w: %s. Resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
+		return fmt.Errorf("%w: %s. The server's gtid_mode was changed from ON, so resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
 	}
 	if strings.Contains(text, "transaction when @@global.gtid_mode") {
 		return fmt.Errorf("%w: %s. Set gtid_mode back by one step, to ON_PERMISSIVE or OFF_PERMISSIVE, until the connector has caught up", errGTIDMode, serverErr.Message)

@@ -55,7 +55,7 @@ func (w gtidGuard) checkNew(id gtid.ID) error {
 		return nil
 	}
 	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. "+
-		"If a session set gtid_seq_no for it, resume at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
+		"If it is a new transaction that was numbered with gtid_seq_no, resume at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
 }
 
 // wasRead reports whether the start position's GTID set already contains id, so that the caller

@@ -348,7 +348,8 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 }
 
 func reusedGTIDError(w witness.Txn, p event.Position) error {
-	return fmt.Errorf("GTID %s %w: %w. If a replica only filtered or skipped it, resume with cdcd offsets reset NAME --to '%s'", w.GTID, position.ErrReassigned, binlogResetError(p), p.GTIDs)
+	return fmt.Errorf("GTID %s %w: %w. If nothing was restored and a replica only filtered or skipped it, "+
+		"resume with cdcd offsets reset NAME --to '%s'", w.GTID, position.ErrReassigned, binlogResetError(p), p.GTIDs)
 }
 
 // readLastWitnesses identifies the last transaction of each source before end. After an error, it

@@ -29,7 +29,7 @@ const (
 	metaVectorDimension       = 13
 )
 
-var errMetadata = errors.New("optional metadata is malformed")
+var errMetadata = errors.New("the table map event's optional metadata is malformed")
 
 // metadata collects the optional metadata of one table map.
 type metadata struct {

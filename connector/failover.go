@@ -134,7 +134,7 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	case queryErr != nil, info.Galera:
 		return errors.Join(err, queryErr)
 	case replicates:
-		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused their sequence numbers", err)
+		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
 	}
 	return fmt.Errorf("%w: %w %s, which was read from the previous server", binlog.ErrPurged, errDiverged, v.Missing)
 }

@@ -129,7 +129,7 @@ func (o *viewOpener) acquireLock(ctx context.Context, lock *source.Server, mode 
 	case err == nil:
 		return nil
 	case isPrivilegeError(err):
-		return fmt.Errorf("%w: the account may not run %s; grant it RELOAD (and LOCK TABLES on a managed server), or set snapshot.locking.mode=none if GTIDs are enabled: %w", source.ErrNoView, statement, err)
+		return fmt.Errorf("%w: the account is not allowed to run %s; grant it RELOAD (and LOCK TABLES on a managed server), or set snapshot.locking.mode=none if GTIDs are enabled: %w", source.ErrNoView, statement, err)
 	case source.HasCode(err, mysql.ER_PARSE_ERROR):
 		return fmt.Errorf("%w: %s requires Percona Server; set snapshot.locking.mode=minimal", source.ErrNoView, statement)
 	}

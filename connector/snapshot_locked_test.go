@@ -162,7 +162,7 @@ func TestCopy_WithoutGTIDs(t *testing.T) {
 		"snapshot.locking.mode", "none")
 	refuses("minimal_percona", "LOCK TABLES FOR BACKUP requires Percona Server; set snapshot.locking.mode=minimal",
 		"snapshot.locking.mode", "minimal_percona")
-	refuses("no RELOAD", "the account may not run FLUSH TABLES … WITH READ LOCK; grant it RELOAD", "database.user", "poor", "database.password", "x", "driver.allowPublicKeyRetrieval", "true")
+	refuses("no RELOAD", "the account is not allowed to run FLUSH TABLES … WITH READ LOCK; grant it RELOAD", "database.user", "poor", "database.password", "x", "driver.allowPublicKeyRetrieval", "true")
 }
 
 func TestSnapshot_ReportsLockWait(t *testing.T) {

@@ -160,14 +160,16 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case c.Last == nil && resetToKafka:
 		return event.State{}, fmt.Errorf("%w, and the position in raft was cleared by a reset. Start over with %s, %s", ErrStateLost, to("now"), repair)
 	case c.Last == nil && known.Fenced && known.State.N > 0:
-		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s). Run %s if the data topics are intact, %s if they are a mirror, or %s if they are gone, %s",
+		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s); check bootstrap.servers. "+
+			"Run %s if the data topics are intact, %s to rewind if they may lack changes, as a mirror does, or %s if they are gone, %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("TIME"), to("now"), repair)
 	case c.Last == nil, unfenced && !resetToKafka && raftIsLater:
 		return known.State, nil
 	case c.Foreign != nil && !adoptsKafka:
 		return event.State{}, c.Foreign
 	case known.Session > 0 && c.Last.Session > known.Session:
-		return event.State{}, fmt.Errorf("%w (session %d in Kafka, %d in raft). Stop the other deployment with these names and run %s or, if there is none, %s, %s",
+		return event.State{}, fmt.Errorf("%w (session %d in Kafka, %d in raft). "+
+			"Stop the other deployment with this cluster.name and connector name and run %s or, if the data directory was restored instead, %s, %s",
 			ErrOtherDeployment, c.Last.Session, known.Session, to("last"), to("kafka"), repair)
 	case c.Last.State.N < known.State.N:
 		return event.State{}, fmt.Errorf("%w (commit %d at %s in Kafka, commit %d at %s in raft). Republish the lost changes with %s, %s",

@@ -59,7 +59,7 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 		return fmt.Errorf("the change is stored, but the connector may have been resumed without it: %w", err)
 	}
 	if now.Generation != sc.generation {
-		return fmt.Errorf("%w: connector %s was resumed during the change, and may not use it; stop it and repeat the command", connector.ErrNoReset, sc.Name())
+		return fmt.Errorf("%w: connector %s was resumed during the change, and may have started with its old state; stop it and repeat the command", connector.ErrNoReset, sc.Name())
 	}
 	return nil
 }

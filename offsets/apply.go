@@ -90,11 +90,11 @@ func (s *State) Owns(node, name string, g Generation) error {
 	conn := s.lookupConnector(name)
 	switch p := conn.placement; {
 	case g < conn.currentGeneration():
-		return fmt.Errorf("%w: request is for assignment generation %d of connector %s, current generation is %d", ErrStaleGeneration, g, name, conn.currentGeneration())
+		return fmt.Errorf("%w: the request is for assignment generation %d of connector %s, but the current generation is %d", ErrStaleGeneration, g, name, conn.currentGeneration())
 	case p.Generation == 0:
 		return nil
 	case g > p.Generation:
-		return fmt.Errorf("%w: request is for assignment generation %d of connector %s, current generation is %d", ErrNotPlaced, g, name, p.Generation)
+		return fmt.Errorf("%w: the request is for assignment generation %d of connector %s, but the current generation is %d", ErrNotPlaced, g, name, p.Generation)
 	case p.Node != "" && p.Node != node:
 		return fmt.Errorf("%w: assignment generation %d of connector %s belongs to node %s", ErrNotPlaced, g, name, p.Node)
 	}

@@ -16,7 +16,7 @@ var (
 	// ErrReset reports that the server no longer has transactions that the connector has read
 	// from it.
 	ErrReset = errors.New("the server does not have transactions that were already read: its binlog was reset or restored; " +
-		"resume once a replica catches up, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
+		"if only a replica was restored, resume once it catches up, otherwise run cdcd offsets reset NAME --to now, then cdcd verify NAME --repair")
 
 	// ErrGaleraNode reports that a Galera node cannot continue from a position, because the nodes
 	// assign GTIDs independently. A retry may reach the position's node.

@@ -118,7 +118,7 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, pos event.Positi
 	case !v.Missing.Empty():
 		return fmt.Errorf("%w: the server does not have %s yet; the end of its binlog is %s", ErrNoPlace, v.Missing, info.Position)
 	case !v.Lost.Empty():
-		return fmt.Errorf("%w: the server has purged %s; add these GTIDs to the set to skip them", ErrNoPlace, v.Lost)
+		return fmt.Errorf("%w: the server has purged %s; use a server that has them, or add these GTIDs to the set to skip their changes", ErrNoPlace, v.Lost)
 	}
 	return err
 }

@@ -92,11 +92,12 @@ func (p *parser) urlImpliesRelease3(prefix string) bool {
 		return false
 	}
 	if isApicurioAPI3(property.Mask(property.Map{url: p.merged.props[url]})[url]) {
-		p.warn(name, "is not set, so the URL selects the format of release 3 of Apicurio's converter; set it to 3, or to 2 if the topics have that format")
+		p.warn(name, "is not set, so the URL selects the format of release 3 of Apicurio's converter; "+
+			"set it to 3 or, if the topics have the format of release 2, to 2, so that keys keep their partitions")
 		return true
 	}
 	if isApicurioAPI3(p.v.Text(url)) {
-		p.fail(name, "is required if the URL for Apicurio's API 3 is a reference or a secret; set it to 3, or to 2 if the topics have the format of release 2")
+		p.fail(name, "is required if the URL for Apicurio's API 3 is a ${…} reference or a secret; set it to 3, or to 2 if the topics have the format of release 2")
 	}
 	return false
 }

@@ -42,7 +42,7 @@ func (w Worker) CheckContractEdit(p Published, next property.Map) error {
 		for _, c := range w.changedConverters(p.Config, next, p.Keys) {
 			errs = append(errs, property.Error{Name: c.converter, Text: fmt.Sprintf(
 				"changing %s would alter the wire format or schema of %s; "+
-					"publish a new topic version from a second connector or, if the topic has no records yet, remove its contract first", message.List(c.properties, maxNamed), kept)})
+					"publish a new topic version from a second connector or, if the topic has no records yet, remove its contract, apply that change, and add it again", message.List(c.properties, maxNamed), kept)})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Others)) {

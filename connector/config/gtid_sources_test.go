@@ -33,7 +33,7 @@ func TestParseConfig_Sources(t *testing.T) {
 	f("0", "gtid.source.includes", "0-1")
 	f("3 rows of all", "gtid.source.includes", one, "gtid.source.filter.dml.events", "false")
 	_, _, err := Parse("shop", shop("gtid.source.includes", one, "gtid.source.excludes", two))
-	if err == nil || !strings.Contains(err.Error(), "gtid.source.includes: may not be set together with gtid.source.excludes") {
+	if err == nil || !strings.Contains(err.Error(), "gtid.source.includes: must not be set together with gtid.source.excludes") {
 		t.Errorf("got %v", err)
 	}
 }

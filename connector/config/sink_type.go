@@ -21,7 +21,7 @@ func selectsPulsar(props map[string]string) bool {
 // parseSinkType adapts c to a sink other than Kafka, if the connector selects one.
 func (p *parser) parseSinkType(c *Config) {
 	if strings.Contains(p.merged.props[sinkTypeProperty], "${") {
-		p.errs = append(p.errs, property.Error{Name: sinkTypeProperty, Text: "must not be a reference, which could differ between nodes; write kafka or pulsar"})
+		p.errs = append(p.errs, property.Error{Name: sinkTypeProperty, Text: "must not be a ${…} reference, which could differ between nodes; write kafka or pulsar"})
 		return
 	}
 	options := p.v.Under(pulsarPrefix)

@@ -39,7 +39,7 @@ func TestSinkType_Refusals(t *testing.T) {
 		"signal.enabled.channels=source,file":       accepted,
 		"signal.enabled.channels=source,Kafka":      refused,
 		"signal.kafka.topic=s":                      refused,
-		"cdcd.sink.type=${env:X}":                   "must not be a reference",
+		"cdcd.sink.type=${env:X}":                   "must not be a ${…} reference",
 		"cdcd.sink.type= cdcd.sink.typ=pulsar":      "did you mean cdcd.sink.type",
 		"cdcd.sink.type= cdcd.sink.pulsar.tenant=t": "would write to Kafka",
 	} {

@@ -33,7 +33,7 @@ func newWatermarks(cfg config.Config, server source.ServerInfo) watermarks {
 }
 
 // errNoSignalTable means that watermarks are needed but no signal table is configured.
-var errNoSignalTable = errors.New("an incremental snapshot writes watermarks to a signal table if GTIDs or read.only are off; " +
+var errNoSignalTable = errors.New("an incremental snapshot writes watermarks to a signal table if GTIDs are off or read.only=false; " +
 	"set signal.data.collection, or read.only=true and, on MySQL, gtid_mode=ON")
 
 // errReadOnlyNoGTIDs means that watermarks are needed but the connector must not write.

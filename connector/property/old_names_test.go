@@ -34,7 +34,7 @@ func TestParse_TakesNamesOfDebezium1(t *testing.T) {
 	for want, more := range map[string][]string{
 		`database.server.name: "a b": only letters, digits, '_', '.' and '-' are allowed`:         {"database.server.name", "a b"},
 		`sanitize.field.names: "perhaps": want one of none, avro, avro_unicode`:                   {"sanitize.field.names", "perhaps"},
-		`table.include.list: may not be set together with table.exclude.list`:                     {"table.include.list", "a", "table.exclude.list", "b"},
+		`table.include.list: must not be set together with table.exclude.list`:                    {"table.include.list", "a", "table.exclude.list", "b"},
 		`database.whitelist: regular expression "(": missing closing )`:                           {"database.whitelist", "("},
 		`database.server.id: "x": not a 64-bit integer`:                                           {"database.server.id", "x"},
 		`database.server.name: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set`: {"database.server.name", "${env:CDCD_NOT_SET}"},

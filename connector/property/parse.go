@@ -238,7 +238,7 @@ func (p *parser) checkUnset(d Definition) {
 func (p *parser) checkConflicts() {
 	for _, d := range p.v.index.exact {
 		if d.Excludes != "" && p.v.Set(d.Name) && p.v.Set(d.Excludes) {
-			p.fail(d.Name, "may not be set together with %s", d.Excludes)
+			p.fail(d.Name, "must not be set together with %s", d.Excludes)
 		}
 	}
 }
@@ -278,15 +278,15 @@ func (p *parser) checkUnknownNames() {
 			continue
 		}
 		if p.couldConfigureStore(name) {
-			p.fail(name, "unknown property, which could send values to the wrong store or omit their encryption%s", p.spellingHint(name))
+			p.fail(name, "unknown property, and ignoring it could send values to the wrong store or omit their encryption%s", p.spellingHint(name))
 			continue
 		}
 		if strings.HasPrefix(strings.ToLower(name), "cdcd.archive.") && p.v.Set("cdcd.archive.enabled") {
-			p.fail(name, "unknown property, which could give the archive the wrong store, key or retention%s", p.spellingHint(name))
+			p.fail(name, "unknown property, and ignoring it could give the archive the wrong store, key or retention%s", p.spellingHint(name))
 			continue
 		}
 		if strings.HasPrefix(strings.ToLower(name), "cdcd.sink.") {
-			p.fail(name, "unknown property, which could send records to the wrong destination%s", p.spellingHint(name))
+			p.fail(name, "unknown property, and ignoring it could send records to the wrong destination%s", p.spellingHint(name))
 			continue
 		}
 		if suggestion := p.v.index.suggestName(name); slices.Contains(captureLists(), suggestion) && !p.v.Set(suggestion) {

@@ -72,7 +72,7 @@ func TestParse_Refuses(t *testing.T) {
 	f(`skipped.operations: "c,,t": must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)`, "skipped.operations", "c,,t")
 	f(`table.inclued.list: unknown property; did you mean table.include.list? Ignoring it, as Debezium does, would publish the data that it should filter out`, "table.inclued.list", "a")
 	f(`column.exclude.lists: unknown property; did you mean column.exclude.list? Ignoring it, as Debezium does, would publish the data that it should filter out`, "column.exclude.lists", "a", "table.include.list", "b")
-	f(`table.include.list: may not be set together with table.exclude.list`, "table.include.list", "a", "table.exclude.list", "b")
+	f(`table.include.list: must not be set together with table.exclude.list`, "table.include.list", "a", "table.exclude.list", "b")
 	f(`table.include.list: regular expression "(b": missing closing )`, "table.include.list", "a,(b")
 	f(`value.converter: "com.example.Converter" is not supported: `+"cdcd does not run custom Java classes; use a built-in converter for JSON, Avro, Protobuf, strings or bytes (see formats.md)", "value.converter", "com.example.Converter")
 	f(`database.password: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set`, "database.password", "${env:CDCD_NOT_SET}")

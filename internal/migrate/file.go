@@ -38,7 +38,7 @@ func newConnectorFile(dir, name string, props property.Map) (*connectorFile, err
 	config := property.Externalize(props, f.addSecret)
 	if len(f.secrets) > 0 {
 		if strings.ContainsAny(f.secretDir, ":}") {
-			return nil, fmt.Errorf("a reference cannot name %s; pass --write a path without : and }", f.secretDir)
+			return nil, fmt.Errorf("a ${file:…} reference cannot name %s; pass --write a path without : and }", f.secretDir)
 		}
 		f.secrets[filepath.Join(f.secretDir, ".gitignore")] = "*\n"
 	}

@@ -138,7 +138,7 @@ func (m *move) recheckExport(ctx context.Context) error {
 
 func (m *exportOrigin) checkStatus(context.Context) error {
 	if !m.source.status.isStopped() {
-		return fmt.Errorf("the connector has not stopped on Kafka Connect, which reports its task as %s; delete it there, or pass --confirm-deleted if its workers are gone too", cmp.Or(m.task.State, unassigned))
+		return fmt.Errorf("the connector has not stopped on Kafka Connect, which reports its task as %s; delete it there, or pass --confirm-deleted if it was deleted together with its workers", cmp.Or(m.task.State, unassigned))
 	}
 	if !m.mayHaveTask() {
 		return nil

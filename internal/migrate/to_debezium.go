@@ -45,7 +45,7 @@ func (m toDebezium) convert(props property.Map) error {
 	deletePrefixes(props, "cdcd.", debeziumVersion)
 	inheritConverters(props, m.Worker.Properties)
 	for _, name := range namesWithReferences(props) {
-		m.note(Warning, "%s: a reference requires a matching entry in the worker's config.providers, and ${file:…} requires a key", property.PublicName(name))
+		m.note(Warning, "%s contains a ${…} reference; list its provider in the worker's config.providers, and write a file reference as ${file:PATH:KEY}", property.PublicName(name))
 	}
 	// The old name remains a prefix, so that prefixed ACLs still apply.
 	base := historySuffix.ReplaceAllString(cmp.Or(props[historyTopic], "schema-history."+m.prefix), "")

@@ -104,7 +104,7 @@ func (r *Result) explainKept(m mark.Mark) string {
 		if r.RepairRefused == "" {
 			remedy = r.flags.adviseRun(runFlags{marked: true, repair: true}) + " to publish them, or dismiss the mark"
 		}
-		return "some rows have no record, which may have been lost; " + remedy
+		return "some rows have no record, and their records may have been lost; " + remedy
 	case n[filteredKey] > 0 && mayKeepKeys(m), n[unreadableKey] > 0 && m.KeyChanged:
 		return "the keys that cannot be compared may belong to deleted rows; " + manual
 	case m.Serial > r.evidence.through:

@@ -200,7 +200,7 @@ func TestRemadeTopic(t *testing.T) {
 		records = append(records, itoa(i), "value")
 	}
 	err := k.Append(t.Context(), batchOf(orders, records...)) // may itself meet what ends the sink
-	if err = errors.Join(err, k.Flush(t.Context())); err == nil || !strings.Contains(err.Error(), "has a partition count of 2, down from 4") {
+	if err = errors.Join(err, k.Flush(t.Context())); err == nil || !strings.Contains(err.Error(), "recreated with a partition count of 2, down from 4") {
 		t.Fatal(err)
 	}
 }

@@ -151,11 +151,11 @@ func (t *topic) applyMetadata(m *kmsg.MetadataResponseTopic) error {
 	case len(m.Partitions) == 0:
 		return kafkago.LeaderNotAvailable
 	case t.id != none && m.TopicID != none && t.id != m.TopicID:
-		return fmt.Errorf("sink: topic %s: %w, and recreated", t.name, errTopicDeleted)
+		return fmt.Errorf("sink: topic %s: %w, and a new topic has its name", t.name, errTopicDeleted)
 	case len(m.Partitions) < len(t.partitions) && (t.id != none && t.id == m.TopicID || !t.missing.confirmMissing(time.Now())):
 		return kafkago.LeaderNotAvailable
 	case len(m.Partitions) < len(t.partitions):
-		return fmt.Errorf("sink: topic %s has a partition count of %d, down from %d: %w, and recreated; restart the connector to resume from the last committed position",
+		return fmt.Errorf("sink: topic %s was recreated with a partition count of %d, down from %d: %w; restart the connector to resume from the last committed position",
 			t.name, len(m.Partitions), len(t.partitions), errTopicDeleted)
 	}
 	t.id = m.TopicID

@@ -53,7 +53,7 @@ func newTimezone(o *Options) Transform {
 	t.items = o.debeziumList(option)
 	if include := o.debeziumList("include.list"); len(include) > 0 {
 		if len(t.items) > 0 {
-			o.addError(option, "may not be set together with include.list")
+			o.addError(option, "must not be set together with include.list")
 		}
 		option, t.items, t.include = "include.list", include, true
 	}

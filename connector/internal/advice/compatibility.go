@@ -247,7 +247,7 @@ func (f *CompatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 	add(defaults, "the connector encodes record keys as cdcd 0.2 did, so the default value of these columns is published in hex instead of as text",
 		"set cdcd.key.compatibility=debezium; existing keys may then change or move to other partitions")
 	add(labels, "cannot read the real ENUM or SET labels of these columns; streamed changes have ? for each four-byte character, or stop the connector if the column is in a key",
-		"restart the connector when it has caught up (before MySQL 8.0, repeat the column's definition in ALTER TABLE ... "+
+		"if the connector stops, run the commands in its error; otherwise restart it when it has caught up (before MySQL 8.0, repeat the column's definition in ALTER TABLE ... "+
 			"MODIFY), then run cdcd verify --repair")
 	return found
 }

@@ -66,7 +66,7 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 // cascadeFindings returns a warning for each newly found cascading foreign key, skipping the
 // known ones. After MaxLoggedNames warnings, a final warning reports how many were omitted.
 func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findings []event.Finding) {
-	const fix = "change the key to RESTRICT and update child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
+	const fix = "delete and update child rows in the application and then change the key to RESTRICT, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
 	for id, keys := range found {
 		for _, key := range keys {

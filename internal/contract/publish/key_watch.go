@@ -50,14 +50,14 @@ func (w *KeyWatch) customKeyColumns(t *schema.Table) []int {
 func (w *KeyWatch) CheckExcluded(r *event.Rows) {
 	custom := w.customKeyColumns(r.Table)
 	if r.Op == event.Delete && len(custom) > 0 || updatesAny(r, slices.Concat(custom, r.Table.Key)) {
-		w.warn(r.Table.ID, "snapshot the table again while the sources that gtid.source.* excludes change none of its keys")
+		w.warn(r.Table.ID, "pause key changes on the servers that gtid.source.* excludes, and snapshot the table again")
 	}
 }
 
 // CheckUnstreamed inspects the changes between two views of a connector that does not stream.
 func (w *KeyWatch) CheckUnstreamed(r *event.Rows) {
 	if !w.warned[r.Table.ID] && updatesAny(r, slices.Concat(w.customKeyColumns(r.Table), r.Table.Key)) {
-		w.warn(r.Table.ID, "set snapshot.mode=initial to stream the changes, or repeat the snapshot while no key changes")
+		w.warn(r.Table.ID, "set snapshot.mode=initial to stream the changes, or pause key changes and repeat the snapshot")
 	}
 }
 

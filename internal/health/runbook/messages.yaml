@@ -27,7 +27,7 @@
     - match:
         - "the state topic holds no position although"
       remedy: >-
-        Check `bootstrap.servers`. If only the state topic was deleted, [resume from raft](guides/runbook.md#resume-from-raft). If the data topics are gone too, recover from a [lost Kafka cluster](guides/disasters.md#lost-kafka-cluster). On a mirror, [rewind](guides/disasters.md#mirrored-kafka-cluster). If raft has no position, [start over](guides/runbook.md#start-over).
+        Check `bootstrap.servers`. If only the state topic was deleted, [resume from raft](guides/runbook.md#resume-from-raft). If the data topics are gone too, recover from a [lost Kafka cluster](guides/disasters.md#lost-kafka-cluster). If they may lack changes, as on a mirror, [rewind](guides/disasters.md#mirrored-kafka-cluster). If raft has no position, [start over](guides/runbook.md#start-over).
     - match:
         - "was deleted while in use, so Kafka no longer has"
       remedy: >-
@@ -68,7 +68,7 @@
     - match:
         - "no longer has this part of its binlog"
       remedy: >-
-        Use a server that has this binlog, or [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. Prepared XA branches (`XA RECOVER`) must also end within that time.
+        Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. Prepared XA branches (`XA RECOVER`) must also end within that time.
     - match:
         - "now identifies another transaction"
       remedy: >-
@@ -78,7 +78,7 @@
         - "it has continued without"
         - "its binlog was reset or replaced"
       remedy: >-
-        Use a server that has these transactions, or wait for a restored replica to catch up. Otherwise [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
+        Use a server that has these transactions, or wait for a restored replica to catch up. As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
     - match:
         - "rolled back when first read is now committed"
         - "did not resend the rows of a prepared XA branch"
@@ -158,7 +158,7 @@
         - "was logged in statement format"
         - "may have changed captured tables"
       remedy: >-
-        A session used [`STATEMENT` or `MIXED` format](guides/marks.md#changes-without-row-events). If you do not need the table, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW`, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
+        A session used [`STATEMENT` or `MIXED` format](guides/marks.md#changes-without-row-events). If you do not need the table, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
     - match:
         - "the server wrote an incident event"
       remedy: >-
@@ -311,7 +311,7 @@
     - match:
         - "does not support this operation"
       remedy: >-
-        The expression may be valid, but is not implemented for these types. Convert the operand, or use [another operation](reference/transforms.md#expressions).
+        The expression may be valid, but is not implemented for these types. Convert the operand, or use another operation.
     - match:
         - "the receiver is null"
         - "an operand is null"
@@ -367,7 +367,7 @@
         - "grant it RELOAD"
         - "rows may take"
       remedy: >-
-        If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See the [requirements](guides/snapshots.md#initial-snapshots) and [locks](guides/snapshots.md#locks).
+        If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See [locks](guides/snapshots.md#locks).
     - match:
         - "cannot parse its definition"
         - "listed in table.include.list or a contract:"
@@ -422,7 +422,7 @@
     - match:
         - "cannot parse the expression at character"
       remedy: >-
-        Use the [supported syntax](reference/transforms.md#expressions).
+        Correct or simplify the expression at that character. cdcd runs only a [subset of Groovy and JavaScript](reference/transforms.md#expressions).
     - match:
         - "exceeds the limit"
       remedy: >-
@@ -439,7 +439,7 @@
     - match:
         - "the sealed value does not open"
       remedy: >-
-        Check [`cluster.secret`](guides/cluster.md#configuration-errors).
+        Set the same [`cluster.secret`](guides/cluster.md#configuration-errors) as on the node that stored the configuration.
     - match:
         - "cannot keep the record key encoding of cdcd 0.2"
       remedy: >-
@@ -594,7 +594,7 @@
     - match:
         - "it has no GTIDs yet"
       remedy: >-
-        Finish [reloading the replica](guides/database.md#binlog-resets), including `SET GLOBAL gtid_purged`.
+        Finish reloading the replica, including `SET GLOBAL gtid_purged`.
     - match:
         - "sent a transaction that was already read"
       remedy: >-
@@ -855,7 +855,7 @@
     - match:
         - "that cdcd is tested with"
       remedy: >-
-        See the [supported versions](guides/features.md).
+        Upgrade the server to the version in the message, or a later one.
     - match:
         - "needed to block writes briefly"
       remedy: >-
@@ -1765,7 +1765,7 @@
         - "ignoring the file of a deleted connector"
         - "ignoring an outdated connector file"
       remedy: >-
-        To [apply the file](guides/connectors.md#add-change-or-delete-a-connector), edit it and restart the node.
+        To apply the file, edit it and restart the node.
     - match:
         - "incompatible change to a published topic"
       remedy: >-

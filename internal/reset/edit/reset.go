@@ -68,7 +68,8 @@ func resetWarning(to connector.Target, provenDefinitions bool) string {
 			"those that are already in the data topics are duplicated."
 	case connector.ToNow:
 		return "Changes between the stored position and the next start are skipped. A snapshot publishes no deletes, so consumers keep the rows\n" +
-			`that were deleted meanwhile until you repair the topics (or see "Delete stale rows" in docs/guides/libraries.md).`
+			"that were deleted meanwhile until you repair the topics.\n" +
+			`If you cannot repair them, see "Delete stale rows" in docs/guides/libraries.md before you start the connector.`
 	}
 	if provenDefinitions {
 		return "Changes after the position are written even if they were published before. Unpublished changes before it are skipped."

@@ -115,7 +115,7 @@ func backfillLists(r *backfillRig) {
 	r.startFromFile()
 	r.include("a")
 	r.apply()
-	r.Logs(newTables + "=true automates")
+	r.Logs("adds tables whose existing rows are not published")
 	r.set(newTables, "true")
 	r.apply()
 	r.expect(0)

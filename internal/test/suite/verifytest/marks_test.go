@@ -202,7 +202,7 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	f.AwaitMarks(name, "archive values", "rounded values", "swapped replaced", "dropped removed", "keyless removed")
 
 	f.verify(name, f.db+".archive", "--marked", "--repair", "--yes").want(0, "archive unknown id=1", "archive unknown id=2")
-	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "which may have been lost")
+	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "their records may have been lost")
 	f.AwaitMarks(name, "swapped replaced", "dropped removed", "keyless removed")
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput(
 		"2 rows that the configuration may have omitted", "swapped: equal after repairing 2 keys",
@@ -229,7 +229,7 @@ func TestMarks_RepairOfDeletedTopicIsNoNewCause(t *testing.T) {
 	f.awaitCommit(name)
 	f.kafka.DeleteTopics(t, f.topic(name, "deleted"))
 	f.AwaitMarks(name, "deleted target")
-	f.verify(name, "--repair", "--yes").wantCode(4).wantOutput("which may have been lost")
+	f.verify(name, "--repair", "--yes").wantCode(4).wantOutput("their records may have been lost")
 	f.verify(name, "--marked", "--repair", "--yes").want(0)
 	f.AwaitMarks(name)
 	f.verify(name).want(0)
