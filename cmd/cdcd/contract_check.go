@@ -23,9 +23,9 @@ import (
 const contractCheckHelp = `Apply migrations in memory, and report each statement that would stop a connector
 or break a topic's consumers. Without migrations, check only the contracts.
 
-MIGRATION is an SQL file, a directory of Flyway, golang-migrate, goose or dbmate,
-or - for stdin. Files run in version order, without their down migrations. Use
---after to skip those that the database already has.
+MIGRATION is an SQL file, a directory of Flyway, golang-migrate, goose, dbmate,
+Prisma or sql-migrate, or - for stdin. Files run in version order, without their
+down migrations. Use --after to skip those that the database already has.
 
 Table definitions come from the first of these that applies:
 

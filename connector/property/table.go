@@ -91,7 +91,7 @@ func connectionRows() []Definition {
 		supported("database.initial.statements", Text, "").containsSQL().
 			doc("SQL to run at the start of every connection except the binlog connection. `;` separates statements, and `;;` is a literal semicolon."),
 		supported("driver.allowPublicKeyRetrieval", Bool, "false").
-			doc("Allows sending the password without TLS, encrypted with a server key that an attacker could replace. Otherwise such logins work only over loopback."),
+			doc("Allows sending the password without TLS, encrypted with a server key that an attacker could replace. Otherwise such logins work only over loopback. The binlog connection always accepts that key."),
 		supported("database.allowPublicKeyRetrieval", Bool, "false").doc("Older name of `driver.allowPublicKeyRetrieval`."),
 		ignored("database.jdbc.driver", Class, "com.mysql.cj.jdbc.Driver", noJDBC),
 		ignored("database.protocol", Text, "jdbc:mysql", noJDBC),
@@ -113,8 +113,8 @@ func connectionRows() []Definition {
 const (
 	trustFile         = "File of trusted CA certificates (PEM, PKCS #12 or JKS); defaults to the system's."
 	identityFile      = "File with the client certificate and its key (PEM, PKCS #12 or JKS)."
-	storePassword     = "Password of the PKCS #12 or JKS file. PEM files need none." //nolint:gosec // documentation, not a credential
-	keyPassword       = "Password of a JKS key, if it differs from the keystore's."  //nolint:gosec // documentation, not a credential
+	storePassword     = "Password of the PKCS #12 or JKS file. PEM files need none."
+	keyPassword       = "Password of a JKS key, if it differs from the keystore's."
 	storeTypes        = "Format of the file: `PEM`, `PKCS12` or `JKS`; detected if unset."
 	inlineTrust       = "Trusted CA certificates, as inline PEM."
 	inlineCertificate = "The client certificate, as inline PEM."

@@ -42,7 +42,7 @@ func valueRows() []Definition {
 		supported("cdcd.key.compatibility", Choice, "auto").since(3).withChoices("auto", "0.2", "debezium").
 			doc("Whose record keys, partitioning and schema ID encoding to follow [if they differ](../guides/upgrade.md#keys-after-an-upgrade): `debezium`, or `0.2` for that cdcd release. `auto` selects `0.2` only for connectors that ran on cdcd 0.1 or 0.2."),
 		supported("cdcd.tinyint.int16.columns", Patterns, "").since(2).
-			doc("TINYINT columns (`database.table.column`) that keep the schema type `int16` despite `debezium.version=3.7`."),
+			doc("TINYINT columns (`database.table.column`) that keep the schema type `int16` despite `debezium.version=3.7`. `ALTER TABLE` does not change that."),
 		supported("decimal.handling.mode", Choice, "precise").withChoices("precise", "double", "string").
 			doc("Format of DECIMAL values. `precise` is the unscaled integer in bytes (Base64 in JSON), with the scale in the schema; `double` is a number that can lose digits; `string` is exact, as in `\"19.90\"`."),
 		supported("bigint.unsigned.handling.mode", Choice, "long").withChoices("long", "precise").

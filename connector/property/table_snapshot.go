@@ -59,7 +59,7 @@ func snapshotReadRows() []Definition {
 		supported("snapshot.tables.order.by.row.count", Choice, "disabled").withChoices("ascending", "descending", "disabled").
 			doc("Order of the tables in a snapshot. `ascending` starts with the smallest, `descending` with the largest, and `disabled` follows `table.include.list`."),
 		supported("cdcd.snapshot.max.rows.per.second", Long, "0").since(3).checked(between(0, 1<<50)).
-			doc("Limits the average rate of rows that the server returns to all snapshot threads; 0 is unlimited. A change needs no restart."),
+			doc("Limits the average rate of rows that the server returns to all snapshot threads; 0 is unlimited. A change needs no restart, unless the value comes from a secret store or a program."),
 		supported("cdcd.snapshot.max.bytes.per.second", Long, "0").since(3).checked(between(0, 1<<50)).
 			doc("Like `cdcd.snapshot.max.rows.per.second`, in bytes."),
 		supported("cdcd.snapshot.keyless", Choice, "exactly-once").withChoices("exactly-once", "at-least-once").

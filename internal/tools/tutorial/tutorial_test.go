@@ -82,14 +82,16 @@ func startShell(t *testing.T) func(commands string) string {
 	must(shell.Start())
 	t.Cleanup(func() {
 		_ = shell.Wait() // the end of the test's context hangs up the shell
-		output.Close()
+		must(output.Close())
 	})
-	fmt.Fprintln(input, `set -o pipefail; trap 'echo "exit status $?"' ERR`)
+	_, err = fmt.Fprintln(input, `set -o pipefail; trap 'echo "exit status $?"' ERR`)
+	must(err)
 	reader := bufio.NewReader(output)
 	jobNotice := regexp.MustCompile(`.*: line \d+: +\d+ Killed .*\n`)
 	return func(commands string) string {
 		must(output.SetReadDeadline(time.Now().Add(wait.Timeout)))
-		fmt.Fprintf(input, "%s\nprintf '\\0'\n", commands)
+		_, err := fmt.Fprintf(input, "%s\nprintf '\\0'\n", commands)
+		must(err)
 		text, err := reader.ReadString(0)
 		if err != nil {
 			t.Fatalf("%s%s%v", commands, text, err)

@@ -108,12 +108,12 @@ func TestContractGuide(t *testing.T) {
 	sh(0, "echo 'DELETE FROM recent' | cdcd contract check - --database shop"+fromServer)
 
 	sh(0, blocks["rename-a-column"])
-	server.Exec(t, "INSERT INTO shop.orders (id, customer, amount, status) VALUES (2, 'Ada', 5, 'new')")
-	await("shop.orders.v1", `{"id":2,"customer":"Ada","total":"5.00"`)
+	server.Exec(t, "INSERT INTO shop.orders (id, item, total) VALUES (2, 'teapot', 5)")
+	await("shop.orders.v1", `{"id":2,"item":"teapot","amount":"5.00"`)
 
 	sh(0, blocks["publish-a-new-version"])
-	await("shop.orders.v2", `{"id":1,"customer":"Ada","amount":"19.90"`)
-	server.Exec(t, "INSERT INTO shop.orders (id, customer, amount, status) VALUES (3, 'Ada', 5, 'new')")
-	await("shop.orders.v1", `{"id":3,"customer":"Ada","total":`)
-	await("shop.orders.v2", `{"id":3,"customer":"Ada","amount":`)
+	await("shop.orders.v2", `{"id":1,"item":"teapot","total":"19.90"`)
+	server.Exec(t, "INSERT INTO shop.orders (id, item, total) VALUES (3, 'teapot', 5)")
+	await("shop.orders.v1", `{"id":3,"item":"teapot","amount":`)
+	await("shop.orders.v2", `{"id":3,"item":"teapot","total":`)
 }

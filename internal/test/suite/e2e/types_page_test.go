@@ -36,13 +36,23 @@ All sizes of ´TEXT´ and ´BLOB´ have the same form. In JSON, bytes are base64
 
 ## With Debezium's defaults
 
+This file in ´connectors.d´ defines such a connector:
+
+´´´json
+{"name": "legacy", "config": {
+  "connector.class": "io.debezium.connector.mysql.MySqlConnector",
+  "database.hostname": "db.example", "database.port": "3306", "database.server.id": "184054",
+  "database.user": "cdcd", "database.password": "choose-one",
+  "topic.prefix": "legacy", "database.include.list": "shop"}}
+´´´
+
 A JSON record wraps these values in ´{"schema": …, "payload": …}´, and [replaces NULL with the column's default](../guides/consumers.md).
 
 %s
 - A ´DECIMAL´ in JSON is its unscaled value, such as 1990, in big-endian two's complement. The bytes of a ´BIT´ are little-endian.
 - A ´DATE´ counts days since 1970. A ´DATETIME´ counts milliseconds as if it were in UTC, or microseconds if it has more than three fractional digits. A ´TIME´ counts microseconds.
 - A ´BOOL´ is ´true´ or ´false´ instead if the connector read its definition from the binlog.
-- **Some values are wrong, [as in Debezium](differences.md#values-that-debezium-gets-wrong):** a ´BIGINT UNSIGNED´ from 2^63 is negative, and a streamed ´UUID´ that ends in a zero byte is shifted. ´YEAR´ 0 is streamed as 1900, and a zero date in a NOT NULL column becomes its default, if any.
+- **Some values are wrong, [as in Debezium](differences.md#errors-that-cdcd-keeps):** a ´BIGINT UNSIGNED´ from 2^63 is negative, and a streamed ´UUID´ that ends in a zero byte is shifted. ´YEAR´ 0 is streamed as 1900, and a zero date in a NOT NULL column becomes its default, if any.
 - Only snapshots round ´FLOAT(M,D)´ and ´DOUBLE(M,D)´ to D decimals. Match rows by key, not by all values.
 - The empty spatial value of a new NOT NULL column becomes an empty collection, or ´POINT(0 0)´.
 
@@ -183,7 +193,7 @@ func startSampleConnectors(t *testing.T, server *mysqltest.Server, kafka *kafkat
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/", schemas)
-	mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }) // the check of cdcd init
+	mux.HandleFunc("GET /config", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "{}") }) // the check of cdcd init
 	inAvro := avroValues(t, mux)
 	add("default", nil)
 	add("default_avro", inAvro)
@@ -214,7 +224,7 @@ func describeRow(t *testing.T, schemas http.Handler, value []byte) map[string]st
 	var change struct{ After map[string]json.RawMessage }
 	if json.Unmarshal(value, &change) == nil {
 		for column, text := range change.After {
-			cells[column] = fmt.Sprintf("`%s`", text)
+			cells[column] = fmt.Sprintf("%#q", text)
 		}
 		return cells
 	}
@@ -226,7 +236,7 @@ func describeRow(t *testing.T, schemas http.Handler, value []byte) map[string]st
 	row := schema.Root().Fields[0].Type.Branches[1] // "before" defines the type of "after"
 	for _, field := range row.Fields[1:] {
 		node := field.Type.Branches[1]
-		cells[field.Name] = fmt.Sprintf("%s: `%s`", avroTypeName(node), formatAvro(envelope["after"].(map[string]any)[field.Name], node.Scale))
+		cells[field.Name] = fmt.Sprintf("%s: %#q", avroTypeName(node), formatAvro(envelope["after"].(map[string]any)[field.Name], node.Scale))
 	}
 	return cells
 }
