@@ -135,6 +135,11 @@ func TestManual_EveryLinkWorksWithoutLogin(t *testing.T) {
 			}
 		}
 	}
+	for _, want := range []string{`href="/ui/docs/guides/tutorial.md"`, `href="/ui/runbook"`, "(docs/architecture.md)"} {
+		if !strings.Contains(pages["/ui/docs"], want) {
+			t.Errorf("the index lacks %s", want)
+		}
+	}
 	for _, want := range []string{`href="/ui/docs/guides/disasters.md"`, "&lt;connector&gt;", "<table>"} {
 		if !strings.Contains(pages["/ui/runbook"], want) {
 			t.Errorf("the runbook lacks %s", want)

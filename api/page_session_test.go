@@ -160,7 +160,7 @@ func TestPage_OtherOriginsChangeNothing(t *testing.T) {
 // These pages do not log an invalid token, so they must not reveal a valid one.
 func TestPage_PublicPagesIgnoreTokens(t *testing.T) {
 	b := newBrowser(t, newPageNode("key", pageRules()))
-	for path, code := range map[string]int{"/ui/login": 200, "/ui/runbook": 200, "/ui/missing": 404} {
+	for path, code := range map[string]int{"/ui/login": 200, "/ui/runbook": 200, "/ui/docs": 200, "/ui/missing": 404} {
 		get := func(token string) string {
 			b.header = http.Header{"Authorization": {"Bearer " + token}}
 			return b.get(path, code)

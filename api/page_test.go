@@ -141,6 +141,7 @@ func TestPage_Headers(t *testing.T) {
 	for path, code := range map[string]int{
 		"/ui": 200, "/ui?page=-9&q=%ff": 200, "/ui?page=99999999999999999999": 200, "/ui/": 303, "/ui/login": 200, "/ui/runbook": 200,
 		"/ui/setup?name=shop": 200, "/ui/setup?name=gone": 404, "/ui/docs/guides/archive.md": 200, "/ui/docs/guides/gone.md": 404, "/ui/docs/guides": 404,
+		"/ui/docs": 200, "/ui/docs/": 303,
 		"/ui/connector?name=shop": 200, "/ui/connector?name=gone": 404, "/ui/action?name=gone&action=stop": 404,
 		"/ui/action?name=shop&action=delete": 404, "/ui/logout": 404, "/ui/static/gone.js": 404, "/ui/static/style.css?v=other": 200,
 	} {

@@ -9,7 +9,7 @@ import (
 
 // A page in internals is embedded only if the runbook or the message catalogue links to it.
 //
-//go:embed guides/*.md reference/*.md internals/exactly-once.md
+//go:embed README.md guides/*.md reference/*.md internals/exactly-once.md
 var pages embed.FS
 
 // Pages returns the Markdown sources.

@@ -20,7 +20,7 @@ const (
 	approvePath   = "/ui/approve"
 	loginPath     = "/ui/login"
 	runbookPath   = "/ui/runbook"
-	manualPath    = "/ui/docs/"
+	manualPath    = "/ui/docs"
 )
 
 // maxFormBytes limits a request body.
@@ -80,7 +80,9 @@ func New(cfg Config) http.Handler {
 	h.routes.HandleFunc("POST "+loginPath, h.withForm(h.serveLogin))
 	h.routes.HandleFunc("POST /ui/logout", h.serveLogout)
 	h.routes.HandleFunc("GET "+runbookPath, h.serveManual)
-	h.routes.HandleFunc("GET "+manualPath+"{directory}/{file}", h.serveManual)
+	h.routes.HandleFunc("GET "+manualPath, h.serveManual)
+	h.routes.Handle("GET "+manualPath+"/{$}", http.RedirectHandler(manualPath, http.StatusSeeOther))
+	h.routes.HandleFunc("GET "+manualPath+"/{directory}/{file}", h.serveManual)
 	h.routes.HandleFunc("GET /ui/static/{file}", h.serveAsset)
 	h.routes.HandleFunc("/", h.serveNotFound)
 	return h

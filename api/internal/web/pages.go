@@ -42,8 +42,11 @@ func (h *handler) serveSetup(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *handler) serveManual(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(r.URL.Path, manualPath)
-	if name == runbookPath {
+	name := strings.TrimPrefix(r.URL.Path, manualPath+"/")
+	switch r.URL.Path {
+	case manualPath:
+		name = manual.Index
+	case runbookPath:
 		name = manual.Runbook
 	}
 	document, found := h.view.Manual(h.newPublicPage(r), name)
