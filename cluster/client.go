@@ -163,7 +163,7 @@ func (c *Client) Finalize(ctx context.Context) error {
 		v, err = c.LeaderView(ctx)
 	}
 	if err == nil && v.Level < offsets.Newest { // a node with an older release became the leader
-		err = oldReleaseError(fmt.Sprintf("node %s runs an older release", v.Leader))
+		err = oldReleaseError(fmt.Sprintf("node %s runs an older release; upgrade it, and retry", v.Leader))
 	}
 	return err
 }

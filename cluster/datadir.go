@@ -66,11 +66,11 @@ func (i identity) verify(dir string) (bool, error) {
 	case err != nil || !known:
 		return false, err
 	case stored.Format > i.Format:
-		return false, fmt.Errorf("%w: %s has format %d, but this version supports up to %d", ErrNewerFormat, dir, stored.Format, i.Format)
+		return false, fmt.Errorf("%w: %s has format %d, but this version supports up to %d; run the release that wrote it, or a later one", ErrNewerFormat, dir, stored.Format, i.Format)
 	case stored.Cluster != i.Cluster:
-		return false, fmt.Errorf("%w: %s belongs to cluster %q, not %q", ErrForeign, dir, stored.Cluster, i.Cluster)
+		return false, fmt.Errorf("%w: %s belongs to cluster %q, not %q; correct node.data or cluster.name", ErrForeign, dir, stored.Cluster, i.Cluster)
 	case stored.Node != i.Node:
-		return false, fmt.Errorf("%w: %s belongs to node %q, not %q", ErrForeign, dir, stored.Node, i.Node)
+		return false, fmt.Errorf("%w: %s belongs to node %q, not %q; correct node.data or node.id", ErrForeign, dir, stored.Node, i.Node)
 	}
 	return true, nil
 }
@@ -86,7 +86,7 @@ func readIdentity(dir string) (stored identity, known bool, err error) {
 		return stored, false, err
 	}
 	if err := json.Unmarshal(text, &stored); err != nil {
-		return stored, false, fmt.Errorf("%s is corrupt: %w", path, err)
+		return stored, false, fmt.Errorf("%s is corrupt: %w; check the disk", path, err)
 	}
 	return stored, true, nil
 }

@@ -61,7 +61,7 @@ func (n *Node) findOwner(ctx context.Context, connector, kind string) (string, e
 	case !known:
 		return "", fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, connector)
 	case c.Node == "":
-		return "", fmt.Errorf("%w: %s is not placed on any node", ErrNotStreaming, connector)
+		return "", fmt.Errorf("%w: %s is not placed on any node; check its state with cdcd status", ErrNotStreaming, connector)
 	}
 	return c.Node, nil
 }
@@ -81,7 +81,7 @@ func (n *Node) startedRunner() (Runner, error) {
 	if r := n.runner.Load(); r != nil {
 		return *r, nil
 	}
-	return nil, fmt.Errorf("%w: node %s has just started", ErrNotStreaming, n.cfg.NodeID)
+	return nil, fmt.Errorf("%w: node %s has just started; retry when the connector is running", ErrNotStreaming, n.cfg.NodeID)
 }
 
 // runnerAs returns an optional interface of the node's [Runner]. It returns false before [Node.Run].

@@ -123,7 +123,7 @@ type confirmRequest struct {
 // during the call. The check does not rely on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
 	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
-		return fmt.Errorf("confirm generation %d of connector %s: %w", g, connector, err)
+		return fmt.Errorf("confirm with the leader that assignment %d of connector %s is current: %w", g, connector, err)
 	}
 	return nil
 }

@@ -245,7 +245,7 @@ func (n *Node) promoteCaughtUp(ctx context.Context, members []raft.Server, now t
 		}
 		n.logger.Info("a node has caught up; promoting it to voter", zap.String("node", string(s.ID)))
 		if err := n.addVoter(ctx, s); err != nil {
-			n.logger.Warn("cannot promote a node to voter", zap.String("node", string(s.ID)), zap.Error(err))
+			n.logger.Warn("cannot promote a node to voter; retrying", zap.String("node", string(s.ID)), zap.Error(err))
 		}
 		return
 	}

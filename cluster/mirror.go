@@ -242,5 +242,5 @@ func (m *offsetMirror) reject(e offsets.Entry, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.rejected[sessionKey{e.Connector, e.Session}] = err
-	m.logger.Error("the cluster rejected an offset of a connector", zap.String("connector", e.Connector), zap.Error(err))
+	m.logger.Error("the cluster rejected an offset of a connector; this is harmless while the connector moves to another node", zap.String("connector", e.Connector), zap.Error(err))
 }

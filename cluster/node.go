@@ -171,7 +171,7 @@ func (n *Node) transferLeadership() {
 	}
 	err := n.futures.runWithTimeout(n.timeouts.shutdown, func() error { return n.raft.LeadershipTransfer().Error() })
 	if err != nil {
-		n.logger.Warn("leadership transfer failed", zap.Error(err))
+		n.logger.Warn("leadership transfer failed during shutdown; the other nodes must elect a new leader", zap.Error(err))
 	}
 }
 

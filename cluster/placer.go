@@ -159,6 +159,6 @@ func (p *placer) commit(ctx context.Context, c offsets.Command) {
 	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()
 	if err := p.node.commitCommand(ctx, c); err != nil && !errors.Is(err, ErrNotLeader) {
-		p.node.logger.Warn("the leader could not commit a placement or liveness change to the raft log", zap.Error(err))
+		p.node.logger.Warn("the leader could not commit a placement or liveness change to the raft log; retrying", zap.Error(err))
 	}
 }

@@ -50,7 +50,7 @@ func (n *Node) serveWriteProbe(ctx context.Context, p writeProbeRequest) (proble
 func runProbe[R any](n *Node, f func(R) error) (problem string, err error) {
 	prober, ok := runnerAs[R](n)
 	if !ok {
-		return "", fmt.Errorf("node %s has just started", n.cfg.NodeID)
+		return "", fmt.Errorf("node %s has just started; retry in a few seconds", n.cfg.NodeID)
 	}
 	if err := f(prober); err != nil {
 		problem = err.Error()

@@ -39,7 +39,7 @@ func (t TLS) Server(log *zap.Logger) (*tls.Config, error) {
 		if err == nil {
 			last = now
 		} else if !failed {
-			log.Warn("cannot reload http.tls; using the previous certificate", zap.Error(err))
+			log.Warn("cannot reload http.tls; using the previous certificate until you replace the invalid file", zap.Error(err))
 		}
 		failed = err != nil
 		return last, nil

@@ -181,7 +181,7 @@ func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 	if canonicalize := options + "canonicalize"; isApicurioAPI3(v.Text(options + "url")) {
 		c.Normalize = v.Bool(p.use(canonicalize))
 	} else if v.Bool(canonicalize) && !v.Wrong(options+"url") {
-		p.warnings = append(p.warnings, property.Warning{Name: canonicalize, Differs: true, Text: "has no effect: it applies only to /apis/registry/v3"})
+		p.warnings = append(p.warnings, property.Warning{Name: canonicalize, Differs: true, Text: "has no effect: it applies only to /apis/registry/v3, and the registry URL names another API"})
 	}
 	p.registryTLS(&c, options+"request.")
 	if !v.Bool(options + "auto-register") {

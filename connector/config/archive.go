@@ -69,9 +69,9 @@ func (p *parser) parseArchiveKeys(name string) []string {
 		}
 	}
 	if len(keys) == 0 && p.v.Reference(name) != "" {
-		p.fail(name, "the reference contains no key")
+		p.fail(name, "the reference contains no key; the referenced file or secret must hold the archive's encryption key")
 	} else if len(keys) == 0 && strings.Contains(p.v.Secret(name).Reveal(), "#") {
-		p.fail(name, "contains only a comment")
+		p.fail(name, "contains only a comment, and no encryption key")
 	}
 	return keys
 }

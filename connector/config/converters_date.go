@@ -72,7 +72,7 @@ func (p *parser) parseDateConverter(alias, class string) converter {
 				d.Pattern = d.Pattern.WithISOFraction()
 			}
 			if d.Pattern.HasAny(java.OffsetLetters) {
-				p.warnOfDifference(option, "the Java class fails on X, x and Z; cdcd writes the offset")
+				p.warnOfDifference(option, "the Java class fails on X, x and Z in a pattern; cdcd writes the offset from UTC")
 			}
 			d.SchemaName, d.OmitDefault = "com.darcytech.debezium."+t.name+".string", t.column != schema.TypeDate
 		case oryanmosheDates: // formats every value as an instant in UTC
@@ -110,7 +110,8 @@ func (p *parser) warnOfDateOptions(alias, class string) {
 		p.warnOfDifference(alias+".type", "the Java class can write null for DATETIME and TIMESTAMP in snapshots; cdcd writes the values")
 	case class == oryanmosheDates:
 		p.warnOfDifference(alias+".type", "the Java class can write null for TIME, midnight for a time without seconds, and the previous day for DATE; cdcd writes the values")
-		p.warnOfDifference(alias+".type", "the Java class misreads some column defaults, and names its schemas before version 1.2.4; keys that include such a schema change")
+		p.warnOfDifference(alias+".type", "the Java class misreads some column defaults and, before version 1.2.4, names its schemas. "+
+			"cdcd does neither, so record keys that include such a schema will change")
 	case !p.v.Set(alias + ".format.time"):
 		p.warnOfDifference(alias+".format.time", "is not set, so the Java class writes null for every TIME; cdcd uses HH:mm:ss")
 	}

@@ -58,7 +58,8 @@ func (p *parser) parseFormat(c *Config) format.Config {
 	}
 	hidden := len(v.Under("column.mask.")) + len(v.Under("column.truncate.to."))
 	if f.Query && (hidden > 0 || c.Filter.columns.IsSet()) {
-		p.warn("include.query", "source.query contains the original statements, including values of masked, truncated or excluded columns")
+		p.warn("include.query", "source.query contains the original statements, including values of masked, truncated or excluded columns; "+
+			"set include.query=false to keep them out of the topics")
 	}
 	return f
 }
@@ -79,7 +80,7 @@ func (p *parser) parseExactValues() bool {
 	refuse("decimal.handling.mode", p.v.Choice("decimal.handling.mode") == "double")
 	refuse("bigint.unsigned.handling.mode", p.v.Choice("bigint.unsigned.handling.mode") == "long")
 	if p.countTransforms("TimezoneConverter") > 0 {
-		p.fail(name, "publishes times as plain strings, which TimezoneConverter would ignore; remove one of the two")
+		p.fail(name, "publishes times as plain strings, which TimezoneConverter would ignore; remove this property or that transform")
 	}
 	return true
 }

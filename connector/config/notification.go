@@ -33,7 +33,7 @@ func (w WebhookConfig) Admit(to netip.Addr) error {
 	if to = to.Unmap(); w.Private || to.IsGlobalUnicast() && !to.IsPrivate() && !shared.Contains(to) {
 		return nil
 	}
-	return errors.New("the address is not public: set notification.http.allow.private.networks=true")
+	return errors.New("the webhook's address is not public: set notification.http.allow.private.networks=true to allow it")
 }
 
 // parseWebhook parses the notification.http.* properties. It checks here whether a literal IP

@@ -78,7 +78,7 @@ func (o clientOptions) inheritLogin(source string, own map[string]string) (_ kaf
 func (o clientOptions) inheritUser(source string) string {
 	sasl, ok := o.inheritLogin(source, map[string]string{"sasl.mechanism": "PLAIN"})
 	if ok && sasl.User == "" {
-		o.p.fail(source, "the Kafka login has no user name and password to inherit; use USER_INFO")
+		o.p.fail(source, "the Kafka login has no user name and password to inherit; use USER_INFO with basic.auth.user.info")
 	}
 	return sasl.User + ":" + sasl.Password
 }
@@ -113,7 +113,7 @@ func (o clientOptions) inheritOAuth(source string) *login.OAuth {
 		return inherited
 	}
 	if ok {
-		o.p.fail(source, "the Kafka login has no OAuth client to inherit; use OAUTHBEARER")
+		o.p.fail(source, "the Kafka login has no OAuth client to inherit; use OAUTHBEARER with the registry's own bearer.auth.* options")
 	}
 	return nil
 }

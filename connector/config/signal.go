@@ -169,7 +169,7 @@ func (p *parser) keepReleasedSignalLogin(prefix string, props map[string]string)
 		}
 		return props
 	}
-	p.warn(prefix+slices.Min(ignored), "has no effect, because the signal consumer uses another login, such as a client secret")
+	p.warn(prefix+slices.Min(ignored), "has no effect, because the signal consumer uses another login, such as a client secret; remove that login to use this one")
 	return released
 }
 

@@ -239,10 +239,10 @@ func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 		Limits:      snapshotLimits(v),
 	}
 	if s.Locking == LockingExtended && s.Limits != (throttle.Limits{}) {
-		p.warn("snapshot.locking.mode", "extended blocks writes during initial and blocking snapshots, so the rate limits apply only to incremental snapshots")
+		p.warn("snapshot.locking.mode", "the mode extended blocks writes during initial and blocking snapshots, so the rate limits apply only to incremental snapshots")
 	}
 	if s.NewTables && !s.Streams() {
-		p.fail("cdcd.snapshot.new.tables", "requires a snapshot.mode that streams changes")
+		p.fail("cdcd.snapshot.new.tables", "requires a snapshot.mode that streams changes; change the mode, or remove this property")
 	}
 	if !s.EverCopies() && !s.Streams() {
 		p.warnNothingPublished()
@@ -284,7 +284,7 @@ func (p *parser) snapshotMode() SnapshotMode {
 func (p *parser) parseLocking(flavor event.Flavor) Locking {
 	mode := Locking(p.v.Choice("snapshot.locking.mode"))
 	if flavor == event.MariaDB && (mode == LockingPercona || mode == LockingPerconaNoTableLocks) {
-		p.fail("snapshot.locking.mode", "%q is a mode of the MySQL connector: want none, minimal or extended", mode)
+		p.fail("snapshot.locking.mode", "%q is a mode of the MySQL connector, not of MariaDB's: want none, minimal or extended", mode)
 	}
 	return mode
 }

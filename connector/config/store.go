@@ -101,9 +101,9 @@ func (p *parser) warnStoreEndpoint(prefix string, c objectstore.Config, names ma
 	}
 	switch shared := sharedStore + "url"; {
 	case c.AccessKeyID == "" && p.v.Set(sharedStore+"access.key.id"):
-		warn("does not inherit the keys of cdcd.store.*, so the AWS credential chain applies")
+		warn("is set, so this store does not inherit the keys of cdcd.store.*; the AWS credential chain applies")
 	case c.Encryption == "" && p.v.Set(sharedStore+"sse") && !p.v.Wrong(names["Encryption"]):
-		warn("does not inherit cdcd.store.sse, so the bucket's default encryption applies")
+		warn("is set, so this store does not inherit cdcd.store.sse; the bucket's default encryption applies")
 	case endpoint == sharedStore+"endpoint" && p.v.Set(shared) && !p.v.Wrong(shared) && bucketOf(p.v.Text(shared)) != bucket:
 		warn("also applies to the bucket in " + prefix + "url; if that is on another server, set " + prefix + "endpoint")
 	}

@@ -56,11 +56,11 @@ func (p *parser) parseCompaction(c *Config) {
 	case p.countTransforms("EventRouter") > 0:
 		p.fail(name, "compaction would keep only the last outbox event of each aggregate; select the compacted topics with topic.creation.groups instead")
 	case !c.Format.Tombstones:
-		p.warn(name, "compaction will never remove deleted rows, because tombstones.on.delete is off")
+		p.warn(name, "compaction will never remove deleted rows, because tombstones.on.delete is off; enable it")
 	}
 	if c.Format.KeyColumns != nil || c.Format.Naming.OnlyTable || c.Format.Naming.Rename != nil ||
 		p.countTransforms("ValueToKey", "ExtractField$Key", "MaskField$Key", "ReplaceField$Key", "RegexRouter", "ByLogicalTableRouter", "ContentBasedRouter") > 0 {
-		p.warn(name, "keys or topics are customized; if two rows have the same key in one topic, compaction keeps only one")
+		p.warn(name, "keys or topics are customized; if two rows have the same key in one topic, compaction keeps only one, so check that the keys are unique")
 	}
 	if n := c.Format.Naming; !n.Distinct && !n.Escape {
 		p.warn(name, "tables whose names differ only in special characters share a topic, and replace each other's rows; set cdcd.topic.escape.names=true")

@@ -97,6 +97,6 @@ func (p *parser) reportOptionProblems(prefix string, o *transform.Options) {
 		p.warn(prefix+w.Name, w.Text)
 	}
 	for _, name := range o.Unknown() {
-		p.warn(prefix+name, "has no effect: this transform or predicate has no such option")
+		p.warn(prefix+name, "has no effect: this transform or predicate has no such option; see docs/reference/transform-options.md")
 	}
 }

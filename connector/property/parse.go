@@ -255,7 +255,7 @@ func (p *parser) warnQueryExposure() {
 		}
 	}
 	if len(hiding) > 0 {
-		p.warn("include.query", "the published SQL statements contain all their values, including those hidden by %s", strings.Join(hiding, ", "))
+		p.warn("include.query", "the published SQL statements contain all their values, including those hidden by %s; set include.query=false to keep them out of the topics", strings.Join(hiding, ", "))
 	}
 }
 

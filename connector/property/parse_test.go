@@ -110,7 +110,7 @@ func TestParse_Warns(t *testing.T) {
 	f("driver.useSSL: has no effect: cdcd has no JDBC driver", "driver.useSSL", "a")
 	f(`errors.tolerance: "all" has no effect: cdcd skips rejected rows only if cdcd.dead.letter.topic is set; otherwise it stops and reports the position and table`, "errors.tolerance", "all")
 	f("database.blacklist: is the old name of database.exclude.list and has no effect", "database.blacklist", "a", "database.exclude.list", "a")
-	f("include.query: the published SQL statements contain all their values, including those hidden by column.exclude.list, column.mask.hash.MD5.with.salt.********, column.truncate.to.5.chars",
+	f("include.query: the published SQL statements contain all their values, including those hidden by column.exclude.list, column.mask.hash.MD5.with.salt.********, column.truncate.to.5.chars; set include.query=false to keep them out of the topics",
 		"include.query", "true", "column.exclude.list", "a.b.c", "column.mask.hash.MD5.with.salt.x", "a.b.d", "column.truncate.to.5.chars", "a.b.e")
 	f("database.history: is the old name of schema.history.internal and has no effect", "database.history", "x")
 }

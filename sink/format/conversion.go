@@ -94,7 +94,7 @@ func StringWithCharset() Conversion {
 }
 
 func unsupportedTypeError(c *schema.Column, selector, types string) error {
-	return fmt.Errorf("column %s: %s supports only %s, not type %s", c.Name, selector, types, c.TypeText)
+	return fmt.Errorf("column %s: %s supports only %s, not type %s; change the converter's options so that it does not select this column", c.Name, selector, types, c.TypeText)
 }
 
 // ZeroDate replaces zero dates and NULL with a fallback value in columns of type t. The

@@ -87,7 +87,8 @@ func TestConversion_Refuses(t *testing.T) {
 	f := func(conversion format.Conversion, typ schema.Type, want string) {
 		t.Helper()
 		c := schema.Column{Type: typ, TypeText: "XTYPE", Length: -1, Scale: -1, Members: []string{"a"}}
-		if got := errorOr(t, converted(conversion), c, integer(1)); got != "table d.t: column c: JdbcSinkDataTypesConverter."+want+", not type XTYPE" {
+		if got := errorOr(t, converted(conversion), c, integer(1)); got != "table d.t: column c: JdbcSinkDataTypesConverter."+want+", not type XTYPE; "+
+			"change the converter's options so that it does not select this column" {
 			t.Errorf("type %d: %s", typ, got)
 		}
 	}

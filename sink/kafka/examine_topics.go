@@ -137,7 +137,8 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	last := c.checkPosition(ctx)
 	switch n := len(m.Partitions); {
 	case n > 1 && last != nil:
-		c.addFatal("", "invalid state topic: %s has %d partitions instead of one; if cdcd offsets show prints a position in raft, delete the topic and resume with %s",
+		c.addFatal("", "invalid state topic: %s has %d partitions instead of one; "+
+			"if cdcd offsets show prints a position in raft, stop the connector, delete the topic, run %s",
 			name, n, resetAdvice(c.cfg.Connector, "last"))
 		return nil
 	case n > 1:

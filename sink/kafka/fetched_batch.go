@@ -102,7 +102,7 @@ func (h fetchedBatch) appendLegacyRecords(records []record, from int64) ([]recor
 
 func (h fetchedBatch) validate() error {
 	if h[offMagic] != 2 {
-		return fmt.Errorf("record batch at offset %d has magic %d: the topic's message format is too old", h.baseOffset(), h[offMagic])
+		return fmt.Errorf("record batch at offset %d has magic %d: the topic's message format is too old for cdcd, which reads only the format of Kafka 0.11 and later", h.baseOffset(), h[offMagic])
 	}
 	if crc32.Checksum(h[offAttributes:], castagnoli) != binary.BigEndian.Uint32(h[offCRC:]) {
 		return fmt.Errorf("record batch at offset %d: checksum mismatch: %w", h.baseOffset(), kafkago.InvalidMessage)

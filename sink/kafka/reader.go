@@ -98,7 +98,7 @@ func (r *Reader) resetToEarliest(ctx context.Context, from int64) (int64, error)
 		return from, err
 	}
 	if from > 0 {
-		r.cfg.Logger.Warn("offset is out of range; reading the topic from the earliest offset",
+		r.cfg.Logger.Warn("offset is out of range; reading the topic from the earliest offset, so resend any signals that Kafka deleted unread",
 			zap.String("topic", r.topic), zap.Int64("offset", from), zap.Int64("first", first))
 	}
 	return first, nil

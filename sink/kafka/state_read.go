@@ -34,7 +34,7 @@ const (
 // errOpenTransaction means that another producer has an open transaction in the state topic. A
 // read_committed fetch stops there, so it could miss the latest position.
 var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; do not abort it. " +
-	"If it never times out, delete that topic, rewind to before the transaction with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
+	"If it never times out, delete that topic and rewind the connector, following docs/guides/runbook.md#end-a-hanging-transaction")
 
 // partitionReader reads one partition from its leader.
 type partitionReader struct {

@@ -144,10 +144,11 @@ func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	switch {
 	case r.Cluster != c.Cluster:
 		return fmt.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q; "+
-			"rename this connector or, if %q no longer exists, resume from its position with %s",
+			"rename this connector or, if %q no longer exists, stop the connector, adopt the topic's position with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, resetAdvice(c.Connector, "kafka"))
 	case r.Kafka != kafkaID:
-		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s, whose topics may lack the latest changes. Rewind to a time before the copy's lag with %s",
+		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s, whose topics may lack the latest changes. "+
+			"Stop the connector, rewind to a time before the first change that may be missing with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, resetAdvice(c.Connector, "TIME"))
 	}
 	return nil
@@ -155,5 +156,5 @@ func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 
 // resetAdvice returns the commands that reset a connector's position and repair its topics.
 func resetAdvice(connector, to string) string {
-	return target.ResetCommand(connector, to) + ", then run cdcd verify " + message.ShellWord(connector) + " --repair"
+	return target.ResetCommand(connector, to) + ", resume the connector, then run cdcd verify " + message.ShellWord(connector) + " --repair"
 }

@@ -203,7 +203,7 @@ func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 		err = &ResolveError{Op: "metadata", Err: err}
 	} else {
 		err = fmt.Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position. "+
-			"Stop the connector and resume with %s",
+			"Stop the connector, restore the node's copy of the position with %s",
 			ErrStateTopic, g.stateTopic, resetAdvice(g.connector, "last"))
 	}
 	g.k.fail(err)

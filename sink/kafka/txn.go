@@ -77,8 +77,9 @@ var (
 	// transaction timeout.
 	ErrOversize = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; " +
 		"raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to publish it in parts")
-	errPaused    = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout")
-	errThrottled = errors.New("the Kafka transaction timed out during a quota's pause")
+	errPaused = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout; " +
+		"if this repeats, raise producer.override.transaction.timeout.ms")
+	errThrottled = errors.New("the Kafka transaction timed out during a quota's pause; if this repeats, raise the client's Kafka quota or set cdcd.transaction.oversize=split")
 	// ErrAborted is returned by calls after Abort.
 	ErrAborted = errors.New("sink: aborted")
 	// ErrUnfinished is returned by Flush if the records to flush share a Kafka transaction with

@@ -134,7 +134,8 @@ func (w *watch) beginCompletion(p *watchedPartition) bool {
 		w.queueEnds(p.topic, time.Now())
 	}
 	if !p.hanging {
-		w.k.log.Warn("a committed transaction lacks its marker in a partition, and blocks consumers; completing it",
+		w.k.log.Warn("a committed transaction lacks its marker in a partition, and blocks consumers; "+
+			"cdcd is writing the commit marker again, so do not abort the transaction",
 			zap.String("topic", p.topic.name), zap.Int32("partition", p.index), zap.Int64("offset", p.committed.first()))
 		p.hanging, p.topic.identity.Hanging = true, true
 		w.storeIdentity(p.topic)

@@ -232,6 +232,6 @@ func (p *parser) parseProducer() {
 		p.failf("producer.batchingEnabled", "cannot be combined with producer.chunkingEnabled; remove one of them")
 	}
 	if p.text("producer.producerName") != "" {
-		p.warn("producer.producerName", "each session uses a new name, so that broker deduplication cannot drop a message")
+		p.warn("producer.producerName", "each session uses a new name for its producers, so that broker deduplication cannot drop a message")
 	}
 }

@@ -40,7 +40,7 @@ func (p *parser) parseTLS() {
 		p.failf("client.tlsAllowInsecureConnection", "cdcd always verifies the broker's certificate; set client.tlsTrustCertsFilePath to its CA instead")
 	}
 	if p.isFalse("client.tlsHostnameVerificationEnable") {
-		p.warn("client.tlsHostnameVerificationEnable", "cdcd always verifies the broker's hostname")
+		p.warn("client.tlsHostnameVerificationEnable", "cdcd always verifies the broker's hostname, so false has no effect")
 	}
 	switch protocols := p.text("client.tlsProtocols"); {
 	case protocols == "" || strings.Contains(protocols, "TLSv1.2"):

@@ -94,7 +94,7 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 		id, err = c.resolveID(ctx, s)
 	}
 	if err == nil && id < 0 {
-		return 0, c.refuse(s, "the registry returned the negative id %d", id)
+		return 0, c.refuse(s, "the registry returned the negative id %d; check the URL", id)
 	}
 	if err != nil {
 		err = c.annotateConflict(ctx, s, err)

@@ -116,5 +116,6 @@ func (c *Client) checkForm(s Schema, registered string, id int64) error {
 	if c.cfg.SameForm(s.Text, registered) {
 		return nil
 	}
-	return c.refuse(s, "the fields or types of schema %d differ from those of the records, and cdcd cannot convert records to another schema", id)
+	return c.refuse(s, "the fields or types of schema %d differ from those of the records, and cdcd cannot convert records to another schema; "+
+		"register the records' schema, or enable auto-registration instead of selecting a schema", id)
 }

@@ -74,12 +74,12 @@ func unsupportedClassError(class, name string) error {
 	case "ExtractNewDocumentState", "MongoEventRouter", "MongoDataConverter":
 		return fmt.Errorf("%q is for MongoDB; use ExtractNewRecordState or EventRouter for MySQL and MariaDB", class)
 	case "DecodeLogicalDecodingMessageContent", "TimescaleDb":
-		return fmt.Errorf("%q is for PostgreSQL: MySQL and MariaDB have no such events", class)
+		return fmt.Errorf("%q is for PostgreSQL: MySQL and MariaDB have no such events; remove the transform", class)
 	case "":
 		return fmt.Errorf("%q is not a transform class name; set the transform's type property", class)
 	case "OpenLineage":
 		return fmt.Errorf("%q is not supported: cdcd does not send OpenLineage events; remove the transform, and derive lineage from GET /connectors/NAME/topics", class)
 	}
 	return fmt.Errorf("unknown transform %q: cdcd does not run custom Java classes; "+
-		"use a built-in transform (see docs/reference/transforms.md) or a contract, or move the class to the sink connector", class)
+		"use a built-in transform (see docs/reference/transform-options.md) or a contract, or move the class to the sink connector", class)
 }

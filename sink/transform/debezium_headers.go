@@ -175,7 +175,7 @@ func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 // changed.
 func compareImages(before, after *shape.Node, wantChanged bool) (shape.Computed, error) {
 	if !isStruct(before) || !isStruct(after) {
-		return nil, fmt.Errorf("the \"before\" and \"after\" fields must be structs, not %s and %s", before.Schema, after.Schema)
+		return nil, fmt.Errorf(`the "before" and "after" fields must be structs, not %s and %s; move this transform before the one that changes them`, before.Schema, after.Schema)
 	}
 	type pair struct {
 		name          shape.Value

@@ -224,7 +224,7 @@ func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
 	for _, name := range t.path {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("the record has no field %s to extract", strings.Join(t.path, "."))
+			return false, fmt.Errorf("the record has no field %s to extract; correct the field name or the order of the transforms", strings.Join(t.path, "."))
 		}
 		n, inNull = field, n.IsNull() && !t.legacy
 	}
@@ -254,7 +254,7 @@ func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
 	for _, name := range t.fields {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("the record has no field %s to copy to the key", name)
+			return false, fmt.Errorf("the record has no field %s to copy to the key; correct the field name or the order of the transforms", name)
 		}
 		if t.replaceNull {
 			field = field.Defaulted()
@@ -327,7 +327,7 @@ func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
 		return true, nil
 	}
 	if n.Schema.Kind != shape.Struct {
-		return false, fmt.Errorf("the key or value must be a struct, but has type %s", n.Schema)
+		return false, fmt.Errorf("the key or value must be a struct, but has type %s; check the order of the transforms, or skip such records with a predicate", n.Schema)
 	}
 	flat := fields{schema: n.Schema}
 	if err := t.collectFields(&flat, "", n, n.Schema.Optional); err != nil {
@@ -352,7 +352,7 @@ func (t *flatten) collectFields(into *fields, prefix string, n *shape.Node, opti
 			}
 			continue
 		case shape.Map:
-			return fmt.Errorf("field %s: cannot flatten a MAP", name)
+			return fmt.Errorf("field %s: cannot flatten a MAP; remove the field with ReplaceField first", name)
 		}
 		s := *n.Schema.Fields[i].Schema
 		if s.Optional = nullable; !n.IsNull() || t.legacy { // field defaults do not apply if the parent struct is null

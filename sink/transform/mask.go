@@ -77,7 +77,7 @@ func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
 func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	switch {
 	case s.Kind == shape.Struct, s.Kind == shape.Bytes && s.Name != shape.DecimalName:
-		return shape.Value{}, fmt.Errorf("cannot mask the type %s", s)
+		return shape.Value{}, fmt.Errorf("cannot mask the type %s; exclude the column instead", s)
 	case t.replacement == "" && s.Kind == shape.Bytes:
 		return shape.Raw([]byte{0}), nil
 	case t.replacement == "":

@@ -50,7 +50,7 @@ type fields struct {
 // defaults.
 func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	if n.Schema.Kind != shape.Struct {
-		return f, fmt.Errorf("the transform requires a struct, but its input has type %s", n.Schema)
+		return f, fmt.Errorf("the transform requires a struct, but its input has type %s; check the order of the transforms, or skip such records with a predicate", n.Schema)
 	}
 	f.schema, f.parts, f.isNull = n.Schema, slices.Clone(n.Open()), n.IsNull()
 	for i, field := range n.Schema.Fields {

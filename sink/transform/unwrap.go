@@ -214,7 +214,7 @@ func (u *unwrap) routeByField(c *Context, r *Record, row *shape.Node) error {
 	}
 	field := row.Field(u.routeBy)
 	if field == nil {
-		return fmt.Errorf("route.by.field: there is no field %s", u.routeBy)
+		return fmt.Errorf("route.by.field: there is no field %s in the row; correct the name, or skip this table's records with a predicate", u.routeBy)
 	}
 	topic, err := askRoute(c, u.routeBy, field)
 	if err == nil && !isBlank(topic.Bytes) {
@@ -312,7 +312,7 @@ func (ref reference) resolve(c *Context, envelope *shape.Node) (*shape.Node, err
 	parent := envelope
 	if ref.parent != "" {
 		if parent = envelope.Field(ref.parent); !isStruct(parent) {
-			return nil, fmt.Errorf("cannot read %s.%s: the record has no struct %[1]s", ref.parent, ref.field)
+			return nil, fmt.Errorf("cannot read %s.%s: the record has no struct %[1]s; correct add.fields or add.headers", ref.parent, ref.field)
 		}
 	}
 	field := parent.Field(ref.field)

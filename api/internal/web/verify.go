@@ -81,7 +81,7 @@ func (h *handler) queue(w http.ResponseWriter, r *http.Request, route string, re
 	case problem != nil:
 		h.writeFailure(w, r, view.Failure{Status: problem.Code, Message: problem.Message})
 	case json.Unmarshal(body, &response) != nil || response.Queued == 0:
-		h.writeFailure(w, r, view.Failure{Status: http.StatusConflict, Message: "Nothing was queued, because the connector has no matching topic."})
+		h.writeFailure(w, r, view.Failure{Status: http.StatusConflict, Message: "No verification or repair was queued, because the connector has no matching topic."})
 	default:
 		h.redirectWithResult(w, r, view.ConnectorURL(name), result{Queued: response.Queued}, successLifetime)
 	}

@@ -157,11 +157,11 @@ func (r reply) asError(p preamble, address string) error {
 		if r.status == wrongCluster {
 			cause = ErrOtherCluster
 		}
-		return fmt.Errorf("%w: %s is node %s of cluster %s, not %s of cluster %s", cause, address, r.node, r.cluster, p.to, p.cluster)
+		return fmt.Errorf("%w: %s is node %s of cluster %s, not %s of cluster %s; check cluster.peers and cluster.name", cause, address, r.node, r.cluster, p.to, p.cluster)
 	case unsupportedProtocol:
-		return fmt.Errorf("%s does not support protocol version %d or the connection purpose %s", address, preambleVersion, p.purpose)
+		return fmt.Errorf("%s does not support protocol version %d or the connection purpose %s; check that both nodes run compatible cdcd releases", address, preambleVersion, p.purpose)
 	case wrongCertificate:
-		return fmt.Errorf("%w: %s reports that this node's certificate is not valid for node %s", ErrCertificate, address, p.from)
+		return fmt.Errorf("%w: %s reports that this node's certificate is not valid for node %s; correct node.id or cluster.tls", ErrCertificate, address, p.from)
 	case excludedNode:
 		return fmt.Errorf("%w: %s rejected node %s", ErrLeftOut, address, p.from)
 	case undecided:

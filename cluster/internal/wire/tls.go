@@ -58,7 +58,7 @@ func (t TLS) readFiles() (*keyMaterial, error) {
 	}
 	k := &keyMaterial{files: t, roots: x509.NewCertPool()}
 	if !k.roots.AppendCertsFromPEM(pem[0]) {
-		return nil, fmt.Errorf("%s contains no certificate", t.CA)
+		return nil, fmt.Errorf("%s contains no certificate; the CA file of cluster.tls must be in PEM format", t.CA)
 	}
 	var err error
 	if k.pair, err = tls.X509KeyPair(pem[1], pem[2]); err != nil {
@@ -256,6 +256,6 @@ func (c *credentials) reloadLocked(changed bool) {
 	}
 	c.broken = true
 	if changed {
-		c.logger.Warn("the new certificates are invalid; still using the previous ones", zap.Error(err))
+		c.logger.Warn("the new certificates are invalid; still using the previous ones until you replace the files of cluster.tls", zap.Error(err))
 	}
 }

@@ -120,10 +120,10 @@ func (c *typeChecker) checkOperation(n *operation) inferredType {
 		n.apply = predicateOperator((*frame).isInByValue, n.operator == "in")
 		return inferFromSample(booleanValue(true))
 	case "===", "!==", ".equals()":
-		c.failAt(n.start, "%s depends on Java classes; use == or !=", n.operator)
+		c.failAt(n.start, "%s depends on Java classes, so a contract's condition cannot use it; use == or !=", n.operator)
 	case ".contains()", ".indexOf()":
 		if types[0].items != nil && types[1].name != typeString {
-			c.failAt(n.start, "%s depends on Java classes; write FIELD in [a, b]", n.operator)
+			c.failAt(n.start, "%s depends on Java classes, so a contract's condition cannot use it; write FIELD in [a, b]", n.operator)
 		}
 	case "list", "..", "..<":
 		t := c.applyToSamples(n, types)

@@ -219,7 +219,7 @@ func (p *parser) literalString(n node, position int) string {
 func (p *parser) parseConversion() function {
 	convert := conversionTo(p.text)
 	if convert == nil {
-		p.fail("unsupported type after the \"as\" operator")
+		p.fail(`unsupported type after the "as" operator; use a numeric type, String or Boolean`)
 	}
 	p.next()
 	return convert
@@ -232,7 +232,7 @@ func (p *parser) parseInstanceOf(want bool) function {
 	}
 	classes, ok := instancesOf[name]
 	if !ok {
-		p.failAt(start, "unsupported type after instanceof")
+		p.failAt(start, "unsupported type after instanceof; see docs/reference/transforms.md#expressions")
 	}
 	return func(_ *frame, args []value) (value, error) {
 		return booleanValue(slices.Contains(classes, args[0].class) == want), nil

@@ -95,9 +95,9 @@ func (p *parser) resolveMethod(name string, operands []node, position int) funct
 		return m.call
 	}
 	if p.language == Groovy {
-		p.failAt(position, "unsupported method")
+		p.failAt(position, "unsupported method; see docs/reference/transforms.md#expressions")
 	}
-	p.failAt(position, "unsupported method in JavaScript")
+	p.failAt(position, "unsupported method in JavaScript; see docs/reference/transforms.md#expressions")
 	return nil
 }
 

@@ -58,6 +58,6 @@ func authenticate(ctx context.Context, cl *client.Client, now time.Time) (reply 
 	default:
 		return reply, err
 	}
-	a.rejection = fmt.Errorf("%w (next attempt at %s, or with a new key)", explainError(err), a.retryAt.UTC().Format(time.RFC3339))
+	a.rejection = fmt.Errorf("%w (next attempt at %s, or sooner if the keytab gets a new key)", explainError(err), a.retryAt.UTC().Format(time.RFC3339))
 	return reply, a.rejection
 }

@@ -69,7 +69,7 @@ func (c *kdcConn) Read(b []byte) (int, error) {
 		case err != nil:
 			return 0, err
 		case binary.BigEndian.Uint32(length) > maxReplyBytes:
-			return 0, errors.New("the server is not a KDC")
+			return 0, errors.New("the server is not a KDC; check the kdc entries in krb5.conf")
 		}
 		c.replied = true
 	}

@@ -57,7 +57,7 @@ func (s *Session) selectLayer(message []byte) ([]byte, error) {
 		return nil, err
 	}
 	if valid, _ := offer.Verify(s.key, keyusage.GSSAPI_ACCEPTOR_SEAL); !valid || len(offer.Payload) != 4 || offer.Payload[0]&noSecurityLayer == 0 {
-		return nil, errors.New("invalid offer")
+		return nil, errors.New("invalid offer of SASL security layers")
 	}
 	answer, err := gssapi.NewInitiatorWrapToken([]byte{noSecurityLayer, 0, 0, 0}, s.key)
 	if err != nil {

@@ -36,7 +36,7 @@ func (e *composer) convertAttribute(name string, n *shape.Node) *shape.Node {
 	case shape.Int64:
 		return &shape.Node{Schema: &shape.Schema{Kind: shape.String, Optional: s.Optional}, Source: decimalSource(n)}
 	default:
-		e.setError("%s has type %s, which CloudEvents attributes do not support", name, n.Schema)
+		e.setError("%s has type %s, which CloudEvents attributes do not support; change the transform that produces it", name, n.Schema)
 	}
 	return &shape.Node{Schema: s, Source: withDefault(n).Source}
 }
@@ -99,7 +99,7 @@ func (e *composer) requiredHeader(name string) *shape.Node {
 	n := e.header(name)
 	switch {
 	case n == nil:
-		e.setError("missing header %s", name)
+		e.setError("missing header %s, which CloudEventsConverter is configured to read; add it with a transform, or change metadata.source", name)
 		return stringNode("")
 	case n.Schema.Kind != shape.String:
 		e.setError("header %s has type %s, but must be a string", name, n.Schema)

@@ -100,7 +100,7 @@ func (e *composer) findMetadata() bool {
 	default:
 		e.source, e.op, e.transaction = e.value.Field("source"), e.value.Field("op"), e.value.Field("transaction")
 		if e.source == nil || e.op == nil {
-			e.setError("the change event lacks the source or op field")
+			e.setError("the change event lacks the source or op field; change the transform that removes it")
 		}
 	}
 	return e.err == nil
@@ -111,7 +111,7 @@ func (e *composer) sourceField(field string) *shape.Node {
 	if n := e.source.Field(field); n != nil {
 		return n
 	}
-	e.setError("the source block has no field %s", field)
+	e.setError("the source block has no field %s, which CloudEventsConverter needs; change the transform that removes it", field)
 	return stringNode("")
 }
 

@@ -31,7 +31,7 @@ func (e *composer) buildData() eventData {
 	if e.Headers.DataName {
 		v, known := e.requiredHeader("dataSchemaName").Known()
 		if s.Name = string(v.Bytes); !known {
-			e.setError("header dataSchemaName must be a constant, but its value depends on the row")
+			e.setError("header dataSchemaName must be a constant, but its value depends on the row; use a fixed value, or dataSchemaName:generate in metadata.source")
 		}
 	}
 	if e.Connector != "mysql" || e.Headers.Change {
@@ -43,7 +43,7 @@ func (e *composer) buildData() eventData {
 	for _, name := range rows {
 		n := e.value.Field(name)
 		if n == nil {
-			e.setError("the change event lacks the field %s", name)
+			e.setError("the change event lacks the field %s; change the transform that removes it", name)
 			return eventData{}
 		}
 		parts = append(parts, n)

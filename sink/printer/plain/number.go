@@ -36,7 +36,7 @@ func (Number) Gap(shape.Field) (int, shape.Writer) { return 0, nil }
 // checkSchema rejects kinds other than c.Kind, as the Java converters do.
 func (c Number) checkSchema(s *shape.Schema) error {
 	if s.Kind != c.Kind {
-		return fmt.Errorf("this converter supports only type %s, not %s", shape.Plain(c.Kind), s)
+		return fmt.Errorf("this converter supports only type %s, not %s; use another converter, or a transform that produces the supported type", shape.Plain(c.Kind), s)
 	}
 	return nil
 }

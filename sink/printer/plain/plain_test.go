@@ -34,7 +34,7 @@ func TestNumber(t *testing.T) {
 	f(shape.Real(shape.Float64, -2.5), "c004000000000000")
 	f(shape.Flag(true), "01")
 	f(shape.Flag(false), "00")
-	if got := written(plain.Number{Kind: shape.Int64}, shape.Plain(shape.Int32), shape.Value{}); got != "this converter supports only type INT64, not INT32" {
+	if got := written(plain.Number{Kind: shape.Int64}, shape.Plain(shape.Int32), shape.Value{}); got != "this converter supports only type INT64, not INT32; use another converter, or a transform that produces the supported type" {
 		t.Error(got)
 	}
 }
