@@ -124,7 +124,7 @@ func (r *reader) warnShadowed(s dbSession, dropped []schema.ID) {
 	for _, id := range dropped {
 		if r.cfg.logger != nil && !r.tempTables.complete && !r.tempTables.contains(s, id) && r.cfg.tables.Table(id) != nil && !slices.Contains(r.tempTables.reported, id) {
 			r.tempTables.reported = append(r.tempTables.reported, id)
-			r.cfg.marks.Warn(r.cfg.logger, mark.Of(mark.Values, id), "a temporary table has shadowed a base table, so cdcd may have applied DDL to the wrong one; run cdcd verify",
+			r.cfg.marks.Warn(r.cfg.logger, mark.Of(mark.Values, id), "a temporary table has shadowed a base table of the same name, so cdcd may have applied DDL to the wrong one; run cdcd verify",
 				zap.Stringer("table", id), zap.String("file", r.file))
 		}
 	}

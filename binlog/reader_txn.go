@@ -23,7 +23,7 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 		return err
 	}
 	if g.gtid != nil && (h.Type == typeMariaGTID) != (r.cfg.flavor == event.MariaDB) {
-		return fmt.Errorf("the binlog was not written by a %s server: GTID %s", r.cfg.flavor, g.gtid)
+		return fmt.Errorf("the binlog was not written by a %s server: GTID %s; check connector.class", r.cfg.flavor, g.gtid)
 	}
 	if r.inTxn || r.xa.current != nil {
 		return fmt.Errorf("a transaction begins before the end of the previous one, which began at %s:%d", r.txn.File, r.txn.Pos)
@@ -133,7 +133,7 @@ func (r *reader) commitGroup() error {
 		return err
 	}
 	if r.xa.current != nil {
-		return errors.New("unexpected COMMIT in an XA branch")
+		return errors.New("unexpected COMMIT in an XA branch of the binlog")
 	}
 	if r.undone {
 		return ErrUndone
@@ -150,7 +150,7 @@ func (r *reader) commitGroup() error {
 	return nil
 }
 
-var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction")
+var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction in the binlog")
 
 // checkGroupOpen returns an error if a COMMIT or ROLLBACK is unexpected: no transaction is
 // open, or the open one should end in XA PREPARE.

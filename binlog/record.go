@@ -262,7 +262,7 @@ func (c *recorder) onGTID(e archive.Event, before uint64) (err error) {
 		return err
 	}
 	if g.gtid != nil && maria != (r.cfg.flavor == event.MariaDB) {
-		return fmt.Errorf("the binlog was not written by a %s server: GTID %s", r.cfg.flavor, g.gtid)
+		return fmt.Errorf("the binlog was not written by a %s server: GTID %s; check connector.class", r.cfg.flavor, g.gtid)
 	}
 	if c.repeated, err = r.wasRead(g.gtid); err != nil {
 		return err

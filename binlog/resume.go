@@ -14,6 +14,7 @@ import (
 const (
 	repairAdvice    = "then run cdcd verify NAME --repair"
 	startOverAdvice = "start over with cdcd offsets reset NAME --to now, " + repairAdvice
+	purgedAdvice    = "use a server that has it, or follow docs/guides/disasters.md#purged-binlog"
 )
 
 // ErrBranchLost means that the rows of a prepared XA branch cannot be read again, because the
@@ -130,10 +131,10 @@ func hasRows(b event.Branch) bool { return b.File != "" }
 // purgeAdvice returns the recovery instructions for a purged binlog.
 func (r resumePlan) purgeAdvice() string {
 	if r.catchUp == nil {
-		return "use a server that has it, or " + startOverAdvice
+		return purgedAdvice
 	}
 	b := r.catchUp.missing[0]
-	return fmt.Sprintf("it contains the prepared XA branch %s (%s:%d, GTID %s), so use a server that has it, or %s", b.XID, b.File, b.Offset, b.GTID, startOverAdvice)
+	return fmt.Sprintf("it contains the prepared XA branch %s (%s:%d, GTID %s), so %s", b.XID, b.File, b.Offset, b.GTID, purgedAdvice)
 }
 
 // groupAction selects how the reader handles an event group: a transaction or standalone

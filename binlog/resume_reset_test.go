@@ -167,12 +167,12 @@ func testReloadedReplica(t *testing.T, r reloadable) {
 		cfg := r.readThree(t)
 		r.reload(t, primaryUUID+":1-4")
 		r.replicate(t, primaryUUID, 5, 6, 7)
-		final(t, "later transaction", cfg, ErrPurged, "--to now")
+		final(t, "later transaction", cfg, ErrPurged, "#purged-binlog")
 		r.reload(t, primaryUUID+":1-3")
 		cfg = r.config(t)
 		r.reload(t, primaryUUID+":1-4")
 		r.replicate(t, primaryUUID, 5)
-		final(t, "start of the file", cfg, ErrPurged, "--to now")
+		final(t, "start of the file", cfg, ErrPurged, "#purged-binlog")
 	})
 }
 

@@ -305,7 +305,7 @@ func (c Config) isCompared(w *witness.Txn) bool {
 }
 
 // errWitnessPending accompanies a usable fingerprint if the server may still log the GTID of a witness.
-var errWitnessPending = errors.New("the server has not logged the last transaction")
+var errWitnessPending = errors.New("the server has not logged the last transaction that the connector read")
 
 // searchWitnesses returns an [ErrPurged] if the server has another transaction under the GTID of a
 // witness of p. Otherwise it returns a fingerprint for p that needs no further search, if it can.

@@ -450,7 +450,7 @@ func (t *Tailer) leaveChain(err error) error {
 	}
 	d.chain = stream.cursor.Segment()
 	if errors.Is(err, io.EOF) || errors.Is(err, errLeaveChain) {
-		err = fmt.Errorf("the events up to segment %s do not continue position %s", d.chain.Name, t.last)
+		err = fmt.Errorf("the events up to segment %s do not continue position %s; run cdcd archive verify NAME", d.chain.Name, t.last)
 	}
 	if r.inTxn {
 		return fmt.Errorf("%w: %w", ErrArchive, err)

@@ -30,7 +30,7 @@ func (t *Tailer) checkIncident(ctx context.Context, r *reader) error {
 	case r.replay != nil && errors.Is(err, archive.ErrUnavailable):
 		return err
 	default:
-		t.cfg.Logger.Warn("cannot check the binlog archive for an incident event", zap.Stringer("position", t.last), zap.Error(err))
+		t.cfg.Logger.Warn("cannot check the binlog archive for an incident event, which would mean that the binlog lacks changes", zap.Stringer("position", t.last), zap.Error(err))
 	}
 	return nil
 }

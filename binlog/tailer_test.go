@@ -263,11 +263,11 @@ func TestTailer_Purged(t *testing.T) {
 			l.session(t, "CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)", "FLUSH BINARY LOGS", "INSERT INTO t VALUES (2)")
 			end := l.position(t)
 			l.purge(t, end.File)
-			final(t, "file", cfg, ErrPurged, "--to now", "use a server that has it", cfg.Start.File)
+			final(t, "file", cfg, ErrPurged, "#purged-binlog", "use a server that has it", cfg.Start.File)
 			cfg.Start.File = ""
-			final(t, "GTID", cfg, ErrPurged, "--to now", "use a server that has it", cfg.Start.GTIDs.String())
+			final(t, "GTID", cfg, ErrPurged, "#purged-binlog", "use a server that has it", cfg.Start.GTIDs.String())
 			cfg.Start.File, cfg.Start.Offset = end.File, 1<<31
-			final(t, "behind the end", cfg, ErrPurged, "--to now")
+			final(t, "behind the end", cfg, ErrPurged, "#purged-binlog")
 		})
 	}
 }

@@ -172,7 +172,7 @@ func TestLive_XAPurged(t *testing.T) {
 		}
 		l.purge(t, s.last.File)
 		b := s.last.Prepared[0]
-		final(t, "purged", cfg, ErrPurged, "XA branch X'70'", fmt.Sprintf("%s:%d", b.File, b.Offset), "use a server that has it", "--to now")
+		final(t, "purged", cfg, ErrPurged, "XA branch X'70'", fmt.Sprintf("%s:%d", b.File, b.Offset), "use a server that has it", "#purged-binlog")
 		l.decide(t, "ROLLBACK", "p")
 	})
 }

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"errors"
 	"os/exec"
 	"slices"
 	"strings"
@@ -23,6 +24,15 @@ func TestSuggestedCommands_SurviveShell(t *testing.T) {
 			if !slices.Contains(strings.Split(string(out), "\n"), name) {
 				t.Errorf("%s: the argument %q is missing from %q (%v)", command, name, out, err)
 			}
+		}
+	}
+}
+
+func TestAdviceError_AddsStopAndResume(t *testing.T) {
+	for advice, want := range map[string]bool{"cdcd offsets reset NAME --to now": true, "cdcd schema set NAME --table d.t": true, "cdcd verify NAME --repair": false} {
+		got := adviceError{errors.New(advice), "my shop"}.Error()
+		if strings.Contains(got, "cdcd connectors stop 'my shop'") != want || strings.Contains(got, "cdcd connectors resume 'my shop'") != want {
+			t.Errorf("%s: got %s", advice, got)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (s *session) earliestStartPoint(ctx context.Context, state event.State) (*s
 		return nil, fmt.Errorf("list the server's binlog files: %w", err)
 	}
 	if len(rows) == 0 || len(rows[0]) == 0 {
-		return nil, errors.New("the server has no binlog file")
+		return nil, errors.New("the server has no binlog file; check that log_bin is on")
 	}
 	if state.Position.IsZero() {
 		const firstEvent = 4

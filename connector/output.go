@@ -125,7 +125,7 @@ const drainTimeout = 3 * time.Second
 // already failed, the flush returns immediately.
 func (o *output) drain(ctx context.Context) {
 	if hasType[*panics.Error](context.Cause(ctx)) || errors.Is(context.Cause(ctx), ErrRevoked) {
-		o.log.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", o.sink.Close()))
+		o.log.Warn("connector stopped without flushing its buffered records; it resumes from its stored position", zap.Error(context.Cause(ctx)), zap.NamedError("close", o.sink.Close()))
 		return
 	}
 	flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)

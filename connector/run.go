@@ -207,18 +207,28 @@ func (r *runner) reportEnd(class string, reason error, restarts bool) {
 }
 
 // adviceError puts the connector's name into the commands that an error suggests. Lower layers do
-// not know the name, and write NAME.
+// not know the name, and write NAME. It also adds the stop that a reset requires, even of a failed connector.
 type adviceError struct {
 	err       error
 	connector string
 }
 
 func (e adviceError) Error() string {
-	name := message.ShellWord(e.connector)
-	return strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(e.err.Error())
+	return completeCommands(e.err.Error(), message.ShellWord(e.connector))
 }
 
 func (e adviceError) Unwrap() error { return e.err }
+
+func completeCommands(text, name string) string {
+	text = strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(text)
+	text = strings.ReplaceAll(text, "cdcd archive verify NAME", "cdcd archive verify "+name)
+	for _, command := range []string{"offsets reset", "schema set"} {
+		if strings.Contains(text, "cdcd "+command) && !strings.Contains(text, "cdcd connectors stop") {
+			text += fmt.Sprintf(" (run cdcd connectors stop %s before the %s, and cdcd connectors resume %[1]s after it)", name, command)
+		}
+	}
+	return text
+}
 
 // madeProgress reports whether a later state covers more of the binlog or of a snapshot.
 func madeProgress(before, after event.State) bool {

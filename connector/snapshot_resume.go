@@ -88,7 +88,7 @@ func (s *session) verifyLastView(ctx context.Context, p *event.Progress) error {
 	}
 	need := position.Need{From: seen, Required: s.cfg.Sources.Allows, MayLag: s.translator.mayLag(info, seen), NoDump: true}
 	if v, err := s.translator.verifyReached(ctx, srv, info, need); err != nil {
-		return fmt.Errorf("verify the last view of the initial snapshot: %w", s.translator.rejectDiverged(ctx, srv, info, v, err))
+		return fmt.Errorf("verify that the server has reached the position of the interrupted snapshot: %w", s.translator.rejectDiverged(ctx, srv, info, v, err))
 	}
 	return nil
 }

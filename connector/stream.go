@@ -58,7 +58,7 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 	s.status.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.log.Info("snapshot complete; this snapshot.mode does not stream")
 	if pending := s.at.state.Signals.Backfilling(); len(pending) > 0 {
-		s.log.Warn("backfills wait until snapshot.mode is set to a mode that streams", tableFields(pending)...)
+		s.log.Warn("backfills wait until snapshot.mode is set to a mode that streams, such as initial", tableFields(pending)...)
 	}
 	return s.out.sink.Wait(ctx)
 }

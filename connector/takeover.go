@@ -161,8 +161,9 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 		return event.State{}, fmt.Errorf("%w, and the position in raft was cleared by a reset. Start over with %s, %s", ErrStateLost, to("now"), repair)
 	case c.Last == nil && known.Fenced && known.State.N > 0:
 		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s); check bootstrap.servers. "+
-			"Run %s if the data topics are intact, %s to rewind if they may lack changes, as a mirror does, or %s if they are gone, %s",
-			ErrStateLost, known.State.N, known.State.Position, to("last"), to("TIME"), to("now"), repair)
+			"If it is correct, follow docs/guides/runbook.md#resume-from-raft if the data topics are intact, "+
+			"docs/guides/disasters.md#mirrored-kafka-cluster if they may lack changes, or docs/guides/disasters.md#lost-kafka-cluster if they are gone",
+			ErrStateLost, known.State.N, known.State.Position)
 	case c.Last == nil, unfenced && !resetToKafka && raftIsLater:
 		return known.State, nil
 	case c.Foreign != nil && !adoptsKafka:

@@ -102,7 +102,7 @@ func (c *configCheck) checkPorts(ctx context.Context) {
 	httpHost, httpPort := parse("http.listen", c.HTTP.Listen)
 	peerHost, peerPort := parse("cluster.listen", c.Cluster.Listen)
 	if httpPort != 0 && httpPort == peerPort && (httpHost == peerHost || httpHost == "" || peerHost == "") {
-		c.add("", errors.New("http.listen and cluster.listen need different ports"))
+		c.add("", errors.New("http.listen and cluster.listen need different ports; change one of them"))
 	}
 }
 

@@ -137,7 +137,7 @@ func (f Finder) fetchApplied(ctx context.Context, name, fix string) (appliedConn
 func readNamedConnector(file, name string) (configfile.Connector, error) {
 	all := configfile.Reader{All: true}.File(file)
 	if len(all) == 0 {
-		return configfile.Connector{}, fmt.Errorf("%s defines no connector", file)
+		return configfile.Connector{}, fmt.Errorf("%s defines no connector; pass a connector file", file)
 	}
 	var errs []error
 	for _, c := range all {

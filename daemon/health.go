@@ -65,7 +65,7 @@ func (n nodeComponent) Ready() error {
 	case n.submitted:
 		return nil
 	}
-	return errors.New("the connector files are still being submitted to the cluster")
+	return errors.New("the connector files are still being submitted to the cluster; wait, and check cdcd cluster status if this persists")
 }
 
 // Status returns the node's view of the cluster.

@@ -53,7 +53,7 @@ func openStarter(ctx context.Context, m *connector.Manager, dir string, revision
 		if note.Attempts >= maxStartAttempts {
 			log.Error("not starting a connector that may crash the process", zap.String("connector", name), zap.Error(errCrashLoop))
 		} else {
-			log.Warn("an earlier process exited uncleanly while a connector was starting", zap.String("connector", name), zap.Int("attempts", note.Attempts))
+			log.Warn("an earlier process exited uncleanly while a connector was starting; check for an out-of-memory kill or a panic", zap.String("connector", name), zap.Int("attempts", note.Attempts))
 		}
 	}
 	s := &starter{manager: m, file: file, revision: revision, changed: make(chan struct{}, 1), guard: newCrashGuard(maps.Clone(file.saved))}

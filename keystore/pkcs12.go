@@ -61,15 +61,15 @@ func buildChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	pair := tls.Certificate{PrivateKey: key}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return pair, errors.New("has a private key of a type that cannot sign TLS handshakes")
+		return pair, errors.New("has a private key of a type that cannot sign TLS handshakes; use an RSA, ECDSA or Ed25519 key")
 	}
 	public, ok := signer.Public().(interface{ Equal(x crypto.PublicKey) bool })
 	if !ok {
-		return pair, errors.New("has a private key of an unsupported type")
+		return pair, errors.New("has a private key of an unsupported type; use an RSA, ECDSA or Ed25519 key")
 	}
 	next := findCert(certs, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
 	if next == nil {
-		return pair, errors.New("has a private key but no matching certificate")
+		return pair, errors.New("has a private key but no matching certificate; add the key's certificate to the store")
 	}
 	pair.Leaf = next
 	for next != nil && len(pair.Certificate) < len(certs) {

@@ -20,7 +20,7 @@ const (
 var ErrTooComplex = errors.New("the statement is too complex")
 
 var (
-	errUnbalanced    = errors.New("unbalanced parentheses")
+	errUnbalanced    = errors.New("unbalanced parentheses in the statement")
 	errTooManyTokens = fmt.Errorf("%w: it exceeds %d tokens, not counting repeated rows", ErrTooComplex, maxTokens)
 	errTooManyLevels = fmt.Errorf("%w: it exceeds %d levels of nesting", ErrTooComplex, maxDepth)
 )

@@ -173,7 +173,7 @@ func (s *Session) runOther(k statementKind, tokens []token) error {
 		return s.setVariables(tokens[1:])
 	case tokens[0].is("USE"):
 		if len(tokens) != 2 || !tokens[1].isName() {
-			return errors.New("USE needs one database name")
+			return errors.New("USE needs one database name, as in USE shop")
 		}
 		s.database = tokens[1].text
 		return s.checkDatabase(s.database)

@@ -109,7 +109,7 @@ func checkClauses(tokens []token) error {
 	_, rest := cutObjectType(tokens)
 	for n, clause := range splitItems(afterWait(rest[nameLen(rest):])) {
 		if len(clause) == 0 && n > 0 {
-			return errors.New("a comma is followed by no clause")
+			return errors.New("a comma is followed by no clause; remove the extra comma")
 		}
 		for i := 1; i < len(clause); i++ {
 			modifies := clause[i].is("MODIFY") && (clause[i-1].is(")") || startsWith(clause[i+1:], "COLUMN"))

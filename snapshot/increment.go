@@ -234,7 +234,8 @@ func (c *Chunk) trimLastKey() error {
 		n--
 	}
 	if n == 0 {
-		return fmt.Errorf("%w: in table %s, the rows with one surrogate key value fill a whole chunk", ErrSurrogate, c.increment.table.ID)
+		return fmt.Errorf("%w: in table %s, the rows with one surrogate key value fill a whole chunk; "+
+			"choose a more selective surrogate-key, or raise incremental.snapshot.chunk.size", ErrSurrogate, c.increment.table.ID)
 	}
 	c.packets, c.keys = c.packets[:n], c.keys[:n]
 	c.last = strings.Split(c.keys[n-1], "\x00")

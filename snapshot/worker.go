@@ -139,7 +139,7 @@ func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create 
 // ErrChanged.
 func Definition(result [][]sql.NullString) (string, error) {
 	if len(result) != 1 || len(result[0]) < 2 {
-		return "", fmt.Errorf("%w: the table was replaced by a view", ErrChanged)
+		return "", fmt.Errorf("%w: the table was replaced by a view during the snapshot", ErrChanged)
 	}
 	return result[0][1].String, nil
 }

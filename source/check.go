@@ -81,7 +81,8 @@ func (c *checker) checkIdentity() {
 	}
 	for _, r := range i.Replicas {
 		if r.ID == c.cfg.ServerID {
-			c.warn(c.serverIDFix(), "database.server.id %d is in use by a replica on %s; unless that is this connector, the two may disconnect each other", r.ID, r.Host)
+			c.warn("if that replica is not this connector, set "+c.serverIDFix(),
+				"database.server.id %d is in use by a replica on %s, which is expected if this connector is running", r.ID, r.Host)
 		}
 	}
 }

@@ -162,7 +162,10 @@ func DescribeRetained(ctx context.Context, s Querier) string {
 	if err != nil || len(logs) == 0 || len(logs[0]) == 0 {
 		return "The server's binlog files could not be listed"
 	}
-	text := fmt.Sprintf("The server still has %s to %s", logs[0][0].String, logs[len(logs)-1][0].String)
+	text := "The server still has " + logs[0][0].String
+	if len(logs) > 1 {
+		text += " to " + logs[len(logs)-1][0].String
+	}
 	i := ServerInfo{}
 	if err := InspectVariables(ctx, s, &i); err != nil || i.Flavor != event.MySQL || i.GTIDMode != "ON" {
 		return text

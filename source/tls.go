@@ -109,7 +109,7 @@ func (t TLS) configureVerification(c *tls.Config) error {
 // verifyChain verifies the certificate chain as crypto/tls does, but ignores the host name.
 func verifyChain(s tls.ConnectionState, roots *x509.CertPool) error {
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("the server presented no certificate")
+		return errors.New("the server presented no certificate in the TLS handshake")
 	}
 	intermediates := x509.NewCertPool()
 	for _, cert := range s.PeerCertificates[1:] {

@@ -58,6 +58,8 @@ func PlainYAML(text []byte, err error) error {
 			return fmt.Errorf("line %d has a non-breaking space (U+00A0): replace it with a regular space", at)
 		case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
 			return fmt.Errorf("line %d is indented with a tab: YAML requires spaces", at)
+		case strings.Contains(syntax.Message, "unknown escape character"):
+			return fmt.Errorf("line %d has an unknown escape character: put a value with backslashes in single quotes", at)
 		}
 	}
 	return errors.New(yaml.FormatError(err, false, false))

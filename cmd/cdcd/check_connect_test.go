@@ -138,7 +138,7 @@ func (s *surroundings) fault(level, says string, props ...string) {
 	if f.Level != level || (exit == 1) != (level == levelError) {
 		s.t.Errorf("%s: %+v, exit code %d", says, f, exit)
 	}
-	s.mend(f.Fix, with)
+	s.mend(strings.TrimPrefix(f.Fix, "if that replica is not this connector, set "), with)
 	if !is(false) {
 		s.t.Errorf("%s: not mended by %s: %+v", says, f.Fix, found)
 		return

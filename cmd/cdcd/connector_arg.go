@@ -20,7 +20,7 @@ func addConnectorArg(cmd *cobra.Command, name *string) {
 		case cmd.Flags().Changed("connector"):
 			rest = args
 		case len(args) == 0:
-			return errors.New("the name of a connector is required")
+			return errors.New("the name of a connector is required; cdcd status lists the connectors")
 		default:
 			*name, rest = args[0], args[1:]
 		}

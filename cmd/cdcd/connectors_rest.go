@@ -211,7 +211,7 @@ func (n nodeClient) validateConnector(ctx context.Context, f configfile.Connecto
 	class := f.Config["connector.class"]
 	class = class[strings.LastIndexByte(class, '.')+1:]
 	if class == "" {
-		return errors.New("connector.class is required")
+		return errors.New("connector.class is required in the connector's configuration")
 	}
 	props := maps.Clone(f.Config)
 	props["name"] = f.Name

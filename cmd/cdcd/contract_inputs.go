@@ -128,7 +128,7 @@ func (f *contractInputs) addConnectorFiles(cmd *cobra.Command, all []*offline.Co
 		case i < 0:
 			all = append(all, &offline.Connector{Name: file.Name, Config: file.Config, Worker: worker.Properties, Local: true})
 		case all[i].Local:
-			return nil, fmt.Errorf("%s: another file also defines connector %s", file.Path, file.Name)
+			return nil, fmt.Errorf("%s: another file also defines connector %s; pass only one of the files", file.Path, file.Name)
 		default:
 			all[i].Config, all[i].Local, all[i].ContractFiles = file.Config, true, file.ContractFiles()
 		}

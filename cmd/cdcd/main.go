@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 )
@@ -65,6 +66,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	err = root.ExecuteContext(ctx)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // interrupted by a signal
+	}
+	if errors.Is(err, cluster.ErrOutcomeUnknown) && errors.Is(err, syscall.ECONNREFUSED) {
+		return fmt.Errorf("%w; if the node is stopped, start it with cdcd run", err)
 	}
 	return err
 }

@@ -101,7 +101,7 @@ func certificateHost(path string) (string, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return "", fmt.Errorf("%s contains no PEM certificate", path)
+		return "", fmt.Errorf("%s contains no PEM certificate; check the path and the file's format", path)
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	switch {
@@ -112,7 +112,7 @@ func certificateHost(path string) (string, error) {
 	case len(cert.IPAddresses) > 0:
 		return cert.IPAddresses[0].String(), nil
 	}
-	return "", fmt.Errorf("the certificate %s has no subject alternative name (SAN)", path)
+	return "", fmt.Errorf("the certificate %s has no subject alternative name (SAN); issue one that names the node's host", path)
 }
 
 // nodeURL validates the value of --node.
@@ -163,6 +163,9 @@ func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]by
 		req.Header.Set("Authorization", "Bearer "+n.token)
 	}
 	resp, err := n.client.Do(req)
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
+		return nil, fmt.Errorf("cannot reach a cdcd node at %s: %w; start it with cdcd run, or check --node or http.listen", req.URL.Host, dial)
+	}
 	if err != nil {
 		return nil, err
 	}

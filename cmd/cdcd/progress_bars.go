@@ -60,7 +60,7 @@ type progressRow struct {
 
 func newProgressRow(name string, p daemon.Progress) progressRow {
 	r := progressRow{name: name, share: p.Percent, rows: humanize.Count(p.Rows), left: "queued"}
-	if p.Expected > 0 && !p.Complete {
+	if p.Expected > p.Rows && !p.Complete { // omit an estimate that was too low
 		r.of = " of " + humanize.Count(p.Expected)
 	}
 	if p.Expected > 0 || p.Complete {

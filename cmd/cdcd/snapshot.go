@@ -89,7 +89,7 @@ func (f *snapshotFlags) validate(cmd *cobra.Command, args []string) error {
 	case len(args) == 0, len(args) == 1 && !f.cancel:
 		return errors.New("a connector and at least one table are required")
 	case cmd.Flags().Changed("where") && strings.TrimSpace(f.where) == "":
-		return errors.New("--where is empty")
+		return errors.New("--where is empty; pass a SQL condition, or omit the flag")
 	case f.timeout <= 0:
 		return errors.New("--timeout must be positive")
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/url"
 	"strings"
 	"time"
@@ -36,6 +37,8 @@ func (p polledStatus) staleReason(now time.Time) string {
 		cause = p.err.Error()
 		if e, ok := errors.AsType[*url.Error](p.err); ok {
 			cause = e.Err.Error() // the URL would fill the line
+		} else if dial, ok := errors.AsType[*net.OpError](p.err); ok {
+			cause = dial.Error()
 		}
 	} else if age < watchStaleAfter {
 		return ""

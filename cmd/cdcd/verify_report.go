@@ -58,9 +58,9 @@ func (d *verifyDocument) conclude(failure error) error {
 	case d.ExitCode == verify.ExitDifferent:
 		failure = errors.New("the topics differ from the tables")
 	case d.ExitCode == verify.ExitUnknown && slices.ContainsFunc(reports, (*verify.Report).LeavesMarks):
-		failure = errors.New("no difference was found, but some marks remain")
+		failure = errors.New("no difference was found, but some marks remain; cdcd marks list NAME shows these suspect topics")
 	case d.ExitCode == verify.ExitUnknown:
-		failure = errors.New("no difference was found, but some keys or tables cannot be compared")
+		failure = errors.New("no difference was found, but some keys or tables cannot be compared; the report gives the reasons")
 	case d.ExitCode == verify.ExitOutdated:
 		failure = errors.New("some records were written before an ALTER TABLE; all others match")
 	default:

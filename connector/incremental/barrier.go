@@ -127,7 +127,7 @@ func (h *requestHandler) queryEndAfter(ctx context.Context, read func(*source.Se
 		return info.Position, err
 	}
 	if err = source.InspectBinlogEnd(ctx, s, &info); err == nil && info.Position.File == "" {
-		err = errors.New("the server reports no binlog position")
+		err = errors.New("the server reports no binlog position; check that log_bin is on")
 	}
 	return info.Position, err
 }

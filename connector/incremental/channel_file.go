@@ -68,7 +68,7 @@ func (f *fileChannel) claimFile(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("signal file %s is not a regular file", f.path)
+		return fmt.Errorf("signal file %s is not a regular file; check signal.file", f.path)
 	case info.Size() == 0:
 		return nil
 	}

@@ -41,7 +41,7 @@ func (b *Inbox) Repair(ctx context.Context, r repair.Request) (repair.Response, 
 		defer func() { <-h.repair.turn }()
 		return h.repairWithinLimit(ctx, r)
 	case <-ctx.Done():
-		return repair.Response{}, requestError{errors.New("another repair is running"), ErrBusy}
+		return repair.Response{}, requestError{errors.New("another repair is running; retry when it has finished"), ErrBusy}
 	}
 }
 
@@ -134,7 +134,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 	case cfg.SinkType != "":
 		return nil, errors.New("a repair requires a Kafka sink")
 	case table == nil || table.ID != r.Table || !cfg.Filter.Table(r.Table):
-		return nil, errors.New("the table does not exist or is not captured")
+		return nil, errors.New("the table does not exist or is not captured; check its name and table.include.list")
 	case r.Version != 0 && r.Version != table.Version:
 		return nil, errors.New("its definition has changed; run the command again")
 	case cfg.Snapshot.Select(r.Table) != "":
@@ -172,7 +172,7 @@ func (o repairOptions) findOutput(r repair.Request) (string, error) {
 		}
 	}
 	if !o.connector.Filter.HasChangeTopic(r.Table) {
-		return "", errors.New("the table has no change topic")
+		return "", errors.New("the table has no change topic; name one of its contracts")
 	}
 	return event.ChangeTopicOnly, nil
 }

@@ -21,7 +21,7 @@ const maxRepairRows = 4 * repair.MaxKeys
 
 // errNotInnoDB rejects the engines that READ UNCOMMITTED does not cover; see [repairJob]. For
 // example, MyISAM hides a concurrent insert from both reads.
-var errNotInnoDB = errors.New("a repair requires an InnoDB table")
+var errNotInnoDB = errors.New("a repair requires an InnoDB table; use cdcd snapshot --blocking instead")
 
 // repairJob determines the state of some keys at a position of the stream:
 //

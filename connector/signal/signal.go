@@ -159,7 +159,7 @@ func (f fields) parseExecute() (Action, error) {
 		return nil, errors.New(`"type" must be INCREMENTAL or BLOCKING`)
 	}
 	if len(f.Collections) == 0 {
-		return nil, errors.New(`"data-collections" names no table`)
+		return nil, errors.New(`"data-collections" names no table; list tables in the form database.table`)
 	}
 	var err error
 	var budget java.PatternBudget
@@ -175,7 +175,7 @@ func (f fields) parseExecute() (Action, error) {
 			return nil, err
 		}
 		if c.Filter == "" {
-			return nil, errors.New(`an entry of "additional-conditions" has no "filter"`)
+			return nil, errors.New(`an entry of "additional-conditions" has no "filter"; add a SQL condition, or remove the entry`)
 		}
 		e.Conditions = append(e.Conditions, Condition{named[0], c.Filter})
 	}

@@ -11,7 +11,7 @@ import (
 	"cdcd/internal/position"
 )
 
-var errEmpty = errors.New("the binlog archive is empty")
+var errEmpty = errors.New("the binlog archive is empty; check the archiver with cdcd status")
 
 // Limit is one end of a range, as an operator states it: a time, a GTID set, or a file and offset
 // without a server. The zero value is the archive's own end.

@@ -22,7 +22,7 @@ func (r Request) Validate() error {
 	case "transfer":
 	case "finalize":
 		if r.Node != "" {
-			return errors.New("finalize accepts no node")
+			return errors.New("finalize accepts no node, because it applies to the whole cluster")
 		}
 	case "join", "remove", "drain", "undrain":
 		if r.Node == "" || strings.Contains(r.Node, "://") {
@@ -33,9 +33,9 @@ func (r Request) Validate() error {
 	}
 	switch {
 	case r.Action != "join" && r.Address != "":
-		return fmt.Errorf("%s accepts no address", r.Action)
+		return fmt.Errorf("%s accepts no address; only join needs one", r.Action)
 	case r.Action == "join" && r.Address == "", strings.ContainsAny(r.Address, "@?="): // the status would show any credentials
-		return errors.New("the address is not host:port")
+		return errors.New("the address is not host:port, such as cdc2.example:7083")
 	}
 	return nil
 }

@@ -160,7 +160,7 @@ func (m *move) writeFile(f *connectorFile) error {
 		return nil
 	}
 	if err := f.write(); err != nil {
-		return fmt.Errorf("it has moved, but its file cannot be written; fix the cause and run this command again: %w", err)
+		return fmt.Errorf("the connector has moved, but its file cannot be written; fix the cause and run this command again: %w", err)
 	}
 	m.note(Result, "saved in %s", f.path)
 	if len(f.secrets) > 0 {

@@ -31,7 +31,7 @@ func (m *exportOrigin) workerTopic(setting string) connectTopic {
 func (m *exportOrigin) refresh(ctx context.Context) error {
 	c, ok := m.Export.connectors[m.source.name]
 	if !ok {
-		return fmt.Errorf("%s has no connector with this name", m.Export.Path)
+		return fmt.Errorf("%s has no connector with this name; check the spelling", m.Export.Path)
 	}
 	topic := m.workerTopic(workerStatusTopic)
 	connector, task, err := topic.readStatus(ctx, c.Name)

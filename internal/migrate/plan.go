@@ -98,7 +98,7 @@ func (m *move) observe(ctx context.Context) error {
 	}
 	switch m.prefix = property.TopicPrefix(m.source.config); {
 	case m.source.config == nil:
-		return fmt.Errorf("%s has no connector with this name", m.source.label)
+		return fmt.Errorf("%s has no connector with this name; check the spelling", m.source.label)
 	case m.source.isLoading():
 		return fmt.Errorf("the connector on %s has the temporary configuration of a move, and publishes nothing; repeat that move, or stop it and resume the one on %s", m.source.label, m.target.label)
 	}
@@ -310,10 +310,10 @@ func (m *move) checkStoredState(ctx context.Context) error {
 	case len(state.Position.Prepared) > 0:
 		return errors.New(xaProblem)
 	case state.Split != nil:
-		return errors.New("a large transaction is partly published; let it finish")
+		return errors.New("a large transaction is partly published; let it finish, and run the command again")
 	}
 	if cmp.Or(m.db.config.Keys, state.Keys, event.LegacyKeys) == event.LegacyKeys {
-		m.note(Differs, `the connector encodes keys like cdcd 0.2; "cdcd check" lists the settings with which Debezium's differ`)
+		m.note(Differs, `the connector encodes keys like cdcd 0.2; "cdcd check" lists the settings with which Debezium's keys differ`)
 	}
 	return nil
 }

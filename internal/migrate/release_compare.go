@@ -76,7 +76,7 @@ func (m *move) carryOver() {
 		c.debezium = oldestCompared
 	default:
 		c.debezium = c.cdcd
-		m.note(Warning, "the Debezium version is unknown, so the changes since an older release are neither carried over nor reported")
+		m.note(Warning, "the Debezium version is unknown, so cdcd cannot preserve or report the behavior of an older release")
 	}
 	if c.debezium.before(oldestCompared) {
 		row := releaseChange{since: oldestCompared, text: "may differ in ways that this command does not know", impact: rowImpact}

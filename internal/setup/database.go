@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/go-mysql-org/go-mysql/mysql"
+
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/schema"
@@ -81,6 +83,9 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 		return db, fmt.Errorf("check --mysql and --tables: %w", err)
 	}
 	srv, err := source.Dial(ctx, cfg.Source())
+	if denied, ok := errors.AsType[*mysql.MyError](err); ok && denied.Code == mysql.ER_ACCESS_DENIED_ERROR {
+		return db, fmt.Errorf("--mysql: %w: check the user, the password and the account's allowed hosts: %w", source.ErrAccess, denied)
+	}
 	if err != nil {
 		return db, fmt.Errorf("--mysql: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -162,6 +163,9 @@ func inspect(ctx context.Context, req Request) (_ *plan, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
 	if p.kafka, err = kafka.SurveyCluster(ctx, p.settings.Kafka, p.topics); err != nil {
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = errors.New(strings.ReplaceAll(err.Error(), context.DeadlineExceeded.Error(), "no response within "+kafkaTimeout.String()))
+		}
 		return nil, fmt.Errorf("cannot connect to Kafka: %w; check --kafka, and pass TLS and SASL settings with --kafka-config", err)
 	}
 	return p, nil

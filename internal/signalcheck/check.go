@@ -72,7 +72,7 @@ func matchTables(ctx context.Context, patterns []signal.Collection, tables []*sc
 			}
 		}
 		if !used {
-			return nil, fmt.Errorf("table pattern %d matches no captured table", i+1)
+			return nil, fmt.Errorf("table pattern %d matches no captured table; patterns must match all of database.table", i+1)
 		}
 		if len(group) > 0 {
 			groups = append(groups, group)
@@ -114,7 +114,7 @@ func matches(ctx context.Context, pattern signal.Collection, t *schema.Table) (b
 			return ok, nil
 		}
 	}
-	return false, errors.New("the table patterns take too long to check")
+	return false, errors.New("the table patterns take too long to check; use plain table names, or simpler patterns")
 }
 
 type checker struct {

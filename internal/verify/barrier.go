@@ -12,7 +12,7 @@ import (
 	"cdcd/retry"
 )
 
-var errServerChanged = errors.New("the connector changed its database server")
+var errServerChanged = errors.New("the connector changed its database server during the verification")
 
 // barrier waits for the connector, and checks that it still streams from the server of v.db.
 func (v *verifier) barrier(ctx context.Context) error {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/connector/incremental"
+	"cdcd/internal/base/message"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -61,7 +63,9 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}, Marked: options.Marked}}
 	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
 	// This request is not retried, so a paused or failed connector is reported immediately.
-	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); err != nil {
+	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); errors.Is(err, incremental.ErrNotStreaming) {
+		return &v.report, fmt.Errorf("%w; cdcd status %s shows why", err, message.ShellWord(v.Config.Name))
+	} else if err != nil {
 		return &v.report, err
 	}
 	dir, err := lockWorkDir(v.WorkDir, v.Config.Name, v.Restart)

@@ -164,7 +164,7 @@ func (c *Checker) resolveAmbiguities(ctx context.Context, srv *source.Server, d 
 		switch {
 		case differs && !changed && !hidden && !a.routine:
 			replaceDefinition(t, current)
-			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition",
+			c.Logger.Warn("replaced the result of an ambiguous statement with the server's definition of the table",
 				zap.Stringer("table", t.ID), zap.String("position", d.Group), zap.String("reason", a.reason), zap.Bool("needs_repair", a.earlier))
 			if a.earlier {
 				c.Marks.Add(mark.Of(mark.Values, t.ID).At(d.Group), "rows were published with a wrong definition after an ambiguous statement")

@@ -43,5 +43,5 @@ func (p *pipeline) rollbackError(ctx context.Context, r event.Rollback) error {
 	}
 	// The reset would also skip earlier transactions that are undelivered.
 	p.rows, p.txn = 0, nil
-	return p.stopAfterDelivery(ctx, fmt.Errorf("%w; skip the transaction with cdcd offsets reset --to %s, and snapshot its tables (rolled-back inserts may remain in the topics)", undecided, message.ShellQuote(to)))
+	return p.stopAfterDelivery(ctx, fmt.Errorf("%w; skip the transaction with cdcd offsets reset NAME --to %s, and snapshot its tables (rolled-back inserts may remain in the topics)", undecided, message.ShellQuote(to)))
 }

@@ -81,7 +81,7 @@ type restartError string
 func (e restartError) Error() string { return string(e) }
 
 const (
-	errReconfigured restartError = "the configuration has changed"
+	errReconfigured restartError = "the connector was restarted or reconfigured"
 	errNotOwner     restartError = "this node no longer archives the connector's binlog"
 	errPurging      restartError = "the server purged binlog files while the archiver inspected them"
 )
@@ -206,7 +206,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	return err
 }
 
-var errUnconfirmed = errors.New("the archiver cannot reach the cluster's leader")
+var errUnconfirmed = errors.New("the archiver cannot reach the cluster's leader; check cdcd cluster status")
 
 func (a *Archiver) sync(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)

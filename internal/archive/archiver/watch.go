@@ -245,7 +245,7 @@ func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
 		return *unlogged
 	}
 	if err != nil && c.tracker.shouldLog("unchecked", c.start.server.ID) {
-		c.log.Warn("archiving although the server's inspection failed", zap.Error(err))
+		c.log.Warn("archiving although the server's inspection failed; the archive may lack changes that the server does not log", zap.Error(err))
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (c Client) CallGlue(ctx context.Context, action string, in map[string]any, 
 // requireValue rejects an empty value, which neither service can store.
 func (op operation) requireValue(value string, err error) (string, error) {
 	if err == nil && value == "" {
-		err = errors.New("the response contains no value")
+		err = errors.New("the AWS response contains no value")
 	}
 	if err != nil {
 		return "", fmt.Errorf("AWS %s: %w", op.sdkID, err)

@@ -63,7 +63,7 @@ func fetchCredentials(ctx context.Context, o Options) (aws.Credentials, error) {
 		return aws.Credentials{}, err
 	}
 	if o.Profile != "" && usesMachineRole(cfg.Credentials) {
-		return aws.Credentials{}, fmt.Errorf("profile %s contains no credentials", o.Profile)
+		return aws.Credentials{}, fmt.Errorf("profile %s contains no credentials; check the AWS credentials file, or select another profile", o.Profile)
 	}
 	if o.Keys.HasKeys() {
 		cfg.Credentials = credentials.StaticCredentialsProvider{Value: o.Keys}

@@ -29,7 +29,7 @@ func (p Probe) Read(ctx context.Context) error {
 	defer object.Close()
 	content, err := io.ReadAll(io.LimitReader(object, int64(len(probeContent)+1)))
 	if err == nil && string(content) != probeContent {
-		return errors.New("the store returned different content for the test object")
+		return errors.New("the store returned different content for the test object; check the endpoint and any cache in front of it")
 	}
 	return err
 }
@@ -41,5 +41,5 @@ func (p Probe) List(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.New("the store does not list the test object")
+	return errors.New("the store does not list the test object that cdcd has just written; check the endpoint")
 }

@@ -58,7 +58,7 @@ func (s *store) listPage(ctx context.Context, prefix string, c listCursor) ([]ty
 	case token == "" && len(objects) > 0 && aws.ToString(objects[0].Key) > c.marker:
 		return objects, &listCursor{marker: aws.ToString(objects[len(objects)-1].Key)}, nil
 	}
-	return nil, nil, errors.New("the server does not support paging")
+	return nil, nil, errors.New("the server does not support paging through object lists; check that it is compatible with S3")
 }
 
 func (s *store) requestPage(ctx context.Context, prefix string, c listCursor) (*s3.ListObjectsV2Output, error) {

@@ -67,7 +67,7 @@ type checker struct {
 func (c *checker) checkStatement(s sqlfiles.Statement) (found []Finding) {
 	for _, code := range s.Accepted {
 		if _, known := codes[code]; !known {
-			found = append(found, Finding{Code: unknownCode, Message: fmt.Sprintf("cdcd:accept names the unknown code %q", code)})
+			found = append(found, Finding{Code: unknownCode, Message: fmt.Sprintf("cdcd:accept names the unknown code %q; use a code from the check's report", code)})
 		}
 	}
 	if s.ResetsDatabase {

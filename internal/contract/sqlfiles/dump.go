@@ -18,7 +18,7 @@ func ReadDump(path string, stdin io.Reader) ([]Statement, error) {
 	s.dump = true
 	err = s.splitUntil(len(s.text), false)
 	if err == nil && len(s.statements) == 0 {
-		err = fmt.Errorf("%s: the dump contains no statements", s.file)
+		err = fmt.Errorf("%s: the dump contains no statements; create it with mysqldump --no-data", s.file)
 	}
 	return s.statements, err
 }

@@ -168,7 +168,7 @@ func (s *splitter) finishStatement() error {
 	case s.executable:
 		return s.errorAt(s.start, "unterminated versioned comment")
 	case len(s.statements) >= s.limit:
-		return s.errorAt(s.start, fmt.Sprintf("more than %d statements", maxStatements))
+		return s.errorAt(s.start, fmt.Sprintf("the SQL has more than %d statements; create a dump with --no-data, or exclude data migrations with --ignore", maxStatements))
 	}
 	sql := s.text[s.start:s.end]
 	parts := []Statement{{SQL: sql}}

@@ -51,7 +51,7 @@ func usesRegistry(converter string, props, worker property.Map) bool {
 // configuration bounds the list.
 func (o observation) listContracts(d Definition, signals *event.Signals) (all []status.Contract) {
 	if d.hasInvalidContracts {
-		return []status.Contract{{Topic: property.Contracts, Health: status.Unknown, Text: "cannot parse the contracts"}}
+		return []status.Contract{{Topic: property.Contracts, Health: status.Unknown, Text: "cannot parse the contracts; run cdcd check on the connector's file"}}
 	}
 	if len(d.contracts) == 0 {
 		return nil

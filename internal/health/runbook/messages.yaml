@@ -68,7 +68,7 @@
     - match:
         - "no longer has this part of its binlog"
       remedy: >-
-        Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. Prepared XA branches (`XA RECOVER`) must also end within that time.
+        Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. If you use XA, prepared transactions must also end within that time.
     - match:
         - "now identifies another transaction"
       remedy: >-
@@ -78,7 +78,7 @@
         - "it has continued without"
         - "its binlog was reset or replaced"
       remedy: >-
-        Use a server that has these transactions, or wait for a restored replica to catch up. As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. `when_needed` starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
+        Use a server that has these transactions, or wait for a restored replica to catch up. As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
     - match:
         - "rolled back when first read is now committed"
         - "did not resend the rows of a prepared XA branch"
@@ -1630,7 +1630,7 @@
         - "the certificate is not accepted"
         - "on both nodes or on neither"
       remedy: >-
-        Correct [`cluster.tls`](guides/cluster.md#certificates).
+        Correct [`cluster.tls`](reference/configuration.md#cluster), or [create new certificates](guides/cluster.md#certificates).
     - match:
         - "refused a connection"
         - "not a cdcd connection preamble"

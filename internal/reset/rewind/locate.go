@@ -120,7 +120,7 @@ func resolveOffset(ctx context.Context, a *archive.Archive, catalog *archive.Cat
 		found, timeline = p, r.Last.Timeline
 	}
 	if timeline == "" {
-		return at, notArchivedError(catalog, "no transaction in the binlog archive begins or ends at that offset")
+		return at, notArchivedError(catalog, "no transaction in the binlog archive begins or ends at that offset; find an offset with cdcd archive cat and mysqlbinlog")
 	}
 	found.Prepared = nil // the part that was read does not show all branches
 	return found, nil

@@ -92,7 +92,7 @@ func (p *planner) inspectServer(ctx context.Context) error {
 		p.oldestFile = file[0].String
 	}
 	if p.oldestFile == "" {
-		return errors.New("the server has no binlog file")
+		return errors.New("the server has no binlog file; check that log_bin is on")
 	}
 	created, err := binlog.FileCreated(ctx, p.Binlog, p.oldestFile)
 	if err != nil {

@@ -82,7 +82,7 @@ func (p *planner) skip(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	if passed, err := s.target.PassedBy(reached); !passed {
-		return Result{}, cmp.Or(err, refusef("the binlog has other transactions before the position"))
+		return Result{}, cmp.Or(err, refusef("the binlog has other transactions before the position; check that the position is from this server"))
 	}
 	s.result = Result{Position: p.Position, End: info.Position}
 	s.result.Position.Prepared = reached.Prepared

@@ -145,7 +145,7 @@ func (s *search) comparePosition(g *binlog.Group) error {
 		return err
 	}
 	if passed, err := s.target.PassedBy(g.Before); !passed {
-		return cmp.Or(err, refusef("the GTID set lacks %s, but contains later transactions", g.Txn.ID()))
+		return cmp.Or(err, refusef("the GTID set lacks %s, but contains later transactions; use a set without gaps", g.Txn.ID()))
 	}
 	s.newest = g.Committed
 	s.selectGroup(g)

@@ -25,7 +25,7 @@ import (
 var ErrNoCandidate = errors.New("no server in database.hostname is a candidate; waiting")
 
 // ErrLeaving means that a session ended so that the next one can use another server.
-var ErrLeaving = errors.New("leaving the server")
+var ErrLeaving = errors.New("leaving the server for another one in database.hostname")
 
 // rejectionTTL is how long a server is skipped after it has failed to resume the stream.
 const rejectionTTL = time.Minute

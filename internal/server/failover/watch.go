@@ -136,7 +136,7 @@ func (w *watcher) dial(ctx context.Context, e source.Endpoint) (*source.Server, 
 			delay = min(max(2*b.delay, delay), maxLoginBackoff)
 		}
 		w.logins[e] = loginBackoff{err, delay, time.Now().Add(delay)}
-		w.Logger.Warn("cannot log in to a server of the list; check the account on that server", zap.Error(err))
+		w.Logger.Warn("cannot log in to a server of the list; check the account on each server in database.hostname", zap.Error(err))
 	}
 	return srv, err
 }

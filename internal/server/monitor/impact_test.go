@@ -14,7 +14,7 @@ func TestProblem_Impact(t *testing.T) {
 	c.checkChannel(Channel{IO: running, SQL: running, Lag: time.Hour})
 	soon := &Purge{file: "binlog.000001", Retention: 4 * time.Hour, Deadline: time.Now().Add(time.Hour)}
 	for _, c.status.Purge = range []*Purge{soon, {file: "binlog.000001", written: true}, {file: "binlog.000001"}, {}} {
-		c.warnOfPurge("shop", event.Position{}, nil)
+		c.warnOfPurge(event.Position{}, nil)
 	}
 	for i, want := range []string{"{Replica failing}", "{Replica warning}", "{Binlog warning}", "{Binlog warning}", "{Binlog failing}", "{Binlog failing}"} {
 		if p := c.status.Problems[i]; fmt.Sprint(p.Impact()) != want {

@@ -273,7 +273,7 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	if m.cfg != nil {
 		name = cmp.Or(m.cfg.Name, name)
 	}
-	c.warnOfPurge(name, c.frontier, m.connector.ArchiveError())
+	c.warnOfPurge(c.frontier, m.connector.ArchiveError())
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)
 }

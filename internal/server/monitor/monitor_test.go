@@ -33,10 +33,9 @@ func TestMonitor_UnreadableArchiveKeepsPosition(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, mysqltest.Start(t, mysqltest.MariaDB1011), nil)
 	f.pos = event.Position{Flavor: event.MariaDB, File: "binlog.000000", Offset: 4}
-	f.cfg.Name = "my shop"
 	for _, f.archiveErr = range []error{errors.New("unknown archive key"), nil} {
 		text := f.expect("the server no longer has the binlog after").Problems[0].String()
-		if unreadable := f.archiveErr != nil; strings.Contains(text, "offsets reset 'my shop'") == unreadable || strings.Contains(text, "archive key") != unreadable {
+		if unreadable := f.archiveErr != nil; strings.Contains(text, "#purged-binlog") == unreadable || strings.Contains(text, "archive key") != unreadable {
 			t.Errorf("archive error %v: got %s", f.archiveErr, text)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/base/message"
 	"cdcd/internal/server/hosting"
 	"cdcd/source"
 )
@@ -179,7 +178,7 @@ func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 // warnOfPurge warns if a binlog file that the connector needs has been purged, or has less than
 // half of its retention period left. If the server is unreachable, it uses the deadline from
 // the last successful check.
-func (c *checker) warnOfPurge(connector string, pos event.Position, archiveErr error) {
+func (c *checker) warnOfPurge(pos event.Position, archiveErr error) {
 	p := c.status.Purge
 	if p == nil || p.Never {
 		return
@@ -190,10 +189,8 @@ func (c *checker) warnOfPurge(connector string, pos event.Position, archiveErr e
 		c.addProblem("unreadable archive", "the server no longer has the binlog after %s, and the archive cannot be read: %v", pos, archiveErr).
 			withFix("keep the connector's position, and restore the archive's store, key or segment")
 	case p.file == "":
-		name := message.ShellWord(connector)
 		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s", pos).
-			withFix("point database.hostname to a server that still has the binlog, or start over with cdcd offsets reset " + name +
-				" --to now, then run cdcd verify " + name + " --repair")
+			withFix("point database.hostname to a server that still has the binlog, or follow docs/guides/disasters.md#purged-binlog")
 	case left > p.Retention/2:
 	case left > 0:
 		c.addProblem("purge soon", "the server may purge binlog file %s as early as %s, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)

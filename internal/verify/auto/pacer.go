@@ -49,4 +49,4 @@ func (p *pacer) wait(ctx context.Context) error {
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-var errLagging = errors.New("the connector lags too far behind")
+var errLagging = errors.New("the connector lags too far behind to verify its topics")

@@ -134,7 +134,7 @@ func (c *Comparer) digestExpected(ctx context.Context, i int) (d Digest, e Expec
 		return Digest{Kind: Deleted}, e, nil
 	}
 	if len(c.rowValue.cells) == 0 {
-		return d, e, errors.New("value.converter omits the columns")
+		return d, e, errors.New("value.converter omits the columns, so the records cannot be compared with the rows")
 	}
 	c.rowKey.orderKey()
 	return Digest{Key: c.rowKey.hashKey(), Value: c.rowValue.hashValue()}, Expected{key: c.rowKey.cells, value: c.rowValue.cells}, nil

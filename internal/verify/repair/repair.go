@@ -65,14 +65,14 @@ type Response struct {
 // Validate checks the parts of r that do not depend on the connector.
 func (r *Request) Validate() error {
 	if r.Table.Name == "" || r.Topic == "" {
-		return errors.New("table and topic are required")
+		return errors.New("table and topic are required in a repair request")
 	}
 	if len(r.Keys) == 0 || len(r.Keys) > MaxKeys {
 		return fmt.Errorf("got %d keys, expected 1 to %d", len(r.Keys), MaxKeys)
 	}
 	for i, k := range r.Keys {
 		if len(k.Tuples) == 0 {
-			return fmt.Errorf("keys[%d] has no tuples", i)
+			return fmt.Errorf("keys[%d] has no tuples; list the values of its key columns", i)
 		}
 		if k.Record != nil && (k.Record.Key == nil || k.Record.Partition < 0) {
 			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)

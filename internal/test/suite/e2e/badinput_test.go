@@ -153,7 +153,7 @@ func TestBadInput_Purged(t *testing.T) {
 			server.Exec(t, "INSERT INTO d.t VALUES (1, '"+secretRow+"')", "FLUSH LOGS", "FLUSH LOGS")
 			first, last := purge(t, server)
 			d.Start()
-			d.fails("it", "no longer has this part", "binlog.000001", "The server still has "+first+" to "+last, "use a server that has it", "--to now")
+			d.fails("it", "no longer has this part", "binlog.000001", "The server still has "+strings.TrimSuffix(first+" to "+last, " to "+first), "use a server that has it", "#purged-binlog")
 		})
 	}
 }

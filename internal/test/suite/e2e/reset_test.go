@@ -102,7 +102,7 @@ func TestReset(t *testing.T) {
 			insert(t, server, table, 2)
 			kafka.DeleteTopics(t, "__cdcd-state-it")
 			d.Start()
-			d.fails("it", "the state topic holds no position", "cdcd offsets reset it --to last")
+			d.fails("it", "the state topic holds no position", "runbook.md#resume-from-raft")
 			code, text := d.offsets("show", "--connector", "it")
 			if code != 0 {
 				t.Errorf("while the daemon runs: code %d", code)

@@ -76,6 +76,10 @@ func applyRemedy(w *world) bool {
 		defineTable(w, m[1], m[2])
 	} else if m := regexp.MustCompile(`cdcd offsets reset .*?--to (?:'([^']*)'|([\w:.-]*\w))`).FindStringSubmatch(message); m != nil {
 		followResetAdvice(w, message, m[1]+m[2])
+	} else if strings.Contains(message, "#resume-from-raft") {
+		followResetAdvice(w, message, "last")
+	} else if strings.Contains(message, "#purged-binlog") {
+		followResetAdvice(w, message, "now")
 	} else if s.fix != nil {
 		s.fix(w)
 	} else {
@@ -97,7 +101,7 @@ func defineTable(w *world, table, transaction string) {
 func followResetAdvice(w *world, message, to string) {
 	var done bool
 	switch {
-	case to == "TIME", w.operator.onMirror && strings.Contains(message, "--to TIME"):
+	case to == "TIME", w.operator.onMirror && (strings.Contains(message, "--to TIME") || strings.Contains(message, "#mirrored-kafka-cluster")):
 		done = rewindTo(w, w.journal.find(func(o operation) bool { return o.stamp > setupStamp }))
 	case strings.Contains(message, connector.ErrOtherDeployment.Error()): // there is no other deployment
 		done = w.operator.reset(connector.ToKafka)

@@ -291,8 +291,10 @@ func (r *recovery) awaitError(text string) (message string) {
 
 var advisedReset = regexp.MustCompile(`cdcd offsets reset (?:--connector )?\S+ --to (?:'([^']+)'|(\w+))`)
 
+var citedProcedure = regexp.MustCompile(`docs/guides/(?:runbook\.md)?([\w.]*#[\w-]+)`)
+
 // checkAdvice checks that the runbook's entry for an error links to the procedure. If the error
-// has its own advice, that must include the procedure's commands, and no reset that the entry lacks.
+// has its own advice, that must include or cite the procedure's commands, and no reset that the entry lacks.
 func (r *recovery) checkAdvice(message, anchor string, procedures map[string][]step) {
 	r.t.Helper()
 	remedy, _ := runbook.Load().Find(message)
@@ -304,10 +306,17 @@ func (r *recovery) checkAdvice(message, anchor string, procedures map[string][]s
 			r.t.Errorf("the runbook does not link to %s: %s\nerror: %s", a, remedy.Text, message)
 		}
 	}
-	if !strings.Contains(message, "offsets reset") && !strings.Contains(message, "snapshot") {
+	cited := citedProcedure.FindAllStringSubmatch(message, -1)
+	if cited == nil && !strings.Contains(message, "offsets reset") && !strings.Contains(message, "snapshot") {
 		return
 	}
 	var advised []string
+	for _, m := range cited {
+		if procedures[m[1]] == nil || !linksTo(remedy, m[1]) {
+			r.t.Errorf("the error cites %s, which is not a procedure of its runbook entry: %s", m[1], remedy.Text)
+		}
+		advised = append(advised, resetKindOf(procedures[m[1]]))
+	}
 	for _, m := range advisedReset.FindAllStringSubmatch(message, -1) {
 		kind := resetKind(m[1] + m[2])
 		if advised = append(advised, kind); !slices.Contains(linked, kind) {
@@ -317,7 +326,7 @@ func (r *recovery) checkAdvice(message, anchor string, procedures map[string][]s
 			r.position = m[1]
 		}
 	}
-	repairs := strings.Contains(message, "cdcd verify "+r.name+" --repair")
+	repairs := cited != nil || strings.Contains(message, "cdcd verify "+r.name+" --repair")
 	if !repairs || !slices.Contains(advised, resetKindOf(procedures[anchor])) {
 		r.t.Errorf("the error lacks the commands of %s: %s", anchor, message)
 	}
