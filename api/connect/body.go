@@ -39,7 +39,7 @@ func readObject(r *http.Request, fields ...string) (map[string]json.RawMessage, 
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if len(fields) > 0 && !slices.Contains(fields, name) {
-			return nil, badRequest("unknown field %.40q in the request body; allowed fields: %s", name, strings.Join(fields, ", "))
+			return nil, badRequest("unknown field %.40q in the request body; allowed fields: %s", property.PublicName(name), strings.Join(fields, ", "))
 		}
 	}
 	return all, nil

@@ -4,6 +4,7 @@
 //	forms.go       document layouts: name and config, bare properties, lists,
 //	               and the response to GET /connectors?expand=info
 //	strimzi.go     Strimzi's KafkaConnector resource
+//	misplaced.go   properties outside the config object
 //	json.go        JSON, optionally with comments and trailing commas
 //	yaml.go        YAML, including multi-document files
 //	properties.go  Java properties, as used by Kafka Connect's standalone mode

@@ -28,8 +28,8 @@ type Connector struct {
 	// /connectors?expand=info&expand=status.
 	PluginVersion string
 
-	// Warnings lists the settings of a Debezium Server file that cdcd ignores or applies
-	// differently.
+	// Warnings lists misplaced properties, and the settings of a Debezium Server file that cdcd
+	// ignores or applies differently.
 	Warnings []string
 
 	origins map[string]string // property -> its name and line in a Debezium Server file

@@ -33,6 +33,7 @@ func (f *file) readConnectJSON(text []byte) error {
 		return nil
 	}
 	f.addConfig(name, config)
+	checkMisplaced(f.found, object, "config", "config")
 	for i := range f.found {
 		f.found[i].Repeated = duplicateKeys(text)
 	}
@@ -55,7 +56,9 @@ func (f *file) addDocument(value any, required bool) {
 	case object["kind"] != nil && object["apiVersion"] != nil:
 		f.addResource(object)
 	case config != nil && rawName != nil:
+		first := len(f.found)
 		f.addConfig(name, config)
+		checkMisplaced(f.found[first:], object, "config", "config")
 	case isConnector(object):
 		if rawName == nil {
 			name = f.defaultName()
@@ -78,6 +81,7 @@ func (f *file) addDocument(value any, required bool) {
 func (f *file) addListed(entry map[string]any, required bool) {
 	first := len(f.found)
 	f.addDocument(entry["info"], required)
+	checkMisplaced(f.found[first:], entry, "info.config", "info")
 	status, _ := lookupField(entry, "status").(map[string]any)
 	connector, _ := lookupField(status, "connector").(map[string]any)
 	for i := first; i < len(f.found); i++ {

@@ -10,10 +10,12 @@ import (
 // addResource adds a Strimzi KafkaConnector, or a list of them as printed by kubectl. It
 // ignores other Kubernetes resources.
 func (f *file) addResource(object map[string]any) {
+	first := len(f.found)
 	if items, ok := object["items"].([]any); ok {
 		for _, item := range items {
 			f.addDocument(item, false)
 		}
+		checkMisplaced(f.found[first:], object, "spec.config")
 		return
 	}
 	metadata, _ := object["metadata"].(map[string]any)
@@ -48,4 +50,6 @@ func (f *file) addResource(object map[string]any) {
 		}
 	}
 	f.addConfig(name, config)
+	checkMisplaced(f.found[first:], object, "spec.config", "spec", "status")
+	checkMisplaced(f.found[first:], spec, "spec.config", "config")
 }
