@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/layout"
 	"cdcd/event"
@@ -163,6 +164,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	contractcheck.ExamineTables(&cfg, info, tracker, &r)
 	r.Found = append(r.Found, advice.ExamineKeys(ctx, cfg, tables)...)
 	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
+	r.Found = append(r.Found, columnlist.FindUnmatched(cfg.Filter, tables)...)
 	r.Found = append(r.Found, advice.ExamineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }

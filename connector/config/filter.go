@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/property"
 	"cdcd/internal/base/java"
 	"cdcd/schema"
@@ -15,6 +16,8 @@ import (
 // Filter applies Debezium's include and exclude lists to databases, tables and columns. It is
 // safe for concurrent use. The zero Filter captures everything except the system databases.
 type Filter struct {
+	hiddenColumns
+
 	databases, tables, columns lists
 	signals                    schema.ID      // the signal table, which is always captured; zero if unset
 	contracts                  contractTables // captured regardless of the lists
@@ -35,6 +38,9 @@ type Filter struct {
 	mu    sync.RWMutex // guards cache
 	cache map[schema.ID]bool
 }
+
+// hiddenColumns keeps the embedded field unexported.
+type hiddenColumns = columnlist.Entries
 
 // maxCachedTables limits a Filter's cache. Without a limit, short-lived tables with unique
 // names would make it grow indefinitely.
@@ -59,6 +65,7 @@ func newFilter(v property.Values) *Filter {
 	f := &Filter{databases: pair("database"), tables: pair("table"), columns: pair("column"), signals: signalTable(v)}
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
 	f.outliving = v.Matcher("cdcd.repair.exclude.list")
+	f.hiddenColumns = columnlist.Parse(v)
 	f.encodeLists(v)
 	oldLists := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
 	for name, list := range oldLists.tableLists() {

@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/contractcheck"
@@ -89,7 +90,7 @@ func (a *Advisor) warnUnknownTables(tracker *schema.Tracker) {
 	}
 }
 
-// warnIneffectiveFilters warns about include list entries that match no table, usually because
+// warnIneffectiveFilters warns about list entries that match no table or column, usually because
 // of a typo. It also warns if an ignored Debezium 1.x property, such as table.whitelist, would
 // have excluded captured tables.
 func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
@@ -97,6 +98,9 @@ func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 	for _, entry := range a.Config.Filter.Idle(known) {
 		a.log.Warn("an entry of table.include.list or signal.data.collection matches no table; check the spelling, that the table exists, and the account's privileges",
 			zap.String("entry", entry))
+	}
+	for _, f := range columnlist.FindUnmatched(a.Config.Filter, tracker.Tables()) {
+		a.warnOnce(f)
 	}
 	if tables := a.Config.Filter.Unasked(known); len(tables) > 0 {
 		a.log.Warn("a whitelist or blacklist property is ignored, so the tables that it would exclude are published; use the include.list or exclude.list property instead",

@@ -127,6 +127,14 @@ func (m *Matcher) matchItem(re *Regexp, name string) (bool, error) {
 	return matches && err == nil, err
 }
 
+// Items returns the expressions of the list. The caller must not modify the slice.
+func (m *Matcher) Items() []*Regexp {
+	if m == nil {
+		return nil
+	}
+	return m.items
+}
+
 // Idle returns the source text of each regular expression in the list that matches none of the
 // given names.
 func (m *Matcher) Idle(names []string) []string {

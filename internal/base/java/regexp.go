@@ -131,6 +131,9 @@ func (re *Regexp) matchError(err error) error {
 	return &MatchError{Pattern: re.pattern, Reason: err.Error()}
 }
 
+// Pattern returns the source text of the expression.
+func (re *Regexp) Pattern() string { return re.pattern }
+
 // Matches reports whether the expression matches the whole text.
 func (re *Regexp) Matches(text string) (bool, error) { return re.match(&re.whole, text) }
 

@@ -1213,6 +1213,11 @@
       remedy: >-
         Correct the entry, or grant `SELECT`.
     - match:
+        - "matches no column of a captured table"
+        - "more entries may match no column"
+      remedy: >-
+        Write the entry as `database.table.column`, and check whether the topic already contains the values. Ignore the warning if the column does not exist yet.
+    - match:
         - "row skipped and reported in the dead letter topic"
       remedy: >-
         Read the [dead letters](guides/dead-letters.md). The warning appears at most once a minute.
