@@ -178,6 +178,7 @@ func TestDebezium_Records(t *testing.T) {
 	f("route.by.field: column id has the type INT32", outbox+"route.by.field=id")
 	f("negative partition from column id", outbox+"table.fields.additional.placement=id:partition")
 	f("table.field.event.schema.version: column note has the type STRING", outbox+"table.field.event.schema.version=note;table.fields.additional.placement=id:envelope")
+	f("remove this option, or use a DATETIME column without cdcd.exact.values", outbox+"table.field.event.timestamp=note")
 	f("time=5 ", outbox+"table.field.event.timestamp=created")
 	f("topic=order.events ", outbox+"route.topic.regex=(.*) ;route.topic.replacement= $1.events")
 	f(`value={"payload":"[1]"}`, outbox+"table.fields.additional.placement=missing:envelope,;table.field.additional.missing=ignore")

@@ -188,7 +188,10 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox table has no column %s; set this option to the key column, or to an empty value for events without a key", t.key))
 	}
 	if t.timestamp != "" {
-		check("table.field.event.timestamp", t.timestamp, shape.Int64)
+		check("table.field.event.timestamp", t.timestamp)
+		if s := row.Schema.Field(t.timestamp); s != nil && s.Kind != shape.Int64 {
+			errs = append(errs, t.timestampTypeError(s))
+		}
 	}
 	if t.version != "" && t.hasPlacement(toEnvelope) {
 		check("table.field.event.schema.version", t.version, shape.Int32, shape.Int8, shape.Int16, shape.Int64)
@@ -291,12 +294,16 @@ func (t *outbox) eventTime(envelope, row *shape.Node) *shape.Node {
 		case v.Null():
 			return processed.Value(r)
 		case perMilli == 0 || column.Schema.Name == shape.TimestampName:
-			return v, fmt.Errorf("table.field.event.timestamp: column %s has the type %s; "+
-				"want a DATETIME, with a time.precision.mode that writes Debezium's integer timestamps", t.timestamp, column.Schema)
+			return v, t.timestampTypeError(column.Schema)
 		default:
 			return shape.Integer(shape.Int64, v.Int64()/perMilli), nil
 		}
 	})}
+}
+
+func (t *outbox) timestampTypeError(s *shape.Schema) error {
+	return fmt.Errorf("table.field.event.timestamp: column %s has the type %s; "+
+		"remove this option, or use a DATETIME column without cdcd.exact.values and with the default time.precision.mode", t.timestamp, s)
 }
 
 func (t *outbox) tombstoneIfEmpty(c *Context, r *Record, payload *shape.Node) error {
