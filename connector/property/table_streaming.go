@@ -131,7 +131,7 @@ func repairRows() []Definition {
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
-			doc("Tables whose topics are meant to keep removed rows; they get no `removed` or `cascade` [mark](../guides/marks.md), and no automatic delete."),
+			doc("Tables whose topics are meant to keep removed rows. They get no `removed` or `cascade` [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only if you name the table in `cdcd verify --repair`, without `--marked`."),
 		supported("cdcd.source.logs.cascades", Bool, "false").since(4).
 			doc("On a replica, declares that every upstream server logs the rows that foreign keys cascade to. This silences the warning, and avoids [marks](../guides/marks.md) while the archive is read."),
 	}

@@ -61,6 +61,9 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if u := v.Unattended; u != nil {
 		c.bufferBytes, c.quota, r.table.pace = unattendedSorterBytes, u.Quota, u.Pace
 		flags = runFlags{command: "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table)}
+		if v.Config.Filter.OutlivesRows(output.Table.ID) { // otherwise the suggested repair would delete the retained keys
+			flags.command, flags.marked = flags.command+" --marked", true
+		}
 	}
 	if v.Values {
 		c.maxValues = v.MaxFindings
@@ -215,8 +218,8 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	if r.Unattended != nil {
 		r.facts.missingUnknown = cmp.Or(r.facts.missingUnknown, r.Unattended.MissingUnknown)
 	}
-	if (r.Marked || r.Unattended != nil) && r.output.RetainsKeys {
-		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "the table is in cdcd.repair.exclude.list, so --marked deletes no keys")
+	if r.output.RetainsKeys && (!r.result.Named || r.Marked || r.Unattended != nil) {
+		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "kept because of cdcd.repair.exclude.list; to delete the key, repair the table by name, without --marked")
 	}
 	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {
 		causes = append(causes, "TRUNCATE TABLE")

@@ -202,7 +202,7 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	f.AwaitMarks(name, "archive values", "rounded values", "swapped replaced", "dropped removed", "keyless removed")
 
 	f.verify(name, f.db+".archive", "--marked", "--repair", "--yes").want(0, "archive unknown id=1", "archive unknown id=2")
-	f.command(name).wait().wantCode(1).wantOutput("2 extra", `cleared mark "values"`, "their records may have been lost")
+	f.command(name).wait().wantCode(4).wantOutput("cdcd.repair.exclude.list", `cleared mark "values"`, "their records may have been lost")
 	f.AwaitMarks(name, "swapped replaced", "dropped removed", "keyless removed")
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput(
 		"2 rows that the configuration may have omitted", "swapped: equal after repairing 2 keys",
@@ -217,6 +217,22 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	}
 	r.mustRun("cdcd connectors pause " + name)
 	f.command("--marked").wait().wantCode(0).wantOutput("no marked topics")
+}
+
+func TestRepair_KeepsKeysOfExcludedTableUnlessNamed(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createTables("archive", "plain")
+	name := f.addConnector("a", map[string]string{"cdcd.repair.exclude.list": f.db + ".archive"})
+	f.start()
+	f.verify(name).want(0)
+	f.execUnlogged("DELETE FROM archive WHERE id = 1", "UPDATE archive SET price = 7 WHERE id = 2", "DELETE FROM plain WHERE id = 1")
+
+	f.command(name, "--repair", "--yes").wait().wantCode(4).wantOutput("kept because of cdcd.repair.exclude.list")
+	f.verify(name).want(4, "archive unknown id=1")
+	f.AwaitMarks(name)
+	f.verify(name, f.db+".archive", "--repair", "--yes").want(0)
+	f.verify(name).want(0)
 }
 
 func TestMarks_RepairOfDeletedTopicIsNoNewCause(t *testing.T) {
