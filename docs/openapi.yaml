@@ -465,6 +465,7 @@ components:
             properties:
               tuples: {type: array, description: "Alternative values of the columns, as Go's event.Value", items: {type: array, items: {type: object}}}
               record: {type: object, description: The record to overwrite or delete, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
+              keepsRecord: {type: boolean, description: Do not delete the record if the row no longer exists (since 0.4)}
     Output:
       type: object
       description: An empty or omitted output stands for all tables, between an offset reset and the next start

@@ -43,8 +43,9 @@ connectors, each with its marks and results (table, topic, counts, findings).
 A topic that matches its table loses its marks in cdcd status, and one that
 differs gets a mark.
 
-For a table in cdcd.repair.exclude.list, keys without a row count as unknown,
-and --repair keeps them. To delete them, name the table and omit --marked.
+For a table in cdcd.repair.exclude.list, keys without a row are listed as
+unknown, but do not affect the exit code, and --repair keeps them. To delete
+them, name the table and omit --marked.
 
 Exit codes:
   0  the topics match the tables

@@ -169,7 +169,7 @@ func summarizeResult(r *verify.Result) string {
 	add(r.Counts.Different, verify.Different)
 	add(r.Counts.Duplicate, verify.Duplicate)
 	add(r.Counts.Outdated, verify.Outdated)
-	add(r.Counts.Unknown, verify.Unknown)
+	add(r.Counts.Unknown-r.Retained, verify.Unknown)
 	summary := cmp.Or(strings.Join(counts, ", "), "equal")
 	if r.Partial { // the counts may include the repaired keys
 		summary += partial
@@ -177,6 +177,9 @@ func summarizeResult(r *verify.Result) string {
 		summary += " after repairing " + humanize.Plural(int(r.Repaired), "key")
 	}
 	read := humanize.Plural(int(r.Rows), "row") + ", " + humanize.Plural(int(r.Records), "record")
+	if r.Retained > 0 {
+		read += ", " + humanize.Plural(int(r.Retained), "retained key")
+	}
 	if r.Resumed {
 		read += ", resumed from " + r.Started.Format(time.RFC3339)
 	}

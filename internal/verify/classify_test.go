@@ -72,6 +72,7 @@ func TestExitCode_Precedence(t *testing.T) {
 	}{
 		{Result{Skipped: "outbox", Ignored: true}, ExitFailed},
 		{Result{}, ExitEqual},
+		{Result{Counts: Counts{Unknown: 2}, Retained: 2}, ExitEqual},
 		{Result{Counts: Counts{Outdated: 1}}, ExitOutdated},
 		{Result{Skipped: "no key"}, ExitUnknown},
 		{Result{Counts: Counts{Duplicate: 1}}, ExitDifferent},
@@ -81,5 +82,11 @@ func TestExitCode_Precedence(t *testing.T) {
 		if got := ExitCode(&report); got != c.want {
 			t.Errorf("after %+v: got %d, want %d", c.added, got, c.want)
 		}
+	}
+}
+
+func TestExitCode_RetainedKeysHideNoOthers(t *testing.T) {
+	if got := ExitCode(&Report{Results: []*Result{{Counts: Counts{Unknown: 3}, Retained: 2}}}); got != ExitUnknown {
+		t.Errorf("got %d, want %d", got, ExitUnknown)
 	}
 }

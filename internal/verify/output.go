@@ -143,6 +143,9 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	}
 	v := r.facts.classify(o)
 	r.result.evidence.counts[v.weight]++
+	if v.weight == retainedKey && v.outcome == Unknown {
+		r.result.Retained++
+	}
 	r.result.transient = r.result.transient || !o.confirmed() || r.facts.snapshotting
 	count := r.result.Counts.counter(v.outcome)
 	if *count++; *count <= int64(r.MaxFindings) {
@@ -218,7 +221,7 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	if r.Unattended != nil {
 		r.facts.missingUnknown = cmp.Or(r.facts.missingUnknown, r.Unattended.MissingUnknown)
 	}
-	if r.output.RetainsKeys && (!r.result.Named || r.Marked || r.Unattended != nil) {
+	if r.output.RetainsKeys && !r.deletesRetainedKeys(&r.result) {
 		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "kept because of cdcd.repair.exclude.list; to delete the key, repair the table by name, without --marked")
 	}
 	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {

@@ -34,6 +34,7 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
 	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable, unattended: v.Unattended != nil, deletes: before.Effect.Deletes}
+	queue.deletesRetained = v.deletesRetainedKeys(t.result)
 	defer func() {
 		if queue.written == 0 || err == nil && t.result.Skipped == "" {
 			return
@@ -64,6 +65,11 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	return nil
 }
 
+// deletesRetainedKeys reports whether the user has overridden cdcd.repair.exclude.list for an output.
+func (v *verifier) deletesRetainedKeys(result *Result) bool {
+	return result.Named && !v.Marked && v.Unattended == nil
+}
+
 // sendRepair sends fewer keys after each failure, because the request may be too large for the
 // connector's timeout. The response lists the other keys for a retry.
 func (v *verifier) sendRepair(ctx context.Context, request repair.Request) (response repair.Response, err error) {
@@ -90,6 +96,8 @@ type repairQueue struct {
 	// An unattended repair deletes only extra keys, and at most the confirmed number.
 	unattended bool
 	deletes    int64
+	// deletesRetained overrides cdcd.repair.exclude.list.
+	deletesRetained bool
 
 	// pending has a request for each list of columns. Missing rows are selected by the table's key,
 	// and the others by the columns of the record key.
@@ -117,8 +125,10 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	if len(live) == 0 {
 		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
 	}
+	// The row may be purged before the connector rereads it.
+	keeps := q.unattended && !extra || output.RetainsKeys && !q.deletesRetained
 	for _, r := range live {
-		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}, KeepsRecord: q.unattended && !extra}); err != nil {
+		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}, KeepsRecord: keeps}); err != nil {
 			return err
 		}
 	}

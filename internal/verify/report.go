@@ -79,6 +79,8 @@ type Result struct {
 	Rows    int64  `json:"rows"`
 	Records int64  `json:"records"`
 	Counts  Counts `json:"counts"`
+	// Retained counts the unknown keys that cdcd.repair.exclude.list keeps. They do not affect the exit code.
+	Retained int64 `json:"retained,omitempty"`
 	// Findings contains at most Options.MaxFindings of each outcome.
 	Findings []Finding `json:"findings,omitempty"`
 	// Unlisted counts the findings beyond that limit.
@@ -199,7 +201,7 @@ func ExitCode(reports ...*Report) int {
 			c := r.Counts
 			compared = compared || r.Skipped == ""
 			different = different || c.Missing+c.Extra+c.Different+c.Duplicate > 0
-			unknown = unknown || c.Unknown > 0 && !cleared || r.Skipped != "" && !r.Ignored
+			unknown = unknown || c.Unknown > r.Retained && !cleared || r.Skipped != "" && !r.Ignored
 			outdated = outdated || c.Outdated > 0
 		}
 	}

@@ -1,7 +1,9 @@
 package verify
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"slices"
 	"testing"
 	"time"
@@ -51,5 +53,16 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 	}
 	if check(t, q.flush(t.Context())); !slices.Equal(keeps, []bool{false, true}) {
 		t.Errorf("got KeepsRecord %v", keeps)
+	}
+}
+
+func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
+	for _, c := range []struct{ excluded, named, want bool }{{}, {excluded: true, want: true}, {excluded: true, named: true}} {
+		q := &repairQueue{limit: 1, deletesRetained: c.named}
+		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}, RetainsKeys: c.excluded}, nil, []*record{{raw: &topic.Record{}}}, false))
+		body, err := json.Marshal(q.pending[0])
+		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != c.want {
+			t.Errorf("%+v: got %s", c, body)
+		}
 	}
 }

@@ -228,8 +228,8 @@ func TestRepair_KeepsKeysOfExcludedTableUnlessNamed(t *testing.T) {
 	f.verify(name).want(0)
 	f.execUnlogged("DELETE FROM archive WHERE id = 1", "UPDATE archive SET price = 7 WHERE id = 2", "DELETE FROM plain WHERE id = 1")
 
-	f.command(name, "--repair", "--yes").wait().wantCode(4).wantOutput("kept because of cdcd.repair.exclude.list")
-	f.verify(name).want(4, "archive unknown id=1")
+	f.command(name, "--repair", "--yes").wait().wantCode(0).wantOutput("archive: equal after repairing 1 key", "1 retained key", "kept because of cdcd.repair.exclude.list")
+	f.verify(name).want(0, "archive unknown id=1")
 	f.AwaitMarks(name)
 	f.verify(name, f.db+".archive", "--repair", "--yes").want(0)
 	f.verify(name).want(0)
