@@ -38,26 +38,74 @@ func (c *Connector) checkField(field string, value any, section string) {
 	if used, isSet := c.Config[field]; !isSet || !isObject && used != fmt.Sprint(value) {
 		c.reportMisplaced(field, value, section)
 	}
-	mayHoldDefaults := section == "config" // the other layouts have fixed fields
 	for _, name := range slices.Sorted(maps.Keys(nested)) {
-		used, isSet := c.Config[name]
-		isCopy := isSet && (mayHoldDefaults || used == fmt.Sprint(nested[name]))
-		if !isCopy && !commentName.MatchString(name) {
-			c.reportMisplaced(name, nested[name], section)
+		if commentName.MatchString(name) {
+			continue
+		}
+		if joined := field + "." + name; mayHideData(joined) && !mayHideData(name) { // as in column: {exclude.list: …}
+			c.checkField(joined, nested[name], section)
+		}
+		c.checkNested(name, nested[name], section)
+	}
+}
+
+// checkNested checks a member of a block, which may hold notes, or defaults that the connector overrides.
+func (c *Connector) checkNested(name string, value any, section string) {
+	used, isSet := c.Config[name]
+	switch {
+	case c.Err != nil, isEmpty(value), isSet && used == fmt.Sprint(value):
+	case isSet && section == "config": // the other layouts have fixed fields, and thus no defaults
+		if mayHideData(name) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: a different value outside %q has no effect; move it there, or prefix its block with x-", property.PublicName(name), section))
+		}
+	case c.namesUndefinedAliases(name, value):
+		c.warnMisplaced(name, section)
+	default:
+		c.reportMisplaced(name, value, section)
+	}
+}
+
+// namesUndefinedAliases reports whether a field lists transforms or predicates that have no options
+// in the configuration. Options outside it are rejected separately.
+func (c *Connector) namesUndefinedAliases(name string, value any) bool {
+	aliases, isString := value.(string)
+	if !isString || name != "transforms" && name != "predicates" {
+		return false
+	}
+	for alias := range strings.SplitSeq(aliases, ",") {
+		for option := range c.Config {
+			if strings.HasPrefix(option, name+"."+strings.TrimSpace(alias)+".") {
+				return false
+			}
 		}
 	}
+	return true
 }
 
 func (c *Connector) reportMisplaced(name string, value any, section string) {
 	switch {
-	case c.Err != nil, value == nil, value == "", name == "name":
+	case c.Err != nil, isEmpty(value), name == "name":
 	case name == property.ContractFiles && len(c.contractFiles) > 0: // inlineContracts has removed it from Config
 	case mayHideData(name):
 		*c = Connector{Name: c.Name, Path: c.Path, Err: fmt.Errorf("%s: %s must be inside %q; move it there, because ignoring it could publish data that it should hide",
 			c.Path, property.PublicName(name), section)}
 	case property.Known(name):
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s: has no effect; move it into %q", property.PublicName(name), section))
+		c.warnMisplaced(name, section)
 	}
+}
+
+func (c *Connector) warnMisplaced(name, section string) {
+	c.Warnings = append(c.Warnings, fmt.Sprintf("%s: has no effect; move it into %q", property.PublicName(name), section))
+}
+
+func isEmpty(value any) bool {
+	switch v := value.(type) {
+	case []any:
+		return len(v) == 0
+	case map[string]any:
+		return len(v) == 0
+	}
+	return value == nil || value == ""
 }
 
 // mayHideData reports whether name is a filter, mask or transform property, or a misspelt list.

@@ -27,6 +27,9 @@ func TestMisplaced_FilterRefused(t *testing.T) {
 			"next object":   file(t, "a.yaml", strimzi+"  autoRestart:\n    enabled: true\n    "+line),
 			"resource list": file(t, "a.yaml", "apiVersion: v1\nkind: List\nitems:\n- "+strings.ReplaceAll(strimzi, "\n", "\n  ")+"\n"+line),
 		} {
+			if form == "next object" && !strings.Contains(name, ".") {
+				continue // only a warning
+			}
 			if text := fmt.Sprint(found[0].Err); len(found) != 1 || found[0].Name != "shop" || !strings.Contains(text, "must be inside") || strings.Contains(text, "secret") {
 				t.Errorf("%s, %s: got %s", name, form, text)
 			}
@@ -48,6 +51,25 @@ func TestMisplaced_OtherFieldsAccepted(t *testing.T) {
 	f(inYAML+"tasks: [{connector: shop, task: 0}]\ntype: source\ninitial_state: RUNNING\ndescription: a", "")
 	f(inYAML+"transforms:\n_column.exclude.list: a\nx-unused: {column.exclude.list: a}", "")
 	f(inYAML+`table.include.list: shop\.größe,shop.b`, "")
-	f("defaults: &d {table.include.list: overridden, snapshot.mode: no_data}\n"+inYAML+"  <<: *d", "")
+	f(inYAML+"transforms: []\npredicates: {}\nnotes: {column.exclude.list: []}", "")
+	f(inYAML+"docs: {transforms: none}", `transforms: has no effect; move it into "config"`)
+	const differs = `table.include.list: a different value outside "config" has no effect; move it there, or prefix its block with x-`
+	f(inYAML+"notes:\n  owner: a\n  table.include.list: shop.b", differs)
+	f("defaults: &d {table.include.list: overridden, snapshot.mode: no_data}\n"+inYAML+"  <<: *d", differs)
 	f(strimzi+"  tasksMax: 1\n  state: running\n  version: 3.2\nstatus: {topics: [a], tasksMax: 1}", "")
+}
+
+func TestMisplaced_NestedFilterRefused(t *testing.T) {
+	for _, text := range []string{
+		"column: {exclude.list: a}",
+		"column: {mask: {with.8.chars: a}}",
+		"table: {include.list: shop.b}",
+		"notes: {transforms: hide, transforms.hide.type: a}",
+		"notes: {transforms: {hide.type: a}}",
+		"  transforms.hide.type: a\nnotes: {transforms: 'other, hide'}",
+	} {
+		if err := file(t, "a.yaml", inYAML+text)[0].Err; !strings.Contains(fmt.Sprint(err), "must be inside") {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
 }
