@@ -36,3 +36,13 @@ func TestAdviceError_AddsStopAndResume(t *testing.T) {
 		}
 	}
 }
+
+func TestCompleteCommands_OrdersOnlyManualSteps(t *testing.T) {
+	const order = "cdcd connectors stop shop, the offsets reset, cdcd connectors resume shop, the repair"
+	if got := completeCommands(ErrOtherServer.Error(), "shop"); !strings.HasSuffix(got, order) {
+		t.Errorf("manual recovery: got %s", got)
+	}
+	if got := completeCommands(ErrOtherServer.Error()+". "+startsOverNotice, "shop"); strings.Contains(got, "connectors stop") {
+		t.Errorf("automatic recovery: got %s", got)
+	}
+}

@@ -176,6 +176,9 @@ func (r *runner) markTemporary(ctx context.Context, s *session, err error) error
 	return past.markTemporary(err)
 }
 
+// startsOverNotice marks an error from which the connector recovers without a reset.
+const startsOverNotice = "snapshot.mode takes a new snapshot instead, which publishes no deletes"
+
 // handleFailure remembers and reports the error of a session, and returns true if another may succeed.
 func (r *runner) handleFailure(err error) (retryable bool) {
 	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
@@ -184,7 +187,7 @@ func (r *runner) handleFailure(err error) (retryable bool) {
 	class, retryable := classifyError(err)
 	if r.cfg.Snapshot.StartsOver() && isPositionLost(err) && !r.memory.start.PositionLost {
 		r.memory.start.PositionLost, retryable = true, true
-		err = fmt.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes, so run cdcd verify %s --repair afterwards", err, message.ShellWord(r.cfg.Name))
+		err = fmt.Errorf("%w. %s, so run cdcd verify %s --repair afterwards", err, startsOverNotice, message.ShellWord(r.cfg.Name))
 	}
 	if r.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
 		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)
@@ -222,9 +225,16 @@ func (e adviceError) Unwrap() error { return e.err }
 func completeCommands(text, name string) string {
 	text = strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(text)
 	text = strings.ReplaceAll(text, "cdcd archive verify NAME", "cdcd archive verify "+name)
+	if strings.Contains(text, "cdcd connectors stop") || strings.Contains(text, startsOverNotice) {
+		return text
+	}
 	for _, command := range []string{"offsets reset", "schema set"} {
-		if strings.Contains(text, "cdcd "+command) && !strings.Contains(text, "cdcd connectors stop") {
-			text += fmt.Sprintf(" (run cdcd connectors stop %s before the %s, and cdcd connectors resume %[1]s after it)", name, command)
+		if _, rest, found := strings.Cut(text, "cdcd "+command); found {
+			text += fmt.Sprintf(". The full order is: cdcd connectors stop %s, the %s, cdcd connectors resume %[1]s", name, command)
+			if strings.Contains(rest, "cdcd verify ") {
+				text += ", the repair"
+			}
+			break
 		}
 	}
 	return text

@@ -16,7 +16,7 @@ import (
 
 const (
 	keyChangeWarning = "a key changed without a record during a snapshot"
-	freedKeyWarning  = "a custom record key was freed"
+	freedKeyWarning  = "a row was deleted or changed its custom record key"
 	dropEditWarning  = "an option that drops changes was edited during the initial snapshot"
 )
 

@@ -82,7 +82,7 @@ func (c *checker) checkIdentity() {
 	for _, r := range i.Replicas {
 		if r.ID == c.cfg.ServerID {
 			c.warn("if that replica is not this connector, set "+c.serverIDFix(),
-				"database.server.id %d is in use by a replica on %s, which is expected if this connector is running", r.ID, r.Host)
+				"database.server.id %d is in use by a replica on %s, which is expected if this connector is running; two clients with one id may disconnect each other", r.ID, r.Host)
 		}
 	}
 }

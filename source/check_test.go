@@ -169,7 +169,7 @@ func TestFindings(t *testing.T) {
 	f(true, "the server is mysql 8.4.3, but connector.class is for mariadb; fix: connector.class=io.debezium.connector.mysql.MySqlConnector",
 		func(_ *ServerInfo, c *Config) { c.Flavor = event.MariaDB })
 	f(false, "mysql 5.5.62 is older than 5.6, the oldest version that cdcd is tested with", func(i *ServerInfo, _ *Config) { i.Version, i.Release = "5.5.62", Release{5, 5, 62} })
-	f(false, "database.server.id 7 is in use by a replica on db2, which is expected if this connector is running; fix: if that replica is not this connector, set database.server.id=9",
+	f(false, "database.server.id 7 is in use by a replica on db2, which is expected if this connector is running; two clients with one id may disconnect each other; fix: if that replica is not this connector, set database.server.id=9",
 		func(i *ServerInfo, _ *Config) { i.Replicas = []Replica{{7, "db2"}, {8, "db3"}} })
 	f(true, "database.server.id 1 is the server's own id: choose another; fix: database.server.id=2", func(_ *ServerInfo, c *Config) { c.ServerID = 1 })
 	f(true, "the server has no server_id, which is required to stream the binlog; fix: SET PERSIST server_id = 1;", func(i *ServerInfo, _ *Config) { i.ReplicaID = 0 })

@@ -151,7 +151,8 @@ func (c *contractPlan) checkImages(t *schema.Table, r *shape.Row) error {
 			if t.Columns[column.Index].Generated {
 				hint += ", and publish no generated column from MariaDB 11.8 or later, which logs it only for inserts"
 			}
-			return fmt.Errorf("%w: %s; to get past this row change, remove the contract until the connector has caught up", &shape.MissingError{Column: column.Index, Name: column.Name}, hint)
+			return fmt.Errorf("%w: %s. To get past this row change, remove the contract until the connector has caught up; its consumers then keep the rows deleted meanwhile",
+				&shape.MissingError{Column: column.Index, Name: column.Name}, hint)
 		}
 	}
 	return nil

@@ -79,9 +79,9 @@ var (
 		"raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to publish it in parts")
 	errPaused = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout; " +
 		"if this repeats, raise producer.override.transaction.timeout.ms")
-	errThrottled = errors.New("the Kafka transaction timed out during a quota's pause; if this repeats, raise the client's Kafka quota or set cdcd.transaction.oversize=split")
+	errThrottled = errors.New("the Kafka transaction timed out while a quota throttled the producer; if this repeats, raise the client's Kafka quota or set cdcd.transaction.oversize=split")
 	// ErrAborted is returned by calls after Abort.
-	ErrAborted = errors.New("sink: aborted")
+	ErrAborted = errors.New("sink: aborted by the caller, so it accepts no more records")
 	// ErrUnfinished is returned by Flush if the records to flush share a Kafka transaction with
 	// an incomplete source transaction.
 	ErrUnfinished = errors.New("sink: cannot commit a Kafka transaction that contains an incomplete source transaction")

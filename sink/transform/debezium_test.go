@@ -172,7 +172,7 @@ func TestDebezium_Records(t *testing.T) {
 		wantChange(t, "c", false, want, specs...)
 	}
 	const outbox, unwrap = "EventRouter;", "ExtractNewRecordState;"
-	f("table.field.event.key: the outbox table has no column aggregate_id", outbox+"table.field.event.key=aggregate_id")
+	f("table.field.event.key: the outbox table has no published column aggregate_id", outbox+"table.field.event.key=aggregate_id")
 	f("key=null", outbox+"table.field.event.key=")
 	f("route.by.field: column aggregateid is NULL", outbox+"route.by.field=aggregateid")
 	f("route.by.field: column id has the type INT32", outbox+"route.by.field=id")

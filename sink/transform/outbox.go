@@ -162,7 +162,7 @@ func (t *outbox) reportUpdate(c *Context, r *Record) error {
 	level := zap.WarnLevel
 	switch t.onUpdate {
 	case "fatal":
-		return errors.New("a row of the outbox was updated, and table.op.invalid.behavior is fatal")
+		return errors.New("an UPDATE changed the outbox table, and table.op.invalid.behavior is fatal; set it to warn to skip updates")
 	case "error":
 		level = zap.ErrorLevel
 	}
@@ -176,7 +176,7 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	check := func(option, name string, kinds ...shape.Kind) {
 		switch s := row.Schema.Field(name); {
 		case s == nil:
-			errs = append(errs, fmt.Errorf("%s: the outbox table has no column %s", option, name))
+			errs = append(errs, fmt.Errorf("%s: the outbox table has no published column %s; check this option and the column filters", option, name))
 		case kinds != nil && !slices.Contains(kinds, s.Kind):
 			errs = append(errs, fmt.Errorf("%s: column %s has the type %s; want %s", option, name, s, shape.Plain(kinds[0])))
 		}
@@ -185,7 +185,7 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	check("table.field.event.id", t.id)
 	check("route.by.field", t.routeBy)
 	if t.key != "" && row.Schema.Field(t.key) == nil {
-		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox table has no column %s; set this option to the key column, or to an empty value for events without a key", t.key))
+		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox table has no published column %s; set this option to the key column, or to an empty value for events without a key", t.key))
 	}
 	if t.timestamp != "" {
 		check("table.field.event.timestamp", t.timestamp)

@@ -117,7 +117,7 @@ func (a *Archive) Explain(ctx context.Context, login source.Config, reread func(
 	case lags:
 		return fmt.Errorf("%w: %w", source.ErrLagging, err)
 	}
-	return fmt.Errorf("%w. To publish them, apply them to the server (see cdcd archive cat) and restart the connector, or only restart it to continue without them", err)
+	return fmt.Errorf("%w. Restarting the connector skips these transactions; to publish them instead, first apply them to the server (see cdcd archive cat)", err)
 }
 
 // isReplicating calls [server.IsReplicating] on a new connection.

@@ -75,7 +75,7 @@ func (w *KeyWatch) CheckStreamed(r *event.Rows) {
 	}
 	if w.written[t.ID] && (r.Op == event.Delete || updatesAny(r, key)) {
 		w.warned[t.ID] = true
-		w.marks.Warn(w.log, mark.Of(mark.Incomplete, t.ID), "a custom record key was freed between two views of a snapshot, so the topic of a table may lack rows",
+		w.marks.Warn(w.log, mark.Of(mark.Incomplete, t.ID), "a row was deleted or changed its custom record key before a snapshot resumed, so the topic may lack another row with that key",
 			zap.Stringer("table", t.ID), zap.String("fix", "if consumers identify rows by the record key, snapshot the table again"))
 	}
 }

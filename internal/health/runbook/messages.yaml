@@ -648,7 +648,7 @@
       remedy: >-
         The client's `consumer_byte_rate` is too low for the topic's batches. Raise it.
     - match:
-        - "the Kafka transaction timed out during a quota's pause"
+        - "the Kafka transaction timed out while a quota throttled the producer"
       remedy: >-
         Retried with smaller transactions. If it repeats, one source transaction is too large for the quota: raise that, or set `cdcd.transaction.oversize=split`.
     - match:
@@ -1445,7 +1445,7 @@
       remedy: >-
         The changes were too many, or had partial row images. Snapshot rows repeat. Postpone bulk updates of keys until the snapshot ends, and set `binlog_row_image=FULL`.
     - match:
-        - "a custom record key was freed between two views"
+        - "a row was deleted or changed its custom record key"
       remedy: >-
         The initial snapshot resumed, and a row was deleted or changed its custom record key in between. That change follows the snapshot, and may replace another row with the same key. If the key only chooses a partition, nothing is lost. Otherwise snapshot the table again.
     - match:

@@ -14,7 +14,7 @@ import (
 // crash can raise the limit.
 func (r *run) Repair(ctx context.Context, request repair.Request) (response repair.Response, err error) {
 	if r.cfg.Marks.Unproven(r.output) > r.permitted {
-		return response, fmt.Errorf("%w: the server's history has changed since the comparison", repair.ErrRejected)
+		return response, fmt.Errorf("%w: the database may have been restored or replaced since the topic was compared", repair.ErrRejected)
 	}
 	var deletes int64
 	for _, k := range request.Keys {

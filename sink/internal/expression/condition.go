@@ -95,7 +95,7 @@ func (p *parser) failUnknownField() {
 		p.fail("unknown field %s; did you mean %s?", p.text, fields[i].Name)
 	}
 	if p.is("before", "after", "value") && strings.HasPrefix(p.source[p.end:], ".") {
-		p.fail("this condition reads one row; remove %q", p.text+".")
+		p.fail("remove the prefix %q; this condition refers to fields by name only", p.text+".")
 	}
 	p.fail("unknown field %.64s; quote a string, or add a field with hidden: true to read a column without publishing it", p.text)
 }

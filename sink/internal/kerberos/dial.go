@@ -31,7 +31,7 @@ func newDialer(ctx context.Context, failed *sync.Map) dialFunc {
 			return nil, errors.New("KDC proxies are not supported; set kdc to a host and port")
 		}
 		if _, skip := failed.Load(address); skip {
-			return nil, errors.New("no reply to an earlier request")
+			return nil, errors.New("skipped this KDC because it did not reply to an earlier request")
 		}
 		exchange, cancel := context.WithTimeout(ctx, exchangeTimeout)
 		finish := func(replied bool) {

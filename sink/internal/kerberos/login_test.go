@@ -229,7 +229,7 @@ func TestDialer_SkipsSilentKDC(t *testing.T) {
 	must(t, err)
 	conn.Close()
 	_, err = newDialer(t.Context(), failed)("tcp", address)
-	wantError(t, err, "no reply to an earlier request")
+	wantError(t, err, "skipped this KDC because it did not reply to an earlier request")
 }
 
 func TestSession_RejectsInvalidOffers(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 // unseen lists the named errors that are used only for control flow and are never shown.
 var unseen = []string{
-	"sink: closed", "sink: aborted", "sink: request was canceled", "sink: the connection's SASL session is about to expire",
+	"sink: closed", "sink: aborted by the caller, so it accepts no more records", "sink: request was canceled", "sink: the connection's SASL session is about to expire",
 	"sink: printed the requested number of records", "the stream reached its end position", "binlog streaming stopped for a blocking snapshot",
 	"the connector's assignment to this node was removed or changed", "the transform's result depends on a value in the row", "the value depends on the row",
 	"the payload is not a JSON object or array with consistent types", "cannot parse the literal as a type other than string", "found a matching transaction",

@@ -315,6 +315,9 @@ func (r *recovery) checkAdvice(message, anchor string, procedures map[string][]s
 		if procedures[m[1]] == nil || !linksTo(remedy, m[1]) {
 			r.t.Errorf("the error cites %s, which is not a procedure of its runbook entry: %s", m[1], remedy.Text)
 		}
+		if !slices.ContainsFunc(procedures[m[1]], func(s step) bool { return slices.Contains(s.words, "--repair") }) {
+			r.t.Errorf("the error cites %s, which has no --repair", m[1])
+		}
 		advised = append(advised, resetKindOf(procedures[m[1]]))
 	}
 	for _, m := range advisedReset.FindAllStringSubmatch(message, -1) {
