@@ -60,6 +60,8 @@ func PlainYAML(text []byte, err error) error {
 			return fmt.Errorf("line %d is indented with a tab: YAML requires spaces", at)
 		case strings.Contains(syntax.Message, "unknown escape character"):
 			return fmt.Errorf("line %d has an unknown escape character: put a value with backslashes in single quotes", at)
+		case strings.Contains(syntax.Message, "map key-value is pre-defined"):
+			return fmt.Errorf("invalid YAML at line %d: check its indentation and that of the next line", at)
 		}
 	}
 	return errors.New(yaml.FormatError(err, false, false))
