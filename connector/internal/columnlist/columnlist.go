@@ -27,7 +27,7 @@ type entry struct {
 	label   string // names the entry and its property without secrets
 }
 
-func (e Entries) columnEntries() []entry { return e.all }
+func (e Entries) columnEntries() []entry { return e.all } //nolint:unused // called through Filter, which another package implements
 
 // Filter is a connector's filter. It embeds [Entries], which adds nothing to its public API.
 type Filter interface {

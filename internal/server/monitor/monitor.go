@@ -269,10 +269,6 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
 	}
 	c.addStandbys(m.connector.Failover().Standbys)
-	name := "NAME"
-	if m.cfg != nil {
-		name = cmp.Or(m.cfg.Name, name)
-	}
 	c.warnOfPurge(c.frontier, m.connector.ArchiveError())
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)

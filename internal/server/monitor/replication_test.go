@@ -52,14 +52,14 @@ func (p pair) testStoppedThreads() {
 	t, replica := p.t, p.replica
 	f := newFixture(t, replica, nil)
 	exec(t, replica, "STOP REPLICA SQL_THREAD")
-	f.expect(notRunning + "the SQL thread is stopped;")
+	f.expect(notRunning + "the SQL thread is stopped, so")
 	if s := f.check(); s.Replication() != "stopped" || s.Channels[0].Lag >= 0 || f.logs.Len() != 1 {
 		t.Errorf("status %+v, log %v", s, f.logs.All())
 	}
 	exec(t, replica, "STOP REPLICA")
-	f.expect(notRunning + "the I/O thread is stopped and the SQL thread is stopped;")
+	f.expect(notRunning + "the I/O thread is stopped and the SQL thread is stopped, so")
 	exec(t, replica, "START REPLICA SQL_THREAD")
-	f.expect(notRunning + "the I/O thread is stopped;")
+	f.expect(notRunning + "the I/O thread is stopped, so")
 	exec(t, replica, "START REPLICA")
 	f.expect()
 	if last := f.logs.All()[f.logs.Len()-1]; last.Message != "an earlier warning no longer applies" {
@@ -125,7 +125,7 @@ func (p pair) testApplierError() {
 	f := newFixture(t, replica, nil)
 	replica.Exec(t, "SET sql_log_bin = 0", "INSERT INTO shop.t VALUES ('"+value+"')")
 	primary.Exec(t, "INSERT INTO shop.t VALUES ('"+value+"')")
-	s := f.expect(notRunning + "the SQL thread is stopped (error 1062);")
+	s := f.expect(notRunning + "the SQL thread is stopped (error 1062), so")
 	if text := fmt.Sprint(s, s.Problems, f.logs.All()); strings.Contains(text, value) {
 		t.Errorf("a row value is reported: %s", text)
 	}

@@ -87,9 +87,9 @@ func TestRewind_Archive(t *testing.T) {
 		r.halt()
 		r.props["table.exclude.list"] = "r.none"
 		r.Connector("it", r.props)
-		r.resets(r.timeAt(40), "table lists that exclude r.late;")
+		r.resets(r.timeAt(40), "table lists that exclude r.late, so")
 		if gtids != "" {
-			r.resets(gtids, "The first transaction is", "table lists that exclude r.late;")
+			r.resets(gtids, "The first transaction is", "table lists that exclude r.late, so")
 			r.Start()
 			r.expect(first[1:])
 			r.halt()

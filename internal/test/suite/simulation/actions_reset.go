@@ -70,19 +70,22 @@ func applyRemedy(w *world) bool {
 	}
 	w.trace.count("stop", s.phrase)
 	w.trace.printf("REMEDY for: %s", message)
-	if s.fixFirst {
+	set := regexp.MustCompile(`cdcd schema set .*?--table (\S+) --from '?([^\s']+)`).FindStringSubmatch(message)
+	reset := regexp.MustCompile(`cdcd offsets reset .*?--to (?:'([^']*)'|([\w:.-]*\w))`).FindStringSubmatch(message)
+	switch {
+	case s.fixFirst:
 		s.fix(w)
-	} else if m := regexp.MustCompile(`cdcd schema set .*?--table (\S+) --from '?([^\s']+)`).FindStringSubmatch(message); m != nil {
-		defineTable(w, m[1], m[2])
-	} else if m := regexp.MustCompile(`cdcd offsets reset .*?--to (?:'([^']*)'|([\w:.-]*\w))`).FindStringSubmatch(message); m != nil {
-		followResetAdvice(w, message, m[1]+m[2])
-	} else if strings.Contains(message, "#resume-from-raft") {
+	case set != nil:
+		defineTable(w, set[1], set[2])
+	case reset != nil:
+		followResetAdvice(w, message, reset[1]+reset[2])
+	case strings.Contains(message, "#resume-from-raft"):
 		followResetAdvice(w, message, "last")
-	} else if strings.Contains(message, "#purged-binlog") {
+	case strings.Contains(message, "#purged-binlog"):
 		followResetAdvice(w, message, "now")
-	} else if s.fix != nil {
+	case s.fix != nil:
 		s.fix(w)
-	} else {
+	default:
 		w.trace.violate("stop without a remedy", "%s", message)
 		return false
 	}
