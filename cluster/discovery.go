@@ -236,7 +236,7 @@ func (s *discovery) catchUp() (reason string, err error) {
 	case n.raft.AppliedIndex() >= n.votes.from.Load():
 		return "", n.votes.allowVotes()
 	case s.notMember && n.raft.LastIndex() == 0:
-		return fmt.Sprintf("node %s is not a member of the cluster; add it with: cdcd cluster join --node %s --address <host:port>", n.cfg.NodeID, message.ShellWord(n.cfg.NodeID)), nil
+		return fmt.Sprintf("node %s is not a member of the cluster; add it with: cdcd cluster join %s --address <host:port>", n.cfg.NodeID, message.ShellWord(n.cfg.NodeID)), nil
 	}
 	return "this node's data directory was empty; the node is catching up with the raft log", nil
 }

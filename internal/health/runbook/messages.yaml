@@ -1043,7 +1043,7 @@
     - match:
         - "the binlog archive has a gap"
       remedy: >-
-        The named segment is missing or unreadable, or the range was never archived. Run `cdcd archive verify`. Restore the segment or its key and restart the connector. Otherwise [start over](guides/runbook.md#start-over).
+        The named segment is missing or unreadable, or the range was never archived. Run `cdcd archive verify`. Restore the segment or its key and restart the connector. Otherwise [skip the missing changes](guides/disasters.md#purged-binlog).
     - match:
         - "the segment is damaged"
         - "is missing; restore it from a backup"

@@ -90,7 +90,7 @@ func recoveryScenarios() []scenario {
 		{name: "purged on MariaDB", procedures: purge, damage: purgeUnread, cleared: "skipped", message: purged, version: maria},
 		{name: "purged with no_data", procedures: purge, damage: purgeUnread, cleared: "skipped", message: purged, props: noData},
 		{name: "purged with when_needed", procedures: lastStep, damage: purgeUnread, cleared: "skipped", props: map[string]string{"snapshot.mode": "when_needed"}},
-		{name: "archive gap", procedures: startOver, damage: loseArchivedRange, message: "archive", props: map[string]string{"cdcd.archive.enabled": "true", "cdcd.archive.segment.ms": "50"}},
+		{name: "archive gap", procedures: purge, damage: loseArchivedRange, message: "archive", props: map[string]string{"cdcd.archive.enabled": "true", "cdcd.archive.segment.ms": "50"}},
 		{name: "database restored", procedures: restore, damage: restoreDatabase, message: "binlog was reset", cleared: "source"},
 		{name: "database restored in use", procedures: restore, damage: restoreDatabaseInUse, cleared: "source", cluster: true},
 		{name: "database restored before DDL", procedures: restore, damage: restoreBeforeDDL, message: "binlog was reset", cleared: "source", dismissed: []string{"later skipped", "later source"}},
