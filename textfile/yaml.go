@@ -45,6 +45,7 @@ func YAMLDocuments(text string) iter.Seq2[string, int] {
 
 // PlainYAML returns a YAML error without its source excerpt, which may contain a password. It
 // reports non-breaking spaces and tab indentation explicitly, because they look like spaces.
+// A syntax error starts with its position, as "line N" or "[line:column]".
 func PlainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -61,7 +62,7 @@ func PlainYAML(text []byte, err error) error {
 		case strings.Contains(syntax.Message, "unknown escape character"):
 			return fmt.Errorf("line %d has an unknown escape character: put a value with backslashes in single quotes", at)
 		case strings.Contains(syntax.Message, "map key-value is pre-defined"):
-			return fmt.Errorf("invalid YAML at line %d: check its indentation and that of the next line", at)
+			return fmt.Errorf("line %d is invalid YAML: check its indentation and that of the next line, and enclose a partly quoted value in double quotes", at)
 		}
 	}
 	return errors.New(yaml.FormatError(err, false, false))

@@ -20,7 +20,8 @@ func TestPlainYAML(t *testing.T) {
 		}
 	}
 	f("a: s3cret\nb: c: d\n", "[2:")
-	f("a: 's3cret'\n  b: c\n", "check its indentation")
+	f("a: 's3cret'\n  b: c\n", "line 2 is invalid YAML: check its indentation")
+	f("a: b\nc: 's3cret' == d\n", "line 2 is invalid YAML")
 	f("a:\n\tb: s3cret\n", "line 2 is indented with a tab")
 	f("a:\n\u00a0 b: c: s3cret\n", "line 2 has a non-breaking space")
 	if err := textfile.PlainYAML(nil, nil); err != nil {

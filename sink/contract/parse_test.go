@@ -77,7 +77,7 @@ func TestParse_ErrorPositions(t *testing.T) {
 		{where, "‸!deleted && total > 1", "leading !"},
 		{where, "‸! deleted", "leading !"},
 		{where, "‸!(deleted)", "leading !"},
-		{where, "'a' == status", "double quotes"},
+		{"where: " + where, "‸where: 'a' == status", "double quotes"},
 		{where, "", "missing"},
 		{where, "'status == ''é'' && ‸gone'", "hidden: true"},
 		{where, ">\n  total > 1 &&\n  ‸gone", "hidden: true"},
