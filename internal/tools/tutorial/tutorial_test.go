@@ -15,7 +15,7 @@ import (
 	"cdcd/internal/test/lint/docs"
 )
 
-// readOnly matches the commands that the tutorial tells a fast reader to repeat.
+// readOnly matches the commands that may be repeated until their output is complete.
 var readOnly = regexp.MustCompile(`^(events|cdcd status)\b.*\n$`)
 
 // TestTutorial types each shell block of the tutorial into one shell. Its output must equal the
