@@ -61,7 +61,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if u := v.Unattended; u != nil {
 		c.bufferBytes, c.quota, r.table.pace = unattendedSorterBytes, u.Quota, u.Pace
 		flags = runFlags{command: "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table)}
-		if v.Config.Filter.OutlivesRows(output.Table.ID) { // otherwise the suggested repair would delete the retained keys
+		if output.RepairExcluded { // otherwise the suggested repair would delete the retained keys
 			flags.command, flags.marked = flags.command+" --marked", true
 		}
 	}
@@ -143,7 +143,7 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	}
 	v := r.facts.classify(o)
 	r.result.evidence.counts[v.weight]++
-	if v.weight == retainedKey && v.outcome == Unknown {
+	if r.output.RepairExcluded && v.weight == retainedKey && v.outcome == Unknown {
 		r.result.Retained++
 	}
 	r.result.transient = r.result.transient || !o.confirmed() || r.facts.snapshotting
@@ -221,7 +221,7 @@ func (r *outputRun) loadCircumstances(ctx context.Context) error {
 	if r.Unattended != nil {
 		r.facts.missingUnknown = cmp.Or(r.facts.missingUnknown, r.Unattended.MissingUnknown)
 	}
-	if r.output.RetainsKeys && !r.deletesRetainedKeys(&r.result) {
+	if r.output.RepairExcluded && !r.deletesRetainedKeys(&r.result) {
 		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "kept because of cdcd.repair.exclude.list; to delete the key, repair the table by name, without --marked")
 	}
 	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {

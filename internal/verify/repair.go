@@ -126,7 +126,7 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
 	}
 	// The row may be purged before the connector rereads it.
-	keeps := q.unattended && !extra || output.RetainsKeys && !q.deletesRetained
+	keeps := q.unattended && !extra || output.RepairExcluded && !q.deletesRetained
 	for _, r := range live {
 		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}, KeepsRecord: keeps}); err != nil {
 			return err

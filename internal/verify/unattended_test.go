@@ -56,10 +56,11 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 	}
 }
 
-func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
+// Release 0.3 rejects the field, and its connectors can also retain keys by skipping deletes.
+func TestRepairQueue_SendsKeepsRecordOnlyForExcludedTables(t *testing.T) {
 	for _, c := range []struct{ excluded, named, want bool }{{}, {excluded: true, want: true}, {excluded: true, named: true}} {
 		q := &repairQueue{limit: 1, deletesRetained: c.named}
-		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}, RetainsKeys: c.excluded}, nil, []*record{{raw: &topic.Record{}}}, false))
+		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}, RetainsKeys: true, RepairExcluded: c.excluded}, nil, []*record{{raw: &topic.Record{}}}, false))
 		body, err := json.Marshal(q.pending[0])
 		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != c.want {
 			t.Errorf("%+v: got %s", c, body)

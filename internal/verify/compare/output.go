@@ -34,6 +34,8 @@ type Output struct {
 	MissingUnknown, ExtraUnknown string
 	// RetainsKeys is true if the topic is meant to keep the keys of rows that no longer exist.
 	RetainsKeys bool
+	// RepairExcluded is true if cdcd.repair.exclude.list names the table. It implies RetainsKeys.
+	RepairExcluded bool
 	// Anonymous is true if neither the topic's name nor its records identify the table.
 	Anonymous bool
 
@@ -123,7 +125,8 @@ func (o *Output) analyze() {
 		}
 		o.Key = append(o.Key, k)
 	}
-	o.MissingUnknown, o.RetainsKeys = o.explainMissing(), o.cfg.Filter.OutlivesRows(o.Table.ID)
+	o.RepairExcluded = o.cfg.Filter.OutlivesRows(o.Table.ID)
+	o.MissingUnknown, o.RetainsKeys = o.explainMissing(), o.RepairExcluded
 	switch {
 	case !s.tombstones && !s.deleteRecords:
 		o.RetainsKeys, o.ExtraUnknown = true, "the connector does not publish deletes for this key"

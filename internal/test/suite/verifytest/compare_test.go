@@ -161,6 +161,17 @@ func TestCompare_Limits(t *testing.T) {
 	f.verify(name, f.db+".outbox").want(verify.ExitFailed)
 }
 
+func TestCompare_SkippedDeletesAreUnknown(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createTables("t")
+	f.addConnector("a", map[string]string{"skipped.operations": "d"})
+	f.start()
+	f.verify().want(verify.ExitEqual)
+	f.exec("DELETE FROM t WHERE id = 1")
+	f.verify().want(verify.ExitUnknown, "t unknown id=1").wantOutput("does not publish deletes")
+}
+
 // A consumer that applies a truncate lacks the rows that a restore brings back.
 func TestCompare_RestoredAfterTruncate(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
