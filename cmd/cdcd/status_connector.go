@@ -47,7 +47,7 @@ func (s nodeStatus) checkConnector(name string) error {
 // URL, which may contain a password.
 func (s nodeStatus) remedyLines(name string) []string {
 	problem := s.allReasons()[status.ConnectorPrefix+name]
-	if problem == "" || strings.Contains(problem, "follow docs/guides/") { // the error already names its procedure
+	if problem == "" || runbook.NamesProcedure(problem) {
 		return nil
 	}
 	remedy, found := runbook.Load().Find(problem)

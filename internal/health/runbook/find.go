@@ -101,3 +101,9 @@ func (t *trigramSet) mayContain(s string) bool {
 	}
 	return true
 }
+
+// NamesProcedure reports whether a message refers the user to a procedure in a guide. Other advice
+// could contradict that procedure.
+func NamesProcedure(message string) bool {
+	return strings.Contains(message, "follow docs/guides/")
+}

@@ -7,6 +7,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
 )
 
@@ -38,9 +39,11 @@ func (r *Renderer) remedy(problem, node, fallback string) g.Node {
 	}
 }
 
-// failureHint names no action if the error or its remedy resumes the connector, as after an offset reset.
+// failureHint names no action if the error or its remedy resumes the connector, as after an offset
+// reset, or if the error names a procedure.
 func (r *Renderer) failureHint(problem string) g.Node {
-	if found, _ := r.runbook().Find(problem); strings.Contains(strings.ToLower(problem+found.Text), "resume") {
+	found, _ := r.runbook().Find(problem)
+	if runbook.NamesProcedure(problem) || strings.Contains(strings.ToLower(problem+found.Text), "resume") {
 		return hint("A failed connector does not retry.")
 	}
 	return hint("A failed connector does not retry. Restart it after the fix.")
