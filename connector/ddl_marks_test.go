@@ -301,7 +301,7 @@ func TestMarks_UnreadableParent(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
 	m := newMarkStream(t, server, cascadeTables)
 	cfg := readOnlyConfig(t, server, m.db, m.db+`\.(c1|step)`)
-	m.exec(strings.ReplaceAll("REVOKE SELECT ON *.* FROM $u; GRANT SELECT ON c1 TO $u; GRANT SELECT ON step TO $u", "$u", "reader_"+m.db))
+	m.exec(strings.ReplaceAll("REVOKE SELECT ON *.* FROM $u; GRANT SELECT ON c1 TO $u; GRANT SELECT ON step TO $u", "$u", "r_"+m.db))
 	m.run(cfg, func() { m.check("DELETE FROM root", "c1:cascade") })
 	if got := fmt.Sprint(m.marks.List()); !strings.Contains(got, "middle, so GRANT SELECT") {
 		t.Errorf("the marks do not name the privilege: %s", got)

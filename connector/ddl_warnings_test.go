@@ -26,7 +26,7 @@ import (
 // readOnlyConfig is liveConfig for an account with only the documented privileges.
 func readOnlyConfig(t *testing.T, server *mysqltest.Server, db, tables string, changes ...string) config.Config {
 	t.Helper()
-	user := "reader_" + db
+	user := "r_" + db // MySQL 5.6 allows 16 characters
 	server.Exec(t, "CREATE USER "+user+" IDENTIFIED BY 'x'", "GRANT SELECT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO "+user)
 	t.Cleanup(func() { _, _ = server.DB(t).ExecContext(context.WithoutCancel(t.Context()), "DROP USER "+user) })
 	return liveConfig(t, server, tables, append([]string{"name", "shop", "database.user", user, "database.password", "x", "include.schema.changes", "false"}, changes...)...)
