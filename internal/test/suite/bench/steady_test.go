@@ -137,6 +137,7 @@ func (l *load) measure(t *testing.T, n int, run runner) (measures, change) {
 	if run != nil {
 		m["cpu-%"] = 100 * seconds(run.used()-used) / elapsed
 		m["total-cpu-%"] = m["cpu-%"] + m["broker-cpu-%"]
+		m["MB"] = megabytes(t, run)
 	}
 	return m, change{l.dueTime(slices.Index(latencies, sorted[n/2])), sorted[n/2]}
 }
