@@ -40,10 +40,11 @@ func (r *Renderer) remedy(problem, node, fallback string) g.Node {
 }
 
 // failureHint names no action if the error or its remedy resumes the connector, as after an offset
-// reset, or if the error names a procedure.
+// reset, or names a procedure.
 func (r *Renderer) failureHint(problem string) g.Node {
 	found, _ := r.runbook().Find(problem)
-	if runbook.NamesProcedure(problem) || strings.Contains(strings.ToLower(problem+found.Text), "resume") {
+	hasProcedure := runbook.NamesProcedure(problem) || strings.Contains(found.HTML, "#start-over")
+	if hasProcedure || strings.Contains(strings.ToLower(problem+found.Text), "resume") {
 		return hint("A failed connector does not retry.")
 	}
 	return hint("A failed connector does not retry. Restart it after the fix.")

@@ -158,6 +158,8 @@ func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
 	f("see docs/guides/runbook.md#start-over.", "</a>#", `href="/ui/runbook#start-over"`)
 	f("run cdcd connectors resume shop", "restart", "does not retry")
 	f("follow docs/guides/disasters.md#purged-binlog", "restart", "does not retry")
+	f("its binlog was reset or replaced", "restart", "does not retry")
+	f("an unknown error", "resume", "Restart it")
 	f("see docs/guides/gone.md or docs/guides/marks.md.", "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
 }
 
