@@ -34,7 +34,7 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
 	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable, unattended: v.Unattended != nil, deletes: before.Effect.Deletes}
-	queue.deletesRetained = v.deletesRetainedKeys(t.result)
+	queue.deletesRetained, queue.legacy = v.deletesRetainedKeys(t.result), v.checkpoint.marks == nil
 	defer func() {
 		if queue.written == 0 || err == nil && t.result.Skipped == "" {
 			return
@@ -98,6 +98,8 @@ type repairQueue struct {
 	deletes    int64
 	// deletesRetained overrides cdcd.repair.exclude.list.
 	deletesRetained bool
+	// legacy is true if the connector runs on release 0.3, which rejects [repair.Key.KeepsRecord].
+	legacy bool
 
 	// pending has a request for each list of columns. Missing rows are selected by the table's key,
 	// and the others by the columns of the record key.
@@ -125,8 +127,9 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	if len(live) == 0 {
 		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
 	}
-	// The row may be purged before the connector rereads it.
-	keeps := q.unattended && !extra || output.RepairExcluded && !q.deletesRetained
+	// The row may be purged before the connector rereads it. The repair's delete has placeholder
+	// values, so it could pass a filter that dropped the real one.
+	keeps := q.unattended && !extra || output.RepairExcluded && !q.deletesRetained || output.ExtraUnknown != "" && !q.legacy
 	for _, r := range live {
 		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}, KeepsRecord: keeps}); err != nil {
 			return err

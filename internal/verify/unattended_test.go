@@ -56,14 +56,22 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 	}
 }
 
-// Release 0.3 rejects the field, and its connectors can also retain keys by skipping deletes.
-func TestRepairQueue_SendsKeepsRecordOnlyForExcludedTables(t *testing.T) {
-	for _, c := range []struct{ excluded, named, want bool }{{}, {excluded: true, want: true}, {excluded: true, named: true}} {
-		q := &repairQueue{limit: 1, deletesRetained: c.named}
-		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}, RetainsKeys: true, RepairExcluded: c.excluded}, nil, []*record{{raw: &topic.Record{}}}, false))
+func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
+	excluded := compare.Output{RetainsKeys: true, RepairExcluded: true}
+	dropsDeletes := compare.Output{RetainsKeys: true, ExtraUnknown: "no deletes"}
+	f := func(name string, output compare.Output, q repairQueue, want bool) {
+		t.Helper()
+		output.Table, q.limit = &schema.Table{}, 1
+		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, false))
 		body, err := json.Marshal(q.pending[0])
-		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != c.want {
-			t.Errorf("%+v: got %s", c, body)
+		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != want {
+			t.Errorf("%s: got %s", name, body)
 		}
 	}
+	f("default", compare.Output{}, repairQueue{}, false)
+	f("excluded", excluded, repairQueue{}, true)
+	f("excluded and named", excluded, repairQueue{deletesRetained: true}, false)
+	f("drops deletes", dropsDeletes, repairQueue{}, true)
+	f("drops deletes and named", dropsDeletes, repairQueue{deletesRetained: true}, true)
+	f("drops deletes on 0.3", dropsDeletes, repairQueue{legacy: true}, false)
 }

@@ -37,8 +37,7 @@ type Key struct {
 	Tuples [][]event.Value `json:"tuples"`
 	// Record is overwritten with the row, or deleted if no tuple has a row. It may be nil.
 	Record *Record `json:"record,omitempty"`
-	// KeepsRecord prevents the delete. The key then counts as absent. Only settings of 0.4 cause it
-	// to be set, so requests to 0.3 nodes omit it.
+	// KeepsRecord prevents the delete. The key then counts as absent. Release 0.3 rejects the field.
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
 }
 
