@@ -45,7 +45,7 @@ differs gets a mark.
 
 For a table in cdcd.repair.exclude.list, keys without a row are listed as
 unknown, but do not affect the exit code, and --repair keeps them. To delete
-them, name the table and omit --marked.
+them, pass --repair and name the table, without --marked.
 
 Exit codes:
   0  the topics match the tables

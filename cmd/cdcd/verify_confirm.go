@@ -32,6 +32,9 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 		if r.Omitted > 0 {
 			v.cmd.PrintErrf("For topic %s, this includes %s that the configuration may have omitted on purpose.\n", event.Printable(r.Topic), humanize.Plural(int(r.Omitted), "row"))
 		}
+		if r.RetainedDeletes > 0 {
+			v.cmd.PrintErrf("For topic %s, this deletes %s despite cdcd.repair.exclude.list. To keep such keys, do not name the table.\n", event.Printable(r.Topic), humanize.Plural(int(r.RetainedDeletes), "key"))
+		}
 	}
 	if !v.yes {
 		v.cmd.PrintErr("Type the connector's name to continue: ")

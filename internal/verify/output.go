@@ -61,9 +61,10 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if u := v.Unattended; u != nil {
 		c.bufferBytes, c.quota, r.table.pace = unattendedSorterBytes, u.Quota, u.Pace
 		flags = runFlags{command: "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table)}
-		if output.RepairExcluded { // otherwise the suggested repair would delete the retained keys
-			flags.command, flags.marked = flags.command+" --marked", true
-		}
+	}
+	if output.RepairExcluded && (v.Unattended != nil || result.Named && flags == runFlags{}) {
+		// The suggested repair would delete the retained keys if it named the table.
+		flags.command = "cdcd verify " + message.ShellWord(v.Config.Name)
 	}
 	if v.Values {
 		c.maxValues = v.MaxFindings
@@ -123,7 +124,7 @@ func (r *outputRun) addUnknown(reason string) {
 // addKeyless adds a finding for each row that cannot be encoded, and one for all records without a key.
 func (r *outputRun) addKeyless() {
 	table, topic := &r.scanned.Table, &r.scanned.Topic
-	listed := min(int64(len(table.Rejections)), max(0, int64(r.MaxFindings)-r.result.Counts.Unknown))
+	listed := min(int64(len(table.Rejections)), max(0, int64(r.MaxFindings)-(r.result.Counts.Unknown-r.result.Retained)))
 	r.result.Findings = append(r.result.Findings, table.Rejections[:listed]...)
 	r.result.Unlisted += table.Keyless - listed
 	r.result.Counts.Unknown += table.Keyless + topic.Keyless
@@ -143,12 +144,8 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	}
 	v := r.facts.classify(o)
 	r.result.evidence.counts[v.weight]++
-	if r.output.RepairExcluded && v.weight == retainedKey && v.outcome == Unknown {
-		r.result.Retained++
-	}
 	r.result.transient = r.result.transient || !o.confirmed() || r.facts.snapshotting
-	count := r.result.Counts.counter(v.outcome)
-	if *count++; *count <= int64(r.MaxFindings) {
+	if r.countFinding(v) <= int64(r.MaxFindings) {
 		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
 	} else {
 		r.result.Unlisted++
@@ -177,7 +174,24 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	return r.repairs.add(ctx, r.output, key, o.live, v.outcome == Extra)
 }
 
+// countFinding returns the number of findings like v so far. Retained keys count separately, so that
+// they cannot displace other unknown keys from the report.
+func (r *outputRun) countFinding(v verdict) int64 {
+	count := r.result.Counts.counter(v.outcome)
+	switch *count++; {
+	case v.outcome != Unknown:
+		return *count
+	case r.output.RepairExcluded && v.weight == retainedKey:
+		r.result.Retained++
+		return r.result.Retained
+	}
+	return *count - r.result.Retained
+}
+
 func (r *outputRun) countDelete(last *record) {
+	if r.output.RepairExcluded {
+		r.result.RetainedDeletes++
+	}
 	r.undecodable = r.undecodable || last.kind == compare.Unreadable && last.raw.Unresolved == ""
 	effect := &r.result.Effect
 	if written := time.UnixMilli(last.raw.Timestamp); effect.Deletes == 0 || written.Before(effect.Oldest) {

@@ -67,7 +67,7 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 
 // deletesRetainedKeys reports whether the user has overridden cdcd.repair.exclude.list for an output.
 func (v *verifier) deletesRetainedKeys(result *Result) bool {
-	return result.Named && !v.Marked && v.Unattended == nil
+	return result.Named && v.Confirm != nil && !v.Marked && v.Unattended == nil
 }
 
 // sendRepair sends fewer keys after each failure, because the request may be too large for the

@@ -81,7 +81,7 @@ type Result struct {
 	Counts  Counts `json:"counts"`
 	// Retained counts the unknown keys that cdcd.repair.exclude.list keeps. They do not affect the exit code.
 	Retained int64 `json:"retained,omitempty"`
-	// Findings contains at most Options.MaxFindings of each outcome.
+	// Findings contains at most Options.MaxFindings of each outcome, and as many retained keys.
 	Findings []Finding `json:"findings,omitempty"`
 	// Unlisted counts the findings beyond that limit.
 	Unlisted int64 `json:"-"`
@@ -94,6 +94,8 @@ type Result struct {
 	RepairRefused string `json:"repair_refused,omitempty"`
 	// Omitted counts the repairable rows that the configuration may have omitted on purpose.
 	Omitted int64 `json:"-"`
+	// RetainedDeletes counts the keys that a repair deletes despite cdcd.repair.exclude.list.
+	RetainedDeletes int64 `json:"-"`
 
 	// Effect is set only by an unattended run.
 	Effect Effect `json:"-"`

@@ -75,3 +75,15 @@ func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
 	f("drops deletes and named", dropsDeletes, repairQueue{deletesRetained: true}, true)
 	f("drops deletes on 0.3", dropsDeletes, repairQueue{legacy: true}, false)
 }
+
+func TestCountFinding_RetainedKeysDoNotDisplaceOthers(t *testing.T) {
+	r := &outputRun{output: &compare.Output{RepairExcluded: true}}
+	retained, unknown := verdict{outcome: Unknown, weight: retainedKey}, verdict{outcome: Unknown, weight: inconclusive}
+	var got []int64
+	for _, v := range []verdict{retained, retained, unknown, {outcome: Missing}, retained, unknown} {
+		got = append(got, r.countFinding(v))
+	}
+	if want := []int64{1, 2, 1, 1, 3, 2}; !slices.Equal(got, want) || r.result.Retained != 3 || r.result.Counts.Unknown != 5 {
+		t.Errorf("got %v, want %v; the result is %+v", got, want, r.result)
+	}
+}

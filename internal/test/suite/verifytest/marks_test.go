@@ -230,8 +230,9 @@ func TestRepair_KeepsKeysOfExcludedTableUnlessNamed(t *testing.T) {
 
 	f.command(name, "--repair", "--yes").wait().wantCode(0).wantOutput("archive: equal after repairing 1 key", "1 retained key", "kept because of cdcd.repair.exclude.list")
 	f.verify(name).want(0, "archive unknown id=1")
+	f.verify(name, f.db+".archive").want(0, "archive unknown id=1")
 	f.AwaitMarks(name)
-	f.verify(name, f.db+".archive", "--repair", "--yes").want(0)
+	f.command(name, f.db+".archive", "--repair", "--yes").wait().wantCode(0).wantOutput("this deletes 1 key despite cdcd.repair.exclude.list")
 	f.verify(name).want(0)
 }
 
