@@ -42,11 +42,22 @@ func (c *Connector) checkField(field string, value any, section string) {
 		if commentName.MatchString(name) {
 			continue
 		}
-		if joined := field + "." + name; mayHideData(joined) && !mayHideData(name) { // as in column: {exclude.list: …}
+		if joined := field + "." + name; beginsFilter(joined, nested[name]) && !mayHideData(name) { // as in column: {exclude.list: …}
 			c.checkField(joined, nested[name], section)
 		}
 		c.checkNested(name, nested[name], section)
 	}
+}
+
+// beginsFilter reports whether name may hide data, alone or joined with the keys nested in value.
+func beginsFilter(name string, value any) bool {
+	nested, _ := value.(map[string]any)
+	for key, member := range nested {
+		if beginsFilter(name+"."+key, member) {
+			return true
+		}
+	}
+	return mayHideData(name)
 }
 
 // checkNested checks a member of a block, which may hold notes, or defaults that the connector overrides.

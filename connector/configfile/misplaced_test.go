@@ -64,6 +64,8 @@ func TestMisplaced_NestedFilterRefused(t *testing.T) {
 		"column: {exclude.list: a}",
 		"column: {mask: {with.8.chars: a}}",
 		"table: {include.list: shop.b}",
+		"column: {exclude: {list: a}}",
+		"snapshot: {select: {statement: {overrides: shop.b}}}",
 		"notes: {transforms: hide, transforms.hide.type: a}",
 		"notes: {transforms: {hide.type: a}}",
 		"  transforms.hide.type: a\nnotes: {transforms: 'other, hide'}",
