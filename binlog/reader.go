@@ -28,7 +28,7 @@ var (
 	ErrIncident = errors.New("the server wrote an incident event, so its binlog lacks changes; start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
 	// ErrStatementDML means that a change to a captured table was logged in statement format.
 	ErrStatementDML = errors.New("a captured table was changed in statement format; " +
-		"set binlog_format=ROW in all sessions, or add the table to table.exclude.list and restart the connector")
+		"set binlog_format=ROW on the server and in all sessions, or add an unneeded table to table.exclude.list and restart the connector")
 	// ErrNotInTable means that a rows event refers to a table map that was not received.
 	ErrNotInTable = errors.New("rows event without its table map")
 )

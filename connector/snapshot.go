@@ -108,7 +108,7 @@ func checkRetention(info source.ServerInfo, rows int64) error {
 		return nil
 	}
 	return fmt.Errorf("%w: a snapshot of about %d rows may take %v, but the server keeps binlog files for only %v; "+
-		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or snapshot fewer tables", source.ErrNoView, rows, takes, info.Retention)
+		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or select fewer tables with snapshot.include.collection.list", source.ErrNoView, rows, takes, info.Retention)
 }
 
 // estimateTables returns the server's estimates of the tables' rows and bytes. A short list is
