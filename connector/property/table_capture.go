@@ -20,7 +20,7 @@ func captureRows() []Definition {
 		supported("skip.messages.without.change", Bool, "false").doc("Skips an update that changes no column of the record's value, even if it changes the key."),
 		supported("include.schema.changes", Bool, "true").
 			doc("Publishes DDL statements and the resulting table definitions to the topic named by `topic.prefix`."),
-		supported("include.schema.comments", Bool, "false").doc("Adds table and column comments to the published definitions. MariaDB always has them."),
+		supported("include.schema.comments", Bool, "false").doc("Adds table and column comments to the published definitions and record schemas, which can change keys. MariaDB always has them."),
 		supported("include.query", Bool, "false").
 			doc("Publishes the SQL statement of each change in `source.query`. Requires `binlog_rows_query_log_events=ON` (MariaDB: `binlog_annotate_row_events=ON`). Statements expose all their values, even for masked, truncated or excluded columns and other tables."),
 		supported("tombstones.on.delete", Bool, "true").

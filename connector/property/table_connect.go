@@ -212,7 +212,7 @@ func deliveryRows() []Definition {
 		supported("cdcd.transaction.protocol", Choice, "auto").since(2).withChoices("auto", "classic").
 			doc("`auto` uses the newest transaction protocol that the brokers support. `classic` uses Kafka's original transaction protocol. It also skips the check that the brokers reject writes after a transaction ends. [Redpanda](../internals/exactly-once.md#requirements) and similar brokers need it."),
 		supported("cdcd.event.headers", Bool, "false").
-			doc("Adds the headers `cdcd.gtid` (or file:pos) and `cdcd.seq` (row index in the transaction), which are stable across restarts and failovers."),
+			doc("Adds the headers `cdcd.gtid` (or file:pos) and `cdcd.seq` (row index in the transaction), which are stable across restarts and, with GTIDs, failovers."),
 		supported("cdcd.revision.headers", Bool, "false").since(2).
 			doc("Adds the headers `cdcd.revision` and `cdcd.stream`. Later changes of a row have larger [revisions](revisions.md)."),
 		supported("cdcd.context.headers", List, "").since(2).checked(checkContextNames).

@@ -40,7 +40,7 @@ func snapshotReadRows() []Definition {
 			doc("`select_all` reads every row of each table. `custom` is refused; use `snapshot.select.statement.overrides`."),
 		ignored("snapshot.query.mode.custom.name", Text, "", noClasses),
 		supported("snapshot.include.collection.list", Patterns, "").
-			doc("Limits initial snapshots and automatic backfills to the captured tables whose `database.table` matches. Requested snapshots ignore it."),
+			doc("Limits initial snapshots and automatic backfills to the captured tables whose `database.table` matches. Requested snapshots and contracts ignore it."),
 		supported("snapshot.select.statement.overrides", List, "").
 			doc("Tables (`database.table`) that a snapshot reads with your own SELECT, for example to omit old rows. Requested snapshots ignore it."),
 		supported("snapshot.select.statement.overrides.<db.table>", Text, "").containsSQL().
@@ -117,7 +117,7 @@ func signalRows() []Definition {
 		ignored("signal.emit.failure.max.retries", Int, "0", "cdcd has its own retry policy"),
 		ignored("signal.emit.failure.backoff.ms", Millis, "10000", "cdcd has its own retry policy"),
 		supported("notification.enabled.channels", List, "").adds(2, "http").
-			doc("Destinations of snapshot progress reports: `sink` (a topic), `log` and `http`. Instead of `jmx`, `GET /connectors/<name>/notifications` returns the recent ones."),
+			doc("Destinations of snapshot progress reports: `sink` (a topic), `log`, `http`, and `jmx`, which keeps the recent ones for `GET /connectors/<name>/notifications`."),
 		supported("notification.sink.topic.name", Text, "").doc("Kafka topic for notifications. Required by the `sink` channel."),
 		supported("notification.http.url", Password, "").since(2).
 			doc("URL to which the `http` channel posts JSON, without proxies or redirects."),
