@@ -26,7 +26,7 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 	if err := printText(out, formatVerifyReport(report, false)); err != nil {
 		return false, err
 	}
-	v.cmd.PrintErrf("\nConnector %s will reread %s, republish the rows that exist and delete the other keys from the topics.\n",
+	v.cmd.PrintErrf("\nConnector %s will reread %s. It republishes those that have a row, and deletes those that have none.\n",
 		event.Printable(report.Connector), humanize.Plural(countRepairable(report), "key"))
 	for _, r := range report.Results {
 		if r.Omitted > 0 {

@@ -72,7 +72,7 @@ func columnRows() []Definition {
 			doc("Truncates the string and binary columns whose `database.table.column` matches to length N, except in the record key."),
 		refused("column.truncate.*", Patterns, "", "ignoring this property, as Debezium does, would publish values untruncated"),
 		supported("column.mask.with.<N>.chars", Patterns, "").
-			doc("Replaces the values of matching CHAR, VARCHAR, TEXT, ENUM and SET columns with N asterisks, except in the record key."),
+			doc("Replaces the values of matching CHAR, VARCHAR, TEXT, ENUM and SET columns with N asterisks, even NULL, except in the record key. A match of another type stops the connector."),
 		supported("column.mask.hash.v2.<algorithm>.with.salt.<salt>", Patterns, "").
 			doc("Replaces the values of matching CHAR, VARCHAR, TEXT, ENUM and SET columns with a salted hash, such as `SHA-256`, except in the record key. The hash is hexadecimal, and cut to the column's length. The salt is stored encrypted, and may be a reference like `${env:NAME}`."),
 		supported("column.mask.hash.<algorithm>.with.salt.<salt>", Patterns, "").
