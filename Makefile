@@ -30,7 +30,13 @@ runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
 # None needs DWARF, and the compiler and linker are faster with more memory.
 FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
-demo tutorial docs test test-race test-integrations test-all simulate fetch lint-go lint-other: export GOFLAGS = $(FAST_BUILD)
+# These large libraries compile twice as fast without inlining. No allocation test depends on them.
+NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment goccy/go-json oiweiwei ory twmb/franz-go yuin
+FAST_BUILD += $(NOT_INLINED:%='-gcflags=github.com/%/...=-dwarf=false -l')
+FAST_TARGETS := demo tutorial docs test test-race test-integrations test-all simulate fetch lint-go lint-other
+$(FAST_TARGETS): export GOFLAGS = $(FAST_BUILD)
+# As in a release. With cgo, the Pulsar client would compile and use another zstd library.
+$(FAST_TARGETS): export CGO_ENABLED = 0
 
 # No test may query the EC2 instance metadata service.
 export AWS_EC2_METADATA_DISABLED = true

@@ -8,12 +8,14 @@ JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 MVN := MAVEN_OPTS="$(JVM) $$MAVEN_OPTS" mvn -q -B -f java/pom.xml
 # Use the system's SQLite if it is installed, which saves a minute of compiling.
 TAGS := $(if $(wildcard /usr/include/sqlite3.h),libsqlite3)
+# The SQLite driver needs cgo, which the Makefile of the repository disables.
+CGO := CGO_ENABLED=1
 
 test: test-go test-java test-python ## run the scenarios in testdata, or in the directory CDCD_SCENARIOS
 lint: lint-go lint-java lint-python
 
 test-go:
-	$(GO) -C go test -tags=$(TAGS) -vet=off -count=1 .
+	$(CGO) $(GO) -C go test -tags=$(TAGS) -vet=off -count=1 .
 
 test-java:
 	$(MVN) test -DforkCount=0
@@ -23,7 +25,7 @@ test-python:
 
 lint-go:
 	lint=$$($(GO) -C .. tool -modfile=internal/tools/tools.mod -n golangci-lint) && \
-	for module in go go/example; do (cd $$module && "$$lint" run --build-tags=$(TAGS)) || exit 1; done
+	for module in go go/example; do (cd $$module && $(CGO) "$$lint" run --build-tags=$(TAGS)) || exit 1; done
 
 lint-java:
 	$(MVN) test-compile checkstyle:check
@@ -34,8 +36,8 @@ lint-python:
 	$(PYTHON) -m mypy --no-error-summary clients/python/src clients/python/tests clients/python/example
 
 example-go: ## build go/example/example and go/example/documents/documents
-	$(GO) -C go/example build -tags=$(TAGS) -buildvcs=false
-	$(GO) -C go/example/documents build -buildvcs=false
+	$(CGO) $(GO) -C go/example build -tags=$(TAGS) -buildvcs=false
+	$(CGO) $(GO) -C go/example/documents build -buildvcs=false
 
 example-java: ## compile the examples and list their jars in java/target/classpath
 	$(MVN) test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath

@@ -105,14 +105,15 @@ func (r runner) goTest(ctx context.Context, jobs []job, procs int, log *eventLog
 		"test", "-json", "-vet=off", "-shuffle=on", "-exec", wrapper,
 		"-timeout", r.timeout.String(), "-p", strconv.Itoa(procs), "-parallel", strconv.Itoa(r.parallel),
 	}
+	env := append(os.Environ(), r.env...)
 	if jobs[0].race {
-		args = append(args, raceFlags()...)
+		args, env = append(args, raceFlags()...), append(env, "CGO_ENABLED=1")
 	}
 	for _, j := range jobs {
 		args = append(args, j.ImportPath)
 	}
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), r.env...), os.Stderr
+	cmd.Env, cmd.Stderr = env, os.Stderr
 	// go test does not forward a signal to the test binaries, so interrupt the whole group.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
@@ -163,11 +164,12 @@ func (r runner) wrapperCommand(jobs []job) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		o := binaryOptions{Flags: j.flags}
+		// The race detector's cgo setting must not apply to the programs that a test builds.
+		o := binaryOptions{Flags: j.flags, Env: []string{"CGO_ENABLED=" + os.Getenv("CGO_ENABLED")}}
 		// Fewer garbage collections save a quarter of the CPU time with the race detector. The cdcd
 		// processes of a suite would inherit the setting, so suites keep the default.
 		if !j.isSuite() && os.Getenv("GOGC") == "" {
-			o.Env = []string{"GOGC=400"}
+			o.Env = append(o.Env, "GOGC=400")
 		}
 		byDir[dir] = o
 	}

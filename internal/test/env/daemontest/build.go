@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
@@ -72,6 +73,9 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "cdcd")
 	args := append([]string{"build", "-ldflags=-w", "-o", path}, flags...) // DWARF slows the linker
 	build := exec.CommandContext(ctx, "go", append(args, "cdcd/cmd/cdcd")...)
+	if slices.Contains(flags, "-race") {
+		build.Env = append(build.Environ(), "CGO_ENABLED=1")
+	}
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build cdcd: %w\n%s", err, out)
 	}
