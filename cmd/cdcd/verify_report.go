@@ -108,7 +108,11 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		lines = append(lines, "  a resumed result can omit recent differences; run the command again for a current one")
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
-		lines = append(lines, "  --repair can fix "+humanize.Plural(n, "key"))
+		line := "  --repair can fix " + humanize.Plural(n, "key")
+		if !report.Marked && slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Named && r.Retained > 0 }) {
+			line += "; do not name the table, or the repair also deletes its retained keys"
+		}
+		lines = append(lines, line)
 	}
 	return joinEscaped(lines)
 }

@@ -69,6 +69,16 @@ func TestVerify_LongValuesShowTheirDifference(t *testing.T) {
 	}
 }
 
+func TestVerify_WarnsOfRepairThatDeletesRetainedKeys(t *testing.T) {
+	for _, c := range []struct{ named, marked, want bool }{{}, {named: true, want: true}, {named: true, marked: true}} {
+		result := &verify.Result{Named: c.named, Counts: verify.Counts{Different: 1, Unknown: 2}, Retained: 2, Repairable: 1}
+		got := formatVerifyReport(&verify.Report{Marked: c.marked, Results: []*verify.Result{result}}, true)
+		if strings.Contains(got, "also deletes its retained keys") != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
 func TestVerify_PartialRepair(t *testing.T) {
 	var d verifyDocument
 	report := d.add("shop", &verify.Report{Results: []*verify.Result{

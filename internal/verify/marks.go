@@ -190,6 +190,7 @@ func (v *verifier) reportRemaining(remaining []status.Mark) {
 // detect another connector in the topic.
 func (r *Result) applyRefusal(m mark.Mark) {
 	if m.Unverifiable != "" && r.Repairable > 0 {
-		r.Repairable, r.Omitted, r.RepairRefused = 0, 0, cmp.Or(r.RepairRefused, m.Unverifiable)
+		r.Repairable, r.Omitted, r.RetainedDeletes = 0, 0, 0
+		r.RepairRefused = cmp.Or(r.RepairRefused, m.Unverifiable)
 	}
 }
