@@ -95,7 +95,7 @@ func (c checker) program(name string) func([]string) error {
 		return syntaxOnly
 	case "kafka-topics": // internal/test/suite/verifytest runs it
 		return syntaxOnly
-	case "aws", "base64", "cat", "cd", "cut", "echo", "git", "helm", "mkdir", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
+	case "aws", "base64", "cat", "cd", "cut", "echo", "git", "helm", "mkdir", "touch", "mysql", "mysqlbinlog", "mysqldump", "openssl", "printf", "sleep":
 		return syntaxOnly
 	}
 	return nil
