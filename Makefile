@@ -31,7 +31,8 @@ runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))
 # None needs DWARF, and the compiler and linker are faster with more memory.
 FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 # These large libraries compile twice as fast without inlining. No allocation test depends on them.
-NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment goccy/go-json oiweiwei ory twmb/franz-go yuin
+NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment go-mysql-org goccy hashicorp oiweiwei ory \
+	prometheus/procfs RoaringBitmap segmentio twmb/franz-go yuin
 FAST_BUILD += $(NOT_INLINED:%='-gcflags=github.com/%/...=-dwarf=false -l')
 FAST_TARGETS := demo tutorial docs test test-race test-integrations test-all simulate fetch lint-go lint-other
 $(FAST_TARGETS): export GOFLAGS = $(FAST_BUILD)

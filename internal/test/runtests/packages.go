@@ -59,6 +59,14 @@ func (p testPackage) isSuite() bool {
 		slices.Contains([]string{"cdcd/internal/tools/example", "cdcd/internal/tools/tutorial", "cdcd/internal/test/lint/docs"}, p.ImportPath)
 }
 
+// isTestSupport reports whether the package's tests check the test servers, checkers or runner,
+// and not cdcd.
+func (p testPackage) isTestSupport() bool {
+	return slices.ContainsFunc([]string{"env/", "oracle/", "runtests"}, func(dir string) bool {
+		return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/"+dir)
+	})
+}
+
 // startsGoroutines reports whether a file has a go statement or calls a function that is known to
 // start a goroutine, such as WaitGroup.Go. The use of a test server counts too, because its clients
 // start goroutines.

@@ -43,6 +43,8 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 		switch {
 		case o.only != "":
 			j.flags = []string{"-test.run=" + namePattern(o.only)}
+		case o.tier == coreTier && p.isTestSupport() && slices.Contains(o.patterns, "./..."):
+			continue
 		case o.tier == coreTier && p.isSuite():
 			if j.required = mainJob()[p.ImportPath]; j.required == nil {
 				continue

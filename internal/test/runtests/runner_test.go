@@ -103,7 +103,7 @@ func TestPlan_Repository(t *testing.T) {
 	packages := mustList(t, "cdcd/...")
 	planned := func(tier string) map[string]job {
 		jobs := map[string]job{}
-		for _, j := range (options{tier: tier, patterns: []string{"cdcd/..."}}).plan(packages, mustParse(t, "")) {
+		for _, j := range (options{tier: tier, patterns: []string{"./..."}}).plan(packages, mustParse(t, "")) {
 			jobs[strings.TrimPrefix(j.ImportPath, "cdcd/")] = j
 		}
 		return jobs
@@ -121,6 +121,11 @@ func TestPlan_Repository(t *testing.T) {
 	for pkg := range mainJob() {
 		if len(core[strings.TrimPrefix(pkg, "cdcd/")].required) == 0 {
 			t.Errorf("make test omits the main job in %s", pkg)
+		}
+	}
+	for name, want := range map[string]bool{"binlog": true, "internal/test/lint/layers": true, "internal/test/oracle/model": false} {
+		if _, got := core[name]; got != want {
+			t.Errorf("make test includes %s: %v, want %v", name, got, want)
 		}
 	}
 	if got := len(planned(integrationsTier)); got != len(packages) {
