@@ -59,8 +59,7 @@ func (p testPackage) isSuite() bool {
 		slices.Contains([]string{"cdcd/internal/tools/example", "cdcd/internal/tools/tutorial", "cdcd/internal/test/lint/docs"}, p.ImportPath)
 }
 
-// isTestSupport reports whether the package's tests check the test servers, checkers or runner,
-// and not cdcd.
+// isTestSupport reports whether the package belongs to the test servers, checkers or runner.
 func (p testPackage) isTestSupport() bool {
 	return slices.ContainsFunc([]string{"env/", "oracle/", "runtests"}, func(dir string) bool {
 		return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/"+dir)
