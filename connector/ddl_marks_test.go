@@ -210,7 +210,7 @@ func TestMarks_LateForeignKeys(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MariaDB1011)
 	m := newMarkStream(t, server, cascadeTables)
 	cfg := readOnlyConfig(t, server, m.db, m.db+`\.(c\d|step)`)
-	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER reader_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
+	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER r_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
 	m.exec("CREATE TABLE a (id INT PRIMARY KEY REFERENCES root (id) ON DELETE CASCADE); CREATE TABLE b (id INT PRIMARY KEY REFERENCES root (id) ON UPDATE CASCADE)")
 	limit(99) // the server counts only the connections of an account with a limit
 	m.run(cfg, func() {
@@ -236,7 +236,7 @@ func TestMarks_LateDefinition(t *testing.T) {
 	m := newMarkStream(t, server, "CREATE TABLE "+root+" (d DECIMAL(30,3), e ENUM('a'), s SET('a'), t DATETIME(3), c CHAR(99), b BIT(9), x TEXT, id INT PRIMARY KEY); "+
 		"INSERT INTO "+root+" VALUES (1, 'a', 'a', NOW(), 'c', 1, 'x', 1); CREATE TABLE c (id INT PRIMARY KEY REFERENCES "+root+" (id) ON UPDATE CASCADE)")
 	cfg := readOnlyConfig(t, server, m.db, m.db+`\..*`, "schema.history.internal.store.only.captured.tables.ddl", "true")
-	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER reader_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
+	limit := func(n int) { m.exec(fmt.Sprintf("ALTER USER r_%s WITH MAX_USER_CONNECTIONS %d", m.db, n)) }
 	limit(99)
 	m.run(cfg, func() {
 		m.check("UPDATE "+root+" SET b = 2", "")
