@@ -3,7 +3,7 @@ package daemon
 import "runtime/debug"
 
 // release is the version number of this source tree. CHANGELOG.md lists its changes.
-const release = "0.4.0-dev"
+const release = "0.5.0-dev"
 
 // Version returns the release and the commit that the Go toolchain recorded in the binary.
 func Version() string {

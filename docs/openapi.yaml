@@ -2,7 +2,7 @@
 openapi: 3.1.0
 info:
   title: cdcd
-  version: "0.4"
+  version: "0.5"
   description: The Kafka Connect REST API and cdcd's own routes. docs/reference/rest.md describes access control and the differences from Kafka Connect. Routes that guests may read send no authentication challenge, so send credentials with the first request.
 security: [{}, {token: []}, {password: []}]
 paths:

@@ -2,5 +2,5 @@ apiVersion: v2
 name: cdcd
 description: Change data capture from MySQL and MariaDB to Kafka or Pulsar
 type: application
-version: 0.4.0-dev
-appVersion: 0.4.0-dev
+version: 0.5.0-dev
+appVersion: 0.5.0-dev
