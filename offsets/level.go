@@ -20,7 +20,10 @@ const (
 	Level3 Level = 3
 	// Level4 (release 0.4) adds the commands UpdateMarks and PruneTables, Entry.Ends, and fields of Offset.
 	Level4 Level = 4
-	Newest       = Level4
+	// Level5 (release 0.5) adds fields of the schema history, and connector properties that older
+	// releases ignore.
+	Level5 Level = 5
+	Newest       = Level5
 )
 
 // Release returns the first cdcd release that supports this storage format level.

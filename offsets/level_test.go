@@ -33,7 +33,7 @@ func TestLevel_OnlyRises(t *testing.T) {
 
 // TestLevel_EveryUpgrade raises each earlier level to the newest one, through the stored forms.
 func TestLevel_EveryUpgrade(t *testing.T) {
-	for _, before := range [][]Command{{put("c")}, {SetLevel{Level2}, put("c")}} {
+	for _, before := range [][]Command{{put("c")}, {SetLevel{Level2}, put("c")}, {SetLevel{Level3}, put("c")}, {SetLevel{Level4}, put("c")}} {
 		snapshot, err := play(t, append(before, SetLevel{Newest}, SetLevel{Level2})...).Snapshot()
 		if err != nil || snapshot[0] != frameNewest {
 			t.Fatalf("format %d: %v", snapshot[0], err)

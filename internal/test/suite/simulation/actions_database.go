@@ -71,7 +71,7 @@ func restorePrimary(w *world, _ arguments) {
 		w.damage.restore()
 		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed") ||
 			w.trace.occurred("effect", resetBeforeFinalize)
-		if w.trace.beganBeforeFinalize() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
+		if w.trace.beganBelowLevel4() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
 			w.ledger.hideUndo()
 		}
 	}

@@ -20,7 +20,7 @@ func loseTopic(w *world, args arguments) {
 
 // excuseUnwatched excuses the loss of records that precede finalize, because raft lacks their offsets.
 func excuseUnwatched(w *world, topic string) {
-	if w.trace.beganBeforeFinalize() {
+	if w.trace.beganBelowLevel4() {
 		w.ledger.grant(excuse{source: "Kafka fault below level 4", accepted: true, defects: anyDefect, topic: topic, through: untilNextStart})
 	}
 }

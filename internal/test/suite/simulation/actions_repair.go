@@ -15,20 +15,20 @@ import (
 )
 
 func repairActions() []action {
-	isFinalized := func(s settings) bool { return s.level() == offsets.Newest }
+	storesMarks := func(s settings) bool { return s.level() >= offsets.Level4 }
 	causes := oneOf("alter-values", "alter-values", "update", "update", "delete", "delete", "insert", "empty", "lose-topic", "truncate", "stall")
 	overlaps := oneOf(append(overlapNames(), "sweep", "sweep", "sweep", "bulk", "reinsert")...)
 	return []action{
 		{name: "hidden-write", weight: 2, args: []argument{anyTable(), oneOf("update", "delete", "insert", "empty")}, then: []string{"verify", "wait"}, run: inApplication(writeWithoutLog)},
 		{name: "sweep", weight: 1, args: []argument{anyTable(), anyInterval()}, run: inApplication(sweepKeys)},
 		{name: "reinsert", weight: 1, args: []argument{anyTable()}, run: inApplication(reinsertRows)},
-		{name: "verify", weight: 2, args: []argument{anyTable(), oneOf("repair", "repair", "report")}, needs: isFinalized, run: requestVerification},
-		{name: "approve", weight: 1, needs: isFinalized, run: func(w *world, _ arguments) { approveRepairs(w) }},
+		{name: "verify", weight: 2, args: []argument{anyTable(), oneOf("repair", "repair", "report")}, needs: storesMarks, run: requestVerification},
+		{name: "approve", weight: 1, needs: storesMarks, run: func(w *world, _ arguments) { approveRepairs(w) }},
 		{name: "await-run", weight: 1, needs: settings.verifies, run: func(w *world, _ arguments) {
 			pollUntil(100*time.Millisecond, func() bool { return listVerifications(w).Running != nil })
 		}},
 		// The last argument is the number of round trips from the repair's first read to the overlapping step.
-		{name: "busy-repair", weight: 3, args: []argument{anyTable(), causes, overlaps, numberBelow(16)}, needs: isFinalized, run: overlapRepair},
+		{name: "busy-repair", weight: 3, args: []argument{anyTable(), causes, overlaps, numberBelow(16)}, needs: storesMarks, run: overlapRepair},
 	}
 }
 

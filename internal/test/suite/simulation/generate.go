@@ -84,7 +84,7 @@ func drawSettings(r *rand.Rand) settings {
 		for _, o := range options() {
 			s[o.name] = pickWeighted(r, o.values, func(v value) int { return v.weight }).name
 		}
-		if s.level() < offsets.Newest { // drawing again would make the lower levels rare
+		if s.level() < offsets.Level4 { // drawing again would make the lower levels rare
 			for _, o := range repairOptions() {
 				s[o.name] = o.values[0].name
 			}

@@ -95,7 +95,7 @@ type ledger struct {
 	journal *journal
 	trace   *trace
 
-	finalized atomic.Bool
+	storesMarks atomic.Bool // the cluster has level 4 or higher
 
 	mu          sync.Mutex
 	touches     []touch
@@ -144,7 +144,7 @@ func (l *ledger) excuseLags(source string, from, through stamp) {
 }
 
 func (l *ledger) grant(e excuse) {
-	e.accepted = e.accepted || !l.finalized.Load()
+	e.accepted = e.accepted || !l.storesMarks.Load()
 	if e.granted = time.Now(); e.through == 0 {
 		e.through = l.journal.stamp()
 	}

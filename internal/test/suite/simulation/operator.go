@@ -257,7 +257,7 @@ func (o *operator) excuseMove(from event.Position, skipped stamp) {
 	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
 	switch {
 	case skipped == 0:
-		if o.cluster.observer.trace.beganBeforeFinalize() {
+		if o.cluster.observer.trace.beganBelowLevel4() {
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
@@ -287,6 +287,6 @@ func (o *operator) setSchema(id schema.ID, from, definition string) {
 // finalize runs cdcd cluster finalize.
 func (o *operator) finalize() {
 	check(o.cluster.raft.apply(offsets.SetLevel{Level: offsets.Newest}))
-	o.ledger.finalized.Store(true)
+	o.ledger.storesMarks.Store(true)
 	o.cluster.settings = must(o.cluster.settings.with(fmt.Sprintf("level=%d", offsets.Newest)))
 }

@@ -86,8 +86,8 @@ func (t *trace) occurred(group string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return t.result.counts[group+" "+name] > 0 && !t.expired[group+" "+name] })
 }
 
-// beganBeforeFinalize reports whether raft may lack the fingerprint of a position, or the offsets of a topic.
-func (t *trace) beganBeforeFinalize() bool {
+// beganBelowLevel4 reports whether raft may lack the fingerprint of a position, or the offsets of a topic.
+func (t *trace) beganBelowLevel4() bool {
 	return t.occurred("option", "level=1", "level=2", "level=3")
 }
 

@@ -73,7 +73,7 @@ func run(t *testing.T, s scenario, start backend) (r result) {
 func openWorld(ctx context.Context, s settings, start backend, t *trace, dir string) *world {
 	w := &world{ctx: ctx, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
 	w.ledger = &ledger{journal: w.journal, trace: w.trace}
-	w.ledger.finalized.Store(s.level() == offsets.Newest)
+	w.ledger.storesMarks.Store(s.level() >= offsets.Level4)
 	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
 	w.app = startApplication(ctx, w.db, w.journal, t)
 	w.app.submit(w.app.setUp)
