@@ -1,6 +1,10 @@
 package schema
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
 
 // ColumnOrigin describes a column that ALTER TABLE adds, renames or redefines.
 type ColumnOrigin struct {
@@ -22,6 +26,40 @@ func (t *Tracker) ColumnOrigins(d DDL) (origins map[string]ColumnOrigin, ok bool
 	}
 	f.origins = map[string]ColumnOrigin{}
 	return f.origins, f.applyStatement(node) == nil
+}
+
+// ColumnRenames returns the new name of each column that ALTER TABLE renames, and "" for each that it
+// drops. The keys are in lower case. It reads only the text, so the table and other clauses may be unknown.
+func (t *Tracker) ColumnRenames(d DDL) map[string]string {
+	k, tokens := scanStatement(d, t.flavor)
+	if k != alterTable || !hasSubject(tokens) {
+		return nil
+	}
+	renames, rest := map[string]string{}, tokens[subjectIndex(tokens):]
+	for _, clause := range splitItems(afterWait(rest[nameLen(rest):])) {
+		if len(clause) < 2 || isIndexOrOption(clause) || (!clause[0].isAny("CHANGE", "DROP") && !startsWith(clause, "RENAME", "COLUMN")) {
+			continue
+		}
+		old, more := cutColumn(afterExists(skipAny(clause[1:], "COLUMN")))
+		name, _ := cutColumn(skipAny(more, "TO"))
+		switch {
+		case old == "":
+		case !clause[0].is("DROP"):
+			renames[strings.ToLower(old)] = cmp.Or(name, old)
+		case len(skipAny(more, "RESTRICT", "CASCADE")) == 0: // not DROP PRIMARY KEY, for example
+			renames[strings.ToLower(old)] += "" // a rename of the same column takes precedence
+		}
+	}
+	return renames
+}
+
+// cutColumn returns a leading column name without its qualifiers, or "", and the remaining tokens.
+func cutColumn(tokens []token) (name string, rest []token) {
+	n := columnLen(tokens)
+	if n == 0 {
+		return "", tokens
+	}
+	return tokens[n-1].text, tokens[n:]
 }
 
 func (a *alteration) recordOrigins(slots []columnSlot) {

@@ -68,6 +68,8 @@ type Table struct {
 	Lists string `json:"lists,omitempty"`
 	// Contracts is set only in the entries from [Tracker.SetContracts], which describe no table.
 	Contracts string `json:"contracts,omitempty"`
+	// Lineage is set only in entries that describe no table. It holds the other names of hidden columns.
+	Lineage string `json:"lineage,omitempty"`
 	// Pruned is set only in an entry that describes no table. The history is incomplete from that
 	// entry's version until before this one.
 	Pruned Version `json:"pruned,omitempty"`

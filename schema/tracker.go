@@ -114,10 +114,14 @@ func (t *Tracker) Unread() map[ID]string { return maps.Clone(t.unknown) }
 
 // Put assigns tb the next version number and makes it the table's current definition. Use it
 // for definitions that are read from the server instead of the binlog. The Tracker takes
-// ownership of tb. If tb.Unread is set, the table becomes unknown.
+// ownership of tb. If tb.Unread is set, the table becomes unknown. An entry that describes no table
+// only receives its number.
 func (t *Tracker) Put(tb *Table) Version {
 	t.version++
 	tb.Version = t.version
+	if tb.Dropped && tb.ID.Database == "" {
+		return t.version
+	}
 	tb.ID = t.normalizeID(tb.ID)
 	t.tables[tb.ID] = tb
 	delete(t.unknown, tb.ID)
