@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/internal/base/java"
+	"cdcd/internal/hide"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -25,28 +26,28 @@ import (
 // order of precedence. Within one kind, Debezium uses hash map order; cdcd sorts by the length
 // <N> in the property name, then by name.
 // Source: ColumnMappers.create.
-func (p *parser) parseMappers() []format.Mapper {
-	list := append(p.parseLengthMappers("column.truncate.to.", math.MaxInt32, format.Truncate), p.parseLengthMappers("column.mask.with.", maxVarcharLength, format.Mask)...)
-	list = p.appendMapper(list, "column.propagate.source.type", format.PropagateType())
+func (p *parser) parseMappers(lineage *hide.View) []format.Mapper {
+	list := append(p.parseLengthMappers(lineage, "column.truncate.to.", math.MaxInt32, format.Truncate), p.parseLengthMappers(lineage, "column.mask.with.", maxVarcharLength, format.Mask)...)
+	list = p.appendMapper(list, nil, "column.propagate.source.type", format.PropagateType())
 	if types := p.v.Matcher("datatype.propagate.source.type"); types != nil {
 		list = append(list, format.Mapper{
 			Property: "datatype.propagate.source.type", Action: format.PropagateType(),
 			Matches: func(id schema.ID, _, typeName string) bool { return types.Match(id.String() + "." + typeName) },
 		})
 	}
-	return append(list, p.parseHashMappers()...)
+	return append(list, p.parseHashMappers(lineage)...)
 }
 
 // appendMapper appends a mapper that applies action to the columns listed in the named
-// property, if it is set.
-func (p *parser) appendMapper(list []format.Mapper, name string, action format.Action) []format.Mapper {
+// property, if it is set. If lineage is nil, the mapper does not follow a renamed column.
+func (p *parser) appendMapper(list []format.Mapper, lineage *hide.View, name string, action format.Action) []format.Mapper {
 	columns := p.v.Matcher(name)
 	if columns == nil {
 		return list
 	}
 	return append(list, format.Mapper{
 		Property: property.PublicName(name), Action: action,
-		Matches: func(id schema.ID, column, _ string) bool { return columns.Match(id.String() + "." + column) },
+		Matches: func(id schema.ID, column, _ string) bool { return lineage.Matches(columns, id, column) },
 	})
 }
 
@@ -54,7 +55,7 @@ func (p *parser) appendMapper(list []format.Mapper, name string, action format.A
 const maxVarcharLength = 65535
 
 // parseLengthMappers parses the properties named <prefix><N>.chars.
-func (p *parser) parseLengthMappers(prefix string, limit int, action func(int) format.Action) (list []format.Mapper) {
+func (p *parser) parseLengthMappers(lineage *hide.View, prefix string, limit int, action func(int) format.Action) (list []format.Mapper) {
 	names := map[int][]string{}
 	for rest := range p.v.Under(prefix) {
 		digits, ok := strings.CutSuffix(rest, ".chars")
@@ -70,7 +71,7 @@ func (p *parser) parseLengthMappers(prefix string, limit int, action func(int) f
 	}
 	for _, n := range slices.Sorted(maps.Keys(names)) {
 		for _, name := range slices.Sorted(slices.Values(names[n])) { // names can spell one length differently, such as 4 and 04
-			list = p.appendMapper(list, name, action(n))
+			list = p.appendMapper(list, lineage, name, action(n))
 		}
 	}
 	return list
@@ -80,7 +81,7 @@ func (p *parser) parseLengthMappers(prefix string, limit int, action func(int) f
 var hashName = regexp.MustCompile(`^(v2\.)?([^.]+)\.with\.salt\.(.+)$`)
 
 // parseHashMappers parses the column.mask.hash properties. The v2 mappers come last.
-func (p *parser) parseHashMappers() []format.Mapper {
+func (p *parser) parseHashMappers(lineage *hide.View) []format.Mapper {
 	const prefix = "column.mask.hash."
 	kinds := map[bool][]format.Mapper{}
 	for _, rest := range slices.Sorted(maps.Keys(p.v.Under(prefix))) {
@@ -97,7 +98,7 @@ func (p *parser) parseHashMappers() []format.Mapper {
 			p.fail(prefix+rest, "%v", err)
 			continue
 		}
-		kinds[v2] = p.appendMapper(kinds[v2], prefix+rest, action)
+		kinds[v2] = p.appendMapper(kinds[v2], lineage, prefix+rest, action)
 	}
 	return append(kinds[false], kinds[true]...)
 }

@@ -170,6 +170,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Format = p.parseFormat(&c)
 	p.parseDeadLetters(&c)
 	p.parseContracts(&c)
+	c.Filter.lineage.Rules = p.parseHiding(&c)
 	c.Large = p.parseLarge(&c)
 	p.parseCompaction(&c)
 	p.parseSinkType(&c)

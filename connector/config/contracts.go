@@ -53,7 +53,7 @@ func (p *parser) parseContracts(c *Config) {
 		p.warn(property.Contracts, "the published topics use a converter from cdcd.yaml, whose edits are not checked for compatibility; set key.converter and value.converter in the connector")
 	}
 	f := newFilter(p.v)
-	f.withoutContracts = c.Filter
+	f.withoutContracts, f.lineage = c.Filter, c.Filter.lineage
 	for _, one := range contracts {
 		if err := checkContract(c, one); err != nil {
 			p.fail(property.Contracts, "topic %s: %v", one.Topic, err)

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/property"
 	"cdcd/internal/base/java"
+	"cdcd/internal/hide"
 	"cdcd/schema"
 )
 
@@ -23,6 +24,7 @@ type Filter struct {
 	contracts                  contractTables // captured regardless of the lists
 	withoutContracts           *Filter        // nil if the connector has no contracts
 	outliving                  *java.Matcher  // cdcd.repair.exclude.list
+	lineage                    *hide.View     // nil unless the filter belongs to a [Config]
 	// oldLists is the filter that Debezium 1.x properties such as table.whitelist would produce
 	// if they were not ignored. It is used only for warnings, and is nil if none is set.
 	oldLists *Filter
@@ -33,7 +35,7 @@ type Filter struct {
 	listsText   string
 	listsSecret bool
 
-	// The results of [Filter.Table] are cached, because it is called for every event and the
+	// The results of selects are cached, because it is called for every event and the
 	// include and exclude lists may be long.
 	mu    sync.RWMutex // guards cache
 	cache map[schema.ID]bool
@@ -66,6 +68,7 @@ func newFilter(v property.Values) *Filter {
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
 	f.outliving = v.Matcher("cdcd.repair.exclude.list")
 	f.hiddenColumns = columnlist.Parse(v)
+	f.lineage = &hide.View{}
 	f.encodeLists(v)
 	oldLists := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
 	for name, list := range oldLists.tableLists() {
@@ -119,9 +122,15 @@ func (f *Filter) CapturedDatabases() func(database string) bool {
 }
 
 // Table reports whether a table is captured, which means that its rows are read. The signal table
-// and the tables of contracts are always captured.
+// and the tables of contracts are always captured, and some helper tables never are.
+func (f *Filter) Table(id schema.ID) bool { return f.selects(id) && !f.lineage.Withholds(id) }
+
+// Lineage returns the names that DDL has given to hidden data. It is for use within cdcd.
+func (f *Filter) Lineage() *hide.View { return f.lineage }
+
+// selects reports whether the configuration selects a table's name.
 // Source: RelationalTableFilters.
-func (f *Filter) Table(id schema.ID) bool {
+func (f *Filter) selects(id schema.ID) bool {
 	f.mu.RLock()
 	captured, ok := f.cache[id]
 	f.mu.RUnlock()
@@ -237,7 +246,10 @@ func (f *Filter) cacheResult(id schema.ID, captured bool) {
 // Column reports whether a column of a captured table is included in the record value. Keys are
 // not filtered.
 func (f *Filter) Column(id schema.ID, column string) bool {
-	return f.columns.Allows(id.String() + "." + column)
+	if f.columns.include != nil {
+		return f.lineage.Includes(f.columns.include, id, column)
+	}
+	return !f.lineage.Matches(f.columns.exclude, id, column)
 }
 
 // IsSystemDatabase reports whether database is a system database. These are never captured.

@@ -44,7 +44,7 @@ func (p *parser) parseFormat(c *Config) format.Config {
 		ExactValues:        exact,
 		LegacyKeys:         p.legacy,
 		DecodeText:         binlog.DecodeText,
-		Mappers:            p.parseMappers(),
+		Mappers:            p.parseMappers(c.Filter.lineage),
 		Convert:            p.parseConverters(),
 		Transforms:         p.parseTransforms(),
 		Counted:            v.Bool("provide.transaction.metadata"),

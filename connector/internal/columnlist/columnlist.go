@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/hide"
 	"cdcd/schema"
 )
 
@@ -32,6 +33,7 @@ func (e Entries) columnEntries() []entry { return e.all } //nolint:unused // cal
 // Filter is a connector's filter. It embeds [Entries], which adds nothing to its public API.
 type Filter interface {
 	Table(id schema.ID) bool
+	Lineage() *hide.View
 	columnEntries() []entry
 }
 
@@ -83,10 +85,7 @@ type search struct {
 
 func newSearch(filter Filter, tables []*schema.Table) search {
 	s := search{byName: map[string]*schema.Table{}}
-	for _, t := range tables {
-		if !filter.Table(t.ID) {
-			continue
-		}
+	for _, t := range listCaptured(filter, tables) {
 		names := append(make([]string, 0, 1+len(t.Columns)), t.ID.String())
 		for i := range t.Columns {
 			names = append(names, t.Columns[i].Name)
@@ -96,6 +95,22 @@ func newSearch(filter Filter, tables []*schema.Table) search {
 	}
 	s.deadline = time.Now().Add(timeLimit)
 	return s
+}
+
+// listCaptured returns the captured tables, and a table for each former name of their columns.
+func listCaptured(filter Filter, tables []*schema.Table) (all []*schema.Table) {
+	for _, t := range tables {
+		if !filter.Table(t.ID) {
+			continue
+		}
+		for i := range t.Columns {
+			for _, link := range filter.Lineage().Aliases(t.ID, t.Columns[i].Name) {
+				all = append(all, &schema.Table{ID: link.Origin.Table, Columns: []schema.Column{{Name: link.Origin.Column}}})
+			}
+		}
+		all = append(all, t)
+	}
+	return all
 }
 
 // match reports whether re matches a column, and whether the search ended before the deadline.

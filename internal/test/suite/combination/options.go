@@ -26,7 +26,7 @@ func optionTemplates() []option {
 		{10, "cdcd.snapshot.max.<rows.per.second=<1|1000>|bytes.per.second=<300|1000>>"},
 		{20, "cdcd.snapshot.keys.as.streamed=true"},
 		{10, "cdcd.snapshot.new.tables=true"},
-		{10, "cdcd.repair.exclude.list=.*; cdcd.source.logs.cascades=<true|false>"},
+		{10, "cdcd.repair.exclude.list=.*; cdcd.source.logs.cascades=<true|false>; cdcd.helper.tables=<auto|exclude>"},
 		{20, "cdcd.key.compatibility=<0.2|debezium>"},
 		{40, "cdcd.transaction.oversize=split"},
 		{30, "cdcd.dead.letter.topic=" + deadLetterTopic + "; cdcd.dead.letter.max.consecutive=<|3>"},

@@ -1,0 +1,7 @@
+// Package hide describes the data that a connector must not publish.
+//
+// [Rules] are the settings that hide data. They match names, which DDL can change, so a [Record] in the
+// schema history links each hidden column to its other names. A [View] applies these links to the
+// connector's filter and encoder. Package connector/internal/hiding maintains them; see
+// docs/internals/hiding.md.
+package hide
