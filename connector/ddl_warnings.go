@@ -104,7 +104,7 @@ func (w *warningTracker) apply(d schema.DDL) ([]schema.Change, error) {
 		before[id] = w.Table(id)
 	}
 	w.s.cascades.RenameColumns(d)
-	changes, err := w.Tracker.Follow(d)
+	changes, err := w.s.at.ledger.Follow(d, w.Tracker.Follow)
 	for _, ch := range changes {
 		if ch.Kind == schema.Created || ch.Kind == schema.Altered || ch.Kind == schema.Renamed {
 			w.warnChangedValues(d, before[cmp.Or(ch.Previous, ch.ID)], ch.Table)

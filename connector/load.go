@@ -47,6 +47,18 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 		}
 	}
 	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
+	if err := s.openLedger(b, tables, state.Position); err != nil {
+		return nil, err
+	}
+	if err := b.ledger.Start(false); err != nil {
+		return nil, err
+	}
+	if entries := b.ledger.TakeEntries(); len(entries) > 0 {
+		if err := s.out.storeTables(ctx, entries); err != nil {
+			return nil, err
+		}
+		tables, b.state.Schema, b.reconfigured = append(tables, entries...), tracker.Version(), true
+	}
 	if s.plan.Action == plan.Resume {
 		return b, nil
 	}
@@ -101,6 +113,9 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	if err != nil {
 		return nil, err
 	}
+	if err := s.openLedger(b, history, requested); err != nil {
+		return nil, err
+	}
 	definitions := s.newDefinitions(b, history)
 	reached, err := definitions.Settle(ctx)
 	if err != nil {
@@ -109,6 +124,7 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	if !reached.IsZero() {
 		b.state.Position, b.loadedAt = definitions.Binlog.Start, reached
 	}
+	b.ledger.FindHelpers()
 	if requested.IsZero() && s.cfg.Snapshot.EverCopies() {
 		if err = s.startSnapshot(ctx, b); err == nil {
 			err = definitions.MoveTo(ctx, b.state.Position, b.snapshot.otherDDL)
@@ -117,11 +133,16 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	if err == nil {
 		b.loaded, err = definitions.Finish()
 	}
+	if err == nil {
+		err = b.ledger.Start(true)
+	}
 	if err != nil {
 		b.close()
 		return nil, err
 	}
-	if b.state.Schema = b.tracker.Version(); !requested.IsZero() {
+	b.loaded = append(b.loaded, b.ledger.TakeEntries()...)
+	b.state.Schema = b.tracker.Version()
+	if !requested.IsZero() {
 		b.state.Position = requested
 		err = s.forgetChangedTables(ctx, b, history)
 	}

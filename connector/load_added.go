@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -32,7 +33,9 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		s.log.Warn("cannot read the tables of newly captured databases, so snapshots cannot find them; restart the connector once it has caught up", zap.Error(err))
 	}
 	if len(tables) > 0 {
-		b.putTables(tables)
+		if tables, err = b.putTables(tables); err != nil {
+			return err
+		}
 		return s.out.storeTables(ctx, tables) // the session may end before they are committed, so the next one checks again
 	}
 	s.memory.databasesChecked = true
@@ -151,22 +154,31 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 }
 
 func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
-	s.at.putTables(tables)
+	entries, err := s.at.putTables(tables)
+	if err != nil {
+		return err
+	}
 	for _, t := range tables {
 		s.marks.SetTable(t.ID, t)
 	}
 	if err := s.checkContracts(ctx, s.at); err != nil {
 		return err
 	}
-	if err := errors.Join(checkMasks(&s.cfg, s.at.tracker.Tables()), s.out.storeTables(ctx, tables)); err != nil || s.at.state.Split != nil {
+	if err := errors.Join(checkMasks(&s.cfg, s.at.tracker.Tables()), s.out.storeTables(ctx, entries)); err != nil || s.at.state.Split != nil {
 		return err
 	}
 	return s.out.storeState(ctx, s.at.state)
 }
 
-func (b *startPoint) putTables(tables []*schema.Table) {
+// putTables adds definitions from the server, and returns the entries to store.
+func (b *startPoint) putTables(tables []*schema.Table) ([]*schema.Table, error) {
 	for _, t := range tables {
 		b.tracker.Put(t)
 	}
+	if err := cmp.Or(b.ledger.Accept(tables, false), b.ledger.Start(false)); err != nil {
+		return nil, err
+	}
+	entries := slices.Concat(tables, b.ledger.TakeEntries())
 	b.state.Schema = b.tracker.Version()
+	return entries, nil
 }

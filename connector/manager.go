@@ -169,6 +169,7 @@ func (m *Manager) startNextLocked(s *slot) {
 	} else if s.connector != nil {
 		s.connector.deps.Metrics.commits.Reset()
 		s.connector.deps.Metrics.cascadingKeys.Set(0)
+		s.connector.deps.Metrics.hiddenByOrigin.Set(0)
 	}
 }
 

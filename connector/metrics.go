@@ -31,7 +31,7 @@ type Metrics struct {
 	unloggedChanges                          *prometheus.CounterVec
 	large                                    large.Metrics
 	verifications                            auto.Metrics
-	cascadingKeys                            prometheus.Gauge
+	cascadingKeys, hiddenByOrigin            prometheus.Gauge
 
 	activity               *activity.Recorder
 	latency                progress.Latency
@@ -102,12 +102,13 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
+	m.hiddenByOrigin = prometheus.NewGauge(prometheus.GaugeOpts(opts("hidden_by_origin", "Columns of captured tables that a rule hides only because they were renamed or copied; 0 once the connector stops.")))
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes may not be logged; 0 once the connector stops.")))
 	m.lastEvent = prometheus.NewGauge(prometheus.GaugeOpts(opts("last_event_timestamp_seconds", "Unix time at which this node last read a captured row, 0 before the first.")))
 	m.tableDesc = desc("table_changes_total", "Rows by binlog operation: create, update, delete, truncate, or read for snapshots. A row counts once, even if it is dropped or goes to several topics. Tables beyond 100 are summed as (other), or replace those that were idle for 15 minutes, so a connector has at most 505 series. A series appears with its first row, which rate() misses.", omitLabels(labels, "table", "operation"), "table", "operation")
 	m.latencyDesc = desc("end_to_end_latency_seconds", "Time from the database's commit of a captured transaction to the target's commit or acknowledgement. It includes replication lag and clock skew. Except on MySQL 8.0 or later with GTIDs, it is too high by up to a second plus the committing statement's duration. A stalled connector observes nothing, so alert on cdcd_commit_lag_seconds. It replaces the quantiles of Debezium's MilliSecondsBehindSource.", omitLabels(labels, "le"))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.throttled, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys,
+		m.rows, m.records, m.recordBytes, m.transactions, m.failovers, m.replayed, m.throttled, m.errors, m.skipped, m.deadLetters, m.unloggedChanges, m.cascadingKeys, m.hiddenByOrigin,
 		m.large.Values, m.large.Bytes, m.large.Parts, m.large.UploadSeconds, m.lastEvent, m.verifications.Runs, m.verifications.Keys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),

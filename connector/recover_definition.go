@@ -11,6 +11,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/hiding"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
@@ -38,7 +39,7 @@ var errDefinitionRead = errors.New("restarting after a missing table definition 
 func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, err error) (outcome, error) {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
-	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows):
+	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows), errors.Is(err, hiding.ErrExposed):
 		return outcome{}, err
 	case u.Map == nil:
 		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes, so set the new definition of each with %s (if it changes no table, pass the current definition of any table)", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
@@ -79,7 +80,7 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 	if plan.Archived && errors.Is(err, binlog.ErrArchive) {
 		return ResetPlan{}, fmt.Errorf("%w: %w", source.ErrNoPlace, err)
 	}
-	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || ctx.Err() != nil {
+	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || errors.Is(err, hiding.ErrExposed) || ctx.Err() != nil {
 		return ResetPlan{}, err
 	}
 	reason := strings.NewReplacer(source.ErrNoPlace.Error()+": ", "", ErrNoReset.Error()+": ", "").Replace(err.Error())
@@ -126,6 +127,9 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	found, err := rewind.Plan(ctx, request)
 	if err != nil {
 		return ResetPlan{}, err
+	}
+	if err := hiding.Reset(hiding.Config{Connector: &cfg, CanStore: func() bool { return level >= offsets.Level5 }}, request, &found); err != nil {
+		return ResetPlan{}, fmt.Errorf("%w: %w", ErrNoReset, err)
 	}
 	if len(read) == 0 && level >= offsets.Level3 { // without a position, every existing signal is old
 		state.Signals.Handled = []event.Position{found.End}

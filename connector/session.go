@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/cascade"
 	"cdcd/connector/internal/confirm"
+	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
@@ -62,6 +63,7 @@ type session struct {
 	added      fallback.AddedTables
 
 	at           *startPoint         // where reading continues; nil until the start is committed
+	hidden       []string            // the notices that reportHidden has logged
 	lacksHistory bool                // the result of lacksFormerPosition
 	rowCounts    map[schema.ID]int64 // estimated rows in each snapshot table
 	tableBytes   map[schema.ID]int64 // estimated size of each snapshot table
@@ -118,7 +120,8 @@ func (r *runner) newEncoder(ctx context.Context, cfg format.Config, out target.S
 // position.
 type startPoint struct {
 	tracker *schema.Tracker
-	tables  binlog.Tables // table definitions for the binlog reader; backed by tracker
+	tables  binlog.Tables  // table definitions for the binlog reader; backed by tracker
+	ledger  *hiding.Ledger // follows tracker; nil for [plan.Inspect]
 	state   event.State
 	initial bool       // the session loaded the tables from the server instead of resuming
 	lastTxn *event.Txn // the last streamed transaction, or nil
@@ -163,6 +166,9 @@ func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Opti
 	from.tracker = newTracker(info, opts...)
 	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
 		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
+	}
+	if b.ledger != nil {
+		from.ledger = b.ledger.Fork(from.tracker)
 	}
 	return &from, nil
 }

@@ -12,6 +12,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/hiding"
 	"cdcd/event"
 	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
@@ -65,8 +66,8 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
 	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
-	if ctx.Err() != nil {
-		return last, ctx.Err()
+	if ctx.Err() != nil || errors.Is(err, hiding.ErrExposed) {
+		return last, cmp.Or(ctx.Err(), err)
 	}
 	s.marks.Put(stored.listMarks(ResetPlan{State: next, lacksPosition: plan.lacksPosition})...)
 	if plan.State.Schema == 0 {

@@ -264,6 +264,9 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 	if err := s.out.restoreTracker(b.tracker, history, b.state.Schema); err != nil {
 		return err
 	}
+	if err := b.ledger.Accept(b.tracker.Tables(), false); err != nil { // releases the first copies
+		return err
+	}
 	if b.snapshot != nil {
 		for i := range b.snapshot.tables {
 			t := &b.snapshot.tables[i]

@@ -175,6 +175,9 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	}
 	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.reader.skipFunc(), s.at.server
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
+	if s.at.ledger != nil {
+		p.Lineage = s.at.ledger
+	}
 	p.OnRead = s.status.stability.RecordRead
 	p.OnTableChange = func(ctx context.Context, changes []schema.Change) error {
 		compat.CheckChanges(changes)

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/load"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
@@ -26,7 +27,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
 		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{}, window: snapshot.Window{Outputs: u.outputs},
 		partial: map[schema.ID]*schema.Table{}, renamed: map[schema.ID]bool{}, emptied: map[schema.ID]bool{}, replaced: map[schema.ID]bool{},
-		deferred: map[schema.ID]bool{}, keys: o.keys, streams: o.cfg.Snapshot.Streams(), filter: o.cfg.Filter,
+		deferred: map[schema.ID]bool{}, keys: o.keys, streams: o.cfg.Snapshot.Streams(), filter: o.cfg.Filter, ledger: u.from.ledger,
 	}
 	if w.streams && !slices.Contains(o.cfg.Format.Skip, event.Truncate) {
 		w.truncated = map[schema.ID]bool{}
@@ -85,6 +86,7 @@ type viewWatch struct {
 	end     event.Position // the position after the last scanned transaction
 	err     error
 
+	ledger   *hiding.Ledger
 	filter   *config.Filter
 	otherDDL []schema.DDL // the statements on uncaptured tables that Follow has not applied
 }
@@ -130,7 +132,7 @@ func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 			w.partial[id] = w.Table(id)
 		}
 	}
-	changes, err := w.Tracker.Follow(d)
+	changes, err := w.ledger.Follow(d, w.Tracker.Follow)
 	for _, ch := range changes {
 		w.markStreamed(ch)
 		if !inPrevious && (ch.Kind == schema.Created || ch.Kind == schema.Truncated) {
@@ -163,6 +165,7 @@ func (w *viewWatch) Adopt(txn schema.Transaction, id schema.ID) []schema.Change 
 	changes := w.Tracker.Adopt(txn, id)
 	for _, ch := range changes {
 		w.renamed[ch.ID] = w.renamed[ch.ID] || ch.Kind == schema.Created
+		w.err = cmp.Or(w.err, w.ledger.Accept(ch.Stored(), true))
 	}
 	return changes
 }

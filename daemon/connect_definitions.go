@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/contract/offline"
+	"cdcd/internal/hide"
 	"cdcd/internal/signalcheck"
 	"cdcd/internal/verify"
 	"cdcd/offsets"
@@ -24,6 +25,9 @@ func (c connectWorker) Definitions(ctx context.Context, name string) (offline.Co
 		return d, wrapUnavailable(err)
 	}
 	if d.Published, err = connector.PublishedContracts(history); err != nil {
+		return d, err
+	}
+	if d.Lineage, err = hide.ReadRecords(history); err != nil {
 		return d, err
 	}
 	c.node.Read(func(st *offsets.State) { d.Keys = cmp.Or(st.Offset(name).Keys, event.LegacyKeys) }) // unset before level 3
@@ -50,6 +54,7 @@ func (c connectWorker) CheckSignal(ctx context.Context, name string, a signal.Ex
 	if err != nil {
 		return "", "this node cannot load the connector's configuration to check the signal: " + err.Error(), nil //nolint:nilerr // an administrator needs no check
 	}
+	cfg.Filter.Lineage().Observe(d.Lineage, d.Tables)
 	data, refusal := signalcheck.Check(ctx, cfg, d.Tables, a)
 	if refusal != nil {
 		reason = refusal.Error()

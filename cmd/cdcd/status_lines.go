@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -39,14 +40,14 @@ func (s nodeStatus) renderLines(columns int) []string {
 		lines = append(lines, event.Printable(part+": "+reasons[part]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
-		if run := s.Cluster.Connectors[name].Run; run != nil && run.Incomplete != "" {
+		run := cmp.Or(s.Cluster.Connectors[name].Run, &status.RunReport{})
+		if run.Incomplete != "" {
 			lines = append(lines, event.Printable("topics of "+status.ConnectorPrefix+name+": "+run.Incomplete))
 		}
-		if run := s.Cluster.Connectors[name].Run; run != nil && run.LockWait != "" {
-			lines = append(lines, event.Printable(status.ConnectorPrefix+name+": "+run.LockWait))
-		}
-		if run := s.Cluster.Connectors[name].Run; run != nil && run.Throttled != "" {
-			lines = append(lines, event.Printable(status.ConnectorPrefix+name+": "+run.Throttled))
+		for _, warning := range []string{run.LockWait, run.Throttled, run.Hidden} {
+			if warning != "" {
+				lines = append(lines, event.Printable(status.ConnectorPrefix+name+": "+warning))
+			}
 		}
 		lines = append(lines, s.markSection(name)...)
 		lines = append(lines, s.sourceWarnings(name)...)

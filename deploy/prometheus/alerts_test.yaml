@@ -309,6 +309,17 @@ tests:
           - {labels: 'ALERTS{alertname="CdcdCascadingForeignKeys", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
           - {labels: 'ALERTS{alertname="CdcdReplicaFiltersTables", job="eu", connector="shop", severity="critical", alertstate="firing"}', value: 1}
 
+  - name: a rule follows a column until an edit
+    interval: 1m
+    input_series:
+      - {series: 'cdcd_hidden_by_origin{job="eu", instance="n1", connector="shop"}', values: 0 2 0}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CdcdColumnHiddenByOrigin", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+
   - name: a replica stops and lags
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/hide"
 	"cdcd/schema"
 )
 
@@ -81,7 +82,9 @@ func (s selection) keepCurrent() {
 	settings := map[schema.ID]int{}
 	for _, t := range slices.Backward(s.history) {
 		needed := t.From != "" || s.newest[t.ID] == t && exists(t)
-		if t.ID.Database == "" && t.ID.Name != "" && t.Pruned == 0 {
+		if hide.IsEntry(t) {
+			needed = s.newest[t.ID] == t && t.Lineage != ""
+		} else if t.ID.Database == "" && t.ID.Name != "" && t.Pruned == 0 {
 			settings[t.ID]++
 			needed = settings[t.ID] <= maxSettings
 		}

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/incremental"
 	"cdcd/internal/base/message"
+	"cdcd/internal/hide"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -228,6 +229,11 @@ func (v *verifier) loadOutputs(ctx context.Context) ([]*compare.Output, error) {
 	if err != nil {
 		return nil, err
 	}
+	records, err := hide.ReadRecords(history)
+	if err != nil {
+		return nil, err
+	}
+	v.Config.Filter.Lineage().Observe(records, current)
 	if v.Unattended != nil {
 		return v.Unattended.Cache.load(ctx, v.Config, current, history)
 	}

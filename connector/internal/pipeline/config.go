@@ -47,6 +47,7 @@ type Config struct {
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnPlan        func(*schema.Table)                                    // precedes the first record of a table version, and each repair
 	OnTableChange func(context.Context, []schema.Change) error
+	Lineage       Lineage // may be nil
 	// BeforeDelivery is called once, before the first record is appended. Reading does not wait for it.
 	BeforeDelivery func(context.Context) error
 	// OnDDL is called for each statement that changes tables, even if it breaks a contract.

@@ -37,7 +37,7 @@ func (p *pipeline) readLoop(ctx context.Context) (err error) {
 	return err
 }
 
-// skippableError is a source error that advises an offset reset past the open transaction.
+// skippableError is an error whose remedy, such as an offset reset, must not affect the earlier transactions.
 type skippableError interface {
 	error
 	Skippable()
@@ -144,7 +144,7 @@ func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
 		}
 		p.addSchemaChanges(i)
 	case event.Commit:
-		return p.endTransaction(&i)
+		return p.endTransaction(ctx, &i)
 	case event.Rollback:
 		return p.rollbackError(ctx, i)
 	case event.Notification:
@@ -169,6 +169,10 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	if len(d.Changes) == 0 {
 		return nil
 	}
+	lineage, err := p.settleLineage(ctx, d.Changes)
+	if err != nil {
+		return err
+	}
 	if p.OnDDL != nil {
 		p.OnDDL(&d)
 	}
@@ -188,7 +192,7 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	for _, ch := range d.Changes {
 		tables = append(tables, ch.Stored()...)
 	}
-	if err := p.StoreTables(ctx, tables); err != nil {
+	if err := p.StoreTables(ctx, append(tables, lineage...)); err != nil {
 		return err
 	}
 	return p.addTruncates(ctx, d)
@@ -211,7 +215,7 @@ func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) 
 			return err
 		}
 	}
-	return p.endTransaction(&t.Commit)
+	return p.endTransaction(ctx, &t.Commit)
 }
 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
@@ -315,7 +319,10 @@ func (p *pipeline) beginTransaction(b *event.Begin) {
 	}
 }
 
-func (p *pipeline) endTransaction(c *event.Commit) error {
+func (p *pipeline) endTransaction(ctx context.Context, c *event.Commit) error {
+	if err := p.storeLineage(ctx); err != nil {
+		return err
+	}
 	if p.state.Split != nil {
 		if err := p.endSplit(); err != nil {
 			return err

@@ -127,7 +127,7 @@ func (d *Detector) Follow(ddl schema.DDL, apply func(schema.DDL) ([]schema.Chang
 			s.addRows(ch)
 		}
 	}
-	renames := collapse(t.Renames(ddl))
+	renames := Collapse(t.Renames(ddl))
 	s.checkRenames(renames)
 	if len(renames) == 0 && len(subjects) > 0 && altersTable.MatchString(schema.Describe(ddl, t.Flavor())) {
 		s.checkAltered(subjects[0], len(rows) > 0 && !s.ignores)

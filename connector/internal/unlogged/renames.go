@@ -8,8 +8,8 @@ import (
 	"cdcd/schema"
 )
 
-// collapse returns the first and last name of each table that ends a statement with another name.
-func collapse(steps []schema.Rename) (renames []schema.Rename) {
+// Collapse returns the first and last name of each table that ends a statement with another name.
+func Collapse(steps []schema.Rename) (renames []schema.Rename) {
 	for _, step := range steps {
 		if i := slices.IndexFunc(renames, func(r schema.Rename) bool { return r.To == step.From }); i >= 0 {
 			renames[i].To = step.To

@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/hide"
 	"cdcd/schema"
 )
 
@@ -26,6 +27,8 @@ type Connector struct {
 
 	// Published holds the values of cdcd.contracts that the connector has run with, newest first.
 	Published []string `json:"published,omitempty"`
+	// Lineage holds the former names of hidden columns, and the helper tables.
+	Lineage []hide.Record `json:"lineage,omitempty"`
 	// ContractFiles lists the files whose contracts replace those of a running connector.
 	ContractFiles []string `json:"-"`
 }
@@ -72,6 +75,9 @@ func (c *Connector) Parse() (config.Config, error) {
 	cfg, _, err := config.Worker{Properties: worker}.ParseConfig(c.Name, props)
 	if err == nil && cfg.Keys == "" && c.Keys == event.LegacyKeys {
 		cfg.Format, _, err = cfg.LegacyFormat()
+	}
+	if err == nil && !slices.Contains(c.Tables, nil) { // Restore reports that
+		cfg.Filter.Lineage().Observe(c.Lineage, c.Tables)
 	}
 	return cfg, err
 }

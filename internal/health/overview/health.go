@@ -74,11 +74,10 @@ func (o observation) listFindings() (all []finding) {
 	if o.run.LockWait != "" {
 		all = append(all, finding{link: status.BinlogLink, health: status.Warning, text: o.run.LockWait})
 	}
-	if o.run.Incomplete != "" {
-		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.run.Incomplete})
-	}
-	if o.run.Throttled != "" {
-		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.run.Throttled})
+	for _, text := range []string{o.run.Incomplete, o.run.Throttled, o.run.Hidden} {
+		if text != "" {
+			all = append(all, finding{link: status.TargetLink, health: status.Warning, text: text})
+		}
 	}
 	if lag := valueOrZero(o.lag()); lag > maxLag.Seconds() {
 		all = append(all, finding{link: textIf(o.isTargetStalled(), status.TargetLink), health: status.Warning, text: "the lag is high: the target is " + humanize.Duration(lag) + " behind the database"})

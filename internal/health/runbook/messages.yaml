@@ -21,6 +21,14 @@
   note: |-
     A failed connector does not affect the others. **After each fix below, restart the connector** with `cdcd connectors resume CONNECTOR`. This is safe, because it fails again if the cause remains. Restarting the node also retries it, except after a [crash loop](#panics-and-crash-loops).
 
+- title: Hidden data
+  subsection: true
+  entries:
+    - match:
+        - "hidden data could be published"
+      remedy: >-
+        Make the named property cover [both names](guides/hiding.md#renames). If the new column holds other data, remove it from the property once the connector runs. To exempt a dropped column from a pattern, start the pattern with a lookahead such as `(?!shop\.users\.ssn$)`.
+
 - title: Position errors
   subsection: true
   entries:
@@ -2001,6 +2009,18 @@
 - title: Changes without row events
   note: |-
     No connector can publish [these changes](guides/marks.md#changes-without-row-events), so cdcd marks the affected topics.
+
+- title: Hidden columns
+  subsection: true
+  entries:
+    - match:
+        - "a column rule follows its column to another name"
+      remedy: >-
+        Add the [new name](guides/hiding.md#renames) to the property, or remove the rule to publish the column.
+    - match:
+        - "named like the helper of an online schema change"
+      remedy: >-
+        Nothing is needed for a [helper table](guides/hiding.md#online-schema-changes). To publish a real table, add its literal name to `table.include.list`.
 
 - title: Cascading foreign keys
   subsection: true

@@ -24,6 +24,7 @@ type RunReport struct {
 	Incomplete    string     `json:"incomplete,omitempty"` // why topics lack rows until a snapshot
 	LockWait      string     `json:"lockWait,omitempty"`   // which queries wait for a table lock
 	Throttled     string     `json:"throttled,omitempty"`  // a warning that a Kafka quota limits the connector
+	Hidden        string     `json:"hidden,omitempty"`     // a column that only a former name hides
 	Snapshot      *Progress  `json:"snapshot,omitempty"`   // nil unless a snapshot is running
 	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
 

@@ -42,6 +42,12 @@ type Result struct {
 	// OmitsBranches is set if Position lacks an XA branch that was prepared before it. The stream
 	// sets a mark if that branch commits.
 	OmitsBranches bool
+
+	// Loaded holds the server's definitions, if Tables is derived from them instead of the history.
+	Loaded []*schema.Table
+	// Skipped holds the unread statements before Position or Loaded. Repeated holds those after Position
+	// that were read, or that precede Loaded.
+	Skipped, Repeated []schema.DDL
 }
 
 // Plan proves the definitions at r.Position, or at the first transaction that committed at or after

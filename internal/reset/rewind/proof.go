@@ -50,8 +50,9 @@ func proveDefinitions(ctx context.Context, s *search, current history, loadStart
 		if err := p.run(ctx); err != nil {
 			return 0, nil, cmp.Or(ctx.Err(), refusef("cannot prove the table definitions of that time: %v; choose a later time, or take a new snapshot", cmp.Or(storedErr, err)))
 		}
-		entries = p.entries
+		entries, s.result.Loaded = p.entries, current
 	}
+	s.listStatements()
 	for id, t := range all.upTo(s.Version).latest() {
 		if isSetting(id) && t.Pruned == 0 { // supersede any entry that was never committed
 			entries = append(entries, t)
@@ -59,6 +60,20 @@ func proveDefinitions(ctx context.Context, s *search, current history, loadStart
 	}
 	appended := all.replaceWith(entries)
 	return appended.version(), appended, nil
+}
+
+// listStatements sets the skipped and repeated statements of the result.
+func (s *search) listStatements() {
+	r := &s.result
+	for _, step := range s.steps {
+		passed := !step.replayed || r.Loaded != nil
+		if step.ddl.Statement != "" && !step.read && passed && !s.Read.IsZero() {
+			r.Skipped = append(r.Skipped, step.ddl)
+		}
+		if step.ddl.Statement != "" && step.replayed && (step.read || passed) {
+			r.Repeated = append(r.Repeated, step.ddl)
+		}
+	}
 }
 
 // proveFromHistory derives the definitions from those at the connector's position. It returns no

@@ -113,6 +113,13 @@ groups:
           summary: Connector {{ $labels.connector }} may miss cascaded changes.
           runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdcascadingforeignkeys'
 
+      - alert: CdcdColumnHiddenByOrigin
+        expr: max by (job, connector) (cdcd_hidden_by_origin) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Connector {{ $labels.connector }} hides a renamed or copied column that its configuration does not name.
+          runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdcolumnhiddenbyorigin'
+
       # Every node reports the same number. The delay omits a mark that a short snapshot clears.
       # A recurring cause keeps its mark although automatic repair keeps up. It also keeps a
       # refused repair queued, which the outcomes reveal.

@@ -71,7 +71,7 @@ func (r *raft) inspect(c offsets.Command) {
 
 // inspectTable checks an entry of the schema history, which the state machine does not interpret.
 func (r *raft) inspectTable(t *schema.Table, definition []byte) {
-	if r.level() < offsets.Level3 && (t.Lists != "" || t.Contracts != "") {
+	if (r.level() < offsets.Level3 && (t.Lists != "" || t.Contracts != "")) || (r.level() < offsets.Level5 && t.Lineage != "") {
 		r.trace.violate("field above the level", "a cluster at level %d received the history entry %s", r.level(), definition)
 	}
 	r.trace.checkNoRowValues("raft", string(definition))

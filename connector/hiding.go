@@ -1,0 +1,53 @@
+package connector
+
+import (
+	"fmt"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/hiding"
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/offsets"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// openLedger sets b.ledger for a stream that starts at a position, or at the end of the binlog if that is zero.
+func (s *session) openLedger(b *startPoint, history []*schema.Table, from event.Position) (err error) {
+	b.ledger, err = hiding.Open(hiding.Config{
+		Connector: &s.cfg, Tracker: b.tracker, View: s.cfg.Filter.Lineage(), Logger: s.log, Report: s.reportHidden,
+		CanStore:  func() bool { return s.out.hasLevel(offsets.Level5) },
+		IsVisible: func(id schema.ID) bool { return s.info.Grants.HasOn(source.PrivilegeSelect, id) },
+		Mark: func(id schema.ID, reason mark.Reason, cause string) {
+			if s.at == nil { // the recorder has no tables yet
+				s.marks.Put(newMark(mark.Output{Table: id}, reason, cause, b.state))
+			} else {
+				s.marks.Add(mark.Of(reason, id), cause)
+			}
+		},
+	}, history, from, s.info.Position)
+	return err
+}
+
+// reportHidden publishes the columns that only a former name hides.
+func (s *session) reportHidden(notices []string) {
+	s.deps.Metrics.hiddenByOrigin.Set(float64(len(notices)))
+	logged := notices[:min(len(notices), advice.MaxLoggedNames)]
+	for _, notice := range logged {
+		if !slices.Contains(s.hidden, notice) {
+			s.log.Warn("a column rule follows its column to another name", zap.String("detail", notice))
+		}
+	}
+	s.hidden = logged
+	var summary string
+	if len(notices) > 0 {
+		summary = notices[0]
+	}
+	if len(notices) > 1 {
+		summary += fmt.Sprintf(" (and %d more; see the log)", len(notices)-1)
+	}
+	s.status.update(func(st *Status) { st.Hidden = summary })
+}

@@ -1,0 +1,108 @@
+package hiding
+
+import (
+	"slices"
+
+	"go.uber.org/zap"
+
+	"cdcd/internal/hide"
+	"cdcd/internal/hide/helper"
+	"cdcd/internal/mark"
+	"cdcd/schema"
+)
+
+// FindHelpers makes the filter omit the helpers among newly loaded tables, before [Ledger.Start].
+func (l *Ledger) FindHelpers() {
+	l.startHelpers(l.listTables(), true)
+	l.refresh()
+}
+
+// startHelpers classifies the existing tables, and applies the configuration to the known helpers.
+func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
+	for _, id := range ids {
+		old := l.links.record(id)
+		if !hide.MayBeHelper(id) || (old.Ordinary && !loaded) {
+			continue
+		}
+		originals := old.Originals
+		if originals == nil {
+			originals = hide.FindOriginals(id, ids)
+		}
+		switch withheld := l.classify(id, originals); {
+		case withheld && !old.Withheld:
+			l.cfg.Logger.Warn("a table is not published, because it is named like the helper of an online schema change",
+				zap.Stringer("table", id), zap.Stringers("originals", originals), zap.String("fix", "to publish it, add its literal name to table.include.list"))
+		case !withheld && old.Withheld:
+			l.mark(id, mark.Incomplete, "the table was not published, because it is named like a helper table")
+		}
+		if old.Originals == nil || (loaded && l.known[id] == nil) {
+			l.inheritLinks(id, "")
+			if t := l.cfg.Tracker.Table(id); t != nil && originals != nil && l.known[id] == nil {
+				l.remember(t)
+			}
+		}
+		l.inheritNames(id)
+	}
+}
+
+// classifyNew decides whether a name that is about to get a table is that of a helper.
+func (l *Ledger) classifyNew(id schema.ID) {
+	if !hide.MayBeHelper(id) {
+		return
+	}
+	old, originals := l.links.record(id), hide.FindOriginals(id, l.listTables())
+	if originals == nil {
+		for _, name := range helper.Originals(id.Name) {
+			// A dump restores a helper before its original, and the account may not see an excluded table.
+			o := schema.ID{Database: id.Database, Name: name}
+			if !l.policy.Lists(o) && (slices.Contains(old.Originals, o) || (l.cfg.IsVisible != nil && !l.cfg.IsVisible(o))) {
+				originals = append(originals, o)
+			}
+		}
+	}
+	if l.classify(id, originals) {
+		l.cfg.Logger.Info("the helper table of an online schema change is not published", zap.Stringer("table", id), zap.Stringers("originals", originals))
+	}
+}
+
+// classify records the originals of a table that is named like a helper, and reports whether it is withheld.
+func (l *Ledger) classify(id schema.ID, originals []schema.ID) bool {
+	r := l.links.record(id)
+	r.Originals, r.Withheld, r.Ordinary = nil, l.policy.Withholds(id, originals), originals == nil && l.policy.Lists(id)
+	if r.Withheld || l.policy.hidesAny() {
+		r.Originals = originals
+	}
+	l.links.put(r)
+	return r.Withheld
+}
+
+// inheritLinks treats a new helper as a copy of its originals. If it lacks a protected column, it was altered
+// unseen, and each new column may hold the data.
+func (l *Ledger) inheritLinks(id schema.ID, group string) {
+	t, originals := l.cfg.Tracker.Table(id), l.links.records[id].Originals
+	if originals == nil || !l.policy.hidesAny() {
+		return
+	}
+	l.links.end(id, group, func(hide.Link) bool { return true })
+	for _, o := range originals {
+		for _, original := range slices.Compact([]*schema.Table{l.describe(o), l.cfg.Tracker.Table(o)}) {
+			l.addLinks(id, l.carry(move{before: original, to: id, group: group}))
+		}
+		if original := l.cfg.Tracker.Table(o); original != nil && t != nil {
+			l.assume(l.findSuspects(original, t))
+		}
+	}
+}
+
+// inheritNames gives the columns of a helper the rules that they will have after the swap.
+func (l *Ledger) inheritNames(id schema.ID) {
+	for _, o := range l.links.records[id].Originals {
+		for _, x := range partsOf(l.cfg.Tracker.Table(id)) {
+			link := hide.Link{Column: x.name().Column, Origin: hide.Name{Table: o, Column: x.name().Column}}
+			link.Omitted = x.index != rows && l.policy.includesSome(x.table, o)
+			if l.protects(x, link) {
+				l.links.add(id, link)
+			}
+		}
+	}
+}
