@@ -15,7 +15,7 @@ func ddlActions() []action {
 		{name: "hidden-alter", weight: 3, args: table, run: inApplication(alterWithoutLog)},
 		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
 		{name: "drop", weight: 1, args: table, then: []string{"create"}, run: inApplication(func(w *world, args arguments) { dropTable(w, args[0]) })},
-		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], createTable(args[0])) })},
+		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], w.app.createTable(args[0])) })},
 		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], movedName(args[0])) })},
 		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, movedName(args[0]), args[0]) })},
 		{name: "swap", weight: 3, args: []argument{anyTable(), oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
@@ -76,7 +76,8 @@ func renameTable(w *world, from, to string) {
 	w.app.operate(unlogged, []string{from, to}, func(stamp) { w.app.exec("RENAME TABLE " + from + " TO " + to) })
 }
 
-// swapTable replaces a table with a copy, as the tools for online schema changes do.
+// swapTable replaces a table with a copy, as the tools for online schema changes do. Any further
+// arguments alter the copy.
 func swapTable(w *world, args arguments) {
 	table, shadow, retired := args[0], shadowName(args[0]), retiredName(args[0])
 	if !w.app.exists(table) {
@@ -85,6 +86,9 @@ func swapTable(w *world, args arguments) {
 	w.app.finish(table, "COMMIT")
 	dropTable(w, retired)
 	ensureTable(w, shadow, "CREATE TABLE "+shadow+" LIKE "+table)
+	for _, clause := range args[2:] {
+		runDDL(w, shadow, "ALTER TABLE "+shadow+" "+clause)
+	}
 	w.app.change(written, shadow, func(stamp) []string { return []string{"INSERT INTO " + shadow + " SELECT * FROM " + table} })
 	if args[1] != "atomic" {
 		w.ledger.touch("slow-swap", table)
@@ -121,7 +125,7 @@ func replaceTable(w *world, args arguments) {
 	}
 	w.app.finish(table, "COMMIT")
 	ensureTable(w, other, "CREATE TABLE "+other+" LIKE "+table)
-	w.app.change(written, other, func(now stamp) []string { return []string{insertRows(other, now, idAt(1), idAt(keyRange-1))} })
+	w.app.change(written, other, func(now stamp) []string { return []string{w.app.insertRows(other, now, idAt(1), idAt(keyRange-1))} })
 	w.app.operate(unlogged, []string{table, other, retired}, func(stamp) {
 		w.app.exec(fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, retired, other))
 	})

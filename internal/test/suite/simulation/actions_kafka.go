@@ -55,6 +55,7 @@ func switchKafka(w *world, args arguments) {
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, w.network, id, kept), nil
 	w.repairs.broker.Store(w.broker)
+	watchSecrets(w)
 	w.operator.onMirror = true
 	w.cluster.startNode(w.ctx)
 }

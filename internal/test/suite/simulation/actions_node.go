@@ -69,4 +69,7 @@ func losePosition(w *world) {
 	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished, through: untilNextStart})
 	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: lacksDeletes, removed: true, through: untilNextStart})
 	w.ledger.hideUndo()
+	if w.trace.occurred("effect", secretRenamed) { // the lineage is lost too
+		w.operator.coverNames()
+	}
 }

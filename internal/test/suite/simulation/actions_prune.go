@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/hide"
 	"cdcd/internal/prune"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -45,12 +46,12 @@ func expectHistory(w *world, args arguments) {
 	}
 }
 
-// PruneTables also checks that the definitions at the floor are unchanged.
+// PruneTables also checks that the definitions at the floor and the lineage are unchanged.
 func (s *store) PruneTables(ctx context.Context, c offsets.PruneTables) error {
 	describeFloor := func() []any {
 		t := schema.New()
 		err := t.Restore(s.raft.history(), schema.Version(c.Floor))
-		return []any{err, t.Versions(), t.Unread(), t.Lists(), t.Contracts(), t.HasGiven()}
+		return []any{err, t.Versions(), t.Unread(), t.Lists(), t.Contracts(), t.HasGiven(), must(hide.ReadRecords(s.raft.history()))}
 	}
 	return s.call(ctx, func() error {
 		before := describeFloor()

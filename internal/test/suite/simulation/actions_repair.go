@@ -35,7 +35,7 @@ func repairActions() []action {
 // overlapNames lists the actions that busy-repair runs during a repair.
 func overlapNames() []string {
 	return []string{
-		"sweep", "bulk", "reinsert", "move-key", "begin", "prepare", "commit", "alter-values", "truncate", "swap", "snapshot", "crash", "hand-over", "cut", "lose-topic",
+		"sweep", "bulk", "reinsert", "move-key", "begin", "prepare", "commit", "alter-values", "truncate", "swap", "snapshot", "crash", "hand-over", "cut", "lose-topic", "rename-secret",
 	}
 }
 
@@ -70,7 +70,7 @@ func writeWithoutLog(w *world, args arguments) {
 			if id == 0 {
 				return nil
 			}
-			statement = insertRows(table, version, id)
+			statement = w.app.insertRows(table, version, id)
 			if w.ledger.wasTouched(table, []string{"create"}) { // the connector may assume that later DDL changes no row
 				w.ledger.grant(excuse{source: "fault hidden-write", accepted: true, defects: stale, table: table, id: id, from: version, through: untilNextStart})
 			}
@@ -94,7 +94,7 @@ func sweepKeys(w *world, args arguments) {
 		w.app.change(written, table, func(version stamp) []string {
 			switch id := idAt(key); {
 			case !w.journal.hasRow(table, id):
-				return []string{insertRows(table, version, id)}
+				return []string{w.app.insertRows(table, version, id)}
 			case key%3 == 0:
 				return []string{fmt.Sprintf("DELETE FROM %s WHERE id = %d", table, id)}
 			default:
@@ -108,7 +108,9 @@ func sweepKeys(w *world, args arguments) {
 // reinsertRows deletes the first rows, and then inserts all of their keys.
 func reinsertRows(w *world, args arguments) {
 	deleteRows(w, arguments{args[0], "0"})
-	w.app.change(written, args[0], func(version stamp) []string { return []string{insertRows(args[0], version, idAt(0), idAt(1), idAt(2))} })
+	w.app.change(written, args[0], func(version stamp) []string {
+		return []string{w.app.insertRows(args[0], version, idAt(0), idAt(1), idAt(2))}
+	})
 }
 
 // stallCommit keeps a transaction invisible for some seconds after it is in the binlog, as a slow
@@ -166,6 +168,9 @@ func overlapRepair(w *world, args arguments) {
 			table = other
 		}
 	}
+	if overlap == "rename-secret" && !w.cluster.settings.hides() {
+		overlap = "sweep"
+	}
 	play := func(line string) {
 		words := strings.Fields(line)
 		w.play([]step{{action: words[0], args: words[1:]}})
@@ -200,6 +205,8 @@ func overlapRepair(w *world, args arguments) {
 		play("crash")
 	case "hand-over":
 		play("hand-over 1s")
+	case "rename-secret":
+		play("rename-secret in-place")
 	case "cut":
 		play("cut kafka")
 	default:

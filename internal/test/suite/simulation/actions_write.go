@@ -40,7 +40,7 @@ func mixedWrites(w *world, args arguments) func(stamp) []string {
 		for i := range 3 {
 			switch id := idAt(args.number(1) + 7*i); {
 			case !w.journal.hasRow(table, id):
-				statements = append(statements, insertRows(table, version, id))
+				statements = append(statements, w.app.insertRows(table, version, id))
 			case i == 2:
 				statements = append(statements, fmt.Sprintf("DELETE FROM %s WHERE id = %d", table, id))
 			default:

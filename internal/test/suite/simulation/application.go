@@ -24,6 +24,8 @@ type application struct {
 	jobs    chan func()
 	pending sync.WaitGroup
 
+	hasSecret bool // secretTable has the hidden column
+
 	// Only jobs use these fields.
 	session     session
 	definitions map[string]string      // the CREATE TABLE statement of each existing table
@@ -71,15 +73,16 @@ func (a *application) close() {
 
 func (a *application) setUp() {
 	a.operate(written, baseTables(), func(version stamp) {
-		defer a.readDefinitions(baseTables())
-		a.exec("CREATE DATABASE shop", "CREATE DATABASE crm", createTable(markerTable),
+		a.exec("CREATE DATABASE shop", "CREATE DATABASE crm", a.createTable(markerTable),
 			"CREATE TABLE "+signalTable+" (id VARCHAR(64) NOT NULL, type VARCHAR(32) NOT NULL, data VARCHAR(2048) NULL, PRIMARY KEY (id))")
 		var ids []int64
 		for i := range int64(initialRows) {
 			ids = append(ids, firstID+i*keyRange/initialRows)
 		}
 		for _, table := range baseTables() {
-			a.exec(createTable(table), insertRows(table, version, ids...))
+			a.exec(a.createTable(table))
+			a.readDefinitions([]string{table})
+			a.exec(a.insertRows(table, version, ids...))
 		}
 	})
 	a.db.catchUp(a.ctx)

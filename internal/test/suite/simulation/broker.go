@@ -82,3 +82,18 @@ func (b *broker) tryRead(ctx context.Context, topic string) []*kgo.Record {
 	defer func() { _ = recover() }()
 	return b.read(ctx, topic)
 }
+
+// watch calls see with the records of each produce request.
+func (b *broker) watch(see func(*kgo.Record)) {
+	b.cluster.ControlKey(kmsg.Produce.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		for _, topic := range request.(*kmsg.ProduceRequest).Topics {
+			for _, p := range topic.Partitions {
+				batches := &kmsg.FetchResponseTopicPartition{RecordBatches: p.Records}
+				decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{}, batches, kgo.DefaultDecompressor(), nil)
+				check(decoded.Err)
+				decoded.EachRecord(see)
+			}
+		}
+		return nil, nil, false
+	})
+}

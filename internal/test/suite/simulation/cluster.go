@@ -49,7 +49,8 @@ func (c *cluster) parse(s settings) (config.Config, error) {
 		return cfg, nil
 	}
 	cfg, _, err := c.worker.ParseConfig(connectorName, s.properties())
-	if err == nil {
+	// A Config holds the lineage and the withheld helpers, which must not survive a crash.
+	if err == nil && !s.hides() && s["tables"] != "all" {
 		c.parsed.Store(key, cfg)
 	}
 	return cfg, err

@@ -23,7 +23,7 @@ type action struct {
 }
 
 func actions() []action {
-	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), pruneActions(), expectations())
+	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), pruneActions(), hideActions(), expectations())
 }
 
 func findAction(name string) (action, bool) {
@@ -88,6 +88,9 @@ func drawSettings(r *rand.Rand) settings {
 			for _, o := range repairOptions() {
 				s[o.name] = o.values[0].name
 			}
+		}
+		if s.level() < offsets.Level5 {
+			s["exclude-helpers"] = "off"
 		}
 		if s.validate() == nil {
 			return s

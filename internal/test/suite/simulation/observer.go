@@ -82,6 +82,7 @@ func (o *observer) onLog(source string, e entry) {
 		o.trace.expire("effect", "hidden-undo")
 	}
 	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
+		o.trace.count("effect", "started-over")
 		o.ledger.touch("started-over", "")
 		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
 	}

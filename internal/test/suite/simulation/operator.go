@@ -64,7 +64,7 @@ func (o *operator) print(message string, fields ...zap.Field) {
 func (o *operator) edit(assignment string) { o.apply(must(o.cluster.settings.with(assignment))) }
 
 func (o *operator) apply(next settings) {
-	if next = must(next.with("level=" + o.cluster.settings["level"])); next.validate() != nil {
+	if next = must(next.with("level="+o.cluster.settings["level"], "all-names="+o.cluster.settings["all-names"])); next.validate() != nil {
 		return
 	}
 	tables, err := o.findAddedTables(next)
@@ -193,6 +193,7 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	}
 	if c.raft.stored().Writer <= planner.Offsets.Raft.Session {
 		o.print(command+" failed", zap.Error(err))
+		o.remedyRefusal(err)
 		return false
 	}
 	o.print(command, zap.String("summary", e.plan.Summary))

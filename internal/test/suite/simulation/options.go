@@ -29,7 +29,7 @@ func toggle(name string, percent int, props property.Map, favors ...string) opti
 }
 
 func options() []option {
-	return slices.Concat(environmentOptions(), snapshotOptions(), outputOptions(), repairOptions())
+	return slices.Concat(environmentOptions(), snapshotOptions(), outputOptions(), hideOptions(), repairOptions())
 }
 
 func environmentOptions() []option {
@@ -50,7 +50,7 @@ func environmentOptions() []option {
 		// The delay of the links in each direction. A long one makes steps fall inside starts and views.
 		{"latency", false, []value{{name: "500us", weight: 3}, {name: "15ms", weight: 2}}},
 		{"brokers", false, []value{{name: "1", weight: 3}, {name: "3", weight: 1}}},
-		{"level", false, []value{{name: "5", weight: 7}, {name: "4", weight: 1}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
+		{"level", false, []value{{name: "5", weight: 7}, {name: "4", weight: 2}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
 		// The run ends with cdcd verify --repair.
 		{"repair", false, []value{{name: "off", weight: 2}, {name: "on", weight: 1}}},
 		{"delivery", true, []value{
@@ -65,6 +65,8 @@ func environmentOptions() []option {
 		toggle("split", 10, property.Map{"cdcd.transaction.oversize": "split", "producer.override.transaction.timeout.ms": "2000"}, "bulk", "slow"),
 	}
 }
+
+const overridesProperty = "snapshot.select.statement.overrides"
 
 func snapshotOptions() []option {
 	mode := func(name string, weight int, favors ...string) value {
@@ -84,7 +86,7 @@ func snapshotOptions() []option {
 		toggle("backfill", 45, property.Map{"cdcd.snapshot.new.tables": "true"}, "edit-tables", "swap"),
 		toggle("watermarks", 10, property.Map{"signal.data.collection": signalTable, "read.only": "false"}, "snapshot"),
 		toggle("override", 8, property.Map{
-			"snapshot.select.statement.overrides": "shop.items", "snapshot.select.statement.overrides.shop.items": "SELECT * FROM shop.items WHERE version > 0",
+			overridesProperty: "shop.items", overridesProperty + ".shop.items": "SELECT * FROM shop.items WHERE version > 0",
 		}),
 	}
 }
@@ -122,6 +124,17 @@ func outputOptions() []option {
 		toggle("transactions", 10, property.Map{"provide.transaction.metadata": "true"}),
 		toggle("heartbeats", 10, property.Map{"heartbeat.interval.ms": "5000"}),
 		toggle("notifications", 15, property.Map{"notification.enabled.channels": "sink,log,jmx", "notification.sink.topic.name": "notifications"}),
+	}
+}
+
+// hideOptions get their column rule from [settings.properties].
+func hideOptions() []option {
+	renames := []string{"rename-secret", "rename", "swap"}
+	return []option{
+		toggle("exclude-helpers", 25, property.Map{"cdcd.helper.tables": "exclude"}, "swap"),
+		{"hide", false, []value{{name: "off", weight: 6}, {"exclude", 1, nil, renames}, {"mask", 1, nil, renames}}},
+		// The column rule and the filters also match the names that renames and swaps use.
+		{"all-names", false, []value{{name: "off", weight: 9}, {name: "on", weight: 1}}},
 	}
 }
 

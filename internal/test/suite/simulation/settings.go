@@ -73,10 +73,19 @@ func (s settings) properties() property.Map {
 	if s["topology"] == "list" {
 		delete(props, "database.port")
 	}
+	if s.hides() {
+		rule := map[string]string{"exclude": "column.exclude.list", "mask": "column.mask.with.8.chars"}[s["hide"]]
+		pattern := map[string]string{"off": secretTable + ".secret0", "on": `.*\.` + secretColumn.String()}[s["all-names"]]
+		props[rule] = strings.TrimPrefix(props[rule]+","+pattern, ",")
+	}
+	if alias := props["transforms"]; alias != "" && s.isOn("all-names") {
+		props["transforms."+alias+".topic.regex"] = `.*\._?(orders|items|users)(_.*)?`
+	}
 	return props
 }
 
 func (s settings) isOn(option string) bool { return s[option] == "on" }
+func (s settings) hides() bool             { return s["hide"] != "off" }
 func (s settings) hasGTIDs() bool          { return s["server"] != "mysql-without-gtids" }
 func (s settings) hasReplica() bool        { return s["topology"] != "primary" }
 func (s settings) hasSignalTable() bool    { return s.isOn("signal-table") || s.isOn("watermarks") }
@@ -113,7 +122,7 @@ func (s settings) outputs() map[string]string {
 		if topic == contractTopic {
 			return !s.isOn("contract")
 		}
-		return topic != s.changeTopic(table) || !captured.MatchString(table)
+		return topic != s.changeTopic(table) || !captured.MatchString(table) || (isHelper(table) && (s.hides() || s.isOn("exclude-helpers")))
 	})
 	return outputs
 }

@@ -91,7 +91,7 @@ func writeMarker(w *world) (id int64) {
 	w.app.submit(func() {
 		w.app.operate(written, nil, func(version stamp) {
 			id = firstID + int64(version)
-			w.app.exec(insertRows(markerTable, version, id))
+			w.app.exec(w.app.insertRows(markerTable, version, id))
 		})
 	})
 	w.app.wait()

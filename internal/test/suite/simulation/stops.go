@@ -1,11 +1,16 @@
 package simulation
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // stop is an error that a connector cannot overcome without the operator.
 type stop struct {
 	phrase string
 	causes []string // it is legitimate only after one of these actions or effects, or with one of these options
+	// check, unless nil, must accept the error too.
+	check func(t *trace, message string) bool
 	// fix is the runbook's step, if the error prints no command.
 	fix      func(*world)
 	fixFirst bool // fix precedes the printed command
@@ -18,6 +23,9 @@ func stops() []stop {
 	lost := append([]string{"purge", "expire"}, replaced...)
 	startOver := func(w *world) { w.operator.reset("now") }
 	return []stop{
+		{phrase: exposedError, causes: []string{"rename-secret", "rename", "replace", "swap"}, check: mayExpose, fix: func(w *world) {
+			w.operator.remedyExposure(fmt.Sprint(w.cluster.status().Reason()))
+		}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fixFirst: true, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
 		{phrase: "does not have transactions that were already read", causes: undone},
 		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
@@ -52,6 +60,9 @@ func stops() []stop {
 // explainStop returns the stop that an error describes, if one of its causes has occurred.
 func explainStop(t *trace, message string) (stop, bool) {
 	for _, s := range stops() {
+		if s.check != nil && !s.check(t, message) {
+			continue
+		}
 		if strings.Contains(message, s.phrase) && (t.occurred("action", s.causes...) || t.occurred("effect", s.causes...) || t.occurred("option", s.causes...)) {
 			return s, true
 		}

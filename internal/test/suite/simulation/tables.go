@@ -56,23 +56,31 @@ func isHelper(table string) bool { return strings.Contains(table, "._") }
 // movedName returns the name to which the application renames a table.
 func movedName(table string) string { return table + "_moved" }
 
-func createTable(table string) string {
+func (a *application) createTable(table string) string {
 	key := ", PRIMARY KEY (id)"
 	if table == keylessTable {
 		key = ""
 	}
-	return "CREATE TABLE " + table + " (id BIGINT NOT NULL, version INT NOT NULL, amount INT NOT NULL, note VARCHAR(4000) NOT NULL, seen INT NOT NULL DEFAULT 0" + key + ")"
+	var secret string
+	if a.hasSecret && table == secretTable {
+		secret = ", secret0 VARCHAR(20) NULL"
+	}
+	return "CREATE TABLE " + table + " (id BIGINT NOT NULL, version INT NOT NULL, amount INT NOT NULL, note VARCHAR(4000) NOT NULL, seen INT NOT NULL DEFAULT 0" + secret + key + ")"
 }
 
 // amountAt returns an amount that differs from every version, so that swapped columns show.
 func amountAt(version stamp) int { return 1_000_000 + int(version) }
 
-func insertRows(table string, version stamp, ids ...int64) string {
+func (a *application) insertRows(table string, version stamp, ids ...int64) string {
+	var column, secret string
+	if name := secretColumn.FindString(a.definitions[table]); name != "" {
+		column, secret = ", "+name, ", '"+secretText+"'"
+	}
 	values := make([]string, len(ids))
 	for i, id := range ids {
-		values[i] = fmt.Sprintf("(%d, %d, %d, '%s')", id, version, amountAt(version), noteText)
+		values[i] = fmt.Sprintf("(%d, %d, %d, '%s'%s)", id, version, amountAt(version), noteText, secret)
 	}
-	return "INSERT INTO " + table + " (id, version, amount, note) VALUES " + strings.Join(values, ", ")
+	return "INSERT INTO " + table + " (id, version, amount, note" + column + ") VALUES " + strings.Join(values, ", ")
 }
 
 func updateRows(table string, version stamp) string {

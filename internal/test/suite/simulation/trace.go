@@ -93,7 +93,7 @@ func (t *trace) beganBelowLevel4() bool {
 
 // checkNoRowValues reports a violation if text that is stored or logged contains a value of a row.
 func (t *trace) checkNoRowValues(place, text string) {
-	if strings.Contains(text, idDigits) || strings.Contains(text, noteText) {
+	if strings.Contains(text, idDigits) || strings.Contains(text, noteText) || strings.Contains(text, secretText) {
 		t.violate("row value in "+place, "%s", text)
 	}
 }

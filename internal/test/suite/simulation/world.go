@@ -76,12 +76,14 @@ func openWorld(ctx context.Context, s settings, start backend, t *trace, dir str
 	w.ledger.storesMarks.Store(s.level() >= offsets.Level4)
 	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
 	w.app = startApplication(ctx, w.db, w.journal, t)
+	w.app.hasSecret = s.hides()
 	w.app.submit(w.app.setUp)
 	w.app.wait()
 	virtual.Sleep(time.Second) // a rewind can distinguish the setup from the first step
 	w.broker = startBroker(ctx, w.network, 1, nil)
 	w.repairs = newRepairMonitor(t, w.journal)
 	w.repairs.broker.Store(w.broker)
+	watchSecrets(w)
 	w.cluster = newCluster(w.network, &observer{repairs: w.repairs, ledger: w.ledger, trace: t, inserted: map[string]obligation{}}, s, dir)
 	w.operator = newOperator(ctx, w.cluster, w.db)
 	w.cluster.startNode(ctx)
@@ -99,6 +101,7 @@ func (w *world) play(steps []step) {
 			if slices.Contains([]string{"crash", "hand-over", "pause", "stop", "resume"}, a.name) && listVerifications(w).Running != nil {
 				w.trace.count("run", "interrupted")
 			}
+			noteRename(w, s)
 			a.run(w, s.args)
 		} else {
 			w.trace.printf("SKIPPED %s: it does not apply to the options", s)

@@ -1,0 +1,121 @@
+package simulation
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"cdcd/connector/property"
+)
+
+// With the option hide, one table has a column whose values no record may contain.
+const (
+	secretTable = contractTable
+	secretText  = "classified"
+
+	exposedError = "hidden data could be published"
+	// secretRenamed is the effect of a step that gives the hidden column or its table another name.
+	secretRenamed = "secret-renamed"
+)
+
+var secretColumn = regexp.MustCompile(`secret\d`)
+
+func hideActions() []action {
+	readers := []string{"bulk", "snapshot", "busy-repair", "crash", "lose-data-dir", "rewind", "reset", "prune"}
+	return []action{
+		{name: "rename-secret", weight: 1, args: []argument{oneOf("in-place", "in-place", "in-place", "atomic", "two-renames", "drop-and-rename")}, then: readers, needs: settings.hides, run: inApplication(renameSecret)},
+	}
+}
+
+// renameSecret gives the hidden column the next of three names, in its table or in the copy of a swap.
+func renameSecret(w *world, args arguments) {
+	table := secretTable
+	if !w.app.exists(table) {
+		table = movedName(table)
+	}
+	name := secretColumn.FindString(w.app.definitions[table])
+	next := map[string]string{"secret0": "secret1", "secret1": "secret2", "secret2": "secret0"}
+	clause := fmt.Sprintf("RENAME COLUMN %s TO %s", name, next[name])
+	w.ledger.touch("renamed-column", secretTable)
+	if args[0] == "in-place" || table != secretTable {
+		runDDL(w, table, "ALTER TABLE "+table+" "+clause)
+		return
+	}
+	w.trace.count("action", "swap")
+	w.ledger.touch("swap", table)
+	swapTable(w, arguments{table, args[0], clause})
+}
+
+// noteRename precedes each step. A connector cannot follow a rename that precedes its first position.
+func noteRename(w *world, s step) {
+	movesTable := subjectOf(s) == secretTable && slices.Contains([]string{"rename", "replace", "swap"}, s.action)
+	if !w.cluster.settings.hides() || (s.action != "rename-secret" && !movesTable) {
+		return
+	}
+	w.trace.count("effect", secretRenamed)
+	stored := w.cluster.raft.stored()
+	if stored.Tables == 0 || (stored.State.Position.IsZero() && !w.trace.occurred("effect", "started-over")) {
+		w.operator.coverNames()
+	}
+}
+
+// mayExpose reports whether a rename justifies an exposedError. A column rule must normally follow it.
+func mayExpose(t *trace, message string) bool {
+	cannotFollow := strings.Contains(message, "transforms.") || strings.Contains(message, overridesProperty) || strings.Contains(message, property.Contracts)
+	switch {
+	case !cannotFollow && !t.occurred("effect", secretRenamed):
+		return false
+	case strings.Contains(message, "before the cluster is finalized"):
+		return t.beganBelowLevel4() || t.occurred("option", "level=4")
+	case strings.Contains(message, "a change that cdcd could not follow"):
+		return t.occurred("effect", "started-over", "undo", "tracking-edited") || t.occurred("action", "hidden-alter") || t.occurred("option", "snapshot=always")
+	}
+	return cannotFollow && t.occurred("action", "rename", "replace")
+}
+
+// coverNames makes the column rule and the filters match every name.
+func (o *operator) coverNames() {
+	if c := o.cluster; !c.settings.isOn("all-names") {
+		o.print("added all names to the rule")
+		c.settings = must(c.settings.with("all-names=on"))
+		c.reconcile(o.ctx)
+	}
+}
+
+// remedyRefusal follows the advice of a command that was refused with exposedError.
+func (o *operator) remedyRefusal(err error) {
+	if err == nil || !strings.Contains(err.Error(), exposedError) {
+		return
+	}
+	if _, ok := explainStop(o.ledger.trace, err.Error()); !ok {
+		o.ledger.trace.violate("refusal without a cause", "%v", err)
+	}
+	o.remedyExposure(err.Error())
+}
+
+// remedyExposure makes the property that an exposedError names cover both names, or neither.
+func (o *operator) remedyExposure(message string) {
+	switch {
+	case strings.Contains(message, property.Contracts):
+		o.edit("contract=off")
+	case strings.Contains(message, overridesProperty):
+		o.edit("override=off")
+	default:
+		o.coverNames()
+	}
+}
+
+// watchSecrets checks each record on arrival, because a fault may abort or delete it. No excuse applies.
+func watchSecrets(w *world) {
+	if !w.app.hasSecret {
+		return
+	}
+	w.broker.watch(func(r *kgo.Record) {
+		if text := fmt.Sprintf("%s %s %s", r.Key, r.Headers, r.Value); strings.Contains(text, secretText) {
+			w.trace.violate("hidden value", "%.800s", text)
+		}
+	})
+}
