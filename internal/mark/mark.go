@@ -13,7 +13,7 @@ type Reason string
 // The reasons for a mark.
 const (
 	Incomplete Reason = "incomplete" // existing rows were not published
-	Values     Reason = "values"     // DDL changed existing values
+	Values     Reason = "values"     // DDL or an edit changed existing values
 	Removed    Reason = "removed"    // DDL removed rows
 	Replaced   Reason = "replaced"   // another table took the name
 	Cascade    Reason = "cascade"    // a foreign key changed rows without row events
@@ -94,8 +94,19 @@ type Mark struct {
 	Schema schema.Version `json:"schema,omitempty"`
 }
 
+// HidingEdit is the stored [Mark.Cause] of an edit that hides or reveals a column. Later causes do not
+// replace it.
+const HidingEdit = "an edit changed which values are hidden"
+
 // SnapshotRepairs reports whether a snapshot, which publishes no deletes, can clear the mark.
 func (m Mark) SnapshotRepairs() bool {
+	// A snapshot replaces neither the records of removed rows nor those without a key.
+	keepsHidden := m.Cause == HidingEdit && (m.Unverifiable == "" || m.Unverifiable == Keyless)
+	return m.KeepsKeysValid() && !keepsHidden
+}
+
+// KeepsKeysValid reports whether the causes of m leave no key without a row.
+func (m Mark) KeepsKeysValid() bool {
 	return (m.Reason == Incomplete || m.Reason == Values) && !m.KeyChanged
 }
 

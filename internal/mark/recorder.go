@@ -129,6 +129,9 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	old, known := r.set.marks[m.Key]
+	if old.Cause == HidingEdit {
+		m.Cause = HidingEdit
+	}
 	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" {
 		m.Unverifiable, m.Topic, m.Dropped = old.Unverifiable, old.Topic, old.Dropped
 		r.put(m, false)

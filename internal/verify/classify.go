@@ -26,6 +26,11 @@ func (o *observation) unchanged() bool {
 // confirmed reports whether concurrent changes cannot explain the difference.
 func (o *observation) confirmed() bool { return o.before.settled && o.unchanged() }
 
+// isDeleted reports whether the key has no row, and its last records are deletes with hidden values.
+func (o *observation) isDeleted() bool {
+	return o.row == nil && len(o.live) > 0 && !slices.ContainsFunc(o.live, func(r *record) bool { return r.kind != compare.Revealing })
+}
+
 // circumstances contains the facts about an output that affect the outcome of its findings.
 type circumstances struct {
 	missingUnknown, extraUnknown string // see compare.Output
@@ -49,6 +54,12 @@ func (c circumstances) classify(o *observation) verdict {
 	switch {
 	case !o.confirmed():
 		return verdict{Unknown, "the key changed during every recheck; run the command again", false, inconclusive}
+	case o.isDeleted() && o.hidden.Outcome == compare.Outdated:
+		return verdict{Outdated, o.hidden.Reason, true, inconclusive}
+	case o.isDeleted():
+		return verdict{Different, o.hidden.Reason, true, difference}
+	case o.hidden.Outcome != compare.Equal && c.extraUnknown != "":
+		return verdict{Unknown, o.hidden.Reason + "; " + c.extraUnknown, false, c.weighExtra(filteredKey)}
 	case o.row == nil && c.extraUnknown != "":
 		return verdict{Unknown, c.extraUnknown, false, c.weighExtra(filteredKey)}
 	case o.row == nil:

@@ -89,7 +89,7 @@ type record struct {
 
 // hasKey reports whether the record describes a row of this output.
 func (r *record) hasKey() bool {
-	return r.kind == compare.Live || r.kind == compare.Deleted || r.kind == compare.Unreadable
+	return r.kind == compare.Live || r.kind == compare.Deleted || r.kind == compare.Unreadable || r.kind == compare.Revealing
 }
 
 // readToEnd reads from a position to the topic's current end. It advances the position after each

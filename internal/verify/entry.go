@@ -63,7 +63,10 @@ const (
 	recordSize   = locationSize + 21
 )
 
+// live reports whether the record needs a row. A delete with a hidden value counts, so that it is replaced.
 func (r *recordDigest) live() bool { return r.kind != compare.Deleted }
+
+func holdsRow(r recordDigest) bool { return r.live() && r.kind != compare.Revealing }
 
 func (r *recordDigest) precedes(offsets topic.Offsets) bool {
 	return r.Offset < offsets.At(r.Partition)

@@ -25,9 +25,11 @@ const (
 type evidence struct {
 	through       mark.Serial // the checkpoint that precedes the scan
 	counts        [weights]int64
-	stranded      int64 // see scanState.Stranded
-	unlocated     error // the reason why that number is invalid
-	irreplaceable bool  // a repair could not restore the topic after its deletion
+	stranded      int64  // see scanState.Stranded
+	unlocated     error  // the reason why that number is invalid
+	irreplaceable bool   // a repair could not restore the topic after its deletion
+	revealing     int64  // the keys without a row whose records may contain a hidden value
+	hiddenKey     string // see [compare.Comparer.HiddenKeyColumn]
 }
 
 // mayLackRows reports whether the cause of m can leave a row without any record.
@@ -37,7 +39,7 @@ func mayLackRows(m mark.Mark) bool {
 
 // mayKeepKeys reports whether the cause of m can leave a key without a row.
 func mayKeepKeys(m mark.Mark) bool {
-	return !m.SnapshotRepairs() && m.Reason != mark.Verify
+	return !m.KeepsKeysValid() && m.Reason != mark.Verify
 }
 
 const causeAfterScan = "the topic was marked again after the verification began; run the command again"
@@ -107,8 +109,23 @@ func (r *Result) explainKept(m mark.Mark) string {
 		return "some rows have no record, and their records may have been lost; " + remedy
 	case n[filteredKey] > 0 && mayKeepKeys(m), n[unreadableKey] > 0 && m.KeyChanged:
 		return "the keys that cannot be compared may belong to deleted rows; " + manual
+	case m.Cause == mark.HidingEdit && r.evidence.explainHidden() != "":
+		return r.evidence.explainHidden() + rebuild
 	case m.Serial > r.evidence.through:
 		return causeAfterScan
+	}
+	return ""
+}
+
+// explainHidden returns the start of a message about hidden values that no repair removes, or "".
+func (e *evidence) explainHidden() string {
+	switch {
+	case e.revealing > 0:
+		return "the topic keeps " + humanize.Plural(int(e.revealing), "removed row") + " whose records may contain hidden values; delete those keys, "
+	case e.counts[unreadableKey] > 0:
+		return "records without a usable key may contain hidden values; "
+	case e.hiddenKey != "":
+		return "the record keys contain the hidden column " + e.hiddenKey + "; set message.key.columns and "
 	}
 	return ""
 }

@@ -43,7 +43,7 @@ func (h *history) add(tag byte, body []byte) {
 	case tagSlots:
 		h.stranded = slices.ContainsFunc(h.last, func(r recordDigest) bool {
 			slot := uint64(compare.SlotOf(r.encoding, r.Partition))
-			return r.live() && slot != binary.BigEndian.Uint64(body) && slot != binary.BigEndian.Uint64(body[8:])
+			return holdsRow(r) && slot != binary.BigEndian.Uint64(body) && slot != binary.BigEndian.Uint64(body[8:])
 		})
 	}
 	h.settled = h.rechecked && !h.changed

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"
@@ -62,7 +63,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 		if h.stranded && !in.recheck {
 			c.scanned.Stranded++
 		}
-		if !in.recheck && h.countLive() > 0 {
+		if !in.recheck && slices.ContainsFunc(h.last, holdsRow) {
 			c.scanned.LiveKeys++
 		}
 		if h.correct() || in.recheck && !h.rechecked {

@@ -18,6 +18,7 @@ type observation struct {
 	row    *row      // nil if absent
 	rowKey string
 	result compare.Result // set if there is a row and exactly one live record
+	hidden compare.Result // the hidden values in the live records; set for a finding without a row
 
 	truncated bool // a truncate follows that record
 	hasValues bool // result contains the values of its columns

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 )
 
@@ -41,6 +42,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
 		return err
 	}
+	edited := r.applyEditTime()
 	var slots string                                  // identifies the locator's results
 	if r.mayLackRows() && len(r.topic.info.End) > 0 { // each such cause can also hide a change of the keys
 		if r.table.locator, err = r.topic.newLocator(ctx, output); err != nil {
@@ -51,7 +53,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID), slots, v.db.Info().Position.Server),
+		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, edited.UnixMilli()), slots, v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)
@@ -82,6 +84,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial), stranded: r.scanned.Stranded},
 	}
 	r.result.evidence.irreplaceable = output.RepairRefusal != "" || output.RetainsKeys
+	r.result.evidence.hiddenKey = r.topic.comparer.HiddenKeyColumn()
 	if r.scanned.Stranded > 0 {
 		r.result.evidence.unlocated = r.table.locator.Err()
 	}
@@ -100,6 +103,31 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 
 func (r *outputRun) mayLackRows() bool {
 	return slices.ContainsFunc(r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}], mayLackRows)
+}
+
+// applyEditTime passes the time of a [mark.HidingEdit] to the comparers, and returns it.
+func (r *outputRun) applyEditTime() time.Time {
+	for _, m := range r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}] {
+		if m.Cause == mark.HidingEdit {
+			r.table.comparer.SetEditTime(m.Time)
+			r.topic.comparer.SetEditTime(m.Time)
+			return m.Time
+		}
+	}
+	return time.Time{}
+}
+
+// findHidden sets o.hidden.
+func (r *outputRun) findHidden(ctx context.Context, o *observation) (err error) {
+	for _, last := range o.live {
+		if err == nil && o.row == nil && o.hidden.Outcome == compare.Equal {
+			o.hidden, err = r.topic.comparer.FindHidden(ctx, last.raw)
+		}
+	}
+	if o.hidden.Outcome != compare.Equal {
+		r.result.evidence.revealing++
+	}
+	return err
 }
 
 // addDamagedLabels adds a finding for each published column whose labels the server stores differently.
@@ -141,6 +169,9 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		if err := r.loadCircumstances(ctx); err != nil {
 			return err
 		}
+	}
+	if err := r.findHidden(ctx, o); err != nil {
+		return err
 	}
 	v := r.facts.classify(o)
 	r.result.evidence.counts[v.weight]++
@@ -212,7 +243,7 @@ func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdi
 			f.Records = append(f.Records, last.Location)
 		}
 	}
-	for _, d := range o.result.Columns {
+	for _, d := range slices.Concat(o.result.Columns, o.hidden.Columns) {
 		f.Columns = append(f.Columns, Column{Name: d.Column, Table: d.Table, Topic: d.Topic})
 	}
 	return f

@@ -102,7 +102,7 @@ type repairQueue struct {
 	legacy bool
 
 	// pending has a request for each list of columns. Missing rows are selected by the table's key,
-	// and the others by the columns of the record key.
+	// and the others by the columns of the record key. Repeated deletes are separate, because they are not counted.
 	pending     []repair.Request
 	keys, bytes int
 
@@ -131,7 +131,9 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	// values, so it could pass a filter that dropped the real one.
 	keeps := q.unattended && !extra || output.RepairExcluded && !q.deletesRetained || output.ExtraUnknown != "" && !q.legacy
 	for _, r := range live {
-		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: &repair.Record{Key: r.raw.Key, Partition: r.Partition}, KeepsRecord: keeps}); err != nil {
+		deleted := r.kind == compare.Revealing
+		record := &repair.Record{Key: r.raw.Key, Partition: r.Partition}
+		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, KeepsRecord: keeps && !deleted, Deleted: deleted}); err != nil {
 			return err
 		}
 	}
@@ -148,7 +150,9 @@ func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key re
 			return err
 		}
 	}
-	i := slices.IndexFunc(q.pending, func(r repair.Request) bool { return slices.Equal(r.Columns, request.Columns) })
+	i := slices.IndexFunc(q.pending, func(r repair.Request) bool {
+		return slices.Equal(r.Columns, request.Columns) && r.Keys[0].Deleted == key.Deleted
+	})
 	if i < 0 {
 		i, q.pending = len(q.pending), append(q.pending, request)
 	}

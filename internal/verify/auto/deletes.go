@@ -18,7 +18,7 @@ func (r *run) Repair(ctx context.Context, request repair.Request) (response repa
 	}
 	var deletes int64
 	for _, k := range request.Keys {
-		if k.Record != nil && !k.KeepsRecord {
+		if k.Record != nil && !k.KeepsRecord && !k.Deleted {
 			deletes++
 		}
 	}

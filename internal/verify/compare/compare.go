@@ -74,21 +74,25 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 		default:
 			v, got = c.explain(ctx, want, got, r)
 		}
-		result.add(v, Difference{c.valueColumnName(want), formatCell(want), formatCell(got)})
+		result.add(v, Difference{c.valueColumnName(want), formatCell(want), c.formatPublished(want, got)})
 	}
 	for i := range found {
 		if got := &found[i]; findCell(wanted, got.fieldID) == nil {
-			result.add(c.explainExtraField(got), Difference{Column: c.valueColumnName(got), Topic: formatCell(got)})
+			result.add(c.explainExtraField(got), Difference{Column: c.valueColumnName(got), Topic: c.formatPublished(got, got)})
 		}
 	}
-	return result, nil
+	hidden, err := c.findHidden(ctx, r, true)
+	if hidden.Outcome > result.Outcome {
+		result = hidden
+	}
+	return result, err
 }
 
 func (r *Result) add(v verdict, d Difference) {
 	if v.outcome > r.Outcome {
 		*r = Result{Outcome: v.outcome, Reason: v.reason}
 	}
-	if v.outcome == r.Outcome {
+	if v.outcome == r.Outcome && !slices.Contains(r.Columns, d) {
 		r.Columns = append(r.Columns, d)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -19,7 +20,7 @@ import (
 // Kind is the meaning of a record for its key.
 type Kind uint8
 
-// The kinds of records. Only Live, Deleted and Unreadable have a key.
+// The kinds of records. Only Live, Deleted, Unreadable and Revealing have a key.
 const (
 	Live       Kind = iota // contains a row
 	Deleted                // a delete or a tombstone
@@ -27,6 +28,7 @@ const (
 	Foreign                // belongs to another table
 	Unreadable             // [Comparer.Compare] returns the reason
 	Keyless                // cannot be assigned to a key
+	Revealing              // a delete or a tombstone for which [Comparer.FindHidden] has a result
 )
 
 // Digest summarizes a record. Its hashes are the same in every process.
@@ -68,6 +70,10 @@ type Comparer struct {
 	operation                              *reader // nil if no record can be a truncate
 	headers, rowHeaders                    []shape.Label
 	versions                               func() []version
+
+	hiding *hiding
+	whole  *decode.Decoder // reads hiding.structs
+	edited time.Time       // see SetEditTime
 }
 
 // NewComparer returns a Comparer for an output that is not refused.
@@ -82,6 +88,10 @@ func (o *Output) NewComparer() (*Comparer, error) {
 		rowKey: newReader(o.keys, decode.Expected, key), rowValue: newReader(o.values, decode.Expected, value),
 		topicKey: newReader(o.keys, decode.Topic, key), topicValue: newReader(o.values, decode.Topic, value),
 	}
+	if c.hiding, err = o.describeHiding(); err != nil {
+		return nil, err
+	}
+	c.whole = o.values.NewDecoder(decode.Topic, value.schema, c.hiding.structs...)
 	if s := &o.current.truncate; len(s.markers) > 0 {
 		c.operation = newReader(o.values, decode.Topic, s)
 	}
@@ -169,8 +179,18 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 	}
 	if kind == Live {
 		d.Value = c.topicValue.hashValue()
+	} else if o := c.output; kind != Deleted || (o.sharesKeys && o.current.tombstones) { // the next record is a Foreign tombstone
+		return d, nil
 	}
-	return d, nil
+	hidden, err := c.findHidden(ctx, r, kind == Live)
+	switch {
+	case hidden.Outcome == Equal:
+	case kind == Live:
+		d.Value = ^d.Value // matches no row
+	default:
+		d.Kind = Revealing
+	}
+	return d, err
 }
 
 // readRecord decodes r into c.topicKey and c.topicValue. The kind is also valid with an error that

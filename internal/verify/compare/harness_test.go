@@ -185,9 +185,13 @@ func (f *fixture) row(table string, op event.Op, values ...any) *event.Rows {
 }
 
 // write returns the records of a change.
-func (f *fixture) write(table string, op event.Op, values ...any) (records []*topic.Record) {
+func (f *fixture) write(table string, op event.Op, values ...any) []*topic.Record {
 	f.Helper()
-	r := f.row(table, op, values...)
+	return f.writeRows(f.row(table, op, values...))
+}
+
+func (f *fixture) writeRows(r *event.Rows) (records []*topic.Record) {
+	f.Helper()
 	r.Meta, r.Partial = event.Meta{File: "binlog.000001", Pos: 4, Micros: 1e15}, true
 	plan, err := f.encoder.Plan(r.Table)
 	f.check(err)

@@ -18,14 +18,18 @@ const maxFormerKeyNames = 64
 // readKey decodes the key of a record into c.topicKey. If it has the fields of the current key, under
 // their current or former names, it puts them in the current order and returns true.
 func (c *Comparer) readKey(ctx context.Context, r *topic.Record) (current bool, err error) {
-	c.headers = c.headers[:0]
-	for _, h := range r.Headers {
-		c.headers = append(c.headers, shape.Label{Name: h.Key, Value: h.Value})
-	}
+	c.readHeaders(r)
 	if err = c.topicKey.read(ctx, r.Key, c.headers); err == nil && c.learnRenamedKey() {
 		err = c.topicKey.read(ctx, r.Key, c.headers)
 	}
 	return err == nil && c.topicKey.orderKey(), err
+}
+
+func (c *Comparer) readHeaders(r *topic.Record) {
+	c.headers = c.headers[:0]
+	for _, h := range r.Headers {
+		c.headers = append(c.headers, shape.Label{Name: h.Key, Value: h.Value})
+	}
 }
 
 // learnRenamedKey treats an unknown key field as a former name of the field at its position, unless
@@ -132,7 +136,11 @@ func (c *Comparer) Rejection(e Expected) (key, reason string) {
 func (c *Comparer) formatKey(cells []cell) string {
 	parts := make([]string, len(cells))
 	for i := range cells {
-		parts[i] = c.columnName(&cells[i]) + "=" + cells[i].value.String()
+		value := redacted
+		if !c.isHiddenKey(&cells[i]) {
+			value = cells[i].value.String()
+		}
+		parts[i] = c.columnName(&cells[i]) + "=" + value
 	}
 	return strings.Join(parts, ", ")
 }

@@ -23,6 +23,7 @@ func (in inputs) onlyRow() bool { return !in.before && !in.event }
 type tracer struct {
 	sample *shape.Row
 	seen   inputs
+	probe  *shape.Value // if set, it replaces the number or bytes of every column
 }
 
 // tracedReading notifies a tracer when its column is read.
@@ -33,7 +34,17 @@ type tracedReading struct {
 
 func (r tracedReading) Read(v *event.Value, room *shape.Arena) shape.Value {
 	r.tracer.noteColumn(r.column)
-	return r.column.Reading.Read(v, room)
+	read := r.column.Reading.Read(v, room)
+	switch probe := r.tracer.probe; {
+	case probe == nil:
+	case read.Kind == shape.String || read.Kind == shape.Bytes:
+		read.Bytes = slices.Clone(probe.Bytes)
+	case read.Kind == shape.Array:
+		read.Items = nil
+	default:
+		read.Num = probe.Num
+	}
+	return read
 }
 
 func (t *tracer) noteColumn(c *shape.Column) {
@@ -111,7 +122,7 @@ func (t *tracer) evaluateWith(n *shape.Node, column int, v event.Value) shape.Va
 // false for a converted column that is not an integer or a string, because a sample cannot reveal
 // a loss of precision.
 func (t *tracer) distinguishes(n *shape.Node, column int) bool {
-	if slices.ContainsFunc(n.Schema.Params, func(p shape.Param) bool { return p.Key == "truncateLength" }) {
+	if hasTruncateLength(n.Schema) {
 		return false
 	}
 	if c := copiedColumn(n); c != nil {

@@ -39,6 +39,8 @@ type Key struct {
 	Record *Record `json:"record,omitempty"`
 	// KeepsRecord prevents the delete. The key then counts as absent. Release 0.3 rejects the field.
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
+	// Deleted means that Record is already a delete, so cdcd.repair.max.deletes does not apply to another one.
+	Deleted bool `json:"-"`
 }
 
 // Record identifies a key in the topic.
