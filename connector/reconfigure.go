@@ -123,6 +123,9 @@ func (b *startPoint) addEntry(entry *schema.Table) []*schema.Table {
 // apply updates the lists, contracts and backfills for the current configuration.
 func (r *reconfiguration) apply(ctx context.Context) error {
 	before := r.at.state
+	if err := r.markHidden(ctx); err != nil {
+		return err
+	}
 	if err := r.applyContracts(ctx); err != nil {
 		return err
 	}

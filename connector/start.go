@@ -231,6 +231,9 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
+	if err := s.reconfigure(b).markHidden(ctx); err != nil { // this commit discards the former names of revealed columns
+		return err
+	}
 	lists, err := s.reconfigure(b).initializeLists()
 	if err != nil {
 		return err

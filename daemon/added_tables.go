@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/hide/edit"
 	"cdcd/internal/mark"
 	"cdcd/offsets"
 )
@@ -60,6 +61,9 @@ func readConfigChange(from registry, key property.Key, worker config.Worker, nam
 // noteReplaced lets the connector's next start detect the change, even if no start has recorded the
 // previous lists and topic names. Call it before storing the change.
 func (c configChange) noteReplaced(ctx context.Context, to registry) error {
+	if err := c.noteHiding(ctx, to); err != nil {
+		return err
+	}
 	isRecorded := func(name string) bool {
 		return slices.Contains(filterProperties, name) || config.IsRoutingProperty(name)
 	}
@@ -75,6 +79,23 @@ func (c configChange) noteReplaced(ctx context.Context, to registry) error {
 		return nil
 	}
 	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: update})
+}
+
+// noteHiding is like noteReplaced for the hidden columns, which release 0.4 did not record.
+func (c configChange) noteHiding(ctx context.Context, to registry) error {
+	if c.level < offsets.Level4 || c.previous == nil || c.stored.Schema == 0 || !slices.ContainsFunc(property.Changes(c.previous, c.props), edit.IsProperty) {
+		return nil
+	}
+	var note string
+	to.Read(func(s *offsets.State) { note = s.Marks(c.name).Note(edit.NoteName) })
+	if note != "" {
+		return nil
+	}
+	note = edit.UnknownNote
+	if previous, err := c.parsePrevious(edit.IsProperty); err == nil {
+		note = edit.Encode(&previous, c.key, "")
+	}
+	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: mark.NoteUpdate(edit.NoteName, note)})
 }
 
 // addedTables returns the newly captured tables whose existing rows would not be published, and

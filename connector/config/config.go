@@ -92,6 +92,7 @@ type Config struct {
 	legacy  *legacyVariant
 	routing func() (string, bool) // see Routing; a function, so that fmt cannot print a secret
 	drops   func() (string, bool) // see DropOptions
+	rules   func() (string, bool) // see ColumnRules
 	// userReference is the unresolved ${…} reference in database.user. Login errors show it
 	// instead of the user name.
 	userReference string
@@ -177,7 +178,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Repair = p.parseRepair(&c)
 	p.reportDeferred()
 	c.legacy, c.routing = p.legacyVariant(&c), encodeProperties(v, namingProperties)
-	c.drops = encodeProperties(v, dropProperties)
+	c.drops, c.rules = encodeProperties(v, dropProperties), encodeColumnRules(v, c.Format.Mappers)
 	p.config = c
 	return p
 }

@@ -3,7 +3,9 @@ package config
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -62,6 +64,40 @@ func (c Config) Routing() (text string, secret bool) {
 		return "", false
 	}
 	return c.routing()
+}
+
+// ColumnRules returns the column lists, truncations, masks and hashes as a JSON array of names and values,
+// in order of precedence. A digest of 16 bits replaces each salt. The text is secret if it contains the
+// value of a ${provider:…} reference.
+func (c Config) ColumnRules() (text string, secret bool) {
+	if c.rules == nil {
+		return "[]", false
+	}
+	return c.rules()
+}
+
+func encodeColumnRules(v property.Values, mappers []format.Mapper) func() (text string, secret bool) {
+	values, pairs, secret := v.Under("column."), [][2]string{}, false
+	precedence := func(rest string) int {
+		name := property.PublicName("column." + rest)
+		return slices.IndexFunc(mappers, func(m format.Mapper) bool { return m.Property == name })
+	}
+	names := slices.Sorted(maps.Keys(values))
+	slices.SortStableFunc(names, func(a, b string) int { return precedence(a) - precedence(b) })
+	for _, rest := range names {
+		name := "column." + rest
+		if kind, _, _ := strings.Cut(rest, "."); !slices.Contains([]string{"include", "exclude", "mask", "truncate"}, kind) || v.Matcher(name) == nil {
+			continue
+		}
+		secret = secret || v.Reference(name) != ""
+		if public, salt, ok := strings.Cut(name, ".with.salt."); ok {
+			sum := sha256.Sum256([]byte(salt))
+			name = public + "." + hex.EncodeToString(sum[:2])
+		}
+		pairs = append(pairs, [2]string{name, strings.TrimSpace(values[rest])})
+	}
+	text, _ := json.Marshal(pairs) // it has only strings
+	return func() (string, bool) { return string(text), secret }
 }
 
 // FormatWithRouting returns c.Format without contracts, and with the topic names and transforms of

@@ -1310,6 +1310,10 @@
       remedy: >-
         Run the logged `command`, or `cdcd snapshot CONNECTOR TABLE`; see [adding tables](guides/snapshots.md#adding-tables). `cdcd.snapshot.new.tables=true` automates this for later changes.
     - match:
+        - "an edit has changed which values are hidden"
+      remedy: >-
+        Run `cdcd verify CONNECTOR --marked --repair`, unless repair is automatic; see [hiding a published column](guides/marks.md#hide-a-published-column). An outbox or a stream contract gets no mark, and keeps its events until retention deletes them.
+    - match:
         - "cannot check whether the configuration adds tables"
       remedy: >-
         The server timed out, or a deleted connector's lists are unknown. Snapshot any added tables.
