@@ -49,11 +49,11 @@ func (r *runner) connect(ctx context.Context, cfg *config.Config, db *database) 
 		return err
 	}
 	r.status.stability.BeginSession(db.info.Position)
-	// Detect RDS first, so that source.Check can suggest RDS-specific fixes.
+	// Detect RDS first, so that checkServer can suggest RDS-specific fixes.
 	if err := source.InspectRDS(ctx, db.srv, &db.info); err != nil {
 		return err
 	}
-	if err := source.Check(db.info, cfg.Source()); err != nil {
+	if err := checkServer(db.info, cfg); err != nil {
 		return cmp.Or[error](r.checkUnloggedWrites(ctx, db, err), failover.SettingsError{Err: err})
 	}
 	if err := r.claimServerID(ctx, cfg, db); err != nil {

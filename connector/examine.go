@@ -127,7 +127,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 			return fatalReport(err), nil
 		}
 	}
-	passed, found := source.Review(info, cfg.Source())
+	passed, found := reviewServer(info, &cfg)
 	r.Found = append(r.Found, found...)
 	r.Facts = append([]string{fmt.Sprintf("%s %s is reachable at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))

@@ -322,7 +322,7 @@ func dialProbe(ctx context.Context, cfg config.Config, at event.Position) (*serv
 	if err != nil {
 		return nil, login, err
 	}
-	if err := source.Check(info, login); err != nil {
+	if err := checkServer(info, &cfg); err != nil {
 		return nil, login, errors.Join(err, srv.Close())
 	}
 	cfg.Host, cfg.Port, cfg.Servers = login.Host, login.Port, login.List

@@ -176,7 +176,7 @@ func queryStatementTable(ctx context.Context, s source.Querier, info source.Serv
 	case strings.EqualFold(tables[0][1].String, "MRG_MyISAM"):
 		return binlog.TableLookup{There: true, Doubt: "it is a MERGE table"}, nil
 	case !info.Grants.HasOn(source.PrivilegeTrigger, id):
-		return binlog.TableLookup{There: true, Doubt: fmt.Sprintf("the account lacks the privilege to list its triggers: GRANT TRIGGER ON *.* TO %s", info.Account)}, nil
+		return binlog.TableLookup{There: true, Doubt: fmt.Sprintf("the account lacks the privilege to list its triggers: GRANT TRIGGER ON %s TO %s", schema.Backquoted(id), info.Account)}, nil
 	}
 	triggers, err := s.Query(ctx, fmt.Sprintf("SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = %s AND EVENT_OBJECT_TABLE = %s LIMIT 1",
 		hexText(id.Database), hexText(id.Name)))

@@ -141,7 +141,9 @@ func testLacking(t *testing.T, server *mysqltest.Server) {
 		t.Fatal(err)
 	}
 	grants := 0
-	for _, f := range source.Findings(info, cfg.Source()) {
+	cfg.Filter = &config.Filter{}
+	_, found := reviewServer(info, &cfg)
+	for _, f := range found {
 		if f.Fatal {
 			grants++
 			server.Exec(t, f.Fix)

@@ -1,9 +1,11 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +13,9 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/base/tablepattern"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -27,8 +32,8 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
-			return fmt.Errorf("snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, run GRANT %s ON %s.* TO %s;",
-				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
+			return fmt.Errorf("snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, run %s",
+				id, err, grantSelect(id, s.info), s.info.Host().GrantDatabase(id.Database, s.info.Account))
 		case err != nil && !source.IsNoSuchTable(err):
 			return err
 		}
@@ -57,6 +62,78 @@ func collectionPattern(id schema.ID) string {
 // grantSelect returns the GRANT statement that lets the account read a table.
 func grantSelect(id schema.ID, info source.ServerInfo) string {
 	return fmt.Sprintf("GRANT %s ON %s TO %s;", source.PrivilegeSelect, schema.Backquoted(id), info.Account)
+}
+
+// reviewServer is like [source.Review], but names the captured tables in the fix for a missing SELECT privilege.
+func reviewServer(info source.ServerInfo, cfg *config.Config) (passed []string, found []event.Finding) {
+	passed, found = source.Review(info, cfg.Source())
+	for i, f := range found {
+		if f.Fix == info.Host().GrantEachDatabase(info.Account) {
+			found[i].Fix = cmp.Or(grantCaptured(cfg.Filter, info), f.Fix)
+		}
+	}
+	return passed, found
+}
+
+// checkServer returns the fatal findings of [reviewServer].
+func checkServer(info source.ServerInfo, cfg *config.Config) (err error) {
+	_, found := reviewServer(info, cfg)
+	for _, f := range found {
+		if f.Fatal {
+			err = errors.Join(err, errors.New(f.String()))
+		}
+	}
+	return err
+}
+
+// grantCaptured returns the GRANT statements for the captured tables, or "" if the names of their
+// databases are unknown or secret.
+func grantCaptured(filter *config.Filter, info source.ServerInfo) string {
+	text, secret := filter.Lists()
+	lists, err := url.ParseQuery(text)
+	if err != nil || secret {
+		return ""
+	}
+	entries := filter.Idle(nil)
+	switch {
+	case lists.Get("table.include.list") != "":
+	case filter.HasIncludeList():
+		for database := range strings.SplitSeq(strings.ReplaceAll(lists.Get("database.include.list"), `\,`, `\x2c`), ",") {
+			entries = append(entries, strings.TrimSpace(database)+`\..*`)
+		}
+	case lists.Get("database.exclude.list")+lists.Get("table.exclude.list") != "":
+		return ""
+	default: // every database is captured
+		return fmt.Sprintf("GRANT %s ON *.* TO %s;", source.PrivilegeSelect, info.Account)
+	}
+	var grants []string
+	for _, id := range filter.MissingContractTables(nil) { // a GRANT on an alternative name that does not exist would fail
+		grants = append(grants, info.Host().GrantDatabase(id.Database, info.Account))
+	}
+	for _, entry := range entries {
+		grants = append(grants, grantEntry(entry, info))
+	}
+	if slices.Contains(grants, "") {
+		return ""
+	}
+	slices.Sort(grants)
+	return strings.Join(slices.Compact(grants), " ")
+}
+
+// grantEntry returns the GRANT for an entry of table.include.list, or "" if it may match several databases.
+func grantEntry(entry string, info source.ServerInfo) string {
+	if id, ok := config.LiteralName(entry); ok {
+		return grantSelect(id, info)
+	}
+	database, table, isSplit := tablepattern.Split(entry)
+	database, isLiteral := tablepattern.Literal(database)
+	if !isSplit || !isLiteral {
+		return ""
+	}
+	if name, ok := tablepattern.Literal(table); ok {
+		return grantSelect(schema.ID{Database: database, Name: name}, info)
+	}
+	return info.Host().GrantDatabase(database, info.Account)
 }
 
 // probeTables tests the snapshot queries that the server might reject, before any row is read.

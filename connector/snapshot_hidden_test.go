@@ -28,8 +28,9 @@ func TestCopy_Unseen(t *testing.T) {
 				return liveConfig(t, server, tables, "name", "shop", "snapshot.mode", "initial", "database.user", user, "database.password", "x")
 			}
 			fix := "fix: GRANT SELECT ON `" + db + "`.`t` TO '" + user + "'@'%';"
+			alternative := " If the table does not exist, run GRANT SELECT ON `" + strings.ReplaceAll(db, "_", `\_`) + "`.* TO "
 			for _, named := range []string{db + `.a,` + db + `\.t`, db + ".a," + db + ".t"} {
-				if why, wrote := ends(t, config(named)); !strings.Contains(why, "snapshot table "+db+".t") || !strings.Contains(why, fix) || wrote != "" {
+				if why, wrote := ends(t, config(named)); !strings.Contains(why, "snapshot table "+db+".t") || !strings.Contains(why, fix+alternative) || wrote != "" {
 					t.Errorf("%s: %s, wrote %q", named, why, wrote)
 				}
 			}

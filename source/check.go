@@ -118,7 +118,7 @@ func (c *checker) checkGrants() {
 		need(replicationClient, "query the current binlog position")
 	}
 	if !g.HasSomewhere(PrivilegeSelect) {
-		need(PrivilegeSelect, "read table definitions")
+		c.fatal(c.info.Host().GrantEachDatabase(c.info.Account), "%s lacks %s, which is required to %s", c.info.Account, PrivilegeSelect, "read table definitions")
 	}
 }
 

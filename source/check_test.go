@@ -183,7 +183,7 @@ func TestFindings(t *testing.T) {
 	f(true, "'a'@'%' lacks REPLICATION SLAVE, which is required to read the binlog; fix: GRANT REPLICATION SLAVE ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT SELECT, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
-	f(true, "'a'@'%' lacks SELECT, which is required to read table definitions; fix: GRANT SELECT ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
+	f(true, "'a'@'%' lacks SELECT, which is required to read table definitions; fix: for each captured database, run a statement like GRANT SELECT ON `my\\_database`.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
 	f(false, "binlog_row_image is MINIMAL, so a missing column is published as unavailable.value.placeholder or null, or stops the connector; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",

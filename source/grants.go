@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/internal/server/hosting"
 	"cdcd/schema"
 )
 
@@ -18,7 +19,10 @@ const (
 )
 
 // Grants holds an account's privileges by scope: "*.*", "db.*" or "db.table", without quotes.
-type Grants struct{ byScope map[string]map[string]bool }
+type Grants struct {
+	byScope        map[string]map[string]bool
+	partialRevokes bool
+}
 
 // Has reports whether a privilege is granted globally.
 func (g Grants) Has(privilege string) bool { return g.hasInScope("*.*", privilege) }
@@ -35,7 +39,8 @@ func (g Grants) HasSomewhere(privilege string) bool {
 
 // HasOn reports whether a privilege applies to a table.
 func (g Grants) HasOn(privilege string, id schema.ID) bool {
-	return g.Has(privilege) || g.hasInScope(id.Database+".*", privilege) || g.hasInScope(id.String(), privilege)
+	escaped := hosting.Host{PartialRevokes: g.partialRevokes}.EscapeDatabase(id.Database)
+	return g.Has(privilege) || g.hasInScope(escaped+".*", privilege) || g.hasInScope(id.Database+".*", privilege) || g.hasInScope(id.String(), privilege)
 }
 
 func (g Grants) hasInScope(scope, privilege string) bool {
@@ -46,7 +51,7 @@ func (g Grants) hasInScope(scope, privilege string) bool {
 
 // grantLine matches a privilege grant in the output of SHOW GRANTS. Role and proxy grants have
 // no scope and do not match.
-var grantLine = regexp.MustCompile("^GRANT (.+?) ON (?:TABLE )?(\\*|`[^`]*`|[^ `.]+)\\.(\\*|`[^`]*`|[^ `.]+) TO ")
+var grantLine = regexp.MustCompile("^GRANT (.+?) ON (?:TABLE )?(\\*|(?:`[^`]*`)+|[^ `.]+)\\.(\\*|(?:`[^`]*`)+|[^ `.]+) TO ")
 
 // columnList matches the column list of a column-level privilege.
 var columnList = regexp.MustCompile(`\([^)]*\)`)
@@ -60,7 +65,7 @@ func ParseGrants(lines []string) Grants {
 		if len(m) != 4 || strings.HasPrefix(m[1], "PROXY") {
 			continue
 		}
-		scope := strings.Trim(m[2], "`") + "." + strings.Trim(m[3], "`")
+		scope := unquoteName(m[2]) + "." + unquoteName(m[3])
 		if g.byScope[scope] == nil {
 			g.byScope[scope] = map[string]bool{}
 		}
@@ -69,6 +74,10 @@ func ParseGrants(lines []string) Grants {
 		}
 	}
 	return g
+}
+
+func unquoteName(name string) string {
+	return strings.ReplaceAll(strings.TrimSuffix(strings.TrimPrefix(name, "`"), "`"), "``", "`")
 }
 
 // InspectAccount reads the account's name and privileges. MySQL shows the privileges of roles
@@ -98,7 +107,7 @@ func InspectAccount(ctx context.Context, s Querier, i *ServerInfo) error {
 	for n, row := range rows {
 		lines[n] = row[0].String
 	}
-	i.Grants = ParseGrants(lines)
+	i.Grants.byScope = ParseGrants(lines).byScope
 	return nil
 }
 
@@ -108,6 +117,5 @@ func quoteAccount(account string) string {
 	if at < 0 {
 		return account
 	}
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
-	return quote(account[:at]) + "@" + quote(account[at+1:])
+	return schema.QuoteText(account[:at]) + "@" + schema.QuoteText(account[at+1:])
 }

@@ -71,7 +71,7 @@ func (i ServerInfo) TracksSnapshots() bool { return i.Flavor == event.MariaDB ||
 
 // Host returns where the server runs, which determines how its settings are changed.
 func (i ServerInfo) Host() hosting.Host {
-	h := hosting.Host{Service: i.Service, MySQL8: i.Flavor == event.MySQL && i.Release.AtLeast(8, 0, 0)}
+	h := hosting.Host{Service: i.Service, MySQL8: i.Flavor == event.MySQL && i.Release.AtLeast(8, 0, 0), PartialRevokes: i.Grants.partialRevokes}
 	if i.RDS.Is && h.Service == hosting.SelfManaged {
 		h.Service = hosting.RDS
 	}
@@ -121,7 +121,7 @@ var inspectedVariables = []string{
 	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days", "binlog_expire_logs_auto_purge", "basedir", "aurora_version",
 	"binlog_storage_engine", "log_slave_updates", "log_replica_updates", "binlog_rows_query_log_events", "binlog_annotate_row_events", "collation_server", "lower_case_table_names", "default_storage_engine",
 	"time_zone", "system_time_zone", "innodb_native_foreign_keys", "wsrep_gtid_mode", "wsrep_gtid_domain_id", "gtid_domain_id",
-	"azure_server_name", "aad_auth_only",
+	"azure_server_name", "aad_auth_only", "partial_revokes",
 }
 
 // InspectVariables fills in the fields of i that come from global variables.
@@ -152,6 +152,7 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 	i.LogsQueries = isOn(v["binlog_rows_query_log_events"]) || isOn(v["binlog_annotate_row_events"])
 	i.LogsReplicated = isOn(v["log_slave_updates"]) || isOn(v["log_replica_updates"])
 	i.LogsCascades = strings.EqualFold(v["innodb_native_foreign_keys"], "OFF") // false before MySQL 9.6, which added the variable
+	i.Grants.partialRevokes = isOn(v["partial_revokes"])
 	i.CollationServer = v["collation_server"]
 	i.DefaultEngine = v["default_storage_engine"]
 	if i.TimeZone = v["time_zone"]; i.TimeZone == "SYSTEM" {

@@ -210,6 +210,7 @@ func faultsOfMySQL(t *testing.T, s *surroundings) {
 	global(levelError, "lacks REPLICATION CLIENT", "REVOKE REPLICATION CLIENT ON *.* FROM cdcd@'%'")
 	global(levelWarning, "cannot read table shop.orders", "REVOKE SELECT ON *.* FROM cdcd@'%'; GRANT SELECT ON shop.log TO cdcd@'%'")
 	global(levelError, "lacks SELECT", "REVOKE SELECT ON shop.log FROM cdcd@'%'; REVOKE SELECT ON shop.orders FROM cdcd@'%'")
+	server.Exec(t, "GRANT SELECT ON *.* TO cdcd@'%'") // the fix covers only shop.orders
 	s.fault(levelError, "is the server's own id", "database.server.id", "1")
 	s.fault(levelError, "connector.class is for mariadb", "connector.class", "io.debezium.connector.mariadb.MariaDbConnector")
 	s.fault(levelWarning, "lacks the RELOAD privilege", "snapshot.locking.mode", "minimal")

@@ -36,6 +36,8 @@ func Detect(variables map[string]string) Service {
 type Host struct {
 	Service Service
 	MySQL8  bool // the server is MySQL 8.0 or later
+	// PartialRevokes is true if database names in a GRANT have no wildcards (partial_revokes).
+	PartialRevokes bool
 }
 
 // Set returns how to change a dynamic variable permanently. The value is an SQL literal.
