@@ -67,7 +67,8 @@ func initCommand() *cobra.Command {
 	flags.StringVar(&f.source.dsn, "mysql", "", "MySQL or MariaDB server: mysql://user[:password]@host[:port][/database][?ssl-mode=MODE]; the password may be a reference such as ${env:NAME}")
 	flags.StringVar(&f.brokers, "kafka", "", "Kafka brokers: comma-separated host:port entries")
 	flags.StringVar(&f.kafkaConfig, "kafka-config", "", "properties file of a Kafka client, with its TLS and SASL settings")
-	flags.StringVar(&f.Tables, "tables", "", "comma-separated databases and database.table names, in which * matches any text (default: the URL's database, or else all)")
+	flags.StringVar(&f.Tables, "tables", "", "comma-separated databases and database.table names, in which * matches any text and \\, is a comma (default: the URL's database, or else all)")
+	flags.StringArrayVar(&f.Hide, "hide", nil, "name of a column to omit from every captured table, including future ones; repeatable")
 	flags.StringVar(&f.Registry, "registry", "", "URL of a Confluent-compatible schema registry; selects Avro")
 	flags.StringArrayVar(&f.set, "set", nil, "connector property that replaces a choice: NAME=VALUE, or NAME= to omit it; repeatable")
 	flags.StringVar(&f.Dir, "dir", ".", "directory for the files")
@@ -183,6 +184,9 @@ func printInitResult(w io.Writer, r *setup.Result) error {
 	if len(r.Topics) > 0 {
 		printf("The snapshot has %s, with about %s and %s.\n", humanize.Plural(len(r.Topics), "table"), humanize.Plural(int(r.Rows), "row"), humanize.Bytes(r.Bytes))
 		printf("Topics: %s\n", message.List(r.Topics, 5))
+	}
+	for _, h := range r.Hidden {
+		printf("Hidden: %s in %s\n", h.Column, message.List(h.Tables, 20))
 	}
 	for _, f := range r.Findings {
 		printFindings(&text, []finding{finding(f)})

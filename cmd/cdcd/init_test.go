@@ -50,6 +50,8 @@ func TestInit_NamesMissingFlag(t *testing.T) {
 	runInit(t, "--registry must look like", "--mysql=mysql://db", "--kafka=k", "--registry=http://u:1/"+initPassword+"@r")
 	runInit(t, "would write a secret", "--mysql=mysql://db", "--kafka=k", "--set=database.ssl.keystore.password="+initPassword)
 	runInit(t, "--image must look like", "--mysql=mysql://db", "--kafka=k", "--helm", "--image=r:5000/cdcd@sha256:00")
+	runInit(t, "use column.exclude.list", "--mysql=mysql://db", "--kafka=k", "--set=column.blacklist=shop.t.ssn")
+	runInit(t, "has a reference", "--mysql=mysql://db", "--kafka=k", "--hide=ssn", "--set=column.include.list=${env:COLUMNS}")
 	runInit(t, "name must start", "../shop", "--mysql=mysql://db", "--kafka=k")
 }
 

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/base/tablepattern"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -37,8 +38,8 @@ func (p *plan) check(ctx context.Context, r *Result) error {
 	defer cancel()
 	for _, part := range p.settings.Examine(ctx, cfg) {
 		for _, f := range part.Found {
-			// A running connector can lack the privileges for a snapshot, but a new one cannot.
-			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD")
+			// A running connector can lack the privileges for a snapshot, or a column that it hides, but a new one cannot.
+			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD") || strings.Contains(f.Text, "matches no column of a captured table")
 			if p.req.Image == "" || part.Part != "work directory" {
 				r.add(part.Part, f)
 			}
@@ -52,6 +53,10 @@ func (p *plan) check(ctx context.Context, r *Result) error {
 	}
 	p.checkKafka(r)
 	p.checkTables(cfg, r)
+	p.checkDatabases(r)
+	if len(p.db.tables) > 0 {
+		p.checkHiding(cfg, r)
+	}
 	return ctx.Err()
 }
 
@@ -93,13 +98,7 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 		r.add("server", event.Finding{
 			Fatal: true, Text: fmt.Sprintf("%s can read only some tables of database %s, and a change of another would stop the connector; "+
 				"name each table in --tables, or grant SELECT on the database", p.db.Account, name),
-			Fix: fmt.Sprintf("GRANT SELECT ON %s.* TO %s;", schema.QuoteName(name), p.db.Account),
-		})
-	}
-	if slices.ContainsFunc(p.db.patterns, matchesManyDatabases) && !p.db.Grants.Has(source.PrivilegeSelect) {
-		r.add("server", event.Finding{
-			Text: fmt.Sprintf("--tables may match databases that %s cannot see, and a change there would stop the connector", p.db.Account),
-			Fix:  fmt.Sprintf("GRANT SELECT ON *.* TO %s;", p.db.Account),
+			Fix: p.db.Host().GrantDatabase(name, p.db.Account),
 		})
 	}
 	if len(keyless) > 0 {
@@ -110,7 +109,54 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 	}
 }
 
-func matchesManyDatabases(pattern string) bool {
-	database, _, _ := strings.Cut(pattern, `\.`)
-	return strings.ContainsAny(database, ".*+?[|")
+// checkDatabases warns if the table list may match more databases than intended.
+func (p *plan) checkDatabases(r *Result) {
+	var fixes []string
+	for _, pattern := range p.db.patterns {
+		if fix := p.db.grantMatching(pattern); fix != "" && !slices.Contains(fixes, fix) {
+			fixes = append(fixes, fix)
+		}
+	}
+	if len(fixes) > 0 {
+		r.add("server", event.Finding{
+			Text: fmt.Sprintf("--tables may match databases that %s cannot see, and a change there would stop the connector", p.db.Account),
+			Fix:  strings.Join(fixes, " "),
+		})
+	}
+	spellings := map[string]string{}
+	for _, t := range p.db.tables {
+		name := t.ID.Database
+		if other := spellings[strings.ToLower(name)]; other != "" && other != name {
+			r.add("server", event.Finding{
+				Text: fmt.Sprintf("the databases %s and %s are both captured, because the lists ignore letter case", other, name),
+				Fix:  "to capture one, pass --set 'database.include.list=(?-i)NAME'",
+			})
+		}
+		spellings[strings.ToLower(name)] = name
+	}
+}
+
+// grantMatching returns the fix that lets the account read all databases that a table pattern may
+// match. It returns "" if the pattern names one database, or if the account has that privilege.
+func (db *database) grantMatching(pattern string) string {
+	expression, _, _ := strings.Cut(pattern, `\.`)
+	if _, ok := tablepattern.Literal(expression); ok || db.Grants.Has(source.PrivilegeSelect) {
+		return ""
+	}
+	if expression == ".*" {
+		return fmt.Sprintf("GRANT SELECT ON *.* TO %s;", db.Account)
+	}
+	host, parts := db.Host(), strings.Split(expression, ".*")
+	for i, part := range parts {
+		text, ok := tablepattern.Literal(part)
+		if !ok || host.PartialRevokes {
+			return host.GrantEachDatabase(db.Account)
+		}
+		parts[i] = host.EscapeDatabase(text)
+	}
+	scope := strings.Join(parts, "%")
+	if db.Grants.HasOn(source.PrivilegeSelect, schema.ID{Database: scope}) {
+		return ""
+	}
+	return fmt.Sprintf("GRANT SELECT ON %s.* TO %s;", schema.QuoteName(scope), db.Account)
 }

@@ -52,7 +52,12 @@ func (p *plan) chooseSettings(s secrets) [][]setting {
 	for i := range all {
 		all[i] = slices.DeleteFunc(all[i], func(s setting) bool { _, replaced := p.req.Set[s.name]; return replaced })
 	}
-	if own := listSettings(p.req.Set); len(own) > 0 {
+	own := listSettings(p.req.Set)
+	if list, ok := p.chooseColumnList(); ok {
+		all[0] = append(all[0], list)
+		own = slices.DeleteFunc(own, func(s setting) bool { return s.name == list.name })
+	}
+	if len(own) > 0 {
 		own[0].comment, all = "Passed with --set.", append(all, own)
 	}
 	return all
@@ -78,11 +83,12 @@ func (p *plan) chooseSource(password string) []setting {
 	if password != "" {
 		all = append(all, setting{"database.password", password, "A reference keeps the password out of this file."})
 	}
-	return append(all,
+	all = append(all,
 		setting{"database.ssl.mode", tlsMode, "Unless --mysql sets ssl-mode, TLS is required if the server offers it, but not verified."},
 		setting{"database.server.id", fmt.Sprint(p.db.freeID), "No other replica or connector may use this id."},
 		setting{"table.include.list", strings.Join(p.db.patterns, ","), "The tables to capture, as regular expressions."},
 	)
+	return append(all, p.chooseDatabaseList(p.db.patterns)...)
 }
 
 func (p *plan) chooseRecords(registryLogin string) []setting {
@@ -131,7 +137,7 @@ func (p *plan) chooseTopics() []setting {
 		{creation + "min.insync.replicas", fmt.Sprint(max(replicas-1, 1)), "Writes continue while one of several replicas is unavailable."},
 		{"cdcd.topic.compaction", "true", "The topic of a table with a key is compacted: it keeps each row's last state."},
 		{creation + "min.compaction.lag.ms", "604800000", "A consumer that lags by less than seven days sees every change."},
-		{creation + "max.compaction.lag.ms", "2592000000", "Deleted and overwritten values are compacted after at most 30 days."},
+		{creation + "max.compaction.lag.ms", "2592000000", "After 30 days, a partition's next write lets Kafka compact it; an idle one keeps deleted values."},
 		{creation + "max.message.bytes", "8388608", "A record can be up to 8 MiB after compression."},
 		{"producer.override.compression.type", "zstd", "Change events are repetitive, and compress well."},
 		{"include.schema.changes", "false", "A schema change topic would also expose the DDL of other tables."},

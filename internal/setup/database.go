@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/base/tablepattern"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
@@ -73,6 +73,9 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 	if props["database.ssl.mode"] != "" {
 		props["database.ssl.mode"] = tlsModes[db.tlsMode][0]
 	}
+	for _, s := range p.chooseDatabaseList(db.patterns) {
+		props[s.name] = s.value
+	}
 	for name, value := range p.req.Set {
 		if strings.HasPrefix(name, "database.") || strings.HasPrefix(name, "driver.") {
 			props[name] = value
@@ -115,8 +118,14 @@ func (p *plan) inspectDatabase(ctx context.Context) (db database, err error) {
 // findPartialGrants selects from a missing table, which is denied unless a privilege covers the whole
 // database. Unlike SHOW GRANTS, that accounts for wildcards and partial revokes.
 func (db *database) findPartialGrants(ctx context.Context, srv *source.Server) (databases []string, failed error) {
+	named := map[string]bool{}
+	for _, pattern := range db.patterns {
+		if name, ok := tablepattern.Literal(pattern); ok {
+			named[strings.ToLower(name)] = true
+		}
+	}
 	for _, t := range db.tables {
-		if !slices.ContainsFunc(db.patterns, func(pattern string) bool { return strings.EqualFold(pattern, regexp.QuoteMeta(t.ID.String())) }) {
+		if !named[strings.ToLower(t.ID.String())] {
 			databases = append(databases, t.ID.Database)
 		}
 	}
@@ -139,27 +148,6 @@ func pickServerID(info source.ServerInfo, id uint32) uint32 {
 	return id
 }
 
-// tablePatterns converts --tables to regular expressions. Unlike in those, shop.* does not match
-// shop_test.orders. An entry with a backslash already is one. A name without a dot is a table of the
-// given database or, if there is none, a database.
-func tablePatterns(list, database string) (patterns []string) {
-	for entry := range strings.SplitSeq(cmp.Or(strings.Trim(list, ", "), database), ",") {
-		switch entry = strings.TrimSpace(entry); {
-		case entry == "":
-		case strings.Contains(entry, `\`):
-			patterns = append(patterns, entry)
-		default:
-			if isBare := !strings.Contains(entry, "."); entry == database || isBare && database == "" {
-				entry += ".*"
-			} else if isBare {
-				entry = database + "." + entry
-			}
-			patterns = append(patterns, strings.ReplaceAll(regexp.QuoteMeta(entry), `\*`, ".*"))
-		}
-	}
-	return patterns
-}
-
 // loadTables reads the definitions and sizes of the captured tables. If there are no patterns, it adds one
 // for each database, so that a later database is not published by accident.
 func (db *database) loadTables(ctx context.Context, srv *source.Server, filter *config.Filter) error {
@@ -174,9 +162,10 @@ func (db *database) loadTables(ctx context.Context, srv *source.Server, filter *
 		}
 		byDatabase[t.ID.Database][t.ID.Name] = t
 	}
+	addsPatterns := len(db.patterns) == 0
 	for _, name := range slices.Sorted(maps.Keys(byDatabase)) {
-		if !filter.HasIncludeList() {
-			db.patterns = append(db.patterns, strings.ReplaceAll(regexp.QuoteMeta(name), ",", `\,`)+`\..*`)
+		if addsPatterns {
+			db.patterns = append(db.patterns, tablepattern.Quote(name)+`\..*`)
 		}
 		sizes, err := srv.Query(ctx, "SELECT TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES WHERE TABLE_SCHEMA = "+schema.QuoteText(name)+" ORDER BY 1")
 		if err != nil {

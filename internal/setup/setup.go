@@ -27,6 +27,7 @@ type Request struct {
 	Password string            // a literal or a reference
 	Database string            // optional
 	Tables   string            // the value of --tables; empty for all
+	Hide     []string          // the columns to omit from every table
 	Kafka    map[string]string // the client properties; optional if Dir has a cdcd.yaml
 	Registry string            // the URL of a schema registry; optional
 	Set      map[string]string // properties that replace the choices; an empty value removes one
@@ -44,15 +45,16 @@ type Finding struct {
 
 // Result describes what [Run] found and wrote. The rows and bytes are the server's estimates.
 type Result struct {
-	Connector string    `json:"connector"`
-	Server    string    `json:"server"`
-	Brokers   int       `json:"brokers"`
-	Topics    []string  `json:"topics"` // one for each table
-	Rows      int64     `json:"snapshot_rows"`
-	Bytes     int64     `json:"snapshot_bytes"`
-	Findings  []Finding `json:"findings"`
-	Files     []string  `json:"files"`
-	Next      []string  `json:"next"` // the commands that start the connector
+	Connector string         `json:"connector"`
+	Server    string         `json:"server"`
+	Brokers   int            `json:"brokers"`
+	Topics    []string       `json:"topics"` // one for each table
+	Hidden    []HiddenColumn `json:"hidden,omitempty"`
+	Rows      int64          `json:"snapshot_rows"`
+	Bytes     int64          `json:"snapshot_bytes"`
+	Findings  []Finding      `json:"findings"`
+	Files     []string       `json:"files"`
+	Next      []string       `json:"next"` // the commands that start the connector
 }
 
 const (
@@ -80,6 +82,14 @@ func (req Request) validate() error {
 	}
 	if req.Set["transforms"] != "" {
 		return errors.New("--set cannot add transforms, which may change the topics to check; add them to the file afterwards")
+	}
+	for _, s := range listSettings(req.Set) {
+		if current := strings.NewReplacer(".whitelist", ".include.list", ".blacklist", ".exclude.list").Replace(s.name); current != s.name {
+			return fmt.Errorf("--set %s would be ignored, and hide nothing; use %s", s.name, current)
+		}
+	}
+	if len(req.Hide) > 0 && strings.Contains(req.Set[includeColumns], "${") {
+		return errors.New("--hide cannot change a column.include.list that has a reference; pass the list itself")
 	}
 	if req.Image != "" && !validImage.MatchString(req.Image) {
 		return errors.New("--image must look like REPOSITORY:TAG or REPOSITORY:TAG@sha256:DIGEST")
