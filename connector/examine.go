@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/base/topiclist"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/large"
 	"cdcd/internal/server/failover"
@@ -44,7 +45,10 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 	if err != nil {
 		return append(all, CheckResult{out.Name(), fatalReport(err)})
 	}
-	all = append(all, CheckResult{out.Name(), out.Examine(ctx, needs)})
+	listing, topics := topiclist.Request(ctx)
+	report := out.Examine(listing, needs)
+	advice.ExamineHelperTopics(ctx, cfg, tables, topics, &report)
+	all = append(all, CheckResult{out.Name(), report})
 	if cfg.Large.Mode == config.LargeStore {
 		all = append(all, CheckResult{"object store", large.ExamineStore(ctx, &cfg)})
 	}

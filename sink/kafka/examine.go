@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/event"
+	"cdcd/internal/base/topiclist"
 	"cdcd/sink/target"
 )
 
@@ -121,6 +122,9 @@ func (c *checker) buildReport(ctx context.Context) target.Report {
 func (c *checker) runChecks(ctx context.Context) error {
 	if err := c.describeBrokers(ctx); err != nil {
 		return err
+	}
+	if list := topiclist.Requested(ctx); list != nil {
+		*list = c.listTopics(ctx)
 	}
 	if !c.needs.Plain {
 		if err := c.checkTransactions(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/base/topiclist"
 	"cdcd/sink/target"
 )
 
@@ -25,6 +26,9 @@ func (c *Config) examine(ctx context.Context, needs target.Needs) target.Report 
 	e.Facts = append(e.Facts, fmt.Sprintf("connected to %s (%s), which accepts messages of up to %d bytes", c.ServiceURL, e.probe.version, e.probe.maxMessageSize))
 	if e.checkNamespace(ctx) {
 		e.checkTopics(ctx, needs.Topics)
+		if list := topiclist.Requested(ctx); list != nil {
+			*list = e.probe.listTopics(ctx, c.fullNamespace())
+		}
 	}
 	e.checkBrokers(ctx)
 	e.Facts = append(e.Facts, "not checked: schemas and other producers")

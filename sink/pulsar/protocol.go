@@ -21,6 +21,8 @@ const (
 	commandLookupResponse   protowire.Number = 24
 	commandLastID           protowire.Number = 29
 	commandLastIDResponse   protowire.Number = 30
+	commandTopics           protowire.Number = 32
+	commandTopicsResponse   protowire.Number = 33
 )
 
 // Fields of MessageMetadata.
@@ -82,6 +84,13 @@ const (
 	routeAuthoritative = 5
 	routeError         = 6
 	routeProxied       = 8
+
+	// CommandGetTopicsOfNamespace
+	topicsRequestID = 1
+	topicsNamespace = 2
+
+	// CommandGetTopicsOfNamespaceResponse
+	topicsNames = 2
 
 	// CommandSubscribe
 	subscribeTopic        = 1
