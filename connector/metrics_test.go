@@ -43,7 +43,7 @@ func TestMetrics_Tags(t *testing.T) {
 		"cdcd_errors_total class=sink connector=a stage=y team=x", "cdcd_errors_total class=sink connector=b", "cdcd_errors_total class=sink connector=c team=z",
 		"cdcd_lag_seconds connector=a stage=y team=x", "cdcd_lag_seconds connector=b", "cdcd_lag_seconds connector=c team=z",
 	}
-	if !slices.Equal(got, want) || len(families) != 25 {
+	if !slices.Equal(got, want) || len(families) != 26 {
 		t.Errorf("%d families, got\n%s\nwant\n%s", len(families), strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }

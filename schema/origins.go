@@ -43,11 +43,11 @@ func (t *Tracker) ColumnRenames(d DDL) map[string]string {
 		old, more := cutColumn(afterExists(skipAny(clause[1:], "COLUMN")))
 		name, _ := cutColumn(skipAny(more, "TO"))
 		switch {
-		case old == "":
+		case old == "", renames[strings.ToLower(old)] != "": // IF EXISTS skips a later clause
 		case !clause[0].is("DROP"):
 			renames[strings.ToLower(old)] = cmp.Or(name, old)
 		case len(skipAny(more, "RESTRICT", "CASCADE")) == 0: // not DROP PRIMARY KEY, for example
-			renames[strings.ToLower(old)] += "" // a rename of the same column takes precedence
+			renames[strings.ToLower(old)] = ""
 		}
 	}
 	return renames

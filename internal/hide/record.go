@@ -44,6 +44,8 @@ type Link struct {
 type Record struct {
 	Table schema.ID `json:"table"`
 	Links []Link    `json:"links,omitempty"` // oldest first
+	// Formers lists the former names of a table whose columns are not known yet.
+	Formers []schema.ID `json:"formers,omitempty"`
 	// Originals is set for a helper table.
 	Originals []schema.ID `json:"originals,omitempty"`
 	// Withheld is the last result of [Rules.Withholds].
@@ -62,7 +64,9 @@ func IsEntry(t *schema.Table) bool {
 }
 
 // IsEmpty reports whether r holds no facts.
-func (r Record) IsEmpty() bool { return len(r.Links)+len(r.Originals) == 0 && !r.Ordinary }
+func (r Record) IsEmpty() bool {
+	return len(r.Links)+len(r.Formers)+len(r.Originals) == 0 && !r.Ordinary
+}
 
 // Entry returns r for the schema history. That of an empty record deletes the earlier one.
 func (r Record) Entry() *schema.Table {

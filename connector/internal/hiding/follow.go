@@ -2,6 +2,7 @@ package hiding
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,6 +27,18 @@ func (m move) newName(column string) (string, bool) {
 	return cmp.Or(name, column), name != "" || !changes
 }
 
+// result returns the columns that the move passes on.
+func (m move) result() *schema.Table {
+	t := &schema.Table{ID: m.to}
+	for _, c := range m.before.Columns {
+		if name, kept := m.newName(c.Name); kept {
+			c.Name, c.TypeText = name, ""
+			t.Columns = append(t.Columns, c)
+		}
+	}
+	return t
+}
+
 // Follow calls apply, which applies a statement to the tracker, and updates the links.
 func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, error)) ([]schema.Change, error) {
 	tracker := l.cfg.Tracker
@@ -40,6 +53,7 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 		l.classifyNew(r.To)
 	}
 	l.refresh()
+	formers, maySupply := l.listFormers(d, renames, created), tracker.HasGiven()
 	changes, err := apply(d)
 	if err != nil || !l.policy.hidesAny() || len(ids)+len(changes) == 0 {
 		return changes, err
@@ -57,7 +71,16 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 	if err := l.applyMoves(d, moves); err != nil {
 		return nil, err
 	}
+	for i := 0; maySupply && i < len(moves); i++ {
+		if err := l.resolve(moves[i].to, l.findSuspects(moves[i].result(), tracker.Table(moves[i].to))); err != nil {
+			return nil, err
+		}
+	}
 	ids = sortIDs(ids)
+	l.noteFormers(formers, changes)
+	if t := tracker.Table(created); t != nil {
+		l.reviveLinks(t, d.Group)
+	}
 	l.finishStatement(d, ids, previous)
 	l.rememberChanges(changes, moves)
 	return changes, l.check(ids)
@@ -70,7 +93,7 @@ func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.
 		renames = []schema.Rename{{From: subjects[0], To: subjects[0]}}
 	}
 	for _, r := range renames {
-		moves = append(moves, move{l.describe(r.From), r.To, columns, d.Group, true})
+		moves = append(moves, move{l.describe(r.From, slices.Sorted(maps.Keys(columns))...), r.To, columns, d.Group, true})
 	}
 	if created != (schema.ID{}) {
 		moves = append(moves, move{before: l.describe(tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like)), to: created, group: d.Group})
@@ -84,22 +107,6 @@ func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.
 		}
 	}
 	return slices.DeleteFunc(moves, func(m move) bool { return m.before == nil })
-}
-
-// describe returns the last known definition of a name with all its linked columns, or nil if it has
-// neither. The tracker may have lost the table, or may not track its database.
-func (l *Ledger) describe(id schema.ID) *schema.Table {
-	t := l.known[id]
-	for _, link := range l.links.records[id].Links {
-		if !l.links.isLive(link) || hide.Has(t, link.Column) {
-			continue
-		}
-		t = new(*cmp.Or(t, &schema.Table{ID: id}))
-		if link.Column != "" {
-			t.Columns = append(slices.Clip(t.Columns), schema.Column{Name: link.Column, Type: schema.TypeText, Nullable: true})
-		}
-	}
-	return t
 }
 
 // applyMoves applies the moves at once, because names may be swapped.
@@ -176,16 +183,21 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 	if inHelper && !slices.ContainsFunc(names[1:], func(link hide.Link) bool { return link.Renamed }) {
 		names = append(names, hide.Link{Origin: hide.Name{Table: originals[0], Column: source.name().Column}})
 	}
-	_, wasUsed := l.known[to.Table]
+	for _, id := range l.links.records[source.table.ID].Formers {
+		names = append(names, hide.Link{Origin: hide.Name{Table: id, Column: source.name().Column}})
+	}
+	succeeds := l.isCaptured(to.Table) && resembles(cmp.Or(l.known[to.Table], l.removed[to.Table]), source.table)
 	protected := len(l.listOrigins(source)) > 0
 	for i, link := range names {
 		link.Column, link.Renamed, link.From, link.Until = to.Column, m.renames, m.group, ""
-		if source.index == rows && (!m.renames || (wasUsed && l.isCaptured(to.Table))) {
+		if source.index == rows && (!m.renames || succeeds) {
 			link.Omitted = false // an excluded table is often a template, or the next version of a published one
 		}
 		applies := l.protects(source, link) || l.protects(target, link)
 		switch {
 		case hide.IsHelperOf(link.Origin.Table, to.Table): // its rules only keep the copy out of Kafka
+			continue
+		case i == 0 && applies && !m.renames && l.isGeneral(target, link):
 			continue
 		case applies && (i > 0 || l.isMeant(link)):
 		case i > 0 && source.table.ID == to.Table, i == 0 && !applies && protected && !m.renames: // a swap may follow
@@ -197,6 +209,13 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 		links = append(links, link)
 	}
 	return links
+}
+
+// isGeneral reports whether a captured copy needs no link, because its origin's settings apply to any table.
+func (l *Ledger) isGeneral(x part, link hide.Link) bool {
+	former, anyTable := l.policy.evaluate(x, link), hide.Name{Table: schema.ID{Database: x.table.ID.Database, Name: unlistedName}, Column: link.Column}
+	own := l.policy.evaluateOwn(x, schema.ID{})
+	return l.isCaptured(x.table.ID) && own.inKey == former.inKey && own.findLost(former)+l.policy.evaluate(x, hide.Link{Origin: anyTable}).findLost(former) == ""
 }
 
 // listNames returns a link to the name of x, followed by its live links.
@@ -249,6 +268,7 @@ func (l *Ledger) finishStatement(d schema.DDL, ids []schema.ID, previous *hide.S
 	delete(l.links.ahead, d.Group)
 	for _, id := range ids {
 		l.inheritNames(id)
+		l.linkFormers(id)
 		l.links.stale = l.links.stale || len(l.links.records[id].Links) > 0
 	}
 	l.refresh()
@@ -271,16 +291,8 @@ func (l *Ledger) rememberChanges(changes []schema.Change, moves []move) {
 		l.remember(ch.Stored()...)
 	}
 	for _, m := range moves {
-		if l.cfg.Tracker.Table(m.to) != nil || !l.cfg.Tracker.Tracks(m.to) {
-			continue
+		if l.cfg.Tracker.Table(m.to) == nil && l.cfg.Tracker.Tracks(m.to) {
+			l.remember(m.result()) // what the text reveals about a lost definition
 		}
-		t := &schema.Table{ID: m.to} // what the text reveals about a lost definition
-		for _, c := range m.before.Columns {
-			if name, kept := m.newName(c.Name); kept {
-				c.Name = name
-				t.Columns = append(t.Columns, c)
-			}
-		}
-		l.remember(t)
 	}
 }

@@ -1,6 +1,7 @@
 package hiding
 
 import (
+	"maps"
 	"slices"
 
 	"go.uber.org/zap"
@@ -20,13 +21,15 @@ func (l *Ledger) FindHelpers() {
 // startHelpers classifies the existing tables, and applies the configuration to the known helpers.
 func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
 	for _, id := range ids {
-		old := l.links.record(id)
-		if !hide.MayBeHelper(id) || (old.Ordinary && !loaded) {
+		old, t := l.links.record(id), l.cfg.Tracker.Table(id)
+		if !hide.MayBeHelper(id) || (old.Ordinary && (!loaded || haveSameNames(l.known[id], t))) {
 			continue
 		}
 		originals := old.Originals
 		if originals == nil {
-			originals = hide.FindOriginals(id, ids)
+			gone := hide.FindOriginals(id, slices.Collect(maps.Keys(l.removed)))
+			gone = slices.DeleteFunc(gone, func(o schema.ID) bool { return !resembles(l.removed[o], t) })
+			originals = slices.Concat(hide.FindOriginals(id, ids), gone)
 		}
 		switch withheld := l.classify(id, originals); {
 		case withheld && !old.Withheld:
@@ -37,11 +40,21 @@ func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
 		}
 		if old.Originals == nil || (loaded && l.known[id] == nil) {
 			l.inheritLinks(id, "")
-			if t := l.cfg.Tracker.Table(id); t != nil && originals != nil && l.known[id] == nil {
+			if t != nil && originals != nil && l.known[id] == nil {
 				l.remember(t)
 			}
 		}
 		l.inheritNames(id)
+	}
+}
+
+// classifySupplied finds the helpers whose creation is not in the binlog, before the reader captures their rows.
+func (l *Ledger) classifySupplied() {
+	for _, t := range l.cfg.Supplied {
+		if l.cfg.Tracker.Table(t.ID) == nil && l.links.records[t.ID].Originals == nil {
+			l.classifyNew(t.ID)
+			l.inheritLinks(t.ID, "")
+		}
 	}
 }
 
@@ -83,7 +96,9 @@ func (l *Ledger) inheritLinks(id schema.ID, group string) {
 	if originals == nil || !l.policy.hidesAny() {
 		return
 	}
-	l.links.end(id, group, func(hide.Link) bool { return true })
+	l.links.end(id, group, func(link hide.Link) bool {
+		return link.Column != link.Origin.Column || !slices.Contains(originals, link.Origin.Table)
+	})
 	for _, o := range originals {
 		for _, original := range slices.Compact([]*schema.Table{l.describe(o), l.cfg.Tracker.Table(o)}) {
 			l.addLinks(id, l.carry(move{before: original, to: id, group: group}))

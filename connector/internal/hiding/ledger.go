@@ -27,6 +27,8 @@ type Config struct {
 
 	View   *hide.View // receives the state
 	Logger *zap.Logger
+	// Supplied holds definitions that the stream may adopt, besides those in the history.
+	Supplied []*schema.Table
 	// IsVisible reports whether the tracker would know a table of that name.
 	IsVisible func(schema.ID) bool
 	// Mark receives the tables whose topics no longer agree with what is hidden.
@@ -43,9 +45,10 @@ type Ledger struct {
 	links  linkSet
 	state  *hide.State
 	// known holds the last checked definition of each existing table, even if the tracker has lost it.
-	// A removed table may remain as nil. It is empty if nothing is hidden.
+	// If nothing is hidden, it has only the tables that are named like helpers.
 	known     map[schema.ID]*schema.Table
-	unsettled bool // the view may hide more than state
+	removed   map[schema.ID]*schema.Table // the same for recently vacated names
+	unsettled bool                        // the view may hide more than state
 }
 
 // Open returns the ledger at the end of a schema history, for a stream from one position of a binlog
@@ -56,7 +59,7 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 		return nil, err
 	}
 	cfg.View, cfg.Logger = cmp.Or(cfg.View, &hide.View{}), cmp.Or(cfg.Logger, zap.NewNop())
-	l := &Ledger{cfg: cfg, known: map[schema.ID]*schema.Table{}}
+	l := &Ledger{cfg: cfg, known: map[schema.ID]*schema.Table{}, removed: map[schema.ID]*schema.Table{}}
 	l.links = linkSet{records: map[schema.ID]hide.Record{}, unsaved: map[schema.ID]bool{}}
 	for _, r := range records {
 		l.links.records[r.Table] = r
@@ -68,6 +71,11 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 		return nil, err
 	}
 	l.remember(history...)
+	for _, t := range history {
+		if t.From != "" {
+			l.cfg.Supplied = append(slices.Clip(l.cfg.Supplied), t)
+		}
+	}
 	l.state = l.links.buildState(cfg.Tracker.Table)
 	cfg.View.Set(l.state)
 	return l, nil
@@ -99,19 +107,28 @@ func findAhead(records []hide.Record, from, end event.Position) (map[string]bool
 func (l *Ledger) remember(entries ...*schema.Table) {
 	for _, t := range entries {
 		switch {
-		case !l.policy.hidesAny() || !t.IsTable() || t.ID.Database == "" || t.From != "" || t.Unread != "":
-		case !t.Dropped:
+		case !t.IsTable() || t.ID.Database == "" || t.From != "" || t.Unread != "":
+		case t.Dropped:
+			l.forget(t.ID)
+		case l.policy.hidesAny() || hide.MayBeHelper(t.ID):
 			l.known[t.ID] = t
-		case len(l.known) >= maxKnown:
-			delete(l.known, t.ID)
-		case l.known[t.ID] != nil:
-			l.known[t.ID] = nil
+			delete(l.removed, t.ID)
 		}
 	}
 }
 
-// maxKnown is the size from which Ledger.known keeps no further removed tables.
-const maxKnown = 20_000
+func (l *Ledger) forget(id schema.ID) {
+	if len(l.removed) > len(l.known)+maxVacated {
+		clear(l.removed)
+	}
+	if t := l.known[id]; t != nil {
+		l.removed[id] = t
+		delete(l.known, id)
+	}
+}
+
+// maxVacated bounds Ledger.removed. It leaves room for the tables of a dropped database.
+const maxVacated = 10_000
 
 // Start applies the configuration, and checks the tracker's definitions. loaded is set if these come
 // from the server, so that statements may have been skipped.
@@ -119,13 +136,14 @@ func (l *Ledger) Start(loaded bool) error {
 	ids := l.listTables()
 	l.endUnprotected()
 	l.startHelpers(ids, loaded)
+	l.classifySupplied()
 	if loaded {
 		if err := l.Accept(l.cfg.Tracker.Tables(), true); err != nil {
 			return err
 		}
-		for id, t := range l.known {
-			if t != nil && l.cfg.Tracker.Table(id) == nil && !slices.Contains(ids, id) {
-				l.known[id] = nil
+		for id := range l.known {
+			if l.cfg.Tracker.Table(id) == nil && !slices.Contains(ids, id) {
+				l.forget(id)
 			}
 		}
 	}
@@ -188,11 +206,14 @@ func (l *Ledger) evaluate(x part) protection {
 // check returns an error if a part of the tables would be less protected than under another of its names.
 func (l *Ledger) check(ids []schema.ID) error {
 	l.refresh()
-	if len(l.state.Aliases) == 0 {
+	if len(l.links.records) == 0 {
 		return nil
 	}
 	for _, id := range ids {
-		for _, x := range partsOf(cmp.Or(l.cfg.Tracker.Table(id), l.known[id])) {
+		if err := l.checkFormers(id); err != nil {
+			return err
+		}
+		for _, x := range partsOf(cmp.Or(l.cfg.Tracker.Table(id), l.describe(id))) {
 			for _, link := range l.state.Aliases[x.name().Fold()] {
 				if err := l.checkLink(x, link); err != nil {
 					return err
@@ -208,13 +229,13 @@ func (l *Ledger) checkLink(x part, link hide.Link) error {
 	if l.isCaptured(id) && l.cfg.Tracker.Table(id) != nil {
 		now := l.evaluate(x)
 		if lost := now.findLost(former); lost != "" {
-			return exposedf("%s holds the data of %s, but %s does not treat it alike. Make that property cover both names, or neither", x.name(), link.Origin, lost)
+			return exposedf("%s holds the data of %s, but %s does not treat it alike. Make that property cover both names", x.name(), link.Origin, lost)
 		}
 		if now.inKey && !former.inKey && former.rule.Strength > 0 {
 			return exposedf("%s holds the data of %s, but is in the record key, which %s does not affect. Change message.key.columns", x.name(), link.Origin, former.rule.Property)
 		}
 	}
-	if l.cfg.CanStore() || (!l.isCaptured(id) && !l.isCaptured(link.Origin.Table)) {
+	if l.cfg.CanStore() {
 		return nil
 	}
 	in := id // a restart forgets the link, except that of a helper to the same name in its original
@@ -255,7 +276,8 @@ func (l *Ledger) report() {
 func (l *Ledger) IsDue() bool { return l.unsettled || (len(l.links.unsaved) > 0 && l.cfg.CanStore()) }
 
 // Settle precedes the first use of changed definitions, and returns the entries to store with them.
-// Before it hides less, it calls drain, which must wait until all earlier rows are encoded.
+// Before it hides less, it calls drain, which must wait until all earlier rows are encoded, and discard
+// their encoders.
 func (l *Ledger) Settle(changes []schema.Change, drain func() error) ([]*schema.Table, error) {
 	var tables []*schema.Table
 	for _, ch := range changes {
@@ -301,7 +323,7 @@ func (l *Ledger) Fork(tracker *schema.Tracker) *Ledger {
 	fork := *l
 	fork.cfg.Tracker, fork.cfg.Logger, fork.cfg.Mark, fork.cfg.Report = tracker, zap.NewNop(), nil, nil
 	fork.links = linkSet{records: maps.Clone(l.links.records), unsaved: map[schema.ID]bool{}, ahead: maps.Clone(l.links.ahead)}
-	fork.known, l.unsettled = maps.Clone(l.known), true
+	fork.known, fork.removed, l.unsettled = maps.Clone(l.known), maps.Clone(l.removed), true
 	return &fork
 }
 

@@ -115,8 +115,11 @@ func (s *stream) loadAt(n int) (entries []*schema.Table) {
 }
 
 func (s *stream) write(statement string) {
-	s.binlog = append(s.binlog, schema.DDL{Database: "s", Statement: statement, Group: fmt.Sprint("b.1:", at(len(s.binlog)).Offset)})
+	s.binlog = append(s.binlog, schema.DDL{Database: "s", Statement: statement, Group: s.ID()})
 }
+
+// ID returns that of the next transaction.
+func (s *stream) ID() string { return fmt.Sprint("b.1:", at(len(s.binlog)).Offset) }
 
 func (s *stream) readTo(n int) error {
 	for ; s.read < n; s.read++ {
@@ -162,6 +165,17 @@ func (s *stream) run(step string) error {
 	case "unread":
 		s.write(argument)
 		return nil
+	case "supply": // for the next transaction
+		tracker := s.ledger.cfg.Tracker
+		t, err := tracker.Define(schema.ID{Database: "s", Name: strings.Fields(argument)[2]}, argument)
+		if err != nil {
+			return err
+		}
+		s.history = append(s.history, schema.Given(t, s.ID(), tracker.Version()+1))
+		return s.start(nil)
+	case "rows":
+		_, err := s.ledger.Settle(s.ledger.cfg.Tracker.Adopt(s, schema.ID{Database: "s", Name: argument}), func() error { return nil })
+		return err
 	case "load":
 		s.read = len(s.binlog)
 		return s.start(s.loadAt(s.read))
@@ -277,6 +291,20 @@ func TestLedger(t *testing.T) {
 		{"lost in swap", exclude, []string{"CREATE TABLE other.d (id INT, name TEXT, x TEXT)", "RENAME TABLE c TO other.c, other.d TO c !! s.c.x may hold"}, 0, ""},
 		{"nothing lost", exclude, []string{rename, "unread ALTER TABLE c DROP name, ADD a INT", "unread CREATE TABLE d (id INT, x TEXT)", "load => c(a) d(x)"}, 1, ""},
 
+		{"lost and altered", exclude, []string{"unread " + rename + ", ADD z INT, RENAME TO d", "load !! s.c.ssn"}, 0, ""},
+		{"lost to used name", exclude, []string{"CREATE TABLE d (id INT, a INT)", "unread DROP TABLE d", "unread RENAME TABLE c TO d", "load !! s.d.ssn may hold"}, 0, ""},
+		{"lost copy", exclude, []string{"unread CREATE TABLE d LIKE c", "unread ALTER TABLE d ADD z INT", "load !! s.d.ssn may hold"}, 0, ""},
+		{"never known", `column.exclude.list=s\.d\.ssn`, []string{"CREATE TABLE d (FROBNICATE)", "RENAME TABLE d TO e", "restart", "ALTER TABLE e RENAME COLUMN ssn TO x", "supply CREATE TABLE e (id INT, a INT, x INT)", "rows e => c(name,ssn) e(a)"}, 1, ""},
+		{"never tracked", `column.exclude.list=untracked\.d\.ssn`, []string{"RENAME TABLE untracked.d TO e", "supply CREATE TABLE e (id INT, a INT, ssn INT)", "rows e => c(name,ssn) e(a)"}, 1, ""},
+		{"supplied for rows", exclude, []string{"supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x may hold"}, 0, ""},
+		{"supplied for DDL", exclude, []string{"supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "ALTER TABLE c MODIFY x TEXT !! s.c.x may hold"}, 0, ""},
+		{"supplied helper", `table.exclude.list=s\.c`, []string{"supply " + helper, "rows _c_new => "}, 0, ""},
+		{"older dump", exclude, []string{rename, "ALTER TABLE c CHANGE x y TEXT", "DROP TABLE c", "CREATE TABLE c (id INT, name TEXT, x TEXT) => c(name)"}, 1, ""},
+		{"excluded to used name", `table.exclude.list=s\.c`, []string{"CREATE TABLE d (id INT)", "DROP TABLE d", "RENAME TABLE c TO d !! table.exclude.list"}, 0, ""},
+		{"ordinary after load", "cdcd.helper.tables=exclude", []string{"CREATE TABLE _d_new (id INT)", "CREATE TABLE d (id INT)", "load => _d_new() c(name,ssn) d()"}, 0, ""},
+
+		{"level 4, orphan", exclude, []string{helper, "DROP TABLE c", "restart => "}, 0, ""},
+		{"level 4, unknown", `column.exclude.list=s\.d\.ssn`, []string{"CREATE TABLE d (FROBNICATE)", "RENAME TABLE d TO e !! finalize"}, 0, ""},
 		{"level 4", exclude, []string{helper, "restart => c(name)", cutOver, rename + " !! finalize", "finalize => c(name)"}, 1, ""},
 		{"level 4, helper", exclude, []string{helper, "ALTER TABLE _c_new CHANGE ssn x TEXT !! Add s.c.x", "edit " + exclude + `,s\.c\.x`, "restart", cutOver + " => c(name)"}, 0, ""},
 		{"level 4, rewind", exclude + `,s\.c\.x`, []string{rename, `edit column.exclude.list=s\.c\.x`, "rewind !! finalize"}, 0, ""},
@@ -305,7 +333,7 @@ func TestLedger(t *testing.T) {
 }
 
 func TestLedger_RotationIsBounded(t *testing.T) {
-	s := newStream(t, `column.exclude.list=s\.c.*\.ssn`, customers, "RENAME TABLE c TO c0")
+	s := newStream(t, `column.exclude.list=s\.c[0-9]*\.ssn`, customers, "RENAME TABLE c TO c0")
 	err := s.run("load")
 	for i := 0; err == nil && i < 30; i++ {
 		err = errors.Join(s.run(fmt.Sprintf("CREATE TABLE c%d LIKE c%d", i+1, i)), s.run(fmt.Sprint("DROP TABLE c", i)))

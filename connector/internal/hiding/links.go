@@ -3,6 +3,7 @@ package hiding
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -34,8 +35,7 @@ func (s *linkSet) record(id schema.ID) hide.Record {
 }
 
 func (s *linkSet) put(r hide.Record) {
-	old := s.records[r.Table]
-	if slices.Equal(old.Links, r.Links) && slices.Equal(old.Originals, r.Originals) && old.Withheld == r.Withheld && old.Ordinary == r.Ordinary {
+	if reflect.DeepEqual(s.record(r.Table), r) {
 		return
 	}
 	s.records[r.Table], s.unsaved[r.Table], s.stale = r, true, true
@@ -70,7 +70,7 @@ func (s *linkSet) add(id schema.ID, link hide.Link) {
 		case old.From == link.From && s.ahead[old.From]:
 			return
 		case !s.isLive(old) || (link.Omitted && !old.Omitted) || (old.Until != "" && old.Until == link.From):
-		case !link.Renamed || old.From == link.From:
+		case !link.Renamed || old.From == link.From || hide.IsHelperOf(id, link.Origin.Table):
 			return
 		default:
 			link.Until = link.From

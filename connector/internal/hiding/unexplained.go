@@ -2,8 +2,10 @@ package hiding
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"cdcd/internal/hide"
 	"cdcd/schema"
@@ -20,23 +22,25 @@ type suspect struct {
 // table may be a known one under another name.
 func (l *Ledger) Accept(tables []*schema.Table, mayBeRenamed bool) error {
 	var changed []*schema.Table
-	var ids, known []schema.ID
+	var ids []schema.ID
 	for _, t := range tables {
 		if !t.Dropped && t != l.known[t.ID] && l.policy.hidesAny() {
 			changed, ids = append(changed, t), append(ids, t.ID)
 		}
 	}
-	if mayBeRenamed && changed != nil {
-		known = sortIDs(slices.Collect(maps.Keys(l.known)))
-	}
+	sources := sync.OnceValue(l.listSources)
 	for _, t := range changed {
 		var suspects []suspect
 		if before := cmp.Or(l.known[t.ID], l.describe(t.ID)); before != nil {
 			suspects = l.findSuspects(before, t)
 		}
-		for i := 0; l.known[t.ID] == nil && i < len(known); i++ {
-			suspects = append(suspects, l.findMoved(l.known[known[i]], t)...)
+		if mayBeRenamed && !resembles(l.known[t.ID], t) {
+			for _, protected := range sources() {
+				suspects = append(suspects, l.findMoved(protected, t)...)
+			}
 		}
+		l.reviveLinks(t, "")
+		l.linkFormers(t.ID)
 		l.inheritNames(t.ID)
 		l.links.stale = l.links.stale || len(l.links.records[t.ID].Links) > 0
 		if err := l.resolve(t.ID, suspects); err != nil {
@@ -49,10 +53,10 @@ func (l *Ledger) Accept(tables []*schema.Table, mayBeRenamed bool) error {
 
 // findSuspects returns the protected columns of a definition that its successor lacks, or has displaced.
 func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) {
-	if haveSameNames(before, after) {
+	if after == nil || haveSameNames(before, after) {
 		return nil
 	}
-	added := slices.DeleteFunc(partsOf(after)[1:], func(x part) bool { return hasExactly(before, x.name().Column) })
+	added := listAdded(before, after)
 	for _, x := range partsOf(before)[1:] {
 		s, column := suspect{source: x, origins: l.listOrigins(x)}, x.name().Column
 		switch inPlace := (part{after, x.index}); {
@@ -63,7 +67,7 @@ func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) 
 				suspects = append(suspects, s)
 			}
 		case x.index >= len(after.Columns) || inPlace.name().Column == column || !haveSameType(before.Columns[x.index], after.Columns[x.index]):
-		case (slices.Contains(added, inPlace) && !l.isOnlyOmitted(x)) || before.Column(inPlace.name().Column) == after.Column(column):
+		case (slices.Contains(added, inPlace) && l.isNamed(x)) || before.Column(inPlace.name().Column) == after.Column(column):
 			s.candidates = []part{inPlace}
 			suspects = append(suspects, s)
 		}
@@ -71,35 +75,105 @@ func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) 
 	return suspects
 }
 
+// unlistedName stands for any name that a configuration does not mention.
+const unlistedName = "cdcd_unlisted"
+
+// isNamed reports whether a setting names a column in order to hide it.
+func (l *Ledger) isNamed(x part) bool {
+	p := l.evaluate(x)
+	return (p.rule.Strength > 0 || len(p.hiddenBy) > 0) && !l.isOnlyOmitted(x)
+}
+
 // isOnlyOmitted reports whether a column is hidden as any other unlisted one would be.
 func (l *Ledger) isOnlyOmitted(x part) bool {
-	unlisted := l.policy.evaluate(x, hide.Link{Origin: hide.Name{Table: x.table.ID, Column: "cdcd_unlisted"}, Omitted: true})
+	unlisted := l.policy.evaluate(x, hide.Link{Origin: hide.Name{Table: x.table.ID, Column: unlistedName}, Omitted: true})
 	return unlisted.findLost(l.evaluate(x)) == ""
 }
 
-// findMoved returns the protected parts of old, which may be nil, if the new table t resembles it.
-func (l *Ledger) findMoved(old, t *schema.Table) (suspects []suspect) {
-	if old == nil || hide.IsHelperOf(old.ID, t.ID) {
+// listSources returns the protected parts of each known table. One table stands for all existing ones
+// with the same columns and protections, of which a server may have thousands.
+func (l *Ledger) listSources() (sources [][]suspect) {
+	seen := map[string]bool{}
+	for _, id := range sortIDs(slices.Collect(maps.Keys(l.known))) {
+		var protected []suspect
+		key := fmt.Append(nil, l.cfg.Tracker.Table(id) == nil)
+		for _, x := range partsOf(l.known[id]) {
+			key = fmt.Appendln(key, x.name().Column)
+			origins := l.listOrigins(x)
+			for _, o := range origins {
+				key = fmt.Append(key, l.policy.evaluate(x, o), hide.MayBeHelper(o.Origin.Table))
+			}
+			if len(origins) > 0 {
+				protected = append(protected, suspect{source: x, origins: origins})
+			}
+		}
+		if protected != nil && !seen[string(key)] {
+			sources, seen[string(key)] = append(sources, protected), true
+		}
+	}
+	return sources
+}
+
+// findMoved returns the protected parts of one table that the new table t may hold.
+func (l *Ledger) findMoved(protected []suspect, t *schema.Table) (suspects []suspect) {
+	old := protected[0].source.table
+	gone := l.cfg.Tracker.Table(old.ID) == nil
+	if old.ID == t.ID || (!gone && (countShared(old, t) < len(old.Columns) || l.mayBeNewlyTracked(t.ID))) {
 		return nil
 	}
-	gone, sameTypes := l.cfg.Tracker.Table(old.ID) == nil, slices.EqualFunc(old.Columns, t.Columns, haveSameType)
-	if !gone && !haveSameNames(old, t) {
-		return nil
-	}
-	for _, x := range partsOf(old) {
+	similar := resembles(old, t)
+	for _, s := range protected {
+		x := s.source
 		candidate, found := findPart(t, x.name().Column)
-		if !found || x.index == rows {
-			candidate, found = part{t, x.index}, sameTypes
+		switch {
+		case found && (similar || l.isNamed(x)):
+			s.candidates = []part{candidate}
+		case similar:
+			s.candidates = listAdded(old, t)
 		}
-		if !found {
-			continue
-		}
-		origins := slices.DeleteFunc(l.listOrigins(x), func(o hide.Link) bool { return x.index == rows && o.Omitted && !gone })
-		if len(origins) > 0 {
-			suspects = append(suspects, suspect{x, origins, []part{candidate}})
+		s.origins = slices.DeleteFunc(slices.Clone(s.origins), func(o hide.Link) bool {
+			return hide.IsHelperOf(o.Origin.Table, t.ID) || (x.index == rows && o.Omitted && !gone)
+		})
+		if len(s.candidates) > 0 && len(s.origins) > 0 {
+			suspects = append(suspects, s)
 		}
 	}
 	return suspects
+}
+
+// mayBeNewlyTracked reports whether an edit explains that a table was unknown.
+func (l *Ledger) mayBeNewlyTracked(id schema.ID) bool {
+	if history := l.cfg.Connector.SchemaChanges; !history.OnlyTables && !history.OnlyDatabases {
+		return false
+	}
+	for known := range l.known {
+		if known.Database == id.Database && !l.cfg.Connector.Filter.Signals(known) {
+			return false
+		}
+	}
+	return true
+}
+
+// resembles reports whether t may be a later version of old. Either may be nil.
+func resembles(old, t *schema.Table) bool {
+	if old == nil || t == nil {
+		return false
+	}
+	shared := countShared(old, t)
+	return 2*shared > max(len(old.Columns), 2) || (shared > 0 && slices.EqualFunc(old.Columns, t.Columns, haveSameType))
+}
+
+func countShared(old, t *schema.Table) (n int) {
+	for i := range old.Columns {
+		if t.Column(old.Columns[i].Name) >= 0 {
+			n++
+		}
+	}
+	return n
+}
+
+func listAdded(before, after *schema.Table) []part {
+	return slices.DeleteFunc(partsOf(after)[1:], func(x part) bool { return hasExactly(before, x.name().Column) })
 }
 
 func hasExactly(t *schema.Table, column string) bool {
@@ -107,13 +181,14 @@ func hasExactly(t *schema.Table, column string) bool {
 }
 
 func haveSameNames(a, b *schema.Table) bool {
-	return slices.EqualFunc(a.Columns, b.Columns, func(x, y schema.Column) bool { return x.Name == y.Name })
+	return a != nil && b != nil && slices.EqualFunc(a.Columns, b.Columns, func(x, y schema.Column) bool { return x.Name == y.Name })
 }
 
-// haveSameType ignores the differences between a declaration and the server's output.
+// haveSameType ignores the differences between a declaration and the server's output. A column
+// without TypeText is known only by name.
 func haveSameType(a, b schema.Column) bool {
 	printed := map[schema.Type]schema.Type{schema.TypeBool: schema.TypeTinyInt, schema.TypeReal: schema.TypeDouble, schema.TypeJSON: schema.TypeLongText}
-	return cmp.Or(printed[a.Type], a.Type) == cmp.Or(printed[b.Type], b.Type)
+	return a.TypeText != "" && cmp.Or(printed[a.Type], a.Type) == cmp.Or(printed[b.Type], b.Type)
 }
 
 // resolve returns an error unless each suspect of a captured table has a candidate that is as protected.
@@ -143,10 +218,10 @@ func (l *Ledger) explain(s suspect) error {
 	origin := s.origins[0]
 	lost := protection{published: true}.findLost(l.policy.evaluate(s.source, origin))
 	if len(s.candidates) == 1 {
-		return exposedf("%s may hold the data of %s, after a change that cdcd could not follow. Make %s cover both %[1]s and %[4]s, or neither",
-			s.candidates[0].name(), s.source.name(), lost, origin.Origin)
+		return exposedf("%s may hold the data of %s, after a change that cdcd could not follow. Make %s cover it too; if it holds other data, undo that once the connector runs",
+			s.candidates[0].name(), s.source.name(), lost)
 	}
-	return exposedf("%s no longer exists, after a change that cdcd could not follow. Make %s cover its new name or, if it was dropped, no longer cover %s",
+	return exposedf("%s no longer exists, after a change that cdcd could not follow. Make %s cover its new name or, if it was dropped, exempt only %s",
 		s.source.name(), lost, origin.Origin)
 }
 

@@ -19,7 +19,10 @@ func (p *pipeline) settleLineage(ctx context.Context, changes []schema.Change) (
 	if p.Lineage == nil {
 		return nil, nil
 	}
-	return p.Lineage.Settle(changes, func() error { return p.flushAndWait(ctx, 0) })
+	return p.Lineage.Settle(changes, func() error {
+		clear(p.plans) // EXCHANGE PARTITION can hide a column without changing its table
+		return p.flushAndWait(ctx, 0)
+	})
 }
 
 // storeLineage stores the effects of a statement that changed no tracked definition.

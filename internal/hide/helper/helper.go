@@ -13,7 +13,7 @@ const maxName = 64
 // forms match helper names. The group is the original's name.
 var forms = []*regexp.Regexp{
 	regexp.MustCompile(`(?s)^_(.+)_(?:new|old|gho|ghc|ghk|del|chkpnt)$`),
-	regexp.MustCompile(`(?s)^_(.+)_(?:\d{14}_del|old_\d{8}_\d{6})$`),
+	regexp.MustCompile(`(?s)^_(.+?)_(?:\d{14}_del|(?:\d{14}_)?rev_del|old_\d{8}_\d{6})$`),
 	regexp.MustCompile(`(?s)^(?:lhmn|lhma(?:_\d+){7}|__osc_(?:new|old|chg)|__oak|__arc)_(.+)$`),
 }
 

@@ -18,6 +18,8 @@ func TestIsOf(t *testing.T) {
 		{"_t_ghc", "t", true},
 		{"_t_20270103120000_del", "t", true},
 		{"_t_old_20270103_120000", "t", true},
+		{"_t_rev_del", "t", true},
+		{"_t_20270103120000_rev_del", "t", true},
 		{"lhmn_t", "t", true},
 		{"lhma_2027_01_03_12_00_00_123_t", "t", true},
 		{"__osc_chg_t", "t", true},

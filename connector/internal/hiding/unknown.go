@@ -1,0 +1,90 @@
+package hiding
+
+import (
+	"cmp"
+	"slices"
+
+	"cdcd/internal/hide"
+	"cdcd/schema"
+)
+
+// describe returns the last known definition of a name, with its linked columns and the given ones, or nil
+// if it has none. The tracker may have lost the table, or may not track its database.
+func (l *Ledger) describe(id schema.ID, columns ...string) *schema.Table {
+	t := l.known[id]
+	for _, link := range l.links.records[id].Links {
+		if l.links.isLive(link) {
+			columns = slices.Insert(columns, 0, link.Column)
+		}
+	}
+	for _, column := range columns {
+		if hide.Has(t, column) {
+			continue
+		}
+		t = new(*cmp.Or(t, &schema.Table{ID: id}))
+		if column != "" {
+			t.Columns = append(slices.Clip(t.Columns), schema.Column{Name: column, Type: schema.TypeText, Nullable: true})
+		}
+	}
+	return t
+}
+
+// listFormers returns the former names of each table that a statement is about to rename or copy from an
+// unknown definition.
+func (l *Ledger) listFormers(d schema.DDL, renames []schema.Rename, created schema.ID) map[schema.ID][]schema.ID {
+	tracker, formers := l.cfg.Tracker, map[schema.ID][]schema.ID{}
+	if created != (schema.ID{}) {
+		renames = []schema.Rename{{From: tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like), To: created}}
+	}
+	for _, r := range renames {
+		if !r.From.IsDatabase() && tracker.Table(r.From) == nil {
+			formers[r.To] = append(slices.Clone(l.links.records[r.From].Formers), r.From)
+		}
+	}
+	return formers
+}
+
+// noteFormers stores the result of listFormers. It omits views, and moves among untracked tables.
+func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema.Change) {
+	for id, names := range formers {
+		if r := l.links.record(id); len(changes) > 0 || len(names) > 1 {
+			r.Formers = sortIDs(names)
+			l.links.put(r)
+		}
+	}
+}
+
+// checkFormers returns an error if a restart would forget the captured name of an unknown table.
+func (l *Ledger) checkFormers(id schema.ID) error {
+	for _, former := range l.links.records[id].Formers {
+		if former != id && l.isCaptured(former) && !hide.IsHelperOf(id, former) && len(l.policy.Columns) > 0 && !l.cfg.CanStore() {
+			return exposedf("%s holds the data of %s, whose columns are unknown. Run cdcd cluster finalize and restart the connector", id, former)
+		}
+	}
+	return nil
+}
+
+// linkFormers replaces the former names of a table with links, once its columns are known.
+func (l *Ledger) linkFormers(id schema.ID) {
+	t, r := l.cfg.Tracker.Table(id), l.links.record(id)
+	if t == nil || r.Formers == nil {
+		return
+	}
+	formers := r.Formers
+	r.Formers = nil
+	l.links.put(r)
+	for _, former := range formers {
+		l.addLinks(id, l.carry(move{before: part{t, rows}.renamed(hide.Name{Table: former}), to: id}))
+	}
+}
+
+// reviveLinks hides the formerly hidden names that return with a whole definition, as from an old dump.
+func (l *Ledger) reviveLinks(t *schema.Table, group string) {
+	previous := cmp.Or(l.known[t.ID], l.removed[t.ID])
+	for _, link := range l.links.records[t.ID].Links {
+		x, found := findPart(t, link.Column)
+		if found && !hide.Has(previous, link.Column) && link.Until != link.From && link.Until != "" && !l.links.ahead[link.From] && l.protects(x, link) {
+			l.links.add(t.ID, hide.Link{Column: link.Column, Origin: link.Origin, Omitted: link.Omitted, From: group})
+		}
+	}
+}
