@@ -58,7 +58,7 @@ func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema
 func (l *Ledger) checkFormers(id schema.ID) error {
 	for _, former := range l.links.records[id].Formers {
 		if former != id && l.isCaptured(former) && !hide.IsHelperOf(id, former) && len(l.policy.Columns) > 0 && !l.cfg.CanStore() {
-			return exposedf("%s holds the data of %s, whose columns are unknown. Run cdcd cluster finalize and restart the connector", id, former)
+			return exposedf("%s holds the data of %s, whose unknown columns cannot be followed before the cluster is finalized. Run cdcd cluster finalize and restart the connector", id, former)
 		}
 	}
 	return nil

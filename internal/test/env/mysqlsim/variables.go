@@ -79,7 +79,7 @@ func (s *Server) defineCommonVariables() {
 func (s *Server) defineMySQLVariables() {
 	s.define(variable{absent: s.dialect.MariaDB}, map[string]any{
 		"server_uuid": eventlog.ServerUUID(s.config.ServerID).String(), "gtid_mode": formatSwitch(s.config.GTIDs),
-		"log_replica_updates": true, "binlog_rows_query_log_events": true, "binlog_expire_logs_auto_purge": true,
+		"log_replica_updates": true, "binlog_rows_query_log_events": true, "binlog_expire_logs_auto_purge": true, "partial_revokes": false,
 		"super_read_only": false, "innodb_native_foreign_keys": false, "max_execution_time": 0,
 		"show_gipk_in_create_table_and_information_schema": true, "show_create_table_verbosity": false,
 
