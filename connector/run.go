@@ -217,12 +217,13 @@ type adviceError struct {
 }
 
 func (e adviceError) Error() string {
-	return completeCommands(e.err.Error(), message.ShellWord(e.connector))
+	return completeCommands(e.err.Error(), e.connector)
 }
 
 func (e adviceError) Unwrap() error { return e.err }
 
-func completeCommands(text, name string) string {
+func completeCommands(text, connector string) string {
+	name := message.ShellWord(connector)
 	text = strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(text)
 	text = strings.ReplaceAll(text, "cdcd archive verify NAME", "cdcd archive verify "+name)
 	if strings.Contains(text, "cdcd connectors stop") || strings.Contains(text, startsOverNotice) {

@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
+	"cdcd/internal/base/message"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
@@ -56,7 +57,7 @@ func (s *session) correctLabels(ctx context.Context, b *startPoint) error {
 
 func (s *session) warnCorrectedLabels(id schema.ID) {
 	s.marks.Warn(s.log, mark.Of(mark.Values, id), "corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
-		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+s.cfg.Name+" --repair"))
+		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+message.ShellWord(s.cfg.Name)+" --repair"))
 }
 
 // checkedTracker adds the methods with which package binlog checks a statement on the server.

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 
 	"cdcd/offsets"
@@ -28,7 +29,7 @@ func ListWriters(s *offsets.State) (all Writers) {
 func (all Writers) ExplainShared(connector, topic string) string {
 	for _, w := range all {
 		if _, writes := slices.BinarySearch(w.topics, topic); writes && w.connector != connector {
-			return fmt.Sprintf("connector %s also writes to topic %s; if it no longer does, send PUT /connectors/%[1]s/topics/reset", w.connector, topic)
+			return fmt.Sprintf("connector %s also writes to topic %s; if it no longer does, send PUT /connectors/%s/topics/reset", w.connector, topic, url.PathEscape(w.connector))
 		}
 	}
 	return ""
