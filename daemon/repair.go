@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"cdcd/cluster"
 	"cdcd/internal/health/status"
@@ -93,7 +94,7 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 	case request.Clear != nil:
 		response, err = r.clearMarks(ctx, name, *request.Clear)
 	case request.Barrier != nil:
-		response, err = r.manager.Barrier(ctx, name, *request.Barrier)
+		response, err = r.serveBarrier(ctx, name, *request.Barrier)
 	case request.Verifications, request.Verify != nil, request.Approve != nil:
 		response, err = r.serveVerifications(ctx, name, request)
 	default:
@@ -103,6 +104,26 @@ func (r *runner) Respond(ctx context.Context, name string, message []byte) (_ []
 		return nil, translateRequestError(err)
 	}
 	return json.Marshal(response)
+}
+
+func (r *runner) serveBarrier(ctx context.Context, name string, request repair.BarrierRequest) (repair.BarrierResponse, error) {
+	response, err := r.manager.Barrier(ctx, name, request)
+	if err == nil && request.Checkpoint {
+		response.WorkKey, err = r.deriveWorkKey(name)
+	}
+	return response, err
+}
+
+// deriveWorkKey returns [repair.BarrierResponse.WorkKey]. All nodes derive the same key, so a run resumes
+// after a failover. Nodes without cluster.secret share no secret, and each generates its own.
+func (r *runner) deriveWorkKey(name string) (_ string, err error) {
+	key := r.key
+	if key.IsZero() {
+		if key, err = loadOrCreateKey(filepath.Join(r.dataDir, "verify.key")); err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%x", key.Digest("\x00work files\x00"+name, nil)), nil // no connector has such a name
 }
 
 // repairKeys rejects a topic that another connector writes to.

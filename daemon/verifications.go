@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/internal/health/status"
+	"cdcd/internal/verify"
 	"cdcd/internal/verify/auto"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
@@ -79,8 +80,9 @@ func (r *runner) serveVerifications(ctx context.Context, name string, request co
 
 func newVerifier(cfg Config, login *kafkaLogin, listWriters func() repair.Writers) *auto.Node {
 	dir, maxBytes := cfg.workDir()
+	commandDir, _ := verify.DefaultWorkDir(cfg.Cluster.Name) // the user may have no cache directory
 	return auto.NewNode(auto.NodeConfig{
-		WorkDir: dir, MaxBytes: maxBytes, ListWriters: listWriters,
+		WorkDir: dir, CommandDir: commandDir, MaxBytes: maxBytes, ListWriters: listWriters,
 		Kafka: func(c *config.Config) kafka.Config {
 			login.reloadCredentials() // a run needs new connections, and may follow a rotation
 			return c.KafkaTarget(login.currentSettings().Kafka, cfg.Cluster.Name, nil).Config

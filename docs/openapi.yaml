@@ -441,6 +441,7 @@ components:
       properties:
         reached: {type: boolean}
         checkpoint: {type: integer, description: Every later cause of a mark has a higher serial}
+        work_key: {type: string, description: Encrypts the work files of cdcd verify; returned with checkpoint}
         position: {type: object}
         request: {type: object, description: The progress for a receipt; its format may change between releases}
         streaming: {type: boolean}

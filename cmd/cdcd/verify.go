@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -221,15 +220,14 @@ func fetchLeaderView(ctx context.Context, node daemon.NodeAPI, client *cluster.C
 	return s.Cluster, staleViewError(s.Cluster)
 }
 
-// createWorkDir does not default to the temporary directory, which is often in memory.
-func (v *verifier) createWorkDir(clusterName string) error {
+// createWorkDir also deletes the expired files of all connectors, including deleted ones.
+func (v *verifier) createWorkDir(clusterName string) (err error) {
 	if v.options.WorkDir == "" {
-		cache, err := os.UserCacheDir()
-		if err != nil {
+		if v.options.WorkDir, err = verify.DefaultWorkDir(clusterName); err != nil {
 			return err
 		}
-		v.options.WorkDir = filepath.Join(cache, "cdcd-verify", clusterName)
 	}
+	verify.ExpireCheckpoints(v.options.WorkDir)
 	return os.MkdirAll(v.options.WorkDir, 0o700)
 }
 

@@ -53,7 +53,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	c := &comparison{
 		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
 		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, edited.UnixMilli()), slots, v.db.Info().Position.Server),
+		identity: v.workKey + hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, edited.UnixMilli()), slots, v.db.Info().Position.Server),
 		barrier: func(ctx context.Context) error {
 			r.facts = nil
 			return v.barrier(ctx)

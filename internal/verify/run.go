@@ -33,6 +33,7 @@ const (
 type verifier struct {
 	Options
 	dir     string
+	workKey string // from the first barrier that returned one
 	meter   meter
 	status  repair.BarrierResponse // the response to the last barrier
 	db      *rows.DB
@@ -198,6 +199,7 @@ func (v *verifier) connect(ctx context.Context) error {
 	if err := v.takeCheckpoint(ctx); err != nil {
 		return err
 	}
+	v.workKey = cmp.Or(v.workKey, v.status.WorkKey)
 	outputs, err := v.loadOutputs(ctx)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"syscall"
 	"time"
 )
@@ -19,6 +19,19 @@ const (
 )
 
 const workDirPrefix = "connector-"
+
+// workDirName matches the results of workDirOf. Their parent may contain other files of the user.
+var workDirName = regexp.MustCompile("^" + workDirPrefix + "[0-9a-f]{24}$")
+
+// DefaultWorkDir returns the work directory of cdcd verify for the current user. It avoids the temporary
+// directory, which is often in memory.
+func DefaultWorkDir(clusterName string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	return filepath.Join(cache, "cdcd-verify", clusterName), nil
+}
 
 func workDirOf(parent, connector string) string {
 	return filepath.Join(parent, workDirPrefix+hashStrings(connector))
@@ -34,7 +47,7 @@ func RemoveCheckpoints(workDir, connector string) error {
 func ExpireCheckpoints(workDir string) {
 	entries, _ := os.ReadDir(workDir)
 	for _, e := range entries {
-		if info, err := e.Info(); err != nil || !strings.HasPrefix(e.Name(), workDirPrefix) || time.Since(info.ModTime()) < maxIdleTime {
+		if info, err := e.Info(); err != nil || !workDirName.MatchString(e.Name()) || time.Since(info.ModTime()) < maxIdleTime {
 			continue
 		}
 		if dir, err := lockDir(filepath.Join(workDir, e.Name()), false); err == nil {

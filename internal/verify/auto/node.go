@@ -22,6 +22,7 @@ const maxRuns = 2
 // NodeConfig holds the dependencies of a [Node].
 type NodeConfig struct {
 	WorkDir     string // created by the first run
+	CommandDir  string // the default work directory of cdcd verify, whose files also expire; may be empty
 	MaxBytes    int64
 	Kafka       func(*config.Config) kafka.Config
 	ListWriters func() repair.Writers
@@ -112,5 +113,6 @@ func (n *Node) ExpireFiles(ctx context.Context) {
 	for err := ctx.Err(); err == nil; err = retry.Sleep(ctx, time.Hour) {
 		verify.ExpireCheckpoints(n.workDir(false))
 		verify.ExpireCheckpoints(n.workDir(true))
+		verify.ExpireCheckpoints(n.CommandDir)
 	}
 }

@@ -47,6 +47,8 @@ type BarrierResponse struct {
 	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
 	Checkpoint mark.Serial      `json:"checkpoint,omitempty"`
 	Request    *SnapshotRequest `json:"request,omitempty"`
+	// WorkKey encrypts the work files of cdcd verify. A node adds it if the request has Checkpoint.
+	WorkKey string `json:"work_key,omitempty"`
 }
 
 // IsSnapshotting reports whether a snapshot of an output is pending or running.

@@ -1,8 +1,6 @@
 package spill
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -16,19 +14,19 @@ const (
 	partialSuffix    = ".partial"
 )
 
-// checkpoint is stored as JSON after its SHA-256.
+// checkpoint is stored as encrypted JSON.
 type checkpoint struct {
-	Identity string
-	Runs     []run
-	Count    int64
-	State    json.RawMessage
+	Runs  []run
+	Count int64
+	State json.RawMessage
 }
 
 // Open returns the sorter whose file names start with path, and which buffers limit bytes. If it
 // has an intact checkpoint with the given identity, Open restores its entries and state, and
-// returns true. Otherwise the sorter is empty.
+// returns true. Otherwise the sorter is empty. The identity is not stored, and the files are
+// unreadable without it.
 func Open(path, identity string, limit int, state any) (*Sorter, bool, error) {
-	s := &Sorter{dir: filepath.Dir(path), path: path, identity: identity, limit: limit}
+	s := &Sorter{dir: filepath.Dir(path), path: path, aead: newCipher(identity), limit: limit}
 	if c, ok := s.loadCheckpoint(); ok && json.Unmarshal(c.State, state) == nil {
 		s.runs, s.count = c.Runs, c.Count
 		return s, true, nil
@@ -38,17 +36,16 @@ func Open(path, identity string, limit int, state any) (*Sorter, bool, error) {
 
 func (s *Sorter) loadCheckpoint() (c checkpoint, ok bool) {
 	data, err := os.ReadFile(s.path + checkpointSuffix)
-	if err != nil || len(data) < sha256.Size {
-		return c, false
+	if err == nil {
+		data, err = s.unseal(data)
 	}
-	sum := sha256.Sum256(data[sha256.Size:])
-	if !bytes.HasPrefix(data, sum[:]) || json.Unmarshal(data[sha256.Size:], &c) != nil || c.Identity != s.identity {
+	if err != nil || json.Unmarshal(data, &c) != nil {
 		return c, false
 	}
 	var block []byte
 	for _, r := range c.Runs {
 		for err = s.openFile(); err == nil && r.Size > 0; {
-			block, err = r.readBlock(s.file, block)
+			block, err = s.readBlock(&r, block)
 		}
 		if err != nil {
 			return c, false
@@ -63,7 +60,7 @@ func (s *Sorter) Checkpoint(state any) (err error) {
 	if err := s.flush(); err != nil {
 		return err
 	}
-	c := checkpoint{Identity: s.identity, Runs: s.runs, Count: s.count}
+	c := checkpoint{Runs: s.runs, Count: s.count}
 	if c.State, err = json.Marshal(state); err != nil {
 		return err
 	}
@@ -71,8 +68,7 @@ func (s *Sorter) Checkpoint(state any) (err error) {
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256(data)
-	if err = os.WriteFile(s.path+partialSuffix, append(sum[:], data...), 0o600); err == nil {
+	if err = os.WriteFile(s.path+partialSuffix, s.seal(nil, data), 0o600); err == nil {
 		err = os.Rename(s.path+partialSuffix, s.path+checkpointSuffix)
 	}
 	if err != nil {

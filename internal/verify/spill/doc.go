@@ -5,5 +5,6 @@
 //
 // A checkpoint lists a sorter's runs together with the caller's state, and is replaced by a
 // rename. It therefore survives a killed process and a full disk. Files are not synced: runs and
-// checkpoints have checksums, and Open discards a sorter that a power failure has damaged.
+// checkpoints are encrypted and authenticated, and Open discards a sorter that a power failure has
+// damaged.
 package spill

@@ -23,7 +23,7 @@ func Merge(ctx context.Context, visit func(entry []byte) error, sorters ...*Sort
 		}
 		sources = append(sources, s.sortBuffer())
 		for _, r := range s.runs {
-			sources = append(sources, readRun(s.file, r))
+			sources = append(sources, s.readRun(r))
 		}
 	}
 	merged := New(sorters[0].dir, 0)
@@ -34,7 +34,7 @@ func Merge(ctx context.Context, visit func(entry []byte) error, sorters ...*Sort
 		if err := merged.appendRun(mergeSources(ctx, sources[:n])); err != nil {
 			return err
 		}
-		sources = append(slices.Delete(sources, 0, n), readRun(merged.file, merged.runs[len(merged.runs)-1]))
+		sources = append(slices.Delete(sources, 0, n), merged.readRun(merged.runs[len(merged.runs)-1]))
 	}
 	next := mergeSources(ctx, sources)
 	for {

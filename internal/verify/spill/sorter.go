@@ -3,6 +3,8 @@ package spill
 import (
 	"bytes"
 	"cmp"
+	"crypto/cipher"
+	"crypto/rand"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -13,16 +15,16 @@ import (
 type Sorter struct {
 	Quota *Quota // may be nil
 
-	unnamed  int64 // the bytes that Quota counts for a temporary sorter
-	dir      string
-	path     string // empty for a temporary sorter
-	identity string
-	limit    int
-	file     *os.File // nil until the first run
-	runs     []run
-	count    int64
-	data     []byte
-	index    []item
+	unnamed int64 // the bytes that Quota counts for a temporary sorter
+	dir     string
+	path    string // empty for a temporary sorter
+	aead    cipher.AEAD
+	limit   int
+	file    *os.File // nil until the first run
+	runs    []run
+	count   int64
+	data    []byte
+	index   []item
 }
 
 // item locates a buffered entry. The prefix decides most comparisons without a cache miss.
@@ -36,7 +38,7 @@ const itemSize = 16
 // New returns a temporary sorter that buffers limit bytes. Its file in dir has no name, so a
 // killed process leaves nothing behind.
 func New(dir string, limit int) *Sorter {
-	return &Sorter{dir: dir, limit: limit}
+	return &Sorter{dir: dir, aead: newCipher(rand.Text()), limit: limit}
 }
 
 // Len returns the number of entries.
@@ -59,7 +61,7 @@ func (s *Sorter) Add(entry []byte) error {
 // Close releases the buffer and the file. Entries after the last checkpoint are lost.
 func (s *Sorter) Close() {
 	if s.file != nil {
-		_ = s.file.Close() // Open detects a failed write by its checksum.
+		_ = s.file.Close() // Open detects a failed write.
 	}
 	s.Quota.addUnnamed(-s.unnamed)
 	s.file, s.runs, s.count, s.data, s.index, s.unnamed = nil, nil, 0, nil, nil, 0
@@ -135,7 +137,7 @@ func (s *Sorter) appendRun(entries source) error {
 	if n := len(s.runs); n > 0 {
 		start = s.runs[n-1].Start + s.runs[n-1].Size
 	}
-	r, err := writeRun(s.writeBlock, start, entries)
+	r, err := s.writeRun(start, entries)
 	if err != nil {
 		return s.writeError(err)
 	}

@@ -129,3 +129,15 @@ func TestCheckpoint_SurvivesFullDisk(t *testing.T) {
 	}
 	expect(t, []string{"a"}, open(t, path, "", 1))
 }
+
+func TestCheckpoint_FilesAreUnreadable(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	s := open(t, path, "confidential identity", 0)
+	add(t, s, "confidential entry")
+	must(t, s.Checkpoint("confidential state"))
+	for _, suffix := range []string{runsSuffix, checkpointSuffix} {
+		if data, err := os.ReadFile(path + suffix); err != nil || strings.Contains(string(data), "confidential") {
+			t.Errorf("%s contains %q: %v", suffix, data, err)
+		}
+	}
+}

@@ -22,7 +22,7 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{})
 	f.createItems(5000)
-	f.addConnector("a", nil)
+	name := f.addConnector("a", nil)
 	f.start()
 	findings := f.damageItems()
 
@@ -39,6 +39,9 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 		}
 	}
 
+	f.Kill() // the key of the files must survive a restart
+	f.Start()
+	f.awaitStreaming(name)
 	f.exec("UPDATE items SET n = 1 WHERE id > 2", "UPDATE items SET id = 6000 WHERE id = 4999")
 	if r := f.verify().want(1, findings...).results[0]; !r.Resumed || r.Started.IsZero() || r.Started.After(interrupted) || r.Rows != 5000 {
 		t.Errorf("got %+v, want a resumed run of 5000 rows", r)
