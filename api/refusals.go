@@ -51,6 +51,6 @@ func (f *refusalReporter) report(r *http.Request, refusal *access.Refusal) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		f.count.WithLabelValues(strconv.Itoa(refusal.Code)).Inc()
 	}
-	f.log.Warn("unauthorized HTTP request rejected", zap.String("method", r.Method), zap.String("path", fmt.Sprintf("%.200s", r.URL.Path)), zap.String("connector", r.PathValue("name")),
+	f.log.Warn("unauthorized HTTP request rejected", zap.String("method", r.Method), zap.String("path", fmt.Sprintf("%.200s", r.URL.Path)), zap.String("connector", fmt.Sprintf("%.1024s", r.PathValue("name"))),
 		zap.Int("code", refusal.Code), zap.String("remote", r.RemoteAddr), zap.Error(refusal))
 }

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
 	"go.uber.org/zap"
 
+	"cdcd/api/connect"
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/connector/config"
@@ -106,7 +108,7 @@ func (c configChange) addedTables(ctx context.Context) (tables, commands []strin
 	if c.stored.Position.IsZero() || c.previous != nil && !changed {
 		return nil, nil, nil
 	}
-	cfg, err := ParseConnector(zap.NewNop(), c.worker, c.name, c.props)
+	cfg, err := c.parse()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -122,7 +124,7 @@ func (c configChange) movedTables(ctx context.Context) (tables, commands []strin
 		return nil, nil, nil
 	}
 	change := connector.TopicChange{Key: c.key, Stored: c.stored, Level: c.level}
-	if change.Config, err = ParseConnector(zap.NewNop(), c.worker, c.name, c.props); err != nil {
+	if change.Config, err = c.parse(); err != nil {
 		return nil, nil, err
 	}
 	if previous, err := c.parsePrevious(config.IsRoutingProperty); err == nil {
@@ -136,6 +138,15 @@ func (c configChange) movedTables(ctx context.Context) (tables, commands []strin
 		}
 	}
 	return change.MovedTables(ctx)
+}
+
+// parse parses the new configuration. Over HTTP, an error is the client's.
+func (c configChange) parse() (config.Config, error) {
+	cfg, err := ParseConnector(zap.NewNop(), c.worker, c.name, c.props)
+	if err != nil {
+		return cfg, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()}
+	}
+	return cfg, nil
 }
 
 // previousFilter returns the table filter of the previous configuration, or nil if it is unknown.

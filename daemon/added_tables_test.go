@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"cdcd/api/connect"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/event"
@@ -69,6 +71,18 @@ func TestEdit_NotesUnrecordedConfig(t *testing.T) {
 		}
 		if first, second, third := edit("first"), edit("second"), edit("third"); first != "" || !strings.Contains(second, "first") || third != second {
 			t.Errorf("%s: the notes are %q, %q and %q; want none, and then the first prefix twice", via, first, second, third)
+		}
+	}
+}
+
+func TestAddedTables_InvalidConfigIsBadRequest(t *testing.T) {
+	change := configChange{name: "shop", props: property.Map{"table.include.list": "(", "topic.prefix": "p"}}
+	change.stored.Position = event.Position{Flavor: event.MySQL, File: "f.1", Offset: 4}
+	_, _, added := change.addedTables(t.Context())
+	_, _, moved := change.movedTables(t.Context())
+	for _, err := range []error{added, moved} {
+		if p, ok := errors.AsType[*connect.Problem](err); !ok || p.Code != 400 {
+			t.Errorf("got %v, want HTTP 400", err)
 		}
 	}
 }

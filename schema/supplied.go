@@ -72,8 +72,12 @@ var ErrDefinition = errors.New("invalid definition of table")
 // exist. It does not modify the Tracker.
 func (t *Tracker) Define(id ID, statement string) (*Table, error) {
 	d := DDL{Database: id.Database, Statement: statement}
-	if k, _ := scanStatement(d, t.flavor); k != createTable && k != createSequence {
+	head, first := leadingTokens(d, t.flavor)
+	if k := classify(first); k != createTable && k != createSequence {
 		return nil, fmt.Errorf("%w %s: expected one CREATE TABLE statement, as printed by SHOW CREATE TABLE", ErrDefinition, id)
+	}
+	if err := checkDefinitionSize(head); err != nil {
+		return nil, fmt.Errorf("%w %s: %w", ErrDefinition, id, err)
 	}
 	scratch := *t
 	scratch.tables, scratch.unknown, scratch.renamed = maps.Clone(t.tables), maps.Clone(t.unknown), map[ID]*Table{}
@@ -87,6 +91,34 @@ func (t *Tracker) Define(id ID, statement string) (*Table, error) {
 		return nil, fmt.Errorf("%w %s: the statement does not create a table", ErrDefinition, id)
 	case changes[0].ID != t.normalizeID(id):
 		return nil, fmt.Errorf("%w %s: the statement defines %s instead", ErrDefinition, id, changes[0].ID)
+	case len(changes[0].Table.Columns) > maxDefinedColumns:
+		return nil, fmt.Errorf("%w %s: %w", ErrDefinition, id, errTooManyColumns)
 	}
 	return changes[0].Table, nil
+}
+
+const maxDefinedColumns = 4096 // as on the server
+
+var errTooManyColumns = fmt.Errorf("%w: it exceeds %d columns", ErrTooComplex, maxDefinedColumns)
+
+// checkDefinitionSize rejects a CREATE TABLE statement that no server accepts, before its tokens use
+// any memory.
+func checkDefinitionSize(l lexer) error {
+	const maxItems = 4 * maxDefinedColumns // keys, constraints and partitions are items too
+	depth, items := 0, 0
+	for t := l.next(); t.kind != tokenEnd; t = l.next() {
+		if depth = max(0, depth+depthDelta(t)); depth == 1 && t.is(",") {
+			items++
+		}
+		switch {
+		case depth > maxDepth:
+			return errTooManyLevels
+		case items > maxItems:
+			return errTooManyColumns
+		}
+	}
+	if depth > maxNesting {
+		return errUnbalanced
+	}
+	return nil
 }
