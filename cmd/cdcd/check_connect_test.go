@@ -214,6 +214,11 @@ func faultsOfMySQL(t *testing.T, s *surroundings) {
 	s.fault(levelError, "is the server's own id", "database.server.id", "1")
 	s.fault(levelError, "connector.class is for mariadb", "connector.class", "io.debezium.connector.mariadb.MariaDbConnector")
 	s.fault(levelWarning, "lacks the RELOAD privilege", "snapshot.locking.mode", "minimal")
+	masked := maps.Clone(s.props)
+	masked["column.mask.with.8.chars"] = "shop.orders.id"
+	if found, exit := s.check(masked); exit == 0 || len(found) != 1 || !strings.Contains(found[0].Text, "shop.orders: column id: column.mask.with.8.chars would not mask it") {
+		t.Errorf("a mask on an INT: %+v, exit code %d", found, exit)
+	}
 	follow(t, server, 78)
 	s.fault(levelWarning, "is in use by a replica", "database.server.id", "78")
 	s.sound()

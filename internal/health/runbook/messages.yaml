@@ -1217,6 +1217,10 @@
       remedy: >-
         Rows with equal `message.key.columns` may be reordered. Remove the clause, or sort in the consumer.
     - match:
+        - "cannot publish table"
+      remedy: >-
+        Change the named property. Exclude a column that cannot be masked.
+    - match:
         - "matches no table"
       remedy: >-
         Correct the entry, or grant `SELECT`.
