@@ -16,6 +16,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/base/redact"
 	"cdcd/textfile"
 )
 
@@ -73,6 +74,7 @@ func loadConfig(path string, refs property.References) (Config, error) {
 	if err := yaml.Unmarshal(text, &c); err != nil {
 		return Config{}, fmt.Errorf("%s: %w", path, simplifyYAMLError(text, err))
 	}
+	hideBareKeys(text, c.Kafka, c.Pulsar, c.Worker)
 	unknown := yaml.UnmarshalWithOptions(text, &Config{}, yaml.Strict())
 	dir := filepath.Dir(path)
 	for _, p := range []*string{&c.Node.Data, &c.Verify.Directory, &c.Connectors.Directory, &c.Cluster.TLS.CA, &c.Cluster.TLS.Cert, &c.Cluster.TLS.Key, &c.HTTP.TLS.CA, &c.HTTP.TLS.Cert, &c.HTTP.TLS.Key} {
@@ -111,7 +113,7 @@ func (c Config) validate() error {
 		errs = append(errs, errors.New("kafka.bootstrap.servers is required, unless pulsar.client.serviceUrl is set"))
 	}
 	required("connectors", c.Connectors.Directory)
-	errs = append(errs, c.Connectors.validate())
+	errs = append(errs, c.Connectors.validate(), redact.CheckJoined(c.Kafka), redact.CheckJoined(c.Pulsar), redact.CheckJoined(c.Worker))
 	address := func(name, value string) {
 		required(name, value)
 		if _, _, err := net.SplitHostPort(value); value != "" && (err != nil || mayHaveCredentials(value)) {
@@ -127,14 +129,14 @@ func (c Config) validate() error {
 		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q; add it, or correct node.id", c.Node.ID))
 	}
 	if t := c.Cluster.Timing; t != "" && !strings.EqualFold(t, "lan") && !strings.EqualFold(t, "wan") {
-		errs = append(errs, fmt.Errorf("cluster.timing: %q: must be lan or wan", t))
+		errs = append(errs, errors.New("cluster.timing: must be lan or wan"))
 	}
 	if t := c.Cluster.TLS; (t.CA == "") != (t.Cert == "") || (t.Cert == "") != (t.Key == "") {
 		errs = append(errs, errors.New("cluster.tls needs ca, cert and key; set all three or none"))
 	}
-	for _, program := range c.Secrets.Programs {
+	for i, program := range c.Secrets.Programs {
 		if !filepath.IsAbs(program) || strings.ContainsFunc(program, unicode.IsSpace) {
-			errs = append(errs, fmt.Errorf("secrets.programs: %q: must be the absolute path of a program, without spaces or arguments", program))
+			errs = append(errs, fmt.Errorf("secrets.programs: entry %d must be the absolute path of a program, without spaces or arguments", i+1))
 		}
 	}
 	return errors.Join(append(errs, c.HTTP.validate(), c.Verify.validate())...)

@@ -41,7 +41,7 @@ func (c httpConfig) validate() error {
 		errs = append(errs, errors.New("http.tls needs cert and key; set both"))
 	}
 	if g, err := access.ParseRole(c.guestRole()); err != nil || g > access.Read {
-		errs = append(errs, fmt.Errorf("http.guests: %q: must be read or none", c.Guests))
+		errs = append(errs, errors.New("http.guests: must be read or none"))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
 		u := c.Users[name]

@@ -182,7 +182,7 @@ func TestLoadSettings_Formats(t *testing.T) {
 			t.Errorf("%s: %s, %v; said %s", connectors, names, err, said)
 		}
 	}
-	for connectors, want := range map[string]string{"{directory: ., formats: yaml}": `connectors.formats: "yaml": must be json or all`, "{formats: all}": "connectors is required", "[a]": "sequence was used where mapping is expected"} {
+	for connectors, want := range map[string]string{"{directory: ., formats: yaml}": `connectors.formats: must be json or all`, "{formats: all}": "connectors is required", "[a]": "sequence was used where mapping is expected"} {
 		if _, _, err := load(connectors); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", connectors, err)
 		}

@@ -76,7 +76,7 @@ func (c *connectorFiles) UnmarshalYAML(unmarshal func(any) error) error {
 
 func (c connectorFiles) validate() error {
 	if f := c.Formats; f != "" && !strings.EqualFold(f, "json") && !c.allFormats() {
-		return fmt.Errorf("connectors.formats: %q: must be json or all", f)
+		return errors.New("connectors.formats: must be json or all")
 	}
 	return nil
 }
@@ -122,4 +122,20 @@ func checkYAML(text []byte) error {
 		}
 	}
 	return nil
+}
+
+// hideBareKeys replaces each key without a colon, such as b in {password: a,b}, with its line number.
+// The message about an unknown property would otherwise quote a part of the password.
+func hideBareKeys(text []byte, sections ...kafkaProperties) {
+	for _, t := range lexer.Tokenize(string(text)) {
+		if next := t.NextType(); t.PreviousType() == token.MappingValueType || (next != token.CollectEntryType && next != token.MappingEndType) {
+			continue
+		}
+		for _, props := range sections {
+			if value, ok := props[t.Value]; ok && value == "" {
+				delete(props, t.Value)
+				props[fmt.Sprintf("(unquoted text on line %d)", t.Position.Line)] = ""
+			}
+		}
+	}
 }

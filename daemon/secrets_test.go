@@ -65,7 +65,7 @@ func TestLoadSettings_Secrets(t *testing.T) {
 	if _, err := load("", "u"); err == nil || !strings.Contains(err.Error(), "kafka.bootstrap.servers: ${exec:"+program+" a:1}: cdcd.yaml does not allow the program") {
 		t.Errorf("without permission: %v", err)
 	}
-	if _, err := load("secrets: {programs: [print]}\n", "u"); err == nil || !strings.Contains(err.Error(), `secrets.programs: "print": must be the absolute path`) {
+	if _, err := load("secrets: {programs: [print]}\n", "u"); err == nil || !strings.Contains(err.Error(), `secrets.programs: entry 1 must be the absolute path`) {
 		t.Errorf("without a path: %v", err)
 	}
 }

@@ -162,7 +162,7 @@ func errorLocation(text string, err error) string {
 		if len(text)-len(l.rest) < column {
 			continue
 		}
-		if t.kind == tokenWord {
+		if t.kind == tokenWord && !mayBeValue(t, text[:len(text)-len(l.rest)]) {
 			return " near " + t.text
 		}
 		return ""

@@ -193,7 +193,7 @@ func (s *Session) runOther(k statementKind, tokens []token) error {
 	case tokens[0].isAny("PREPARE", "DEALLOCATE", "EXPLAIN", "DESCRIBE", "DESC", "TABLE", "VALUES", "GET", "SIGNAL", "("), startsWith(tokens, "DROP", "PREPARE"):
 	case k == unknownKind, tokens[0].isAny("CREATE", "ALTER", "DROP") && object.kind == tokenEnd,
 		tokens[0].is("CHANGE") && !startsWith(tokens[1:], "MASTER") && !startsWith(tokens[1:], "REPLICATION"):
-		return fmt.Errorf("unknown statement that begins with %q", firstWords(tokens))
+		return errors.New("unknown statement; check its first words, and the quotes and delimiter before it")
 	}
 	return nil
 }

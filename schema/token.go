@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser"
+
 	"cdcd/internal/base/sqlscan"
 )
 
@@ -302,3 +304,9 @@ func isPrefixedNumber(s, prefix, digits string) bool {
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+// mayBeValue reports whether a misplaced quote in the preceding text could have turned a part of a
+// string into the word t.
+func mayBeValue(t token, preceding string) bool {
+	return strings.ContainsAny(preceding, `'"`) && !slices.ContainsFunc(parser.Keywords, func(k parser.KeywordsType) bool { return t.is(k.Word) })
+}

@@ -24,6 +24,7 @@ func TestPlainYAML(t *testing.T) {
 	f("a: b\nc: 's3cret' == d\n", "line 2 is invalid YAML")
 	f("a:\n\tb: s3cret\n", "line 2 is indented with a tab")
 	f("a:\n\u00a0 b: c: s3cret\n", "line 2 has a non-breaking space")
+	f("```yaml\na: s3cret\n```\n", "line 1 is a Markdown code fence")
 	if err := textfile.PlainYAML(nil, nil); err != nil {
 		t.Error(err)
 	}

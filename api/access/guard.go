@@ -43,9 +43,9 @@ type Guard struct {
 // loopback address. The refuse callback writes the response to an unauthorized request.
 func New(r Rules, local bool, refuse func(http.ResponseWriter, *http.Request, *Refusal)) (*Guard, error) {
 	g := &Guard{Rules: r, local: local, refuse: refuse, crossOrigin: http.NewCrossOriginProtection()}
-	for _, origin := range r.Origins {
+	for i, origin := range r.Origins {
 		if err := g.crossOrigin.AddTrustedOrigin(origin); err != nil {
-			return nil, fmt.Errorf("%w: an origin must look like https://host or http://host:port", err)
+			return nil, fmt.Errorf("entry %d: an origin must look like https://host or http://host:port", i+1)
 		}
 	}
 	if r.Token != "" {

@@ -28,5 +28,5 @@ func ParseRole(name string) (Role, error) {
 			return Role(i), nil
 		}
 	}
-	return None, fmt.Errorf("unknown role %q: must be one of %s", name, strings.Join(roleNames[:], ", "))
+	return None, fmt.Errorf("unknown role: must be one of %s", strings.Join(roleNames[:], ", "))
 }

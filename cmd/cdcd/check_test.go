@@ -39,7 +39,7 @@ b: runs with warnings: unheard.of: unknown property, which has no effect
 c: refused: tasks.max: "4": must be 1
 d: runs. Differs from Debezium: errors.tolerance: "all" has no effect: cdcd skips rejected rows only if cdcd.dead.letter.topic is set; otherwise it stops and reports the position and table
 e: runs
-f: refused: database.ssl.truststore.password: ${nobody:…}: unknown provider "nobody"`
+f: refused: database.ssl.truststore.password: ${…}: unknown provider`
 	if !strings.HasPrefix(out, want) || !strings.HasSuffix(out, "\ng: runs\n") {
 		t.Errorf("it says\n%s", out)
 	}

@@ -240,7 +240,7 @@ func TestFile_SaysWhatIsWrong(t *testing.T) {
 	f("a.yaml", "name: a\nconfig:\n  password: s3cret: x\n", "", "not YAML: [3:")
 	f("a.yaml", "name: a\nconfig:\n\u00a0 b: c: d\n", "", "line 3 has a non-breaking space")
 	f("a.yaml", "---\n# none\n---\nname: a\nconfig: b: c\n", "", "not YAML: [5:")
-	f("a.yaml", "name: a\nconfig: *b\n", "", "line 2: undefined alias *b")
+	f("a.yaml", "name: a\nconfig: *b\n", "", "line 2: undefined alias; quote a value")
 	f("a.yaml", "kind: KafkaConnector\napiVersion: x\nmetadata: {name: a}\nspec: {class: c, state: paused}\n", "a", "paused or stopped")
 	f("a.yaml", "kind: KafkaConnector\napiVersion: x\nmetadata: {name: a}\n", "a", "needs metadata.name and spec")
 	f("a.yaml", strings.Replace(strimzi, "KafkaConnector", "KafkaConector", 1), "shop", `unexpected kind "KafkaConector"`)

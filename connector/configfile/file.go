@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/connector/property"
+	"cdcd/internal/base/redact"
 	"cdcd/textfile"
 )
 
@@ -120,11 +121,7 @@ func (f *file) read(text []byte) error {
 	}
 	switch detectFormat(f.path, text) {
 	case formatProperties:
-		entries, err := parseProperties(text)
-		if err == nil {
-			f.addProperties(entries)
-		}
-		return err
+		return f.readProperties(text)
 	case formatYAML:
 		documents, err := parseYAML(text)
 		for _, d := range documents {
@@ -149,7 +146,11 @@ func (f *file) read(text []byte) error {
 // add records a connector, or an error if its name or a contract file is invalid.
 func (f *file) add(name string, config property.Map) {
 	if !isValidName(name) {
-		f.addError("", fmt.Errorf("the name %q is empty or contains control characters, which Kafka Connect also rejects", name))
+		f.addError("", errors.New("the name is empty or contains control characters, which Kafka Connect also rejects"))
+		return
+	}
+	if err := redact.CheckJoined(config); err != nil {
+		f.addError("", err) // the name may be the joined value
 		return
 	}
 	c := Connector{Name: name, Config: config, Path: f.path}

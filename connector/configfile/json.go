@@ -4,57 +4,24 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"cdcd/connector/property"
+	"cdcd/internal/base/message"
 )
 
-// parseJSON decodes text and keeps numbers exactly as written. The input may contain passwords,
-// so an error quotes at most one character.
+// parseJSON decodes text and keeps numbers exactly as written.
 func parseJSON(text []byte) (value any, err error) {
 	// Check the syntax with Unmarshal first, because its errors include the byte offset.
 	if err := json.Unmarshal(text, &value); err != nil {
-		return nil, explainJSONError(text, err)
+		return nil, message.ExplainJSONError(text, err)
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	value = nil
 	return value, errors.Join(d.Decode(&value))
-}
-
-// explainJSONError adds the line and column to a syntax error, and explains common mistakes.
-func explainJSONError(text []byte, err error) error {
-	var syntax *json.SyntaxError
-	if !errors.As(err, &syntax) {
-		return err
-	}
-	at := min(max(int(syntax.Offset)-1, 0), len(text))
-	before, rest := text[:at], text[at:]
-	line, column := 1+bytes.Count(before, []byte("\n")), 1+utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:])
-	cause := err.Error()
-	found, _ := utf8.DecodeRune(rest)
-	switch {
-	case len(rest) == 0 || strings.HasPrefix(cause, "unexpected end"):
-		cause = "unexpected end of file"
-	case strings.HasSuffix(cause, "after top-level value") && (found == '{' || found == '['):
-		cause = "unexpected second value; put multiple connectors in an array: [{…}, {…}]"
-	case found == '`':
-		cause = "unexpected `, probably from a Markdown code fence; remove the line"
-	case found == '/' || found == '#':
-		cause = "JSON does not allow comments"
-	case found == '}' || found == ']':
-		if bytes.HasSuffix(bytes.TrimSpace(before), []byte(",")) {
-			cause = "JSON does not allow a trailing comma"
-		}
-	case strings.ContainsRune("“”„‟‘’«»'", found):
-		cause = fmt.Sprintf("%c is not a JSON quotation mark: want \"", found)
-	case found == '\u00a0':
-		cause = "unexpected non-breaking space (U+00A0); use a regular space"
-	}
-	return fmt.Errorf("line %d, column %d: %s", line, column, cause)
 }
 
 // stripJSONExtensions replaces comments (//, # and /* */) and trailing commas with spaces. All

@@ -28,7 +28,7 @@ func TestFile_Limits(t *testing.T) {
 		{"aliases.yaml", aliasLevels(6), "line 7 exceeds the limit of 500000 nodes"},
 		{"aliases-of-documents.yaml", repeat(aliasLevels(4)+"---\n", 10), "500000 nodes"},
 		{"deep.yaml", "a: 1\n---\nb: " + repeat("[", 5000), "line 3 exceeds the limit of 100 levels"},
-		{"documents.yaml", repeat("a\n---\n", 10_000) + "*a", "line 20001: undefined alias *a"},
+		{"documents.yaml", repeat("a\n---\n", 10_000) + "*a", "line 20001: undefined alias"},
 		{"deep.json", repeat("[", 5000) + `{"a":"` + repeat("x", 20_000) + `"}` + repeat("]", 5000), "no connector"},
 		{"continued.properties", "connector.class=\"a\"\nb=" + repeat("x\\\n", 30_000), "quotation marks"},
 	} {

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/connector/property"
+	"cdcd/internal/base/redact"
 	"cdcd/textfile"
 )
 
@@ -41,6 +42,38 @@ func (f *file) addProperties(entries []entry) {
 	f.found[len(f.found)-1].Repeated = repeatedNames(entries)
 }
 
+// readProperties skips the lines that may be the rest of a wrapped password, because a warning about an
+// unknown property would quote them.
+func (f *file) readProperties(text []byte) error {
+	entries, err := parseProperties(text)
+	if err != nil {
+		return err
+	}
+	var warnings []string
+	for _, e := range entries {
+		if e.fragment {
+			warnings = append(warnings, fmt.Sprintf("line %d is not a property and has no effect; write name=value on one line", e.line))
+		}
+	}
+	f.addProperties(withoutFragments(entries))
+	for i := range f.found {
+		f.found[i].Warnings = append(f.found[i].Warnings, warnings...)
+	}
+	return nil
+}
+
+// fragmentLine matches a word without a separator, or padded Base64.
+var fragmentLine = regexp.MustCompile(`^([^=:\s]+|[A-Za-z0-9+/]+==|[A-Za-z0-9+/]{19,}=)\s*$`)
+
+// isFragment reports whether a line has neither a known name nor a value.
+func isFragment(line, name string) bool {
+	return fragmentLine.MatchString(line) && !property.Known(strings.TrimPrefix(name, sourcePrefix))
+}
+
+func withoutFragments(entries []entry) []entry {
+	return slices.DeleteFunc(entries, func(e entry) bool { return e.fragment })
+}
+
 // ReadProperties reads a Java properties file. The last value of a repeated name is used.
 func ReadProperties(path string) (property.Map, error) {
 	text, err := textfile.Read(path)
@@ -51,7 +84,7 @@ func ReadProperties(path string) (property.Map, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return entryMap(entries), nil
+	return entryMap(withoutFragments(entries)), nil
 }
 
 func entryMap(entries []entry) property.Map {
@@ -66,6 +99,7 @@ func entryMap(entries []entry) property.Map {
 type entry struct {
 	name, value string
 	line        int
+	fragment    bool // see isFragment
 }
 
 // repeatedNames returns the sorted names that occur more than once, with salts masked.
@@ -119,7 +153,10 @@ func parseProperties(text []byte) (entries []entry, err error) {
 		if errors.Join(err1, err2) != nil {
 			return nil, fmt.Errorf(`line %d: \u requires four hexadecimal digits; write a literal backslash as \\`, first)
 		}
-		entries = append(entries, entry{name, value, first})
+		if err := redact.CheckJoined(property.Map{name: value}); err != nil {
+			return nil, fmt.Errorf("line %d: %w", first, err)
+		}
+		entries = append(entries, entry{name, value, first, isFragment(joined.String()+line, name)})
 	}
 	return entries, nil
 }

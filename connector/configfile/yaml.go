@@ -60,10 +60,9 @@ func (a anchors) decodeNode(node ast.Node) (any, error) {
 		a[n.Name.GetToken().Value] = value
 		return value, err
 	case *ast.AliasNode:
-		name := n.Value.GetToken().Value
-		value, known := a[name]
+		value, known := a[n.Value.GetToken().Value]
 		if !known {
-			return nil, fmt.Errorf("line %d: undefined alias *%s: no anchor &%s precedes it", n.GetToken().Position.Line, name, name)
+			return nil, fmt.Errorf("line %d: undefined alias; quote a value that starts with *, or define its anchor earlier", n.GetToken().Position.Line)
 		}
 		return value, nil
 	case *ast.TagNode:

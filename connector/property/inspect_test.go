@@ -26,7 +26,7 @@ func TestInspect_LooksNothingUp(t *testing.T) {
 			t.Errorf("%q: %v", more, err)
 		}
 	}
-	f(`database.user: ${nobody:…}: unknown provider "nobody"`, "database.user", "${env:A}${nobody:b}")
+	f(`database.user: ${…}: unknown provider`, "database.user", "${env:A}${nobody:b}")
 	f("producer.override.sasl.login.class: is not supported", "producer.override.sasl.login.class", "${env:A}")
 	f("database.user: ${sealed:…}", "database.user", "${sealed:abc}")
 	f("database.port: ", "database.port", "x")

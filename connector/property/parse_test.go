@@ -76,7 +76,7 @@ func TestParse_Refuses(t *testing.T) {
 	f(`table.include.list: regular expression "(b": missing closing )`, "table.include.list", "a,(b")
 	f(`value.converter: "com.example.Converter" is not supported: `+"cdcd does not run custom Java classes; use a built-in converter for JSON, Avro, Protobuf, strings or bytes (see formats.md)", "value.converter", "com.example.Converter")
 	f(`database.password: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set`, "database.password", "${env:CDCD_NOT_SET}")
-	f(`database.password: ${other:…}: unknown provider "other"; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec`, "database.password", "${other:a:b}")
+	f(`database.password: ${…}: unknown provider; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec`, "database.password", "${other:a:b}")
 	f(`database.hostname: want a host name or an address, or several separated by commas`, "database.hostname", "http://u:secret@h")
 	f(`producer.override.sasl.login.class: is not supported: `+noSecurityOption, "producer.override.sasl.login.class", "secret")
 }

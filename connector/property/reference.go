@@ -68,7 +68,7 @@ func readText(path string) ([]byte, error) {
 //   - The other providers query Vault, Kubernetes or AWS, or run an allowed program.
 //
 // An error names the reference but never its value. A reference with an unknown provider may be
-// part of a password, so its path is hidden too.
+// part of a password, so it is hidden too.
 func (r References) resolve(value string, read reader) (text string, hidden bool, err error) {
 	var errs []error
 	size := 0
@@ -119,7 +119,7 @@ func (r References) callProvider(provider, target string, read reader) (string, 
 		return r.resolveAWS(provider, target)
 	}
 	if !ok {
-		return "", fmt.Errorf("unknown provider %q; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec", provider)
+		return "", errors.New("unknown provider; want env, file, directory, vault, secrets, configmaps, secretsmanager, secretManager, ssm or exec")
 	}
 	return from(target, read)
 }
@@ -127,6 +127,9 @@ func (r References) callProvider(provider, target string, read reader) (string, 
 // formatReference returns ${provider:target} for use in a message. It hides the target if the
 // string may be part of a password that only resembles a reference.
 func formatReference(provider, target string) string {
+	if providers[provider] == nil && provider != execProvider && !isAWSProvider(provider) {
+		return "${…}"
+	}
 	if !isReference(provider, target) {
 		return "${" + provider + ":…}"
 	}

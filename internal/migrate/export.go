@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/base/message"
 	"cdcd/textfile"
 )
 
@@ -99,7 +100,7 @@ func (e *Export) addConnector(c configfile.Connector) {
 func (e *Export) loadMSK(text []byte, worker property.Map) (property.Map, error) {
 	const fix = "pass the unchanged output of aws kafkaconnect describe-connector"
 	var msk mskConnector
-	if err := cmp.Or(textfile.Check(text), json.Unmarshal(text, &msk)); err != nil {
+	if err := cmp.Or(textfile.Check(text), message.ExplainJSONError(text, json.Unmarshal(text, &msk))); err != nil {
 		return nil, fmt.Errorf("%s: invalid JSON: %w; %s", e.Path, err, fix)
 	}
 	arn := mskARN.FindStringSubmatch(msk.ConnectorArn)

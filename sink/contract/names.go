@@ -31,7 +31,7 @@ func (s nameSet) parse(n *node) string {
 	name := n.scalar()
 	switch other := s[foldName(name)]; {
 	case !namePattern.MatchString(name):
-		n.fail("invalid name %.64q; start with a letter, and use up to 128 ASCII letters, digits and underscores (from accepts any column name)", name)
+		n.fail("invalid name; start with a letter, and use up to 128 ASCII letters, digits and underscores (from accepts any column name)")
 	case isLiteral(name):
 		n.fail("the name %s is reserved; choose another (from accepts any column name)", name)
 	case other == name:
@@ -55,7 +55,7 @@ func ParseTableName(text string) (id schema.ID, ok bool) {
 func parseTableName(n *node) schema.ID {
 	id, ok := ParseTableName(n.scalar())
 	if !ok {
-		n.fail("invalid table name %.140q; write DATABASE.TABLE, with backticks around a name that contains a dot or space, as in \"shop.`a.b`\"", n.text)
+		n.fail("invalid table name; write DATABASE.TABLE, with backticks around a name that contains a dot or space, as in \"shop.`a.b`\"")
 	}
 	if id.IsSystem() {
 		n.fail("cannot publish %s, which is a system table; choose a table in another database", id)

@@ -85,7 +85,7 @@ func (p *parser) parseContract(n *node) *Contract {
 	topic, tables := n.require("topic", "shop.orders.v1"), n.get("tables")
 	c := &Contract{Topic: topic.scalar(), Doc: n.doc(), Stream: tables != nil, Backfill: n.flag("backfill", true), node: n}
 	if !topicname.Valid(c.Topic) {
-		topic.fail("invalid topic name %.64q; use up to 249 ASCII letters, digits, dots, underscores and hyphens", c.Topic)
+		topic.fail("invalid topic name; use up to 249 ASCII letters, digits, dots, underscores and hyphens")
 	}
 	if kind := n.get("kind"); kind != nil {
 		if c.Stream = kind.choice("entity", "stream") == "stream"; !c.Stream && tables != nil {
@@ -222,7 +222,7 @@ func parseEvent(n *node, earlier []Event) (e Event, images []string) {
 	name := n.require("type", "OrderPaid")
 	switch e.Type = name.scalar(); {
 	case !eventTypePattern.MatchString(e.Type):
-		name.fail("invalid event type %.64q; start with a letter, and use up to 255 ASCII letters, digits and the characters _.:/-", e.Type)
+		name.fail("invalid event type; start with a letter, and use up to 255 ASCII letters, digits and the characters _.:/-")
 	case e.Type == "Snapshot":
 		name.fail("the event type Snapshot is reserved for snapshot rows; choose another name")
 	}

@@ -95,7 +95,7 @@ func parseType(n *node) Type {
 	if !strings.HasPrefix(text, string(Decimal)) {
 		t := Type{Kind: Kind(text)}
 		if t.schema() == nil {
-			n.fail(`unknown type %.64q; use boolean, int32, int64, float32, float64, "decimal(P,S)", string, bytes, json, date, time or timestamp`, text)
+			n.fail(`unknown type; use boolean, int32, int64, float32, float64, "decimal(P,S)", string, bytes, json, date, time or timestamp`)
 		}
 		return t
 	}

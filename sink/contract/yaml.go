@@ -109,9 +109,9 @@ func failSyntax(message, text string, at position) {
 		case m[3] != "":
 			message = "the line" + rest
 		case strings.Contains(rest, "already defined"):
-			message = rest + "; remove the duplicate, or separate contracts with ---"
+			message = rest + ", or separate contracts with ---"
 		default:
-			message = "invalid YAML: " + rest + "; check the indentation and brackets, and put conditions in double quotes"
+			message = "invalid YAML; check the indentation and brackets, and put conditions in double quotes"
 		}
 	}
 	at.fail("%s", message)
@@ -172,7 +172,7 @@ func (n *node) checkKeys(allowed ...string) {
 		case !slices.Contains(allowed, key.text) && i > 0 && n.items[i].kind == nullNode && n.items[i-1].line == key.line:
 			n.items[i-1].fail(`a comma ends a value inside {…}; put the value in quotes, as in "decimal(12,2)"`)
 		case !slices.Contains(allowed, key.text):
-			key.fail("unknown key %.64q; the keys here are %s", key.text, strings.Join(allowed, ", "))
+			key.fail("unknown key; the keys here are %s", strings.Join(allowed, ", "))
 		case n.keyIndex(key.text) != i:
 			key.fail("duplicate key %s; remove one", key.text)
 		}
@@ -234,7 +234,7 @@ func (n *node) list(limit int) []*node {
 // choice returns a scalar that must be one of the options.
 func (n *node) choice(options ...string) string {
 	if !slices.Contains(options, n.text) {
-		n.fail("invalid value %.64q; use one of %s", n.text, strings.Join(options, ", "))
+		n.fail("invalid value; use one of %s", strings.Join(options, ", "))
 	}
 	return n.text
 }

@@ -177,7 +177,7 @@ func (s SASL) NewMechanism() (sasl.Mechanism, error) {
 			return mskIAM(s.AWS), nil
 		}
 	}
-	return nil, fmt.Errorf("sink: SASL mechanism %q is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI", s.Mechanism)
+	return nil, errors.New("sink: the SASL mechanism is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI")
 }
 
 func (c Config) withDefaults() (Config, error) {

@@ -143,7 +143,7 @@ func (k *propertyParser) applySecurityProtocol() {
 		k.tls.MinVersion = tls.VersionTLS12
 		k.config.TLS = &k.tls
 	default:
-		k.addError("security.protocol", " %q: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", protocol)
+		k.addError("security.protocol", ": want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
 	switch mechanism := k.props["sasl.mechanism"]; {
 	case !strings.HasPrefix(protocol, "SASL_"):
@@ -217,7 +217,7 @@ var ignoredProperties = []string{
 // checkAcks accepts only acks=all, which cdcd always uses.
 func (k *propertyParser) checkAcks(v string) {
 	if v != "all" && v != "-1" {
-		k.addError("acks", " %q: cdcd always waits for all in-sync replicas; remove the property", v)
+		k.addError("acks", ": cdcd always waits for all in-sync replicas; remove the property")
 	}
 }
 
@@ -225,7 +225,7 @@ func (k *propertyParser) checkAcks(v string) {
 func storeType(name string) func(*propertyParser, string) {
 	return func(k *propertyParser, v string) {
 		if !slices.Contains([]string{"PEM", "PKCS12", "JKS"}, strings.ToUpper(v)) {
-			k.addError(name, " %q: want PEM, PKCS12 or JKS", v)
+			k.addError(name, ": want PEM, PKCS12 or JKS")
 		}
 	}
 }
@@ -277,6 +277,6 @@ func (k *propertyParser) checkHostnameVerification(v string) {
 	case "":
 		k.addError("ssl.endpoint.identification.algorithm", ": disabling hostname verification is not supported; use a broker certificate that contains the broker's hostname")
 	default:
-		k.addError("ssl.endpoint.identification.algorithm", " %q: want https", v)
+		k.addError("ssl.endpoint.identification.algorithm", ": want https")
 	}
 }

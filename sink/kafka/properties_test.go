@@ -84,15 +84,15 @@ func TestParseProperties_Refuses(t *testing.T) {
 		}
 	}
 	f("isolation.level%d", "x", "is an unknown property")
-	f("security.protocol", "TLS", `"TLS": want PLAINTEXT`)
+	f("security.protocol", "TLS", `protocol: want PLAINTEXT`)
 	f("security.protocol", "SASL_PLAINTEXT", "needs sasl.mechanism and sasl.jaas.config")
 	f("sasl.jaas.config", `password="s3cret"`, "required username")
 	f("ssl.truststore.location", rubbish, "holds no certificate: it is not a PEM, PKCS #12 or JKS file")
 	f("ssl.truststore.location", rubbish+".none", "no such file")
 	f("ssl.keystore.location", rubbish, "not a PEM, PKCS #12 or JKS file")
-	f("ssl.truststore.type", "BKS", `"BKS": want PEM, PKCS12 or JKS`)
+	f("ssl.truststore.type", "BKS", `type: want PEM, PKCS12 or JKS`)
 	f("ssl.endpoint.identification.algorithm", "", "disabling hostname verification")
-	f("ssl.endpoint.identification.algorithm", "http", `"http": want https`)
+	f("ssl.endpoint.identification.algorithm", "http", `algorithm: want https`)
 }
 
 // TestParseProperties_Pasted takes what managed services print for Kafka's own client, and

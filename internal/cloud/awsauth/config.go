@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -24,6 +25,9 @@ import (
 
 // fetchTimeout limits one search for credentials, including its retries.
 const fetchTimeout = 10 * time.Second
+
+// invalidSetting matches the SDK's errors that quote a value, which includes any indented line below it.
+var invalidSetting = regexp.MustCompile(`failed to load (\w+) from shared config`)
 
 // LoadConfig reads the SDK's environment variables and shared files. It sends no request.
 // The result's HTTPClient is a *awshttp.BuildableClient that closes each connection after use.
@@ -54,6 +58,9 @@ func LoadConfig(ctx context.Context, options ...func(*config.LoadOptions) error)
 		}),
 	}, options...)...)
 	if err != nil {
+		if m := invalidSetting.FindStringSubmatch(err.Error()); m != nil {
+			err = fmt.Errorf("the profile has an invalid %s; check its value, and the indentation of the next line", m[1])
+		}
 		return cfg, fmt.Errorf("load the AWS configuration: %w", err)
 	}
 	return cfg, nil

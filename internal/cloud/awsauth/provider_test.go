@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/internal/test/env/awstest"
+	"cdcd/internal/test/env/fuzztest"
 )
 
 func TestProvider_Renews(t *testing.T) {
@@ -68,4 +69,13 @@ func TestProvider_MetadataTokenFails(t *testing.T) {
 	if e, ok := errors.AsType[*Error](err); !ok || e.Refused || !strings.Contains(e.Error(), "credentials found (instance metadata: http response error StatusCode: 401") {
 		t.Errorf("error = %v", err)
 	}
+}
+
+func TestLoadConfig_ErrorsQuoteNoValue(t *testing.T) {
+	sample := "[default]\naws_access_key_id = a\nretry_mode = standard\naws_secret_access_key = " + fuzztest.Marker + "\n"
+	fuzztest.CheckFileLeaks(t, "config", sample, func(path string) error {
+		t.Setenv("AWS_CONFIG_FILE", path)
+		_, err := LoadConfig(t.Context())
+		return err
+	})
 }

@@ -85,7 +85,7 @@ func (p *parser) checkQualifier() {
 	case p.is("before", "after"):
 		p.fail("this event has no %s row; use %s", p.text, images[0])
 	default:
-		p.fail("unknown name %.64s; write %s.FIELD for a field, and quote a string", p.text, strings.Join(images, ".FIELD or "))
+		p.fail("unknown name; write %s.FIELD for a field, and quote a string", strings.Join(images, ".FIELD or "))
 	}
 }
 
@@ -97,7 +97,7 @@ func (p *parser) failUnknownField() {
 	if p.is("before", "after", "value") && strings.HasPrefix(p.source[p.end:], ".") {
 		p.fail("remove the prefix %q; this condition refers to fields by name only", p.text+".")
 	}
-	p.fail("unknown field %.64s; quote a string, or add a field with hidden: true to read a column without publishing it", p.text)
+	p.fail("unknown field; quote a string, or add a field with hidden: true to read a column without publishing it")
 }
 
 var sqlToken = regexp.MustCompile(`^(?:\w+|[=<>&|]+)`)

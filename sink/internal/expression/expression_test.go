@@ -80,12 +80,12 @@ func TestParse_Errors(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", source, err, want)
 		}
 	}
-	f(Groovy, "import x", `at character 1, "import x": unknown name or unsupported keyword`)
-	f(Groovy, "value.op == 'c", `at character 13, "'c": unterminated string`)
-	f(Groovy, "value.op = 'c'", `at character 10, "= 'c'": unexpected or unsupported syntax`)
-	f(Groovy, "value.after.name.reverse()", `at character 18, "reverse()": unsupported method`)
-	f(Groovy, "(value.op == 'c'", `at character 17, "": expected )`)
-	f(Groovy, "", `at character 1, "": expected a value`)
+	f(Groovy, "import x", `at character 1: unknown name or unsupported keyword`)
+	f(Groovy, "value.op == 'c", `at character 13: unterminated string`)
+	f(Groovy, "value.op = 'c'", `at character 10: unexpected or unsupported syntax`)
+	f(Groovy, "value.after.name.reverse()", `at character 18: unsupported method`)
+	f(Groovy, "(value.op == 'c'", `at character 17: expected )`)
+	f(Groovy, "", `at character 1: expected a value`)
 	f(Groovy, `value.op == 'c' ? "t_${topic}" : null`, `the result is a GString`)
 	f(Groovy, `if (true) return topic =~ /a/`, `the result is a Matcher`)
 	f(Groovy, `topic ==~ value.op`, `must be string literals`)

@@ -71,7 +71,7 @@ func (e *syntaxError) Error() string { return e.message }
 
 func (l *lexer) failAt(position int, format string, args ...any) {
 	reason := fmt.Sprintf(format, args...)
-	panics.Abort(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d, %.20q: %s", position+1, l.source[position:], reason), reason, position})
+	panics.Abort(&syntaxError{fmt.Sprintf("cannot parse the expression at character %d: %s", position+1, reason), reason, position})
 }
 
 func (l *lexer) fail(format string, args ...any) { l.failAt(l.start, format, args...) }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"cdcd/internal/test/env/fuzztest"
 )
 
 // useConfig writes files, in which DIR is their directory, and selects the one named main.
@@ -74,4 +76,10 @@ func TestLoadConfig_Errors(t *testing.T) {
 		_, err := loadConfig()
 		wantError(t, err, want)
 	}
+}
+
+func TestConfig_ErrorsQuoteNoValue(t *testing.T) {
+	fuzztest.CheckFileLeaks(t, "krb5.conf", "[libdefaults]\ndefault_realm = "+fuzztest.Marker+"\n", func(path string) error {
+		return profile{}.readFile(path, nil)
+	})
 }

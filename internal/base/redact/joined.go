@@ -1,0 +1,34 @@
+package redact
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+)
+
+// secretName matches the end of a secret property's name.
+const secretName = `((?:database|keystore|truststore|ssl\.key)\.password|sasl\.jaas\.config|ssl\.keystore\.key|key\.passphrase|auth\.user\.info|` +
+	`(?:auth|credentials)\.client\.secret|secret\.access\.key|aws\.secret\.key|driver\.secretKey|client\.authParams|cdcd\.archive\.keys)`
+
+var (
+	secretProperty = regexp.MustCompile(secretName + `$`)
+	joinedName     = regexp.MustCompile(secretName + `["'\s=:]+\S`)
+	joinedValue    = regexp.MustCompile(secretName + `(?:["']?\s*=[^=~]|:)`)
+	reference      = regexp.MustCompile(`\$\{[^}]*\}`)
+)
+
+// CheckJoined returns an error if a wrong separator, indentation or line continuation in a file has
+// made a secret part of a name, or of another property's value. Later messages would quote it.
+func CheckJoined(props map[string]string) error {
+	for _, name := range slices.Sorted(maps.Keys(props)) {
+		m := joinedName.FindStringSubmatch(name)
+		if m == nil && !secretProperty.MatchString(name) { // a JAAS line has options with such names
+			m = joinedValue.FindStringSubmatch(reference.ReplaceAllString(props[name], ""))
+		}
+		if m != nil {
+			return fmt.Errorf("the line that contains %s is not a separate property; check its indentation and separator, and the end of the previous line", m[1])
+		}
+	}
+	return nil
+}
