@@ -40,6 +40,9 @@ func archives(release released.Release) map[string]func(*testing.T) {
 	if release >= released.V03 {
 		all["features"], all["archived"], all["pulsar"] = keepFeatures, keepArchived, keepPulsar
 	}
+	if release >= released.V04 {
+		all["marks"] = keepMarks
+	}
 	return all
 }
 
@@ -233,7 +236,7 @@ func stored(t testing.TB, kafka *kafkatest.Cluster, name string) (out topic) {
 		last[string(r.Key)] = i
 	}
 	for i, r := range records {
-		if last[string(r.Key)] != i {
+		if last[string(r.Key)] != i || r.Value == nil {
 			continue
 		}
 		out.Records = append(out.Records, record{string(r.Key), r.Value})

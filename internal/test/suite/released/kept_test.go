@@ -65,6 +65,9 @@ type connector struct {
 	Given  []offsets.Hash `json:"given,omitempty"`
 	Topics []string       `json:"topics,omitempty"`
 	Rested bool           `json:"rested,omitempty"`
+
+	// Marks also contains the notes. Level 4 added it.
+	Marks map[string]any `json:"marks,omitempty"`
 }
 
 type table struct {

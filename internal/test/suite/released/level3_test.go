@@ -58,23 +58,29 @@ func TestStored_Level3Fields(t *testing.T) {
 		},
 		"pulsar": {offset + "message_epoch", offset + "marks", offset + "snapshot/replay"},
 	} {
-		k := unpacked(t, released.V03, archive)
-		var stored []any
-		for name, c := range k.State.Connectors {
-			stored = append(stored, c)
-			if record, ok := k.Topics[name].State.(map[string]any); ok {
-				stored = append(stored, map[string]any{"offset": record["state"]})
-			}
+		requireFields(t, released.V03, archive, fields)
+	}
+}
+
+// requireFields checks that some connector of an archive has each field, in raft or in its state topic.
+func requireFields(t *testing.T, release released.Release, archive string, fields []string) {
+	t.Helper()
+	k := unpacked(t, release, archive)
+	var stored []any
+	for name, c := range k.State.Connectors {
+		stored = append(stored, c)
+		if record, ok := k.Topics[name].State.(map[string]any); ok {
+			stored = append(stored, map[string]any{"offset": record["state"]})
 		}
-		text, err := json.Marshal(stored)
-		if err != nil {
-			t.Fatal(err)
-		}
-		paths := fieldPaths("", string(text))
-		for _, field := range fields {
-			if !slices.Contains(paths, field) {
-				t.Errorf("the archive %s has no field %s", archive, field)
-			}
+	}
+	text, err := json.Marshal(stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	paths := fieldPaths("", string(text))
+	for _, field := range fields {
+		if !slices.Contains(paths, field) {
+			t.Errorf("the archive %s has no field %s", archive, field)
 		}
 	}
 }

@@ -21,11 +21,12 @@ const (
 	V01  Release = "0.1"
 	V02  Release = "0.2"
 	V03  Release = "0.3"
-	Last         = V03
+	V04  Release = "0.4"
+	Last         = V04
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V01, V02, V03} }
+func All() []Release { return []Release{V01, V02, V03, V04} }
 
 func (r Release) commitHash() string {
 	switch r {
@@ -35,6 +36,8 @@ func (r Release) commitHash() string {
 		return "2dced347bacec364c03b68886323a4774f6180bc"
 	case V03:
 		return "79ba42c1b9cd08dfb5d6815be3b9aafc6259504e"
+	case V04:
+		return "48ab3fdd0081e52d51bedbf6d57f1519474ab8fb"
 	}
 	panic("unknown release " + string(r))
 }

@@ -73,7 +73,7 @@ func hiddenFlags(t *testing.T, path string, release released.Release, shown []st
 }
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  (\w+) +[A-Z]`)
+	commandLine = regexp.MustCompile(`(?m)^  (\w[\w-]*) +[A-Z]`)
 	flagLine    = regexp.MustCompile(`(?m)^ +(?:-\w, )?--(\S+)( \w+)? {2,}.*?( \(default .*\))?$`)
 )
 
@@ -138,6 +138,16 @@ func (r *reader) commandFields() (all []string) {
 			"cdcd archive verify --connector shop --json",
 			"cdcd contract check migrations --schema schema.sql --database shop --contract contracts --json",
 			"cdcd verify shop shop.customers --work-dir . --json",
+		)
+	}
+	if r.release >= released.V04 {
+		lines = append(lines,
+			"cdcd status shop --json",
+			"cdcd marks list shop --json",
+			"cdcd marks list shop --verifications --json",
+			"cdcd dead-letters shop --json",
+			"cdcd offsets show shop --json",
+			"cdcd schema show shop --table shop.customers --json",
 		)
 	}
 	for _, line := range lines {

@@ -104,7 +104,7 @@ func (k *kept) known(t *testing.T, n *cluster.Node) state {
 			out.Connectors[name] = connector{
 				Config: k.config(t, name, s.Config(name)), Revision: s.Revision(name), Target: s.Target(name).String(),
 				Placement: s.Placement(name), Session: s.Session(name), Writer: s.Writer(name), Offset: s.Offset(name),
-				File: s.File(name), Topics: s.Topics(name), Rested: s.Rested(name),
+				File: s.File(name), Topics: s.Topics(name), Rested: s.Rested(name), Marks: plain(t, s.Marks(name).Export()).(map[string]any),
 				// State does not list the digests, so look up the expected ones.
 				Given: slices.DeleteFunc(slices.Clone(k.State.Connectors[name].Given), func(digest offsets.Hash) bool {
 					return digest != s.File(name).Digest && !s.Outdated(name, digest)

@@ -1,0 +1,3 @@
+CREATE USER 'cdcd'@'%' IDENTIFIED BY 'choose-one';
+GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO 'cdcd'@'%';
+GRANT SELECT ON *.* TO 'cdcd'@'%';
