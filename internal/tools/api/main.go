@@ -1,10 +1,12 @@
-// Command api reports incompatible changes of the exported API since each release. It
-// ignores internal packages, and prints nothing if there are no such changes.
+// Command api reports incompatible changes of the exported API since each release, and new
+// exported names that additions.txt lacks. It ignores internal packages, and prints nothing if
+// there are no such changes.
 package main
 
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,16 +19,27 @@ import (
 )
 
 func main() {
+	list := flag.Bool("list", false, "print the exported names instead of checking them")
+	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx); err != nil {
+	if err := run(ctx, *list); err != nil {
 		fmt.Fprintln(os.Stderr, "api:", err)
 		stop()
 		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
-func run(ctx context.Context) (err error) {
+func run(ctx context.Context, list bool) error {
+	names, err := listNames(ctx)
+	if err != nil {
+		return err
+	}
+	if list {
+		fmt.Println(strings.Join(names, "\n"))
+		return nil
+	}
+	err = checkAdditions(names)
 	for _, release := range released.All() {
 		err = errors.Join(err, compareWithRelease(ctx, release))
 	}
@@ -61,13 +74,18 @@ func compareWithRelease(ctx context.Context, release released.Release) error {
 
 // runApidiff returns a line for each incompatible change.
 func runApidiff(ctx context.Context, args ...string) ([]string, error) {
-	args = slices.Concat(released.Apidiff(), []string{"-incompatible"}, args)
+	changes, err := runCommand(ctx, slices.Concat(released.Apidiff(), []string{"-incompatible"}, args)...)
+	return slices.Collect(strings.Lines(changes)), err
+}
+
+// runCommand returns the standard output of a command.
+func runCommand(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr // stderr also lists skipped packages, so show it only on failure
-	changes, err := cmd.Output()
+	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, stderr.String())
+		return "", fmt.Errorf("%w\n%s", err, stderr.String())
 	}
-	return slices.Collect(strings.Lines(string(changes))), nil
+	return string(out), nil
 }
