@@ -52,6 +52,12 @@ func testUpgrade(t *testing.T, release released.Release) {
 			r.truncateNewTable("mixed")
 		}
 		r.failover() // to the other release
+		if round == 0 && release >= released.V04 { // the features of level 4 need no finalize
+			r.awaitMarks("mixed removed")
+			r.setProperties(n, r.db, map[string]string{"cdcd.repair.max.deletes": "20%"}, http.StatusOK)
+			r.Ready()
+			r.awaitNextTransaction()
+		}
 		if round == 0 && r.features != nil {
 			r.verifyTable("mixed")
 			r.purgeUnreadBinlog() // both releases have written segments
@@ -64,10 +70,15 @@ func testUpgrade(t *testing.T, release released.Release) {
 	r.awaitOverview()
 	r.goesBackTo(string(release))
 	r.setNewProperty(n, propertyStatus)
+	level5 := map[string]string{"cdcd.helper.tables": "exclude"}
+	if body := r.setProperties(n, r.db, level5, http.StatusBadRequest); !strings.Contains(body, "needs release 0.5") {
+		t.Errorf("a property of level 5 was refused for another reason: %s", body)
+	}
 	r.awaitKeyVersion(keysBefore)
 	r.runCommand("cluster", "finalize")
 	r.goesBackTo(offsets.Newest.Release())
 	r.setNewProperty(n, http.StatusOK)
+	r.setProperties(n, r.db, level5, http.StatusOK)
 	r.truncateNewTable("finalized")
 	r.failover()
 	r.awaitKeyVersion(keysAfter)
