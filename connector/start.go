@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/messageid"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
@@ -267,7 +268,7 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 	if err := s.out.restoreTracker(b.tracker, history, b.state.Schema); err != nil {
 		return err
 	}
-	if err := b.ledger.Accept(b.tracker.Tables(), false); err != nil { // releases the first copies
+	if err := b.ledger.Accept(b.tracker.Tables(), hiding.Added); err != nil { // releases the first copies
 		return err
 	}
 	if b.snapshot != nil {

@@ -165,7 +165,7 @@ func (w *viewWatch) Adopt(txn schema.Transaction, id schema.ID) []schema.Change 
 	changes := w.Tracker.Adopt(txn, id)
 	for _, ch := range changes {
 		w.renamed[ch.ID] = w.renamed[ch.ID] || ch.Kind == schema.Created
-		w.err = cmp.Or(w.err, w.ledger.Accept(ch.Stored(), true))
+		w.err = cmp.Or(w.err, w.ledger.Accept(ch.Stored(), hiding.Adopted))
 	}
 	return changes
 }

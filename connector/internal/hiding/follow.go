@@ -53,6 +53,7 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 		l.classifyNew(r.To)
 	}
 	l.refresh()
+	l.recallLost(ids)
 	formers, maySupply := l.listFormers(d, renames, created), tracker.HasGiven()
 	changes, err := apply(d)
 	if err != nil || !l.policy.hidesAny() || len(ids)+len(changes) == 0 {

@@ -138,7 +138,7 @@ func (l *Ledger) Start(loaded bool) error {
 	l.startHelpers(ids, loaded)
 	l.classifySupplied()
 	if loaded {
-		if err := l.Accept(l.cfg.Tracker.Tables(), true); err != nil {
+		if err := l.Accept(l.cfg.Tracker.Tables(), Loaded); err != nil {
 			return err
 		}
 		for id := range l.known {
@@ -285,7 +285,7 @@ func (l *Ledger) Settle(changes []schema.Change, drain func() error) ([]*schema.
 			tables = append(tables, t)
 		}
 	}
-	if err := l.Accept(tables, true); err != nil {
+	if err := l.Accept(tables, Adopted); err != nil {
 		return nil, err
 	}
 	if l.unsettled {

@@ -70,8 +70,10 @@ type protection struct {
 	inContract bool
 }
 
+func (p protection) hidesColumn() bool { return p.rule.Strength > 0 || len(p.hiddenBy) > 0 }
+
 func (p protection) isEmpty() bool {
-	return p.rule.Strength == 0 && len(p.hiddenBy)+len(p.neededBy) == 0
+	return !p.hidesColumn() && len(p.neededBy) == 0
 }
 
 // findLost returns a property by which former hides more than p, or "".

@@ -18,9 +18,18 @@ type suspect struct {
 	candidates []part      // the parts that may hold the data now
 }
 
-// Accept checks the tracker's definitions that no statement has produced. If mayBeRenamed is set, a new
-// table may be a known one under another name.
-func (l *Ledger) Accept(tables []*schema.Table, mayBeRenamed bool) error {
+// Arrival is the way in which a definition reaches the tracker without a statement.
+type Arrival uint8
+
+// The kinds of Arrival.
+const (
+	Added   Arrival = iota // an edit explains a new table
+	Loaded                 // all tables were read, so the tracker lacks the former name of a renamed one
+	Adopted                // rows needed it, and any known table may have been renamed
+)
+
+// Accept checks the tracker's definitions that no statement has produced.
+func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	var changed []*schema.Table
 	var ids []schema.ID
 	for _, t := range tables {
@@ -34,10 +43,8 @@ func (l *Ledger) Accept(tables []*schema.Table, mayBeRenamed bool) error {
 		if before := cmp.Or(l.known[t.ID], l.describe(t.ID)); before != nil {
 			suspects = l.findSuspects(before, t)
 		}
-		if mayBeRenamed && !resembles(l.known[t.ID], t) {
-			for _, protected := range sources() {
-				suspects = append(suspects, l.findMoved(protected, t)...)
-			}
+		if how != Added && !resembles(l.known[t.ID], t) {
+			suspects = append(suspects, l.findMoved(sources(), t, how)...)
 		}
 		l.reviveLinks(t, "")
 		l.linkFormers(t.ID)
@@ -67,7 +74,7 @@ func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) 
 				suspects = append(suspects, s)
 			}
 		case x.index >= len(after.Columns) || inPlace.name().Column == column || !haveSameType(before.Columns[x.index], after.Columns[x.index]):
-		case (slices.Contains(added, inPlace) && l.isNamed(x)) || before.Column(inPlace.name().Column) == after.Column(column):
+		case (slices.Contains(added, inPlace) && l.isNamed(x)) || (before.Column(inPlace.name().Column) == after.Column(column) && l.evaluate(x).hidesColumn()):
 			s.candidates = []part{inPlace}
 			suspects = append(suspects, s)
 		}
@@ -80,8 +87,7 @@ const unlistedName = "cdcd_unlisted"
 
 // isNamed reports whether a setting names a column in order to hide it.
 func (l *Ledger) isNamed(x part) bool {
-	p := l.evaluate(x)
-	return (p.rule.Strength > 0 || len(p.hiddenBy) > 0) && !l.isOnlyOmitted(x)
+	return l.evaluate(x).hidesColumn() && !l.isOnlyOmitted(x)
 }
 
 // isOnlyOmitted reports whether a column is hidden as any other unlisted one would be.
@@ -114,13 +120,31 @@ func (l *Ledger) listSources() (sources [][]suspect) {
 	return sources
 }
 
-// findMoved returns the protected parts of one table that the new table t may hold.
-func (l *Ledger) findMoved(protected []suspect, t *schema.Table) (suspects []suspect) {
-	old := protected[0].source.table
-	gone := l.cfg.Tracker.Table(old.ID) == nil
-	if old.ID == t.ID || (!gone && (countShared(old, t) < len(old.Columns) || l.mayBeNewlyTracked(t.ID))) {
-		return nil
+// findMoved returns the protected parts that the new table t may hold. It may be a copy of a table, or one
+// that may have lost its name. Among the latter, those with all columns of t rule out the others.
+func (l *Ledger) findMoved(sources [][]suspect, t *schema.Table, how Arrival) (suspects []suspect) {
+	var renamed []suspect
+	best, explained := 0, l.mayBeNewlyTracked(t.ID)
+	for _, protected := range sources {
+		old := protected[0].source.table
+		shared, similar := countShared(old, t), resembles(old, t)
+		gone := l.cfg.Tracker.Table(old.ID) == nil || (how == Adopted && similar && !explained)
+		switch {
+		case old.ID == t.ID:
+		case gone && shared > best && shared == len(t.Columns):
+			best, renamed = shared, l.matchParts(protected, t, true)
+		case gone && shared >= best:
+			renamed = append(renamed, l.matchParts(protected, t, true)...)
+		case !gone && shared == len(old.Columns) && !explained:
+			suspects = append(suspects, l.matchParts(protected, t, false)...)
+		}
 	}
+	return append(suspects, renamed...)
+}
+
+// matchParts finds the candidates in t for the protected parts of one table.
+func (l *Ledger) matchParts(protected []suspect, t *schema.Table, gone bool) (suspects []suspect) {
+	old := protected[0].source.table
 	similar := resembles(old, t)
 	for _, s := range protected {
 		x := s.source

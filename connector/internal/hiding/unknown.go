@@ -29,6 +29,15 @@ func (l *Ledger) describe(id schema.ID, columns ...string) *schema.Table {
 	return t
 }
 
+// recallLost makes the last definition of a vacated name stand for an unknown table that has it again.
+func (l *Ledger) recallLost(ids []schema.ID) {
+	for _, id := range ids {
+		if t := l.removed[id]; t != nil && l.cfg.Tracker.Unread()[id] != "" {
+			l.remember(t)
+		}
+	}
+}
+
 // listFormers returns the former names of each table that a statement is about to rename or copy from an
 // unknown definition.
 func (l *Ledger) listFormers(d schema.DDL, renames []schema.Rename, created schema.ID) map[schema.ID][]schema.ID {
@@ -54,10 +63,10 @@ func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema
 	}
 }
 
-// checkFormers returns an error if a restart would forget the captured name of an unknown table.
+// checkFormers returns an error if a restart would forget the captured name of a table that was never known.
 func (l *Ledger) checkFormers(id schema.ID) error {
 	for _, former := range l.links.records[id].Formers {
-		if former != id && l.isCaptured(former) && !hide.IsHelperOf(id, former) && len(l.policy.Columns) > 0 && !l.cfg.CanStore() {
+		if cmp.Or(l.known[former], l.removed[former]) == nil && l.isCaptured(former) && !hide.IsHelperOf(id, former) && len(l.policy.Columns) > 0 && !l.cfg.CanStore() {
 			return exposedf("%s holds the data of %s, whose unknown columns cannot be followed before the cluster is finalized. Run cdcd cluster finalize and restart the connector", id, former)
 		}
 	}

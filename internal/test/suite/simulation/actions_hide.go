@@ -71,7 +71,7 @@ func mayExpose(t *trace, message string) bool {
 	case strings.Contains(message, "before the cluster is finalized"):
 		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case strings.Contains(message, "a change that cdcd could not follow"):
-		return t.occurred("effect", "started-over", "undo", "tracking-edited") || t.occurred("action", "hidden-alter") || t.occurred("option", "snapshot=always")
+		return t.occurred("effect", "started-over", "undo", "tracking-edited") || t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always")
 	}
 	return cannotFollow && t.occurred("action", "rename", "replace")
 }
