@@ -34,7 +34,7 @@ func markRules() map[mark.Reason]markRule {
 			"purge", "expire", "reload-replica", "restore", "failover", // a snapshot needs the binlog since its view opened
 			"lose-state-topic", "switch-kafka", // a failure of the sink aborts a blocking snapshot
 		}, renames...)},
-		mark.Values:   {stale, []string{"alter-values", "alter-key", "dropped-column", "renamed-column", "swap-in-snapshot", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "dropped-column", "renamed-column", "hiding-edited", "swap-in-snapshot", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
 		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},

@@ -151,6 +151,12 @@ func (o *observer) onStart(s settings) {
 		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
 		o.ledger.touch("tracking-edited", "")
 	}
+	if previous.settings != nil && ((s["drops"] == "unchanged") != (previous.settings["drops"] == "unchanged")) { // that option excludes a column
+		o.ledger.touch("hiding-edited", "")
+	}
+	if previous.settings != nil && s["all-names"] != previous.settings["all-names"] { // it also hides a name that cdcd never linked
+		o.ledger.touch("hiding-edited", secretTable)
+	}
 	if s["snapshot"] == "always" {
 		o.ledger.touch("started-over", "")
 		o.ledger.grant(excuse{source: "option snapshot=always", defects: repeat, through: untilNextStart})
