@@ -108,9 +108,10 @@ func formatByExtension(path string) fileFormat {
 
 // file collects the connectors found in one file.
 type file struct {
-	path  string
-	all   bool
-	found []Connector
+	path   string
+	isYAML bool
+	all    bool
+	found  []Connector
 
 	skippedDocument bool // a document or list item was not recognized
 }
@@ -123,6 +124,7 @@ func (f *file) read(text []byte) error {
 	case formatProperties:
 		return f.readProperties(text)
 	case formatYAML:
+		f.isYAML = true
 		documents, err := parseYAML(text)
 		for _, d := range documents {
 			f.addDocument(d, false)
@@ -149,7 +151,7 @@ func (f *file) add(name string, config property.Map) {
 		f.addError("", errors.New("the name is empty or contains control characters, which Kafka Connect also rejects"))
 		return
 	}
-	if err := redact.CheckJoined(config); err != nil {
+	if err := f.checkJoined(config); err != nil {
 		f.addError("", err) // the name may be the joined value
 		return
 	}
@@ -275,4 +277,17 @@ func isSameFile(path, other string) bool {
 	a, err1 := os.Stat(path)
 	b, err2 := os.Stat(other)
 	return errors.Join(err1, err2) == nil && os.SameFile(a, b)
+}
+
+// checkJoined checks values only in YAML. A JSON string cannot continue on the next line, and
+// parseProperties checks its own values.
+func (f *file) checkJoined(config property.Map) error {
+	if f.isYAML {
+		return redact.CheckJoined(config)
+	}
+	names := property.Map{}
+	for name := range config {
+		names[name] = ""
+	}
+	return redact.CheckJoined(names)
 }

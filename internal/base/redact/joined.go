@@ -5,16 +5,18 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // secretName matches the end of a secret property's name.
-const secretName = `((?:database|keystore|truststore|ssl\.key)\.password|sasl\.jaas\.config|ssl\.keystore\.key|key\.passphrase|auth\.user\.info|` +
+const secretName = `((?:database|ssl\.keystore|ssl\.truststore|ssl\.key)\.password|sasl\.jaas\.config|ssl\.keystore\.key|key\.passphrase|auth\.user\.info|` +
 	`(?:auth|credentials)\.client\.secret|secret\.access\.key|aws\.secret\.key|driver\.secretKey|client\.authParams|cdcd\.archive\.keys)`
 
 var (
 	secretProperty = regexp.MustCompile(secretName + `$`)
 	joinedName     = regexp.MustCompile(secretName + `["'\s=:]+\S`)
 	joinedValue    = regexp.MustCompile(secretName + `(?:["']?\s*=[^=~]|:)`)
+	keyColumns     = regexp.MustCompile(`^([^:;=]+:[^:;=]+(;\s*|$))+$`)
 	reference      = regexp.MustCompile(`\$\{[^}]*\}`)
 )
 
@@ -26,7 +28,8 @@ func CheckJoined(props map[string]string) error {
 		if m == nil && !secretProperty.MatchString(name) { // a JAAS line has options with such names
 			m = joinedValue.FindStringSubmatch(reference.ReplaceAllString(props[name], ""))
 		}
-		if m != nil {
+		// An entry of message.key.columns can be mydatabase.password:id.
+		if m != nil && (!strings.HasSuffix(name, "message.key.columns") || !keyColumns.MatchString(props[name])) {
 			return fmt.Errorf("the line that contains %s is not a separate property; check its indentation and separator, and the end of the previous line", m[1])
 		}
 	}

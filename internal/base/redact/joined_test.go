@@ -15,7 +15,8 @@ func TestCheckJoined(t *testing.T) {
 	f("database.password", "database.password=a", false)
 	f("sasl.jaas.config", `M required oauth.ssl.truststore.password="a";`, false)
 	f("alias", "${database.password:default}", false)
-	f("message.key.columns", "store.password:id", false)
-	f("snapshot.select.statement.overrides.d.store", "SELECT * FROM d.store WHERE store.password = ''", false)
+	f("message.key.columns", "a.b:c,d;mydatabase.password:id", false)
+	f("message.key.columns", "a.b:c database.password:a", true)
+	f("snapshot.select.statement.overrides.d.keystore", "SELECT * FROM d.keystore WHERE keystore.password = ''", false)
 	f("transforms.f.condition", "value.database.password == null", false)
 }
