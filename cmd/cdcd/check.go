@@ -32,8 +32,7 @@ this machine's work directory. Each finding is ok, a warning or an error,
 usually with the statement, command or setting that fixes it. To test only the
 database login, from a running node, use "cdcd connectors validate".
 
-It also lists the topics that online schema changes left for their helper tables,
-if the original table exists.
+It also lists the topics that online schema changes left for their helper tables.
 
 --connect cannot check write access to the transactional ID, or topics that row
 values choose. Kafka commands in a fix expect an administrator's credentials in

@@ -30,21 +30,36 @@ const (
 	maxTableName        = 64
 )
 
+// confidence is the strength of the evidence that a topic is a helper table's.
+type confidence int
+
+const (
+	unrelated confidence = iota
+	probable             // the original is missing, or the table exists and may be in use
+	leftover             // the original exists, and the helper does not
+)
+
 // ExamineHelperTopics adds warnings about the topics of online schema changes' helper tables to r.
 func ExamineHelperTopics(ctx context.Context, cfg config.Config, captured []*schema.Table, list *topiclist.List, r *target.Report) {
 	topics, err := findHelperTopics(ctx, cfg, captured, list.Names)
 	if err := cmp.Or(list.Err, err); err != nil {
 		r.Facts = append(r.Facts, fmt.Sprintf("the topics of helper tables were not checked: %v", err))
 	}
-	for names := range slices.Chunk(topics, maxTopicsPerCommand) {
+	for names := range slices.Chunk(topics[leftover], maxTopicsPerCommand) {
 		r.Found = append(r.Found, event.Finding{
 			Text: "these topics are named after helper tables of online schema changes, and may contain hidden data; delete them unless a consumer needs them: " + strings.Join(names, ", "),
 			Fix:  list.DeleteCommand(names),
 		})
 	}
+	for names := range slices.Chunk(topics[probable], maxTopicsPerCommand) {
+		r.Found = append(r.Found, event.Finding{
+			Text: "these topics probably belong to helper tables of online schema changes, and may contain hidden data: " + strings.Join(names, ", "),
+			Fix:  "a real table can have such a name too, so read each topic, and delete it only if it is an unused copy",
+		})
+	}
 }
 
-func findHelperTopics(ctx context.Context, cfg config.Config, captured []*schema.Table, topics []string) ([]string, error) {
+func findHelperTopics(ctx context.Context, cfg config.Config, captured []*schema.Table, topics []string) (map[confidence][]string, error) {
 	if len(topics) == 0 || len(captured) == 0 {
 		return nil, nil
 	}
@@ -52,24 +67,33 @@ func findHelperTopics(ctx context.Context, cfg config.Config, captured []*schema
 	if err != nil {
 		return nil, err
 	}
-	found := map[string]bool{}
+	found := map[string]confidence{}
 	for _, topic := range topics {
-		if !routing.IsAuxiliary(&cfg, topic) && s.isHelperTopic(topic) {
-			found[topic] = true
+		if c := s.rateTopic(topic); c != unrelated && !routing.IsAuxiliary(&cfg, topic) {
+			found[topic] = c
 		}
 	}
 	for _, c := range cfg.Format.Contracts {
 		delete(found, c.Topic)
 	}
+	if len(found) == 0 {
+		return nil, nil
+	}
 	// Routing or replaced characters can give a real table the same topic.
 	for _, t := range s.tables {
-		if len(found) > 0 && !s.isHelper(t.ID) {
-			for _, topic := range s.listTopics(t) {
-				delete(found, topic)
-			}
+		limit := unrelated
+		if s.isHelper(t.ID) {
+			limit = probable
+		}
+		for _, topic := range s.listTopics(t) {
+			found[topic] = min(found[topic], limit)
 		}
 	}
-	return slices.Sorted(maps.Keys(found)), nil
+	groups := map[confidence][]string{}
+	for _, topic := range slices.Sorted(maps.Keys(found)) {
+		groups[found[topic]] = append(groups[found[topic]], topic)
+	}
+	return groups, nil
 }
 
 // helperSearch recognizes the topics of helper tables, which usually no longer exist. Routing cannot be
@@ -79,14 +103,21 @@ type helperSearch struct {
 	byName map[string][]*schema.Table // by name, and by its form in a topic
 	listed map[string]bool            // the literal entries of table.include.list, in lower case
 	routes []*routing.Topics          // with and without transforms, which may have been added later
+
+	samples map[string]*schema.Table         // by database, a definition that replaces a missing original's
+	rated   map[string]map[string]confidence // the results of rateName
 }
 
 func newHelperSearch(ctx context.Context, cfg config.Config, captured []*schema.Table) (_ *helperSearch, err error) {
 	s := &helperSearch{byName: map[string][]*schema.Table{}, listed: listLiteralEntries(cfg.Filter)}
+	s.samples, s.rated = map[string]*schema.Table{}, map[string]map[string]confidence{}
 	if s.tables, err = listAllTables(ctx, cfg.Source(), captured); err != nil {
 		return nil, err
 	}
 	for _, t := range s.tables {
+		if s.samples[t.ID.Database] == nil || len(t.Key) > 0 {
+			s.samples[t.ID.Database] = t
+		}
 		for _, name := range slices.Compact([]string{t.ID.Name, shape.AdjustTopic(t.ID.Name, false)}) {
 			s.byName[name] = append(s.byName[name], t)
 		}
@@ -143,15 +174,38 @@ func listAllTables(ctx context.Context, login source.Config, captured []*schema.
 	return all, err
 }
 
-func (s *helperSearch) isHelperTopic(topic string) bool {
+func (s *helperSearch) rateTopic(topic string) (c confidence) {
 	for _, name := range listNameCandidates(topic) {
-		for _, t := range s.findHelpers(name) {
-			if slices.Contains(s.listTopics(t), topic) {
-				return true
-			}
+		if helper.Originals(name) == nil && !helper.MayBeTruncated(name) {
+			continue
+		}
+		if s.rated[name] == nil {
+			s.rated[name] = s.rateName(name)
+		}
+		c = max(c, s.rated[name][topic])
+	}
+	return c
+}
+
+// rateName returns the topics that a helper with this name would have in each database.
+func (s *helperSearch) rateName(name string) map[string]confidence {
+	topics := map[string]confidence{}
+	for _, sample := range s.samples {
+		t := *sample
+		t.ID.Name = name
+		if s.listed[strings.ToLower(t.ID.String())] {
+			continue
+		}
+		for _, topic := range s.listTopics(&t) {
+			topics[topic] = probable
 		}
 	}
-	return false
+	for _, t := range s.findHelpers(name) {
+		for _, topic := range s.listTopics(t) {
+			topics[topic] = leftover
+		}
+	}
+	return topics
 }
 
 func (s *helperSearch) isHelper(id schema.ID) bool {
