@@ -10,13 +10,13 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
-	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/base/topiclist"
 	"cdcd/internal/contract/contractcheck"
+	"cdcd/internal/hide/columnlist"
 	"cdcd/internal/large"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/server/monitor"
@@ -169,7 +169,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	r.Found = append(r.Found, advice.ExamineMasks(ctx, cfg, tables)...)
 	r.Found = append(r.Found, advice.ExamineKeys(ctx, cfg, tables)...)
 	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
-	r.Found = append(r.Found, columnlist.FindUnmatched(cfg.Filter, tables)...)
+	r.Found = append(r.Found, columnlist.FindUnmatched(cfg.Filter, tables).Findings()...)
 	r.Found = append(r.Found, advice.ExamineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }

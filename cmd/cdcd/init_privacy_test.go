@@ -84,7 +84,7 @@ func TestInit_Privacy(t *testing.T) {
 	f("shop", initRefused, "include.query would publish", "--hide=ssn", "--set=include.query=true")
 	f("shop", initRefused, "shop.x in snapshot.select", "--set=snapshot.select.statement.overrides=shop.x", "--set=snapshot.select.statement.overrides.shop.x=SELECT id FROM shop.x")
 	for _, name := range []string{"column.exclude.list", "column.mask.with.8.chars", "column.truncate.to.1.chars"} {
-		f("shop", initRefused, "hides nothing", "--set="+name+"=email")
+		f("shop", initRefused, name+" matches no column", "--set="+name+"=email")
 		f("shop", "", `cover every table with shop\..*\.email`, "--set="+name+"=shop.customers.email")
 	}
 }

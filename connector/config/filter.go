@@ -7,10 +7,10 @@ import (
 	"strings"
 	"sync"
 
-	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/property"
 	"cdcd/internal/base/java"
 	"cdcd/internal/hide"
+	"cdcd/internal/hide/columnlist"
 	"cdcd/schema"
 )
 

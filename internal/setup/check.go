@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/base/tablepattern"
+	"cdcd/internal/hide/columnlist"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -34,12 +35,20 @@ func (p *plan) check(ctx context.Context, r *Result) error {
 			r.add("connector", event.Finding{Text: w.String()})
 		}
 	}
+	tables := make([]*schema.Table, len(p.db.tables))
+	for i, t := range p.db.tables {
+		tables[i] = t.Table
+	}
+	rules := columnlist.FindUnmatched(cfg.Filter, tables)
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	for _, part := range p.settings.Examine(ctx, cfg) {
 		for _, f := range part.Found {
 			// A running connector can lack the privileges for a snapshot, or a column that it hides, but a new one cannot.
-			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD") || strings.Contains(f.Text, "matches no column of a captured table")
+			f.Fatal = f.Fatal || strings.HasPrefix(f.Fix, "GRANT RELOAD")
+			if slices.Contains(rules.Unmatched, f) {
+				f.Fatal, f.Fix = true, columnlist.SpellingFix
+			}
 			if p.req.Image == "" || part.Part != "work directory" {
 				r.add(part.Part, f)
 			}

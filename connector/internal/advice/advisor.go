@@ -7,10 +7,10 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/connector/internal/columnlist"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/contractcheck"
+	"cdcd/internal/hide/columnlist"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -99,7 +99,7 @@ func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 		a.log.Warn("an entry of table.include.list or signal.data.collection matches no table; check the spelling, that the table exists, and the account's privileges",
 			zap.String("entry", entry))
 	}
-	for _, f := range columnlist.FindUnmatched(a.Config.Filter, tracker.Tables()) {
+	for _, f := range columnlist.FindUnmatched(a.Config.Filter, tracker.Tables()).Findings() {
 		a.warnOnce(f)
 	}
 	if tables := a.Config.Filter.Unasked(known); len(tables) > 0 {

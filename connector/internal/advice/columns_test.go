@@ -28,6 +28,9 @@ func TestColumnLists_UnmatchedEntries(t *testing.T) {
 		var got []string
 		for _, e := range logs.All() {
 			got = append(got, e.Message)
+			if fields := fmt.Sprint(e.ContextMap()); !strings.Contains(fields, "add the new name before you remove") {
+				t.Errorf("%s=%s: got %s, want advice for a renamed column", name, list, fields)
+			}
 		}
 		if text := strings.Join(got, "\n"); len(got) != min(1, len(want)) || !strings.HasPrefix(text, want) || strings.Contains(text, "secret") {
 			t.Errorf("%s=%s: got %q, want %q", name, list, got, want)

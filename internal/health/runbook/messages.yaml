@@ -1228,7 +1228,7 @@
         - "matches no column of a captured table"
         - "more entries may match no column"
       remedy: >-
-        Write the entry as `database.table.column`, and check whether the topic already contains the values. Ignore the warning if the column does not exist yet.
+        After a rename, add the new name before you remove the entry. Otherwise write it as `database.table.column`, and check whether the topic already contains the values. Ignore the warning if the column does not exist yet.
     - match:
         - "row skipped and reported in the dead letter topic"
       remedy: >-

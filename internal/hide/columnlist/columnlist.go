@@ -55,24 +55,45 @@ func Parse(v property.Values) (e Entries) {
 	return e
 }
 
-// FindUnmatched returns a finding for each entry that matches no column of the captured tables.
-func FindUnmatched(filter Filter, tables []*schema.Table) (found []event.Finding) {
-	const fix = "check the spelling, and write each entry as database.table.column"
+// SpellingFix is the fix for an entry that cannot have followed a renamed column.
+const SpellingFix = "check the spelling, and write each entry as database.table.column"
+
+// A check without the connector's state cannot see which renames an entry follows.
+const fix = "if the column or its table was renamed, add the new name before you remove this entry, which may still hide it; otherwise " + SpellingFix
+
+// Result is the result of [FindUnmatched].
+type Result struct {
+	Unmatched  []event.Finding // one for each entry
+	incomplete bool
+}
+
+// Findings returns the unmatched entries, and a warning if there may be more.
+func (r Result) Findings() []event.Finding {
+	if !r.incomplete {
+		return r.Unmatched
+	}
+	return append(slices.Clip(r.Unmatched),
+		event.Finding{Text: "the check of excluded, masked and truncated columns reached its limit, so more entries may match no column", Fix: SpellingFix})
+}
+
+// FindUnmatched returns the entries that match no column of the captured tables.
+func FindUnmatched(filter Filter, tables []*schema.Table) (r Result) {
 	entries := filter.columnEntries()
 	if len(entries) == 0 {
-		return nil
+		return r
 	}
 	s := newSearch(filter, tables)
 	for _, e := range entries {
 		switch matches, complete := s.match(e.pattern); {
 		case matches:
-		case !complete || len(found) == maxFindings:
-			return append(found, event.Finding{Text: "the check of excluded, masked and truncated columns reached its limit, so more entries may match no column", Fix: fix})
+		case !complete || len(r.Unmatched) == maxFindings:
+			r.incomplete = true
+			return r
 		default:
-			found = append(found, event.Finding{Text: e.label + " matches no column of a captured table, so it hides nothing", Fix: fix})
+			r.Unmatched = append(r.Unmatched, event.Finding{Text: e.label + " matches no column of a captured table", Fix: fix})
 		}
 	}
-	return found
+	return r
 }
 
 // search avoids matching every entry against every column.
