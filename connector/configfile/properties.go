@@ -65,9 +65,18 @@ func (f *file) readProperties(text []byte) error {
 // fragmentLine matches a word without a separator, or padded Base64.
 var fragmentLine = regexp.MustCompile(`^([^=:\s]+|[A-Za-z0-9+/]+==|[A-Za-z0-9+/]{19,}=)\s*$`)
 
-// isFragment reports whether a line has neither a known name nor a value.
-func isFragment(line, name string) bool {
-	return fragmentLine.MatchString(line) && !property.Known(strings.TrimPrefix(name, sourcePrefix))
+// propertyLike matches the names that validation must see, including a misspelt list or mask.
+var propertyLike = regexp.MustCompile(`^[a-zA-Z]+\.[a-zA-Z]+(\.|$)|(?i:column|table|database|list|transform)`)
+
+// isFragment reports whether a line may be the rest of a secret: its name is unlike that of a property,
+// and it has no value or follows a connector's secret.
+func isFragment(line, name string, earlier []entry) bool {
+	var previous entry
+	if len(earlier) > 0 {
+		previous = earlier[len(earlier)-1]
+	}
+	followsSecret := redact.IsSecret(previous.name) && property.Known(previous.name)
+	return (followsSecret || fragmentLine.MatchString(line)) && !propertyLike.MatchString(name) && !property.Known(strings.TrimPrefix(name, sourcePrefix))
 }
 
 func withoutFragments(entries []entry) []entry {
@@ -146,6 +155,9 @@ func parseProperties(text []byte) (entries []entry, err error) {
 			if i, line = i+1, ""; i < len(lines) {
 				line = strings.TrimLeft(lines[i], " \t\f")
 			}
+			if name, value := splitProperty(line); value != "" && redact.IsSecret(name) && property.Known(strings.TrimPrefix(name, sourcePrefix)) {
+				return nil, fmt.Errorf("line %d: a backslash joins the next line's secret to this property; remove it", i)
+			}
 		}
 		name, value := splitProperty(joined.String() + line)
 		name, err1 := unescape(name)
@@ -156,7 +168,7 @@ func parseProperties(text []byte) (entries []entry, err error) {
 		if err := redact.CheckJoined(property.Map{name: value}); err != nil {
 			return nil, fmt.Errorf("line %d: %w", first, err)
 		}
-		entries = append(entries, entry{name, value, first, isFragment(joined.String()+line, name)})
+		entries = append(entries, entry{name, value, first, isFragment(joined.String()+line, name, entries)})
 	}
 	return entries, nil
 }

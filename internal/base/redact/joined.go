@@ -20,6 +20,9 @@ var (
 	reference      = regexp.MustCompile(`\$\{[^}]*\}`)
 )
 
+// IsSecret reports whether a name is that of a secret property.
+func IsSecret(name string) bool { return secretProperty.MatchString(name) }
+
 // CheckJoined returns an error if a wrong separator, indentation or line continuation in a file has
 // made a secret part of a name, or of another property's value. Later messages would quote it.
 func CheckJoined(props map[string]string) error {
