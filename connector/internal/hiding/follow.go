@@ -73,7 +73,9 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 		return nil, err
 	}
 	for i := 0; maySupply && i < len(moves); i++ {
-		if err := l.resolve(moves[i].to, l.findSuspects(moves[i].result(), tracker.Table(moves[i].to))); err != nil {
+		m := moves[i]
+		m.before = cmp.Or(l.known[m.before.ID], m.before) // a link may outlast its column
+		if err := l.resolve(m.to, l.findSuspects(m.result(), tracker.Table(m.to))); err != nil {
 			return nil, err
 		}
 	}

@@ -301,6 +301,7 @@ func TestLedger(t *testing.T) {
 		{"supplied excluded", `table.exclude.list=s\.c`, []string{"supply CREATE TABLE d (id INT, name TEXT, x TEXT)", "rows d !! table.exclude.list"}, 0, ""},
 		{"two lost tables", `column.exclude.list=s\.c2?\.ssn,s\.d2?\.name`, []string{"CREATE TABLE d (id INT, name TEXT, a TEXT)", "unread RENAME TABLE c TO c2, d TO d2", "load => c2(name) d2(a)"}, 0, ""},
 		{"filter's column moved", script + "value.after.ssn != 'a'", []string{"unread ALTER TABLE c MODIFY ssn TEXT AFTER id", "load => c(ssn,name)"}, 0, ""},
+		{"supplied and renamed", exclude + `,s\.c\.y`, []string{rename, "supply CREATE TABLE e (id INT)", "supply CREATE TABLE c (id INT, name TEXT, y TEXT)", "rows c", "RENAME TABLE c TO d => d(name)"}, 1, ""},
 		{"supplied helper", `table.exclude.list=s\.c`, []string{"supply " + helper, "rows _c_new => "}, 0, ""},
 		{"older dump", exclude, []string{rename, "ALTER TABLE c CHANGE x y TEXT", "DROP TABLE c", "CREATE TABLE c (id INT, name TEXT, x TEXT) => c(name)"}, 1, ""},
 		{"excluded to used name", `table.exclude.list=s\.c`, []string{"CREATE TABLE d (id INT)", "DROP TABLE d", "RENAME TABLE c TO d !! table.exclude.list"}, 0, ""},
