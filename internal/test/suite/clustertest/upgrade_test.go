@@ -52,6 +52,7 @@ func testUpgrade(t *testing.T, release released.Release) {
 			r.truncateNewTable("mixed")
 		}
 		r.failover() // to the other release
+
 		if round == 0 && release >= released.V04 { // the features of level 4 need no finalize
 			r.awaitMarks("mixed removed")
 			r.setProperties(n, r.db, map[string]string{"cdcd.repair.max.deletes": "20%"}, http.StatusOK)

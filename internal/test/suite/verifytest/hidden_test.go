@@ -17,7 +17,7 @@ func (f *fixture) countRevealing(topics ...string) (n int) {
 	f.t.Helper()
 	last := map[string]string{}
 	for _, r := range f.kafka.Consume(f.t, topics...) {
-		last[fmt.Sprint(r.Topic, r.Partition, r.Key)] = fmt.Sprintf("%s %s", r.Value, r.Headers)
+		last[fmt.Sprint(r.Topic, r.Partition, string(r.Key))] = fmt.Sprintf("%s %s", r.Value, r.Headers)
 	}
 	for _, record := range last {
 		if strings.Contains(record, "confidential") {
