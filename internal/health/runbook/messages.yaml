@@ -1316,7 +1316,7 @@
     - match:
         - "an edit has changed which values are hidden"
       remedy: >-
-        Run `cdcd verify CONNECTOR --marked --repair`, unless repair is automatic; see [hiding a published column](guides/marks.md#hide-a-published-column). An outbox or a stream contract gets no mark, and keeps its events until retention deletes them.
+        Run `cdcd verify CONNECTOR --marked --repair`, unless repair is automatic; see [hiding a published column](guides/hiding.md#hide-a-published-column). An outbox or a stream contract gets no mark, and keeps its events until retention deletes them.
     - match:
         - "cannot check whether the configuration adds tables"
       remedy: >-
