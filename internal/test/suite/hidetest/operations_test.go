@@ -139,10 +139,13 @@ func (r *run) renameUnlogged() {
 		tb.write()
 	}
 	r.settle()
-	// A later rewind needs a schema history that agrees with the server.
+	// Later rewinds and copies need a schema history that agrees with the server.
 	for _, tb := range renamed {
-		if old := tb.names[len(tb.names)-2].qualifiedTable(); old != tb.name.qualifiedTable() {
+		if old := tb.previous.qualifiedTable(); old != tb.name.qualifiedTable() {
 			tb.exec("DROP TABLE IF EXISTS %s", old)
+		}
+		if tb.id == excludedTable { // no row reveals its definition
+			tb.reloadDump()
 		}
 	}
 }

@@ -16,6 +16,7 @@ type table struct {
 	owner *connector
 
 	name        columnName   // the current name
+	previous    columnName   // the name before the last rename
 	spare       string       // a public column, for swapping names
 	listedSpare string       // the spare column's name in an include list or a contract
 	names       []columnName // all names so far, except those in helper tables
@@ -49,7 +50,7 @@ func (tb *table) create() {
 }
 
 func (tb *table) setName(name columnName) {
-	tb.name, tb.names = name, append(tb.names, name)
+	tb.previous, tb.name, tb.names = tb.name, name, append(tb.names, name)
 }
 
 // write inserts, updates and deletes rows. The deleted ones cause large values and dead letters.
