@@ -119,7 +119,7 @@ func (t *Tracker) newApplier(d DDL, k statementKind, tokens []token) (*applier, 
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrDDL, err)
 	}
-	node, err := t.parse(r.text)
+	node, err := t.parse(r.text, d.Statement)
 	return &applier{tracker: t, ddl: d, src: r, tables: map[ID]*Table{}}, node, err
 }
 
@@ -138,7 +138,7 @@ func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change,
 // parse runs the TiDB parser on the output of rewriteStatement and recovers from its panics. It
 // omits the parser's error messages, because they quote the statement, which may contain
 // sensitive values.
-func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
+func (t *Tracker) parse(text, original string) (node ast.StmtNode, err error) {
 	defer func() {
 		if recover() != nil {
 			err = fmt.Errorf("%w: the parser failed", ErrDDL)
@@ -146,13 +146,13 @@ func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
 	}()
 	node, err = t.parser().ParseOneStmt(text, "utf8mb4", "")
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", ErrDDL, errorLocation(text, err))
+		return nil, fmt.Errorf("%w%s", ErrDDL, errorLocation(text, original, err))
 	}
 	return node, nil
 }
 
 // errorLocation returns " near WORD" for a parser error at an unquoted word, and "" otherwise.
-func errorLocation(text string, err error) string {
+func errorLocation(text, original string, err error) string {
 	var line, column int
 	if _, scanErr := fmt.Sscanf(err.Error(), "line %d column %d", &line, &column); scanErr != nil || line != 1 {
 		return ""
@@ -162,7 +162,7 @@ func errorLocation(text string, err error) string {
 		if len(text)-len(l.rest) < column {
 			continue
 		}
-		if t.kind == tokenWord && !mayBeValue(t, text[:len(text)-len(l.rest)]) {
+		if t.kind == tokenWord && !mayBeValue(t, original[:strings.LastIndex(original, t.text)+1]) { // the rewrite adds quotes
 			return " near " + t.text
 		}
 		return ""

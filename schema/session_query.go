@@ -28,7 +28,7 @@ func (s *Session) parseQuery(d DDL, tokens []token) (ast.StmtNode, error) {
 		}
 		r.writeTokens(t)
 	}
-	node, err := s.tracker.parse(r.out.String())
+	node, err := s.tracker.parse(r.out.String(), r.out.String())
 	if err != nil && !lenient {
 		return nil, fmt.Errorf("cannot parse the %s statement", strings.ToUpper(tokens[0].text))
 	}
