@@ -1,6 +1,7 @@
 package configfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -66,17 +67,23 @@ func (f *file) readProperties(text []byte) error {
 var fragmentLine = regexp.MustCompile(`^([^=:\s]+|[A-Za-z0-9+/]+==|[A-Za-z0-9+/]{19,}=)\s*$`)
 
 // propertyLike matches the names that validation must see, including a misspelt list or mask.
-var propertyLike = regexp.MustCompile(`^[a-zA-Z]+\.[a-zA-Z]+(\.|$)|(?i:column|table|database|list|transform)`)
+var propertyLike = regexp.MustCompile(`\.|^[A-Z]+_[A-Z]|^(?i:column|table|database|transform)`)
 
-// isFragment reports whether a line may be the rest of a secret: its name is unlike that of a property,
-// and it has no value or follows a connector's secret.
-func isFragment(line, name string, earlier []entry) bool {
-	var previous entry
-	if len(earlier) > 0 {
-		previous = earlier[len(earlier)-1]
+// isFragment reports whether a line with an unknown name may be the rest of a secret. Two of three signs
+// suffice: it follows a secret, it has no value, and its name is unlike that of a property or variable.
+func isFragment(text []byte, line, name string, earlier []entry) bool {
+	followsSecret, noValue := len(earlier) > 0 && isSecret(earlier[len(earlier)-1].name), fragmentLine.MatchString(line)
+	switch {
+	case (!followsSecret && !noValue) || property.Known(strings.TrimPrefix(name, sourcePrefix)):
+		return false
+	case noValue:
+		return followsSecret || !propertyLike.MatchString(name)
 	}
-	followsSecret := redact.IsSecret(previous.name) && property.Known(previous.name)
-	return (followsSecret || fragmentLine.MatchString(line)) && !propertyLike.MatchString(name) && !property.Known(strings.TrimPrefix(name, sourcePrefix))
+	return !propertyLike.MatchString(name) && !bytes.Contains(text, []byte("${"+name))
+}
+
+func isSecret(name string) bool {
+	return redact.IsSecret(name) && property.Known(strings.TrimPrefix(name, sourcePrefix))
 }
 
 func withoutFragments(entries []entry) []entry {
@@ -155,7 +162,7 @@ func parseProperties(text []byte) (entries []entry, err error) {
 			if i, line = i+1, ""; i < len(lines) {
 				line = strings.TrimLeft(lines[i], " \t\f")
 			}
-			if name, value := splitProperty(line); value != "" && redact.IsSecret(name) && property.Known(strings.TrimPrefix(name, sourcePrefix)) {
+			if name, value := splitProperty(line); value != "" && isSecret(name) {
 				return nil, fmt.Errorf("line %d: a backslash joins the next line's secret to this property; remove it", i)
 			}
 		}
@@ -168,7 +175,7 @@ func parseProperties(text []byte) (entries []entry, err error) {
 		if err := redact.CheckJoined(property.Map{name: value}); err != nil {
 			return nil, fmt.Errorf("line %d: %w", first, err)
 		}
-		entries = append(entries, entry{name, value, first, isFragment(joined.String()+line, name, entries)})
+		entries = append(entries, entry{name, value, first, isFragment(text, joined.String()+line, name, entries)})
 	}
 	return entries, nil
 }
