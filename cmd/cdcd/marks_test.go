@@ -68,7 +68,7 @@ func TestMarks_TenThousandWhilePaused(t *testing.T) {
 		"cdcd verify shop --marked --repair", "and 9,997 more", "cannot repair it (the table has no key)", `--table 'db.a.b,<i>'$'\012''' --reason removed`)
 	_, card, _ := strings.Cut(page, `id="marks"`)
 	says(t, "the page", strings.ReplaceAll(card, "-hidden", ""), "9,997 more", "DDL on a.b,&lt;i&gt;", "binlog.000003:1570", "cdcd verify shop --marked --repair")
-	says(t, "the metrics", get("/metrics"), `cdcd_repairs_needed{connector="shop",reason="values"} 10000`, `reason="target"} 0`)
+	says(t, "the metrics", strings.ReplaceAll(get("/metrics"), "cdcd_hidden_by_origin", ""), `cdcd_repairs_needed{connector="shop",reason="values"} 10000`, `reason="target"} 0`)
 	if strings.Count(text, "\n") > 30 || len(payload) > 8<<10 || len(page) > 16<<10 {
 		t.Errorf("/status has %d bytes, and the page %d:\n%s", len(payload), len(page), text)
 	}

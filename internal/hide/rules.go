@@ -3,6 +3,7 @@ package hide
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"cdcd/internal/base/java"
 	"cdcd/internal/hide/helper"
@@ -69,16 +70,24 @@ func (r *Rules) Match(n Name, mayOmit bool) (strongest Rule) {
 	if n.Column == "" {
 		return strongest
 	}
-	name := n.String()
-	if mayOmit && r.Include != nil && !r.Include.Match(name) {
+	if mayOmit && r.Include != nil && !r.Include.Match(n.String()) {
 		return Rule{Property: "column.include.list", Strength: Excluded}
 	}
 	for _, rule := range r.Columns {
-		if rule.Strength > strongest.Strength && rule.Columns.Match(name) {
+		if rule.Strength > strongest.Strength && matchName(rule.Columns, n) {
 			strongest = rule
 		}
 	}
 	return strongest
+}
+
+var lineBreaks = strings.NewReplacer("\n", " ", "\r", " ", "\u0085", " ", "\u2028", " ", "\u2029", " ")
+
+// matchName also lets a dot match a line break, with which a name would escape a rule for every table.
+func matchName(m *java.Matcher, n Name) bool {
+	name := n.String()
+	flat := lineBreaks.Replace(name)
+	return m.Match(name) || (flat != name && m.Match(flat))
 }
 
 // Excludes reports whether table.exclude.list names a table without a wildcard.

@@ -13,10 +13,11 @@ import (
 type State struct {
 	Aliases  map[Name][]Link // by folded name
 	Withheld map[schema.ID]bool
+	Ordinary map[schema.ID]bool // see [Record]
 }
 
 // NewState returns an empty State.
-func NewState() *State { return &State{map[Name][]Link{}, map[schema.ID]bool{}} }
+func NewState() *State { return &State{map[Name][]Link{}, map[schema.ID]bool{}, map[schema.ID]bool{}} }
 
 // Add makes the rules of a link's origin apply to a name.
 func (s *State) Add(n Name, link Link) {
@@ -52,7 +53,7 @@ func (v *View) Set(s *State) {
 
 // Extend is like Set, but keeps the current aliases, which the rows of older definitions may need.
 func (v *View) Extend(s *State) {
-	union := &State{maps.Clone(s.Aliases), s.Withheld}
+	union := &State{maps.Clone(s.Aliases), s.Withheld, s.Ordinary}
 	for n, links := range v.load().Aliases {
 		for _, link := range links {
 			union.Add(n, link)
@@ -77,7 +78,7 @@ func (v *View) Observe(records []Record, tables []*schema.Table) {
 		}
 	}
 	for _, r := range records {
-		s.Withheld[r.Table] = v.Rules.Withholds(r.Table, r.Originals)
+		s.Withheld[r.Table], s.Ordinary[r.Table] = v.Rules.Withholds(r.Table, r.Originals), r.Ordinary
 		for _, link := range r.Links {
 			if link.Until == "" || !Has(exists[r.Table], link.Column) {
 				s.Add(Name{r.Table, link.Column}, link)
@@ -95,6 +96,11 @@ func Has(t *schema.Table, column string) bool {
 // Withholds reports whether a table is a helper that is not published.
 func (v *View) Withholds(id schema.ID) bool { return v.load().Withheld[id] }
 
+// IsOrdinary reports whether a table that is named like a helper has no original, or is listed by name.
+func (v *View) IsOrdinary(id schema.ID) bool {
+	return v.load().Ordinary[id] || (v != nil && v.Rules.Requests(id))
+}
+
 // Aliases returns the links to the other names whose rules apply to a column.
 func (v *View) Aliases(id schema.ID, column string) []Link {
 	aliases := v.load().Aliases
@@ -106,8 +112,8 @@ func (v *View) Aliases(id schema.ID, column string) []Link {
 
 // Matches reports whether the patterns of a [Rule] match a column under any of its names.
 func (v *View) Matches(m *java.Matcher, id schema.ID, column string) bool {
-	return m.Match(Name{id, column}.String()) ||
-		slices.ContainsFunc(v.Aliases(id, column), func(l Link) bool { return m.Match(l.Origin.String()) })
+	return matchName(m, Name{id, column}) ||
+		slices.ContainsFunc(v.Aliases(id, column), func(l Link) bool { return matchName(m, l.Origin) })
 }
 
 // Includes reports whether an include list selects a column under all of its names.

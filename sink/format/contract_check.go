@@ -158,7 +158,7 @@ func (enc *Encoder) checkAlternatives(s *contract.Source, f *contract.Field, tab
 			if !enc.isCaptured(id, name) {
 				return &contract.Violation{
 					Code: CodeColumnExcluded, Message: fmt.Sprintf("column %s.%s is excluded", id, name),
-					Fix: "change column.include.list or column.exclude.list, or remove the column from the contract",
+					Fix: "change column.include.list or column.exclude.list, or remove the column from the contract; a published optional field can use from: [UNUSED, null]",
 				}
 			}
 			if other := enc.valueMapper(id, name, typeName(def)); other != mapper {

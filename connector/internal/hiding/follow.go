@@ -30,8 +30,11 @@ func (m move) newName(column string) (string, bool) {
 // result returns the columns that the move passes on.
 func (m move) result() *schema.Table {
 	t := &schema.Table{ID: m.to}
-	for _, c := range m.before.Columns {
+	for i, c := range m.before.Columns {
 		if name, kept := m.newName(c.Name); kept {
+			if slices.Contains(m.before.Key, i) {
+				t.Key = append(t.Key, len(t.Columns))
+			}
 			c.Name, c.TypeText = name, ""
 			t.Columns = append(t.Columns, c)
 		}
@@ -85,8 +88,9 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 		l.reviveLinks(t, d.Group)
 	}
 	l.finishStatement(d, ids, previous)
+	err = l.checkKeys(ids)
 	l.rememberChanges(changes, moves)
-	return changes, l.check(ids)
+	return changes, cmp.Or(err, l.check(ids))
 }
 
 func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.Rename, created schema.ID) (moves []move) {
@@ -189,7 +193,7 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 	for _, id := range l.links.records[source.table.ID].Formers {
 		names = append(names, hide.Link{Origin: hide.Name{Table: id, Column: source.name().Column}})
 	}
-	succeeds := l.isCaptured(to.Table) && resembles(cmp.Or(l.known[to.Table], l.removed[to.Table]), source.table)
+	succeeds := l.succeedsPublished(source.table, to.Table)
 	protected := len(l.listOrigins(source)) > 0
 	for i, link := range names {
 		link.Column, link.Renamed, link.From, link.Until = to.Column, m.renames, m.group, ""
@@ -212,6 +216,11 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 		links = append(links, link)
 	}
 	return links
+}
+
+// succeedsPublished reports whether t takes the name of a similar table that was captured.
+func (l *Ledger) succeedsPublished(t *schema.Table, name schema.ID) bool {
+	return l.isCaptured(name) && (resembles(l.known[name], t) || (l.vacated[name] && resembles(l.removed[name], t)))
 }
 
 // isGeneral reports whether a captured copy needs no link, because its origin's settings apply to any table.

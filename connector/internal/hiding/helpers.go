@@ -103,7 +103,7 @@ func (l *Ledger) inheritLinks(id schema.ID, group string) {
 		for _, original := range slices.Compact([]*schema.Table{l.describe(o), l.cfg.Tracker.Table(o)}) {
 			l.addLinks(id, l.carry(move{before: original, to: id, group: group}))
 		}
-		if original := l.cfg.Tracker.Table(o); original != nil && t != nil {
+		if original := l.cfg.Tracker.Table(o); resembles(original, t) {
 			l.assume(l.findSuspects(original, t))
 		}
 	}

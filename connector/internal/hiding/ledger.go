@@ -48,6 +48,7 @@ type Ledger struct {
 	// If nothing is hidden, it has only the tables that are named like helpers.
 	known     map[schema.ID]*schema.Table
 	removed   map[schema.ID]*schema.Table // the same for recently vacated names
+	vacated   map[schema.ID]bool          // those that were vacated under the current configuration
 	unsettled bool                        // the view may hide more than state
 }
 
@@ -59,7 +60,7 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 		return nil, err
 	}
 	cfg.View, cfg.Logger = cmp.Or(cfg.View, &hide.View{}), cmp.Or(cfg.Logger, zap.NewNop())
-	l := &Ledger{cfg: cfg, known: map[schema.ID]*schema.Table{}, removed: map[schema.ID]*schema.Table{}}
+	l := &Ledger{cfg: cfg, known: map[schema.ID]*schema.Table{}, removed: map[schema.ID]*schema.Table{}, vacated: map[schema.ID]bool{}}
 	l.links = linkSet{records: map[schema.ID]hide.Record{}, unsaved: map[schema.ID]bool{}}
 	for _, r := range records {
 		l.links.records[r.Table] = r
@@ -71,6 +72,7 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 		return nil, err
 	}
 	l.remember(history...)
+	clear(l.vacated)
 	for _, t := range history {
 		if t.From != "" {
 			l.cfg.Supplied = append(slices.Clip(l.cfg.Supplied), t)
@@ -113,6 +115,7 @@ func (l *Ledger) remember(entries ...*schema.Table) {
 		case l.policy.hidesAny() || hide.MayBeHelper(t.ID):
 			l.known[t.ID] = t
 			delete(l.removed, t.ID)
+			delete(l.vacated, t.ID)
 		}
 	}
 }
@@ -120,9 +123,10 @@ func (l *Ledger) remember(entries ...*schema.Table) {
 func (l *Ledger) forget(id schema.ID) {
 	if len(l.removed) > len(l.known)+maxVacated {
 		clear(l.removed)
+		clear(l.vacated)
 	}
 	if t := l.known[id]; t != nil {
-		l.removed[id] = t
+		l.removed[id], l.vacated[id] = t, true
 		delete(l.known, id)
 	}
 }
@@ -146,6 +150,7 @@ func (l *Ledger) Start(loaded bool) error {
 				l.forget(id)
 			}
 		}
+		clear(l.vacated)
 	}
 	err := l.check(ids)
 	l.report()
@@ -323,7 +328,8 @@ func (l *Ledger) Fork(tracker *schema.Tracker) *Ledger {
 	fork := *l
 	fork.cfg.Tracker, fork.cfg.Logger, fork.cfg.Mark, fork.cfg.Report = tracker, zap.NewNop(), nil, nil
 	fork.links = linkSet{records: maps.Clone(l.links.records), unsaved: map[schema.ID]bool{}, ahead: maps.Clone(l.links.ahead)}
-	fork.known, fork.removed, l.unsettled = maps.Clone(l.known), maps.Clone(l.removed), true
+	fork.known, fork.removed, fork.vacated = maps.Clone(l.known), maps.Clone(l.removed), maps.Clone(l.vacated)
+	l.unsettled = true
 	return &fork
 }
 

@@ -119,6 +119,9 @@ func (s *linkSet) buildState(table func(schema.ID) *schema.Table) *hide.State {
 		if r.Withheld {
 			state.Withheld[id] = true
 		}
+		if r.Ordinary {
+			state.Ordinary[id] = true
+		}
 		for _, l := range r.Links {
 			name := hide.Name{Table: id, Column: l.Column}
 			if l.Until == "" || (s.ahead[l.Until] && l.Until != l.From) || !hide.Has(table(id), l.Column) {

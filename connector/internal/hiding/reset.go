@@ -83,6 +83,7 @@ func (l *Ledger) moveTo(history []*schema.Table) error {
 		return err
 	}
 	l.remember(history...)
+	clear(l.vacated)
 	l.startHelpers(l.listTables(), false)
 	l.links.stale = true
 	l.refresh()

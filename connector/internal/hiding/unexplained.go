@@ -40,7 +40,11 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	sources := sync.OnceValue(l.listSources)
 	for _, t := range changed {
 		var suspects []suspect
-		if before := cmp.Or(l.known[t.ID], l.describe(t.ID)); before != nil {
+		before := l.known[t.ID]
+		if before == nil && l.links.records[t.ID].Formers != nil { // other links are those of an earlier table
+			before = l.describe(t.ID)
+		}
+		if before != nil {
 			suspects = l.findSuspects(before, t)
 		}
 		if how != Added && !resembles(l.known[t.ID], t) {
@@ -54,8 +58,9 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 			return err
 		}
 	}
+	err := l.checkKeys(ids)
 	l.remember(changed...)
-	return l.check(ids)
+	return cmp.Or(err, l.check(ids))
 }
 
 // findSuspects returns the protected columns of a definition that its successor lacks, or has displaced.

@@ -53,10 +53,10 @@ func (l *Ledger) listFormers(d schema.DDL, renames []schema.Rename, created sche
 	return formers
 }
 
-// noteFormers stores the result of listFormers. It omits views, and moves among untracked tables.
+// noteFormers stores the result of listFormers. It omits uncaptured views, and moves among untracked tables.
 func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema.Change) {
 	for id, names := range formers {
-		if r := l.links.record(id); len(changes) > 0 || len(names) > 1 {
+		if r := l.links.record(id); len(changes) > 0 || len(names) > 1 || l.isCaptured(id) {
 			r.Formers = sortIDs(names)
 			l.links.put(r)
 		}
@@ -65,8 +65,12 @@ func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema
 
 // checkFormers returns an error if a restart would forget the captured name of a table that was never known.
 func (l *Ledger) checkFormers(id schema.ID) error {
-	for _, former := range l.links.records[id].Formers {
-		if cmp.Or(l.known[former], l.removed[former]) == nil && l.isCaptured(former) && !hide.IsHelperOf(id, former) && len(l.policy.Columns) > 0 && !l.cfg.CanStore() {
+	formers := l.links.records[id].Formers
+	if formers == nil || len(l.policy.Columns) == 0 || l.cfg.CanStore() || l.cfg.Tracker.Unread()[id] == "" { // a view is not unread
+		return nil
+	}
+	for _, former := range formers {
+		if cmp.Or(l.known[former], l.removed[former]) == nil && l.isCaptured(former) && !hide.IsHelperOf(id, former) {
 			return exposedf("%s holds the data of %s, whose unknown columns cannot be followed before the cluster is finalized. Run cdcd cluster finalize and restart the connector", id, former)
 		}
 	}

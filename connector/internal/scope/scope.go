@@ -27,7 +27,7 @@ func New(cfg *config.Config) *Scope {
 
 // Outputs implements [mark.Scope].
 func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Output) {
-	if !routing.PublishesRows(s.cfg.Filter, t.ID) || isHelper(t.ID) {
+	if !routing.PublishesRows(s.cfg.Filter, t.ID) || (isHelper(t.ID) && !s.cfg.Filter.Lineage().IsOrdinary(t.ID)) {
 		return nil
 	}
 	removes := reason == mark.Removed || reason == mark.Cascade

@@ -139,6 +139,12 @@ func checkHelperNames(s shop) {
 	if records := s.readTopics(); strings.Contains(records, `._t_new {"id"`) {
 		s.t.Errorf("a helper table was published:\n%s", records)
 	}
+	s.exec("TRUNCATE TABLE _whats_new")
+	name := s.db + "-auto"
+	modes[name]["table.include.list"] = s.db + `\..*,` + s.db + `\._t_new`
+	s.configure(name, s.newProperties(s.db, modes[name]))
+	s.catchUp(name)
+	s.AwaitMarks(name, "_t_new incomplete", "_whats_new removed")
 }
 
 // processingTime matches the time at which a node created an event, but not the time in "source".
