@@ -3,6 +3,7 @@ package connector
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"cdcd/connector/config"
@@ -23,13 +24,21 @@ func (r *reconfiguration) markHidden(ctx context.Context) error {
 		return err
 	}
 	if change != nil {
-		affected, err := r.selectAffected(change)
+		affected, err := r.selectAffected(ctx, change)
 		if err != nil {
 			return err
 		}
 		if len(affected) > 0 {
 			r.log.Warn("an edit has changed which values are hidden, but the existing records keep theirs; repair the marked topics", tableFields(affected)...)
-			marks.Add(mark.Cause{Reason: mark.Values, Outputs: affected}, mark.HidingEdit)
+		}
+		byKeyChange := map[bool][]mark.Output{} // a snapshot does not replace the records of the old keys
+		for _, o := range affected {
+			t := r.at.tracker.Table(o.Table)
+			changed := o.Contract == "" && t != nil && change.ChangesKeyMask(t)
+			byKeyChange[changed] = append(byKeyChange[changed], o)
+		}
+		for changed, outputs := range byKeyChange {
+			marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, KeyChanged: changed}, mark.HidingEdit)
 		}
 	}
 	marks.SetNote(edit.NoteName, edit.Encode(r.cfg, r.recorder.Key, note))
@@ -38,13 +47,21 @@ func (r *reconfiguration) markHidden(ctx context.Context) error {
 
 // selectAffected omits the outputs that the same edit adds. It includes those that hold events, which get
 // the warning but no mark.
-func (r *reconfiguration) selectAffected(change *edit.Edit) (affected []mark.Output, _ error) {
+func (r *reconfiguration) selectAffected(ctx context.Context, change *edit.Edit) (affected []mark.Output, _ error) {
 	tracker := r.at.tracker
 	history, err := publish.DecodeHistory(cmp.Or(r.at.previous.contracts, tracker.Contracts()))
 	if err != nil {
 		return nil, err
 	}
 	lists, _ := config.ParseLists(r.recorder.Decode(cmp.Or(r.at.previous.lists, tracker.Lists())).Lists) // nil if they are unknown
+	stored, err := r.out.loadHistory(ctx, math.MaxInt64)                                                 // deletes no version
+	if err != nil {
+		return nil, err
+	}
+	versions := map[schema.ID][]*schema.Table{}
+	for _, t := range stored {
+		versions[t.ID] = append(versions[t.ID], t)
+	}
 	tables := tracker.Tables()
 	for id := range tracker.Unread() {
 		tables = append(tables, &schema.Table{ID: id})
@@ -59,7 +76,7 @@ func (r *reconfiguration) selectAffected(change *edit.Edit) (affected []mark.Out
 			if c != nil {
 				published, _ = history.Published(c)
 			}
-			if published && change.Affects(t, c) {
+			if published && change.Affects(t, c, versions[t.ID]...) {
 				affected = append(affected, o)
 			}
 		}

@@ -14,7 +14,7 @@ func (o *observation) equal() bool {
 	if o.row == nil {
 		return len(o.live) == 0
 	}
-	return len(o.live) == 1 && o.before.countLive() == 1 && o.result.Outcome == compare.Equal && !o.truncated
+	return len(o.rowRecords()) == 1 && o.before.countLive() == 1 && o.result.Outcome == compare.Equal && !o.truncated
 }
 
 // unchanged reports whether the row and the records are those of the previous join.
@@ -28,7 +28,7 @@ func (o *observation) confirmed() bool { return o.before.settled && o.unchanged(
 
 // isDeleted reports whether the key has no row, and its last records are deletes with hidden values.
 func (o *observation) isDeleted() bool {
-	return o.row == nil && len(o.live) > 0 && !slices.ContainsFunc(o.live, func(r *record) bool { return r.kind != compare.Revealing })
+	return o.row == nil && len(o.live) > 0 && len(o.rowRecords()) == 0
 }
 
 // circumstances contains the facts about an output that affect the outcome of its findings.
@@ -51,7 +51,7 @@ type verdict struct {
 }
 
 func (c circumstances) classify(o *observation) verdict {
-	switch {
+	switch live := o.rowRecords(); {
 	case !o.confirmed():
 		return verdict{Unknown, "the key changed during every recheck; run the command again", false, inconclusive}
 	case o.isDeleted() && o.hidden.Outcome == compare.Outdated:
@@ -64,8 +64,8 @@ func (c circumstances) classify(o *observation) verdict {
 		return verdict{Unknown, c.extraUnknown, false, c.weighExtra(filteredKey)}
 	case o.row == nil:
 		return verdict{Extra, c.extraCause, true, c.weighExtra(difference)}
-	case len(o.live) > 1:
-		if slices.ContainsFunc(o.live, func(r *record) bool { return r.Partition != o.live[0].Partition }) {
+	case len(live) > 1:
+		if slices.ContainsFunc(live, func(r *record) bool { return r.Partition != live[0].Partition }) {
 			return verdict{Duplicate, "the key is live on several partitions", false, difference}
 		}
 		return verdict{Duplicate, "the key is live in several encodings", false, difference}
@@ -73,11 +73,13 @@ func (c circumstances) classify(o *observation) verdict {
 		return verdict{Unknown, "a snapshot of the table is pending or running", false, inconclusive}
 	case o.truncated:
 		return verdict{Missing, "a truncate follows the key's last record", true, difference}
-	case len(o.live) == 1 && o.result.Outcome == compare.Outdated:
+	case len(live) == 1 && o.result.Outcome == compare.Outdated:
 		return verdict{Outdated, o.result.Reason, true, inconclusive}
-	case len(o.live) == 1 && o.result.Outcome == compare.Unknown:
+	case len(live) == 1 && o.result.Outcome == compare.Unknown:
 		return verdict{Unknown, o.result.Reason, true, inconclusive}
-	case len(o.live) == 1:
+	case len(live) == 1 && len(o.live) > 1 && o.result.Outcome == compare.Equal:
+		return verdict{Unknown, "an old delete of the key, in another partition or encoding, may contain a hidden value", false, strandedDelete}
+	case len(live) == 1:
 		return verdict{Different, o.result.Reason, true, difference}
 	case len(o.before.last) > 0:
 		return verdict{Missing, "the key's last record is a delete", true, difference}

@@ -92,6 +92,11 @@ func (r *record) hasKey() bool {
 	return r.kind == compare.Live || r.kind == compare.Deleted || r.kind == compare.Unreadable || r.kind == compare.Revealing
 }
 
+// affectsKey reports whether the record belongs in the history of its key.
+func (r *record) affectsKey() bool {
+	return r.hasKey() || (r.kind == compare.Foreign && r.key != keyHash{})
+}
+
 // readToEnd reads from a position to the topic's current end. It advances the position after each
 // record, so a checkpoint is valid at any time.
 func (c *comparison) readToEnd(ctx context.Context, position *topic.Offsets, visit func(*record) error) error {

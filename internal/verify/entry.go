@@ -3,6 +3,7 @@ package verify
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/topic"
@@ -114,7 +115,11 @@ func (c *candidate) countLive() int {
 }
 
 // firstLive returns the location of the first live record, or false and a location that sorts last.
+// It prefers a record that holds a row.
 func (c *candidate) firstLive() (Location, bool) {
+	if i := slices.IndexFunc(c.last, holdsRow); i >= 0 {
+		return c.last[i].Location, true
+	}
 	for _, r := range c.last {
 		if r.live() {
 			return r.Location, true

@@ -11,13 +11,14 @@ import (
 type weight int
 
 const (
-	inconclusive  weight = iota // keeps every mark
-	difference                  // also sets the mark "verify"
-	expiredRow                  // a row without a record, which retention may explain
-	omittedRow                  // likewise, for the configuration
-	filteredKey                 // a key without a row, whose delete a transform may have dropped or obscured
-	unreadableKey               // a record whose key is null or cannot be decoded
-	retainedKey                 // a key that is meant to outlive its row; it keeps no mark
+	inconclusive   weight = iota // keeps every mark
+	difference                   // also sets the mark "verify"
+	expiredRow                   // a row without a record, which retention may explain
+	omittedRow                   // likewise, for the configuration
+	filteredKey                  // a key without a row, whose delete a transform may have dropped or obscured
+	unreadableKey                // a record whose key is null or cannot be decoded
+	retainedKey                  // a key that is meant to outlive its row; it keeps no mark
+	strandedDelete               // a delete with a hidden value, whose row is live in another partition or encoding
 	weights
 )
 
@@ -30,6 +31,7 @@ type evidence struct {
 	irreplaceable bool   // a repair could not restore the topic after its deletion
 	revealing     int64  // the keys without a row whose records may contain a hidden value
 	hiddenKey     string // see [compare.Comparer.HiddenKeyColumn]
+	deleteCommand string // deletes the keys that cdcd.repair.exclude.list retains
 }
 
 // mayLackRows reports whether the cause of m can leave a row without any record.
@@ -77,6 +79,8 @@ func (r *Result) explainKept(m mark.Mark) string {
 	switch {
 	case r.Skipped != "" && m.SnapshotRepairs():
 		return "the topic was not compared; take a snapshot, or dismiss the mark"
+	case r.Skipped != "" && m.Cause == mark.HidingEdit:
+		return "the topic was not compared, and newly hidden values remain in its records; " + rebuild
 	case r.Skipped != "":
 		return "the topic was not compared; check its consumers, and dismiss the mark"
 	case r.evidence.unlocated != nil && mayLackRows(m):
@@ -121,7 +125,13 @@ func (r *Result) explainKept(m mark.Mark) string {
 func (e *evidence) explainHidden() string {
 	switch {
 	case e.revealing > 0:
-		return "the topic keeps " + humanize.Plural(int(e.revealing), "removed row") + " whose records may contain hidden values; delete those keys, "
+		remedy := "delete those keys, "
+		if e.deleteCommand != "" {
+			remedy = "delete all retained keys with " + e.deleteCommand + ", "
+		}
+		return "the topic keeps " + humanize.Plural(int(e.revealing), "removed row") + " whose records may contain hidden values; " + remedy
+	case e.counts[strandedDelete] > 0:
+		return "old deletes in other partitions or encodings may contain hidden values; "
 	case e.counts[unreadableKey] > 0:
 		return "records without a usable key may contain hidden values; "
 	case e.hiddenKey != "":

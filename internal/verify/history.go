@@ -51,6 +51,12 @@ func (h *history) add(tag byte, body []byte) {
 
 func (h *history) addRecord(r recordDigest) {
 	i := slices.IndexFunc(h.last, func(l recordDigest) bool { return l.Partition == r.Partition && l.encoding == r.encoding })
+	if r.kind == compare.Foreign {
+		if i < 0 || h.last[i].kind != compare.Revealing {
+			return
+		}
+		r.kind = compare.Deleted // compaction removes the hidden value, and another delete would erase r
+	}
 	if i < 0 {
 		i = len(h.last)
 		h.last, h.agreed = append(h.last, r), append(h.agreed, !h.hasRow)

@@ -90,3 +90,16 @@ func TestUpdateMarks_RefusalKeepsTheExitCode(t *testing.T) {
 		})
 	}
 }
+
+func TestExplainKept_HiddenValuesRemain(t *testing.T) {
+	m := mark.Mark{Key: mark.Key{Reason: mark.Values}, Cause: mark.HidingEdit, Unverifiable: mark.Keyless}
+	for want, r := range map[string]Result{
+		"hidden values remain":       {Skipped: mark.Keyless},
+		"old deletes":                {evidence: evidence{counts: [weights]int64{strandedDelete: 1}}},
+		"cdcd verify c d.t --repair": {evidence: evidence{revealing: 1, deleteCommand: "cdcd verify c d.t --repair"}},
+	} {
+		if got := r.explainKept(m); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -17,11 +17,25 @@ type observation struct {
 	lookup rows.Key  // nil if the row could not be read by key
 	row    *row      // nil if absent
 	rowKey string
-	result compare.Result // set if there is a row and exactly one live record
+	result compare.Result // set if there is a row and exactly one record that holds one
 	hidden compare.Result // the hidden values in the live records; set for a finding without a row
 
 	truncated bool // a truncate follows that record
 	hasValues bool // result contains the values of its columns
+}
+
+// rowRecords returns o.live without the deletes that contain hidden values.
+func (o *observation) rowRecords() []*record {
+	return slices.DeleteFunc(slices.Clone(o.live), func(r *record) bool { return !holdsRow(r.recordDigest) })
+}
+
+// repairTargets returns the records that a repair replaces. It repeats no delete of a row that exists,
+// because a consumer could apply that delete last.
+func (o *observation) repairTargets() []*record {
+	if o.row == nil {
+		return o.live
+	}
+	return o.rowRecords()
 }
 
 // observe rereads the records of a batch, and then its rows.
@@ -64,7 +78,7 @@ func (c *comparison) observe(ctx context.Context, batch []*observation) error {
 func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (err error) {
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
 	var with *record
-	if len(o.live) == 1 && o.before.countLive() == 1 {
+	if len(o.rowRecords()) == 1 && len(o.live) == o.before.countLive() {
 		with, o.truncated = o.live[0], o.live[0].precedes(c.scanned.Truncated)
 	}
 	o.rowKey, o.result, err = c.table.compareRow(ctx, r, with)

@@ -85,6 +85,9 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	r.result.evidence.irreplaceable = output.RepairRefusal != "" || output.RetainsKeys
 	r.result.evidence.hiddenKey = r.topic.comparer.HiddenKeyColumn()
+	if output.RepairExcluded && output.RepairRefusal == "" && output.ExtraUnknown == "" {
+		r.result.evidence.deleteCommand = "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table) + " --repair"
+	}
 	if r.scanned.Stranded > 0 {
 		r.result.evidence.unlocated = r.table.locator.Err()
 	}
@@ -124,7 +127,7 @@ func (r *outputRun) findHidden(ctx context.Context, o *observation) (err error) 
 			o.hidden, err = r.topic.comparer.FindHidden(ctx, last.raw)
 		}
 	}
-	if o.hidden.Outcome != compare.Equal {
+	if o.hidden.Outcome != compare.Equal || (o.row == nil && len(o.rowRecords()) < len(o.live)) {
 		r.result.evidence.revealing++
 	}
 	return err
@@ -185,9 +188,9 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		return nil
 	}
 	// The row can be deleted before the repair, so a record is always sent with its own key.
-	key := o.lookup
-	if len(o.live) > 0 {
-		key = r.table.lookupKey(ctx, o.live[0])
+	key, targets := o.lookup, o.repairTargets()
+	if len(targets) > 0 {
+		key = r.table.lookupKey(ctx, targets[0])
 	}
 	if r.output.RepairRefusal != "" || key == nil {
 		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
@@ -202,7 +205,7 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	if r.result.Repairable++; r.repairs == nil {
 		return nil
 	}
-	return r.repairs.add(ctx, r.output, key, o.live, v.outcome == Extra)
+	return r.repairs.add(ctx, r.output, key, targets, v.outcome == Extra)
 }
 
 // countFinding returns the number of findings like v so far. Retained keys count separately, so that

@@ -180,7 +180,7 @@ func (r *round) addRow(found *row) error {
 }
 
 func (r *round) addRecord(found *record) error {
-	if !found.hasKey() || !r.filter.mayContain(found.key) {
+	if !found.affectsKey() || !r.filter.mayContain(found.key) {
 		return nil
 	}
 	return r.entries.writeRecord(found.key, &found.recordDigest)

@@ -2,10 +2,13 @@ package verify
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
 	"testing"
+
+	"cdcd/internal/verify/compare"
 )
 
 func newIdleModel() *model { return &model{random: rand.New(rand.NewPCG(1, 1)), commit: func() {}} }
@@ -79,6 +82,38 @@ func TestRecheck_KeepsOnlyTheListedValues(t *testing.T) {
 	for i := range modelKeys {
 		if d := found[i].result.Columns[0]; d.Column != "v" || (d.Table != "") != (i < 3) {
 			t.Errorf("finding %d contains %+v", i, d)
+		}
+	}
+}
+
+func TestRecheck_RevealingDelete(t *testing.T) {
+	for name, c := range map[string]struct {
+		row       uint64
+		next      compare.Kind // the record after the delete, which is in partition 0
+		partition int32
+		want      string // the outcome, and the partitions of the records to repair
+	}{
+		"replaced by another table": {0, compare.Foreign, 0, ""},
+		"another table elsewhere":   {0, compare.Foreign, 1, "different 0"},
+		"equal row elsewhere":       {1, compare.Live, 1, "unknown"},
+		"different row elsewhere":   {2, compare.Live, 1, "different 1"},
+		"row with only deletes":     {1, compare.Revealing, 1, "missing"},
+	} {
+		m, first, next := newIdleModel(), modelRecord(0, 0), modelRecord(0, 1)
+		m.table[0], first.kind, next.kind, next.Partition = c.row, compare.Revealing, c.next, c.partition
+		m.produce(first, next)
+		var got []byte
+		for _, o := range recheckAll(t, &comparison{table: m, topic: m, barrier: m.barrier}) {
+			v := circumstances{}.classify(o)
+			got = fmt.Append(got, v.outcome)
+			for _, r := range o.repairTargets() {
+				if v.repairable {
+					got = fmt.Append(got, " ", r.Partition)
+				}
+			}
+		}
+		if string(got) != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -220,7 +220,7 @@ func (s *topicState) addRecord(r *record, out *scanWriter) error {
 		return err
 	}
 	switch {
-	case r.hasKey():
+	case r.affectsKey():
 		if err := out.writeRecord(r.key, &r.recordDigest); err != nil {
 			return err
 		}

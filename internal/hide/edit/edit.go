@@ -60,17 +60,49 @@ func Find(ctx context.Context, cfg *config.Config, key property.Key, note string
 
 // Affects reports whether the edit changes how a column of t is hidden in contract c, or in the change
 // topic if c is nil. A table whose definition is unknown has no columns. In doubt, it returns true.
-func (e *Edit) Affects(t *schema.Table, c *contract.Contract) bool {
+//
+// Records may still hold the dropped or renamed columns of t's earlier versions, so hiding one also counts.
+func (e *Edit) Affects(t *schema.Table, c *contract.Contract, earlier ...*schema.Table) bool {
+	if e.changesColumn(t, c, func(string, compare.ColumnHiding) bool { return true }) {
+		return true
+	}
+	hidesFormer := func(name string, after compare.ColumnHiding) bool {
+		return t.Column(name) < 0 && after != compare.ColumnHiding{}
+	}
+	return slices.ContainsFunc(earlier, func(old *schema.Table) bool {
+		hasFormer := slices.ContainsFunc(old.Columns, func(column schema.Column) bool { return t.Column(column.Name) < 0 })
+		return hasFormer && e.changesColumn(old, c, hidesFormer)
+	})
+}
+
+// ChangesKeyMask reports whether the edit is known to mask the keys of t's change topic differently.
+func (e *Edit) ChangesKeyMask(t *schema.Table) bool {
+	before, after, err := e.describe(t, nil)
+	return err == nil && !slices.EqualFunc(before, after, func(a, b compare.ColumnHiding) bool { return a.KeyMask == b.KeyMask })
+}
+
+func (e *Edit) describe(t *schema.Table, c *contract.Contract) (before, after []compare.ColumnHiding, _ error) {
+	before, errBefore := compare.DescribeHiding(&e.before.format, e.before.encoder, c, t)
+	after, errAfter := compare.DescribeHiding(&e.after.format, e.after.encoder, c, t)
+	return before, after, errors.Join(errBefore, errAfter)
+}
+
+// changesColumn is like Affects for one version, and for the columns that counts selects.
+func (e *Edit) changesColumn(t *schema.Table, c *contract.Contract, counts func(name string, after compare.ColumnHiding) bool) bool {
 	hidersDiffer, unread := e.hidersDiffer && c == nil, len(t.Columns) == 0
 	if (e.rulesDiffer && (e.rulesUnknown || unread)) || (hidersDiffer && (e.routingUnknown || unread)) {
 		return true
 	}
-	before, err1 := compare.DescribeHiding(&e.before.format, e.before.encoder, c, t)
-	after, err2 := compare.DescribeHiding(&e.after.format, e.after.encoder, c, t)
-	if errors.Join(err1, err2) != nil { // the topic may have records of an even earlier configuration
+	before, after, err := e.describe(t, c)
+	if err != nil { // the topic may have records of an even earlier configuration
 		return hidersDiffer || !slices.Equal(e.before.listRules(t), e.after.listRules(t))
 	}
-	return !slices.Equal(before, after)
+	for i := range after {
+		if before[i] != after[i] && counts(t.Columns[i].Name, after[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 func newVersion(ctx context.Context, cfg *config.Config, rules, routing string) (*version, error) {

@@ -38,10 +38,14 @@ func listAffected(t *testing.T, key property.Key, before, after string) string {
 	t.Helper()
 	tracker := schema.New()
 	tracker.SetDatabase("d", "utf8mb4", "")
-	for _, table := range []string{"a (id INT PRIMARY KEY, name VARCHAR(20), email TEXT)", "b (id INT PRIMARY KEY, born DATE, pay DOUBLE, total DECIMAL(9,2), at DATETIME, ok BOOL, p POINT)"} {
+	for _, table := range []string{"a (id INT PRIMARY KEY, name VARCHAR(20), email TEXT, ssn TEXT)", "b (id INT PRIMARY KEY, born DATE, pay DOUBLE, total DECIMAL(9,2), at DATETIME, ok BOOL, p POINT)"} {
 		if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE " + table}); err != nil {
 			t.Fatal(err)
 		}
+	}
+	earlier := map[string][]*schema.Table{"a": {tracker.Table(schema.ID{Database: "d", Name: "a"})}}
+	if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "ALTER TABLE a DROP ssn"}); err != nil {
+		t.Fatal(err)
 	}
 	note, cfg := edit.Encode(parse(t, before), key, ""), parse(t, after)
 	if strings.Contains(note, "s3cret") || edit.Encode(parse(t, before), key, note) != note {
@@ -54,10 +58,13 @@ func listAffected(t *testing.T, key property.Key, before, after string) string {
 	var affected []string
 	for _, name := range []string{"a", "b"} {
 		table := tracker.Table(schema.ID{Database: "d", Name: name})
-		if e != nil && e.Affects(table, nil) {
+		if e != nil && e.Affects(table, nil, earlier[name]...) {
 			affected = append(affected, name)
 		}
-		if e != nil && name == "a" && e.Affects(table, cfg.Format.Contracts[0]) {
+		if e != nil && e.ChangesKeyMask(table) {
+			affected = append(affected, "key")
+		}
+		if e != nil && name == "a" && e.Affects(table, cfg.Format.Contracts[0], earlier[name]...) {
 			affected = append(affected, "public")
 		}
 	}
@@ -81,7 +88,7 @@ func TestAffects(t *testing.T) {
 		{"", exclude, "a"},
 		{exclude, exclude + "tombstones.on.delete=false", ""},
 		{exclude, "column.exclude.list=.*email,d.b.future", ""},
-		{exclude, "column.include.list=d.b.*,d.a.id,d.a.name", ""},
+		{exclude, "column.include.list=d.b.*,d.a.id,d.a.name,d.a.ssn", ""},
 		{exclude, exclude + "column.mask.with.3.chars=d.a.email", ""},
 		{exclude, exclude + unwrap + route, ""},
 		{"", "column.include.list=d.a.*,d.b.id", "b"},
@@ -93,13 +100,14 @@ func TestAffects(t *testing.T) {
 		{"", "column.truncate.to.5.chars=.*", "a public"},
 		{"", "column.truncate.to.20.chars=d.a.name", ""},
 		{"", mask + "name", "a"},
+		{"", "m:type=MaskField$Key;m:fields=id", "a key b key"},
 		{"", mask + "born", "b"},
 		{"", mask + "pay", "b"},
 		{"", mask + "total", "b"},
 		{"", mask + "absent;c:type=Cast$Value;c:spec=pay:int32,id:boolean", ""},
 		{mask + "name", mask + "name;m:replacement=s3cret", "a"},
 		{"", replace + "r:exclude=email", "a"},
-		{"", replace + "r:include=id,name,email", "b"},
+		{"", replace + "r:include=id,name,email,ssn", "b"},
 		{"", replace + "r:renames=email:mail", ""},
 		{"", "r:type=ReplaceField$Value;r:exclude=before", "a b"},
 		{"", "r:type=ReplaceField$Value;r:exclude=source", ""},
@@ -116,6 +124,10 @@ func TestAffects_WithoutKey(t *testing.T) {
 	for _, c := range [][3]string{
 		{mask + "name", mask + "name;" + exclude, "a"},
 		{route, unwrap, ""},
+		{replace + "r:renames=name:a", replace + "r:renames=name:b", ""},
+		{replace + "r:exclude=email", replace + "r:exclude=email;r:renames=name:b", ""},
+		{"", "column.exclude.list=d.a.ssn", "a"},
+		{"column.exclude.list=d.a.ssn", "", ""},
 		{mask + "name", mask + "name;" + route, ""},
 		{mask + "name;m:replacement=s3cret", unwrap, "a b"},
 		{unwrap, mask + "name", "a"},

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/hide"
 )
 
 // NoteName is the name of the note that holds the result of [Encode].
@@ -41,7 +42,7 @@ func IsProperty(name string) bool {
 func settingsOf(cfg *config.Config) (s settings) {
 	s.Rules.Text, s.Rules.secret = cfg.ColumnRules()
 	s.Routing.Text, s.Routing.secret = cfg.Routing()
-	s.Rules.Digest, s.Routing.Digest = digest(s.Rules.Text), digest(describeHiders(s.Routing.Text))
+	s.Rules.Digest, s.Routing.Digest = digest(s.Rules.Text), digest(describeHiders(s.Routing.Text, cfg.Filter.Lineage()))
 	return s
 }
 
@@ -79,8 +80,11 @@ func digest(text string) string {
 }
 
 // describeHiders returns the settings of the transforms up to the last one that can mask or remove a
-// field. The earlier ones determine which fields and topics it sees.
-func describeHiders(routing string) string {
+// field or header. The earlier ones determine which fields and topics it sees.
+func describeHiders(routing string, view *hide.View) string {
+	if view == nil {
+		return ""
+	}
 	values, _ := url.ParseQuery(routing) // config.Config.Routing wrote it
 	under := func(group, alias string) url.Values {
 		selected := url.Values{}
@@ -92,14 +96,17 @@ func describeHiders(routing string) string {
 		return selected
 	}
 	var steps []string
-	end := 0
-	for alias := range strings.SplitSeq(values.Get("transforms"), ",") {
+	for _, alias := range slices.Backward(strings.FieldsFunc(values.Get("transforms"), func(r rune) bool { return r == ',' })) {
 		options := under("transforms", alias)
-		steps = append(steps, options.Encode(), under("predicates", options.Get("predicate")).Encode())
-		hiders := []string{"MaskField", "ReplaceField", "ExtractField$Value", "HeaderFrom", "DropHeaders"}
-		if slices.ContainsFunc(hiders, func(class string) bool { return strings.Contains(options.Get("type"), class) }) {
-			end = len(steps)
+		if len(steps) == 0 {
+			kind, class := view.Rules.Steps[strings.TrimSpace(alias)].Kind, options.Get("type")
+			changesHeaders := strings.Contains(class, "HeaderFrom") || strings.Contains(class, "DropHeaders") // neither is a [hide.Step]
+			if kind != hide.RemovesFields && kind != hide.MasksKey && kind != hide.MasksValue && !changesHeaders {
+				continue
+			}
+			options.Del("renames") // they apply after the removal
 		}
+		steps = append(steps, options.Encode(), under("predicates", options.Get("predicate")).Encode())
 	}
-	return strings.Join(steps[:end], " ")
+	return strings.Join(steps, " ")
 }

@@ -20,7 +20,8 @@ import (
 // Kind is the meaning of a record for its key.
 type Kind uint8
 
-// The kinds of records. Only Live, Deleted, Unreadable and Revealing have a key.
+// The kinds of records. Live, Deleted, Unreadable and Revealing have a key. Foreign has one if it may
+// replace a Revealing record.
 const (
 	Live       Kind = iota // contains a row
 	Deleted                // a delete or a tombstone
@@ -174,12 +175,13 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 		return Digest{}, err
 	}
 	d := Digest{Kind: kind}
-	if kind == Live || kind == Deleted || kind == Unreadable {
+	mayReplace := kind == Foreign && !c.topicKey.isNull && c.topicKey.unmatched == 0 && (len(c.hiding.names) > 0 || !c.edited.IsZero())
+	if kind == Live || kind == Deleted || kind == Unreadable || mayReplace {
 		d.Key, d.Encoding = c.topicKey.hashKey(), xxhash.Sum64(r.Key)
 	}
 	if kind == Live {
 		d.Value = c.topicValue.hashValue()
-	} else if o := c.output; kind != Deleted || (o.sharesKeys && o.current.tombstones) { // the next record is a Foreign tombstone
+	} else if kind != Deleted {
 		return d, nil
 	}
 	hidden, err := c.findHidden(ctx, r, kind == Live)

@@ -60,7 +60,7 @@ func traceExposure(cfg *format.Config, encoder *format.Encoder, c *contract.Cont
 	visitLeaves(insert.Value, nil, func(_ []string, leaf *shape.Node) {
 		if source, ok := leaf.Source.(*shape.Column); ok {
 			column := &t.Columns[source.Index]
-			if f := findRule(cfg.Mappers, t.ID, column.Name); f.kind != shortened || isShortened(leaf, column, f.limit, c != nil) {
+			if f := findRule(cfg.Mappers, t.ID, column.Name); f.kind != shortened || isShortened(cfg, leaf, column, f.limit, c != nil) {
 				e.rules[source.Index] = f
 			}
 		}
@@ -101,12 +101,27 @@ func findRule(mappers []format.Mapper, id schema.ID, column string) (found form)
 }
 
 // isShortened reports whether a truncation can change a column's field; see [format.Truncate].
-func isShortened(leaf *shape.Node, c *schema.Column, limit int, inContract bool) bool {
+func isShortened(cfg *format.Config, leaf *shape.Node, c *schema.Column, limit int, inContract bool) bool {
 	s := leaf.Schema
 	if inContract { // its schema has no parameters
-		return leaf.Source.(*shape.Column).Accepts&shape.KindsOf(event.String, event.Binary) != 0 && (c.Length <= 0 || c.Length > limit)
+		return leaf.Source.(*shape.Column).Accepts&shape.KindsOf(event.String, event.Binary) != 0 && exceedsLimit(cfg, c, limit)
 	}
 	return (s.Kind == shape.String || (s.Kind == shape.Bytes && s.Name == "")) && hasTruncateLength(s)
+}
+
+// exceedsLimit reports whether the encoder considers a column long enough to be truncated.
+func exceedsLimit(cfg *format.Config, c *schema.Column, limit int) (exceeds bool) {
+	mapper := format.Mapper{Action: format.Truncate(limit), Matches: func(schema.ID, string, string) bool { return true }}
+	encoder, err := format.NewEncoder(format.Config{Connector: cfg.Connector, TopicPrefix: cfg.TopicPrefix, Mappers: []format.Mapper{mapper}})
+	if err != nil {
+		return true
+	}
+	templates, err := encoder.Templates(&schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Columns: []schema.Column{*c}})
+	if err != nil {
+		return true
+	}
+	visitLeaves(templates[0].Record.Value, nil, func(_ []string, leaf *shape.Node) { exceeds = exceeds || hasTruncateLength(leaf.Schema) })
+	return exceeds
 }
 
 func hasTruncateLength(s *shape.Schema) bool {
@@ -145,10 +160,16 @@ func (e *exposure) listForms() [][]form {
 
 func isVisible(forms []form) bool { return slices.Equal(forms, []form{{}}) }
 
+// ColumnHiding describes how a column is hidden. It is zero for a visible column.
+type ColumnHiding struct {
+	Forms   string // in the record value, and in its copies
+	KeyMask string // set if a transform masks the column in the record key
+}
+
 // DescribeHiding returns a description for each column of t. Those of two configurations differ if they
 // hide the column differently in contract c, or in the change topic if c is nil. They do not depend on
 // the names, types or nesting of fields, and may contain secrets. encoder must use cfg.
-func DescribeHiding(cfg *format.Config, encoder *format.Encoder, c *contract.Contract, t *schema.Table) ([]string, error) {
+func DescribeHiding(cfg *format.Config, encoder *format.Encoder, c *contract.Contract, t *schema.Table) ([]ColumnHiding, error) {
 	e, err := traceExposure(cfg, encoder, c, t)
 	if err != nil {
 		return nil, err
@@ -161,19 +182,29 @@ func DescribeHiding(cfg *format.Config, encoder *format.Encoder, c *contract.Con
 			}
 		})
 	}
+	descriptions := make([]ColumnHiding, len(facts))
 	for _, r := range e.records {
+		visitLeaves(r.Key, nil, func(_ []string, leaf *shape.Node) {
+			for _, i := range e.trace(leaf).columns {
+				if f := e.formOf(leaf, i); f != e.rules[i] {
+					descriptions[i].KeyMask = f.rule
+				}
+			}
+		})
 		addCopies("key ", r.Key)
 		for _, h := range r.Headers {
 			addCopies("header ", h.Value)
 		}
 	}
-	descriptions := make([]string, len(facts))
 	for i, list := range facts {
+		if isVisible(forms[i]) && !e.named["before"] {
+			continue
+		}
 		for _, f := range forms[i] {
 			list = append(list, fmt.Sprint("value ", f.rule, e.named["before"]))
 		}
 		slices.Sort(list)
-		descriptions[i] = strings.Join(slices.Compact(list), "\x00")
+		descriptions[i].Forms = fmt.Sprintf("%q", slices.Compact(list))
 	}
 	return descriptions, nil
 }

@@ -2,11 +2,12 @@ package compare
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
 	"cdcd/event"
+	"cdcd/internal/base/java"
 	"cdcd/internal/verify/decode"
 	"cdcd/schema"
 	"cdcd/sink/shape"
@@ -17,9 +18,13 @@ import (
 type hiding struct {
 	// columns is true for each column that the record value omits or obscures.
 	columns []bool
+	// obscured is true for those that it does not omit.
+	obscured []bool
 	// names has the field names of those columns, including former ones. It is false for a name that
 	// may instead belong to a visible column.
 	names map[string]bool
+	// certain is like names, without the former names that are only guessed.
+	certain map[string]bool
 	// configured is true if the connector has a rule, which may name a column that the history lacks.
 	configured bool
 
@@ -43,12 +48,13 @@ func (o *Output) describeHiding() (*hiding, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &hiding{names: map[string]bool{}, structs: [][]string{nil}, fields: map[fieldID]*constraint{}, headers: map[string]*constraint{}}
+	h := &hiding{structs: [][]string{nil}, fields: map[fieldID]*constraint{}, headers: map[string]*constraint{}}
 	h.configured = len(e.named) > 0 || o.offline.CaptureColumn != nil ||
 		slices.ContainsFunc(o.offline.Mappers, isHidingMapper)
 	for i, forms := range e.listForms() {
 		neverPublished := forms == nil && (o.contract != nil || o.Table.Columns[i].Implicit)
 		h.columns = append(h.columns, !isVisible(forms) && !neverPublished)
+		h.obscured = append(h.obscured, forms != nil && !isVisible(forms))
 	}
 	h.findNames(o, e)
 	for _, r := range e.records {
@@ -68,7 +74,7 @@ func (o *Output) hasRule(id schema.ID, column string) bool {
 }
 
 // findNames follows the hidden columns back through the table's versions. These do not distinguish a
-// rename from a replacement, so each column that was removed when a hidden one appeared is a former name.
+// rename from a replacement, so each column that was removed when a hidden one appeared may be a former name.
 func (h *hiding) findNames(o *Output, e *exposure) {
 	names, next := map[string]bool{}, o.Table
 	for i, c := range next.Columns {
@@ -76,13 +82,16 @@ func (h *hiding) findNames(o *Output, e *exposure) {
 			names[c.Name] = true
 		}
 	}
+	certain := maps.Clone(names)
 	for _, t := range o.lineage.versions {
 		isNewAndHidden := func(c schema.Column) bool { return names[c.Name] && t.Column(c.Name) < 0 }
 		appeared := slices.ContainsFunc(next.Columns, isNewAndHidden)
 		for i, c := range t.Columns {
 			_, named := e.named[c.Name]
 			switch j := next.Column(c.Name); {
-			case j < 0 && (appeared || named || o.hasRule(t.ID, c.Name)):
+			case j < 0 && (named || o.hasRule(t.ID, c.Name)):
+				names[c.Name], certain[c.Name] = true, true
+			case j < 0 && appeared:
 				names[c.Name] = true
 			case j != i && i < len(next.Columns) && names[next.Columns[i].Name] && !names[c.Name]:
 				names[c.Name] = false // another column may have taken the name
@@ -90,8 +99,11 @@ func (h *hiding) findNames(o *Output, e *exposure) {
 		}
 		next = t
 	}
-	for name, certain := range names {
-		h.names[name], h.names[shape.AdjustFieldName(string(o.offline.FieldNames), name)] = certain, certain
+	h.names, h.certain = map[string]bool{}, map[string]bool{}
+	for name, hidden := range names {
+		for _, field := range []string{name, shape.AdjustFieldName(string(o.offline.FieldNames), name)} {
+			h.names[field], h.certain[field] = hidden, certain[name]
+		}
 	}
 }
 
@@ -129,7 +141,11 @@ func (h *hiding) constrain(e *exposure, n *shape.Node) *constraint {
 		return nil
 	default:
 		column := in.columns[0]
-		return &constraint{e.formOf(n, column), n.Schema, e.evaluate(n), e.evaluateWith(n, column, event.Value{Kind: event.Absent})}
+		f := e.formOf(n, column)
+		if f.kind == shortened && copiedColumn(n) == nil { // a transform may lengthen the value
+			f = form{}
+		}
+		return &constraint{f, n.Schema, e.evaluate(n), e.evaluateWith(n, column, event.Value{Kind: event.Absent})}
 	}
 }
 
@@ -144,22 +160,22 @@ func (c *constraint) check(v decode.Value) Outcome {
 		return Outdated
 	case c.kind == masked && w.Equal(&c.sample):
 		return Equal
-	case c.kind == shortened && (len(w.Bytes) <= c.limit || (w.Kind == shape.String && len(utf16.Encode(bytes.Runes(w.Bytes))) <= c.limit)):
+	case c.kind == shortened && (len(w.Bytes) <= c.limit || (w.Kind == shape.String && java.StringLength(w.Bytes) <= c.limit)):
 		return Equal
-	case c.kind == hashed && len(w.Bytes) == len(c.sample.Bytes) && len(bytes.Trim(w.Bytes, "0123456789abcdef")) == 0:
-		return Outdated // it may be a number, or have another salt
+	case c.kind == hashed && len(bytes.Trim(w.Bytes, "0123456789abcdef")) == 0:
+		return Outdated // it may be a number, or have another salt or column length
 	}
 	return Different
 }
 
-// isHiddenName reports whether a field or header is named after a hidden column, also with the prefixes
+// isNamedAfter reports whether a field or header is named after one of the columns, also with the prefixes
 // of Flatten and ExtractNewRecordState.
-func (h *hiding) isHiddenName(name string) bool {
+func isNamedAfter(columns map[string]bool, name string) bool {
 	bare := strings.TrimPrefix(name, "__")
 	for _, image := range [...]string{"before", "after"} {
-		if rest, ok := strings.CutPrefix(bare, image); ok && rest != "" && h.names[rest[1:]] {
+		if rest, ok := strings.CutPrefix(bare, image); ok && rest != "" && columns[rest[1:]] {
 			return true
 		}
 	}
-	return h.names[name]
+	return columns[name]
 }

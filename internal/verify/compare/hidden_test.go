@@ -108,7 +108,8 @@ func TestHidden_FormerName(t *testing.T) {
 func (f *fixture) wantHidden(r *topic.Record) {
 	f.Helper()
 	c := f.comparer()
-	if got, err := c.FindHidden(f.Context(), r); err != nil || got.Outcome != Different || !f.isReplaced(c, r, nil) {
+	c.SetEditTime(time.UnixMilli(1))
+	if got, err := c.FindHidden(f.Context(), r); err != nil || got.Outcome == Equal || !f.isReplaced(c, r, nil) {
 		f.Errorf("%s: got %+v, %v", r.Value, got, err)
 	}
 }
@@ -137,5 +138,49 @@ func TestHidden_KeyColumn(t *testing.T) {
 	c := f.comparer()
 	if key := c.RecordKey(t.Context(), f.clearName("a")); key != "id="+redacted || c.HiddenKeyColumn() != "id" {
 		t.Errorf("got key %s and column %q", key, c.HiddenKeyColumn())
+	}
+}
+
+func TestHidden_KeyColumnOfTransform(t *testing.T) {
+	const mask = "m:type=MaskField$Value;m:fields=id"
+	for chain, want := range map[string]string{mask: "id", "k:type=ValueToKey;k:fields=id;" + mask: "id", "m:type=ReplaceField$Value;m:exclude=id": ""} {
+		if got := newFixture(t, unwrap+chain, orders).comparer().HiddenKeyColumn(); got != want {
+			t.Errorf("%s: got %q, want %q", chain, got, want)
+		}
+	}
+}
+
+func TestHidden_NothingWithoutEdit(t *testing.T) {
+	for _, c := range []struct {
+		properties, column string
+		value              any
+		alter              string
+	}{
+		{truncateName, "name TEXT", "ab😀é", ""},
+		{entity + "};" + truncateName, "name ENUM('aaaaa','bbbbbb')", event.Value{Kind: event.Enum, Num: 2}, ""},
+		{deleteMode + "rewrite;c:type=Cast$Value;c:spec=name:string;" + truncateName, "name BLOB", event.Value{Kind: event.Binary, Bytes: []byte(secret)}, ""},
+		{hashName, "name VARCHAR(20)", secret, "MODIFY name VARCHAR(40)"},
+		{excludeName, "note TEXT", "a", "DROP note, ADD name TEXT"},
+	} {
+		f := newFixture(t, c.properties, "CREATE TABLE t (id INT PRIMARY KEY, "+c.column+")")
+		r := f.write("t", event.Delete, 1, c.value)[0]
+		f.alter(c.alter)
+		if got := f.digest(f.comparer(), r).Kind; got != Deleted {
+			t.Errorf("%s: %s is of kind %d", c.column, r.Value, got)
+		}
+	}
+}
+
+func TestHidden_SharedKeys(t *testing.T) {
+	old := newFixture(t, mergeTopics, orders, "CREATE TABLE u LIKE t")
+	records := append(old.write("t", event.Delete, 1, secret, 2), old.write("u", event.Create, 1, "a", 2)...)
+	f := old.edit(mergeTopics + excludeName)
+	c := f.comparer()
+	want := f.digest(c, records[0])
+	for i, kind := range []Kind{Revealing, Foreign, Foreign} {
+		want.Kind = kind
+		if got := f.digest(c, records[i]); got != want {
+			t.Errorf("record %d: got %v, want %v", i, got, want)
+		}
 	}
 }

@@ -73,7 +73,7 @@ func (c *Comparer) checkField(f *decode.Field, hasRow bool) Outcome {
 	case f.Value.Kind == decode.Null:
 		return Equal
 	case !known:
-		return outdatedIf(!c.hiding.isHiddenName(f.Name))
+		return outdatedIf(!isNamedAfter(c.hiding.certain, f.Name))
 	case allowed == nil || (hasRow && c.isCompared(f)):
 		return Equal
 	default:
@@ -93,7 +93,7 @@ func (h *hiding) checkHeader(header shape.Label) Outcome {
 	case len(header.Value) == 0 || (known && allowed == nil) || isMetadataHeader(header.Name):
 		return Equal
 	case !known:
-		return outdatedIf(!h.isHiddenName(header.Name))
+		return outdatedIf(!isNamedAfter(h.certain, header.Name))
 	}
 	outcome := allowed.check(decode.Value{Kind: decode.String, Bytes: header.Value})
 	var wrapped struct{ Payload string }
@@ -130,18 +130,20 @@ func (c *Comparer) formatPublished(current, got *cell) string {
 // isHiddenKey reports whether a field of a record key is a hidden column.
 func (c *Comparer) isHiddenKey(of *cell) bool {
 	if of.field == nil {
-		return c.hiding.isHiddenName(of.name)
+		return isNamedAfter(c.hiding.names, of.name)
 	}
 	// A transform that removes a key column from the value only avoids its repetition.
-	return c.hiding.columns[of.field.column] && c.output.hasRule(c.output.Table.ID, c.columnName(of))
+	i := of.field.column
+	return c.hiding.obscured[i] || (c.hiding.columns[i] && c.output.hasRule(c.output.Table.ID, c.columnName(of)))
 }
 
 // HiddenKeyColumn returns the name of a column that the record key reveals despite a column list, mask or
 // truncation, or "".
 func (c *Comparer) HiddenKeyColumn() string {
 	for _, f := range c.output.current.key.fields {
-		fromValue := f.source != nil && f.source.Image != shape.Key // the rule has been applied
-		if of := (&cell{slot: slot{field: f}}); !fromValue && c.isHiddenKey(of) {
+		of := &cell{slot: slot{field: f}}
+		applied := f.source != nil && f.source.Image != shape.Key && c.output.hasRule(c.output.Table.ID, c.columnName(of))
+		if !applied && c.isHiddenKey(of) {
 			return c.columnName(of)
 		}
 	}

@@ -173,3 +173,21 @@ func TestHidden_EditDuringSnapshot(t *testing.T) {
 	r.mustRun(r.AwaitMarks(r.name, "t values").Marks[0].Fix)
 	r.wantRevealing(0, r.topic(r.name, "t"))
 }
+
+func TestHidden_RuleForDroppedColumn(t *testing.T) {
+	t.Parallel()
+	r := &recovery{fixture: newFixture(t, setup{})}
+	r.props = map[string]string{}
+	r.createCounted(3, "t")
+	r.name = r.addConnector("a", r.props)
+	r.start()
+	r.exec("ALTER TABLE t DROP note")
+	r.awaitCommit(r.name)
+	r.AwaitMarks(r.name)
+
+	r.Kill()
+	r.reconfigure(map[string]string{"column.exclude.list": ".*note"})
+	r.start()
+	r.mustRun(r.AwaitMarks(r.name, "t values").Marks[0].Fix)
+	r.wantRevealing(0, r.topic(r.name, "t"))
+}
