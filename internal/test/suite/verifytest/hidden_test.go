@@ -125,7 +125,7 @@ func TestHidden_AutomaticRepairAfterReset(t *testing.T) {
 	})
 	r.start()
 	r.AwaitMarksExcept(r.name, []string{"people skipped", "retained skipped", "added skipped"}, "people values", "retained values")
-	r.wantRevealing(1, r.topic(r.name, "people")) // the snapshot has not replaced the tombstone
+	r.Until(time.Minute, "the snapshot has replaced all but the tombstone", func() bool { return r.countRevealing(r.topic(r.name, "people")) == 1 })
 
 	results := r.post(r.name, "", `{"repair":true}`)
 	wantVerdict(t, results["people"], repair.Repaired, 1)
