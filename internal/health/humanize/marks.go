@@ -27,6 +27,8 @@ func FixLabel(m mark.Mark) string {
 		return "Repair it:"
 	case m.IsRepairable():
 		return "cdcd verify cannot repair it (" + m.Unverifiable + "). Use a snapshot:"
+	case m.Cause == mark.HidingEdit:
+		return "cdcd verify cannot repair it (" + m.Unverifiable + "), so newly hidden values remain. Rebuild the topic, and dismiss the mark:"
 	}
 	return "cdcd verify cannot repair it (" + m.Unverifiable + "). Check its consumers, and dismiss the mark:"
 }

@@ -176,6 +176,12 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 	}
 	d := Digest{Kind: kind}
 	mayReplace := kind == Foreign && !c.topicKey.isNull && c.topicKey.unmatched == 0 && (len(c.hiding.names) > 0 || !c.edited.IsZero())
+	if mayReplace && r.Value == nil { // a tombstone has the headers of its delete, which must then be repeated
+		hidden, err := c.findHidden(ctx, r, false)
+		if err != nil || hidden.Outcome != Equal {
+			return d, err
+		}
+	}
 	if kind == Live || kind == Deleted || kind == Unreadable || mayReplace {
 		d.Key, d.Encoding = c.topicKey.hashKey(), xxhash.Sum64(r.Key)
 	}

@@ -171,6 +171,16 @@ func TestHidden_NothingWithoutEdit(t *testing.T) {
 	}
 }
 
+func TestHidden_HeaderOfSharedTombstone(t *testing.T) {
+	old := newFixture(t, mergeTopics, orders, "CREATE TABLE u LIKE t")
+	tombstone := old.write("t", event.Delete, 1, secret, 2)[1]
+	tombstone.Headers = append(tombstone.Headers, topic.Header{Key: "__before_name", Value: []byte(secret)})
+	f := old.edit(mergeTopics + excludeName)
+	if got := f.digest(f.comparer(), tombstone); got != (Digest{Kind: Foreign}) {
+		t.Errorf("got %v, which replaces the delete", got)
+	}
+}
+
 func TestHidden_SharedKeys(t *testing.T) {
 	old := newFixture(t, mergeTopics, orders, "CREATE TABLE u LIKE t")
 	records := append(old.write("t", event.Delete, 1, secret, 2), old.write("u", event.Create, 1, "a", 2)...)
