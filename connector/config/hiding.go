@@ -81,6 +81,10 @@ func (p *parser) describeStep(name string) hide.Step {
 		if option("exclude")+option("include")+option("blacklist")+option("whitelist") != "" {
 			s.Kind = hide.RemovesFields
 		}
+	case "DropHeaders":
+		if p.countTransforms("HeaderFrom$Key", "HeaderFrom$Value") > 0 {
+			s.Kind = hide.RemovesFields
+		}
 	case "ExtractField$Value":
 		if option("field") != "after" { // which only unwraps
 			s.Kind = hide.RemovesFields

@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-// State is what a connector hides in addition to the names that its rules match.
+// State holds the names that a connector hides in addition to those that its rules match.
 type State struct {
 	Aliases  map[Name][]Link // by folded name
 	Withheld map[schema.ID]bool

@@ -31,7 +31,7 @@ type Config struct {
 	Supplied []*schema.Table
 	// IsVisible reports whether the tracker would know a table of that name.
 	IsVisible func(schema.ID) bool
-	// Mark receives the tables whose topics no longer agree with what is hidden.
+	// Mark receives the tables whose topics need a repair.
 	Mark func(id schema.ID, reason mark.Reason, cause string)
 	// Report receives a sentence for each published table's column that only a former name hides.
 	Report func([]string)

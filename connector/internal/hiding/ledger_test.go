@@ -271,6 +271,7 @@ func TestLedger(t *testing.T) {
 		{"field excluded instead", mask, []string{rename + " !! transforms.h", `edit column.exclude.list=s\.c\.x => c(name)`}, 0, ""},
 		{"field in helper", mask + onlyC, []string{helper, "ALTER TABLE _c_new CHANGE ssn x TEXT", cutOver + " !! transforms.h", "edit transforms.h.fields=ssn,x"}, 0, ""},
 		{"flattened", "transforms=u,h; transforms.u.type=Flatten$Value; transforms.h.type=ReplaceField$Value; transforms.h.exclude=before.ssn,after.ssn,after.x", []string{rename + " !! transforms.h"}, 0, ""},
+		{"dropped header", unwrap + "transforms=u,m,h; transforms.m.type=HeaderFrom$Value; transforms.m.fields=ssn; transforms.m.headers=a; transforms.m.operation=move; transforms.h.type=DropHeaders; transforms.h.headers=a", []string{swap + " !! transforms.h"}, 0, ""},
 		{"unlisted field", unwrap + "transforms.h.type=ReplaceField$Value; transforms.h.include=id,name", []string{rename, "ALTER TABLE c DROP name, CHANGE x name TEXT !! transforms.h"}, 0, ""},
 		{"predicate", mask + onlyC, []string{helper, cutOver, "CREATE TABLE d LIKE c !! predicates.c", "edit predicates.c.pattern=p.s.[cd]"}, 0, ""},
 		{"no predicate", mask, []string{"RENAME TABLE c TO d => d(name,ssn)"}, 0, ""},

@@ -110,7 +110,7 @@ func (s *linkSet) evict(exists func(schema.ID) bool) {
 	}
 }
 
-// buildState returns what the records hide. An ended link applies while its name is unused, for the
+// buildState returns the aliases and helpers at the position. An ended link applies while its name is unused, for the
 // sake of older definitions and records. A rename that lies ahead applies in both directions, because the
 // configuration may have only the later name.
 func (s *linkSet) buildState(table func(schema.ID) *schema.Table) *hide.State {

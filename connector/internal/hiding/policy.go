@@ -58,7 +58,7 @@ func findPart(t *schema.Table, column string) (part, bool) {
 	return part{t, t.Column(column)}, true
 }
 
-// protection is what a configuration does for a part under one name. The lists hold properties.
+// protection holds the settings that apply to a part under one name. The lists hold properties.
 type protection struct {
 	rule     hide.Rule
 	hiddenBy []string // they remove or mask the column

@@ -61,7 +61,7 @@ func (l *Ledger) repeat(history []*schema.Table, found *rewind.Result) error {
 		if err := l.followAll(found.Repeated); err != nil {
 			return err
 		}
-		for id := range l.links.records { // a rewind does not change what is hidden today
+		for id := range l.links.records { // a rewind hides no further column at the end of the binlog
 			l.links.end(id, found.Repeated[len(found.Repeated)-1].Group, func(link hide.Link) bool {
 				return !slices.Contains(original[id].Links, link)
 			})

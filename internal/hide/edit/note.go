@@ -100,7 +100,7 @@ func describeHiders(routing string, view *hide.View) string {
 		options := under("transforms", alias)
 		if len(steps) == 0 {
 			kind, class := view.Rules.Steps[strings.TrimSpace(alias)].Kind, options.Get("type")
-			changesHeaders := strings.Contains(class, "HeaderFrom") || strings.Contains(class, "DropHeaders") // neither is a [hide.Step]
+			changesHeaders := strings.Contains(class, "HeaderFrom") || strings.Contains(class, "DropHeaders") // neither alone is a [hide.Step]
 			if kind != hide.RemovesFields && kind != hide.MasksKey && kind != hide.MasksValue && !changesHeaders {
 				continue
 			}
