@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -16,11 +17,12 @@ import (
 )
 
 // openLedger sets b.ledger for a stream that starts at a position, or at the end of the binlog if that is zero.
-func (s *session) openLedger(b *startPoint, history []*schema.Table, from event.Position) (err error) {
+func (s *session) openLedger(ctx context.Context, b *startPoint, history []*schema.Table, from event.Position) (err error) {
 	b.ledger, err = hiding.Open(hiding.Config{
 		Connector: &s.cfg, Tracker: b.tracker, View: s.cfg.Filter.Lineage(), Logger: s.log, Report: s.reportHidden, Supplied: s.memory.recovered,
 		CanStore:  func() bool { return s.out.hasLevel(offsets.Level5) },
 		IsVisible: func(id schema.ID) bool { return s.info.Grants.HasOn(source.PrivilegeSelect, id) },
+		IsPending: func(id schema.ID) (bool, error) { return s.isPending(ctx, id) },
 		Mark: func(id schema.ID, reason mark.Reason, cause string) {
 			if s.at == nil { // the recorder has no tables yet
 				s.marks.Put(newMark(mark.Output{Table: id}, reason, cause, b.state))
@@ -30,6 +32,18 @@ func (s *session) openLedger(b *startPoint, history []*schema.Table, from event.
 		},
 	}, history, from, s.info.Position)
 	return err
+}
+
+// isPending reports whether the server has a table that a history of only the captured databases may lack.
+func (s *session) isPending(ctx context.Context, id schema.ID) (bool, error) {
+	if trackerOptions(&s.cfg) == nil {
+		return false, nil
+	}
+	current, err := s.loadCurrentTables(ctx, []schema.ID{id})
+	if err != nil {
+		return false, fmt.Errorf("%w: %s", errTableQuery, err.Error())
+	}
+	return current.Table(id) != nil, nil
 }
 
 // reportHidden publishes the columns that only a former name hides.

@@ -47,7 +47,7 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 		}
 	}
 	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
-	if err := s.openLedger(b, tables, state.Position); err != nil {
+	if err := s.openLedger(ctx, b, tables, state.Position); err != nil {
 		return nil, err
 	}
 	if err := b.ledger.Start(false); err != nil {
@@ -113,7 +113,7 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	if err != nil {
 		return nil, err
 	}
-	if err := s.openLedger(b, history, requested); err != nil {
+	if err := s.openLedger(ctx, b, history, requested); err != nil {
 		return nil, err
 	}
 	definitions := s.newDefinitions(b, history)

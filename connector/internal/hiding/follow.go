@@ -48,16 +48,19 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 	ids, _ := tracker.Subjects(d)
 	renames := unlogged.Collapse(tracker.Renames(d))
 	var created schema.ID
+	arrivals := renames
 	if len(ids) > 0 && strings.HasPrefix(schema.Describe(d, tracker.Flavor()), "CREATE TABLE ") {
 		created = ids[0]
-		l.classifyNew(created)
+		arrivals = []schema.Rename{{From: tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like), To: created}}
 	}
-	for _, r := range renames {
-		l.classifyNew(r.To)
+	for _, r := range arrivals {
+		if err := l.classifyNew(r.To, r.From); err != nil {
+			return nil, err
+		}
 	}
 	l.refresh()
 	l.recallLost(ids)
-	formers, maySupply := l.listFormers(d, renames, created), tracker.HasGiven()
+	formers, maySupply := l.listFormers(arrivals), tracker.HasGiven()
 	changes, err := apply(d)
 	if err != nil || !l.policy.hidesAny() || len(ids)+len(changes) == 0 {
 		return changes, err

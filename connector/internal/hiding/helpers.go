@@ -49,41 +49,60 @@ func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
 }
 
 // classifySupplied finds the helpers whose creation is not in the binlog, before the reader captures their rows.
-func (l *Ledger) classifySupplied() {
+func (l *Ledger) classifySupplied() error {
 	for _, t := range l.cfg.Supplied {
 		if l.cfg.Tracker.Table(t.ID) == nil && l.links.records[t.ID].Originals == nil {
-			l.classifyNew(t.ID)
+			if err := l.classifyNew(t.ID, schema.ID{}); err != nil {
+				return err
+			}
 			l.inheritLinks(t.ID, "")
 		}
 	}
+	return nil
 }
 
-// classifyNew decides whether a name that is about to get a table is that of a helper.
-func (l *Ledger) classifyNew(id schema.ID) {
+// classifyNew decides whether a name that is about to get a table is that of a helper. source is the
+// table that is renamed or copied, or zero. The tracker may not know it.
+func (l *Ledger) classifyNew(id, source schema.ID) (err error) {
 	if !hide.MayBeHelper(id) {
-		return
+		return nil
 	}
-	old, originals := l.links.record(id), hide.FindOriginals(id, l.listTables())
-	if originals == nil {
-		for _, name := range helper.Originals(id.Name) {
-			// A dump restores a helper before its original, and the account may not see an excluded table.
-			o := schema.ID{Database: id.Database, Name: name}
-			if !l.policy.Lists(o) && (slices.Contains(old.Originals, o) || (l.cfg.IsVisible != nil && !l.cfg.IsVisible(o))) {
-				originals = append(originals, o)
-			}
+	originals := sortIDs(hide.FindOriginals(id, append(l.listTables(), source)))
+	if originals == nil && l.policy.Lists(id) {
+		if originals, err = l.findUnseen(id); err != nil {
+			return err
 		}
 	}
 	if l.classify(id, originals) {
 		l.cfg.Logger.Info("the helper table of an online schema change is not published", zap.Stringer("table", id), zap.Stringers("originals", originals))
 	}
+	return nil
+}
+
+// findUnseen returns the originals of a helper that may exist although the tracker lacks them.
+func (l *Ledger) findUnseen(id schema.ID) (originals []schema.ID, err error) {
+	for _, name := range helper.Originals(id.Name) {
+		// A dump restores a helper before its original, and the account may not see an excluded table.
+		o := schema.ID{Database: id.Database, Name: name}
+		exists := !l.policy.Lists(o) && (slices.Contains(l.links.records[id].Originals, o) || (l.cfg.IsVisible != nil && !l.cfg.IsVisible(o)))
+		if !exists && l.cfg.IsPending != nil {
+			if exists, err = l.cfg.IsPending(o); err != nil {
+				return nil, err
+			}
+		}
+		if exists {
+			originals = append(originals, o)
+		}
+	}
+	return originals, nil
 }
 
 // classify records the originals of a table that is named like a helper, and reports whether it is withheld.
 func (l *Ledger) classify(id schema.ID, originals []schema.ID) bool {
 	r := l.links.record(id)
-	r.Originals, r.Withheld, r.Ordinary = nil, l.policy.Withholds(id, originals), originals == nil && l.policy.Lists(id)
-	if r.Withheld || l.policy.hidesAny() {
-		r.Originals = originals
+	r.Originals, r.Withheld, r.Ordinary = originals, l.policy.Withholds(id, originals), originals == nil && l.policy.Lists(id)
+	if !l.policy.Lists(id) && !l.policy.hidesAny() {
+		r.Originals = nil
 	}
 	l.links.put(r)
 	return r.Withheld

@@ -31,6 +31,8 @@ type Config struct {
 	Supplied []*schema.Table
 	// IsVisible reports whether the tracker would know a table of that name.
 	IsVisible func(schema.ID) bool
+	// IsPending reports whether a table of a newly tracked database has yet to reach the tracker.
+	IsPending func(schema.ID) (bool, error)
 	// Mark receives the tables whose topics need a repair.
 	Mark func(id schema.ID, reason mark.Reason, cause string)
 	// Report receives a sentence for each published table's column that only a former name hides.
@@ -140,7 +142,9 @@ func (l *Ledger) Start(loaded bool) error {
 	ids := l.listTables()
 	l.endUnprotected()
 	l.startHelpers(ids, loaded)
-	l.classifySupplied()
+	if err := l.classifySupplied(); err != nil {
+		return err
+	}
 	if loaded {
 		if err := l.Accept(l.cfg.Tracker.Tables(), Loaded); err != nil {
 			return err

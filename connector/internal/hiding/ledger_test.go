@@ -264,6 +264,7 @@ func TestLedger(t *testing.T) {
 		{"helper of excluded", `table.exclude.list=s\.c`, []string{helper + " => ", cutOver + " => "}, 0, ""},
 		{"helper without secrets", unwrap + "transforms.h.type=ReplaceField$Value; transforms.h.renames=ssn:n", []string{rename, helper + " => _c_new(name,ssn) c(name,x)"}, 0, ""},
 		{"unlike its original", exclude + "; table.include.list=s.c,s._c_old", []string{"CREATE TABLE _c_old (id INT, v INT) => _c_old(v) c(name)"}, 0, ""},
+		{"unseen original", exclude, []string{"CREATE TABLE _d_new LIKE d", "supply CREATE TABLE _d_new (id INT)", "rows _d_new => c(name)"}, 0, ""},
 		{"no original", exclude, []string{"CREATE TABLE _d_new (id INT, a INT)", "CREATE TABLE d (id INT)", "restart => _d_new(a) c(name) d()"}, 0, ""},
 
 		{"field", mask, []string{"ALTER TABLE c RENAME COLUMN name TO n", rename + " !! transforms.h", "edit transforms.h.fields=x", "rewind !! transforms.h"}, 0, ""},

@@ -40,11 +40,8 @@ func (l *Ledger) recallLost(ids []schema.ID) {
 
 // listFormers returns the former names of each table that a statement is about to rename or copy from an
 // unknown definition.
-func (l *Ledger) listFormers(d schema.DDL, renames []schema.Rename, created schema.ID) map[schema.ID][]schema.ID {
+func (l *Ledger) listFormers(renames []schema.Rename) map[schema.ID][]schema.ID {
 	tracker, formers := l.cfg.Tracker, map[schema.ID][]schema.ID{}
-	if created != (schema.ID{}) {
-		renames = []schema.Rename{{From: tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like), To: created}}
-	}
 	for _, r := range renames {
 		if !r.From.IsDatabase() && tracker.Table(r.From) == nil {
 			formers[r.To] = append(slices.Clone(l.links.records[r.From].Formers), r.From)
