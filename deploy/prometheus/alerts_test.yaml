@@ -44,6 +44,7 @@ tests:
       - {series: 'cdcd_repairs_waiting{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_verification_overdue_seconds{job="eu", instance="n1", connector="shop"}', values: 3000x40}
       - {series: 'cdcd_verification_interval_seconds{job="eu", instance="n1", connector="shop"}', values: 3600x40}
+      - {series: 'cdcd_hidden_by_origin{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_cascading_foreign_keys{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_binlog_time_until_purge_seconds{job="eu", instance="n1", connector="shop"}', values: 50000x40}
       - {series: 'cdcd_binlog_retention_seconds{job="eu", instance="n1", connector="shop"}', values: 86400x40}

@@ -120,7 +120,7 @@ func exceedsLimit(cfg *format.Config, c *schema.Column, limit int) (exceeds bool
 	if err != nil {
 		return true
 	}
-	visitLeaves(templates[0].Record.Value, nil, func(_ []string, leaf *shape.Node) { exceeds = exceeds || hasTruncateLength(leaf.Schema) })
+	visitLeaves(templates[0].Value, nil, func(_ []string, leaf *shape.Node) { exceeds = exceeds || hasTruncateLength(leaf.Schema) })
 	return exceeds
 }
 

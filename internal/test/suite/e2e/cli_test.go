@@ -95,7 +95,7 @@ func TestCLI_WrongConfiguration(t *testing.T) {
 		"d.json": `{"name": "c", "config": {}}`,
 		"e.json": `[]`,
 		"f.json": `{"config": {}}`,
-	}, "SMOKE", "kafka.acks", "a.json", "b.json: ", "database.password: want a string", "connector c:", "database.port", "many",
+	}, "kafka.security.protocol: want", "kafka.acks", "a.json", "b.json: ", "database.password: want a string", "connector c:", "database.port", "many",
 		"snapshot.mode", "table.include.list", "topic.prefix", "database.server.id", "no.such.property", `d.json: connector "c" is also in`, "e.json", "f.json: needs")
 }
 
