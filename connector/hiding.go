@@ -8,8 +8,8 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/advice"
-	"cdcd/connector/internal/hiding"
 	"cdcd/event"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -18,7 +18,7 @@ import (
 
 // openLedger sets b.ledger for a stream that starts at a position, or at the end of the binlog if that is zero.
 func (s *session) openLedger(ctx context.Context, b *startPoint, history []*schema.Table, from event.Position) (err error) {
-	b.ledger, err = hiding.Open(hiding.Config{
+	b.ledger, err = ledger.Open(ledger.Config{
 		Connector: &s.cfg, Tracker: b.tracker, View: s.cfg.Filter.Lineage(), Logger: s.log, Report: s.reportHidden, Supplied: s.memory.recovered,
 		CanStore:  func() bool { return s.out.hasLevel(offsets.Level5) },
 		IsVisible: func(id schema.ID) bool { return s.info.Grants.HasOn(source.PrivilegeSelect, id) },

@@ -10,9 +10,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
+	"cdcd/internal/hide/ledger"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -176,7 +176,7 @@ func (b *startPoint) putTables(tables []*schema.Table) ([]*schema.Table, error) 
 	for _, t := range tables {
 		b.tracker.Put(t)
 	}
-	if err := cmp.Or(b.ledger.Accept(tables, hiding.Added), b.ledger.Start(false)); err != nil {
+	if err := cmp.Or(b.ledger.Accept(tables, ledger.Added), b.ledger.Start(false)); err != nil {
 		return nil, err
 	}
 	entries := slices.Concat(tables, b.ledger.TakeEntries())

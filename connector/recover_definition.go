@@ -11,9 +11,9 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/hiding"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
@@ -39,7 +39,7 @@ var errDefinitionRead = errors.New("restarting after a missing table definition 
 func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, err error) (outcome, error) {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
-	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows), errors.Is(err, hiding.ErrExposed), errors.Is(err, errTableQuery):
+	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows), errors.Is(err, ledger.ErrExposed), errors.Is(err, errTableQuery):
 		return outcome{}, err
 	case u.Map == nil:
 		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes, so set the new definition of each with %s (if it changes no table, pass the current definition of any table)", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))

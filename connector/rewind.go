@@ -12,10 +12,10 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/position"
 	"cdcd/internal/prune"
 	"cdcd/internal/reset/rewind"
@@ -80,7 +80,7 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 	if plan.Archived && errors.Is(err, binlog.ErrArchive) {
 		return ResetPlan{}, fmt.Errorf("%w: %w", source.ErrNoPlace, err)
 	}
-	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || errors.Is(err, hiding.ErrExposed) || ctx.Err() != nil {
+	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || errors.Is(err, ledger.ErrExposed) || ctx.Err() != nil {
 		return ResetPlan{}, err
 	}
 	reason := strings.NewReplacer(source.ErrNoPlace.Error()+": ", "", ErrNoReset.Error()+": ", "").Replace(err.Error())
@@ -128,7 +128,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		return ResetPlan{}, err
 	}
-	if err := hiding.Reset(hiding.Config{Connector: &cfg, CanStore: func() bool { return level >= offsets.Level5 }}, request, &found); err != nil {
+	if err := ledger.Reset(ledger.Config{Connector: &cfg, CanStore: func() bool { return level >= offsets.Level5 }}, request, &found); err != nil {
 		return ResetPlan{}, fmt.Errorf("%w: %w", ErrNoReset, err)
 	}
 	if len(read) == 0 && level >= offsets.Level3 { // without a position, every existing signal is old

@@ -14,13 +14,13 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/cascade"
 	"cdcd/connector/internal/confirm"
-	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/verify/auto"
@@ -121,7 +121,7 @@ func (r *runner) newEncoder(ctx context.Context, cfg format.Config, out target.S
 type startPoint struct {
 	tracker *schema.Tracker
 	tables  binlog.Tables  // table definitions for the binlog reader; backed by tracker
-	ledger  *hiding.Ledger // follows tracker; nil for [plan.Inspect]
+	ledger  *ledger.Ledger // follows tracker; nil for [plan.Inspect]
 	state   event.State
 	initial bool       // the session loaded the tables from the server instead of resuming
 	lastTxn *event.Txn // the last streamed transaction, or nil

@@ -12,8 +12,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
-	"cdcd/connector/internal/hiding"
 	"cdcd/event"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -66,7 +66,7 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
 	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
-	if ctx.Err() != nil || errors.Is(err, hiding.ErrExposed) {
+	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
 		return last, cmp.Or(ctx.Err(), err)
 	}
 	s.marks.Put(stored.listMarks(ResetPlan{State: next, lacksPosition: plan.lacksPosition})...)

@@ -8,12 +8,12 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/messageid"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/hide/ledger"
 	"cdcd/retry"
 	"cdcd/sink/format"
 )
@@ -268,7 +268,7 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 	if err := s.out.restoreTracker(b.tracker, history, b.state.Schema); err != nil {
 		return err
 	}
-	if err := b.ledger.Accept(b.tracker.Tables(), hiding.Added); err != nil { // releases the first copies
+	if err := b.ledger.Accept(b.tracker.Tables(), ledger.Added); err != nil { // releases the first copies
 		return err
 	}
 	if b.snapshot != nil {

@@ -8,10 +8,10 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/hiding"
 	"cdcd/connector/internal/load"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/hide/ledger"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
@@ -86,7 +86,7 @@ type viewWatch struct {
 	end     event.Position // the position after the last scanned transaction
 	err     error
 
-	ledger   *hiding.Ledger
+	ledger   *ledger.Ledger
 	filter   *config.Filter
 	otherDDL []schema.DDL // the statements on uncaptured tables that Follow has not applied
 }
@@ -165,7 +165,7 @@ func (w *viewWatch) Adopt(txn schema.Transaction, id schema.ID) []schema.Change 
 	changes := w.Tracker.Adopt(txn, id)
 	for _, ch := range changes {
 		w.renamed[ch.ID] = w.renamed[ch.ID] || ch.Kind == schema.Created
-		w.err = cmp.Or(w.err, w.ledger.Accept(ch.Stored(), hiding.Adopted))
+		w.err = cmp.Or(w.err, w.ledger.Accept(ch.Stored(), ledger.Adopted))
 	}
 	return changes
 }

@@ -2,6 +2,6 @@
 //
 // [Rules] are the settings that hide data. They match names, which DDL can change, so a [Record] in the
 // schema history links each hidden column to its other names. A [View] applies these links to the
-// connector's filter and encoder. Package connector/internal/hiding maintains them; see
+// connector's filter and encoder. Package internal/hide/ledger maintains them; see
 // docs/internals/hiding.md.
 package hide

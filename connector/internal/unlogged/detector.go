@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/hide"
 	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/sink/contract"
@@ -127,7 +128,7 @@ func (d *Detector) Follow(ddl schema.DDL, apply func(schema.DDL) ([]schema.Chang
 			s.addRows(ch)
 		}
 	}
-	renames := Collapse(t.Renames(ddl))
+	renames := hide.CollapseRenames(t.Renames(ddl))
 	s.checkRenames(renames)
 	if len(renames) == 0 && len(subjects) > 0 && altersTable.MatchString(schema.Describe(ddl, t.Flavor())) {
 		s.checkAltered(subjects[0], len(rows) > 0 && !s.ignores)

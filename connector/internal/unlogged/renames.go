@@ -8,18 +8,6 @@ import (
 	"cdcd/schema"
 )
 
-// Collapse returns the first and last name of each table that ends a statement with another name.
-func Collapse(steps []schema.Rename) (renames []schema.Rename) {
-	for _, step := range steps {
-		if i := slices.IndexFunc(renames, func(r schema.Rename) bool { return r.To == step.From }); i >= 0 {
-			renames[i].To = step.To
-		} else {
-			renames = append(renames, step)
-		}
-	}
-	return slices.DeleteFunc(renames, func(r schema.Rename) bool { return r.From == r.To })
-}
-
 func (s *statement) checkRenames(renames []schema.Rename) {
 	renames = slices.DeleteFunc(slices.Clone(renames), func(r schema.Rename) bool { return s.isView(r.From) })
 	for _, r := range renames {

@@ -1,4 +1,4 @@
-package hiding
+package ledger
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/connector/internal/unlogged"
 	"cdcd/internal/hide"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -46,7 +45,7 @@ func (m move) result() *schema.Table {
 func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, error)) ([]schema.Change, error) {
 	tracker := l.cfg.Tracker
 	ids, _ := tracker.Subjects(d)
-	renames := unlogged.Collapse(tracker.Renames(d))
+	renames := hide.CollapseRenames(tracker.Renames(d))
 	var created schema.ID
 	arrivals := renames
 	if len(ids) > 0 && strings.HasPrefix(schema.Describe(d, tracker.Flavor()), "CREATE TABLE ") {

@@ -1,4 +1,4 @@
-package hiding
+package ledger
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/hide"
 	"cdcd/internal/mark"
@@ -161,8 +160,11 @@ func (l *Ledger) Start(loaded bool) error {
 	return err
 }
 
-func (l *Ledger) listTables() []schema.ID {
-	return slices.AppendSeq(routing.SelectIDs(l.cfg.Tracker.Tables(), nil), maps.Keys(l.cfg.Tracker.Unread()))
+func (l *Ledger) listTables() (ids []schema.ID) {
+	for _, t := range l.cfg.Tracker.Tables() {
+		ids = append(ids, t.ID)
+	}
+	return slices.AppendSeq(ids, maps.Keys(l.cfg.Tracker.Unread()))
 }
 
 func (l *Ledger) isCaptured(id schema.ID) bool {
