@@ -67,19 +67,20 @@ func (f *file) readProperties(text []byte) error {
 var fragmentLine = regexp.MustCompile(`^([^=:\s]+|[A-Za-z0-9+/]+==|[A-Za-z0-9+/]{19,}=)\s*$`)
 
 // propertyLike matches the names that validation must see, including a misspelt list or mask.
-var propertyLike = regexp.MustCompile(`\.|^[A-Z]+_[A-Z]|^(?i:column|table|database|transform)`)
+var propertyLike = regexp.MustCompile(`^%?[a-zA-Z-]+\.[a-zA-Z]|\.(type|selector)$|^[A-Z]+(_[A-Z]+)+$|^(?i:column|table|database|transform|debezium|quarkus)`)
 
 // isFragment reports whether a line with an unknown name may be the rest of a secret. Two of three signs
 // suffice: it follows a secret, it has no value, and its name is unlike that of a property or variable.
 func isFragment(text []byte, line, name string, earlier []entry) bool {
 	followsSecret, noValue := len(earlier) > 0 && isSecret(earlier[len(earlier)-1].name), fragmentLine.MatchString(line)
+	alias, _, _ := strings.Cut(name, ".")
 	switch {
 	case (!followsSecret && !noValue) || property.Known(strings.TrimPrefix(name, sourcePrefix)):
 		return false
 	case noValue:
 		return followsSecret || !propertyLike.MatchString(name)
 	}
-	return !propertyLike.MatchString(name) && !bytes.Contains(text, []byte("${"+name))
+	return !propertyLike.MatchString(name) && !bytes.Contains(text, []byte("${"+name)) && !bytes.Contains(text, []byte(alias+".type"))
 }
 
 func isSecret(name string) bool {

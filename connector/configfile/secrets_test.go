@@ -25,6 +25,8 @@ func TestFile_WrappedSecret(t *testing.T) {
 		"database.password=a\nXk7secret more":        "line 3 is not a property",
 		"tasks.max=1\\\ndatabase.password Xk7secret": "line 2: a backslash",
 		"database.password=a\nXk7.table":             "line 3 is not a property",
+		"database.password=a\nXk7.q9=z":              "line 3 is not a property",
+		"database.password=a\nXk7one\nXk7.q9":        "line 4 is not a property",
 		"database.password=a\nb1.type=T":             "b1.type",
 		"table.cinlude.list":                         "table.cinlude.list",
 		"database.password=a\nCOLUMN_EXCLUDE_LIST=b": "COLUMN_EXCLUDE_LIST",
