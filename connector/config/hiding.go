@@ -82,7 +82,8 @@ func (p *parser) describeStep(name string) hide.Step {
 			s.Kind = hide.RemovesFields
 		}
 	case "DropHeaders":
-		if p.countTransforms("HeaderFrom$Key", "HeaderFrom$Value") > 0 {
+		dropped := splitNames(option("headers"))
+		if slices.ContainsFunc(p.v.List("transforms"), func(alias string) bool { return p.movesToHeader("transforms."+alias, dropped) }) {
 			s.Kind = hide.RemovesFields
 		}
 	case "ExtractField$Value":
@@ -90,11 +91,22 @@ func (p *parser) describeStep(name string) hide.Step {
 			s.Kind = hide.RemovesFields
 		}
 	}
-	for field := range strings.SplitSeq(option("fields"), ",") {
-		s.Fields = append(s.Fields, strings.TrimSpace(field))
-	}
+	s.Fields = splitNames(option("fields"))
 	if s.Kind != 0 && option("predicate") != "" {
 		s.Property += " or predicates." + option("predicate")
 	}
 	return s
+}
+
+// movesToHeader reports whether a transform is a HeaderFrom that moves a field to one of the headers.
+func (p *parser) movesToHeader(name string, headers []string) bool {
+	return strings.Contains(p.v.Text(name+".type"), "HeaderFrom") && strings.TrimSpace(p.v.Text(name+".operation")) == "move" &&
+		slices.ContainsFunc(splitNames(p.v.Text(name+".headers")), func(h string) bool { return slices.Contains(headers, h) })
+}
+
+func splitNames(list string) (names []string) {
+	for name := range strings.SplitSeq(list, ",") {
+		names = append(names, strings.TrimSpace(name))
+	}
+	return names
 }

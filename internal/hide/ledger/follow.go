@@ -128,7 +128,7 @@ func (l *Ledger) applyMoves(d schema.DDL, moves []move) error {
 		replaced, after := l.known[m.to], l.cfg.Tracker.Table(m.to)
 		var suspects []suspect
 		// A table that was filled unseen may have the replaced table's data under other names.
-		if m.renames && !l.isCaptured(m.before.ID) && l.isCaptured(m.to) && replaced != nil && after != nil {
+		if m.renames && (!l.isCaptured(m.before.ID) || hide.IsHelperOf(m.before.ID, m.to)) && l.isCaptured(m.to) && replaced != nil && after != nil {
 			suspects = slices.DeleteFunc(l.findSuspects(replaced, after), func(s suspect) bool {
 				column := s.source.name().Column
 				return len(s.candidates) == 0 || after.Column(column) >= 0 || superseded[i](column)
@@ -208,7 +208,7 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 			continue
 		case i == 0 && applies && !m.renames && l.isGeneral(target, link):
 			continue
-		case applies && (i > 0 || l.isMeant(link)):
+		case applies && (i > 0 || (l.isMeant(link) && !l.isReverted(source, to))):
 		case i > 0 && source.table.ID == to.Table, i == 0 && !applies && protected && !m.renames: // a swap may follow
 		case m.renames && (protected || len(l.listOrigins(target))+len(l.state.Aliases[to.Fold()]) > 0):
 			link.Until = m.group
@@ -218,6 +218,22 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 		links = append(links, link)
 	}
 	return links
+}
+
+// isReverted reports whether a column that was omitted only because of a rename gets its unused name back.
+func (l *Ledger) isReverted(x part, to hide.Name) bool {
+	own := x.name()
+	if own.Table != to.Table || hide.Has(x.table, to.Column) {
+		return false
+	}
+	for _, link := range slices.Backward(l.links.records[own.Table].Links) {
+		if link.Column == own.Column || link.Origin == own {
+			return link.Origin == to && l.isOnlyOmitted(x) && !slices.ContainsFunc(l.links.records[own.Table].Links, func(o hide.Link) bool {
+				return o.Origin == own && o.Until != o.From // the name has held hidden data
+			})
+		}
+	}
+	return false
 }
 
 // succeedsPublished reports whether t takes the name of a similar table that was captured.

@@ -240,7 +240,7 @@ func (l *Ledger) checkLink(x part, link hide.Link) error {
 	if l.isCaptured(id) && l.cfg.Tracker.Table(id) != nil {
 		now := l.evaluate(x)
 		if lost := now.findLost(former); lost != "" {
-			return exposedf("%s holds the data of %s, but %s does not treat it alike. Make that property cover both names", x.name(), link.Origin, lost)
+			return exposedf("%s holds the data of %s, but %s does not treat it alike. Make that property cover both names or, to publish the data, neither", x.name(), link.Origin, lost)
 		}
 		if now.inKey && !former.inKey && former.rule.Strength > 0 {
 			return exposedf("%s holds the data of %s, but is in the record key, which %s does not affect. Change message.key.columns", x.name(), link.Origin, former.rule.Property)

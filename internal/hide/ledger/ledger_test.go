@@ -265,6 +265,7 @@ func TestLedger(t *testing.T) {
 		{"helper without secrets", unwrap + "transforms.h.type=ReplaceField$Value; transforms.h.renames=ssn:n", []string{rename, helper + " => _c_new(name,ssn) c(name,x)"}, 0, ""},
 		{"unlike its original", exclude + "; table.include.list=s.c,s._c_old", []string{"CREATE TABLE _c_old (id INT, v INT) => _c_old(v) c(name)"}, 0, ""},
 		{"unseen original", exclude, []string{"CREATE TABLE _d_new LIKE d", "supply CREATE TABLE _d_new (id INT)", "rows _d_new => c(name)"}, 0, ""},
+		{"listed and unlike", exclude + "; table.include.list=s.c,s._c_new", []string{"CREATE TABLE _c_new (id BIGINT, n TEXT, x TEXT)", cutOver + " !! s.c.ssn"}, 0, ""},
 		{"no original", exclude, []string{"CREATE TABLE _d_new (id INT, a INT)", "CREATE TABLE d (id INT)", "restart => _d_new(a) c(name) d()"}, 0, ""},
 
 		{"field", mask, []string{"ALTER TABLE c RENAME COLUMN name TO n", rename + " !! transforms.h", "edit transforms.h.fields=x", "rewind !! transforms.h"}, 0, ""},
@@ -286,6 +287,7 @@ func TestLedger(t *testing.T) {
 		{"old key", `column.exclude.list=s\.c\.id`, []string{"ALTER TABLE c RENAME COLUMN id TO a", "ALTER TABLE c RENAME COLUMN a TO b, RENAME TO d"}, 1, ""},
 		{"excluded table", `table.exclude.list=s\.c`, []string{"CREATE TABLE d LIKE c", "RENAME TABLE d TO e, c TO d", customers, "RENAME TABLE c TO f !! table.exclude.list"}, 0, ""},
 		{"contract", onlyPub, []string{helper, cutOver, rename, "ALTER TABLE c DROP name, CHANGE x name TEXT !! cdcd.contracts"}, 0, ""},
+		{"contract reverted", onlyPub, []string{"ALTER TABLE c CHANGE name x TEXT", "ALTER TABLE c CHANGE x name TEXT", rename, "ALTER TABLE c DROP name", "ALTER TABLE c CHANGE x name TEXT !! cdcd.contracts"}, 0, ""},
 		{"contract copied", onlyPub, []string{"CREATE TABLE d LIKE c !! cdcd.contracts"}, 0, ""},
 
 		{"skip", exclude, []string{"unread " + swap, "skip => c()"}, 1, ""},
