@@ -34,6 +34,7 @@ type catalog struct {
 // Outcome describes the effects of a statement in a [Session].
 type Outcome struct {
 	Changes []Change
+	DDL     DDL // the statement, if it may change tables
 	// RenamedColumns maps the lower-case old name of a renamed or redefined column to its new name,
 	// and that of a dropped column to "".
 	RenamedColumns  map[string]string
@@ -124,7 +125,7 @@ func (s *Session) runScanned(d DDL, k statementKind, tokens []token) (out Outcom
 	case noTableChange, unknownKind:
 		err = s.runOther(k, tokens)
 	default:
-		out.isDDL = true
+		out.isDDL, out.DDL = true, d
 		if err = s.runDDL(d, k, tokens, &out); err != nil {
 			err = fmt.Errorf("%s %s: %w", k, strings.TrimPrefix(subjectName(tokens, d.Database), "."), err)
 		}

@@ -209,10 +209,10 @@ func TestCheck_MasksAndLists(t *testing.T) {
 		{"column.mask.with.3.chars=d.t.n", "ALTER TABLE t DROP at", "0:encoding-fails/warning!"},
 		{"column.exclude.list=d.t.email", renameEmail, "1:column-exposed 1:field-added"},
 		{"column.exclude.list=d.t.e?mail", renameEmail, ""},
-		{"column.exclude.list=d.t.n", "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (n)", "1:column-exposed 1:key-changed"},
+		{"column.exclude.list=d.t.n", "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (n)", "1:column-exposed! 1:key-changed"},
 		{"column.include.list=.*id,d.t.email", renameEmail, "1:column-hidden 1:field-removed"},
 		{onlyT, "RENAME TABLE t TO u", "1:table-hidden"},
-		{"table.exclude.list=d.t", "RENAME TABLE t TO u", "1:table-exposed"},
+		{"table.exclude.list=d.t", "RENAME TABLE t TO u", "1:table-exposed!"},
 		{"", "DROP DATABASE d", "1:table-dropped 1:table-dropped"},
 		{"", "DROP TABLE other; CREATE TABLE other (id INT)", "1:table-dropped 2:key-changed 2:field-optional"},
 		{"", "CREATE TABLE u LIKE t; ALTER TABLE u DROP n; DROP TABLE u", "1:table-added 2:field-removed/warning 3:table-dropped/note"},
@@ -255,9 +255,9 @@ func TestCheck_Transforms(t *testing.T) {
 		"predicates=b\npredicates.b.type=TopicNameMatches\npredicates.b.pattern=big"
 	const outbox = enveloped + "EventRouter\n.route.by.field=state\n.table.field.event.key=n\n.table.field.event.payload=email\n"
 	runScenarios(t, []scenario{
-		{unwrapped + "MaskField$Value\n.fields=email", renameEmail, "1:column-exposed 1:field-renamed"},
+		{unwrapped + "MaskField$Value\n.fields=email", renameEmail, "1:column-exposed! 1:field-renamed"},
 		{unwrapped + "MaskField$Value\n.fields=email", "ALTER TABLE t MODIFY email BLOB", "1:transform-fails! 1:type-changed"},
-		{unwrapped + "ReplaceField$Value\n.exclude=email", renameEmail, "1:column-exposed 1:field-added"},
+		{unwrapped + "ReplaceField$Value\n.exclude=email", renameEmail, "1:column-exposed! 1:field-added"},
 		{unwrapped + "ReplaceField$Value\n.exclude=email", "ALTER TABLE t DROP email", "1:transform-field-missing/warning"},
 		{unwrapped + "ReplaceField$Value\n.renames=email:e,mail:e", renameEmail, "0:transform-field-missing/warning 1:transform-field-missing/note"},
 		{unwrapped + "ReplaceField$Value\n.include=id", "ALTER TABLE t DROP n, ADD c INT DEFAULT 1", ""},

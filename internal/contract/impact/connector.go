@@ -19,6 +19,7 @@ type connector struct {
 	tracker   *schema.Tracker
 	describer *layout.Describer
 	registry  registryModel
+	hidden    *hiddenData
 	// tables holds the last description under each name, even after the table is dropped, because a
 	// new table with that name continues its topic.
 	tables   map[schema.ID]*description
@@ -49,7 +50,7 @@ func newConnector(ctx context.Context, cfg config.Config, tracker *schema.Tracke
 	}
 	c.existing = append(c.existing, c.findUnmatchedFields()...)
 	c.startContracts(tables)
-	return c, nil
+	return c, c.openLedger()
 }
 
 // existingFindings returns the problems that precede the migration. Call it after the last statement.
@@ -68,6 +69,7 @@ func (c *connector) checkStatement(out schema.Outcome, changes []*tableChange) [
 		return slices.ContainsFunc(contracts, func(v Finding) bool { return v.Code == format.CodeTopicCollision && v.Topic == f.Topic })
 	})
 	found := slices.Concat(contracts, topics, c.checkRows(out, changes), c.checkCopies(out.Copies), c.checkContractCopies(out.Copies))
+	found = c.addHiddenStop(out, found)
 	for i := range found {
 		found[i].Connector = c.cfg.Name
 	}

@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/contract/impact"
 	"cdcd/internal/contract/sqlfiles"
+	"cdcd/internal/hide/ledger"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
@@ -149,6 +150,9 @@ func (r *trial) observe() outcome {
 	if len(early) > 0 {
 		r.t.Fatalf("the statement wrote a record to %s", early[0].topic)
 	}
+	if !running && errors.Is(r.connector.err, ledger.ErrExposed) {
+		return outcome{Stop: "exposed"}
+	}
 	if !running {
 		v, ok := errors.AsType[*contract.Violation](r.connector.err)
 		if !ok || len(r.statements) == 0 {
@@ -219,6 +223,8 @@ func (r *trial) predict() []outcome {
 		switch o := &outcomes[f.Line]; {
 		case f.Connector == "":
 			r.t.Errorf("statement %d was not checked: %s", f.Line, f.Message)
+		case f.Stops && strings.HasSuffix(f.Code, "-exposed"): // the connector checks that first
+			*o = outcome{Stop: "exposed"}
 		case o.Stop != "":
 		case f.Stops:
 			*o = outcome{Stop: f.Code} // a stopped connector writes no new schema
