@@ -172,7 +172,7 @@ func (b *blocked) run(wanted func(event.State) bool) error {
 	core, logs := observer.New(zap.InfoLevel)
 	b.logs = logs
 	c := New(b.cfg, Deps{Store: b.store, Metrics: NewMetrics(b.cfg.Name, nil), Logger: zap.New(core), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-		l := &ledger{blocked: b}
+		l := &rowLedger{blocked: b}
 		l.Stdout = stdout.New(&l.pending, stdout.Options{OnCommit: h.Committed})
 		return l, nil
 	}})
@@ -194,15 +194,15 @@ func (b *blocked) until(wanted func(event.State) bool) {
 // nothingAsked tells that no blocking snapshot is left to do.
 func nothingAsked(s event.State) bool { return s.Signals.NextBlocking() == nil }
 
-// ledger is a sink whose records count once they are committed.
-type ledger struct {
+// rowLedger is a sink whose records count once they are committed.
+type rowLedger struct {
 	*stdout.Stdout
 	*blocked
 	pending bytes.Buffer
 }
 
 // dead tells whether the sink fails now.
-func (l *ledger) dead() error {
+func (l *rowLedger) dead() error {
 	l.mu.Lock()
 	counts := !l.late || l.copies
 	l.mu.Unlock()
@@ -215,11 +215,11 @@ func (l *ledger) dead() error {
 	return nil
 }
 
-func (l *ledger) Append(ctx context.Context, b *format.Batch) error {
+func (l *rowLedger) Append(ctx context.Context, b *format.Batch) error {
 	return errors.Join(l.dead(), l.Stdout.Append(ctx, b))
 }
 
-func (l *ledger) Commit(ctx context.Context, s event.State) error {
+func (l *rowLedger) Commit(ctx context.Context, s event.State) error {
 	if err := l.dead(); err != nil {
 		return err
 	}
@@ -236,7 +236,7 @@ func (l *ledger) Commit(ctx context.Context, s event.State) error {
 	return err
 }
 
-func (l *ledger) Flush(context.Context) error { return nil }
+func (l *rowLedger) Flush(context.Context) error { return nil }
 
 // arrived notes a record, and checks that it is the one that has to come next of its
 // row: versions count from one up, and a row that was read is as it was told before.
