@@ -68,7 +68,7 @@ func (p *parser) describeStep(name string) hide.Step {
 	s := hide.Step{Property: name, Quotes: func(name string) bool {
 		return regexp.MustCompile(`['"./|(]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `['"/|)$]`).MatchString(script)
 	}}
-	switch class[strings.LastIndexByte(class, '.')+1:] {
+	switch simpleClassName(class) {
 	case "MaskField$Key":
 		s.Kind = hide.MasksKey
 	case "MaskField$Value":

@@ -53,7 +53,7 @@ type Record struct {
 	// Ordinary is set for a table that is only named like a helper.
 	Ordinary bool `json:"ordinary,omitempty"`
 
-	Version schema.Version `json:"-"` // of its entry
+	Version schema.Version `json:"-"` // the entry's number in the schema history
 }
 
 const entryPrefix = "lineage of "

@@ -46,11 +46,11 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 	tracker := l.cfg.Tracker
 	ids, _ := tracker.Subjects(d)
 	renames := hide.CollapseRenames(tracker.Renames(d))
-	var created schema.ID
+	var created, like schema.ID
 	arrivals := renames
 	if len(ids) > 0 && strings.HasPrefix(schema.Describe(d, tracker.Flavor()), "CREATE TABLE ") {
-		created = ids[0]
-		arrivals = []schema.Rename{{From: tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like), To: created}}
+		created, like = ids[0], tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like)
+		arrivals = []schema.Rename{{From: like, To: created}}
 	}
 	for _, r := range arrivals {
 		if err := l.classifyNew(r.To, r.From); err != nil {
@@ -69,7 +69,7 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 			renames = append(renames, schema.Rename{From: ch.Previous, To: ch.ID})
 		}
 	}
-	moves, previous := l.listMoves(d, ids, renames, created), l.state
+	moves, previous := l.listMoves(d, ids, renames, created, like), l.state
 	for _, ch := range changes {
 		ids = append(ids, ch.ID)
 	}
@@ -95,7 +95,7 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 	return changes, cmp.Or(err, l.check(ids))
 }
 
-func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.Rename, created schema.ID) (moves []move) {
+func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.Rename, created, like schema.ID) (moves []move) {
 	tracker := l.cfg.Tracker
 	columns := tracker.ColumnRenames(d)
 	if columns != nil && len(renames) == 0 && len(subjects) > 0 {
@@ -105,7 +105,7 @@ func (l *Ledger) listMoves(d schema.DDL, subjects []schema.ID, renames []schema.
 		moves = append(moves, move{l.describe(r.From, slices.Sorted(maps.Keys(columns))...), r.To, columns, d.Group, true})
 	}
 	if created != (schema.ID{}) {
-		moves = append(moves, move{before: l.describe(tracker.Stored(schema.EffectsOf(d, tracker.Flavor()).Like)), to: created, group: d.Group})
+		moves = append(moves, move{before: l.describe(like), to: created, group: d.Group})
 	}
 	exchanged := tracker.UnloggedChanges(d) // a partition becomes a table, or the reverse
 	for _, to := range exchanged {
@@ -195,11 +195,10 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 	for _, id := range l.links.records[source.table.ID].Formers {
 		names = append(names, hide.Link{Origin: hide.Name{Table: id, Column: source.name().Column}})
 	}
-	succeeds := l.succeedsPublished(source.table, to.Table)
 	protected := len(l.listOrigins(source)) > 0
 	for i, link := range names {
 		link.Column, link.Renamed, link.From, link.Until = to.Column, m.renames, m.group, ""
-		if source.index == rows && (!m.renames || succeeds) {
+		if source.index == rows && (!m.renames || l.succeedsPublished(source.table, to.Table)) {
 			link.Omitted = false // an excluded table is often a template, or the next version of a published one
 		}
 		applies := l.protects(source, link) || l.protects(target, link)
