@@ -100,7 +100,7 @@ func (p *parser) describeStep(name string) hide.Step {
 
 // movesToHeader reports whether a transform is a HeaderFrom that moves a field to one of the headers.
 func (p *parser) movesToHeader(name string, headers []string) bool {
-	return strings.Contains(p.v.Text(name+".type"), "HeaderFrom") && strings.TrimSpace(p.v.Text(name+".operation")) == "move" &&
+	return strings.Contains(p.v.Text(name+".type"), "HeaderFrom") && strings.EqualFold(strings.TrimSpace(p.v.Text(name+".operation")), "move") &&
 		slices.ContainsFunc(splitNames(p.v.Text(name+".headers")), func(h string) bool { return slices.Contains(headers, h) })
 }
 

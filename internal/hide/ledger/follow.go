@@ -92,6 +92,7 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 	l.finishStatement(d, ids, previous)
 	err = l.checkKeys(ids)
 	l.rememberChanges(changes, moves)
+	l.rememberRenames(changes, moves)
 	return changes, cmp.Or(err, l.check(ids))
 }
 
@@ -222,7 +223,7 @@ func (l *Ledger) carryPart(source, target part, m move) (links []hide.Link) {
 // isReverted reports whether a column that was omitted only because of a rename gets its unused name back.
 func (l *Ledger) isReverted(x part, to hide.Name) bool {
 	own := x.name()
-	if own.Table != to.Table || hide.Has(x.table, to.Column) {
+	if !l.renamed[own.Fold()] || own.Table != to.Table || hide.Has(x.table, to.Column) {
 		return false
 	}
 	for _, link := range slices.Backward(l.links.records[own.Table].Links) {
@@ -322,6 +323,25 @@ func (l *Ledger) rememberChanges(changes []schema.Change, moves []move) {
 	for _, m := range moves {
 		if l.cfg.Tracker.Table(m.to) == nil && l.cfg.Tracker.Tracks(m.to) {
 			l.remember(m.result()) // what the text reveals about a lost definition
+		}
+	}
+}
+
+// rememberRenames updates l.renamed. Links cannot replace it, because an ended one outlasts its column.
+func (l *Ledger) rememberRenames(changes []schema.Change, moves []move) {
+	for _, ch := range changes {
+		if ch.Kind != schema.Altered {
+			maps.DeleteFunc(l.renamed, func(n hide.Name, _ bool) bool { return n.Table == ch.ID || n.Table == ch.Previous })
+		}
+	}
+	for _, m := range moves {
+		for old := range m.columns {
+			delete(l.renamed, hide.Name{Table: m.to, Column: old})
+		}
+		for old, name := range m.columns {
+			if name != "" && !strings.EqualFold(name, old) && l.cfg.Tracker.Table(m.to) != nil {
+				l.renamed[hide.Name{Table: m.to, Column: name}.Fold()] = true
+			}
 		}
 	}
 }

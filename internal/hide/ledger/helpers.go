@@ -68,7 +68,7 @@ func (l *Ledger) classifyNew(id, source schema.ID) (err error) {
 		return nil
 	}
 	originals := sortIDs(hide.FindOriginals(id, append(l.listTables(), source)))
-	if originals == nil && l.policy.Lists(id) {
+	if originals == nil {
 		if originals, err = l.findUnseen(id); err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (l *Ledger) findUnseen(id schema.ID) (originals []schema.ID, err error) {
 		// A dump restores a helper before its original, and the account may not see an excluded table.
 		o := schema.ID{Database: id.Database, Name: name}
 		exists := !l.policy.Lists(o) && (slices.Contains(l.links.records[id].Originals, o) || (l.cfg.IsVisible != nil && !l.cfg.IsVisible(o)))
-		if !exists && l.cfg.IsPending != nil {
+		if !exists && l.cfg.IsPending != nil && l.policy.Lists(id) {
 			if exists, err = l.cfg.IsPending(o); err != nil {
 				return nil, err
 			}

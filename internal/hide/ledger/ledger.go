@@ -50,6 +50,7 @@ type Ledger struct {
 	known     map[schema.ID]*schema.Table
 	removed   map[schema.ID]*schema.Table // the same for recently vacated names
 	vacated   map[schema.ID]bool          // those that were vacated under the current configuration
+	renamed   map[hide.Name]bool          // the existing columns that this session has seen renamed, folded
 	unsettled bool                        // the view may hide more than state
 }
 
@@ -62,6 +63,7 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 	}
 	cfg.View, cfg.Logger = cmp.Or(cfg.View, &hide.View{}), cmp.Or(cfg.Logger, zap.NewNop())
 	l := &Ledger{cfg: cfg, known: map[schema.ID]*schema.Table{}, removed: map[schema.ID]*schema.Table{}, vacated: map[schema.ID]bool{}}
+	l.renamed = map[hide.Name]bool{}
 	l.links = linkSet{records: map[schema.ID]hide.Record{}, unsaved: map[schema.ID]bool{}}
 	for _, r := range records {
 		l.links.records[r.Table] = r
@@ -335,7 +337,7 @@ func (l *Ledger) Fork(tracker *schema.Tracker) *Ledger {
 	fork.cfg.Tracker, fork.cfg.Logger, fork.cfg.Mark, fork.cfg.Report = tracker, zap.NewNop(), nil, nil
 	fork.links = linkSet{records: maps.Clone(l.links.records), unsaved: map[schema.ID]bool{}, ahead: maps.Clone(l.links.ahead)}
 	fork.known, fork.removed, fork.vacated = maps.Clone(l.known), maps.Clone(l.removed), maps.Clone(l.vacated)
-	l.unsettled = true
+	fork.renamed, l.unsettled = maps.Clone(l.renamed), true
 	return &fork
 }
 

@@ -76,6 +76,7 @@ func (s *stream) start(loaded []*schema.Table) (err error) {
 		return err
 	}
 	cfg.View, cfg.Report = s.cfg.Filter.Lineage(), func(notices []string) { s.notices = notices }
+	cfg.IsVisible = func(id schema.ID) bool { return id.Name != "invisible" }
 	cfg.Mark = func(id schema.ID, reason mark.Reason, _ string) {
 		s.marks = append(s.marks, id.Name+" "+string(reason))
 	}
@@ -266,6 +267,7 @@ func TestLedger(t *testing.T) {
 		{"unlike its original", exclude + "; table.include.list=s.c,s._c_old", []string{"CREATE TABLE _c_old (id INT, v INT) => _c_old(v) c(name)"}, 0, ""},
 		{"unseen original", exclude, []string{"CREATE TABLE _d_new LIKE d", "supply CREATE TABLE _d_new (id INT)", "rows _d_new => c(name)"}, 0, ""},
 		{"listed and unlike", exclude + "; table.include.list=s.c,s._c_new", []string{"CREATE TABLE _c_new (id BIGINT, n TEXT, x TEXT)", cutOver + " !! s.c.ssn"}, 0, ""},
+		{"invisible original", `table.exclude.list=s\.invisible,s\._.*`, []string{"CREATE TABLE _invisible_new (id INT)", `edit table.exclude.list=s\.invisible => c(name,ssn)`}, 0, ""},
 		{"no original", exclude, []string{"CREATE TABLE _d_new (id INT, a INT)", "CREATE TABLE d (id INT)", "restart => _d_new(a) c(name) d()"}, 0, ""},
 
 		{"field", mask, []string{"ALTER TABLE c RENAME COLUMN name TO n", rename + " !! transforms.h", "edit transforms.h.fields=x", "rewind !! transforms.h"}, 0, ""},
@@ -274,6 +276,7 @@ func TestLedger(t *testing.T) {
 		{"field in helper", mask + onlyC, []string{helper, "ALTER TABLE _c_new CHANGE ssn x TEXT", cutOver + " !! transforms.h", "edit transforms.h.fields=ssn,x"}, 0, ""},
 		{"flattened", "transforms=u,h; transforms.u.type=Flatten$Value; transforms.h.type=ReplaceField$Value; transforms.h.exclude=before.ssn,after.ssn,after.x", []string{rename + " !! transforms.h"}, 0, ""},
 		{"dropped header", unwrap + "transforms=u,m,h; transforms.m.type=HeaderFrom$Value; transforms.m.fields=ssn; transforms.m.headers=a; transforms.m.operation=move; transforms.h.type=DropHeaders; transforms.h.headers=a", []string{swap + " !! transforms.h"}, 0, ""},
+		{"dropped header, upper case", unwrap + "transforms=u,m,h; transforms.m.type=HeaderFrom$Value; transforms.m.fields=ssn; transforms.m.headers=a; transforms.m.operation=MOVE; transforms.h.type=DropHeaders; transforms.h.headers=a", []string{swap + " !! transforms.h"}, 0, ""},
 		{"unlisted field", unwrap + "transforms.h.type=ReplaceField$Value; transforms.h.include=id,name", []string{rename, "ALTER TABLE c DROP name, CHANGE x name TEXT !! transforms.h"}, 0, ""},
 		{"predicate", mask + onlyC, []string{helper, cutOver, "CREATE TABLE d LIKE c !! predicates.c", "edit predicates.c.pattern=p.s.[cd]"}, 0, ""},
 		{"no predicate", mask, []string{"RENAME TABLE c TO d => d(name,ssn)"}, 0, ""},
@@ -288,6 +291,8 @@ func TestLedger(t *testing.T) {
 		{"excluded table", `table.exclude.list=s\.c`, []string{"CREATE TABLE d LIKE c", "RENAME TABLE d TO e, c TO d", customers, "RENAME TABLE c TO f !! table.exclude.list"}, 0, ""},
 		{"contract", onlyPub, []string{helper, cutOver, rename, "ALTER TABLE c DROP name, CHANGE x name TEXT !! cdcd.contracts"}, 0, ""},
 		{"contract reverted", onlyPub, []string{"ALTER TABLE c CHANGE name x TEXT", "ALTER TABLE c CHANGE x name TEXT", rename, "ALTER TABLE c DROP name", "ALTER TABLE c CHANGE x name TEXT !! cdcd.contracts"}, 0, ""},
+		{"not reverted", onlyPub, []string{"ALTER TABLE c CHANGE name x TEXT", "ALTER TABLE c DROP x, ADD x TEXT", "ALTER TABLE c CHANGE x name TEXT !! cdcd.contracts"}, 0, ""},
+		{"not reverted in new table", "column.include.list=s.c.id,s.c.name", []string{"ALTER TABLE c CHANGE name x TEXT", "DROP TABLE c", "CREATE TABLE c (id INT, x TEXT)", "ALTER TABLE c CHANGE x name TEXT => c()"}, 1, ""},
 		{"contract copied", onlyPub, []string{"CREATE TABLE d LIKE c !! cdcd.contracts"}, 0, ""},
 
 		{"skip", exclude, []string{"unread " + swap, "skip => c()"}, 1, ""},
