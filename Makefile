@@ -34,7 +34,7 @@ FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-t
 NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment go-mysql-org goccy hashicorp oiweiwei ory \
 	prometheus/procfs RoaringBitmap segmentio twmb/franz-go yuin
 FAST_BUILD += $(NOT_INLINED:%='-gcflags=github.com/%/...=-dwarf=false -l')
-FAST_TARGETS := demo tutorial docs test test-race test-integrations test-all simulate fetch lint-go lint-other
+FAST_TARGETS := demo tutorial docs test test-race test-integrations test-all simulate audit fetch lint-go lint-other
 $(FAST_TARGETS): export GOFLAGS = $(FAST_BUILD)
 # As in a release. With cgo, the Pulsar client would compile and use another zstd library.
 $(FAST_TARGETS): export CGO_ENABLED = 0
@@ -74,7 +74,7 @@ test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
 test-all: $(if $(ALL_PKGS),fetch) ## run all tiers with the long forms, older servers and an hour of fault injection
 	@$(call runtests,all)
-	$(MAKE) combinations simulate differential
+	$(MAKE) combinations simulate audit differential
 
 combinations: ## run 20,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-20000} $(GO) test ./internal/test/suite/combination -run '^TestCombination$$' -count=1 -v -timeout=1h
@@ -84,6 +84,12 @@ SIMULATE ?= 5m
 
 simulate: ## run the connector in virtual time with random writes, commands and faults (SIMULATE=1h, CDCD_SEED)
 	CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(IN_MEMORY)} CDCD_SIMULATE=$(SIMULATE) $(GO) test ./internal/test/suite/simulation -run '^TestSimulation$$' -count=1 -v -timeout=0
+
+# The duration of make audit.
+AUDIT ?= 5m
+
+audit: ## compare topics with tables on real servers after random schemas, writes and faults (AUDIT=1h, CDCD_SEED, CDCD_KNOWN)
+	CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(IN_MEMORY)} CDCD_AUDIT=$(AUDIT) $(GO) test ./internal/test/suite/audit -run '^TestAudit$$' -count=1 -v -timeout=0
 
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
 	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/test/suite/differential -count=1 -v -timeout=1h
@@ -177,4 +183,4 @@ package release:
 fetch: ## download the servers and tools of all tiers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo tutorial docs example test test-race test-integrations test-all combinations simulate differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
+.PHONY: help demo tutorial docs example test test-race test-integrations test-all combinations simulate audit differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
