@@ -41,6 +41,9 @@ func (a action) appliesTo(s settings) bool { return a.needs == nil || a.needs(s)
 // often meet closely, and no kind always hides the effects of another.
 func generate(seed uint64) scenario {
 	r := rand.New(rand.NewPCG(seed, 0))
+	if profileOf(seed) == strictProfile {
+		return generateStrict(r)
+	}
 	s := scenario{settings: drawSettings(r)}
 	enabled := drawActions(r, s.settings)
 	longestWait := pick(r, 200*time.Millisecond, 2*time.Second, 2*time.Second, 6*time.Second, 6*time.Second, 40*time.Second)

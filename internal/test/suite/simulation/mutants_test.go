@@ -23,7 +23,7 @@ func TestMutants(t *testing.T) {
 		t.Run(string(bug), func(t *testing.T) {
 			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
 			out, _ := simulateInBuild(t, "10m", "-overlay", overlay)
-			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?NAME.txt:(.*?)\nFAIL`).FindStringSubmatch(out)
+			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?shrunk: ([^\n]*\.txt)`).FindStringSubmatch(out)
 			if found == nil {
 				t.Fatalf("the simulation did not find the bug:\n%s", out)
 			}
@@ -31,7 +31,7 @@ func TestMutants(t *testing.T) {
 			if !regexp.MustCompile(`^(\w+ row|gap|wrong value|unfinished snapshot|repair \w+ an? \w+ row):`).MatchString(found[2]) {
 				t.Error("the violation is not a loss")
 			}
-			if r := simulate(t, must(parseScenario(found[3]))); len(r.violations) > 0 {
+			if r := simulate(t, must(parseScenario(string(must(os.ReadFile(found[3])))))); len(r.violations) > 0 {
 				t.Errorf("the scenario also fails without the bug. %s", describe(r))
 			}
 		})
@@ -42,7 +42,7 @@ func TestMutants(t *testing.T) {
 func simulateInBuild(t *testing.T, duration string, flags ...string) (output string, err error) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off", "-run=^TestSimulation$", "-count=1", "-timeout=0"}, flags...)...)
-	cmd.Env = append(os.Environ(), "CDCD_SIMULATE="+duration)
+	cmd.Env = append(os.Environ(), "CDCD_SIMULATE="+duration, "CDCD_FAILED="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

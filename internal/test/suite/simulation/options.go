@@ -34,6 +34,7 @@ func options() []option {
 
 func environmentOptions() []option {
 	return []option{
+		{"profile", false, []value{{name: damageProfile, weight: 1}, {name: strictProfile}}}, // see profileOf
 		{"server", false, []value{
 			{name: "mysql", weight: 4},
 			{name: "mariadb", weight: 4, props: property.Map{"connector.class": "io.debezium.connector.mariadb.MariaDbConnector"}},

@@ -30,7 +30,7 @@ func shrinkSteps(s scenario, fails func(scenario) bool) scenario {
 func shrinkOptions(s scenario, fails func(scenario) bool) scenario {
 	for _, o := range options() {
 		simpler := scenario{must(s.settings.with(o.name + "=" + o.values[0].name)), s.steps}
-		if s.settings[o.name] != o.values[0].name && simpler.settings.validate() == nil && fails(simpler) {
+		if o.name != "profile" && s.settings[o.name] != o.values[0].name && simpler.settings.validate() == nil && fails(simpler) {
 			s = simpler
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,16 +17,12 @@ import (
 	"cdcd/textfile"
 )
 
-const (
-	defaultRuns   = 160 // about 15 seconds on one core
-	hangTimeout   = 3 * time.Minute
-	shrinkTimeout = 30 * time.Second
-)
+const defaultRuns = 160 // about 15 seconds on one core
 
 // TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	first, runs, deadline := chooseSeeds(t)
+	seeds := chooseSeeds(t)
 	maxFailures := int64(daemontest.Setting(t, "CDCD_FAILURES", 1))
 	var (
 		next, failures atomic.Int64
@@ -37,12 +32,12 @@ func TestSimulation(t *testing.T) {
 	total, finished, began := newTally(), 0, time.Now()
 	for range runtime.GOMAXPROCS(0) {
 		wg.Go(func() {
-			for i := next.Add(1); failures.Load() < maxFailures && (i <= runs || time.Now().Before(deadline)); i = next.Add(1) {
-				seed := first + uint64(i) - 1
+			for i := next.Add(1); failures.Load() < maxFailures && seeds.includes(i); i = next.Add(1) {
+				seed := seeds.first + seeds.stride*uint64(i-1)
 				s := generate(seed)
 				r := simulate(t, s)
 				if len(r.violations) > 0 && failures.Add(1) <= maxFailures {
-					t.Errorf("CDCD_SEED=%d fails after %d runs and %v. %s", seed, i, time.Since(began).Round(time.Second), explainFailure(t, s, r)) //nolint:forbidigo // only printed
+					t.Errorf("CDCD_SEED=%d fails after %d runs and %v.\n%s", seed, i, time.Since(began).Round(time.Second), saveFailure(t, fmt.Sprint(seed), s, r)) //nolint:forbidigo // only printed
 				}
 				mu.Lock()
 				total.add(r)
@@ -57,60 +52,47 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// chooseSeeds returns the first seed, and a number of runs or a deadline.
-func chooseSeeds(t *testing.T) (first uint64, runs int64, deadline time.Time) {
+// seedRange ends after a number of runs or at a deadline, whichever is later.
+type seedRange struct {
+	first, stride uint64
+	runs          int64
+	deadline      time.Time
+}
+
+func (r seedRange) includes(run int64) bool { return run <= r.runs || time.Now().Before(r.deadline) }
+
+// chooseSeeds returns fixed seeds, unless CDCD_RUNS or CDCD_SIMULATE requests fresh ones.
+func chooseSeeds(t *testing.T) seedRange {
 	t.Helper()
-	text := os.Getenv("CDCD_SIMULATE")
-	if text == "" {
-		return 1, defaultRuns, time.Time{}
+	r := seedRange{first: 1, stride: 1, runs: defaultRuns}
+	switch duration := os.Getenv("CDCD_SIMULATE"); {
+	case os.Getenv("CDCD_RUNS") != "":
+		r.first, r.runs = daemontest.Seed(t), int64(daemontest.Setting(t, "CDCD_RUNS", 0))
+		if r.runs < 1 {
+			t.Fatalf("CDCD_RUNS is %d, want a positive number", r.runs)
+		}
+	case duration != "":
+		d, err := time.ParseDuration(duration)
+		if err != nil {
+			t.Fatalf("CDCD_SIMULATE: %v", err)
+		}
+		r.first, r.runs, r.deadline = daemontest.Seed(t), 1, time.Now().Add(d)
 	}
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		t.Fatalf("CDCD_SIMULATE: %v", err)
+	switch profile := os.Getenv("CDCD_PROFILE"); profile {
+	case "":
+	case profileOf(r.first):
+		r.stride = 2
+	case profileOf(r.first + 1):
+		r.first, r.stride = r.first+1, 2
+	default:
+		t.Fatalf("CDCD_PROFILE is %q, want %s or %s", profile, strictProfile, damageProfile)
 	}
-	return daemontest.Seed(t), 1, time.Now().Add(d)
+	return r
 }
 
 func simulate(t *testing.T, s scenario) result {
 	t.Helper()
 	return runWatched(t, s, newBackend(mysqlsim.Start))
-}
-
-// runWatched ends the process if virtual time stands still, as in a busy loop or behind a mutex.
-func runWatched(t *testing.T, s scenario, b backend) result {
-	t.Helper()
-	defer time.AfterFunc(hangTimeout, func() {
-		debug.SetTraceback("all")
-		panic("this scenario hangs in real time:\n" + s.String())
-	}).Stop()
-	return run(t, s, b)
-}
-
-// explainFailure shrinks a failing scenario, and returns it with its log.
-func explainFailure(t *testing.T, s scenario, r result) string {
-	t.Helper()
-	property, deadline := r.violations[0].property, time.Now().Add(shrinkTimeout)
-	s = shrink(s, func(candidate scenario) bool {
-		if time.Now().After(deadline) {
-			return false
-		}
-		next := simulate(t, candidate)
-		fails := len(next.violations) > 0 && next.violations[0].property == property
-		if fails {
-			r = next
-		}
-		return fails
-	})
-	return fmt.Sprintf("%s\n\nTo keep the shrunk scenario as a test, save it as testdata/NAME.txt:\n\n%s", describe(r), s)
-}
-
-// describe returns the log and the first violations of a run.
-func describe(r result) string {
-	lines := slices.Clone(r.log)
-	for _, v := range r.violations[:min(len(r.violations), 3)] {
-		lines = append(lines, "VIOLATION "+v.String())
-	}
-	return "The log:\n" + strings.Join(lines, "\n")
 }
 
 // TestKept runs the scenarios in testdata, or the files that match CDCD_SCENARIO.

@@ -38,8 +38,8 @@ type world struct {
 	raftCopy  *raft
 }
 
-// run plays a scenario in a new bubble, and checks its outcome.
-func run(t *testing.T, s scenario, start backend) (r result) {
+// run plays a scenario in a new bubble, and checks its outcome. It first passes the trace to onStart.
+func run(t *testing.T, s scenario, start backend, onStart func(*trace)) (r result) {
 	t.Helper()
 	dir := must(os.MkdirTemp(os.Getenv("CDCD_TEST_DATA"), "simulation")) //nolint:usetesting // a test has too many runs to keep them all
 	defer func() { check(os.RemoveAll(dir)) }()
@@ -50,12 +50,17 @@ func run(t *testing.T, s scenario, start backend) (r result) {
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		trace := newTrace()
+		onStart(trace)
 		trace.guard(func() {
 			ctx, cancel := context.WithTimeoutCause(t.Context(), maxRunTime, errors.New("the run hangs"))
 			w := openWorld(ctx, s.settings, start, trace, dir)
 			defer w.close()
 			defer cancel()
 			w.play(s.steps)
+			if s.settings.isStrict() {
+				auditStrict(w)
+				return
+			}
 			if settle(w) {
 				auditWrites(w) // first, because it names the cause of a wrong topic
 				audit(w)

@@ -1,0 +1,17 @@
+package simulation
+
+// The values of the option profile.
+const (
+	damageProfile = "damage" // any action may occur, and cdcd must report the damage
+	strictProfile = "strict" // no fault may leave a trace
+)
+
+// profileOf returns the profile of a seed's scenario.
+func profileOf(seed uint64) string {
+	if seed%2 == 0 {
+		return strictProfile
+	}
+	return damageProfile
+}
+
+func (s settings) isStrict() bool { return s["profile"] == strictProfile }
