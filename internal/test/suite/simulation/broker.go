@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -11,12 +13,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// broker is a Kafka cluster whose topics have one partition. Its own client has no latency and no
-// faults, so no virtual time passes during a read.
+// checkerRack identifies the fetches of the broker's own client.
+const checkerRack = "checker"
+
+// broker is a Kafka cluster. Its own client has no latency and no faults, so no virtual time passes during a read.
 type broker struct {
-	id      int
-	cluster *kfake.Cluster
-	client  *kgo.Client
+	id        int
+	cluster   *kfake.Cluster
+	client    *kgo.Client
+	responses responseEditor
 }
 
 // topicCopy holds the settings and the committed records of a topic.
@@ -25,10 +30,14 @@ type topicCopy struct {
 	records []*kgo.Record
 }
 
-// startBroker starts a cluster with the given topics.
+// startBroker starts a cluster with the given topics, which get one partition.
 func startBroker(ctx context.Context, network *network, id int, topics map[string]topicCopy) *broker {
 	b := &broker{id: id}
-	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(network.Listen), kfake.ClusterID(fmt.Sprint("kafka", id)), kfake.DefaultNumPartitions(1)))
+	listen := func(kind, address string) (net.Listener, error) {
+		l, err := network.Listen(kind, address)
+		return editedListener{l, &b.responses}, err
+	}
+	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(listen), kfake.ClusterID(fmt.Sprint("kafka", id)), kfake.DefaultNumPartitions(network.partitions)))
 	b.client = must(kgo.NewClient(kgo.SeedBrokers(kafkaAddress), kgo.Dialer(network.Host().Dial), kgo.DisableClientMetrics(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite()))
 	var records []*kgo.Record
@@ -47,27 +56,51 @@ func (b *broker) close() {
 	b.cluster.Close()
 }
 
-// read returns the records that a read_committed consumer receives.
+// read returns the records that a read_committed consumer receives, partition by partition.
 func (b *broker) read(ctx context.Context, topic string) []*kgo.Record {
-	info := b.cluster.TopicInfo(topic)
-	if info == nil {
-		return nil
+	return slices.DeleteFunc(slices.Concat(b.readPartitions(ctx, topic)...), func(r *kgo.Record) bool { return r.Attrs.IsControl() })
+}
+
+// readPartitions returns the committed records and the markers of each partition, or nil if the topic does not exist.
+func (b *broker) readPartitions(ctx context.Context, topic string) (partitions [][]*kgo.Record) {
+	for _, p := range b.cluster.PartitionInfos(topic) {
+		partitions = append(partitions, b.fetch(ctx, topic, p))
 	}
+	return partitions
+}
+
+func (b *broker) fetch(ctx context.Context, topic string, p *kfake.PartitionInfo) []*kgo.Record {
 	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.PartitionMaxBytes = math.MaxInt32
+	partition.Partition, partition.PartitionMaxBytes = p.Partition, math.MaxInt32
 	request := kmsg.NewPtrFetchRequest()
-	request.IsolationLevel = 1
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, TopicID: info.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	response := must(request.RequestWith(ctx, b.client.Broker(int(b.cluster.LeaderFor(topic, 0)))))
+	request.IsolationLevel, request.Rack = 1, checkerRack
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, TopicID: b.cluster.TopicInfo(topic).TopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	response := must(request.RequestWith(ctx, b.client.Broker(int(p.Leader))))
 	check(kerr.ErrorForCode(response.ErrorCode))
-	options := kgo.ProcessFetchPartitionOpts{Topic: topic, IsolationLevel: kgo.ReadCommitted()}
+	options := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: p.Partition, IsolationLevel: kgo.ReadCommitted(), KeepControlRecords: true}
 	fetched, _ := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
 	return must(fetched.Records, fetched.Err)
 }
 
+func (b *broker) describe(ctx context.Context) *kmsg.MetadataResponse {
+	return must(kmsg.NewPtrMetadataRequest().RequestWith(ctx, b.client.SeedBrokers()[0]))
+}
+
+// moveLeaders passes the partitions of some brokers to the next one.
+func (b *broker) moveLeaders(ctx context.Context, from func(leader int32) bool) {
+	metadata := b.describe(ctx)
+	for _, t := range metadata.Topics {
+		for _, p := range t.Partitions {
+			if from(p.Leader) {
+				check(b.cluster.MoveTopicPartition(*t.Topic, p.Partition, (p.Leader+1)%int32(len(metadata.Brokers))))
+			}
+		}
+	}
+}
+
 func (b *broker) copyTopics(ctx context.Context) map[string]topicCopy {
 	topics := map[string]topicCopy{}
-	for _, t := range must(kmsg.NewPtrMetadataRequest().RequestWith(ctx, b.client.SeedBrokers()[0])).Topics {
+	for _, t := range b.describe(ctx).Topics {
 		configs := map[string]string{}
 		for name, value := range b.cluster.TopicInfo(*t.Topic).Configs {
 			configs[name] = *value

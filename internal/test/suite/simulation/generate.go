@@ -23,7 +23,7 @@ type action struct {
 }
 
 func actions() []action {
-	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), pruneActions(), hideActions(), expectations())
+	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), brokerFaults(), trafficActions(), pruneActions(), hideActions(), expectations())
 }
 
 func findAction(name string) (action, bool) {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"sync"
@@ -25,15 +26,16 @@ type network struct {
 	// latency gives each request its own instant, so that a step can fall between any two.
 	latency    time.Duration
 	kafkaPorts []int // one for each broker
+	partitions int   // of a new topic
 
 	mu     sync.Mutex
 	hosts  []*simnet.Host
-	faults map[string]simnet.Link // by address
+	faults map[string]simnet.Link // by the address of a server, or the name of another peer
 	alias  string                 // the server that aliasAddress reaches
 }
 
 func newNetwork(s settings) *network {
-	n := &network{latency: must(time.ParseDuration(s["latency"])), faults: map[string]simnet.Link{}, alias: serverAddress(0)}
+	n := &network{latency: must(time.ParseDuration(s["latency"])), partitions: s.partitions(), faults: map[string]simnet.Link{}, alias: serverAddress(0)}
 	for i := range must(strconv.Atoi(s["brokers"])) {
 		n.kafkaPorts = append(n.kafkaPorts, kafkaPort+i)
 	}
@@ -56,9 +58,9 @@ func (n *network) update(change func()) {
 	for address, target := range map[string]string{aliasAddress: n.alias, serverAddress(0): serverAddress(0), serverAddress(1): serverAddress(1)} {
 		apply(address, target, n.faults[target])
 	}
-	for _, port := range n.kafkaPorts {
+	for i, port := range n.kafkaPorts {
 		address := fmt.Sprint("127.0.0.1:", port)
-		apply(address, address, n.faults[kafkaAddress])
+		apply(address, address, cmp.Or(n.faults["kafka"], n.faults[fmt.Sprint("broker", i)]))
 	}
 }
 
@@ -74,7 +76,7 @@ func (n *network) repoint(server int) { n.update(func() { n.alias = serverAddres
 func (n *network) disturb(peer string, fault simnet.Link, d time.Duration) {
 	var address string
 	n.update(func() {
-		address = map[string]string{"kafka": kafkaAddress, "database": n.alias, "server0": serverAddress(0)}[peer]
+		address = cmp.Or(map[string]string{"database": n.alias, "server0": serverAddress(0)}[peer], peer)
 		n.faults[address] = fault
 	})
 	time.AfterFunc(d, func() { n.update(func() { delete(n.faults, address) }) })

@@ -51,6 +51,9 @@ func environmentOptions() []option {
 		// The delay of the links in each direction. A long one makes steps fall inside starts and views.
 		{"latency", false, []value{{name: "500us", weight: 3}, {name: "15ms", weight: 2}}},
 		{"brokers", false, []value{{name: "1", weight: 3}, {name: "3", weight: 1}}},
+		// Only drawStrictSettings chooses the other values of these two.
+		{"protocol", false, []value{{name: "default", weight: 1}, {name: "classic", props: property.Map{"cdcd.transaction.protocol": "classic"}}}},
+		{"batches", false, []value{{name: "default", weight: 1}, {name: "small", props: property.Map{"producer.override.batch.size": "1024"}}}},
 		{"level", false, []value{{name: "5", weight: 7}, {name: "4", weight: 2}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
 		// The run ends with cdcd verify --repair.
 		{"repair", false, []value{{name: "off", weight: 2}, {name: "on", weight: 1}}},

@@ -15,3 +15,11 @@ func profileOf(seed uint64) string {
 }
 
 func (s settings) isStrict() bool { return s["profile"] == strictProfile }
+
+// partitions returns the number of partitions of a table's topic.
+func (s settings) partitions() int {
+	if s.isStrict() {
+		return 3
+	}
+	return 1
+}

@@ -36,6 +36,9 @@ func TestSimulation(t *testing.T) {
 				seed := seeds.first + seeds.stride*uint64(i-1)
 				s := generate(seed)
 				r := simulate(t, s)
+				if n := countStreamed(r.compared); s.settings.isStrict() && n < minChanges {
+					r.violations = append(r.violations, violation{"too little traffic", fmt.Sprint(n, " streamed changes")})
+				}
 				if len(r.violations) > 0 && failures.Add(1) <= maxFailures {
 					t.Errorf("CDCD_SEED=%d fails after %d runs and %v.\n%s", seed, i, time.Since(began).Round(time.Second), saveFailure(t, fmt.Sprint(seed), s, r)) //nolint:forbidigo // only printed
 				}

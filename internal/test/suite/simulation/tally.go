@@ -21,6 +21,9 @@ func newTally() tally {
 	for _, a := range actions() {
 		t["action "+a.name] = 0
 	}
+	for _, e := range slices.Concat(produceErrors(), coordinatorErrors(), lookupErrors()) {
+		t["response "+e.String()] = 0
+	}
 	for _, a := range expectations() {
 		delete(t, "action "+a.name)
 	}

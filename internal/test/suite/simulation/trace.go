@@ -19,6 +19,7 @@ type result struct {
 	log        []string
 	// tables has a digest of the final rows of each table, and topics the verdict on each topic.
 	tables, topics map[string]string
+	compared       []comparedTopic // only in the strict profile
 }
 
 // violation is a broken property.
@@ -47,6 +48,18 @@ func (t *trace) printf(format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.result.log = append(t.result.log, line)
+}
+
+// findLine returns the first line of the log that contains a phrase, or "".
+func (t *trace) findLine(phrase string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, line := range t.result.log {
+		if strings.Contains(line, phrase) {
+			return line
+		}
+	}
+	return ""
 }
 
 func (t *trace) violate(property, format string, args ...any) {

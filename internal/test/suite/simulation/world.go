@@ -32,6 +32,8 @@ type world struct {
 	cluster  *cluster
 	operator *operator
 
+	streaming bool // see awaitStream
+
 	// These fields connect an action with its sequel.
 	damage    databaseDamage
 	kafkaCopy map[string]topicCopy

@@ -1,0 +1,70 @@
+package simulation
+
+import (
+	"reflect"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// loseMarker makes the next commit with records in a partition write no marker there, as in KAFKA-20734. The
+// records block consumers, and take the outcome of the producer's next transaction in that partition.
+//
+// onLost is called just before that commit, and must not use the broker. cancel prevents a loss that has not occurred.
+func (b *broker) loseMarker(topic string, partition int32, onLost func()) (cancel func()) {
+	var done atomic.Bool
+	b.cluster.ControlKey(kmsg.EndTxn.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		r := request.(*kmsg.EndTxnRequest)
+		if !done.Load() && r.Commit && b.findOpenOffset(topic, partition) >= 0 && removeFromTransaction(b.cluster, r, topic, partition) {
+			done.Store(true)
+			b.describeHanging(r.ProducerID, r.ProducerEpoch)
+			onLost()
+		}
+		return nil, nil, false
+	})
+	return func() { done.Store(true) }
+}
+
+// removeFromTransaction makes the coordinator forget a partition, and reports whether the transaction included it.
+// kfake has no API for that. It must be called from a control function, during which kfake handles no request.
+func removeFromTransaction(c *kfake.Cluster, r *kmsg.EndTxnRequest, topic string, partition int32) bool {
+	producer := reflect.ValueOf(c).Elem().FieldByName("pids").FieldByName("ids").MapIndex(reflect.ValueOf(r.ProducerID))
+	if !producer.IsValid() || producer.Elem().FieldByName("epoch").Int() != int64(r.ProducerEpoch) || c.CurrentNode() != c.CoordinatorFor(r.TransactionalID) {
+		return false
+	}
+	topics := producer.Elem().FieldByName("txParts")
+	partitions := reflect.NewAt(topics.Type(), topics.Addr().UnsafePointer()).Elem().MapIndex(reflect.ValueOf(topic))
+	if !partitions.IsValid() || !partitions.MapIndex(reflect.ValueOf(partition)).IsValid() {
+		return false
+	}
+	partitions.SetMapIndex(reflect.ValueOf(partition), reflect.Value{})
+	return true
+}
+
+// findOpenOffset returns the start of a partition's undecided records, or -1.
+func (b *broker) findOpenOffset(topic string, partition int32) int64 {
+	if p := b.cluster.PartitionInfo(topic, partition); p != nil && p.LastStableOffset < p.HighWatermark {
+		return p.LastStableOffset
+	}
+	return -1
+}
+
+// describeHanging answers DescribeProducers from the logs, like a real broker. kfake asks the coordinator.
+func (b *broker) describeHanging(producer int64, epoch int16) {
+	b.cluster.ControlKey(kmsg.DescribeProducers.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		b.cluster.KeepControl()
+		response := request.ResponseKind().(*kmsg.DescribeProducersResponse)
+		for _, t := range request.(*kmsg.DescribeProducersRequest).Topics {
+			described := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
+			for _, p := range t.Partitions {
+				active := []kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
+					{ProducerID: producer, ProducerEpoch: int32(epoch), CurrentTxnStartOffset: b.findOpenOffset(t.Topic, p)},
+				}
+				described.Partitions = append(described.Partitions, kmsg.DescribeProducersResponseTopicPartition{Partition: p, ActiveProducers: active})
+			}
+			response.Topics = append(response.Topics, described)
+		}
+		return response, nil, true
+	})
+}
