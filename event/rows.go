@@ -82,8 +82,8 @@ type Rows struct {
 	// Output restricts snapshot rows to the contract with this topic, or is [ChangeTopicOnly]. If
 	// it is empty, the rows go to the table's change topic and to all its contracts.
 	Output string
-	// Skipped is the number of the event's rows that were consumed before encoding, because an
-	// earlier session published them. They still count in source.row.
+	// Skipped is the number of the event's rows that precede those of Reader, for example because an
+	// earlier session or the snapshot published them. They still count in source.row.
 	Skipped int
 }
 

@@ -162,7 +162,7 @@ func (s *rowFilter) remainingRows() (out []*event.Rows) {
 		next++
 		return s.held.partContains(s.held.Parts[s.parts[next-1]])
 	}
-	for _, c := range s.changes {
+	for i, c := range s.changes {
 		if c.before != nil && held() {
 			c.before = nil
 		}
@@ -170,15 +170,15 @@ func (s *rowFilter) remainingRows() (out []*event.Rows) {
 			c.after = nil
 		}
 		if c.before != nil || c.after != nil {
-			out = s.appendChange(out, c)
+			out = s.appendChange(out, c, s.rows.Skipped+i)
 		}
 	}
 	return out
 }
 
-// appendChange adds c to the last of the given row events if both have the same operation, and
-// appends a new event otherwise.
-func (s *rowFilter) appendChange(out []*event.Rows, c rowChange) []*event.Rows {
+// appendChange adds c, whose source.row is number, to the last of the given row events if it is
+// the next row and has the same operation. Otherwise it appends a new event.
+func (s *rowFilter) appendChange(out []*event.Rows, c rowChange, number int) []*event.Rows {
 	op := event.Update
 	switch {
 	case c.before == nil:
@@ -187,12 +187,13 @@ func (s *rowFilter) appendChange(out []*event.Rows, c rowChange) []*event.Rows {
 		op = event.Delete
 	}
 	if n := len(out); n > 0 && out[n-1].Op == op {
-		r := out[n-1].Reader.(*changeReader)
-		r.remaining = append(r.remaining, c)
-		return out
+		if r := out[n-1].Reader.(*changeReader); out[n-1].Skipped+len(r.remaining) == number {
+			r.remaining = append(r.remaining, c)
+			return out
+		}
 	}
 	rows := *s.rows
-	rows.Op, rows.Reader = op, &changeReader{remaining: []rowChange{c}}
+	rows.Op, rows.Skipped, rows.Reader = op, number, &changeReader{remaining: []rowChange{c}}
 	return append(out, &rows)
 }
 

@@ -44,7 +44,7 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 		return false, fmt.Errorf("transaction %s has rows of other tables than when its first part was published: %w", p.state.Split.Group, ErrSplitMismatch)
 	}
 	if skip < n {
-		r.Skipped = int(skip)
+		r.Skipped += int(skip)
 		_, err = discardRows(r, skip)
 	}
 	return skip == n, err
