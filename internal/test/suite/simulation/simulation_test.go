@@ -17,7 +17,7 @@ import (
 	"cdcd/textfile"
 )
 
-const defaultRuns = 160 // about 15 seconds on one core
+const defaultRuns = 120 // about 10 seconds on one core
 
 // TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {

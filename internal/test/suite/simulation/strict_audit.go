@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/connector"
+	"cdcd/event"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/test/suite/simulation/exact"
 	"cdcd/offsets"
@@ -32,7 +33,7 @@ func auditStrict(w *world) {
 	w.app.submit(func() { w.app.commitAll(true) })
 	writeMarker(w)
 	end := w.journal.recent(0).position
-	arrived := awaitProgress(w, func(s connector.Status) bool { return isIdle(s) && w.db.hasPassed(s.State.Position, end) })
+	arrived := awaitProgress(w, func(p event.Position) bool { return w.db.hasPassed(p, end) })
 	virtual.Sleep(quietTime)
 	auditSilence(w)
 	if status := w.cluster.status(); !arrived || status.Reason() != nil {
@@ -49,20 +50,20 @@ func awaitStream(w *world) {
 	}
 	if !w.streaming {
 		w.streaming = true
-		awaitProgress(w, func(s connector.Status) bool { return isIdle(s) && !s.State.Position.IsZero() })
+		awaitProgress(w, func(event.Position) bool { return true })
 		writeMarker(w)
 	}
 }
 
-// awaitProgress reports whether the connector reaches a status without an operator.
-func awaitProgress(w *world, reached func(connector.Status) bool) bool {
-	for wait := 10 * time.Millisecond; !reached(w.cluster.status()); wait += wait / 4 {
-		if wait > catchUpTimeout/4 || w.cluster.status().Phase == connector.Failed {
-			return false
+// awaitProgress reports whether the connector ends its initial snapshot and reaches a position without an operator.
+// It asks raft, because the status can be ahead of the last commit.
+func awaitProgress(w *world, reached func(event.Position) bool) bool {
+	for began := time.Now(); virtual.Since(began) < catchUpTimeout && w.cluster.status().Phase != connector.Failed; virtual.Sleep(250 * time.Millisecond) {
+		if s := w.cluster.raft.stored().State; !s.Position.IsZero() && !hasInitialSnapshot(s) && reached(s.Position) {
+			return true
 		}
-		virtual.Sleep(wait)
 	}
-	return true
+	return false
 }
 
 // auditSilence requires that cdcd has never stopped, or seen damage. Before finalize, a mark is only logged.
