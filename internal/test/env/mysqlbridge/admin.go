@@ -16,7 +16,7 @@ func (s *Server) connectAdmin() {
 		s.admin, err = logIn(socket)
 	}
 	s.check("connect", err)
-	s.exec("SET sql_log_bin = 0")
+	s.exec("SET sql_log_bin = 0, foreign_key_checks = 0")
 }
 
 func (s *Server) closeAdmin() {

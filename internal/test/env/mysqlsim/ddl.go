@@ -18,7 +18,7 @@ import (
 func (s *Session) executeDDL(node any) {
 	s.commitLocal()
 	s.beginWrite()
-	logged := eventlog.Statement{Text: s.statement, Database: s.database, Started: s.started}
+	logged := s.describeStatement()
 	var apply func() // nil if the statement is not logged
 	switch n := node.(type) {
 	case syntax.CreateDatabase:
@@ -35,6 +35,7 @@ func (s *Session) executeDDL(node any) {
 		apply = s.planRename(s.lockNames(n...))
 	case syntax.Truncate:
 		name := s.lockNames(n.Table)[0]
+		s.checkUnreferenced(mysql.ER_TRUNCATE_ILLEGAL_FK, name)
 		apply = s.planEmptyTable(name, s.server.requireTable(name).Table)
 	default:
 		panic(sqlerr.Unsupported("statement %T", node))
@@ -94,7 +95,7 @@ func (s *Session) planCreateTable(n *syntax.CreateTable) func() {
 	d, name := s.server.dialect, s.qualify(n.Table)
 	var definition *catalog.Table
 	if n.Like.Table != "" {
-		definition = s.openTable(n.Like, lockRead, forStatement).Table
+		definition = s.openTable(n.Like, lockRead, forStatement).WithForeignKeys(nil)
 	}
 	if s.server.tables[name] == nil {
 		s.lockNames(name)
@@ -112,7 +113,7 @@ func (s *Session) planCreateTable(n *syntax.CreateTable) func() {
 	if definition == nil {
 		definition = d.Alter(&catalog.Table{Charset: charset}, &n.Changes).Table
 	}
-	return s.planEmptyTable(name, definition)
+	return s.planEmptyTable(name, s.addForeignKeys(name, definition, n.Changes.AddForeignKeys))
 }
 
 func (s *Session) planEmptyTable(name catalog.Name, definition *catalog.Table) func() {
@@ -129,7 +130,14 @@ func (s *Session) planAlterTable(n *syntax.AlterTable) func() {
 		rename = s.planRename(names)
 	}
 	alteration := s.server.dialect.Alter(old.Table, &n.Changes)
+	alteration.Table = s.addForeignKeys(names[0], alteration.Table, n.Changes.AddForeignKeys)
 	altered := old.alter(alteration)
+	if n.Changes.AddForeignKeys != nil && s.checksForeignKeys() { // the server copies the table
+		alteration.Rebuild = true
+		for row := range altered.rows(readView{commit: allCommits}) {
+			s.requireParents(altered, row)
+		}
+	}
 	return func() {
 		if alteration.Rebuild {
 			altered.built = s.server.lastCommit
@@ -160,6 +168,9 @@ func (s *Session) planRename(names []catalog.Name) func() {
 	}
 	return func() {
 		for pair := range slices.Chunk(names, 2) {
+			for name, t := range s.server.tables {
+				t.Table = t.FollowRename(name, pair[0], pair[1])
+			}
 			s.server.install(pair[1], s.server.tables[pair[0]])
 			delete(s.server.tables, pair[0])
 		}
@@ -167,7 +178,9 @@ func (s *Session) planRename(names []catalog.Name) func() {
 }
 
 func (s *Session) planDropTables(n syntax.DropTables) func() {
+	const codeCannotDropParent = 3730
 	names := s.lockNames(n.Tables...)
+	s.checkUnreferenced(catalog.Choose[uint16](s.server.dialect, codeCannotDropParent, mysql.ER_ROW_IS_REFERENCED_2), names...)
 	for _, name := range names {
 		if s.server.tables[name] == nil && !s.toleratesMissing(n) {
 			sqlerr.Raise(mysql.ER_BAD_TABLE_ERROR, name)

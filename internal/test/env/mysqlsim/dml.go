@@ -30,12 +30,13 @@ func (s *Session) insert(n *syntax.Insert) result {
 		}
 		rows = append(rows, row)
 	}
-	changes := make([]eventlog.Change, len(rows))
-	for i, values := range rows {
-		changes[i].After = t.newRow(columns, values)
-		s.insertRow(t, changes[i].After)
+	var changes []eventlog.Change
+	for _, values := range rows {
+		c := eventlog.Change{Table: t.name, After: t.newRow(columns, values)}
+		s.insertRow(t, c.After)
+		changes = append(changes, s.enforceForeignKeys(t, c)...)
 	}
-	return s.logChanges(n.Table, t, columns, changes)
+	return s.logChanges(t, columns, changes)
 }
 
 // newRow returns a row with values in the given columns, and defaults in the others.
@@ -84,7 +85,7 @@ func (s *Session) update(n *syntax.Update) result {
 	slices.SortStableFunc(records, func(a, b *record) int { return compare(a.current(), b.current()) })
 	var changes []eventlog.Change
 	for _, r := range applyLimit(records, n.Filter) {
-		c := eventlog.Change{Before: r.current()}
+		c := eventlog.Change{Table: t.name, Before: r.current()}
 		if n.Set != nil {
 			c.After = slices.Clone(c.Before)
 		}
@@ -93,24 +94,35 @@ func (s *Session) update(n *syntax.Update) result {
 		}
 		if !slices.Equal(c.Before, c.After) {
 			s.replaceRow(t, r, c.After)
-			changes = append(changes, c)
+			changes = append(changes, s.enforceForeignKeys(t, c)...)
 		}
 	}
-	return s.logChanges(n.Table, t, columns, changes)
+	return s.logChanges(t, columns, changes)
 }
 
 // logChanges adds the statement to the transaction's binlog cache.
-func (s *Session) logChanges(name catalog.Name, t *table, assigned []int, changes []eventlog.Change) result {
-	logged := eventlog.Statement{Text: s.statement, Database: s.database, Started: s.started}
+func (s *Session) logChanges(t *table, assigned []int, changes []eventlog.Change) result {
+	logged := s.describeStatement()
 	if s.setting("binlog_format").String() == "ROW" {
 		if len(changes) == 0 {
 			return result{}
 		}
-		logged.Table, logged.TableID, logged.Definition, logged.Changes = s.qualify(name), t.id, t.Table, changes
+		logged.Tables, logged.Changes = s.mapTables(t, changes[0]), changes
+		logged.OpensParent = len(s.server.references(t.name)) > 0 || (len(t.ForeignKeys) > 0 && changes[0].After != nil && s.checksForeignKeys())
 		if strings.EqualFold(s.setting("binlog_row_image").String(), "MINIMAL") {
-			logged.BeforeColumns, logged.AfterColumns = t.Key, assigned
+			logged.Tables[0].BeforeColumns, logged.Tables[0].AfterColumns = t.Key, assigned
 		}
 	}
 	s.txn.statements = append(s.txn.statements, logged)
-	return result{affected: len(changes)}
+	var r result
+	for _, c := range changes {
+		if c.Table == t.name {
+			r.affected++
+		}
+	}
+	return r
+}
+
+func (s *Session) describeStatement() eventlog.Statement {
+	return eventlog.Statement{Text: s.statement, Database: s.database, Started: s.started, SkipsForeignKeys: !s.checksForeignKeys()}
 }

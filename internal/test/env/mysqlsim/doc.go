@@ -2,9 +2,9 @@
 // testing/synctest.
 //
 // A [Server] speaks the wire protocol and evaluates SQL. It has read views, row and metadata locks,
-// XA, a binlog, replication and backups. Its defaults are those of package mysqltest, and the tests
-// compare it with those servers. It shares no code with cdcd's decoders. Input that it does not
-// implement fails and is reported to Options.OnError.
+// XA, foreign keys between primary keys, a binlog, replication and backups. Its defaults are those of
+// package mysqltest, and the tests compare it with those servers. It shares no code with cdcd's
+// decoders. Input that it does not implement fails and is reported to Options.OnError.
 //
 // One mutex guards a server and its sessions. A statement holds it from start to end, except while
 // it waits for a lock or a commit.
@@ -20,5 +20,7 @@
 //     package codec. Table maps omit their labels, geometry types and dimensions, and DEFAULT
 //     CURRENT_TIMESTAMP stores NULL.
 //   - ALTER TABLE holds an exclusive lock throughout.
+//   - A foreign key check locks the related key exclusively, and DDL does not lock related tables.
+//     Cascaded rows always have full images, and the types of related columns are not compared.
 //   - Idle connections and binlog files do not expire, and files do not rotate by size.
 package mysqlsim

@@ -35,6 +35,7 @@ func (s *Session) replay(g *eventlog.Group) {
 func (s *Session) replayStatements(g *eventlog.Group) {
 	for _, logged := range g.Statements {
 		s.statement, s.database, s.started = logged.Text, logged.Database, logged.Started
+		s.settings["foreign_key_checks"] = catalog.Bool(!logged.SkipsForeignKeys)
 		if logged.Changes != nil {
 			s.atomically(func() { s.replayRows(logged) })
 			continue
@@ -48,37 +49,53 @@ func (s *Session) replayStatements(g *eventlog.Group) {
 	}
 }
 
-// replayRows matches columns by position. Either table may have additional columns at its end.
 func (s *Session) replayRows(logged eventlog.Statement) {
+	var changes []eventlog.Change
+	for _, c := range logged.Changes {
+		t := s.openTable(c.Table, lockWrite, forTransaction)
+		t.checkTypes(logged.Table(c.Table).Definition)
+		c = s.replayChange(t, c)
+		if t.dialect.MariaDB { // MySQL has logged the cascaded changes
+			s.enforceForeignKeys(t, c)
+		}
+		if !slices.Equal(c.Before, c.After) {
+			changes = append(changes, c)
+		}
+	}
+	s.logChanges(s.server.requireTable(logged.Tables[0].Name), nil, changes)
+}
+
+// checkTypes matches columns by position. Either table may have additional columns at its end.
+func (t *table) checkTypes(source *catalog.Table) {
 	const codeConversionFailed = 13146
-	t := s.openTable(logged.Table, lockWrite, forTransaction)
-	common := min(len(t.Columns), len(logged.Definition.Columns))
-	defaults := make(catalog.Row, len(t.Columns))
-	for i, c := range t.Columns {
-		if i < common && !c.Type.Equal(logged.Definition.Columns[i].Type) {
+	for i := range min(len(t.Columns), len(source.Columns)) {
+		if !t.Columns[i].Type.Equal(source.Columns[i].Type) {
 			sqlerr.Raisef(catalog.Choose[uint16](t.dialect, codeConversionFailed, mysql.ER_SLAVE_CONVERSION_FAILED),
-				"Column %d of table '%s' cannot be converted", i, logged.Table)
-		}
-		defaults[i] = c.ImplicitDefault()
-	}
-	changes := make([]eventlog.Change, len(logged.Changes))
-	for i, c := range logged.Changes {
-		if c.Before == nil {
-			changes[i].After = overlay(defaults, c.After)
-			s.insertRow(t, changes[i].After)
-			continue
-		}
-		r := s.lockByImage(t, c.Before[:common])
-		if r == nil || r.current() == nil {
-			sqlerr.Raise(mysql.ER_KEY_NOT_FOUND, logged.Table.Table)
-		}
-		changes[i] = eventlog.Change{Before: r.current(), After: overlay(r.current(), c.After)}
-		if !slices.Equal(changes[i].Before, changes[i].After) {
-			s.replaceRow(t, r, changes[i].After)
+				"Column %d of table '%s' cannot be converted", i, t.name)
 		}
 	}
-	changes = slices.DeleteFunc(changes, func(c eventlog.Change) bool { return slices.Equal(c.Before, c.After) })
-	s.logChanges(logged.Table, t, nil, changes)
+}
+
+// replayChange applies a change of the source, and returns it with the rows of t.
+func (s *Session) replayChange(t *table, c eventlog.Change) eventlog.Change {
+	if c.Before == nil {
+		defaults := make(catalog.Row, len(t.Columns))
+		for i := range defaults {
+			defaults[i] = t.Columns[i].ImplicitDefault()
+		}
+		c.After = overlay(defaults, c.After)
+		s.insertRow(t, c.After)
+		return c
+	}
+	r := s.lockByImage(t, c.Before[:min(len(t.Columns), len(c.Before))])
+	if r == nil || r.current() == nil {
+		sqlerr.Raise(mysql.ER_KEY_NOT_FOUND, t.name.Table)
+	}
+	c.Before, c.After = r.current(), overlay(r.current(), c.After)
+	if !slices.Equal(c.Before, c.After) {
+		s.replaceRow(t, r, c.After)
+	}
+	return c
 }
 
 // overlay returns base with its leading columns replaced by image, or nil if image is nil.

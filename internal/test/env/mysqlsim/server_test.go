@@ -165,6 +165,17 @@ func TestReplica_UnchangedRowsNotLogged(t *testing.T) {
 	})
 }
 
+func TestReplica_Cascades(t *testing.T) {
+	onFlavors(t, func(r *rig, flavor event.Flavor) {
+		follower := startRig(r.t, Options{Flavor: flavor, GTIDs: true, ServerID: 2})
+		follower.Follow(r.Server)
+		r.exec("CREATE TABLE d.c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE ON UPDATE CASCADE)",
+			"INSERT INTO d.c VALUES (1), (2)", "DELETE FROM d.t WHERE id = 1", "UPDATE d.t SET id = 3",
+			"SET foreign_key_checks = 0", "DELETE FROM d.t", "INSERT INTO d.c VALUES (4)")
+		follower.expect("SELECT id FROM d.c", "3;4")
+	})
+}
+
 func TestRestore(t *testing.T) {
 	onFlavors(t, func(r *rig, flavor event.Flavor) {
 		r.exec("XA START 'x'", "DELETE FROM d.t WHERE id = 2", "XA END 'x'", "XA PREPARE 'x'").Close()

@@ -39,7 +39,7 @@ func (s *Session) listSubject(n *syntax.Show) (r result) {
 		return s.listStatus(n.Where)
 	case "CREATE TABLE":
 		r.columns = []string{"Table", "Create Table"}
-		r.add(n.Table.Table, d.ShowCreate(n.Table.Table, s.openTable(n.Table, lockDefinition, forStatement).Table))
+		r.add(n.Table.Table, d.ShowCreate(s.qualify(n.Table), s.openTable(n.Table, lockDefinition, forStatement).Table))
 	case "COLUMNS FROM":
 		return newResult("Field Type Null Key Default Extra", d.ShowColumns(s.openTable(n.Table, lockDefinition, forStatement).Table)...)
 	case "TABLES":

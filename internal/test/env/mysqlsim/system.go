@@ -46,7 +46,7 @@ func (s *Session) systemTable(n *syntax.Select) result {
 		}
 		return r
 	case "information_schema.referential_constraints":
-		return newResult("CONSTRAINT_SCHEMA CONSTRAINT_NAME UNIQUE_CONSTRAINT_SCHEMA UPDATE_RULE DELETE_RULE TABLE_NAME REFERENCED_TABLE_NAME")
+		return s.server.listForeignKeys()
 	case "information_schema.triggers":
 		return newResult("TRIGGER_SCHEMA TRIGGER_NAME EVENT_OBJECT_SCHEMA EVENT_OBJECT_TABLE")
 	case "information_schema.routines":

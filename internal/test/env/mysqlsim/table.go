@@ -16,6 +16,7 @@ import (
 type table struct {
 	*catalog.Table
 	dialect    catalog.Dialect
+	name       catalog.Name
 	id         int
 	built      int            // the commit that created or rebuilt it
 	records    []*record      // in key order, or in insertion order without a key
@@ -159,5 +160,5 @@ func (s *Server) tableNames(database string) []catalog.Name {
 // install stores a table under a new table ID.
 func (s *Server) install(name catalog.Name, t *table) {
 	s.lastTableID++
-	t.id, s.tables[name] = s.lastTableID, t
+	t.name, t.id, s.tables[name] = name, s.lastTableID, t
 }

@@ -69,7 +69,8 @@ func (s *Server) defineCommonVariables() {
 		"sql_select_limit": math.MaxInt64, "sql_big_selects": true, "sql_buffer_result": false, "sql_safe_updates": false, "sql_quote_show_create": true,
 	})
 	s.define(variable{settable: true}, map[string]any{
-		"binlog_format": "ROW", "binlog_row_image": "FULL", "sql_log_bin": true, "lock_wait_timeout": catalog.Choose(d, 31536000, 86400), "innodb_lock_wait_timeout": 50,
+		"binlog_format": "ROW", "binlog_row_image": "FULL", "sql_log_bin": true, "foreign_key_checks": true,
+		"lock_wait_timeout": catalog.Choose(d, 31536000, 86400), "innodb_lock_wait_timeout": 50,
 		// These have no effect.
 		"sql_mode": "STRICT_TRANS_TABLES", "time_zone": "SYSTEM", "optimizer_switch": "", "max_sort_length": 1024,
 		"wait_timeout": 28800, "net_write_timeout": 60, "net_read_timeout": 30,

@@ -17,6 +17,8 @@ type Changes struct {
 	DropColumns, DropIndexes []string
 	Columns                  []ColumnChange
 	AddIndexes               []Index
+	DropForeignKeys          []string
+	AddForeignKeys           []ForeignKey // Alter ignores them, because they depend on other tables
 	Comment                  Value
 	Rebuild                  bool // FORCE or ENGINE
 }
@@ -65,6 +67,7 @@ func (d Dialect) Alter(old *Table, changes *Changes) *Alteration {
 	for _, index := range changes.AddIndexes {
 		t.addIndex(index)
 	}
+	t.copyForeignKeys(old, changes.DropForeignKeys)
 	a.Rebuild = changes.Rebuild || a.needsRebuild(old, changes)
 	return a
 }

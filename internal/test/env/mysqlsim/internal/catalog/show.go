@@ -11,28 +11,35 @@ import (
 // Quote returns a backquoted identifier.
 func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
+func quoteList(names []string, separator string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = Quote(name)
+	}
+	return "(" + strings.Join(quoted, separator) + ")"
+}
+
 func quoteText(s string) string {
 	return "'" + strings.ReplaceAll(strings.ReplaceAll(s, `\`, `\\`), "'", "''") + "'"
 }
 
 // ShowCreate returns the statement that SHOW CREATE TABLE prints.
-func (d Dialect) ShowCreate(name string, t *Table) string {
+func (d Dialect) ShowCreate(name Name, t *Table) string {
 	var lines []string
 	for _, c := range t.Columns {
 		lines = append(lines, d.formatColumn(c))
 	}
 	for _, index := range t.Indexes {
-		var columns []string
-		for _, column := range index.Columns {
-			columns = append(columns, Quote(column))
-		}
 		kind := "PRIMARY KEY"
 		if index.Name != Primary {
 			kind = "KEY " + Quote(index.Name)
 		}
-		lines = append(lines, kind+" ("+strings.Join(columns, ",")+")")
+		lines = append(lines, kind+" "+quoteList(index.Columns, ","))
 	}
-	text := "CREATE TABLE " + Quote(name) + " (\n  " + strings.Join(lines, ",\n  ") + "\n) ENGINE=InnoDB DEFAULT CHARSET=" + t.Charset.Name
+	for _, k := range t.ForeignKeys {
+		lines = append(lines, k.format(name.Database))
+	}
+	text := "CREATE TABLE " + Quote(name.Table) + " (\n  " + strings.Join(lines, ",\n  ") + "\n) ENGINE=InnoDB DEFAULT CHARSET=" + t.Charset.Name
 	if d.MariaDB || t.Charset.Name == "utf8mb4" {
 		text += " COLLATE=" + t.Charset.Collation
 	}

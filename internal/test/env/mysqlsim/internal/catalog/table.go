@@ -123,6 +123,8 @@ type Table struct {
 	Key     []int   // the columns of the primary key
 	Charset Charset
 	Comment string
+
+	ForeignKeys []ForeignKey // sorted by name
 }
 
 // Column returns the position of a column, or -1.

@@ -44,14 +44,26 @@ type Group struct {
 
 // Statement is a logged statement. It is in statement format if Changes is nil.
 type Statement struct {
-	Text, Database string
-	Started        time.Time
-	SuppressUse    bool // the statement does not depend on Database
+	Text, Database   string
+	Started          time.Time
+	SuppressUse      bool // the statement does not depend on Database
+	SkipsForeignKeys bool // foreign_key_checks=0
 
-	Table      catalog.Name
-	TableID    int
+	Tables      []Table // the statement's own table is first
+	Changes     []Change
+	OpensParent bool // the statement uses a table that a foreign key refers to
+}
+
+// Table returns the entry of Tables with the given name.
+func (s Statement) Table(name catalog.Name) Table {
+	return s.Tables[slices.IndexFunc(s.Tables, func(t Table) bool { return t.Name == name })]
+}
+
+// Table describes a table map and the row images that refer to it.
+type Table struct {
+	Name       catalog.Name
+	ID         int
 	Definition *catalog.Table
-	Changes    []Change
 
 	BeforeColumns, AfterColumns Columns
 }
@@ -62,7 +74,10 @@ type Columns []int
 func (c Columns) contains(i int) bool { return c == nil || slices.Contains(c, i) }
 
 // Change is a row change. Before is nil for an insert, and After for a delete.
-type Change struct{ Before, After catalog.Row }
+type Change struct {
+	Table         catalog.Name
+	Before, After catalog.Row
+}
 
 // Append writes a group to the active file.
 func (l *Log) Append(g *Group, now time.Time) {
@@ -152,8 +167,12 @@ func (e *encoder) addStatements(begin string) {
 
 func (e *encoder) addQuery(s Statement) {
 	const flagsCode, sqlModeCode, charsetCode, catalogCode, utf8mb4CollationCode = 0, 1, 4, 6, 18
-	collation := e.Charset("utf8mb4").ID
-	status := appendInt(append(make([]byte, 0, 40), flagsCode), catalog.Choose(e.Dialect, 0, 1<<24), 4)
+	const noForeignKeyChecks = 1 << 26
+	collation, flags := e.Charset("utf8mb4").ID, catalog.Choose(e.Dialect, 0, 1<<24)
+	if s.SkipsForeignKeys {
+		flags |= noForeignKeyChecks
+	}
+	status := appendInt(append(make([]byte, 0, 40), flagsCode), flags, 4)
 	status = appendInt(append(status, sqlModeCode), catalog.Choose(e.Dialect, 0x45a00020, 0x54200000), 8) // the defaults
 	status = appendString(append(status, catalogCode), "std")
 	status = appendInt(appendInt(appendInt(append(status, charsetCode), collation, 2), collation, 2), e.Charset("").ID, 2)

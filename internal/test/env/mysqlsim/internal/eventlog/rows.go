@@ -20,41 +20,54 @@ func (e *encoder) addRows(s Statement) {
 	default:
 		e.add(s.Started, &Event{Name: "Rows_query", Info: "# " + s.Text, kind: replication.ROWS_QUERY_EVENT, flags: replication.LOG_EVENT_IGNORABLE_F, body: append([]byte{0}, s.Text...)})
 	}
-	e.add(s.Started, &Event{Name: "Table_map", Info: "table_id: " + strconv.Itoa(s.TableID) + " (" + s.Table.String() + ")", kind: replication.TABLE_MAP_EVENT, body: e.encodeTableMap(s)})
-	header := len(e.rowsEvent(s, nil, false).body)
-	var rows []byte
-	for _, c := range s.Changes {
-		previous := len(rows)
-		rows = e.appendRow(e.appendRow(rows, s.Definition, c.Before, s.BeforeColumns), s.Definition, c.After, s.AfterColumns)
-		if previous > 0 && header+len(rows) > maxRowsSize {
-			e.add(s.Started, e.rowsEvent(s, rows[:previous], false))
-			rows = rows[previous:]
-		}
+	for _, t := range s.Tables {
+		e.add(s.Started, &Event{Name: "Table_map", Info: "table_id: " + strconv.Itoa(t.ID) + " (" + t.Name.String() + ")", kind: replication.TABLE_MAP_EVENT, body: e.encodeTableMap(t, s.OpensParent)})
 	}
-	e.add(s.Started, e.rowsEvent(s, rows, true))
+	for changes := s.Changes; len(changes) > 0; {
+		changes = e.addRowsEvent(s, changes)
+	}
 }
 
-func (e *encoder) rowsEvent(s Statement, rows []byte, last bool) *Event {
-	const statementEnd, sqlForeignKeys = 1, 16
-	name, kind, images := "Update_rows", replication.UPDATE_ROWS_EVENTv2, []Columns{s.BeforeColumns, s.AfterColumns}
+// addRowsEvent adds the leading changes that fit into one event, and returns the others.
+func (e *encoder) addRowsEvent(s Statement, changes []Change) []Change {
+	t := s.Table(changes[0].Table)
+	header := len(e.rowsEvent(s, t, nil, false).body)
+	var rows []byte
+	for ; len(changes) > 0 && changes[0].Table == t.Name; changes = changes[1:] {
+		more := e.appendRow(e.appendRow(rows, t.Definition, changes[0].Before, t.BeforeColumns), t.Definition, changes[0].After, t.AfterColumns)
+		if len(rows) > 0 && header+len(more) > maxRowsSize {
+			break
+		}
+		rows = more
+	}
+	e.add(s.Started, e.rowsEvent(s, t, rows, len(changes) == 0))
+	return changes
+}
+
+func (e *encoder) rowsEvent(s Statement, t Table, rows []byte, last bool) *Event {
+	const statementEnd, noForeignKeyChecks, sqlForeignKeys = 1, 2, 16
+	name, kind, images := "Update_rows", replication.UPDATE_ROWS_EVENTv2, []Columns{t.BeforeColumns, t.AfterColumns}
 	if c := s.Changes[0]; c.Before == nil {
 		name, kind, images = "Write_rows", replication.WRITE_ROWS_EVENTv2, images[1:]
 	} else if c.After == nil {
 		name, kind, images = "Delete_rows", replication.DELETE_ROWS_EVENTv2, images[:1]
 	}
-	info, flags := "table_id: "+strconv.Itoa(s.TableID), catalog.Choose(e.Dialect, sqlForeignKeys, 0)
+	info, flags := "table_id: "+strconv.Itoa(t.ID), catalog.Choose(e.Dialect, sqlForeignKeys, 0)
+	if s.SkipsForeignKeys || t.Name != s.Tables[0].Name {
+		flags |= noForeignKeyChecks
+	}
 	if last {
 		info, flags = info+" flags: STMT_END_F", flags|statementEnd
 	}
-	b := appendInt(appendInt(make([]byte, 0, 16+len(rows)), s.TableID, 6), flags, 2)
+	b := appendInt(appendInt(make([]byte, 0, 16+len(rows)), t.ID, 6), flags, 2)
 	if e.MariaDB {
 		name, kind = name+"_v1", kind-replication.WRITE_ROWS_EVENTv2+replication.WRITE_ROWS_EVENTv1
 	} else {
 		b = appendInt(b, 2, 2) // no extra data
 	}
-	b = appendPacked(b, len(s.Definition.Columns))
+	b = appendPacked(b, len(t.Definition.Columns))
 	for _, image := range images {
-		b = appendBitmap(b, len(s.Definition.Columns), !e.MariaDB && image == nil, image.contains)
+		b = appendBitmap(b, len(t.Definition.Columns), !e.MariaDB && image == nil, image.contains)
 	}
 	return &Event{Name: name, Info: info, kind: kind, body: append(b, rows...)}
 }
@@ -98,11 +111,15 @@ func (e *encoder) appendRow(b []byte, t *catalog.Table, row catalog.Row, image C
 	return b
 }
 
-func (e *encoder) encodeTableMap(s Statement) []byte {
-	t := s.Definition
-	b := appendInt(appendInt(make([]byte, 0, 96), s.TableID, 6), 1, 2)
-	b = append(appendString(b, s.Table.Database), 0)
-	b = appendPacked(append(appendString(b, s.Table.Table), 0), len(t.Columns))
+func (e *encoder) encodeTableMap(table Table, opensParent bool) []byte {
+	const exactBitLengths, referredByForeignKey = 1, 2
+	t, flags := table.Definition, exactBitLengths
+	if opensParent && !e.MariaDB {
+		flags |= referredByForeignKey
+	}
+	b := appendInt(appendInt(make([]byte, 0, 96), table.ID, 6), flags, 2)
+	b = append(appendString(b, table.Name.Database), 0)
+	b = appendPacked(append(appendString(b, table.Name.Table), 0), len(t.Columns))
 	var sizes []byte
 	for _, c := range t.Columns {
 		if codec := c.Type.Codec; codec != nil {

@@ -54,6 +54,9 @@ func (p *parser) tableOption(c *catalog.Changes) bool {
 func (p *parser) tableElement(c *catalog.Changes) {
 	var name string
 	switch {
+	case p.peek("CONSTRAINT", "FOREIGN KEY"):
+		c.AddForeignKeys = append(c.AddForeignKeys, p.foreignKey())
+		return
 	case p.accept("PRIMARY KEY"):
 		name = catalog.Primary
 	case p.acceptAny("KEY", "INDEX") == "":
@@ -63,6 +66,18 @@ func (p *parser) tableElement(c *catalog.Changes) {
 		name = p.identifier()
 	}
 	c.AddIndexes = append(c.AddIndexes, catalog.Index{Name: name, Columns: parenthesized(p, p.identifier)})
+}
+
+func (p *parser) foreignKey() (k catalog.ForeignKey) {
+	if p.accept("CONSTRAINT") && !p.peek("FOREIGN KEY") {
+		k.Name = p.identifier()
+	}
+	p.expect("FOREIGN KEY")
+	k.Columns = parenthesized(p, p.identifier)
+	p.expect("REFERENCES")
+	k.Parent, k.Referenced = p.tableName(), parenthesized(p, p.identifier)
+	k.CascadesDelete, k.CascadesUpdate = p.accept("ON DELETE CASCADE"), p.accept("ON UPDATE CASCADE")
+	return k
 }
 
 func (p *parser) column(c *catalog.Changes, old, name string) {
@@ -122,6 +137,8 @@ func (p *parser) alterTable() *AlterTable {
 		switch {
 		case p.acceptAny("ADD COLUMN", "ADD") != "":
 			p.tableElement(c)
+		case p.accept("DROP FOREIGN KEY"):
+			c.DropForeignKeys = append(c.DropForeignKeys, p.identifier())
 		case p.accept("DROP PRIMARY KEY"):
 			c.DropIndexes = append(c.DropIndexes, catalog.Primary)
 		case p.acceptAny("DROP INDEX", "DROP KEY") != "":
