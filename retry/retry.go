@@ -38,7 +38,9 @@ func (b *Backoff) Delay(failures int) time.Duration {
 	if b.Max >= d {
 		high = min(high, b.Max)
 	}
-	return low + rand.N(high-low+1) //nolint:gosec // jitter needs no cryptographic randomness
+	// The clock's nanoseconds differ among real clients, but repeat in virtual time, whatever the order of goroutines.
+	jitter := rand.New(rand.NewPCG(uint64(d), uint64(time.Now().UnixNano()))) //nolint:gosec // jitter needs no cryptographic randomness
+	return low + time.Duration(jitter.Int64N(int64(high-low+1)))
 }
 
 // Do calls the attempt function, with a delay between calls, until it returns again=false. Do

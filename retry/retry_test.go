@@ -70,3 +70,16 @@ func TestBackoff_JitterFillsItsRange(t *testing.T) {
 	f(Backoff{Min: -1}, 1, 0, 0)
 	f(Backoff{Min: math.MaxInt64}, 2, math.MaxInt64, math.MaxInt64)
 }
+
+func TestBackoff_JitterRepeatsInVirtualTime(t *testing.T) {
+	delayAt := func(elapsed time.Duration) (d time.Duration) {
+		synctest.Test(t, func(*testing.T) {
+			virtual.Sleep(elapsed)
+			d = (&Backoff{Min: time.Hour}).Delay(1)
+		})
+		return d
+	}
+	if first, again, later := delayAt(1), delayAt(1), delayAt(2); again != first || (later-first).Abs() < time.Second {
+		t.Errorf("delays %v and %v at the same time, and %v a nanosecond later", first, again, later)
+	}
+}
