@@ -36,7 +36,7 @@ func TestSimulation(t *testing.T) {
 				seed := seeds.first + seeds.stride*uint64(i-1)
 				s := generate(seed)
 				r := simulate(t, s)
-				if n := countStreamed(r.compared); s.settings.isStrict() && n < minChanges {
+				if n := countStreamed(r.compared); s.settings.isStrict() && r.violations == nil && n < minChanges {
 					r.violations = append(r.violations, violation{"too little traffic", fmt.Sprint(n, " streamed changes")})
 				}
 				if len(r.violations) > 0 && failures.Add(1) <= maxFailures {

@@ -9,14 +9,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/connector"
-	"cdcd/event"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/test/suite/simulation/exact"
 	"cdcd/offsets"
 )
 
-// quietTime lets delayed requests arrive, and the sink check its topics, before they are compared.
-const quietTime = time.Minute
+const (
+	// recoveryTimeout covers the longest fault, and the timeouts that it causes.
+	recoveryTimeout = 5 * time.Minute
+	// quietTime lets delayed requests arrive, and the sink check its topics, before they are compared.
+	quietTime = time.Minute
+)
 
 // comparedTopic is a topic at the end of a strict run.
 type comparedTopic struct {
@@ -33,37 +36,49 @@ func auditStrict(w *world) {
 	w.app.submit(func() { w.app.commitAll(true) })
 	writeMarker(w)
 	end := w.journal.recent(0).position
-	arrived := awaitProgress(w, func(p event.Position) bool { return w.db.hasPassed(p, end) })
-	virtual.Sleep(quietTime)
-	auditSilence(w)
-	if status := w.cluster.status(); !arrived || status.Reason() != nil {
-		w.trace.violate("no progress", "%s", formatStatus(status))
-		return
+	hasArrived := func(s connector.Status) bool {
+		return isIdle(s) && s.Reason() == nil && w.db.hasPassed(s.State.Position, end)
 	}
-	compareTopics(w)
+	if awaitProgress(w, hasArrived) {
+		virtual.Sleep(quietTime)
+		auditSilence(w)
+		compareTopics(w)
+	}
 }
 
-// awaitStream resumes the connector. If the initial snapshot may be unfinished, it waits for that, and writes a marker.
+// awaitStream resumes the connector, and waits until the end of its initial snapshot is committed.
 func awaitStream(w *world) {
 	if w.cluster.target != offsets.Running {
 		w.cluster.setTarget(w.ctx, offsets.Running)
 	}
-	if !w.streaming {
-		w.streaming = true
-		awaitProgress(w, func(event.Position) bool { return true })
-		writeMarker(w)
+	if w.streamMarker != 0 {
+		return
 	}
+	// The status can be ahead of the last commit. Raft can be behind it until the next one, which a marker causes.
+	awaitProgress(w, func(s connector.Status) bool {
+		if isIdle(s) {
+			writeMarker(w)
+			virtual.Sleep(mirrorDelay)
+		}
+		stored := w.cluster.raft.stored().State
+		return !stored.Position.IsZero() && !hasInitialSnapshot(stored)
+	})
+	w.streamMarker = writeMarker(w)
 }
 
-// awaitProgress reports whether the connector ends its initial snapshot and reaches a position without an operator.
-// It asks raft, because the status can be ahead of the last commit.
-func awaitProgress(w *world, reached func(event.Position) bool) bool {
-	for began := time.Now(); virtual.Since(began) < catchUpTimeout && w.cluster.status().Phase != connector.Failed; virtual.Sleep(250 * time.Millisecond) {
-		if s := w.cluster.raft.stored().State; !s.Position.IsZero() && !hasInitialSnapshot(s) && reached(s.Position) {
-			return true
+// awaitProgress requires that the connector reaches a status without an operator, and reports whether it did.
+func awaitProgress(w *world, reached func(connector.Status) bool) bool {
+	for began := time.Now(); !reached(w.cluster.status()); virtual.Sleep(250 * time.Millisecond) {
+		switch s := w.cluster.status(); {
+		case s.Phase == connector.Failed:
+			w.trace.violate("stop", "%v", s.Reason())
+			return false
+		case virtual.Since(began) > recoveryTimeout:
+			w.trace.violate("no progress", "%s", formatStatus(s))
+			return false
 		}
 	}
-	return false
+	return true
 }
 
 // auditSilence requires that cdcd has never stopped, or seen damage. Before finalize, a mark is only logged.

@@ -11,26 +11,22 @@ import (
 	"cdcd/internal/test/suite/simulation/exact"
 )
 
-// readHistory reads the binlogs of all servers. The first row of the marker table follows the initial snapshot.
+// readHistory reads the binlogs of all servers.
 func readHistory(w *world) (h exact.History) {
 	layouts := listLayouts(w)
+	layouts[markerTable] = [][]string{{"id"}}
 	for i := range w.db.servers {
-		h.Logs = append(h.Logs, exact.ParseLog(dumpBinlog(w, i), func(table string, alters int) []string {
-			if layouts[table] == nil {
-				return nil
-			}
-			return layouts[table][alters]
-		}))
+		h.Logs = append(h.Logs, exact.ParseLog(dumpBinlog(w, i), layouts))
 	}
-	h.MinView, h.MaxView = h.Logs[0].First(lastOf(baseTables()))+1, h.Logs[0].First(markerTable)
+	h.MinView, h.MaxView = h.Logs[0].FindInsert(lastOf(baseTables()), firstID)+1, h.Logs[0].FindInsert(markerTable, w.streamMarker)
 	return h
 }
 
 var columnDefinition = regexp.MustCompile("\n  `(\\w+)`")
 
 // listLayouts returns the column names in each definition that a table has had.
-func listLayouts(w *world) map[string][][]string {
-	layouts, last := map[string][][]string{}, map[string]string{}
+func listLayouts(w *world) exact.Layouts {
+	layouts, last := exact.Layouts{}, map[string]string{}
 	for _, o := range w.journal.operations {
 		for table, definition := range o.definitions {
 			if definition == last[table] {

@@ -32,7 +32,7 @@ type world struct {
 	cluster  *cluster
 	operator *operator
 
-	streaming bool // see awaitStream
+	streamMarker int64 // a row of the marker table that follows the initial snapshot, or 0
 
 	// These fields connect an action with its sequel.
 	damage    databaseDamage

@@ -26,14 +26,19 @@ type Column struct {
 	Value any
 }
 
-// First returns the index of the first transaction that begins with a change of a table, or -1.
-func (l Log) First(table string) int {
-	return slices.IndexFunc(l.transactions, func(t []change) bool { return t[0].source.table() == table })
+// FindInsert returns the index of the first transaction that begins with the insert of a row, or -1.
+func (l Log) FindInsert(table string, id int64) int {
+	return slices.IndexFunc(l.transactions, func(t []change) bool {
+		return t[0].source.table() == table && t[0].before == nil && idOf(t[0].after) == id
+	})
 }
 
-// ParseLog interprets a whole binlog. columns returns a table's column names after a number of ALTER TABLE statements.
-func ParseLog(events []*replication.BinlogEvent, columns func(table string, alters int) []string) Log {
-	p := parser{log: Log{boundaries: map[Position]int{}}, columns: columns, alters: map[string]int{}, prepared: map[string][]change{}}
+// Layouts has the column names of each table, at its creation and after each ALTER TABLE.
+type Layouts map[string][][]string
+
+// ParseLog interprets a whole binlog. It ignores the tables without a layout.
+func ParseLog(events []*replication.BinlogEvent, layouts Layouts) Log {
+	p := parser{log: Log{boundaries: map[Position]int{}}, layouts: layouts, alters: map[string]int{}, prepared: map[string][]change{}}
 	for _, e := range events {
 		p.addEvent(e)
 		p.log.boundaries[Position{p.file, e.Header.LogPos}] = len(p.log.transactions)
@@ -43,7 +48,7 @@ func ParseLog(events []*replication.BinlogEvent, columns func(table string, alte
 
 type parser struct {
 	log     Log
-	columns func(string, int) []string
+	layouts Layouts
 
 	file, gtid string
 	alters     map[string]int // by table
@@ -94,7 +99,11 @@ func (p *parser) addRows(h *replication.EventHeader, e *replication.RowsEvent) {
 		Database: string(e.Table.Schema), Table: string(e.Table.Table), Snapshot: "false",
 		ServerID: h.ServerID, GTID: p.gtid, Position: Position{p.file, h.LogPos - h.EventSize},
 	}
-	names, images := p.columns(source.table(), p.alters[source.table()]), e.Rows
+	layouts := p.layouts[source.table()]
+	if layouts == nil {
+		return
+	}
+	names, images := layouts[p.alters[source.table()]], e.Rows
 	nextImage := func() (row []Column) {
 		for i, name := range names {
 			row = append(row, Column{name, images[0][i]})
