@@ -3,8 +3,8 @@ package incremental
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
-	"strings"
 	"sync"
 
 	"cdcd/connector/internal/pipeline"
@@ -21,6 +21,9 @@ const maxRepairRows = 4 * repair.MaxKeys
 
 // errNotInnoDB rejects the engines that READ UNCOMMITTED does not cover; see [repairJob]. For
 // example, MyISAM hides a concurrent insert from both reads.
+// innoDBOption matches the engine in SHOW CREATE TABLE. Comments with options such as TABLESPACE may precede it.
+var innoDBOption = regexp.MustCompile(`\n\)( +/\*.*?\*/)* +ENGINE=InnoDB\b`)
+
 var errNotInnoDB = errors.New("a repair requires an InnoDB table; use cdcd snapshot --blocking instead")
 
 // repairJob determines the state of some keys at a position of the stream:
@@ -86,7 +89,7 @@ func (j *repairJob) parseKeys(wholeFloats bool) (err error) {
 
 func (j *repairJob) readRows(ctx context.Context, s *source.Server, flavor event.Flavor, sameTable func(*schema.Table, string) (bool, error)) (uncommitted, committed *snapshot.KeyedRows, err error) {
 	checkTable := func(t *schema.Table, create string) (bool, error) {
-		if !strings.Contains(create, "\n) ENGINE=InnoDB") { // t.Engine may be an assumed default
+		if !innoDBOption.MatchString(create) { // t.Engine may be an assumed default
 			return false, errNotInnoDB
 		}
 		return sameTable(t, create)
